@@ -102,6 +102,20 @@ async function snapshotFigures(folder: string): Promise<object[]> {
   })
 }
 
+/** Measures what the support for snapshots costs a volume that has none. */
+async function withoutSnapshotFigure(folder: string): Promise<object> {
+  const options = { sizeBytes: SIZE_BYTES, writer: { epoch: 1n } }
+  await using volume = await openSnapshotVolume(join(folder, 'layered'), options)
+  await using plain = await openFileVolume(join(folder, 'plain'), options)
+  for (const one of [volume, plain]) await one.write(0, Buffer.alloc(SIZE_BYTES, 7))
+  const found = { ours: [] as number[], peer: [] as number[] }
+  for (let sample = 0; sample < SAMPLES; sample++) {
+    found.ours.push(await costUs(PATTERNS[0], (offset, buffer) => volume.write(offset, buffer)))
+    found.peer.push(await costUs(PATTERNS[0], (offset, buffer) => plain.write(offset, buffer)))
+  }
+  return figureOf('write 4 KiB with openSnapshotVolume, no snapshot', found, 'openFileVolume')
+}
+
 export async function bench(): Promise<readonly object[]> {
   const folder = await mkdtemp(join(tmpdir(), 'mycelium-volume-bench-'))
   const options = { sizeBytes: SIZE_BYTES, writer: { epoch: 1n } }
@@ -143,6 +157,7 @@ export async function bench(): Promise<readonly object[]> {
       sums.peer.push(await costUs(PATTERNS[0], bareWrite))
     }
     figures.push(figureOf('the sum of 4 KiB', sums, 'writing them to the bare file'))
+    figures.push(await withoutSnapshotFigure(folder))
     return [...figures, ...(await snapshotFigures(join(folder, 'snapshots')))]
   } finally {
     await volume[Symbol.asyncDispose]()

@@ -23,6 +23,7 @@ import { FileVolume } from '../file-volume.ts'
 import type { ImageLoan } from '../image-loan.ts'
 import { RangeQueue } from '../range-queue.ts'
 import { volumeErrorOf } from '../volume-error.ts'
+import { Bypass } from './bypass.ts'
 import { isSnapshotName } from './catalog.ts'
 import { ChunkSaver } from './chunk-saver.ts'
 import { infoOf, LayerChain, type Link } from './layer-chain.ts'
@@ -60,6 +61,7 @@ export class LayeredVolume implements SnapshotVolume {
   readonly #gate = new RangeQueue()
   /** Keeps overlapping changes in call order, although some must save chunks first. */
   readonly #order = new RangeQueue()
+  readonly #bypass = new Bypass()
   #merging: Promise<void> = Promise.resolve()
   #closing: Promise<void> | undefined
 
@@ -115,6 +117,7 @@ export class LayeredVolume implements SnapshotVolume {
   // ---- the live volume
 
   read(offset: number, target: Uint8Array, options?: AbortOptions): Promise<void> {
+    if (this.#mayBypass) return this.#bypass.pass(this.#live.read(offset, target, options))
     return this.#run('shared', options, () => this.#live.read(offset, target, options))
   }
 
@@ -135,6 +138,7 @@ export class LayeredVolume implements SnapshotVolume {
   }
 
   write(offset: number, source: Bytes, options?: WriteOptions): Promise<void> {
+    if (this.#mayBypass) return this.#bypass.pass(this.#live.write(offset, source, options))
     const bytes = source instanceof Uint8Array ? source : Buffer.concat([...source])
     return this.#change(offset, bytes.length, options, async () => {
       await this.#parts.saver.beforeWrite(offset, bytes.length)
@@ -163,7 +167,11 @@ export class LayeredVolume implements SnapshotVolume {
     work: () => Promise<void>,
   ): Promise<void> {
     const inTurn = (): Promise<void> => this.#changeWithRoom(offset, length, options, work)
-    return this.#order.run([offset, offset + length], true, inTurn)
+    return this.#bypass.closedDuring(() => this.#order.run([offset, offset + length], true, inTurn))
+  }
+
+  get #mayBypass(): boolean {
+    return this.#chain.links.length === 0 && this.#bypass.isOpen && this.#closing === undefined
   }
 
   /** Runs a change. While it fails for lack of space, snapshots are dropped, oldest first. */
@@ -215,7 +223,12 @@ export class LayeredVolume implements SnapshotVolume {
   // ---- snapshots
 
   takeSnapshot(name: string): Promise<SnapshotInfo> {
+    return this.#bypass.closedDuring(() => this.#take(name))
+  }
+
+  #take(name: string): Promise<SnapshotInfo> {
     return this.#run('alone', undefined, async () => {
+      await this.#bypass.drained()
       this.#checkWriter()
       if (!isSnapshotName(name)) {
         const rule = '1 to 64 letters, digits, ".", "_" and "-"'
