@@ -13,7 +13,15 @@ import { missingTools } from '@mycelium/test-support/system'
 import { startCeph } from './storage/ceph.ts'
 import type { Contender, Site } from './storage/contender.ts'
 import { startEngines } from './storage/engines.ts'
-import { durable, fill, large, type Load, small } from './storage/loads.ts'
+import {
+  afterSnapshot,
+  durable,
+  fill,
+  large,
+  type Load,
+  small,
+  withSavedChunks,
+} from './storage/loads.ts'
 import { startQemuNbd } from './storage/qemu-nbd.ts'
 
 const SAMPLES = 5
@@ -36,6 +44,7 @@ async function startRows(site: () => Site): Promise<Row[]> {
   const three = await startEngines(site(), { copies: 3 })
   const encrypted = await startEngines(site(), { copies: 3, isEncrypted: true })
   const fallback = await startEngines(site(), { copies: 3, dataPath: 'typescript' })
+  const snapshotted = await startEngines(site(), { copies: 3 })
   const [write, read] = [small('write', 16), small('read', 16)]
   const alone = [write, read, large('write'), large('read')]
   const beside = (ours: Contender, peer: Contender, loads: readonly Load[]): Row[] =>
@@ -51,10 +60,18 @@ async function startRows(site: () => Site): Promise<Row[]> {
     ...beside(three, one, [durable]),
     ...beside(encrypted, three, [write]),
     ...beside(fallback, three, [write]),
+    ...[write, large('write')].flatMap((load) =>
+      [withSavedChunks(load), afterSnapshot(load)].map((held): Row => ({
+        ours: [snapshotted, held],
+        peer: [three, load],
+        unit: RATE,
+      })),
+    ),
   ]
 }
 
 async function sampleOf([contender, load]: Side, folder: string): Promise<Sample> {
+  await load.prepare?.(contender)
   // No contender should pay for the previous one's unwritten data.
   execFileSync('sync', ['--file-system', folder])
   const seconds = (): number => contender.pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0)

@@ -10,6 +10,8 @@ export interface Contender {
   readonly name: string
   readonly pids: readonly number[]
   readonly reach: { readonly nbd: string } | { readonly rbd: string; readonly config: string }
+  /** Takes a snapshot, in place of the previous one. */
+  readonly takeSnapshot?: () => Promise<void>
 }
 
 /** An empty directory, and the stack that stops the processes. */

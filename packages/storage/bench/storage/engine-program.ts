@@ -1,6 +1,6 @@
 /**
  * Runs one node of `FOLDER/plan`, given the arguments `FOLDER NODE`. It writes `FOLDER/NODE.ready`
- * once it serves.
+ * once it serves. At each SIGUSR2, the owner replaces its snapshot and writes `FOLDER/snapshotN`.
  */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
@@ -55,7 +55,16 @@ async function serve(id: string): Promise<string> {
   const on = nodes.map(({ node }) => node)
   // No replica may be dropped for being slow, because fewer replicas would flatter the figures.
   await engine.create(id, { ...secret, sizeBytes: SIZE_BYTES, copiesMin: on.length }, on)
-  return (await engine.attach(id, await engine.acquire(id), secret)).uri
+  const { uri, volume } = await engine.attach(id, await engine.acquire(id), secret)
+  let count = 0
+  const replaceSnapshot = async (): Promise<void> => {
+    await engine.snapshots.remove(id, `snapshot${count}`)
+    const taken = await volume.takeSnapshot(`snapshot${++count}`)
+    assert.equal(taken.nodes.length, on.length)
+    await writeFile(join(folder, taken.id), '')
+  }
+  process.on('SIGUSR2', () => void replaceSnapshot())
+  return uri
 }
 
 const uri = own === nodes[0] ? await serve('bench') : ''

@@ -12,6 +12,8 @@ const STRIDE_BYTES = 7_919 * 4_096
 
 export interface Load {
   readonly name: string
+  /** What is done before each sample, and is not measured. */
+  readonly prepare?: (contender: Contender) => Promise<void>
   readonly run: (contender: Contender) => Promise<Requests>
 }
 
@@ -37,6 +39,23 @@ export const small = (verb: 'read' | 'write', depth: number): Load =>
 
 export const large = (verb: 'read' | 'write'): Load =>
   timed(`${verb} 1 MiB in a row`, 4, [`--rw=${verb}`, '--bs=1m'])
+
+/** Runs a load right after a snapshot, so that most of its writes must save their chunk first. */
+export const afterSnapshot = (load: Load): Load => ({
+  ...load,
+  name: `${load.name}, right after a snapshot`,
+  prepare: async ({ takeSnapshot }) => await takeSnapshot!(),
+})
+
+/** Runs a load while a snapshot is held that has saved every chunk. */
+export const withSavedChunks = (load: Load): Load => ({
+  ...load,
+  name: `${load.name}, with a snapshot whose chunks are saved`,
+  prepare: async (contender) => {
+    await contender.takeSnapshot!()
+    await fill(contender)
+  },
+})
 
 /**
  * Writes with FUA, which fio does not send over NBD. Ceph acknowledges every write only once it is
