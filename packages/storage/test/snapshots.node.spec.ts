@@ -31,7 +31,9 @@ test('each replica has the snapshot, which any node reads with the key and no le
   await using onB = await snapshots.open(ID, taken, { key, on: [B] })
   expect([await holds(onA, 0, before), await holds(onB, 0, before)]).toEqual([true, true])
   await volume[Symbol.asyncDispose]()
-  const reads = Array.from({ length: REQUESTS_MAX + 1 }, () => holds(onB, 0, before.subarray(0, 4096)))
+  const reads = Array.from({ length: REQUESTS_MAX + 1 }, () =>
+    holds(onB, 0, before.subarray(0, 4096)),
+  )
   expect(new Set(await Promise.all(reads))).toEqual(new Set([true]))
   expect(await onB.extents(0, sizeBytes)).toEqual([
     { length: MIB, kind: 'data' },
@@ -72,11 +74,16 @@ test('changes are listed in either direction, until a snapshot is removed', asyn
     { offset: 5 * MIB, length: CHUNK },
   ]
   expect(await first.changesSince('second')).toEqual(written)
-  expect(await second.changesSince('first')).toEqual([...written, { offset: sizeBytes, length: 4096 }])
+  expect(await second.changesSince('first')).toEqual([
+    ...written,
+    { offset: sizeBytes, length: 4096 },
+  ])
   await snapshots.remove(ID, 'first')
   expect(Object.fromEntries(await snapshots.list(ID))).toEqual({ a: ['second'], b: ['second'] })
   expect(await second.changesSince('first')).toBeUndefined()
-  await expect(holds(first, 0, before)).rejects.toMatchObject({ code: 'ERR_VOLUME_SNAPSHOT_NOT_FOUND' })
+  await expect(holds(first, 0, before)).rejects.toMatchObject({
+    code: 'ERR_VOLUME_SNAPSHOT_NOT_FOUND',
+  })
   await expect(volume.takeSnapshot('a,b')).rejects.toThrow(RangeError)
 })
 
@@ -98,29 +105,32 @@ test('a read goes on to the next replica when one is damaged or away', async () 
   await expect(holds(snapshot, 0, before)).rejects.toMatchObject({ code: 'ERR_STORAGE_SNAPSHOT' })
 })
 
-test.for([true, false])('a rollback reaches a replica without the snapshot (undo: %s)', async (hasUndo) => {
-  const key = randomBytes(64)
-  await using network = await networkWith([A], key)
-  const user = await network.open(A, { key })
-  await user.write(0, before)
-  const taken = await user.takeSnapshot('one')
-  await user.moveTo([A, B])
-  await user.resize(sizeBytes + MIB)
-  for (const offset of [MIB / 2, sizeBytes]) await user.write(offset, after)
-  await user[Symbol.asyncDispose]()
-  const volume = await network.open(C, { isMaintenance: true })
-  await volume.takeSnapshot('undo')
-  await volume.rollBack(taken, hasUndo ? { undo: 'undo' } : {})
-  const lists = Object.fromEntries(await network.engine(C).snapshots.list(ID))
-  expect(lists).toEqual({ a: ['one', 'undo'], b: ['undo'] })
-  await volume.moveTo([B])
-  await volume[Symbol.asyncDispose]()
-  await expect(network.open(B, { key, resume: user.continuity })).rejects.toMatchObject({
-    code: 'ERR_STORAGE_WRITES_LOST',
-  })
-  const whole = Buffer.concat([before], sizeBytes + MIB)
-  expect(await holds(await network.open(B, { key }), 0, whole)).toBe(true)
-})
+test.for([true, false])(
+  'a rollback reaches a replica without the snapshot (undo: %s)',
+  async (hasUndo) => {
+    const key = randomBytes(64)
+    await using network = await networkWith([A], key)
+    const user = await network.open(A, { key })
+    await user.write(0, before)
+    const taken = await user.takeSnapshot('one')
+    await user.moveTo([A, B])
+    await user.resize(sizeBytes + MIB)
+    for (const offset of [MIB / 2, sizeBytes]) await user.write(offset, after)
+    await user[Symbol.asyncDispose]()
+    const volume = await network.open(C, { isMaintenance: true })
+    await volume.takeSnapshot('undo')
+    await volume.rollBack(taken, hasUndo ? { undo: 'undo' } : {})
+    const lists = Object.fromEntries(await network.engine(C).snapshots.list(ID))
+    expect(lists).toEqual({ a: ['one', 'undo'], b: ['undo'] })
+    await volume.moveTo([B])
+    await volume[Symbol.asyncDispose]()
+    await expect(network.open(B, { key, resume: user.continuity })).rejects.toMatchObject({
+      code: 'ERR_STORAGE_WRITES_LOST',
+    })
+    const whole = Buffer.concat([before], sizeBytes + MIB)
+    expect(await holds(await network.open(B, { key }), 0, whole)).toBe(true)
+  },
+)
 
 test('no snapshot is taken while a replica cannot keep any, and the volume goes on', async () => {
   await using network = await Network.of([B], sizeBytes)
