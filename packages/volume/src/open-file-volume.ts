@@ -15,7 +15,7 @@ import { VolumeFormatError, VolumeLockedError, VolumeNotFoundError } from './err
 import { FileVolume, type FileVolumeInit, type VolumeWriter } from './file-volume.ts'
 import type { ImageLoan } from './image-loan.ts'
 import { LayeredVolume } from './snapshots/layered-volume.ts'
-import { snapshotFilesIn } from './snapshots/snapshot-files.ts'
+import { type SnapshotFiles, snapshotFilesIn } from './snapshots/snapshot-files.ts'
 import { createStoredFile } from './stored-file.ts'
 import { decodeHeader, encodeHeader, HEADER_BYTES_MAX, type VolumeHeader } from './volume-header.ts'
 
@@ -130,12 +130,22 @@ async function openImage(
   const found = await openPrivateFile(path, { access: 'write' })
   if (found === undefined) {
     if (sizeBytes === undefined) throw new VolumeNotFoundError(folder)
+    await loseSnapshots(snapshotFilesIn(folder))
     return { image: await createWholeFile(path, (file) => file.truncate(sizeBytes)), isNew: true }
   }
   const { size } = await found.stat()
   // An imported image may end with a partial block.
   if (size % BLOCK_BYTES > 0) await found.truncate(size + BLOCK_BYTES - (size % BLOCK_BYTES))
   return { image: found, isNew: false }
+}
+
+/** A snapshot reads its unchanged data from the image, so it must not outlast a missing image. */
+async function loseSnapshots(files: SnapshotFiles): Promise<void> {
+  const catalog = await files.readCatalog()
+  if (catalog === undefined) return
+  for (const name of await files.list()) await files.remove(name)
+  // The entries stay, so that the next open reports them as dropped.
+  await files.writeCatalog({ entries: catalog.entries })
 }
 
 /** @param regions - the number of regions that hold data, used if there are no checksums yet */

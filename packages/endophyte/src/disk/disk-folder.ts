@@ -95,12 +95,9 @@ export class DiskFolder {
     const before = await readStateFile(paths)
     if (before && !(await hasContent(init, before))) await removeFile(paths.state)
     const hasMarks = (await statIfThere(paths.marks)) !== undefined
-    const hasImage = (await statIfThere(paths.image)) !== undefined
     await using stack = new AsyncDisposableStack()
     const volume = await openSnapshotVolume(paths.volume, { sizeBytes, writer: WRITER })
     stack.use(volume)
-    // A snapshot reads its unchanged data from the image, and would now read zeroes.
-    if (!hasImage) for (const { name } of volume.snapshots) await volume.removeSnapshot(name)
     // The added part is empty on every host, so the copies stay in sync.
     if (init.earlierSizes?.includes(volume.sizeBytes)) await volume.resize(sizeBytes)
     if (volume.sizeBytes !== sizeBytes) {

@@ -7,7 +7,7 @@ import type { SnapshotInfo, SnapshotVolume } from './types.ts'
 export interface SnapshotVolumeOptions extends FileVolumeOptions {
   /**
    * Called for each snapshot that is lost: because a write needed its space, or because its files
-   * are missing when the volume is opened.
+   * or the image are missing when the volume is opened.
    */
   readonly onDropped?: (snapshot: SnapshotInfo) => void
 }

@@ -62,3 +62,17 @@ it.each([
   for (const open of [openSnapshotVolume, openFileVolume, openSnapshotVolume])
     await expect(open(folder, { writer })).rejects.toThrow(message)
 })
+
+it('drops the snapshots of a missing image, which would read zeroes', async () => {
+  const folder = await newFolder()
+  {
+    await using volume = await openSnapshotVolume(folder, { sizeBytes, writer })
+    await volume.write(OFFSET, Buffer.alloc(8_192, 'old'))
+    await volume.takeSnapshot('first')
+  }
+  await rm(join(folder, 'image'))
+  const dropped: string[] = []
+  const onDropped = ({ name }: { name: string }) => void dropped.push(name)
+  await using volume = await openSnapshotVolume(folder, { sizeBytes, writer, onDropped })
+  expect([volume.snapshots, dropped]).toEqual([[], ['first']])
+})
