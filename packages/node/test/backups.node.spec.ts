@@ -1,6 +1,7 @@
 /** Tests the commands for snapshots and backups on volumes, with daemons in this process. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { globSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { BackupOverview } from '@mycelium/backup/component'
 import { EXIT_CONFLICT, EXIT_FAILED, EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
 import { createBoottimeClock } from '@mycelium/ram'
@@ -10,6 +11,7 @@ import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 import { Machine, PATIENCE, qemuIo, TEST_MS_MAX } from './volumes-kit.ts'
 
+const RELEASED = join(import.meta.dirname, '../../../released/backups-1/network.tar.gz')
 const DAY_MS = 86_400_000
 const NO_RESTIC = spawnSync('restic', ['version']).status === 0 ? '' : ' (not tried: no restic)'
 const ONLY_LONG = IS_LONG_FORM ? '' : ' (not tried: only in the long form)'
@@ -242,6 +244,22 @@ describe('backups', { timeout: TEST_MS_MAX }, () => {
     await run('backup off --yes')
     expect(await run('backup')).toContain('Nothing is backed up')
     expect(await run('snapshot list data')).not.toContain('backup-')
+  })
+
+  it('of the first version of the format are restored and recovered', async () => {
+    mkdirSync(place.path('first'))
+    execFileSync('tar', ['-xzf', RELEASED, '--no-same-owner', '-C', place.path('first')])
+    const from = '~/first/backups --passphrase-file ~/first/passphrase --at 2999-01-01'
+    const isWhole = (at: Machine) => at.use('secret', 'read -P 1 0 4k', 'read -P 2 5M 8k')
+    await run(`restore secret --from ${from}`)
+    await isWhole(a)
+    const d = new Machine(place, 'd')
+    expect(await run(`recover ${from} --force`, d)).toContain('restores volume.secret')
+    await d.start()
+    expect(await run('kv get colour', d)).toContain('green')
+    // The restored state keeps its leases for a minute.
+    if (IS_LONG_FORM) await vi.waitFor(() => isWhole(d), { ...PATIENCE, timeout: 180_000 })
+    await d.stop()
   })
 
   it.skipIf(ONLY_LONG)(`bring the network back a month later${ONLY_LONG}`, async () => {
