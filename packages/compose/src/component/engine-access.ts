@@ -95,7 +95,11 @@ export async function withReadyEngine<Answer>(
 }
 
 /** Returns the last lines of a guest's console. There are none while no host runs it. */
-async function consoleOf({ call }: Context, name: string, signal: AbortSignal): Promise<string[]> {
+export async function consoleOf(
+  { call }: Context,
+  name: string,
+  signal: AbortSignal,
+): Promise<string[]> {
   return (await call('vm.console', { name }, { signal }).catch(() => undefined))?.lines ?? []
 }
 

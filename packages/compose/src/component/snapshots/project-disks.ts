@@ -12,6 +12,7 @@ import { remove } from '../handlers/lifecycle.ts'
 import { checkFullNode } from '../project-ca.ts'
 import { withProjectLock } from '../project-lock.ts'
 import type { ProjectRecord } from '../store.ts'
+import { awaitBoot } from './await-boot.ts'
 import { createFrom, type ProjectTemplate } from './create-from.ts'
 import { deploymentOf } from './deployment.ts'
 import { revert, rollBack } from './rollback.ts'
@@ -105,7 +106,7 @@ export function createProjectDisks(context: Context, stopped: AbortSignal): Proj
     settle: (name, options) =>
       reading(name, options, async (record, call) => {
         if ((await guestOf(context, record, call)).state !== 'stopped')
-          await withReadyEngine(context, record, call, async () => {})
+          await awaitBoot(context, record, call)
         return await describeSettled(context, record, call)
       }),
     erase: (name, options) =>
