@@ -4,7 +4,7 @@ import { mkdir, readFile, statfs, writeFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { BUNDLE } from './bundle.ts'
-import { mycelium, Place } from './commands-kit.ts'
+import { must, mycelium, Place } from './commands-kit.ts'
 import { Machine, PATIENCE, qemuIo, TEST_MS_MAX } from './volumes-kit.ts'
 
 vi.setConfig({ testTimeout: TEST_MS_MAX, hookTimeout: TEST_MS_MAX })
@@ -97,4 +97,13 @@ it.skipIf(!mayMount)(`writes wait on a full disk, and status reports it${why}`, 
   }, PATIENCE)
   await run('mount', ['-o', 'remount,size=16M', ann.copiesFolder])
   await writing
+})
+
+it.skipIf(!mayMount)(`a snapshot has the files that were just written${why}`, async () => {
+  await ann.type('create fresh --size 16M')
+  await mount('fresh', folder)
+  await writeFile(`${folder}/note`, 'not flushed')
+  await must('clone', 'fresh', 'twin', ...ann.at)
+  await mount('twin', place.path('twin'))
+  expect(await readFile(place.path('twin/note'), 'utf8')).toBe('not flushed')
 })

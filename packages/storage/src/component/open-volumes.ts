@@ -8,6 +8,7 @@ import type { ReplicatedVolume } from '../replicated-volume.ts'
 import type { PeerResponse, VolumeJob } from './peer-rpc.ts'
 import type { VolumeDefinition } from './definition.ts'
 import { LeasedVolume, type LeasedVolumeInit } from './leased-volume.ts'
+import { flushMounts } from './mount/flush-mounts.ts'
 
 /** The lease TTL for maintenance, which is how long a user waits if the maintaining node fails. */
 const MAINTENANCE_TTL_MS = 4_000
@@ -106,6 +107,7 @@ export class OpenVolumes implements AsyncDisposable {
     if (used) {
       if (used.lease === undefined) throw new StorageBusyError(`volume ${id}`)
       const { volume } = await unlessAborted(used.opened, signal)
+      if (job.type === 'snapshot') await flushMounts(signal)
       return await execute(volume, job, AbortSignal.any([signal, used.signal]))
     }
     const maintained = this.#maintained.get(id) ?? this.#openForMaintenance(id)

@@ -23,6 +23,9 @@ export async function mountFolderOf({ dataFolder }: Paths, name: string): Promis
   )
 }
 
+/** Returns true for a path in the state directory of any user's mount. */
+export const isOfVolumeMount = (path: string): boolean => path.includes('/mycelium-mounts-')
+
 /** Returns the paths that the same mount has if root made it. */
 export const filesOfRoot = ({ folder }: MountFiles): MountFiles =>
   filesIn(join(ROOT_FOLDER, basename(folder)))

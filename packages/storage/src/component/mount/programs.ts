@@ -18,6 +18,7 @@ const PACKAGES = {
   losetup: 'mount',
   mount: 'mount',
   umount: 'mount',
+  sync: 'coreutils',
   modprobe: 'kmod',
   'nbd-client': 'nbd-client',
   nbdfuse: 'libnbd-bin',

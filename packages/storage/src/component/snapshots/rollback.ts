@@ -143,8 +143,13 @@ export async function cancelRollback(
 }
 
 /** @throws {ConflictError} the volume has an unfinished rollback */
-export function refuseSecondChange({ name, rollback }: VolumeDefinition): void {
-  if (rollback) throw new ConflictError(`volume ${name} is being rolled back: try again later`)
+export function refuseSecondChange({ name, rollback, snapshots }: VolumeDefinition): void {
+  if (rollback === undefined) return
+  const undo = snapshots?.find((one) => one.id === rollback.undo && isTaken(one))
+  const state = undo
+    ? `, which finishes by itself. To undo it then: mycelium rollback ${name} --to ${undo.name}`
+    : ': try again later'
+  throw new ConflictError(`volume ${name} is being rolled back${state}`)
 }
 
 function begunRollback({
