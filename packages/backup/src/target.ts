@@ -19,6 +19,12 @@ const REASONS: Readonly<Record<string, BackupTargetError['reason']>> = {
   ERR_PLACE_FULL: 'full',
 }
 
+const REMEDIES: Readonly<Record<BackupTargetError['reason'], string>> = {
+  unavailable: '',
+  denied: '. Check the login and its permissions',
+  full: '. Free space there, or keep fewer backups',
+}
+
 export const isId = (text: string): boolean => /^[0-9a-f]{64}$/.test(text)
 export const idOf = (bytes: Uint8Array): string => hash('sha256', bytes)
 
@@ -66,7 +72,8 @@ export class Target {
 function explain(cause: unknown): never {
   const reason = cause instanceof CodedError ? REASONS[cause.code as string] : undefined
   if (reason === undefined) throw cause
-  const message = messageOf(cause)
   // The messages of a file store call every target a witness.
-  throw new BackupTargetError(reason, message.replace(/^witness/, 'the target'), { cause })
+  const message = messageOf(cause).replace(/^witness/, 'the target')
+  const remedy = message.includes('NoSuchBucket') ? '. Create the bucket first' : REMEDIES[reason]
+  throw new BackupTargetError(reason, message + remedy, { cause })
 }

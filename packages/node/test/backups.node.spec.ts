@@ -139,13 +139,32 @@ describe('backups', { timeout: TEST_MS_MAX }, () => {
     expect((await type('restore data --file x')).stderr).toContain('is no project')
     expect(await run('status')).toContain('volume.old has no backup yet')
     await run('backup run old')
+    await run('volume delete old')
+    await run('restore old')
+    expect(await run('status')).not.toContain('volume.old has no backup yet')
     for (const name of ['old', 'new']) await run(`volume delete ${name}`)
+  })
+
+  it.skipIf(NO_RESTIC)(`are removed one at a time${NO_RESTIC}`, async () => {
+    for (const pattern of [7, 8]) {
+      await run('volume create again --size 4m')
+      expect(await problems()).toContain('backup-none')
+      await a.use('again', `write -P ${pattern} 0 4k`)
+      await run('backup run again')
+      if (pattern === 7) await run('volume delete again')
+    }
+    for (const _ of [1, 2]) await run('backup run again')
+    const before = await backups('again')
+    await run(`backup rm again --id ${before[1]?.id} --yes`)
+    expect(await backups('again')).toEqual(before.toSpliced(1, 1))
+    await run('volume delete again')
   })
 
   it('report a target that is gone, until it is back', async () => {
     renameSync(place.path('backups'), place.path('away'))
     mkdirSync(place.path('backups'))
     expect((await type('backup run')).stderr).toContain('mounted')
+    expect(await problems()).toContain('backup-failed')
     expect((await type('backup to ~/backups')).stderr).toContain('mounted')
     await startAhead(a, 1)
     await vi.waitFor(
@@ -165,6 +184,8 @@ describe('backups', { timeout: TEST_MS_MAX }, () => {
     expect(await problems()).toEqual([])
     // The last backup of what was deleted stays.
     expect([(await backups('data')).length, (await backups('old')).length]).toEqual([1, 1])
+    // So does the last one of a volume whose name was used again.
+    expect(await backups('again')).toHaveLength(2)
     expect(await type('backup rm data --yes')).toMatchObject({ exitCode: EXIT_CONFLICT })
     await run('backup rm old --yes')
     const env = { ...process.env, RESTIC_PASSWORD: passphrase }
@@ -179,6 +200,11 @@ describe('backups', { timeout: TEST_MS_MAX }, () => {
     const bytes = readFileSync(largest)
     bytes[40]! ^= 1
     writeFileSync(largest, bytes)
+    // A pause hides no failure.
+    await run('backup pause')
+    expect(await type('backup test')).toMatchObject({ exitCode: EXIT_FAILED })
+    expect(await problems()).toEqual(['backup-damaged', 'backup-paused', 'backup-test-failed'])
+    await run('backup resume')
     expect(await type('backup check')).toMatchObject({ exitCode: EXIT_FAILED })
     await vi.waitFor(
       async () => expect((await type('status')).stdout).toContain('backups are damaged'),
@@ -187,26 +213,6 @@ describe('backups', { timeout: TEST_MS_MAX }, () => {
     await run('backup check --repair --yes')
     await run('backup test')
   })
-
-  it.skipIf(NO_RESTIC)(
-    `keep the last one of a volume whose name is used again${NO_RESTIC}`,
-    async () => {
-      for (const pattern of [7, 8]) {
-        await run('volume create again --size 4m')
-        expect(await problems()).toContain('backup-none')
-        await a.use('again', `write -P ${pattern} 0 4k`)
-        await run('backup run again')
-        if (pattern === 7) await run('volume delete again')
-      }
-      await run('backup run again')
-      const [former, older] = await backups('again')
-      // This also applies retention, which would keep only one backup of a day.
-      await run(`backup rm again --id ${older?.id} --yes`)
-      expect((await backups('again')).map(({ id }) => id)).toEqual([former?.id, expect.any(String)])
-      await run('volume delete again')
-      await run('backup run')
-    },
-  )
 
   it('can be read by another network, which cannot take them over', async () => {
     const b = new Machine(place, 'b')

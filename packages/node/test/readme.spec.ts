@@ -121,7 +121,7 @@ it('the parser accepts every command line in the docs', async () => {
 })
 
 it('every configuration in the docs is valid', () => {
-  const shown = blocksOf('yaml').filter((code) => !code.startsWith('apiVersion:'))
+  const shown = blocksOf('yaml').filter((code) => !/^(?:apiVersion:|services:\n)/.test(code))
   expect(shown).not.toEqual([])
   for (const code of shown) {
     expect(() => resolveConfig([{ name: code, values: parseYaml('a page', code) }])).not.toThrow()
@@ -230,11 +230,14 @@ it('the docs list every configuration key with its default', () => {
 
 /** Matches the command groups that the list of commands needing a daemon names as a whole. */
 const GROUPS = new RegExp(
-  '^(bench|decisions|endpoint|etcd|house|kubernetes|links|' +
-    'log|kv|members|node|place|service|vm|volume|image|lease)[.].*',
+  '^(backup|bench|decisions|endpoint|etcd|house|kubernetes|links|' +
+    'log|kv|members|node|place|service|snapshot|vm|volume|image|lease)[.].*',
 )
 
 const TYPED: Readonly<Record<string, string>> = {
+  'backup.restore': 'restore',
+  'snapshot.clone': 'clone',
+  'snapshot.rollback': 'rollback',
   house: 'lan',
   place: 'witness',
   'project.copy': 'cp',
@@ -255,7 +258,7 @@ it('the docs say which commands need the daemon running, and which need it stopp
     return [
       ...new Set(
         names
-          .map(([name]) => (where === 'daemon' ? name.replace(GROUPS, '$1') : name))
+          .map(([name]) => (where === 'daemon' && !TYPED[name] ? name.replace(GROUPS, '$1') : name))
           .map((name) => TYPED[name] ?? name.replace(/^project\./, '').replace('.', ' ')),
       ),
     ].sort()

@@ -13,7 +13,10 @@ import * as z from 'zod'
 const name = z.lazy(() =>
   z
     .string()
-    .regex(/^(?:volume\.)?[a-z0-9][a-z0-9-]{0,51}$/, 'must name a project, a VM or a volume'),
+    .regex(
+      /^(?:volume\.)?[a-z0-9][a-z0-9-]{0,51}$/,
+      'must be up to 52 lower-case letters, digits and hyphens',
+    ),
 )
 const names = z.lazy(() => z.array(name).max(1_024).default([]))
 const kind = z.lazy(() => z.enum(['project', 'vm', 'volume']))

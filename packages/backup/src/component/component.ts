@@ -17,7 +17,7 @@ import { BACKUPS_PREFIX, RECOVERY_FILE } from './constants.ts'
 
 const REMEDIES: Readonly<Record<string, string>> = {
   ERR_BACKUP_DAMAGED: 'choose an older backup with --at, and run mycelium backup check',
-  ERR_BACKUP_NOT_FOUND: 'check the URL, and that its disk is mounted',
+  ERR_BACKUP_NOT_FOUND: 'check the URL, and for a directory that its disk is mounted',
 }
 
 const backups = defineComponent({

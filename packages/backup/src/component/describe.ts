@@ -72,6 +72,8 @@ export function overviewOf(
     problemsOf(item, now)
       // The run that is under way, or the failure of the whole run, explains these.
       .filter(({ name }) => name !== 'backup-none' || !(isActive || network.saveFailure))
+      // A pause explains what is missing or late, but not what has failed.
+      .filter(({ name }) => !target.isPaused || isFailure(name, item))
       .map(({ name, message }) => ({
         name,
         message: `${item.key === NETWORK_KEY ? 'the network' : item.key} ${message}`,
@@ -88,9 +90,12 @@ export function overviewOf(
       ...(tested && { tested }),
     })),
     ...(isActive && { activity: `${activity.node}: ${activity.line}` }),
-    problems: [...repositoryProblems(network), ...(isPaused ? pauseProblems(target) : own)],
+    problems: [...repositoryProblems(network), ...(isPaused ? pauseProblems(target) : []), ...own],
   }
 }
+
+const isFailure = (name: Problem['name'], { testFailure }: Partial<Item>): boolean =>
+  name.endsWith('-failed') || (name === 'backup-untested' && testFailure !== undefined)
 
 function repositoryProblems({ damage, maintenanceFailure }: Partial<Item>): Problems {
   const problems: Problems = []

@@ -7,7 +7,7 @@ import { type Context, isFullNode, type Job } from './context.ts'
 import { beginRecovery, continueRecovery } from './recovery.ts'
 import { maintain } from './run/maintain.ts'
 import { removeTestCopies, testAll } from './run/restore-test.ts'
-import { failureOf, type Run, withRepository, withRunLock } from './run/run.ts'
+import { recordUnopened, type Run, withRepository, withRunLock } from './run/run.ts'
 import { saveAll } from './run/save.ts'
 import type { Item, Pending, Target } from './store.ts'
 
@@ -66,7 +66,7 @@ function isDue({ clock, membership }: Context, target: Target, items: readonly I
 
 /** Returns false if this node cannot open the repository. */
 async function runNightly(context: Context, job: Job): Promise<boolean> {
-  const { store, membership } = context
+  const { store } = context
   return await withRunLock(context, job, async (target, held) => {
     // Another node may have done it meanwhile.
     if (!isDue(context, target, await store.items(target, held))) return true
@@ -75,14 +75,7 @@ async function runNightly(context: Context, job: Job): Promise<boolean> {
       await withRepository(context, target, held, (run) => ((isOpen = true), doNightly(run)))
     } catch (error) {
       if (isOpen || held.signal.aborted) throw error
-      // A directory need not be mounted on the nodes that stand in.
-      if (target.node === membership.node || !target.url.startsWith('file:'))
-        await store.changeItem(
-          target,
-          NETWORK_KEY,
-          { saveFailure: failureOf(context, error) },
-          held,
-        )
+      await recordUnopened(context, target, error, held)
     }
     return isOpen
   })

@@ -7,9 +7,10 @@ import type { Input, Result } from './commands.ts'
 import { IMAGE_KEY_PREFIX, NETWORK_KEY } from './constants.ts'
 import type { Context, Job } from './context.ts'
 import { create } from './create.ts'
-import { chooseKey, nameOf, parseManifest } from './manifest.ts'
+import { chooseKey, idOf, keyOf, nameOf, parseManifest } from './manifest.ts'
 import { reportProgress } from './progress.ts'
 import { restoreImage } from './run/images.ts'
+import { listSubjects } from './subjects.ts'
 import type { RepositoryWorker } from './worker/client.ts'
 
 export interface Source {
@@ -75,5 +76,22 @@ export async function restoreBackup(
   const name = as ?? nameOf(subject)
   const role = name === nameOf(subject) && !isForeign ? 'original' : 'copy'
   const content = contentOf(source, { ...backup, sizeBytes }, job)
-  return await create(source.context, { subject, name, role, content }, job)
+  const created = await create(source.context, { subject, name, role, content }, job)
+  if (role === 'original') await continueBackups(source, backup, job)
+  return created
+}
+
+/** Counts the newest backup of a name as a backup of what was restored from it under that name. */
+async function continueBackups(
+  { context, worker }: Source,
+  { id, name: key }: Pick<BackupInfo, 'id' | 'name'>,
+  job: Job,
+): Promise<void> {
+  const { store, clock } = context
+  const newest = (await worker.ask('list', {})).backups.findLast(({ name }) => name === key)
+  const subject = (await listSubjects(context, job)).find((one) => keyOf(one) === key)
+  if (newest?.id !== id || subject === undefined) return
+  const saved = { id, time: newest.time, sentBytes: 0 }
+  const fields = { subjectId: idOf(subject), since: Math.floor(clock.unixMs()), saved }
+  await store.changeItem(await store.target(job), key, { ...fields, saveFailure: undefined }, job)
 }

@@ -68,9 +68,10 @@ const check: Action = async (_, options, context) => {
     'A repair deletes the backups that it cannot complete. Restore what you need of them first.',
   ]
   if (repair && !(await agrees(lines, options, context))) return EXIT_FAILED
-  return report('check', await call('backup.check', { repair }, options, context), context, [
-    'backup-damaged',
-  ])
+  const overview = await call('backup.check', { repair }, options, context)
+  const exitCode = report('check', overview, context, ['backup-damaged'])
+  if (exitCode === EXIT_OK) context.progress('All data in the repository is intact.')
+  return exitCode
 }
 const pauseWith =
   (isPaused: boolean): Action =>
@@ -162,7 +163,7 @@ function scheduleLine({ target }: BackupOverview): string {
   const { url, at, timeZone, keep, bytesPerSecondMax } = target!
   const limit = bytesPerSecondMax > 0 ? `, at up to ${renderSize(bytesPerSecondMax)} a second` : ''
   const kept = `${keep.days} days, ${keep.weeks} weeks and ${keep.months} months`
-  return `Everything is saved to ${url} at ${at} (${timeZone})${limit}, and kept for ${kept}.`
+  return `Backups go to ${url} at ${at} (${timeZone})${limit}, and are kept for ${kept}.`
 }
 
 export const BACKUP_ACTIONS = {

@@ -6,6 +6,7 @@ import { addressOf } from '../address.ts'
 import type { Input, Result } from '../commands.ts'
 import { VOLUME_KEY_PREFIX } from '../constants.ts'
 import type { Context, Job } from '../context.ts'
+import { recordDamage } from '../damage.ts'
 import { keyOf, parseManifest } from '../manifest.ts'
 import { pipeOver } from '../pipes.ts'
 import { backupsNamed, chooseBackup, isOfSubject, restoreBackup } from '../restore.ts'
@@ -40,13 +41,13 @@ export async function restore(
         'To do: choose a new name with --as, or remove it first',
     )
   }
-  return {
-    ...(await restoreBackup({ context, worker }, backup, {
-      ...job,
-      as,
-      isForeign: input.from !== undefined,
-    })),
-    backup,
+  const isForeign = input.from !== undefined
+  try {
+    const created = await restoreBackup({ context, worker }, backup, { ...job, as, isForeign })
+    return { ...created, backup }
+  } catch (error) {
+    if (!isForeign) await recordDamage(context, error, job)
+    throw error
   }
 }
 

@@ -1,13 +1,13 @@
 /** Handles the commands that do now what the schedule does at night. */
-import { ConflictError, UsageError } from '@mycelium/component'
+import { codeOf, ConflictError, UsageError } from '@mycelium/component'
 import type { Input, Result } from '../commands.ts'
 import type { Context, Job } from '../context.ts'
 import { readOverview } from '../describe.ts'
 import { hasDisk, keyOf } from '../manifest.ts'
 import { backupsNamed } from '../restore.ts'
-import { check, expire, repair } from '../run/maintain.ts'
+import { check, repair } from '../run/maintain.ts'
 import { testAll } from '../run/restore-test.ts'
-import { type Run, withRepository, withRunLock } from '../run/run.ts'
+import { recordUnopened, type Run, withRepository, withRunLock } from '../run/run.ts'
 import { saveAll } from '../run/save.ts'
 import { chooseSubject, listSubjects } from '../subjects.ts'
 
@@ -17,7 +17,11 @@ export async function runNow(
   job: Job,
 ): Promise<Result<'backup.run'>> {
   const isChosen = await choose(context, names, job)
-  await inRun(context, job, (run) => saveAll(run, isChosen))
+  await inRun(context, job, (run) => saveAll(run, isChosen)).catch(async (error: unknown) => {
+    if (codeOf(error).startsWith('ERR_BACKUP_'))
+      await recordUnopened(context, await context.store.target(job), error, job)
+    throw error
+  })
   return await readOverview(context, job)
 }
 
@@ -65,7 +69,6 @@ export async function removeBackups(
         `${name} still exists, so its newest backup stays. To do: name another with --id`,
       )
     for (const one of named) await worker.ask('remove', one)
-    await expire(run)
     run.onProgress('freeing their space')
     await worker.ask('prune', {})
     return { count: named.length }

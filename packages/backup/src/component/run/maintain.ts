@@ -71,7 +71,7 @@ export async function repair(run: Run, packs: readonly string[]): Promise<void> 
 const isImage = ({ name }: BackupInfo): boolean => name.startsWith(IMAGE_KEY_PREFIX)
 
 /** Removes the backups that retention does not keep, and the images that none needs any more. */
-export async function expire(run: Run): Promise<number> {
+async function expire(run: Run): Promise<number> {
   const { context, target, worker } = run
   const items = await context.store.items(target, run)
   const keep = items.flatMap(({ saved, tested }) => [saved?.id ?? [], tested?.id ?? []].flat())

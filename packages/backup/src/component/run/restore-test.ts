@@ -5,6 +5,7 @@ import { pause } from '@mycelium/interface/system'
 import { NETWORK_KEY, TEST_COPY } from '../constants.ts'
 import type { Context } from '../context.ts'
 import { create } from '../create.ts'
+import { recordDamage } from '../damage.ts'
 import { parseManifest } from '../manifest.ts'
 import { reportProgress } from '../progress.ts'
 import { contentOf } from '../restore.ts'
@@ -33,9 +34,11 @@ export async function testAll(run: Run, items: readonly Item[]): Promise<void> {
         tested: { id: saved.id, time: Math.floor(clock.unixMs()), summary },
         testFailure: undefined,
       }),
-      (error: unknown) => ({
-        testFailure: { ...failureOf(context, error), isSkipped: error instanceof SkippedError },
-      }),
+      async (error: unknown) => {
+        await recordDamage(context, error, run)
+        const isSkipped = error instanceof SkippedError
+        return { testFailure: { ...failureOf(context, error), isSkipped } }
+      },
     )
     // The next test, or the next run, tries again.
     await removeTestCopies(context, context.stopped).catch((error: unknown) =>

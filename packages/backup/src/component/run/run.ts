@@ -76,6 +76,19 @@ export async function withRepository<Result>(
   }
 }
 
+/** Records that nothing was saved, because this node cannot open the repository. */
+export async function recordUnopened(
+  context: Context,
+  target: Target,
+  error: unknown,
+  job: Job,
+): Promise<void> {
+  // A directory need not be mounted on the nodes that stand in.
+  if (target.node !== context.membership.node && target.url.startsWith('file:')) return
+  const saveFailure = failureOf(context, error)
+  await context.store.changeItem(target, NETWORK_KEY, { saveFailure }, job)
+}
+
 export function failureOf({ clock }: Context, error: unknown): Failure {
   return {
     time: Math.floor(clock.unixMs()),
