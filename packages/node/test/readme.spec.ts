@@ -268,5 +268,6 @@ it('the docs say which commands need the daemon running, and which need it stopp
   const named = (text: string): string[] =>
     [...text.matchAll(/`(.*?)`/g)].map(([, name = '']) => name)
   expect(named(daemon)).toEqual(wanting('daemon'))
-  expect(named(offline).toSorted()).toEqual(wanting('offline'))
+  // `recover` is no command of a node: it runs two of these.
+  expect(named(offline).toSorted()).toEqual([...wanting('offline'), 'recover'])
 })

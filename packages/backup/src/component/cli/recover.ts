@@ -42,7 +42,11 @@ export const recover: Action = async ([text = ''], options, context) => {
   await using repository = await openRepository(access.url, { ...access, signal })
   const { backups: all } = await repository.list({ signal })
   const backups =
-    until === undefined ? withoutFuture(all, Date.now()) : all.filter(({ time }) => time <= until)
+    until === undefined
+      ? [...Map.groupBy(all, ({ name }) => name).values()].flatMap((ofOne) =>
+          withoutFuture(ofOne, Date.now()),
+        )
+      : all.filter(({ time }) => time <= until)
   if (until === undefined && backups.length < all.length)
     context.note('warning: backups dated in the future are ignored. Check the clock, or give --at.')
   const last = backups.findLast(({ name }) => name === NETWORK_KEY)
