@@ -134,7 +134,7 @@ it('lists no backup if the target runs full, and the next one reuses its packs',
   const full = {
     code: 'ERR_BACKUP_TARGET',
     reason: 'full',
-    message: `the target ${folder} is full`,
+    message: `the target ${folder} is full. Free space there, or keep fewer backups`,
   }
   await expect(repository.save('web', disk)).rejects.toMatchObject(full)
   expect([files('snapshots/*'), files('locks/*')]).toEqual([[], []])
