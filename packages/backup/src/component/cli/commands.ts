@@ -109,7 +109,7 @@ function addRestore(program: Command, define: Define): void {
     define(
       program.command('restore'),
       'restore',
-      'Restore a project, a VM, a volume or single files from a backup',
+      'Restore a project, VM, volume or file from a backup',
     ),
   )
     .argument(...NAME)
@@ -124,7 +124,7 @@ function addRestore(program: Command, define: Define): void {
     define(
       program.command('recover'),
       'recover',
-      'Bring a lost network back from its backups, on a new machine',
+      'Bring a lost network back from its backups',
     ),
     'read the passphrase from this file (default: prompt)',
   )
