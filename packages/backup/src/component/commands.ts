@@ -122,7 +122,7 @@ export const BACKUP_COMMANDS = {
   },
   'snapshot.clone': {
     ...ADMINISTRATION,
-    summary: 'Copy a project, a VM or a volume, as it is or from a snapshot',
+    summary: 'Copy a project, VM or volume, or one of its snapshots',
     input: z.lazy(() => z.object({ name, as: name, snapshot: snapshotName.optional() })),
     output: created,
   },

@@ -3,6 +3,7 @@ import { codeOf, NotReadyError, withRemedy } from '@mycelium/component'
 import type { ProjectFingerprint } from '../../engine/fingerprint.ts'
 import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
+import { describeSettled } from '../describe.ts'
 import { withEngineRetries } from '../engine-access.ts'
 import type { PendingChange, ProjectRecord } from '../store.ts'
 import { deploymentOf, revertedDeployment } from './deployment.ts'
@@ -119,6 +120,7 @@ async function undo(
   const why = failures.join('; ')
   call.onProgress(`rolling back, as failure_action asks: ${why}`)
   const failed = await rollBack(context, await context.records.get(name, call), snapshot, call)
+  await describeSettled(context, await context.records.get(name, call), call)
   throw new NotReadyError(
     `the new version of ${name} has failed, and its file, images and data were rolled back: ${why}`,
     { fix: `correct it. To look at it: mycelium clone ${name} NEW --from ${failed.name}` },

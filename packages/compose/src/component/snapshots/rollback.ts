@@ -5,6 +5,7 @@ import type { Context } from '../context.ts'
 import { withReadyEngine } from '../engine-access.ts'
 import { checkStarted, guestOf } from '../guest.ts'
 import type { ProjectRecord } from '../store.ts'
+import { awaitBoot } from './await-boot.ts'
 import {
   deploymentOf,
   detailsOf,
@@ -34,7 +35,7 @@ export async function rollBack(
   if (earlier)
     await returnTo(context, record, earlier, { signal: AbortSignal.timeout(RETURN_MS_MAX) })
   if ((await guestOf(context, record, call)).state !== 'stopped')
-    await withReadyEngine(context, record, call, async () => {})
+    await awaitBoot(context, record, call)
   return undo
 }
 
