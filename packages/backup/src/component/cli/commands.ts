@@ -121,11 +121,7 @@ function addRestore(program: Command, define: Define): void {
     )
     .option('--to <path>', 'where --file puts it on this machine (default: its name)')
   withSecrets(
-    define(
-      program.command('recover'),
-      'recover',
-      'Bring a lost network back from its backups',
-    ),
+    define(program.command('recover'), 'recover', 'Bring a lost network back from its backups'),
     'read the passphrase from this file (default: prompt)',
   )
     .argument(...URL)
