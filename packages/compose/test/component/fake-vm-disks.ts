@@ -52,7 +52,7 @@ export class FakeVmDisks {
     if (vm === undefined) return []
     const settings = { name: vm.name, image: 'compose', belongsTo: vm.belongsTo }
     const flags = { isStopped: false, isIsolated: false, hasDisk: true }
-    return [vmTemplate.parse({ settings, imageDigest: '0'.repeat(64), ...flags })]
+    return [vmTemplate.parse({ id: vm.name, settings, imageDigest: '0'.repeat(64), ...flags })]
   }
 
   async createFrom({ settings, isIsolated }: VmTemplate, { fill }: DiskContent): Promise<void> {

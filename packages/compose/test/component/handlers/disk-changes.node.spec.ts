@@ -46,6 +46,7 @@ describe('--survive', () => {
     const { changes } = await kit.run('project.plan', input)
     expect(changes).toEqual([
       `--survive: from ${from} to ${to}; all services are down while the hosts copy ${copied}`,
+      ...([from, to].includes('memory') ? ['its snapshots are dropped'] : []),
       ...(lost ? [expect.stringContaining(`a host failure loses ${lost}`)] : []),
     ])
     expect(await kit.run('project.deploy', input)).toMatchObject({
