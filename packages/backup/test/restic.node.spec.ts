@@ -296,6 +296,11 @@ for (const [version, program, noRestic] of [
       const { folder, hooks, repository } = await newRepository()
       const restic = resticAt(program, { url: folder, env: { RESTIC_REPOSITORY: folder } })
       usePrograms(program, ...HELPERS)
+      // Other files share this process, and their handlers would take the SIGHUP as their end.
+      for (const listener of process.listeners('SIGHUP')) {
+        process.off('SIGHUP', listener)
+        onTestFinished(() => void process.on('SIGHUP', listener))
+      }
       let refusal: unknown
       hooks.before = async (path) => {
         if (!path.startsWith('snapshots')) return
