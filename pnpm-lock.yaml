@@ -282,6 +282,9 @@ importers:
         specifier: ^8.23.2
         version: 8.23.2
     devDependencies:
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       '@types/ws':
         specifier: 8.18.2
         version: 8.18.2
