@@ -4,7 +4,7 @@ import type { NodeId } from '@mycelium/interface'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { Fabric, FabricTransport, TransportInit } from '../src/index.ts'
 import { encodeFrame } from '../src/wire.ts'
-import { introduce, meshed, newFabric } from './kit/hosts.ts'
+import { meshed, newFabric } from './kit/hosts.ts'
 
 const started: Fabric[] = []
 
@@ -21,7 +21,11 @@ async function connected(
   const transports = fabrics.map((fabric, index) => fabric.transport('test', inits[index]))
   for (const transport of transports) transport.handle(async (_, message) => message)
   await Promise.all(fabrics.map((fabric) => fabric.start()))
-  introduce(fabrics)
+  // Only one node of each pair dials. If both did, one of the two connections would soon be closed,
+  // with any raw stream on it.
+  for (const [index, one] of fabrics.entries()) {
+    for (const other of fabrics.slice(index + 1)) one.learn(other.nodeId, other.addresses)
+  }
   await meshed(fabrics)
   return { fabrics, transports }
 }
