@@ -26,7 +26,7 @@ import {
 import { admissionConfiguration, serveAdmission } from '../src/operator/admission.ts'
 import { untilDown, untilReady } from '../src/operator/api-watch.ts'
 import { spreadClusterDns } from '../src/operator/cluster-dns.ts'
-import { fenceMachines } from '../src/operator/fencing.ts'
+import { checkNameIsFree, fenceMachines } from '../src/operator/fencing.ts'
 import { followIfServed } from '../src/operator/follow-if-served.ts'
 import { eventually, startApiServer } from './api-server.ts'
 import { VmTable } from './vm-table.ts'
@@ -220,6 +220,10 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
       )
     const isListed = async (node: string, name: string) => node !== 'gone' && node === name
     const end = new AbortController()
+    const checkName = (node: string, name: string) =>
+      checkNameIsFree(client, { node, name }, end.signal)
+    await checkName('gone', 'gone')
+    await expect(checkName('new', 'gone')).rejects.toThrow('the Node gone of a former machine')
     const fencing = fenceMachines(
       { client, logger, leases: leasesFor('self'), isListed },
       end.signal,
@@ -227,6 +231,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     ends.defer(() => (end.abort(), fencing))
     await stands(['alive', 'tough', 'witness'], ['dead'])
     expect(await namesIn('/api/v1/nodes')).toEqual(['alive', 'dead', 'witness'])
+    await checkName('new', 'gone')
     await hold('dead', 0)
     await alive.release()
     await stands(['tough', 'witness'], ['alive'])

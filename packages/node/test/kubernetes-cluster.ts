@@ -34,6 +34,7 @@ export class Cluster {
   typedOn: KubernetesMachine
   readonly #signal: AbortSignal
   readonly #startedAt = performance.now()
+  #images: string | undefined
 
   static async create(folder: string, signal: AbortSignal): Promise<Cluster> {
     return new Cluster((await createWire(4, signal)).places, folder, signal)
@@ -78,7 +79,12 @@ export class Cluster {
     const { token } = await this.typedOn.node.command('token.create', { nodeType: 'rhizomorph' })
     await this.outsider.node.join(token)
     this.outsider.node.up()
-    const images = makeImages(this.folder)
+    await this.enable(machines)
+  }
+
+  /** Enables Kubernetes on members of the network, and waits until their Nodes are ready. */
+  async enable(machines: readonly KubernetesMachine[]): Promise<void> {
+    const images = (this.#images ??= makeImages(this.folder))
     const since = performance.now()
     for (const { name, node, binaries } of machines) {
       const role = name === 'three' ? ['--agent'] : []
@@ -90,7 +96,8 @@ export class Cluster {
       await this.until(`Kubernetes runs on ${machine.name}`, () => this.mustRun(machine), since)
       await this.until('', () => machine.run([...CTR, 'images', 'import', images]))
     }
-    const areReady = () => this.kubectl('wait --for=condition=Ready node/one node/two node/three')
+    const nodes = machines.map(({ name }) => `node/${name}`)
+    const areReady = () => this.kubectl('wait --for=condition=Ready', ...nodes)
     await this.until('all Nodes are ready', areReady, since)
   }
 

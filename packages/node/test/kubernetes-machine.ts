@@ -123,6 +123,15 @@ export class KubernetesMachine {
     await this.node.failMachine()
   }
 
+  /** Loses the machine with all that it has stored, and boots a blank one of the same name. */
+  async replace(): Promise<void> {
+    await this.losePower()
+    await this.node.loseEverything()
+    fs.rmSync(join(this.#folder, 'lib'), { recursive: true, maxRetries: 10 })
+    fs.mkdirSync(join(this.#folder, 'lib'))
+    await this.boot()
+  }
+
   /** Runs a command on the machine, and returns its output. */
   async run(line: readonly string[], input = ''): Promise<string> {
     const [program = '', ...args] = [...this.#prefix, ...line]

@@ -1,6 +1,6 @@
-/** Runs programs/kubernetes.ts, the end-to-end test of a Kubernetes cluster. */
+/** Runs the end-to-end tests of a Kubernetes cluster, which are in programs/. */
 import { makeImage } from '@mycelium/vms'
-import { shortOrLong } from '@mycelium/test-support/long-form'
+import { IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
 import { it } from 'vitest'
 import { NO_STOCK_PROGRAMS } from '@mycelium/test-support/stock-programs'
 import { missingTools } from '@mycelium/test-support/system'
@@ -22,4 +22,12 @@ it.skipIf(NOT_TRIED)(
     await makeImage('redis', { signal })
     console.log(await runContained('kubernetes', signal, SERVICES))
   },
+)
+
+const ONLY_LONG = NOT_TRIED || (IS_LONG_FORM ? '' : ' (not tried: only in the long form)')
+
+it.skipIf(ONLY_LONG)(
+  `Kubernetes gets its objects and volumes back after all machines are lost${ONLY_LONG}`,
+  { timeout: 1_500_000 },
+  async ({ signal }) => console.log(await runContained('kubernetes-recovery', signal)),
 )

@@ -1,5 +1,6 @@
 /** The requests from agents to servers, which alone write the roster and hold the secrets. */
 import { ConflictError, NotReadyError } from '@mycelium/component'
+import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { within } from '@mycelium/interface/system'
@@ -104,6 +105,8 @@ export class PeerRpc {
 
   /** Adds a machine to the roster, and returns its index. Only a full node can do this. */
   async enter(applicant: Applicant, signal: AbortSignal): Promise<number> {
+    // After a recovery, no operator runs that would free the names of the lost machines.
+    await this.removeRevoked((await this.#roster.read({ signal }))?.machines ?? [], signal)
     return await this.#list(applicant.node, (now) => withMachine(now, applicant), signal)
   }
 
@@ -116,6 +119,13 @@ export class PeerRpc {
   /** Removes a machine from the roster. Only a full node can do this. */
   async removeMachine(node: string, signal: AbortSignal): Promise<void> {
     await this.#roster.change((now) => now && withoutMachine(now, node), { signal })
+  }
+
+  /** Removes those of the machines from the roster whose members are revoked. */
+  async removeRevoked(machines: readonly Machine[], signal: AbortSignal): Promise<void> {
+    const { state } = this.#context.membership
+    for (const { node } of machines)
+      if (state?.isNodeRevoked(publicKeyOf(node))) await this.removeMachine(node, signal)
   }
 
   async #list(

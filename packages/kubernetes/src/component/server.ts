@@ -14,6 +14,7 @@ import { addressOf, type Machine } from '../core/roster.ts'
 import { API_URL, type KeyPair, type Setup } from '../core/setup.ts'
 import { planStock } from '../core/stock.ts'
 import { admissionConfiguration, serveAdmission } from '../operator/admission.ts'
+import { checkNameIsFree } from '../operator/fencing.ts'
 import type { Ticket } from './peer-rpc.ts'
 import { findPrograms, canLowerOomScore, ownHosts } from './host.ts'
 import { operate } from './reconciler/operator.ts'
@@ -99,6 +100,12 @@ export class Server implements NodeRole {
     })
   }
 
+  /** Resolves when the kubelet may register. An agent gets no credentials before that. */
+  async untilNameIsFree(client: KubernetesClient, signal: AbortSignal): Promise<void> {
+    const { machine, retries } = this.#deps
+    await retries.retry('its name', signal, () => checkNameIsFree(client, machine, signal))
+  }
+
   async serve(client: KubernetesClient, signal: AbortSignal): Promise<void> {
     const { context, roster, retries } = this.#deps
     await using ends = new AsyncDisposableStack()
@@ -128,6 +135,7 @@ export class Server implements NodeRole {
   async #issue(machine: Machine, signal: AbortSignal): Promise<Ticket> {
     if (this.#api === undefined) throw new Error('its API server does not answer yet')
     const { client, ca } = this.#api
+    await checkNameIsFree(client, machine, signal)
     const secrets = await this.#readSecrets(signal)
     const { status } = await client.request<{ status: { token: string } }>(
       'POST',

@@ -1,6 +1,7 @@
 import type { FencingLease, FencingLeases } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
+import type { KubernetesClient } from '../client.ts'
 import { NODE_LABEL } from '../constants.ts'
 import { type BoundPod, isToMove, leasesOf, type Node, taintsAfter } from '../core/fence.ts'
 import { pathOf } from '../core/objects.ts'
@@ -37,11 +38,25 @@ export async function fenceMachines(deps: FencingDeps, signal: AbortSignal): Pro
   }
 }
 
+/**
+ * Rejects while the Node of this name is that of another member. A kubelet would adopt that Node
+ * without changing its label, and would not register again once the operator has deleted it.
+ */
+export async function checkNameIsFree(
+  client: KubernetesClient,
+  { node, name }: { readonly node: string; readonly name: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const found = await client.find<Node>(pathOfNode({ metadata: { name } }), { signal })
+  if (found && ![node, ''].includes(memberOf(found)))
+    throw new Error(`the Node ${name} of a former machine is not removed yet`)
+}
+
 const memberOf = ({ metadata }: Node): string => metadata.labels?.[NODE_LABEL] ?? ''
 
 /**
  * Fences or restores one Node.
- * @param hasTwin - its member has another Node, which the lease may be for
+ * @param hasOtherNode - its member has another Node, which the lease may be for
  */
 async function reconcile(
   deps: FencingDeps,

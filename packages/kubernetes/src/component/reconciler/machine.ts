@@ -219,7 +219,8 @@ export class RunningMachine {
     const tasks = [
       this.nodeRole.serve(client, signal),
       publishSpores(this.#deps, client, offer, signal),
-      feedNetwork(this.#deps, { client, network }, signal).then(() => {
+      feedNetwork(this.#deps, { client, network }, signal).then(async () => {
+        if (this.nodeRole instanceof Server) await this.nodeRole.untilNameIsFree(client, signal)
         if (!signal.aborted) this.state = 'running'
       }),
     ]

@@ -7,7 +7,6 @@ import type {
   VolumeSnapshot,
   VolumeSnapshotContent,
 } from '@mycelium/csi'
-import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { pause, within } from '@mycelium/interface/system'
 import type { KubernetesClient } from '../../client.ts'
@@ -75,12 +74,8 @@ async function operateUnderLease(
 /** Removes revoked members from the roster, including those that have no Node. */
 async function removeRevoked({ context, peers, roster }: NodeRoleDeps, signal: AbortSignal) {
   const init = { name: 'revoked machines', intervalMs: REVOKED_POLL_INTERVAL_MS, signal }
-  await new ReconcileLoop(context, init).run(async () => {
-    for (const { node } of roster.machines) {
-      if (!context.membership.state?.isNodeRevoked(publicKeyOf(node))) continue
-      await peers.removeMachine(node, signal).catch(() => {}) // the next poll retries
-    }
-  })
+  const loop = new ReconcileLoop(context, { ...init, failureLevel: 'debug' })
+  await loop.run(() => peers.removeRevoked(roster.machines, signal))
 }
 
 async function provision(
