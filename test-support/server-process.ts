@@ -2,8 +2,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
-import { createServer } from 'node:net'
-import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { vi } from 'vitest'
@@ -17,15 +15,6 @@ export function scratch(stack: Stack): string {
   const folder = mkdtempSync(join(tmpdir(), 'places-'))
   stack.defer(() => rmSync(folder, { recursive: true, force: true }))
   return folder
-}
-
-/** Finds free ports for servers that cannot choose their own. */
-export async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
-  await Promise.all(servers.map((server) => once(server, 'listening')))
-  const ports = servers.map((server) => (server.address() as AddressInfo).port)
-  await Promise.all(servers.map((server) => server[Symbol.asyncDispose]()))
-  return ports
 }
 
 interface ServerInit {

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { freePorts } from '@mycelium/test-support/server-process'
+import { freePorts } from '@mycelium/test-support/member-process'
 import { expect, it } from 'vitest'
 import { WebSocket } from 'ws'
 import { areNumbered } from '../../src/drill/numbered-bytes.ts'
