@@ -21,8 +21,15 @@ export async function prompt(question: string, { signal }: Asker): Promise<strin
   return undefined
 }
 
-/** Asks a question that Enter affirms. Anything other than a clear yes counts as no. */
-export async function confirm(question: string, asker: Asker): Promise<boolean> {
-  const answer = await prompt(`${question} [Y/n]`, asker)
-  return answer !== undefined && /^(?:y|yes|)$/i.test(answer)
+/**
+ * Asks a question. Enter counts as yes, unless the action is risky. Anything else but a clear yes
+ * counts as no.
+ */
+export async function confirm(
+  question: string,
+  asker: Asker,
+  { isRisky = false }: { readonly isRisky?: boolean } = {},
+): Promise<boolean> {
+  const answer = await prompt(`${question} ${isRisky ? '[y/N]' : '[Y/n]'}`, asker)
+  return answer === '' ? !isRisky : /^(?:y|yes)$/i.test(answer ?? '')
 }

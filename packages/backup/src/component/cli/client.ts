@@ -118,7 +118,7 @@ export async function agrees(
   context: CommandContext,
 ): Promise<boolean> {
   for (const line of lines) context.progress(context.typed(line))
-  if (yes || (await confirm('Continue?', context))) return true
+  if (yes || (await confirm('Continue?', context, { isRisky: true }))) return true
   context.note('Nothing was done. To go on without a question, give --yes.')
   return false
 }
