@@ -39,6 +39,12 @@ function untilSavedAfter(time: number): Promise<BackupOverview> {
   }, PATIENCE)
 }
 
+function untilRecovered(at: Machine): Promise<void> {
+  return vi.waitFor(async () => {
+    expect((await type('backup', at)).stdout).toContain('the recovery is complete')
+  }, PATIENCE)
+}
+
 /** Starts a daemon whose calendar is ahead by these days. */
 async function startAhead(machine: Machine, days: number): Promise<void> {
   const clock = createBoottimeClock()
@@ -268,12 +274,26 @@ describe('backups', { timeout: TEST_MS_MAX }, () => {
     await d.stop()
   })
 
+  it('of a network without disks are recovered, and reported as paused', async () => {
+    const [lost, next] = [new Machine(place, 'lost'), new Machine(place, 'next')]
+    await lost.found()
+    mkdirSync(place.path('empty'))
+    await run('backup to ~/empty --passphrase-file ~/secret', lost)
+    await run('backup run', lost)
+    await lost.stop()
+    await run('recover ~/empty --passphrase-file ~/secret --force', next)
+    await next.start()
+    await untilRecovered(next)
+    await next.stop()
+  })
+
   it.skipIf(ONLY_LONG)(`bring the network back a month later${ONLY_LONG}`, async () => {
     await a.stop()
     const c = new Machine(place, 'c')
     await run('recover ~/backups --passphrase-file ~/secret', c)
     await startAhead(c, 33)
     await vi.waitFor(() => c.use('data', 'read -P 3 0 64k'), { ...PATIENCE, timeout: 180_000 })
+    await untilRecovered(c)
     await run('propose policy tasks.liars 1', c)
     await qemuIo((await c.ask('volume.attach', { name: 'data' })).uri, 'read -P 2 1M 2M')
   })

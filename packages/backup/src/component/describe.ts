@@ -117,11 +117,12 @@ function repositoryProblems({ damage, maintenanceFailure }: Partial<Item>): Prob
 }
 
 function pauseProblems({ recovery }: Target): Problems {
-  if (recovery === undefined)
+  const complete = recovery ? 'the recovery is complete, but ' : ''
+  if (!recovery?.pending.length)
     return [
       {
         name: 'backup-paused',
-        message: 'nothing is backed up, because backups are paused',
+        message: `${complete}nothing is backed up, because backups are paused`,
         fix: 'mycelium backup resume',
       },
     ]

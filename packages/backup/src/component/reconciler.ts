@@ -39,7 +39,7 @@ export async function reconcile(context: Context): Promise<void> {
       (keys === idle.keys && clock.now() < idle.until)
     )
       return
-    if (target.recovery && target.node === membership.node) {
+    if (target.recovery?.pending.length && target.node === membership.node) {
       const isReady = ({ retryAt = 0 }: Pending): boolean => clock.unixMs() >= retryAt
       if (target.recovery.pending.some(isReady)) await continueRecovery(context, isReady, job)
       idle = { until: clock.now() + RECOVERY_RETRY_MS, keys }

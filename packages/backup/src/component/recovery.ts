@@ -100,11 +100,11 @@ async function attempt(run: Run, one: Pending): Promise<void> {
     logger.log('warn', 'not recovered yet', { name: one.key, why: rest.problem })
 }
 
-/** Replaces a pending entry, or removes it. The recovery ends with its last entry. */
+/** Replaces a pending entry, or removes it. The recovery is complete without entries. */
 async function record(run: Run, key: string, entry: Pending | undefined): Promise<void> {
   await run.context.store.changeTarget(({ recovery }) => {
     const rest = (recovery?.pending ?? []).flatMap((one) => (one.key === key ? (entry ?? []) : one))
-    return { recovery: recovery && rest.length > 0 ? { ...recovery, pending: rest } : undefined }
+    return { recovery: recovery && { ...recovery, pending: rest } }
   }, run)
 }
 

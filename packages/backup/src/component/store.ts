@@ -35,7 +35,10 @@ const target = z.looseObject({
   isPaused: z.boolean(),
   /** The last backups of things whose name another has taken. Retention leaves them alone. */
   keptIds: z.array(z.string()).optional(),
-  /** `networkId` is the id of the backup of the network's state from which `recover` began. */
+  /**
+   * Set from `recover` until backups are resumed. `networkId` is the id of the backup of the
+   * network's state from which it began.
+   */
   recovery: z.object({ networkId: z.string(), pending: z.array(pending) }).optional(),
 })
 

@@ -81,7 +81,8 @@ function inRun<Answer>(
   work: (run: Run) => Promise<Answer>,
 ): Promise<Answer> {
   return withRunLock(context, job, (target, held) => {
-    if (target.recovery) throw new ConflictError('a recovery is under way: see mycelium backup')
+    if (target.recovery?.pending.length)
+      throw new ConflictError('a recovery is under way: see mycelium backup')
     return withRepository(context, target, held, work)
   })
 }
