@@ -12,7 +12,7 @@ const layers = [
   ['endophyte'],
   ['vms'],
   ['compose', 'kubernetes'],
-  ['backup'],
+  ['backup', 'management'],
   ['drills'],
   ['node'],
 ]

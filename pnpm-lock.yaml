@@ -632,6 +632,34 @@ importers:
         specifier: 4.10.2
         version: 4.10.2
 
+  packages/management:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+      fast-check:
+        specifier: 4.10.2
+        version: 4.10.2
+
   packages/nbd:
     dependencies:
       '@mycelium/disk':
@@ -713,6 +741,9 @@ importers:
       '@mycelium/kubernetes':
         specifier: workspace:^
         version: link:../kubernetes
+      '@mycelium/management':
+        specifier: workspace:^
+        version: link:../management
       '@mycelium/ram':
         specifier: workspace:^
         version: link:../ram

@@ -32,6 +32,7 @@ const libraries = [
   'vms',
   'compose',
   'kubernetes',
+  'management',
   'drills',
 ].filter((name) => existsSync(`packages/${name}/src/index.ts`))
 

@@ -8,6 +8,7 @@ import { drillsComponent } from '@mycelium/drills'
 import { endpointsComponent } from '@mycelium/endpoints/component'
 import { etcdComponent } from '@mycelium/etcd/component'
 import { kubernetesComponent } from '@mycelium/kubernetes/component'
+import { managementComponents } from '@mycelium/management/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
 import {
   gossipComponent,
@@ -46,5 +47,6 @@ export const COMPONENTS: readonly Component[] = [
   projectsComponent,
   ...backupComponents,
   kubernetesComponent,
+  ...managementComponents,
   drillsComponent,
 ]
