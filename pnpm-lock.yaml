@@ -637,6 +637,9 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface

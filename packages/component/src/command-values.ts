@@ -56,6 +56,8 @@ export const member = z.lazy(() =>
      * is `alive` counts as `connected`, because its link is opened on demand.
      */
     gossip: z.enum(['alive', 'away', 'offline']).optional(),
+    /** How far the member's drain has come, if it is out of service. */
+    drain: z.string().optional(),
     /** True if the member's connection is still open, but it has not answered a check. */
     isSilent: z.boolean().optional(),
     rttMs: z.number().optional(),

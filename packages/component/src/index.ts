@@ -48,6 +48,15 @@ export {
   nothing,
   unixSeconds,
 } from './command-values.ts'
+export {
+  type Departure,
+  type DrainHooks,
+  type DrainState,
+  type Duty,
+  isDrained,
+  type Loss,
+  type Maintenance,
+} from './departure.ts'
 export { diskFault, type DiskFaultKind, isDiskFault } from './disk-faults.ts'
 export { examine, type Examined } from './complaint.ts'
 export {
@@ -111,6 +120,8 @@ export { makeOwnFolder, sweepOwnFolders, SWEPT_MAX } from './own-folder.ts'
 export {
   type Paths,
   type PathsInit,
+  REBOOT_UNIT,
+  rebootRequestIn,
   resolvePaths,
   SOCKET_BYTES_MAX,
   socketIn,

@@ -10,6 +10,7 @@ import type {
   NodeId,
   Random,
 } from '@mycelium/interface'
+import type { DrainHooks, DrainState } from './departure.ts'
 import type { MemberStatus } from './node-commands.ts'
 import type { Paths } from './paths.ts'
 import type { Trust } from './trust.ts'
@@ -75,10 +76,12 @@ export interface MeshControl extends Pick<Fabric, 'limitLinks' | 'isReachable'> 
   isVoter(): boolean
 }
 
-/** Whether a node takes work, and what work it has. */
-export interface Workload {
-  /** Returns false on a demoted light node. A component then offers nothing new. */
+/** Whether a node takes work, and what work it has. Its hooks call those of all components. */
+export interface Workload extends DrainHooks {
+  /** Returns false on a drained or demoted node. A component then offers nothing new. */
   takesWork(): boolean
+  /** Returns why a member, including this one, is out of service, if it is. */
+  drainOf?(node: NodeId): DrainState | undefined
   /** Returns the `work` of all running components. */
   work(): readonly string[]
   /** Returns the `fullNodeWork` of all running components. */

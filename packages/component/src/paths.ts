@@ -95,3 +95,11 @@ function userPaths(environment: PathsInit['environment']): Paths {
     socket: join(runtime ? join(runtime, 'mycelium') : dataFolder, 'mycelium.sock'),
   }
 }
+
+/** The name, without its suffix, of the systemd units with which root reboots for the daemon. */
+export const REBOOT_UNIT = 'mycelium-reboot'
+
+/** Returns the file by which the daemon asks {@link REBOOT_UNIT} for a reboot. */
+export function rebootRequestIn(dataFolder: string): string {
+  return join(dataFolder, 'reboot-request')
+}

@@ -2,6 +2,7 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandSpecs, Handlers } from './command-spec.ts'
 import type { Metric } from './core/metric.ts'
 import type { NodeNames } from './core/node-names.ts'
+import type { DrainHooks, Maintenance } from './departure.ts'
 import type { NodeDescription, Offer } from './node-context.ts'
 import type { Judge } from './trust.ts'
 
@@ -26,9 +27,8 @@ export interface Fault {
  * A component that runs in a daemon. Its checks, metrics and status may be read while it is
  * starting. It is disposed of even if it never started or its start failed.
  */
-export interface RunningComponent<
-  Specs extends CommandSpecs = CommandSpecs,
-> extends Partial<AsyncDisposable> {
+export interface RunningComponent<Specs extends CommandSpecs = CommandSpecs>
+  extends Partial<AsyncDisposable>, DrainHooks {
   readonly handlers: Handlers<Specs>
   /** What it adds to the context of the components that need it. */
   readonly provides?: object
@@ -37,6 +37,8 @@ export interface RunningComponent<
    * it should stop.
    */
   start?(run: { readonly signal: AbortSignal }): Promise<void> | void
+  /** Runs when the daemon is asked to stop, while all components still run. */
+  beforeStop?(): Promise<void>
   /**
    * Returns true while it has work that outlasts its commands, which keeps it from being stopped.
    */
@@ -80,6 +82,8 @@ export interface RunningComponent<
   readonly judge?: Judge
   /** Set only by the component that promotes and demotes light nodes. */
   readonly promotions?: Promotions
+  /** Set only by the component that drains machines. */
+  readonly maintenance?: Maintenance
 }
 
 /** Whether a light node takes new work, and why. */
@@ -160,4 +164,6 @@ export interface Management {
    * Reports whether any key has the prefix, after each change to such a key, until the node stops.
    */
   watch(prefix: string, changed: (areThere: boolean) => void): void
+  /** Reads whether any key has the prefix now. Unlike `watch`, it never lags. */
+  hasRecords?(prefix: string, options: AbortOptions): Promise<boolean>
 }

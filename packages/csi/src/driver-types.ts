@@ -17,6 +17,8 @@ export interface NodePlugin extends AsyncDisposable {
   start(): Promise<void>
   /** Returns why the plugin is not registered with the kubelet, or no `trouble` if it is. */
   status(): { readonly trouble: string | undefined }
+  /** Lists the volumes that are staged on this machine. */
+  staged?(): Promise<readonly string[]>
   /** Stops serving. Mounted volumes stay mounted. */
   stop(): Promise<void>
   /**

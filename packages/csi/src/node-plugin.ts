@@ -57,6 +57,10 @@ export class KubeletPlugin implements NodePlugin {
     return { trouble: this.#trouble }
   }
 
+  staged(): Promise<readonly string[]> {
+    return this.#mounts.list()
+  }
+
   stop(): Promise<void> {
     return this.#serial.run(async () => {
       await this.#servers?.disposeAsync()

@@ -3,4 +3,5 @@
  *
  * @packageDocumentation
  */
-export {}
+export { type HeldDuty, type Verdict, whatIsLost } from './core/losses.ts'
+export type { Turn } from './core/turn.ts'

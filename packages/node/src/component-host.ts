@@ -4,7 +4,9 @@ import {
   type ComponentStatus,
   type Discovery,
   type Fault,
+  isDrained,
   type Judge,
+  type Maintenance,
   type Management,
   type Naming,
   NotReadyError,
@@ -36,7 +38,15 @@ const POLL_INTERVAL_MS = 500
 export class ComponentHost implements AsyncDisposable, JudgeSource {
   readonly trust: Trust = trustBy(this)
   readonly workload: Workload = {
-    takesWork: () => this.promotions?.takesWork() ?? true,
+    takesWork: () => (this.promotions?.takesWork() ?? true) && !isDrained(this.maintenance?.own),
+    drainOf: (node) => this.maintenance?.drainOf(node),
+    beforeLeaving: (departure, options) =>
+      this.#askAll(options, async (one) => await one.beforeLeaving?.(departure, options)),
+    drain: async (departure, options) => {
+      await this.#askAll(options, async (one) => void (await one.drain?.(departure, options)))
+    },
+    resume: (departure, options) =>
+      this.#askAll(options, async (one) => await one.resume?.(departure, options)),
     work: () => this.#listAll('work'),
     fullNodeWork: () => this.#listAll('fullNodeWork'),
   }
@@ -69,6 +79,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
 
   get promotions(): Promotions | undefined {
     return this.#slots.find(({ running }) => running?.promotions)?.running?.promotions
+  }
+
+  get maintenance(): Maintenance | undefined {
+    return this.#slots.find(({ running }) => running?.maintenance)?.running?.maintenance
   }
 
   get judge(): Judge | undefined {
@@ -206,6 +220,12 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     return (await Promise.all(asked)).flat()
   }
 
+  /** Lets the components prepare for the end of the daemon. Never rejects. */
+  async beforeStop(): Promise<void> {
+    const on = this.#slots.filter(({ phase }) => phase === 'on')
+    await Promise.allSettled(on.map(async ({ running }) => await running?.beforeStop?.()))
+  }
+
   partners(): readonly NodeId[] {
     return this.#slots.flatMap(
       (slot) => this.#callHook(slot, 'partners', (one) => one.partners?.()) ?? [],
@@ -228,6 +248,25 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     this.#begun.resolve()
     this.#cancel()
     for (const slot of this.#slots.toReversed()) await slot.end()
+  }
+
+  /**
+   * Asks each component that runs or has records, and rejects with the first failure once all have
+   * answered. A component that is still to start must not be taken for one with nothing to say.
+   */
+  async #askAll<Item>(
+    options: AbortOptions,
+    ask: (running: RunningComponent) => Promise<readonly Item[] | undefined>,
+  ): Promise<readonly Item[]> {
+    const asked = this.#slots.map(async (slot) => {
+      const { records } = slot.component
+      if (slot.phase === 'on' && slot.running) return (await ask(slot.running)) ?? []
+      const isDue =
+        slot.running ?? (records && (await this.management?.hasRecords?.(records, options)))
+      return isDue ? ((await this.#use(slot, ask)) ?? []) : []
+    })
+    await Promise.allSettled(asked)
+    return (await Promise.all(asked)).flat()
   }
 
   #listAll(hook: 'work' | 'fullNodeWork'): readonly string[] {

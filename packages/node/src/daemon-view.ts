@@ -186,6 +186,7 @@ export class DaemonView {
       const clockAheadMs = clocks.get(node)
       const { points, rank } = components.trust.standingOf(node)
       const promotion = seen?.nodeType === 'rhizomorph' && promotions?.get(node)
+      const drain = components.maintenance?.describe(node)
       return {
         node,
         ...this.#nameOf(node),
@@ -199,6 +200,7 @@ export class DaemonView {
         ...(points !== undefined && { trust: points }),
         ...(rank === 'barred' && { isBarred: true }),
         ...(promotion && { promotion }),
+        ...(drain !== undefined && { drain }),
         addresses: isSelf ? [...fabric.addresses] : [...addresses],
         message: connectionInWords(state, peer, isSelf) + clockNoteOf(clockAheadMs),
       }

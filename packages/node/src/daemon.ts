@@ -226,6 +226,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    if (!this.#ends.disposed) await this.running?.components.beforeStop()
     await this.#ends.disposeAsync()
   }
 

@@ -42,6 +42,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'leave',
     'revoke',
   ],
+  'Maintenance:': ['drain', 'resume', 'reboot'],
   'Shared state:': ['kv', 'members', 'lease', 'etcd'],
   'Governance:': ['propose', 'approve', 'reject', 'decisions', 'trust', 'evidence'],
   'Operations:': [
@@ -114,6 +115,11 @@ const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['Use a directory that both machines mount from a NAS', 'witness add /mnt/nas/garden'],
     ['Use a WebDAV server', 'witness add davs://nas.example/garden --login-file login.txt'],
   ],
+  drain: [
+    ['Show what switching off nuc-1 would take and lose', 'drain nuc-1 --plan'],
+    ['Drain one of two machines', 'drain nuc-1 --accept standby'],
+  ],
+  reboot: [['Reboot at night after system updates', 'reboot --when-needed 03:00-05:00']],
   propose: [
     ['Require at least two replicas of each volume', 'propose policy volumes.copies 2'],
     ['Let a quorum of full nodes decide on membership', 'propose policy membership quorum'],

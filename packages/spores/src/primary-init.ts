@@ -29,6 +29,11 @@ export interface PrimaryDeps {
    */
   readonly hasDiskFault?: (node: NodeId) => boolean
   /**
+   * Returns whether a node is about to be switched off. It hands over if it leads, and gives its
+   * vote to a learner if there is one.
+   */
+  readonly isDrained?: (node: NodeId) => boolean
+  /**
    * Probes another node's machine. With it, an election starts 250 ms after the leader's machine
    * has failed. Without it, that takes the election timeout unless the connection ends.
    */

@@ -222,7 +222,8 @@ class NodePrimary implements Primary {
     }
     const hasDiskFault = (node: NodeId): boolean =>
       (node === raft.self && this.#isLogMissing) || this.#deps.hasDiskFault?.(node) === true
-    const more = { probe, hasDiskFault, watchMachine: this.#deps.watchMachine, ...third }
+    const { watchMachine, isDrained } = this.#deps
+    const more = { probe, hasDiskFault, watchMachine, isDrained, ...third }
     const replica = new Replica(
       { clock, random, logger, raft, leases, loop: this.#loop, policy, log, ...more },
       {

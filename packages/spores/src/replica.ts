@@ -59,6 +59,8 @@ export interface ReplicaDeps {
   readonly probe?: LeaderSpacesPorts['probe']
   /** Returns whether a node's disk is faulty, according to a check or the node's own report. */
   readonly hasDiskFault?: (node: NodeId) => boolean
+  /** Returns whether a node is about to be switched off. */
+  readonly isDrained?: ((node: NodeId) => boolean) | undefined
   /** If absent, only timeouts and ended connections reveal that a machine is down. */
   readonly watchMachine?: WatchMachine | undefined
   /**
@@ -171,14 +173,14 @@ export class Replica implements LocalServer, AsyncDisposable {
     { group, votersMax, replaceAfterMs }: ReplicaInit,
     spaces: LeaderSpaces,
   ): LeaderMembership {
-    const { logger } = this.#deps
+    const { logger, isDrained } = this.#deps
     const { state, witnesses } = this
     const status = (): GroupStatus => this.#status()
     const admits = spaces.admits.bind(spaces)
     const isFaulty = (node: NodeId): boolean => this.isFaulty(node)
     const items = (prefix: string): ReturnType<typeof itemsOf> => itemsOf(state, prefix)
     return new LeaderMembership(
-      { group, state, witnesses, status, admits, isFaulty, items },
+      { group, state, witnesses, status, admits, isFaulty, isDrained, items },
       {
         change: (change, why) => {
           logger.log('info', 'changing the Raft members', { why, changes: change.changes })

@@ -1,6 +1,7 @@
 import type { RunningComponent } from '@mycelium/component'
 import type { Commands } from './commands.ts'
 import type { Context } from './context.ts'
+import { clusterDuties } from './drain.ts'
 import { kubernetesHandlers } from './handlers.ts'
 import { MachineManager } from './machine-manager.ts'
 
@@ -13,6 +14,10 @@ export function createKubernetes(context: Context): RunningComponent<Commands> {
     isBusy: () => local.enabled !== undefined,
     irreplaceable: async () =>
       local.enabled ? [`the machine ${local.enabled.name} of Kubernetes`] : [],
+    beforeLeaving: async ({ node, scope }, options) => {
+      const occupancy = scope === 'machine' && (await local.machine?.occupancy(options))
+      return occupancy ? clusterDuties(node, local.roster.machines, occupancy) : []
+    },
     offers: () => local.machine?.offers ?? [],
     [Symbol.asyncDispose]: () => local[Symbol.asyncDispose](),
   }

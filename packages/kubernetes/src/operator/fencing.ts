@@ -3,6 +3,7 @@ import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import type { KubernetesClient } from '../client.ts'
 import { NODE_LABEL } from '../constants.ts'
+import { podsOn } from '../core/eviction.ts'
 import { type BoundPod, isToMove, leasesOf, type Node, taintsAfter } from '../core/fence.ts'
 import { pathOf } from '../core/objects.ts'
 import { followLogged, type OperatorDeps } from './reconciler.ts'
@@ -144,8 +145,7 @@ async function podsToMove(
   name: string,
   signal: AbortSignal,
 ): Promise<BoundPod[]> {
-  const path = `/api/v1/pods?fieldSelector=${encodeURIComponent(`spec.nodeName=${name}`)}`
-  const { items } = await client.request<{ items: BoundPod[] }>('GET', path, { signal })
+  const { items } = await client.request<{ items: BoundPod[] }>('GET', podsOn(name), { signal })
   return items.filter(isToMove)
 }
 

@@ -158,8 +158,9 @@ async function showNodes(options: NodeOptions, context: CommandContext): Promise
 
 function stateLabel(
   state: MemberStatus['state'],
-  { gossip, isSilent }: Pick<MemberStatus, 'gossip' | 'isSilent'>,
+  { gossip, isSilent, drain }: Pick<MemberStatus, 'gossip' | 'isSilent' | 'drain'>,
 ): string {
+  if (state === 'away' && drain !== undefined) return 'off'
   if (isSilent) return 'silent'
   if (state === 'away') return gossip === 'offline' ? gossip : 'unreachable'
   return gossip === 'alive' ? gossip : state
@@ -182,7 +183,7 @@ function renderMembers(
     ...ifTrust(`${rest.trust ?? ''} ${rest.isBarred ? 'barred' : ''}`.trim()),
     stateLabel(state, rest),
     rttMs === undefined ? '' : `${rttMs.toFixed(1)} ms`,
-    rest.message + promotionNoteOf(rest),
+    rest.message + promotionNoteOf(rest) + (rest.drain ? `, ${rest.drain}` : ''),
   ])
   return renderTable(
     ['NODE', ...ifIds('ID'), 'TYPE', 'AUTHORITY', ...ifTrust('TRUST'), 'STATE', 'RTT', 'MESSAGE'],

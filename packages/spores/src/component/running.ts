@@ -1,4 +1,4 @@
-import type { RunningComponent, SharedState } from '@mycelium/component'
+import type { DrainHooks, RunningComponent, SharedState } from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
 import type { Primary, WithKeySpaces } from '../primary.ts'
 import type { Registry } from '../registry.ts'
@@ -34,6 +34,21 @@ export interface WithRegistry {
   readonly registry: () => Registry | undefined
 }
 
+function drainHooksOf(primary: Primary): DrainHooks {
+  return {
+    beforeLeaving: async (departure, options) => {
+      if (departure.scope !== 'network') return []
+      const { voteDuties } = await import('./drain.ts')
+      return voteDuties(await primary.members(options), primary.status(), departure)
+    },
+    resume: async (departure, options) => {
+      if (departure.scope !== 'network') return []
+      const { voteWaits } = await import('./drain.ts')
+      return voteWaits(await primary.members(options), primary.status(), departure)
+    },
+  }
+}
+
 export function createState(
   context: StateContext,
   config: StateConfig,
@@ -58,6 +73,7 @@ export function createState(
       listLeases: () => leaseList(part),
       askState: (ask) => askState(primary, ask),
     } satisfies PrimaryState & WithKeySpaces & WithRegistry,
+    ...drainHooksOf(primary),
     checks: () => [checkOf(primary.status())],
     faults: () => faultsOf(primary.status(), context.membership.node),
     metrics: () => metricsOf(primary.status()),
@@ -84,6 +100,8 @@ export function createState(
       offer: (offers) => directory.offer(offers),
       nodes: () => part.registry?.nodes ?? [],
       watch: (prefix, changed) => part.watch(prefix, changed),
+      hasRecords: async (prefix, options) =>
+        (await primary.state.range({ prefix }, { ...options, limit: 1 })).items.length > 0,
     },
     [Symbol.asyncDispose]: async () => {
       await directory[Symbol.asyncDispose]()

@@ -1,4 +1,4 @@
-import type { NodeContext } from '@mycelium/component'
+import { isDrained, type NodeContext } from '@mycelium/component'
 import { authorityIdsOf, createCrypto, type NetworkId, publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
@@ -57,6 +57,7 @@ export class StateManager implements AsyncDisposable {
         logger,
         transports: { ...transports, leases: this.leaseDoor },
         hasDiskFault: (node) => deps.hasDiskFault?.(node) ?? false,
+        isDrained: (node) => isDrained(deps.workload?.drainOf?.(node)),
         watchMachine: (...watch) => deps.links.watchMachine(...watch),
         third: { signer: deps.signer, crypto, network: network.id, places },
         policy: createWritePolicy({

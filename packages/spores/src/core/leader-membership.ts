@@ -42,6 +42,8 @@ export interface MembersDeps {
    * @default no
    */
   isFaulty?(node: NodeId): boolean
+  /** Returns whether a node is about to be switched off. */
+  readonly isDrained?: ((node: NodeId) => boolean) | undefined
   readonly group: string
   status(): GroupStatus
   /** Returns the locally applied records under a prefix. */
@@ -167,6 +169,7 @@ export class LeaderMembership {
         ...(member && member.match > 0 && { lag: Math.max(0, lastIndex - member.match) }),
         uptimeMs: fresh?.uptimeMs ?? 0,
         ...(pin && { pin }),
+        ...(this.#deps.isDrained?.(node) && { isDrained: true }),
       }
     })
   }

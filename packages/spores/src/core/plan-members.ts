@@ -41,6 +41,8 @@ export interface Replica {
   readonly lag?: number
   readonly uptimeMs: number
   readonly pin?: Pin
+  /** True if its machine is about to go off. It then neither leads nor votes, if others can. */
+  readonly isDrained?: boolean
 }
 
 export interface PlanInput {
@@ -64,7 +66,16 @@ export type Plan =
 /** Returns the next change, if one is due. There is none during a joint configuration. */
 export function planMembers(input: PlanInput): Plan | undefined {
   if (input.membership.votersOutgoing.length > 0) return undefined
-  return dropLearner(input) ?? addLearner(input) ?? formPair(input) ?? changeMachines(input)
+  const plan = dropLearner(input) ?? addLearner(input) ?? formPair(input) ?? changeMachines(input)
+  return plan ?? handOverIfDrained(input)
+}
+
+function handOverIfDrained({ self, replicas, membership }: PlanInput): Plan | undefined {
+  if (!replicas.some(({ raftId, isDrained }) => raftId === self && isDrained)) return undefined
+  const to = replicas.find(
+    (one) => membership.voters.includes(one.raftId) && !one.isDrained && isReady(one),
+  )
+  return to && { type: 'hand-over', to: to.raftId }
 }
 
 /** Returns the replica with which the leader would share a witness: the only other eligible one. */
@@ -195,10 +206,14 @@ function changeVoters(input: PlanInput): Plan | undefined {
   const isLost = ({ isSuperseded, silentSince }: Replica): boolean =>
     isSuperseded || (silentSince !== undefined && now - silentSince >= replaceAfterMs)
   const lost = wantedVoters.filter(isLost).sort(byFitness)
-  const stays = wantedVoters.filter((one) => !isLost(one)).sort(byFitness)
+  const present = wantedVoters.filter((one) => !isLost(one)).sort(byFitness)
+  const stays = present.filter(({ isDrained }) => !isDrained)
   // Drop the leader last of all, because each change of leader delays clients.
   stays.sort((one, other) => Number(other.raftId === self) - Number(one.raftId === self))
-  const next = chosen({ preferred: [...stays, ...ready, ...lost], stays, wanted })
+  const spare = ready.filter(({ isDrained }) => !isDrained)
+  // A drained machine votes only if no other can.
+  const drained = [...present, ...ready].filter(({ isDrained }) => isDrained)
+  const next = chosen({ preferred: [...stays, ...spare, ...drained, ...lost], stays, wanted })
   return stepTo({ input, voters, next, self })
 }
 
@@ -213,7 +228,7 @@ function chosen({
   readonly wanted: number
 }): readonly Replica[] {
   const pinned = preferred.filter(
-    ({ pin, isActive, isSuperseded }) => pin === 'voter' && isActive && !isSuperseded,
+    (one) => one.pin === 'voter' && one.isActive && !one.isSuperseded && !one.isDrained,
   )
   const rest = preferred.filter((one) => !pinned.includes(one))
   const all = [...pinned, ...rest]

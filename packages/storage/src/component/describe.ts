@@ -1,3 +1,4 @@
+import type { Workload } from '@mycelium/component'
 import { type CheckedCopy, type CheckedRecord, fallbacksOf, isAnswering } from '../core/findings.ts'
 import type { WaitReason } from '../core/owner-state.ts'
 import { type CopyState, isInSync } from '../core/record.ts'
@@ -10,6 +11,7 @@ import { renderBehind, renderSize } from './sizes.ts'
 import type { LeaseState } from './lease-state.ts'
 
 type Facts = Omit<VolumeView, 'state' | 'message'>
+type DrainOf = NonNullable<Workload['drainOf']>
 
 const WAITS: Readonly<Record<WaitReason, string>> = {
   full: 'writes wait because a disk is full. To do: free space on the nodes with its replicas',
@@ -40,6 +42,7 @@ export function describeVolume(
   }: VolumeDefinition,
   { record, holder, isUsed, isOpening, dataPath, waitsFor }: LeaseState & PeerResponse<'use'>,
   replicas: Pick<ReplicaChecks, 'checked'>,
+  drainOf: DrainOf = () => undefined,
 ): VolumeView {
   const checked = record && replicas.checked({ id, record })
   const facts = {
@@ -67,7 +70,7 @@ export function describeVolume(
       ...(copy.behind && !isInSync(copy) && { behind: copy.behind }),
     })),
   }
-  const [state, message] = judge(facts, checked)
+  const [state, message] = judge(facts, checked, drainOf)
   if (record === undefined || state === 'unavailable') return { ...facts, state, message }
   if (isFilling) {
     const remedy = `if that was cut off: mycelium volume delete ${name}`
@@ -79,7 +82,11 @@ export function describeVolume(
   return { ...facts, state, message }
 }
 
-function judge(facts: Facts, record: CheckedRecord | undefined): [VolumeView['state'], string] {
+function judge(
+  facts: Facts,
+  record: CheckedRecord | undefined,
+  drainOf: DrainOf,
+): [VolumeView['state'], string] {
   const { name, copiesWanted, waitsFor, scrub } = facts
   if (record === undefined)
     return [
@@ -97,7 +104,13 @@ function judge(facts: Facts, record: CheckedRecord | undefined): [VolumeView['st
     ]
   }
   const { copies } = record
-  const troubles = copies.filter(({ isLeaving }) => !isLeaving).flatMap(troublesOf)
+  const troubles = copies
+    .filter(({ isLeaving }) => !isLeaving)
+    .flatMap((copy) =>
+      copy.finding === 'away' && drainOf(copy.node)
+        ? [`${copy.node} is drained and off`]
+        : troublesOf(copy),
+    )
   if (troubles.length > 0)
     return [
       'degraded',

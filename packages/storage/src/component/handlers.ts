@@ -353,7 +353,7 @@ export class Handlers implements Volumes {
         : undefined
     const use = said ?? { ...openVolumes.useOf(id), isUsed: holder !== undefined }
     await checking
-    return describeVolume(volume, { ...leaseState, ...use }, replicas)
+    return describeVolume(volume, { ...leaseState, ...use }, replicas, this.#deps.members.drainOf)
   }
 
   #check({ copies, on = [], allow = [] }: VolumeChange, copiesMin: number): void {

@@ -1,6 +1,8 @@
 import { statfs } from 'node:fs/promises'
 import { availableParallelism, loadavg } from 'node:os'
 import {
+  type DrainState,
+  isDrained,
   isReachable,
   type MemberStatus,
   type NodeContext,
@@ -59,12 +61,18 @@ export class Members {
   }
 
   get offer(): Offer {
-    const { zone } = this.#config
+    const { zone, volumeCopies } = this.#config
+    // A machine that will return keeps its replicas. Its figures say that it takes no new ones.
+    const state = this.drainOf(this.#deps.membership.node)
+    const keepsCopies = isDrained(state) && state !== 'for-good' ? volumeCopies : this.#takesCopies
     return {
       service: SERVICE,
-      details: { ...(zone !== '' && { zone: [zone] }), copies: [String(this.#takesCopies)] },
+      details: { ...(zone !== '' && { zone: [zone] }), copies: [String(keepsCopies)] },
     }
   }
+
+  /** Returns why a node is out of service, if it is. */
+  readonly drainOf = (node: NodeId): DrainState | undefined => this.#deps.workload?.drainOf?.(node)
 
   get authorities(): readonly NodeId[] {
     return this.#deps.membership.status().network?.authorities ?? []

@@ -90,13 +90,14 @@ export class Reconciler {
 
   /** The volume's status, from cached data only. */
   get view(): VolumeView | undefined {
-    const { openVolumes, replicas } = this.#deps
+    const { openVolumes, replicas, members } = this.#deps
     return (
       this.#leaseState &&
       describeVolume(
         this.volume,
         { ...this.#leaseState, ...openVolumes.useOf(this.volume.id) },
         this.#isMonitoring ? replicas : { checked: (volume) => replicas.assumed(volume) },
+        members.drainOf,
       )
     )
   }
@@ -192,7 +193,14 @@ export class Reconciler {
     const limitMs = this.#config.volumeReplaceSeconds * 1_000
     const answers = (node: NodeId): boolean =>
       record.copies.every((copy) => copy.node !== node || isAnswering(copy))
-    const overdue = this.#outages.overdue(record, answers, { now: clock.now(), limitMs })
+    const late = this.#outages.overdue(record, answers, { now: clock.now(), limitMs })
+    const overdue = record.copies
+      .map(({ node }) => ({ node, state: members.drainOf(node) }))
+      .filter(
+        ({ node, state }) =>
+          state === 'for-good' || (late.includes(node) && state !== 'maintenance'),
+      )
+      .map(({ node }) => node)
     const isAuthority = members.authorities.includes(self)
     const able = isAuthority ? members.maintainers.filter(answers) : []
     const maintenance =

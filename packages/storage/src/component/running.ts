@@ -1,4 +1,5 @@
-import type { Fault, RunningComponent } from '@mycelium/component'
+import type { Departure, DrainHooks, Fault, RunningComponent } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
 import { Mirror } from '@mycelium/spores'
 import { StorageClosedError } from '../errors.ts'
 import type { VOLUME_COMMANDS } from './commands.ts'
@@ -113,6 +114,19 @@ function providedBy(lazy: LazyManager): VolumesOfNode {
   }
 }
 
+/** Returns the hooks of a drain. They start no engine in a network without volumes. */
+function drainHooksOf({ state }: VolumeManagerDeps, lazy: LazyManager): DrainHooks {
+  const applies = async ({ scope }: Departure, options: AbortOptions): Promise<boolean> =>
+    scope === 'network' &&
+    (await state.range({ prefix: VOLUMES_PREFIX }, { ...options, limit: 1 })).items.length > 0
+  return {
+    beforeLeaving: async (...given) =>
+      (await applies(...given)) ? await lazy.use((manager) => manager.dutiesOf(...given)) : [],
+    resume: async (...given) =>
+      (await applies(...given)) ? await lazy.use((manager) => manager.waitsOf(...given)) : [],
+  }
+}
+
 export function createVolumes(
   context: VolumeManagerDeps,
   config: VolumesConfig,
@@ -151,6 +165,7 @@ export function createVolumes(
       lazy.isWanted ? await lazy.use(({ handlers }) => handlers.irreplaceable({})) : [],
     lostWith: async (node, options) =>
       lazy.isWanted ? await lazy.use(({ handlers }) => handlers.lostWith(node, options)) : [],
+    ...drainHooksOf(context, lazy),
     work: () =>
       (lazy.manager?.views ?? [])
         .filter(({ copies }) => copies.some(({ node }) => node === context.membership.node))

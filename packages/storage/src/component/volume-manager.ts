@@ -1,6 +1,13 @@
 import { join } from 'node:path'
-import { type Fault, type NodeContext, type Offer, ReconcileLoop } from '@mycelium/component'
-import type { NodeId } from '@mycelium/interface'
+import {
+  type Departure,
+  type Duty,
+  type Fault,
+  type NodeContext,
+  type Offer,
+  ReconcileLoop,
+} from '@mycelium/component'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PrimaryState } from '@mycelium/spores/component'
@@ -8,6 +15,7 @@ import { createEmbeddedEngine, type EmbeddedEngine } from '../embedded-engine.ts
 import { StorageClosedError } from '../errors.ts'
 import { type PeerResponse, PeerRpc, type PeerRequest } from './peer-rpc.ts'
 import type { VolumeView } from './commands.ts'
+import { replicaWaits, volumeDuties } from './drain.ts'
 import { VolumeStore } from './store.ts'
 import type { HandlersDeps } from './deps.ts'
 import { Handlers } from './handlers.ts'
@@ -157,6 +165,18 @@ export class VolumeManager implements AsyncDisposable {
         : []),
       ...replicaFaults(troubles, folder),
     ]
+  }
+
+  async dutiesOf(
+    departure: Departure,
+    { signal = this.#stop.signal }: AbortOptions,
+  ): Promise<Duty[]> {
+    const volumes = await this.handlers.list({ signal })
+    return await volumeDuties(this.#deps.members, volumes, departure, signal)
+  }
+
+  async waitsOf(departure: Departure, options: AbortOptions): Promise<string[]> {
+    return replicaWaits(await this.handlers.list(options), departure)
   }
 
   async refresh(): Promise<void> {

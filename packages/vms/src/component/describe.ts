@@ -130,7 +130,10 @@ export function standbysIn({ record, active }: VmView): readonly NodeId[] {
  * Returns the in-sync standbys that have the VM's files. None counts while the active host lacks a
  * file, because the standby then has the only copy.
  */
-function standbysWithFiles(now: VmView, candidates: readonly KnownHost[]): readonly NodeId[] {
+export function standbysWithFiles(
+  now: VmView,
+  candidates: readonly KnownHost[],
+): readonly NodeId[] {
   if (lacksFiles(now.active, candidates)) return []
   return standbysIn(now).filter((node) => !lacksFiles(node, candidates))
 }

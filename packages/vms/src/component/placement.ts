@@ -1,4 +1,4 @@
-import type { KnownOffer, Trust } from '@mycelium/component'
+import { isDrained, type KnownOffer, type Trust, type Workload } from '@mycelium/component'
 import type { Fabric } from '@mycelium/fabric'
 import type { Clock, NodeId } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
@@ -6,6 +6,7 @@ import { abilitiesIn, readsVersion } from './abilities.ts'
 import { GATEWAY_SERVICE, VMS_SERVICE } from '../constants.ts'
 import { planVmHosts } from '../core/plan-vm-hosts.ts'
 import type { VmDefinition } from './definition.ts'
+import { drainedLast, mayBeOff, standbysWanted } from './drained-hosts.ts'
 import { dependsOnActive, judgeHosts, type KnownHost, TOO_OLD } from './fit-hosts.ts'
 import { reportIn } from './health/file-reports.ts'
 import { type Holders, hostCandidates, readHolders } from './host-candidates.ts'
@@ -14,8 +15,11 @@ import { refusalIn } from './failed-starts.ts'
 /** How long the lease holders are cached, since hosts may be planned many times a second. */
 const HOLDERS_MS = 5_000
 
+const DRAINED = { isDemoted: true, isDrained: true } as const
+
 export interface PlacementDeps extends Pick<PrimaryState, 'directory' | 'listLeases'> {
   readonly clock: Clock
+  readonly workload?: Pick<Workload, 'drainOf'>
   readonly trust: Pick<Trust, 'standingOf'>
   readonly fabric: Pick<Fabric, 'nodeId' | 'roundTripMs' | 'checkPeers'>
   /** Returns the reachable nodes' offers for a service. */
@@ -43,7 +47,19 @@ export class Placement {
   ): Promise<readonly NodeId[]> {
     const active = await this.#deps.activeOf(definition.name)
     const candidates = await this.candidates(definition)
-    return planVmHosts({ ...definition, lost, candidates, ...(active && { active }) })
+    const wish = this.withDrains(definition, lost)
+    const hosts = planVmHosts({ ...definition, ...wish, candidates, ...(active && { active }) })
+    return drainedLast({ ...definition, hosts: [...hosts] }, this.#deps.workload)
+  }
+
+  /** Returns the hosts, the number of standbys and the lost hosts, given the drains. */
+  withDrains(vm: VmDefinition, lost: ReadonlySet<NodeId> = new Set()) {
+    const { workload } = this.#deps
+    return {
+      hosts: drainedLast(vm, workload),
+      backups: standbysWanted(vm, workload),
+      lost: new Set([...lost].filter((node) => !mayBeOff(node, vm, workload))),
+    }
   }
 
   /**
@@ -108,6 +124,7 @@ export class Placement {
       ...(outdated.some(({ node }) => node === host.node) && { unfit: TOO_OLD }),
       rank: trust.standingOf(host.node).rank,
       ...(demoted.some(({ node }) => node === host.node) && { isDemoted: true }),
+      ...(isDrained(this.#deps.workload?.drainOf?.(host.node)) && DRAINED),
     }))
   }
 

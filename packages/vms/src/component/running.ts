@@ -4,6 +4,7 @@ import { resume, vmConvertAndChange } from './conversion/converter.ts'
 import { createConversions } from './conversion/running.ts'
 import type { VM_COMMANDS } from './commands.ts'
 import { vmMetrics } from '../core/vm-figures.ts'
+import { drainHooksOf } from './drain/running.ts'
 import { vmCreate, vmPlan } from './handlers/create.ts'
 import { PrivatePorts } from './gateway/private-ports.ts'
 import { reachVm } from './reach-vm.ts'
@@ -71,6 +72,7 @@ export function createVms(
       'vm.verify': handler(vmVerify),
       'vm.delete': handler(vmDelete),
     },
+    ...drainHooksOf({ vms, workload: context.workload }),
     provides: { vms, connectVm, vmDisks: snapshots.vmDisks },
     isBusy: () => vms.hasWork || config.gateway !== '',
     work: () =>

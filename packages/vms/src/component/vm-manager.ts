@@ -354,6 +354,7 @@ export class VmManager implements AsyncDisposable {
         view: (name) => this.leases.view(name),
         ask: ({ name, hosts }) => this.survey.ask(name, hosts),
         plan: (definition, lost) => this.placement.plan(definition, lost),
+        withDrains: (definition, lost) => this.placement.withDrains(definition, lost),
         unfitFor: (definition) => this.placement.unfitFor(definition),
         canBoot: (definition) => this.health.canBoot(definition),
         gatewaysOf: (definition) => this.#gatewaysOf(definition),

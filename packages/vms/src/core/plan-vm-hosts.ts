@@ -20,6 +20,8 @@ export interface HostCandidate {
   readonly rank?: 'trusted' | 'unproven' | 'barred'
   /** True for a demoted light node. It keeps the VMs that it hosts. */
   readonly isDemoted?: boolean
+  /** True if it counts as demoted because it is drained. */
+  readonly isDrained?: boolean
   /** The round trip to the planning node in ms, if it has been measured. */
   readonly rttMs?: number
   /** Why it cannot take over the guest. It is absent if it can. */
@@ -86,9 +88,11 @@ export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
 }
 
 /** Returns why a node cannot become a new host of the VM, apart from memory. */
-export function whyNotNew({ node, unfit, rank, isDemoted }: HostCandidate): string | undefined {
+export function whyNotNew(candidate: HostCandidate): string | undefined {
+  const { node, unfit, rank, isDemoted, isDrained } = candidate
   if (unfit !== undefined) return unfit
   if (rank === 'barred') return `it is barred: see mycelium trust ${node}`
+  if (isDrained) return `it is drained: see mycelium resume ${node}`
   return isDemoted ? `it is demoted: see mycelium node promote ${node}` : undefined
 }
 

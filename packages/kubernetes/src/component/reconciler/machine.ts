@@ -2,15 +2,18 @@ import { setMaxListeners } from 'node:events'
 import type { PodNetwork, RuntimeInit } from '@mycelium/cni'
 import type { Offer } from '@mycelium/component'
 import type { NodePlugin } from '@mycelium/csi'
-import type { FencingLease } from '@mycelium/interface'
+import type { AbortOptions, FencingLease } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
+import type { KubernetesClient } from '../../client.ts'
 import { API_PORT, KUBELET_PORT, POD_RANGE, SERVICE_RANGE } from '../../constants.ts'
-import { leasesOf } from '../../core/fence.ts'
+import { podsOn } from '../../core/eviction.ts'
+import { type BoundPod, leasesOf } from '../../core/fence.ts'
 import { cniFoldersOf } from '../../core/stock.ts'
 import { Agent } from '../agent.ts'
 import type { Status } from '../commands.ts'
+import type { Occupancy } from '../drain.ts'
 import { Retries } from '../retries.ts'
 import { bareCluster, feedMachines, feedNetwork, publishSpores } from '../watchers.ts'
 import { Server } from '../server.ts'
@@ -47,6 +50,7 @@ export class RunningMachine {
   /** The volume plugin starts before the other parts, which may never start. */
   #plugin: NodePlugin | undefined
   #supervisor: SupervisorLink | undefined
+  #client: KubernetesClient | undefined
   #failure: string | undefined
   #isLeaving = false
   #isExposed: boolean
@@ -85,6 +89,15 @@ export class RunningMachine {
   async expose(isExposed: boolean): Promise<void> {
     this.#isExposed = isExposed
     await this.#parts?.network.closePorts(isExposed ? [KUBELET_PORT] : [KUBELET_PORT, API_PORT])
+  }
+
+  /** Returns the pods and volumes that are on this machine now. */
+  async occupancy(options: AbortOptions): Promise<Occupancy> {
+    const path = podsOn(this.#deps.machine.name)
+    const list = await this.#client
+      ?.request<{ items: BoundPod[] }>('GET', path, options)
+      .catch(() => options.signal?.throwIfAborted())
+    return { pods: list?.items, volumes: (await this.#plugin?.staged?.()) ?? [] }
   }
 
   /** Detaches. The programs keep running until the lease expires or the next daemon adopts them. */
@@ -177,7 +190,7 @@ export class RunningMachine {
       if (!signal.aborted) throw error
     } finally {
       clearInterval(timer)
-      this.#supervisor = undefined
+      this.#supervisor = this.#client = undefined
     }
     if (this.#isLeaving) {
       await supervisor.end()
@@ -215,6 +228,7 @@ export class RunningMachine {
 
   async #serve({ network }: Parts, signal: AbortSignal): Promise<void> {
     using client = await this.nodeRole.connect(signal)
+    this.#client = client
     const offer = (offers: readonly Offer[]): void => void (this.offers = offers)
     const tasks = [
       this.nodeRole.serve(client, signal),

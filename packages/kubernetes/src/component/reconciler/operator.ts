@@ -1,5 +1,5 @@
 /** The operator: the cluster-wide controllers, which run on one server at a time. */
-import { ReconcileLoop } from '@mycelium/component'
+import { isDrained, ReconcileLoop } from '@mycelium/component'
 import type {
   PersistentVolume,
   PersistentVolumeClaim,
@@ -15,6 +15,7 @@ import { tendEndomycetes } from '../../operator/endomycetes.ts'
 import { followIfServed } from '../../operator/follow-if-served.ts'
 import { untilDown, untilReady } from '../../operator/api-watch.ts'
 import { spreadClusterDns } from '../../operator/cluster-dns.ts'
+import { drainMachines } from '../../operator/draining.ts'
 import { fenceMachines } from '../../operator/fencing.ts'
 import { followLogged } from '../../operator/reconciler.ts'
 import { coalesce } from '../coalesce.ts'
@@ -57,10 +58,12 @@ async function operateUnderLease(
     const { machines = [] } = (await roster.read({ signal })) ?? {}
     return machines.some((one) => one.node === node && one.name === name)
   }
+  const isOut = (node: string): boolean => isDrained(context.workload?.drainOf?.(node as NodeId))
   await Promise.allSettled([
     untilDown(client, DOWN_MS, signal).then(() => down.abort(new Error('its API server is down'))),
     removeRevoked(deps, signal),
     fenceMachines({ client, logger, leases, isListed }, signal),
+    drainMachines({ client, logger, isDrained: isOut }, signal),
     tendEndomycetes({ client, logger }, { signal }),
     reconcileEndophytes({ client, logger, call: context.call }, signal),
     provision(deps, client, signal),

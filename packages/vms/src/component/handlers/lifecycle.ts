@@ -230,7 +230,7 @@ export async function vmMigrate(
   const target = (to as NodeId | undefined) ?? standbysIn(now)[0]
   if (target === active) throw new ConflictError(`${name} runs there already`)
   // Without standbys, the repair loop would remove the extra host before the guest got there.
-  if (target === undefined || backups === 0) {
+  if (target === undefined || (backups === 0 && !hosts.includes(target))) {
     const copy = `add a standby: mycelium vm protect ${name} --standbys 1`
     throw new NotReadyError(`${name} has no standby in sync`, {
       fix: backups === 0 ? copy : 'name one with --to, or wait',

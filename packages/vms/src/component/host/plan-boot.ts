@@ -24,7 +24,8 @@ export async function planBoot(vms: VmManager, vm: VmDefinition): Promise<Partia
   // they reach its volume.
   const hasHost = known.some(({ node }) => vm.hosts.includes(node))
   const isMoved = !hasHost && isUsable(await vms.volumes.show(vm))
-  const plan = planPlatform(known, wishes, { ...vm, lost: new Set(isMoved ? vm.hosts : []) })
+  const wish = { ...vm, ...vms.placement.withDrains(vm), lost: new Set(isMoved ? vm.hosts : []) }
+  const plan = planPlatform(known, wishes, wish)
   const version = versionOf({ ...vm, ...plan?.platform })
   return { ...plan?.platform, version, hosts: [...(plan ?? vm).hosts] }
 }

@@ -1,4 +1,10 @@
-import { type Fault, type NodeContext, type Offer, ReconcileLoop } from '@mycelium/component'
+import {
+  type Fault,
+  isDrained,
+  type NodeContext,
+  type Offer,
+  ReconcileLoop,
+} from '@mycelium/component'
 import {
   type LanLink,
   type OpenPort,
@@ -6,7 +12,7 @@ import {
   type PublishedPort,
   whyNoVirtualIp,
 } from '@mycelium/gateway'
-import type { MonotonicMs } from '@mycelium/interface'
+import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { VM_TTL_MS } from '../commands.ts'
@@ -225,7 +231,8 @@ export class Publisher implements AsyncDisposable {
   }
 
   #dutiesIn(pool: Pool, tried: Tried, all: readonly Served[], planAt: number): Contest[] {
-    const { clock, directory, membership } = this.#deps
+    const { clock, directory, membership, workload } = this.#deps
+    const isOut = (node: NodeId): boolean => isDrained(workload?.drainOf?.(node))
     const { links, link, why: whyPorts, at } = tried
     if (!link || (whyPorts && clock.now() < at + DEFER_MS)) return []
     const equals = gatewaysWith(directory, pool, abilityOf(tried))
@@ -239,8 +246,11 @@ export class Publisher implements AsyncDisposable {
       const others = equals
         .filter((node) => node !== membership.node)
         .filter((node) => vms.every((one) => one.definition.gateways.includes(node)))
-        .map((node) => cutOffAt(directory, node))
-      if (this.#cutOff.yields(slot, others)) return []
+      const cutOff = others.map((node) => cutOffAt(directory, node))
+      if (this.#cutOff.yields(slot, cutOff)) return []
+      const isHeir = (node: NodeId): boolean =>
+        !isOut(node) && !cutOffAt(directory, node).includes(slot)
+      if (isOut(membership.node) && others.some(isHeir)) return []
       const isOwn = links.some((one) => hostOf(one.address) === slot)
       const names = new Map(vms.map(({ vm }) => [vm, namesIn(this.#deps, vm)]))
       const relays = whyPorts ? vms.flatMap((one) => this.#relaysOf(one, hostOf(link.address))) : []

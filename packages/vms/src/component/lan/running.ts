@@ -1,6 +1,7 @@
 import { NotReadyError, type RunningComponent } from '@mycelium/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { HOUSE_COMMANDS } from './commands.ts'
+import { addressDuties } from './duties.ts'
 import { lanHandlers } from './handlers.ts'
 import { type LanDeps, Publisher } from './publisher.ts'
 import { StoredPlan } from './store.ts'
@@ -11,6 +12,12 @@ export function createLan(deps: LanDeps): RunningComponent<typeof HOUSE_COMMANDS
   const ends = new AsyncDisposableStack()
   const stop = new AbortController()
   let publisher: Publisher | undefined
+  const handlers = lanHandlers({
+    ...deps,
+    stored,
+    stopped: stop.signal,
+    publisher: () => publisher,
+  })
   return {
     start: () => {
       const forget = deps.vms.own.whenOpen((gateway) => {
@@ -20,7 +27,11 @@ export function createLan(deps: LanDeps): RunningComponent<typeof HOUSE_COMMANDS
       })
       stop.signal.addEventListener('abort', forget)
     },
-    handlers: lanHandlers({ ...deps, stored, stopped: stop.signal, publisher: () => publisher }),
+    handlers,
+    beforeLeaving: async (departure, options) =>
+      departure.scope === 'network'
+        ? addressDuties((await handlers['house.list']({}, options)).vms, departure)
+        : [],
     faults: () => publisher?.faults ?? [],
     offers: () => publisher?.offers ?? [],
     [Symbol.asyncDispose]: async () => {

@@ -28,6 +28,11 @@ export interface HostRepairDeps {
   readonly ask: (definition: VmDefinition) => Promise<readonly (Holding | undefined)[]>
   /** Returns the nodes that should host a VM, avoiding the lost ones. */
   readonly plan: (definition: VmDefinition, lost: ReadonlySet<NodeId>) => Promise<readonly NodeId[]>
+  /** Returns the number of standbys to plan for and the hosts to replace, given the drains. */
+  readonly withDrains?: (
+    definition: VmDefinition,
+    lost: ReadonlySet<NodeId>,
+  ) => { readonly backups: number; readonly lost: ReadonlySet<NodeId> }
   /** Returns the nodes that cannot take over a VM. */
   readonly unfitFor: (definition: VmDefinition) => Promise<ReadonlySet<NodeId>>
   /** Returns true if no node runs the VM and this node has a complete copy of its disk. */
@@ -145,9 +150,13 @@ export class HostRepair implements AsyncDisposable {
     isPollDue: boolean,
   ): Promise<void> {
     const { view, plan, change, logger, unfitFor, canBoot, self } = this.#deps
-    const { name, hosts, backups } = definition
+    const { name, hosts } = definition
+    const { backups, lost: gone } = this.#deps.withDrains?.(definition, lost) ?? {
+      ...definition,
+      lost,
+    }
     const unfit = isPollDue ? await unfitFor(definition) : new Set()
-    const mayStay = (node: NodeId): boolean => !lost.has(node) && !unfit.has(node)
+    const mayStay = (node: NodeId): boolean => !gone.has(node) && !unfit.has(node)
     if (hosts.length === backups + 1 && hosts.every(mayStay)) return
     const { active, record } = await view(name)
     // A standby that is not known yet is taking over the memory. A VM on a volume can boot

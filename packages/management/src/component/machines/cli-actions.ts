@@ -1,0 +1,176 @@
+/** What `drain`, `resume` and `reboot` do on the command line: plan, ask, begin and follow. */
+import { setTimeout } from 'node:timers/promises'
+import {
+  clientOf,
+  codeOf,
+  ConflictError,
+  EXIT_CONFLICT,
+  EXIT_OK,
+  NotReadyError,
+  UsageError,
+} from '@mycelium/component'
+import { type CommandContext, confirm, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { unaccepted } from '../../core/drain-steps.ts'
+import { MACHINE_COMMANDS, type Overview, type Plan } from './commands.ts'
+import { describeDrain, describePlan } from './describe.ts'
+
+const POLL_INTERVAL_MS = 250
+
+export interface Options extends NodeOptions {
+  readonly plan?: true
+  readonly accept?: readonly string[]
+  readonly yes?: true
+  readonly forGood?: true
+  readonly force?: true
+  readonly all?: true
+  readonly whenNeeded?: string
+  readonly cancel?: true
+  /** How long the command follows the work, in seconds. */
+  readonly timeout?: number
+}
+
+type Action = (
+  node: string | undefined,
+  options: Options,
+  context: CommandContext,
+) => Promise<number>
+type Begin = (input: { readonly accept: string[]; readonly isPlan: boolean }) => Promise<Plan>
+
+const call = clientOf(MACHINE_COMMANDS)
+const via = (options: Options, { signal }: CommandContext) => ({ paths: pathsOf(options), signal })
+
+export const drain: Action = async (node = '', options, context) => {
+  const begin: Begin = (input) =>
+    call('machines.drain', { ...input, node, isForGood: options.forGood }, via(options, context))
+  const begun = await beginIfAgreed('drain', begin, options, context)
+  if (typeof begun === 'number') return begun
+  const [id = node] = begun.machines.map((one) => one.node)
+  const overview = await follow(`${id} must not be switched off yet`, options, context, (now) => {
+    const own = now.drains.find((one) => one.node === id)
+    if (own?.purpose === 'drain' && own.phase !== 'resuming')
+      return own.phase === 'drained' ? undefined : own.waits.map(waiting)
+    throw new ConflictError(`${id} was resumed meanwhile, and must not be switched off`)
+  })
+  context.result('mycelium.drain/1', overview, () => [
+    `${id} may be switched off.`,
+    context.typed(
+      overview.turn?.node === id
+        ? `When it is back: mycelium resume ${id}`
+        : `To remove it from the network, run on it: mycelium leave`,
+    ),
+  ])
+  return EXIT_OK
+}
+
+export const resume: Action = async (given = '', options, context) => {
+  const input = { node: given, force: options.force }
+  const { node } = await call('machines.resume', input, via(options, context))
+  const overview = await follow(`${node} is not back yet`, options, context, (now) => {
+    const own = now.drains.find((one) => one.node === node)
+    if (own && own.phase !== 'resuming') throw new ConflictError(`${node} is being drained again`)
+    return own?.waits.map(waiting)
+  })
+  context.result('mycelium.resume/1', overview, () => [`${node} is back in service.`])
+  return EXIT_OK
+}
+
+export const reboot: Action = async (node, options, context) => {
+  const { all, whenNeeded, cancel } = options
+  if ([node, all, whenNeeded, cancel].filter((one) => one !== undefined).length !== 1)
+    throw new UsageError('reboot needs exactly one of NODE, --all, --when-needed and --cancel')
+  if (cancel) {
+    if (options.plan) throw new UsageError('--cancel has no plan: leave out --plan')
+    await call('machines.cancel-reboots', {}, via(options, context))
+    context.result('mycelium.reboot/1', {}, () => ['No further reboot begins.'])
+    return EXIT_OK
+  }
+  const window = whenNeeded === undefined ? undefined : windowOf(whenNeeded)
+  const begin: Begin = (input) =>
+    call('machines.reboot', { ...input, node, window }, via(options, context))
+  const begun = await beginIfAgreed('reboot', begin, options, context)
+  if (typeof begun === 'number') return begun
+  if (window) {
+    context.result('mycelium.reboot/1', { window }, () => [
+      `Needed reboots begin between ${window.from} and ${window.to} (${window.timeZone}).`,
+    ])
+    return EXIT_OK
+  }
+  const overview = await follow('the reboots are not finished', options, context, rebootLines)
+  context.result('mycelium.reboot/1', overview, () => ['No reboot is left to do.'])
+  return EXIT_OK
+}
+
+function rebootLines({ drains, queue, rebootWaits }: Overview): readonly string[] | undefined {
+  const now = drains.find(({ purpose }) => purpose === 'reboot')
+  if (now) return [`${now.node} is ${describeDrain(now)}`, ...now.waits.map(waiting)]
+  return queue.length > 0 ? rebootWaits.map(waiting) : undefined
+}
+
+function windowOf(text: string): NonNullable<Overview['window']> {
+  const [, from, to] = /^(\d\d:\d\d)-(\d\d:\d\d)$/.exec(text) ?? []
+  if (from === undefined || to === undefined)
+    throw new UsageError('--when-needed must be two times of day, such as 03:00-05:00')
+  return { from, to, timeZone: new Intl.DateTimeFormat().resolvedOptions().timeZone }
+}
+
+const waiting = (cause: string): string => `waiting for ${cause}`
+
+/** Shows the plan, and begins if its losses are accepted. Returns an exit code if it does not. */
+async function beginIfAgreed(
+  verb: string,
+  begin: Begin,
+  options: Options,
+  context: CommandContext,
+): Promise<Plan | number> {
+  const accept = [...(options.accept ?? [])]
+  const plan = await begin({ accept, isPlan: true })
+  const lines = describePlan(plan).map((line) => context.typed(line))
+  if (options.plan) {
+    context.result(`mycelium.${verb}-plan/1`, plan, () => lines)
+    return EXIT_OK
+  }
+  const open = unaccepted(
+    plan.machines.flatMap(({ losses }) => losses),
+    accept,
+  )
+  // Otherwise the daemon refuses, and names the flag.
+  if (open.every(({ isBrief }) => isBrief)) {
+    for (const line of lines) context.progress(line)
+    const isAsked = open.length > 0 && !options.yes && process.stdin.isTTY
+    if (isAsked && !(await confirm('Continue?', context))) return EXIT_CONFLICT
+    if (isAsked || options.yes) accept.push(...new Set(open.map(({ name }) => name)))
+  } else if (options.yes) {
+    accept.push(...new Set(open.flatMap(({ name, isBrief }) => (isBrief ? name : []))))
+  }
+  return await begin({ accept, isPlan: false })
+}
+
+/**
+ * Prints each new line of `pending` until that returns undefined. The work does not depend on it.
+ * @param unfinished - what the error says at the time limit
+ */
+async function follow(
+  unfinished: string,
+  options: Options,
+  context: CommandContext,
+  pending: (now: Overview) => readonly string[] | undefined,
+): Promise<Overview> {
+  const endMs = performance.now() + (options.timeout ?? Infinity) * 1_000
+  for (let shown: readonly string[] = []; ;) {
+    const now = await call('machines.show', {}, via(options, context)).catch((error: unknown) => {
+      if (codeOf(error) !== 'ERR_NODE_NOT_READY' && codeOf(error) !== 'ERR_KV_UNAVAILABLE')
+        throw error
+      return undefined
+    })
+    const lines = now ? pending(now) : [waiting('a majority of the voters')]
+    if (lines === undefined && now) return now
+    for (const line of lines ?? []) if (!shown.includes(line)) context.progress(context.typed(line))
+    shown = lines ?? []
+    if (performance.now() >= endMs) {
+      throw new NotReadyError([unfinished, ...shown].join('; '), {
+        fix: 'the work goes on; mycelium status shows how far it is',
+      })
+    }
+    await setTimeout(POLL_INTERVAL_MS, undefined, { signal: context.signal })
+  }
+}

@@ -1,0 +1,51 @@
+import { type AddCommand, addNodeOptions, integer } from '@mycelium/component/cli'
+import type { Command } from 'commander'
+import type { Options } from './cli-actions.ts'
+import { MACHINE_COMMANDS } from './commands.ts'
+
+/** Adds `mycelium drain`, `resume` and `reboot`. */
+export const addMachines: AddCommand = (program, act) => {
+  const add = (
+    verb: 'drain' | 'resume' | 'reboot',
+    describe: (command: Command) => Command,
+  ): void => {
+    const command = program.command(verb).description(MACHINE_COMMANDS[`machines.${verb}`].summary)
+    describe(command).option(
+      '--timeout <seconds>',
+      'stop waiting after this time',
+      integer(0, 86_400),
+    )
+    addNodeOptions(command).action(
+      act(async (options: Options, context) => {
+        const actions = await import('./cli-actions.ts')
+        return await actions[verb](command.args[0], options, context)
+      }),
+    )
+  }
+  const planned = (command: Command): Command =>
+    command
+      .option('--plan', 'only show what would happen')
+      .option('--accept <losses>', 'accept these losses, such as standby,mount', split)
+      .option('-y, --yes', 'accept that guests boot again')
+  add('drain', (command) =>
+    planned(command.argument('<node>', 'name or ID of the machine')).option(
+      '--for-good',
+      'also move its replicas and disks, because it will not return',
+    ),
+  )
+  add('resume', (command) =>
+    command
+      .argument('<node>', 'name or ID of the machine')
+      .option('--force', 'end the drain at once, and bring nothing back'),
+  )
+  add('reboot', (command) =>
+    planned(command.argument('[node]', 'name or ID of the machine'))
+      .option('--all', 'reboot all full and light nodes')
+      .option('--when-needed <from-to>', 'reboot at this time of day when a system asks for it')
+      .option('--cancel', 'forget --when-needed, and the reboots that have not begun'),
+  )
+}
+
+function split(text: string, before: readonly string[] = []): readonly string[] {
+  return [...before, ...text.split(',')]
+}

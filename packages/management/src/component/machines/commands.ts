@@ -1,0 +1,106 @@
+import { type CommandSpecs, nameOfNode, nodeId, nothing } from '@mycelium/component'
+import * as z from 'zod'
+
+const lines = z.lazy(() => z.array(z.string()))
+/** The names of accepted losses. */
+const accept = z.lazy(() =>
+  z
+    .array(z.string().regex(/^[a-z]{1,32}$/, 'must be the name of a loss, such as standby'))
+    .max(16)
+    .default([]),
+)
+export const loss = z.lazy(() =>
+  z.object({
+    name: z.string(),
+    message: z.string(),
+    fix: z.string().optional(),
+    isBrief: z.boolean().optional(),
+  }),
+)
+const time = z.lazy(() =>
+  z.string().regex(/^(?:[01]\d|2[0-3]):[0-5]\d$/, 'must be a time of day, such as 03:00'),
+)
+const window = z.lazy(() => z.object({ from: time, to: time, timeZone: z.string().max(64) }))
+/** With `isPlan`, a command changes nothing. Otherwise it refuses a loss that is not accepted. */
+const isPlan = z.lazy(() => z.boolean().default(false))
+
+/** What each machine's departure loses, and what has to happen before it. */
+const plan = z.lazy(() =>
+  z.object({
+    machines: z.array(
+      z.object({ node: nodeId, name: nameOfNode, losses: z.array(loss), steps: lines }),
+    ),
+  }),
+)
+export type Plan = z.output<typeof plan>
+
+const overview = z.lazy(() =>
+  z.object({
+    turn: z.object({ node: nodeId, name: nameOfNode, purpose: z.string() }).optional(),
+    drains: z.array(
+      z.object({
+        node: nodeId,
+        name: nameOfNode,
+        purpose: z.enum(['drain', 'reboot', 'shutdown']),
+        phase: z.enum(['draining', 'drained', 'resuming']),
+        isForGood: z.boolean(),
+        waits: lines,
+      }),
+    ),
+    /** The machines that are still to reboot, and why the first does not begin. */
+    queue: z.array(nodeId),
+    rebootWaits: lines,
+    window: window.optional(),
+  }),
+)
+export type Overview = z.output<typeof overview>
+
+const CHANGE = { authority: 'admin', where: 'daemon', isAudited: true, silenceMs: 120_000 } as const
+
+/** The commands that drain and reboot machines. They return once the work is recorded. */
+export const MACHINE_COMMANDS = {
+  'machines.show': {
+    summary: 'Show which machines are drained, and what their drains wait for',
+    authority: 'read',
+    where: 'daemon',
+    silenceMs: 60_000,
+    input: nothing,
+    output: overview,
+  },
+  'machines.drain': {
+    ...CHANGE,
+    summary: 'Move all work off a machine, so that it can be switched off',
+    auditedFields: ['node', 'isForGood', 'accept', 'isPlan'],
+    input: z.lazy(() =>
+      z.object({ node: nodeId, isForGood: z.boolean().default(false), accept, isPlan }),
+    ),
+    output: plan,
+  },
+  'machines.resume': {
+    ...CHANGE,
+    summary: 'Put a drained machine back into service',
+    auditedFields: ['node', 'force'],
+    /** `force` ends the drain at once, and brings nothing back. */
+    input: z.lazy(() => z.object({ node: nodeId, force: z.boolean().default(false) })),
+    output: z.lazy(() => z.object({ node: nodeId, name: nameOfNode })),
+  },
+  'machines.reboot': {
+    ...CHANGE,
+    summary: 'Drain and reboot machines, one at a time',
+    auditedFields: ['node', 'accept', 'isPlan'],
+    /**
+     * Without `node`, it concerns all full and light nodes. With `window`, each reboots in that
+     * time of day whenever its system asks for it.
+     */
+    input: z.lazy(() =>
+      z.object({ node: nodeId.optional(), window: window.optional(), accept, isPlan }),
+    ),
+    output: plan,
+  },
+  'machines.cancel-reboots': {
+    ...CHANGE,
+    summary: 'Forget the reboots that have not begun, and the time for needed ones',
+    input: nothing,
+    output: nothing,
+  },
+} as const satisfies CommandSpecs

@@ -1,0 +1,33 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import * as z from 'zod'
+import { addMachines } from './cli.ts'
+import { MACHINE_COMMANDS } from './commands.ts'
+
+interface Fields {
+  readonly managers?: string
+  readonly maintenance?: readonly string[]
+}
+
+/** The component that takes machines out of service and back, one at a time. */
+export const machinesComponent: Component = defineComponent({
+  name: 'machines',
+  needs: ['state'],
+  // A full node may ask at any time what this machine's departure would lose.
+  starts: 'always',
+  commands: MACHINE_COMMANDS,
+  cli: addMachines,
+  status: {
+    fields: { managers: z.string().optional(), maintenance: z.array(z.string()).optional() },
+    lines: ({ managers, maintenance = [] }: Fields) => [
+      ...(managers === undefined ? [] : [['managers', managers] as const]),
+      ...maintenance.map((text) => ['upkeep', text] as const),
+    ],
+  },
+  words: {
+    sentences: {
+      'a drain has advanced': ({ node, state }) => `${node} is ${state}`,
+      'the system shuts down': () => 'the system shuts down, so this node drains first',
+    },
+  },
+  load: async () => (await import('./running.ts')).createMachines,
+})

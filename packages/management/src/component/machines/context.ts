@@ -1,0 +1,34 @@
+import type { DrainState, NodeContext } from '@mycelium/component'
+import type { MessageTransport } from '@mycelium/interface'
+import type { PrimaryState } from '@mycelium/spores/component'
+import type { Drain } from '../../core/turn.ts'
+import type { TurnStore } from './store.ts'
+
+/** What the parts of the component share. */
+export interface Context extends NodeContext, PrimaryState {
+  readonly store: TurnStore
+  readonly peers: MessageTransport
+  readonly bootId: string
+  /** An id of this run of the daemon. */
+  readonly runId: string
+}
+
+/** The lease of the node that advances drains and reboots. */
+export const MANAGER_LEASE = 'machines/manager'
+/** The service under which a machine says that its system asks for a reboot. */
+export const REBOOT_SERVICE = 'mycelium-reboot-required'
+
+/** Returns what a drain means to other components. */
+export function stateOf({
+  phase,
+  purpose,
+  isForGood,
+}: Pick<Drain, 'phase' | 'purpose' | 'isForGood'>): DrainState {
+  if (phase === 'resuming') return phase
+  if (isForGood) return 'for-good'
+  return purpose === 'shutdown' ? purpose : 'maintenance'
+}
+
+export function isAuthority({ membership }: Pick<NodeContext, 'membership'>): boolean {
+  return membership.status().network?.isAuthority === true
+}

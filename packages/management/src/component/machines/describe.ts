@@ -1,0 +1,64 @@
+/** Puts drains, plans and managers into words. */
+import type { Loss } from '@mycelium/component'
+import type { Drain, TurnRecord } from '../../core/turn.ts'
+import type { Plan } from './commands.ts'
+
+/** Returns the words that follow "NODE is". */
+export function describeDrain({
+  purpose,
+  phase,
+  isForGood,
+}: Pick<Drain, 'purpose' | 'phase' | 'isForGood'>): string {
+  if (phase === 'resuming') return phase
+  if (purpose === 'reboot') return phase === 'drained' ? 'rebooting' : 'draining for a reboot'
+  if (purpose === 'shutdown') return `${phase} for a shutdown`
+  return isForGood ? `${phase} for good` : phase
+}
+
+export function describeLoss({ message, fix }: Loss): string {
+  return fix === undefined ? message : `${message} (to avoid that: ${fix})`
+}
+
+export function describePlan({ machines }: Plan): readonly string[] {
+  return machines.flatMap(({ node, steps, losses }) => [
+    `Without ${node}${losses.length > 0 ? ':' : ', nothing is lost.'}`,
+    ...losses.map((loss) => `  ${loss.name}: ${describeLoss(loss)}`),
+    ...steps.map((step) => `  it needs ${step}`),
+  ])
+}
+
+/** Returns the lines of `status` about the work on machines. */
+export function describeRecord(record: TurnRecord): string[] {
+  const { turn, drains, queue = [], window, rebootWaits } = record
+  const waitsIn = (waits: readonly string[] = []): string =>
+    waits.length > 0 ? `, waiting for ${waits.join('; ')}` : ''
+  const isOther = turn && !drains.some(({ purpose }) => purpose === turn.purpose)
+  return [
+    ...drains.map((drain) => {
+      const { node, purpose, phase, isForGood, waits } = drain
+      const isResumed = purpose === 'drain' && phase === 'drained' && !isForGood
+      const next = isResumed ? `; to end that: mycelium resume ${node}` : ''
+      return `${node} is ${describeDrain(drain)}${waitsIn(waits)}${next}`
+    }),
+    ...(isOther ? [`${turn.node} has the turn, for ${turn.purpose}`] : []),
+    ...(queue.length > 0 ? [`still to reboot: ${queue.map(({ node }) => node).join(', ')}`] : []),
+    ...(window ? [`needed reboots: ${window.from}-${window.to} (${window.timeZone})`] : []),
+    ...(rebootWaits ? [`the next reboot has not begun${waitsIn(rebootWaits)}`] : []),
+  ]
+}
+
+/**
+ * Says where the managers run.
+ * @param leader - the leader of the shared state, if there is a majority
+ * @param updater - the holder of the lease for drains and reboots
+ */
+export function describeManagers(leader: string | undefined, updater: string | undefined): string {
+  if (leader === undefined) {
+    return (
+      'no majority, so network and update wait; the local core keeps the last configuration, ' +
+      'security and monitoring'
+    )
+  }
+  const update = updater === undefined ? 'idle' : `on ${updater}`
+  return `network on ${leader}; update ${update}; configuration, security, monitoring on each node`
+}

@@ -1,0 +1,138 @@
+import { existsSync, readFileSync } from 'node:fs'
+import type { DrainState, NodeContext, Offer, RunningComponent } from '@mycelium/component'
+import type { NodeId } from '@mycelium/interface'
+import type { Mirror } from '@mycelium/spores'
+import type { PrimaryState } from '@mycelium/spores/component'
+import { drainIn, hasTurn, NO_TURN, withoutTurn, withTurn } from '../../core/turn.ts'
+import type { MACHINE_COMMANDS } from './commands.ts'
+import { type Context, MANAGER_LEASE, REBOOT_SERVICE, stateOf } from './context.ts'
+import { describeDrain, describeManagers, describeRecord } from './describe.ts'
+import type { Manager } from './reconciler.ts'
+import { TurnStore } from './store.ts'
+import type { Turns } from './turns.ts'
+
+/** A message holds the duties that only one machine knows. */
+const TRANSPORT = { messageBytesMax: 1_048_576, handlersMax: 8 }
+/** How long `status` waits to learn where the managers run. */
+const REFRESH_MS_MAX = 1_500
+/** The file by which Debian and Ubuntu ask for a reboot after an update. */
+const REBOOT_REQUIRED = '/run/reboot-required'
+
+/** Creates the component. All code beyond following the record is loaded when it is needed. */
+export function createMachines(
+  node: NodeContext & PrimaryState,
+): RunningComponent<typeof MACHINE_COMMANDS> {
+  const context: Context = {
+    ...node,
+    store: new TurnStore(node),
+    peers: node.transport('machines', TRANSPORT),
+    bootId: readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(),
+    runId: crypto.randomUUID(),
+  }
+  const { store, peers, membership } = context
+  const endHandler = peers.handle(async (from, bytes, options) =>
+    (await import('./peer-rpc.ts')).answer(context, from, bytes, options),
+  )
+  const handlers = () => import('./handlers.ts')
+  const drainOf = (id: NodeId): DrainState | undefined => {
+    const drain = drainIn(store.cached, id)
+    return drain && stateOf(drain)
+  }
+  let mirror: Mirror | undefined
+  let manager: Promise<Manager> | undefined
+  return {
+    start: ({ signal }) => {
+      mirror = store.follow(() => {
+        manager ??= import('./reconciler.ts').then(({ Manager }) => new Manager(context, signal))
+        void manager.then((one) => one.wake())
+      })
+    },
+    handlers: {
+      'machines.show': async (_, options) => (await handlers()).show(context, options),
+      'machines.drain': async (...given) => (await handlers()).drain(context, ...given),
+      'machines.resume': async (...given) => (await handlers()).resume(context, ...given),
+      'machines.reboot': async (...given) => (await handlers()).reboot(context, ...given),
+      'machines.cancel-reboots': async (_, options) =>
+        (await handlers()).cancelReboots(context, options),
+    },
+    provides: { turns: turnsOf(context) },
+    maintenance: {
+      get own() {
+        return drainOf(membership.node)
+      },
+      drainOf,
+      describe: (id) => {
+        const drain = drainIn(store.cached, id)
+        return drain && describeDrain(drain)
+      },
+    },
+    offers: () => offersOf(context),
+    ...statusOf(context),
+    beforeStop: async () => {
+      // systemd sets this variable for each unit that it starts (systemd.exec(5)).
+      if (process.env['INVOCATION_ID']) await (await import('./shutdown.ts')).drainIfDue(context)
+    },
+    [Symbol.asyncDispose]: async () => {
+      endHandler()
+      await mirror?.stop()
+      await (
+        await manager
+      )?.ended
+    },
+  }
+}
+
+function statusOf({
+  store,
+  primary,
+  leases,
+}: Context): Pick<RunningComponent, 'refresh' | 'status'> {
+  let updater: string | undefined
+  let asked: { readonly leader: string | undefined } | undefined
+  return {
+    refresh: async () => {
+      const options = { signal: AbortSignal.timeout(REFRESH_MS_MAX) }
+      const { view, leader } = primary.status()
+      const [state, lease] = await Promise.allSettled([
+        // A node without a replica has to ask who leads.
+        view ? { leader } : primary.members(options),
+        store.cached === NO_TURN ? undefined : leases.read(MANAGER_LEASE, options),
+      ])
+      asked = { leader: state.status === 'fulfilled' ? state.value.leader : undefined }
+      updater = lease.status === 'fulfilled' ? lease.value?.holder : undefined
+    },
+    status: () => {
+      const lines = describeRecord(store.cached)
+      const known = primary.status().view ?? asked
+      const managers = known && { managers: describeManagers(known.leader, updater) }
+      return { fields: { ...managers, ...(lines.length > 0 && { maintenance: lines }) } }
+    },
+  }
+}
+
+function offersOf({ store, bootId }: Context): readonly Offer[] {
+  const isAsked = store.cached.window !== undefined && existsSync(REBOOT_REQUIRED)
+  return isAsked ? [{ service: REBOOT_SERVICE, details: { bootId: [bootId] } }] : []
+}
+
+function turnsOf(context: Context): Turns {
+  const { store } = context
+  return {
+    current: () => store.cached.turn,
+    take: async (turn, options) => {
+      let isTaken = false
+      await store.change((now) => {
+        const next = withTurn(now, turn) ?? now
+        isTaken = hasTurn(next, turn)
+        return next
+      }, options)
+      return isTaken
+    },
+    end: (turn, options) => store.change((now) => withoutTurn(now, turn), options),
+    whatIsLost: async (node, options) => {
+      const { assess } = await import('./assess.ts')
+      const departure = { node, state: 'maintenance', accepted: [], moved: [] } as const
+      return (await assess(context, await store.read(options), departure, options)).verdict
+    },
+  }
+}

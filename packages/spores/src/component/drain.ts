@@ -1,0 +1,61 @@
+/** The part of the shared state in the drain of a machine. The leader moves votes by itself. */
+import type { Departure, Duty } from '@mycelium/component'
+import { LEARNER_LAG_MAX } from '../constants.ts'
+import type { MembersView, MemberView } from '../core/model.ts'
+import type { PairLimit, PairStanding } from '../core/pair-standing.ts'
+import { describeLimit } from '../core/status-words.ts'
+import type { PrimaryStatus } from '../primary-status.ts'
+
+const WITNESS = 'witness'
+/** The limits of a pair that pass without help while both machines run. */
+const PASSING: readonly (PairLimit | undefined)[] = ['forming', 'catching-up', 'silent', 'alone']
+
+type Witnessed = Pick<PrimaryStatus, 'pair' | 'votingPlaces'>
+
+const nodesOf = (members: readonly MemberView[]): string[] => members.map(({ node }) => node)
+const isCurrent = ({ lag = 0 }: MemberView): boolean => lag <= LEARNER_LAG_MAX
+
+/**
+ * Lists what the shared state needs of the machine.
+ *
+ * @param view - the leader's view. Who is reachable is left to the caller.
+ */
+export function voteDuties(view: MembersView, witnessed: Witnessed, { node }: Departure): Duty[] {
+  const { members, leader } = view
+  const { pair, votingPlaces } = witnessed
+  const voters = members.filter(({ role }) => role !== 'learner')
+  if (!nodesOf(voters).includes(node)) return []
+  const limit = pair?.limit && describeLimit(pair.limit, String)
+  const fix = limit ? `see to the witness, since ${limit}` : 'start or add another full node'
+  const message = 'the shared state has no majority, so nothing can change or fail over'
+  const loss = { name: 'majority', message, fix }
+  const handed = { holders: [node], needed: 1, candidates: nodesOf(members), loss }
+  const count = voters.length + (votingPlaces ? 1 : 0)
+  // The number of votes is even only in the middle of a change.
+  if (count % 2 === 0) return [{ ...handed, waitsFor: 'the change of the voters' }]
+  const votes: Duty = {
+    holders: [...nodesOf(voters.filter(isCurrent)), ...(canVote(pair, node) ? [WITNESS] : [])],
+    needed: (count + 1) / 2,
+    candidates: [...nodesOf(members), ...(PASSING.includes(pair?.limit?.why) ? [WITNESS] : [])],
+    waitsFor: limit ? `the witness, since ${limit}` : 'other machines to have a majority of votes',
+    loss,
+  }
+  return leader === node ? [votes, { ...handed, waitsFor: 'another voter to lead' }] : [votes]
+}
+
+/** Returns true if the witness would give the other machine its vote, or has given it. */
+function canVote(pair: PairStanding | undefined, node: string): boolean {
+  const { mayDie = [], limit } = pair ?? {}
+  return mayDie.some((one) => one === node) || (limit?.why === 'alone' && limit.node !== node)
+}
+
+/** Lists what keeps the shared state from tolerating the next machine's departure. */
+export function voteWaits(
+  { members }: MembersView,
+  { pair }: Witnessed,
+  { node }: Departure,
+): string[] {
+  const own = members.filter((member) => member.node === node)
+  const isBehind = !own.every(isCurrent) || (own.length > 0 && PASSING.includes(pair?.limit?.why))
+  return isBehind ? [`the shared state to be in sync on ${node}`] : []
+}

@@ -1,0 +1,88 @@
+/** Moves VMs off a drained machine, and back when it resumes. */
+import type { Departure } from '@mycelium/component'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { VmDefinition } from '../definition.ts'
+import { drainedLast, standbysWanted } from '../drained-hosts.ts'
+import { vmMigrate } from '../handlers/lifecycle.ts'
+import { guestIdOf, RESTART, volumeIdOf } from './duties.ts'
+import type { DrainDeps, VmSurvey } from './survey.ts'
+
+/** Takes the next step for one VM: it adds hosts, moves the guest, or gives up the drained host. */
+export async function moveAway(
+  deps: DrainDeps,
+  { vm, active, inSync, others, volume }: VmSurvey,
+  { node, state }: Departure,
+  options: AbortOptions,
+): Promise<void> {
+  const { vms, workload } = deps
+  const { name, hosts, backups, isStopped } = vm
+  const isForGood = state === 'for-good'
+  if (vm.conversion ?? vm.rollback ?? vm.isFilling) return
+  if (isStopped ? !isForGood : active === undefined) return
+  const targets = others.map((one) => one.node)
+  // A replica that stays needs a stand-in. One that goes for good is moved by the volume itself.
+  const isSpare = (one: NodeId): boolean => !volume?.copies.some((copy) => copy.node === one)
+  if (volume && !isForGood && volume.copiesWanted === backups + 1 && targets.some(isSpare))
+    await vms.volumes.protect({ ...vm, backups: backups + 1 }, options)
+  if (!hosts.includes(node) && active !== node) return
+  const all = drainedLast({ ...vm, hosts: [...new Set([...hosts, ...targets])] }, workload)
+  if (all.join() !== hosts.join()) return await setHosts(deps, vm, all, options)
+  const ready = targets.filter((one) => inSync.includes(one))
+  const [to] = ready
+  // The guest waits for its next standby, unless the system is going down anyway.
+  const wanted = state === 'shutdown' ? 1 : Math.min(targets.length, backups + 1)
+  if (to === undefined || ready.length < wanted) return
+  if (active === node) await vmMigrate(vms, { name, to }, options)
+  else if (isForGood) {
+    const rest = hosts.filter((one) => one !== node)
+    await setHosts(deps, vm, rest, options)
+  }
+}
+
+/**
+ * Takes the next step that gives one VM its earlier hosts.
+ * @returns what it waits for
+ */
+export async function bringBack(
+  deps: DrainDeps,
+  { vm, active, inSync, others, volume }: VmSurvey,
+  { node, moved, accepted }: Departure,
+  options: AbortOptions,
+): Promise<string | undefined> {
+  const { vms, workload } = deps
+  const { name, hosts, backups, survive } = vm
+  if (vm.isStopped) return undefined
+  if (volume?.copies.some((copy) => copy.node === node && copy.state !== 'in-sync'))
+    return `the disk of ${name} to be in sync on ${node}`
+  if (hosts.includes(node)) {
+    if (active === undefined || vm.conversion) return `${name} to run, or to be stopped`
+    if (!inSync.includes(node)) return `${name} to be in sync on ${node}`
+    // A guest with a scratch disk stays, because it would find its old data again.
+    const mayMove = survive === undefined || (survive === 'disk' && accepted.includes(RESTART))
+    if (active !== node && mayMove && moved.includes(guestIdOf(name))) {
+      await vmMigrate(vms, { name, to: node }, options)
+      return `${name} to move back`
+    }
+    const drainOf = (one: NodeId) => (one === node ? undefined : workload?.drainOf?.(one))
+    const count = standbysWanted(vm, { drainOf }) + 1
+    const kept = [...new Set([active, node, ...hosts])].slice(0, count)
+    const late = others.find((one) => kept.includes(one.node) && !inSync.includes(one.node))
+    if (late) return `${name} to be in sync on ${late.node}`
+    if (kept.length < hosts.length) await setHosts(deps, vm, kept, options)
+  }
+  if (moved.includes(volumeIdOf(name)) && volume?.copiesWanted === backups + 2)
+    await vms.volumes.protect(vm, options)
+  return undefined
+}
+
+/** Changes the hosts, unless another node has done so meanwhile. */
+async function setHosts(
+  { vms }: DrainDeps,
+  { name, id, hosts: before }: VmDefinition,
+  hosts: NodeId[],
+  options: AbortOptions,
+): Promise<void> {
+  const change = (now: VmDefinition): VmDefinition | undefined =>
+    now.id === id && now.hosts.join() === before.join() ? { ...now, hosts } : undefined
+  await vms.volumes.follow(await vms.definitions.change(name, change, options), options)
+}
