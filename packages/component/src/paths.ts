@@ -99,7 +99,10 @@ function userPaths(environment: PathsInit['environment']): Paths {
 /** The name, without its suffix, of the systemd units with which root reboots for the daemon. */
 export const REBOOT_UNIT = 'mycelium-reboot'
 
-/** Returns the file by which the daemon asks {@link REBOOT_UNIT} for a reboot. */
-export function rebootRequestIn(dataFolder: string): string {
-  return join(dataFolder, 'reboot-request')
+/**
+ * Returns the file by which the daemon asks {@link REBOOT_UNIT} for a reboot. Its name is the boot
+ * id as systemd spells it, so that a request cannot end the next boot too.
+ */
+export function rebootRequestIn(dataFolder: string, bootId: string): string {
+  return join(dataFolder, 'reboot-requests', bootId.replaceAll('-', ''))
 }

@@ -13,6 +13,7 @@ import { reconcileEndophytes } from '../src/component/endophytes.ts'
 import { certify } from '../src/component/secrets.ts'
 import { NODE_LABEL, SPORE_LABEL } from '../src/constants.ts'
 import type { WithConditions } from '../src/core/conditions.ts'
+import { podsOn } from '../src/core/eviction.ts'
 import { leasesOf, type Node } from '../src/core/fence.ts'
 import { collectionOf, pathOf } from '../src/core/objects.ts'
 import { READER_ACCOUNT, READER_OBJECTS } from '../src/core/reader.ts'
@@ -26,6 +27,7 @@ import {
 import { admissionConfiguration, serveAdmission } from '../src/operator/admission.ts'
 import { untilDown, untilReady } from '../src/operator/api-watch.ts'
 import { spreadClusterDns } from '../src/operator/cluster-dns.ts'
+import { drainMachines } from '../src/operator/draining.ts'
 import { checkNameIsFree, fenceMachines } from '../src/operator/fencing.ts'
 import { followIfServed } from '../src/operator/follow-if-served.ts'
 import { eventually, startApiServer } from './api-server.ts'
@@ -274,6 +276,56 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     await client.delete('/api/v1/nodes/three')
     await has(deployment, { replicas: before + 2 })
     await has(another, { replicas: 1 })
+  })
+
+  it('a drained machine is cordoned, and its pods are evicted within their budgets', async () => {
+    const { client } = api
+    const nodeOf = (name: string, spec: object) => {
+      return {
+        apiVersion: 'v1',
+        kind: 'Node',
+        metadata: { name, labels: { [NODE_LABEL]: name } },
+        spec,
+      }
+    }
+    const [ours, theirs] = [nodeOf('drained', {}), nodeOf('cordoned', { unschedulable: true })]
+    const budget = objectOf('policy/v1', 'PodDisruptionBudget', 'guard', {
+      minAvailable: 1,
+      selector: { matchLabels: { app: 'guarded' } },
+    })
+    for (const object of [ours, theirs, budget]) await client.apply(object)
+    for (const [name, kind] of Object.entries({
+      daemon: 'DaemonSet',
+      guarded: 'Job',
+      web: 'Job',
+    })) {
+      const pod = objectOf('v1', 'Pod', name, {
+        nodeName: 'drained',
+        containers: [{ name, image: 'a' }],
+      })
+      const ownerReferences = [{ apiVersion: 'v1', kind, name, uid: name, controller: true }]
+      await client.apply({
+        ...pod,
+        metadata: { ...pod.metadata, labels: { app: name }, ownerReferences },
+      })
+      await client.patch(`${pathOf(pod)}/status`, { status: { phase: 'Running' } })
+    }
+    const evicted = async (): Promise<string[]> => {
+      const { items } = await client.request<{ items: Resource[] }>('GET', podsOn('drained'))
+      return items.flatMap(({ metadata }) => (metadata.deletionTimestamp ? metadata.name : []))
+    }
+    const isCordoned = async (node: KubernetesObject) =>
+      (await client.find<{ spec: { unschedulable?: true } }>(pathOf(node)))?.spec.unschedulable
+    let isOut = true
+    const isDrained = (node: string) => isOut && ['drained', 'cordoned'].includes(node)
+    during((signal) => drainMachines({ client, logger, isDrained }, signal))
+    await eventually(async () => expect(await evicted()).toEqual(['web']))
+    expect(await isCordoned(ours)).toBe(true)
+    await client.delete(pathOf(budget))
+    await eventually(async () => expect(await evicted()).toEqual(['guarded', 'web']))
+    isOut = false
+    await eventually(async () => expect(await isCordoned(ours)).toBeUndefined())
+    expect(await isCordoned(theirs)).toBe(true)
   })
 
   it('an EndophyteVM creates and deletes its VM, and never takes over another VM', async () => {

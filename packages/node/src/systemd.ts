@@ -6,13 +6,20 @@ import { mkdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { NotReadyError, type Paths, systemPaths } from '@mycelium/component'
+import {
+  NotReadyError,
+  type Paths,
+  REBOOT_UNIT,
+  rebootRequestIn,
+  systemPaths,
+} from '@mycelium/component'
 import type { Machine } from './core/setup-plan.ts'
-import { isUnitOf, renderUnit, renderWritable } from './core/systemd-unit.ts'
+import { isUnitOf, renderRebootUnits, renderUnit, renderWritable } from './core/systemd-unit.ts'
 import { configOf } from './read-config.ts'
 
 const UNIT = 'mycelium.service'
 export const UNIT_PATH: string = `/etc/systemd/system/${UNIT}`
+const REBOOT_UNIT_PATH = `/etc/systemd/system/${REBOOT_UNIT}`
 export const PROGRAM: readonly string[] = [
   process.execPath,
   fileURLToPath(new URL('bin.js', import.meta.url)),
@@ -86,6 +93,13 @@ export async function writeUnitFile(path: string, text: string): Promise<void> {
   }
 }
 
+/** Writes the units that reboot the machine for the node. The node's unit starts them. */
+export async function writeRebootUnits({ dataFolder }: Paths): Promise<void> {
+  const { path, service } = renderRebootUnits(rebootRequestIn(dataFolder, ''))
+  await writeUnitFile(`${REBOOT_UNIT_PATH}.service`, service)
+  await writeUnitFile(`${REBOOT_UNIT_PATH}.path`, path)
+}
+
 /** Makes systemd read its files again, and restarts the unit if it runs. */
 export async function reloadUnit(): Promise<void> {
   await systemctl('daemon-reload')
@@ -137,6 +151,8 @@ export async function restoreUnit(text: string | undefined, state: UnitState): P
   if (text === undefined || !state.isStarted) await systemctl('stop', UNIT)
   if (text === undefined || !state.isEnabled) await systemctl('disable', '--no-reload', UNIT)
   await (text === undefined ? rm(UNIT_PATH) : writeUnitFile(UNIT_PATH, text))
+  for (const suffix of text === undefined ? ['path', 'service'] : [])
+    await rm(`${REBOOT_UNIT_PATH}.${suffix}`, { force: true })
   await systemctl('daemon-reload')
   if (text !== undefined && state.isStarted) await restartUnit()
 }

@@ -1,7 +1,7 @@
 /** Drains and reboots the nodes of one network. Each test builds on the one before. */
 import { randomUUID } from 'node:crypto'
 import type * as NodeFs from 'node:fs'
-import { chmodSync, existsSync, mkdirSync, rmSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync } from 'node:fs'
 import {
   clientOf,
   EXIT_CONFLICT,
@@ -94,13 +94,14 @@ function underSystemd(state: 'running' | 'stopping'): void {
 /** Does what the path unit does, for the one machine that asks next. */
 async function rebootNext(): Promise<string> {
   const asking = (): string[] =>
-    [...daemons.keys()].filter((name) => existsSync(rebootRequestIn(place.path(name))))
+    [...daemons.keys()].filter((name) =>
+      existsSync(rebootRequestIn(place.path(name), bootIds.get(name) ?? '')),
+    )
   await eventually(() => expect(asking()).not.toEqual([]))
   const [name = ''] = asking()
   system.needsReboot = false
   await stop(name)
   expect(asking()).toEqual([])
-  rmSync(rebootRequestIn(place.path(name)))
   bootIds.delete(name)
   await start(name)
   return name
@@ -219,7 +220,7 @@ describe('three machines', { timeout: TEST_MS_MAX }, () => {
 
   it('move the replicas off one that goes for good, and free the turn', async () => {
     const [, name = ''] = (await copiesOf('data')).split(',')
-    expect(await said('a', `drain ${name} --for-good`)).toMatch(/mycelium .*leave/)
+    expect(await said('a', `drain ${name} --for-good`)).toMatch(/mycelium .*revoke/)
     await eventually(async () => expect(await copiesOf('data')).not.toContain(name))
     await refuses('a', 'drain a', EXIT_CONFLICT, '--accept majority')
     await said('a', `resume ${name} --force`)

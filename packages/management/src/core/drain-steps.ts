@@ -206,6 +206,12 @@ export function nextReboot(
   return isOpen && first ? { ...first, accepted: window.accepted } : undefined
 }
 
+/** Returns true if a machine may obey a request to reboot. A deposed manager may send one. */
+export function mayReboot(record: TurnRecord, node: string, bootId: string): boolean {
+  const { purpose, phase, before } = drainIn(record, node) ?? {}
+  return purpose === 'reboot' && phase === 'drained' && before === bootId
+}
+
 function describeRefusal({ name, message }: NamedLoss): string {
   return `--accept ${name} or a remedy, because otherwise ${message}`
 }

@@ -40,7 +40,7 @@ async function install(options: InstallOptions, context: CommandContext): Promis
   if (options.systemd !== true)
     throw new UsageError('install needs --systemd: only systemd is supported')
   if (options.writable !== undefined) return await allow(options.writable, options, context)
-  const { PROGRAM, readUnit, UNIT_PATH, unitOf } = await import('../systemd.ts')
+  const { PROGRAM, readUnit, UNIT_PATH, unitOf, writeRebootUnits } = await import('../systemd.ts')
   const paths = await pathsOfService(options)
   const unit = await unitOf(paths)
   for (const warning of await warningsFor(paths, PROGRAM)) context.note(warning)
@@ -50,6 +50,7 @@ async function install(options: InstallOptions, context: CommandContext): Promis
   }
   const { args } = optionsIn((await readUnit()) ?? '')
   await write(UNIT_PATH, unit)
+  await writeRebootUnits(paths)
   if (args.length > 0) context.note(`The unit no longer has the options ${args.join(' ')}`)
   const next = 'systemctl daemon-reload && systemctl enable --now mycelium'
   context.result('mycelium.install/1', { unit: UNIT_PATH, next }, () => [

@@ -21,6 +21,7 @@ import {
   UNIT_PATH,
   unitOf,
   unitState,
+  writeRebootUnits,
   writeUnitFile,
 } from '../systemd.ts'
 
@@ -58,6 +59,7 @@ export async function startService(
   })
   const sinceUnixMs = Date.now()
   try {
+    await writeRebootUnits(paths)
     await startUnit()
     context.note(`Installed ${UNIT_PATH}. Waiting for the node.`)
     return await untilReady(async () => {

@@ -52,6 +52,7 @@ export function renderUnit({ command, dataFolder, needs, uid }: UnitInit): strin
   return `[Unit]
 Description=Digital Mycelium Network node
 Wants=network-online.target
+Wants=mycelium-reboot.path
 After=network-online.target
 RequiresMountsFor=${quoted(dataFolder)}
 StartLimitIntervalSec=0
@@ -83,6 +84,32 @@ LimitNOFILE=65536
 [Install]
 WantedBy=multi-user.target
 `
+}
+
+/**
+ * Renders the units with which root reboots the machine when the daemon asks for it, since the
+ * daemon's sandbox cannot. They run nothing that the daemon can change.
+ *
+ * @param folder - the directory of the requests, in which only that of the current boot counts
+ */
+export function renderRebootUnits(folder: string): { path: string; service: string } {
+  return {
+    path: `[Unit]
+Description=Reboot requests of the Digital Mycelium Network node
+PartOf=mycelium.service
+
+[Path]
+PathExists=${folder.replaceAll('%', '%%').replaceAll('\n', '\\n')}/%b
+`,
+    service: `[Unit]
+Description=Reboot for the Digital Mycelium Network node
+
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=systemctl reboot
+`,
+  }
 }
 
 /** True if the text of a unit runs the node of this data directory. */

@@ -1,6 +1,13 @@
 import { readFileSync } from 'node:fs'
+import { REBOOT_UNIT } from '@mycelium/component'
 import { describe, expect, it } from 'vitest'
-import { isUnitOf, optionsIn, renderUnit, renderWritable } from '../../src/core/systemd-unit.ts'
+import {
+  isUnitOf,
+  optionsIn,
+  renderRebootUnits,
+  renderUnit,
+  renderWritable,
+} from '../../src/core/systemd-unit.ts'
 
 const init = {
   command: ['/usr/bin/node', '/opt/my "apps"/100% $HOME/bin.js', 'up'],
@@ -23,6 +30,13 @@ describe('the systemd unit', () => {
     expect(unit).toMatch(/^Environment=XDG_CACHE_HOME=\/var\/cache$/m)
     expect(unit).toMatch(/^Delegate=cpu$/m)
     expect(unit).not.toMatch(/^(?:ProtectClock|ProtectControlGroups|PrivateDevices|DeviceAllow)=/m)
+  })
+
+  it('starts the unit of root that reboots, and that only for a request of this boot', () => {
+    const { path, service } = renderRebootUnits('/srv/100% "mine"/reboot-requests')
+    expect(unit).toContain(`\nWants=${REBOOT_UNIT}.path\n`)
+    expect(path).toContain('\nPathExists=/srv/100%% "mine"/reboot-requests/%b\n')
+    expect(service).toMatch(/^ExecStart=systemctl reboot$/m)
   })
 
   it('lets tar unpack the packages of guests', () => {

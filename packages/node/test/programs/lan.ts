@@ -131,6 +131,13 @@ assert.equal(await writer.ask('REPLICAOF NO ONE'), '+OK')
 const waiter = client(laptop, 'tcp', ADDRESS, '7001')
 assert.equal(await waiter.ask('PING\r\nBLPOP news 0'), '+PONG')
 
+const drained = await holder()
+await assert.rejects(mycelium(`drain ${host.id}`), /cache stops.*--accept guest/)
+await mycelium(`drain ${drained.id}`)
+assert.notEqual((await host.command('house.list', {})).vms[0]?.holder ?? drained.id, drained.id)
+assert.equal(await writer.ask('PING'), '+PONG')
+await mycelium(`resume ${drained.id}`)
+
 const FAULTS: Readonly<Record<string, (node: DrillNode, isOn: boolean) => unknown>> = {
   frozen: (node, isOn) => node.freeze(isOn),
   'cut off': (node, isOn) => node.setConnected(!isOn),

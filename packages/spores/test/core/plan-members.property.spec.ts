@@ -22,6 +22,7 @@ const keeperArbitrary = (raftId: string): fc.Arbitrary<Replica> =>
       silentMs: fc.constantFrom(1_000, 59_000, 61_000),
       lag: fc.constantFrom(0, 500, 5_000),
       uptimeMs: fc.nat(5),
+      isDrained: fc.constantFrom(false, false, false, true),
       pin: fc.constantFrom(undefined, undefined, 'voter', 'learner', 'removed'),
     })
     .map(({ silentMs, pin, isActive, ...rest }) => ({
@@ -114,6 +115,22 @@ describe('planMembers', () => {
       fc.property(inputArbitrary, (input) => void settled(input)),
       { numRuns: 500 },
     )
+  })
+
+  it('lets a drained machine lead or vote only if no other can', () => {
+    const property = fc.property(inputArbitrary, (input) => {
+      const well = { maySteer: true, isSuperseded: false, isActive: true, lag: 0 }
+      const replicas = input.replicas.map(({ pin: _, silentSince: __, ...one }) => ({
+        ...one,
+        ...well,
+      }))
+      const end = settled({ ...input, replicas }).at(-1) ?? input
+      const { voters, learners } = end.membership
+      const isDrained = (id: string): boolean => byId(end).get(id)?.isDrained === true
+      if (isDrained(end.self)) expect(voters.filter((id) => !isDrained(id))).toEqual([])
+      if (voters.some(isDrained)) expect(learners.filter((id) => !isDrained(id))).toEqual([])
+    })
+    fc.assert(property, { numRuns: 500 })
   })
 
   it('never proposes a voter set without an active majority', () => {

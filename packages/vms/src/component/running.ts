@@ -72,7 +72,7 @@ export function createVms(
       'vm.verify': handler(vmVerify),
       'vm.delete': handler(vmDelete),
     },
-    ...drainHooksOf({ vms, workload: context.workload }),
+    ...drainHooksOf({ vms, clock: context.clock, workload: context.workload }),
     provides: { vms, connectVm, vmDisks: snapshots.vmDisks },
     isBusy: () => vms.hasWork || config.gateway !== '',
     work: () =>

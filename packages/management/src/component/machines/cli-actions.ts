@@ -53,11 +53,9 @@ export const drain: Action = async (node = '', options, context) => {
   })
   context.result('mycelium.drain/1', overview, () => [
     `${id} may be switched off.`,
-    context.typed(
-      overview.turn?.node === id
-        ? `When it is back: mycelium resume ${id}`
-        : `To remove it from the network, run on it: mycelium leave`,
-    ),
+    overview.turn?.node === id
+      ? context.typed(`When it is back: mycelium resume ${id}`)
+      : context.typed(`To remove it from the network: mycelium revoke ${id}`),
   ])
   return EXIT_OK
 }
@@ -124,9 +122,10 @@ async function beginIfAgreed(
 ): Promise<Plan | number> {
   const accept = [...(options.accept ?? [])]
   const plan = await begin({ accept, isPlan: true })
-  const lines = describePlan(plan).map((line) => context.typed(line))
   if (options.plan) {
-    context.result(`mycelium.${verb}-plan/1`, plan, () => lines)
+    context.result(`mycelium.${verb}-plan/1`, plan, () =>
+      describePlan(plan).map((line) => context.typed(line)),
+    )
     return EXIT_OK
   }
   const open = unaccepted(
@@ -135,7 +134,9 @@ async function beginIfAgreed(
   )
   // Otherwise the daemon refuses, and names the flag.
   if (open.every(({ isBrief }) => isBrief)) {
-    for (const line of lines) context.progress(line)
+    // The steps are printed as they are waited for.
+    const machines = plan.machines.map((machine) => ({ ...machine, steps: [] }))
+    for (const line of describePlan({ machines })) context.progress(context.typed(line))
     const isAsked = open.length > 0 && !options.yes && process.stdin.isTTY
     if (isAsked && !(await confirm('Continue?', context))) return EXIT_CONFLICT
     if (isAsked || options.yes) accept.push(...new Set(open.map(({ name }) => name)))

@@ -23,7 +23,7 @@ export function describePlan({ machines }: Plan): readonly string[] {
   return machines.flatMap(({ node, steps, losses }) => [
     `Without ${node}${losses.length > 0 ? ':' : ', nothing is lost.'}`,
     ...losses.map((loss) => `  ${loss.name}: ${describeLoss(loss)}`),
-    ...steps.map((step) => `  it needs ${step}`),
+    ...steps.map((step) => `  wait for ${step}`),
   ])
 }
 

@@ -92,7 +92,9 @@ export async function reboot(
   const record = await open(context, options)
   const nodes = node === undefined ? allToReboot(context, record) : [node]
   const checkFree = (now: TurnRecord): void => {
-    if (window) return
+    const own = drainIn(now, node ?? '')
+    // The same command again accepts further losses.
+    if (window ?? (own?.purpose === 'reboot' && own.phase === 'draining')) return
     if (now.turn) refuseTaken(now)
     if (now.queue) throw new ConflictError('other reboots are due. To do: mycelium reboot --cancel')
     if (node !== undefined && drainIn(now, node)?.isForGood)
@@ -113,7 +115,7 @@ export async function reboot(
     const [first, ...rest] = reboots
     if (first === undefined) return now
     const wish = { node: first.node, purpose: 'reboot', isForGood: false, accepted } as const
-    const next = { ...now, queue: rest.length > 0 ? rest : undefined }
+    const next = { ...now, queue: rest.length > 0 ? rest : now.queue }
     return beginDrain(next, { ...wish, before: first.bootId }) ?? refuseTaken(now)
   }, options)
   return plan

@@ -4,7 +4,7 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { withTimeout } from '@mycelium/interface/system'
 import { jsonCodec } from '@mycelium/spores/component'
 import * as z from 'zod'
-import { beginDrain } from '../../core/drain-steps.ts'
+import { beginDrain, mayReboot } from '../../core/drain-steps.ts'
 import { loss } from './commands.ts'
 import type { Context } from './context.ts'
 import { checkReboot, requestReboot } from './systemd.ts'
@@ -22,7 +22,7 @@ const request = z.union([
     }),
   }),
   z.object({ type: z.literal('check-reboot') }),
-  z.object({ type: z.literal('reboot'), bootId: z.string() }),
+  z.object({ type: z.literal('reboot') }),
   /** The one request that any member may send: its own system shuts down. */
   z.object({ type: z.literal('shutdown'), runId: z.uuid() }),
 ])
@@ -106,9 +106,9 @@ async function execute(
   const machine = { bootId, runId, isClosed: isDrained(workload?.drainOf?.(node)) }
   if (asked.type === 'check-reboot') await checkReboot()
   else if (asked.type === 'reboot') {
-    if (asked.bootId !== bootId) return { machine }
+    if (!mayReboot(await store.read(options), node, bootId)) return { machine }
     audit.append({ event: 'machine:reboot', node: from })
-    await requestReboot(context.paths)
+    await requestReboot(context.paths, bootId)
   } else {
     const departure = { ...asked.departure, node, scope: 'machine' } as const
     if (asked.type === 'inspect')

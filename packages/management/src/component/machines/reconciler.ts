@@ -101,8 +101,7 @@ export class Manager {
     this.#failures.delete(node)
     try {
       if (step.action === 'reboot') {
-        const asked = { type: 'reboot', bootId: drain.before ?? '' } as const
-        await ask(this.#context, leaving.node, asked, options)
+        await ask(this.#context, leaving.node, { type: 'reboot' }, options)
       } else if (step.action === 'move') {
         if (isReachable(this.#context, leaving.node))
           await ask(this.#context, leaving.node, { type: 'drain', departure: leaving }, options)

@@ -1,6 +1,8 @@
 /** Asks systemd about this machine, and has it rebooted. */
 import { execFile } from 'node:child_process'
-import { writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { NotReadyError, type Paths, REBOOT_UNIT, rebootRequestIn } from '@mycelium/component'
 
 const ANSWER_MS_MAX = 5_000
@@ -23,9 +25,13 @@ export async function checkReboot(): Promise<void> {
 }
 
 /** Writes the file that a path unit of root watches. The daemon's sandbox cannot reboot. */
-export async function requestReboot({ dataFolder }: Paths): Promise<void> {
+export async function requestReboot({ dataFolder }: Paths, bootId: string): Promise<void> {
+  const path = rebootRequestIn(dataFolder, bootId)
   await checkReboot()
-  await writeFile(rebootRequestIn(dataFolder), '')
+  if (existsSync(path)) return
+  await rm(dirname(path), { recursive: true, force: true })
+  await mkdir(dirname(path))
+  await writeFile(path, '')
 }
 
 /** Returns what systemctl prints. Its exit code only repeats that, and it may not be installed. */

@@ -43,7 +43,7 @@ function guestDuties(survey: VmSurvey, node: string): readonly Duty[] {
     survive === 'disk'
       ? {
           name: RESTART,
-          message: `${name} boots again elsewhere, and on its return`,
+          message: `${name} boots again each time that it moves`,
           isBrief: true,
         }
       : { name: 'scratch', message: `${name} boots again elsewhere, without the data it has here` }
@@ -107,13 +107,14 @@ function gatewayDuties(survey: VmSurvey, node: string): readonly Duty[] {
 
 /** The machine is no longer listed once it is drained for good, so its disks must be elsewhere. */
 function forGoodDuties(survey: VmSurvey, node: string): readonly Duty[] {
-  const { vm, others } = survey
+  const { vm, others, inSync } = survey
   if (others.length === 0 && !vm.disk) return []
+  const hasNoSource = vm.isStopped && vm.disk !== undefined && inSync.length === 0
   return [
     {
       holders: [node],
       needed: 1,
-      candidates: nodesOf(survey),
+      candidates: hasNoSource ? [] : nodesOf(survey),
       waitsFor: `other machines to host ${vm.name}${vm.disk ? ', with its disk' : ''}`,
       loss: { name: 'data', message: `the disk of ${vm.name} is lost` },
     },

@@ -4,8 +4,12 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 import { drainedLast, standbysWanted } from '../drained-hosts.ts'
 import { vmMigrate } from '../handlers/lifecycle.ts'
+import { CHECK_MS } from '../health/vm-health.ts'
 import { guestIdOf, RESTART, volumeIdOf } from './duties.ts'
 import type { DrainDeps, VmSurvey } from './survey.ts'
+
+/** The time in which a host has checked its disk again, and all nodes have its report. */
+const REPORT_MS = 5 * CHECK_MS
 
 /** Takes the next step for one VM: it adds hosts, moves the guest, or gives up the drained host. */
 export async function moveAway(
@@ -20,7 +24,7 @@ export async function moveAway(
   if (vm.conversion ?? vm.rollback ?? vm.isFilling) return
   if (isStopped ? !isForGood : active === undefined) return
   const targets = others.map((one) => one.node)
-  // A replica that stays needs a stand-in. One that goes for good is moved by the volume itself.
+  // A replica that stays needs one more beside it. The volume itself moves one that goes for good.
   const isSpare = (one: NodeId): boolean => !volume?.copies.some((copy) => copy.node === one)
   if (volume && !isForGood && volume.copiesWanted === backups + 1 && targets.some(isSpare))
     await vms.volumes.protect({ ...vm, backups: backups + 1 }, options)
@@ -33,10 +37,20 @@ export async function moveAway(
   const wanted = state === 'shutdown' ? 1 : Math.min(targets.length, backups + 1)
   if (to === undefined || ready.length < wanted) return
   if (active === node) await vmMigrate(vms, { name, to }, options)
-  else if (isForGood) {
+  else if (isForGood && !mayBeOutdated(deps, vm)) {
     const rest = hosts.filter((one) => one !== node)
     await setHosts(deps, vm, rest, options)
   }
+}
+
+/** Returns true while the hosts' reports on a disk may date from before its VM was stopped. */
+function mayBeOutdated(
+  { clock, vms }: DrainDeps,
+  { name, isStopped, disk }: VmDefinition,
+): boolean {
+  if (!isStopped || disk === undefined) return false
+  const { isStopped: wasSeen = false } = vms.definitions.get(name) ?? {}
+  return !wasSeen || Math.abs(clock.unixMs() - (vms.definitions.changedAt(name) ?? 0)) < REPORT_MS
 }
 
 /**

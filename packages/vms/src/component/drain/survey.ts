@@ -1,6 +1,6 @@
 /** Finds the VMs in which a drained machine has a part, and where else they can be. */
 import { type Departure, isDrained, type Workload } from '@mycelium/component'
-import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { AbortOptions, Clock, NodeId } from '@mycelium/interface'
 import type { VolumeView } from '@mycelium/storage/component'
 import type { VmDefinition } from '../definition.ts'
 import { standbysWithFiles } from '../describe.ts'
@@ -8,6 +8,7 @@ import type { KnownHost } from '../fit-hosts.ts'
 import type { VmManager } from '../vm-manager.ts'
 
 export interface DrainDeps {
+  readonly clock: Clock
   readonly vms: VmManager
   readonly workload: Workload | undefined
 }
@@ -24,7 +25,7 @@ export interface VmSurvey {
   /** The reachable gateways that serve it. */
   readonly gateways: readonly NodeId[]
   /** Its volume, if the drained machine has a replica of it. */
-  readonly volume: VolumeView | undefined
+  readonly volume: Pick<VolumeView, 'copies' | 'copiesWanted'> | undefined
 }
 
 export async function surveyVms(
