@@ -69,7 +69,7 @@ export const MACHINE_COMMANDS = {
   },
   'machines.drain': {
     ...CHANGE,
-    summary: 'Move all work off a machine, so that it can be switched off',
+    summary: 'Move all work off a machine, to switch it off',
     auditedFields: ['node', 'isForGood', 'accept', 'isPlan'],
     input: z.lazy(() =>
       z.object({ node: nodeId, isForGood: z.boolean().default(false), accept, isPlan }),
