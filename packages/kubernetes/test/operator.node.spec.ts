@@ -230,7 +230,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
       { client, logger, leases: leasesFor('self'), isListed },
       end.signal,
     )
-    ends.defer(() => (end.abort(), fencing))
+    onTestFinished(() => (end.abort(), fencing))
     await stands(['alive', 'tough', 'witness'], ['dead'])
     expect(await namesIn('/api/v1/nodes')).toEqual(['alive', 'dead', 'witness'])
     await checkName('new', 'gone')
