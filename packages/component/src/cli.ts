@@ -26,6 +26,7 @@ export {
 } from './cli/node-options.ts'
 export { confirm, prompt } from './cli/prompt.ts'
 export { RenamedOption } from './cli/renamed-option.ts'
+export { addRuleOptions, rulesIn } from './cli/rule-options.ts'
 export {
   readLogin,
   readPassword,

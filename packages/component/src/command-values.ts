@@ -1,6 +1,7 @@
 /** Schemas and limits for the inputs and outputs of commands. */
 import * as z from 'zod'
 import { NODE_NAME } from './core/node-names.ts'
+import { LABELS_MAX } from './core/placement-rules.ts'
 
 /** The node types: two kinds of full node, the light node and the client node. */
 export const NODE_TYPES = [
@@ -12,6 +13,8 @@ export const NODE_TYPES = [
 export type NodeTypeName = (typeof NODE_TYPES)[number]
 
 const NODE_ID = /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/
+const isNameOrId = (text: string): boolean =>
+  NODE_NAME.test(text.toLowerCase()) || NODE_ID.test(text)
 
 /** A node id, as `nodes` shows it. In a command's input, the daemon also takes the node's name. */
 export const nodeId = z.string().regex(NODE_ID, 'is not a node id')
@@ -19,12 +22,16 @@ export const nodeName = z
   .string()
   .regex(NODE_NAME, 'must be 1 to 63 of a-z, 0-9 and -, start with a letter and not end with -')
 /** What a user may type for a node. Use it to check an argument before it is sent. */
-export const nodeNameOrId = z
-  .string()
-  .refine(
-    (text) => NODE_NAME.test(text.toLowerCase()) || NODE_ID.test(text),
-    'is not a node name or id',
-  )
+export const nodeNameOrId = z.string().refine(isNameOrId, 'is not a node name or id')
+/** A label has the form of a name, because rules take either. */
+export const nodeLabel = nodeName
+export const nodeLabels = z.array(nodeLabel).max(LABELS_MAX, `at most ${LABELS_MAX}`)
+export const ruleTerm = z.string().refine(isNameOrId, 'is not a label, a node name or an id')
+/** A `PlacementRules`. In a command's input, the terms may also be the names of nodes. */
+export const placementRules = z.lazy(() => {
+  const terms = z.array(ruleTerm).max(LABELS_MAX, `at most ${LABELS_MAX}`).optional()
+  return z.object({ require: terms, prefer: terms, avoid: terms })
+})
 /**
  * The field `name` of a result's object that describes a `node`. The daemon fills it in. It is
  * absent if the node has no name.
@@ -44,6 +51,8 @@ export const member = z.lazy(() =>
   z.object({
     node: nodeId,
     name: nameOfNode,
+    /** Absent if it has none. */
+    labels: nodeLabels.optional(),
     /** Absent until the member has connected once since this daemon started. */
     nodeType: z.enum(NODE_TYPES).optional(),
     roles: names.optional(),

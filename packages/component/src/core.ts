@@ -8,4 +8,18 @@ export {
   resolveNodeName,
   withNodeNames,
 } from './core/node-names.ts'
+export {
+  brokenRules,
+  changeRules,
+  compareVerdicts,
+  describeRules,
+  judgeNode,
+  type LabeledNode,
+  LABELS_MAX,
+  type NodeLabels,
+  type PlacementRules,
+  restoreRules,
+  type RuledWork,
+  type RuleVerdict,
+} from './core/placement-rules.ts'
 export { decodeText, folded, numberOf, shellWord, switchOf, unquoted } from './core/typed-text.ts'

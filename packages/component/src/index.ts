@@ -42,10 +42,13 @@ export {
   nameOfNode,
   NODE_TYPES,
   nodeId,
+  nodeLabel,
+  nodeLabels,
   nodeName,
   nodeNameOrId,
   type NodeTypeName,
   nothing,
+  placementRules,
   unixSeconds,
 } from './command-values.ts'
 export {

@@ -10,6 +10,7 @@ import type {
   NodeId,
   Random,
 } from '@mycelium/interface'
+import type { NodeLabels } from './core/placement-rules.ts'
 import type { DrainHooks, DrainState } from './departure.ts'
 import type { MemberStatus } from './node-commands.ts'
 import type { Paths } from './paths.ts'
@@ -45,6 +46,8 @@ export interface NodeContext extends OfflineContext {
   readonly mesh?: MeshControl
   /** Returns the members as `mycelium nodes` lists them. */
   readonly members: () => readonly MemberStatus[]
+  /** Returns the labels of the members. It is much cheaper than `members`. */
+  readonly labels?: () => NodeLabels
   /** Returns whether a member, including this one, reports a fault of its data disk. */
   readonly hasDiskFault?: (node: NodeId) => boolean
   /** The work of this node, across all components. */

@@ -2,6 +2,7 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandSpecs, Handlers } from './command-spec.ts'
 import type { Metric } from './core/metric.ts'
 import type { NodeNames } from './core/node-names.ts'
+import type { NodeLabels } from './core/placement-rules.ts'
 import type { DrainHooks, Maintenance } from './departure.ts'
 import type { NodeDescription, Offer } from './node-context.ts'
 import type { Judge } from './trust.ts'
@@ -120,6 +121,8 @@ export interface ComponentStatus {
 export interface Naming {
   /** Returns the names that this node knows. It must not block, and needs no quorum. */
   names(): NodeNames
+  /** Returns the labels that this node knows, in the same way. */
+  labels?(): NodeLabels
   /** Resolves when this node has a name, or after a short time without one. */
   untilNamed(): Promise<void>
 }

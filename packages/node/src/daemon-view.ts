@@ -163,6 +163,7 @@ export class DaemonView {
     const discovered = new Map(components.discovery?.nodes().map((one) => [one.node, one]))
     const onDemand = new Set(fabric.onDemand?.map(({ peer }) => peer))
     const promotions = components.promotions?.all()
+    const labels = components.naming?.labels?.()
     const known = new Set<NodeId>([
       self,
       ...clocks.keys(),
@@ -190,6 +191,7 @@ export class DaemonView {
       return {
         node,
         ...this.#nameOf(node),
+        ...(labels?.has(node) && { labels: [...(labels.get(node) ?? [])] }),
         ...(seen && { nodeType: seen.nodeType as NodeTypeName, roles: [...seen.roles] }),
         isSelf,
         isAuthority: authorities.has(node),

@@ -271,6 +271,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
         return transport
       },
       members: () => this.view.members(),
+      labels: () => host.naming?.labels?.() ?? new Map(),
       hasDiskFault: (node) => this.running?.faults.hasDiskFault(node) ?? false,
       call: async (name, input, options) => {
         const command = checkedCommand(composition, name, input, this.view.names())

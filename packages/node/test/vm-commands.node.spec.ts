@@ -74,7 +74,8 @@ afterAll(async () => {
 
 it('a VM is created, shown, verified and migrated', { timeout: TEST_MS_MAX }, async () => {
   expect(await run('vm list')).toContain('there is no VM')
-  expect(await run(`vm create box ${OPTIONS}`)).toContain('box')
+  for (const node of names.keys()) await run(`node set ${node} --label lab`)
+  expect(await run(`vm create box ${OPTIONS} --require lab`)).toContain('box')
   await until('vm list', /^box +running .* 1 of 1 /m)
   const deploy = `deploy -f ${place.put('box.yaml', MANIFEST)} --no-network`
   expect(await run(deploy)).toContain('box is there already')
@@ -89,6 +90,16 @@ it('a VM is created, shown, verified and migrated', { timeout: TEST_MS_MAX }, as
     return (await show()).vm.node === other
   }, PATIENCE)
   await until('vm list', /^box +running .* 1 of 1 /m)
+})
+
+it('a broken rule is shown, and bars a migration', { timeout: TEST_MS_MAX }, async () => {
+  const { node: active, hosts } = (await show()).vm
+  const standby = hosts.find((node) => node !== active)
+  await run(`node set ${standby} --remove-label lab`)
+  await until('status', /the VM box is on \S+, but it lacks the required label lab/)
+  expect((await type(`vm migrate box --to ${standby}`)).stderr).toContain('lacks the required')
+  expect(await run('vm rules box --require= --prefer lab')).toContain('of box: --prefer lab\n')
+  expect(await run('vm show box')).toContain('rules: --prefer lab')
 })
 
 it('its disk survives the removal of each replica in turn', { timeout: TEST_MS_MAX }, async () => {

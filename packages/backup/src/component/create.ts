@@ -1,5 +1,6 @@
 /** Creates a project, a VM or a volume with the content of a snapshot or a backup. */
 import { UsageError, withRemedy } from '@mycelium/component'
+import { describeRules, restoreRules } from '@mycelium/component/core'
 import { type DiskContent, VM_COMMANDS, type VmTemplate } from '@mycelium/vms'
 import type { Result } from './commands.ts'
 import { VOLUME_KEY_PREFIX } from './constants.ts'
@@ -27,26 +28,36 @@ export async function create(
   job: Job,
 ): Promise<Result<'snapshot.clone'>> {
   const { kind } = subject
+  const stored = kind === 'volume' ? subject.volume : subject.vm.settings
+  const { rules, dropped } = restoreRules(stored.rules, context.members())
+  const ruleNotes = dropped
+    ? [`Rules about nodes that are not in this network were dropped: ${describeRules(dropped)}.`]
+    : []
   if (kind === 'volume') {
     const name = given.name.replace(VOLUME_KEY_PREFIX, '')
     const { sizeBytes, fill } = content!
     // A new volume needs a machine for each replica, so `complete` sets their number.
     await context.createVolumeFrom(
-      { ...subject.volume, copies: undefined, name, sizeBytes },
+      { ...subject.volume, copies: undefined, name, sizeBytes, rules },
       fill,
       job,
     )
     await complete(context, name, subject, job)
-    return { kind, name, isIsolated: false, notes: [] }
+    return { kind, name, isIsolated: false, notes: ruleNotes }
   }
   const { name } = given
   const complaint = VM_COMMANDS['vm.show'].input.safeParse({ name }).error?.issues[0]
   if (complaint) throw new UsageError(`the name ${name} ${complaint.message}`)
-  const vm = templateFor(subject.vm, name, role)
+  const vm = templateFor({ ...subject.vm, settings: { ...subject.vm.settings, rules } }, name, role)
   if (kind === 'vm') await context.vmDisks.createFrom(vm, content, job)
   else await context.projectDisks.createFrom({ vm, deployment: subject.deployment }, content!, job)
   const notes = role === 'original' ? await complete(context, name, subject, job) : []
-  return { kind, name, isIsolated: vm.isIsolated, notes: [...notes, ...scratchNotes(subject)] }
+  return {
+    kind,
+    name,
+    isIsolated: vm.isIsolated,
+    notes: [...notes, ...ruleNotes, ...scratchNotes(subject)],
+  }
 }
 
 /** Gives a volume its replicas, or an original its ports. Returns what went wrong. Idempotent. */

@@ -31,8 +31,9 @@ export async function listSubjects(context: Context, options: AbortOptions): Pro
           copiesMin,
           dataClass,
           isEncrypted: encrypt,
+          rules,
         }) => {
-          const volume = { name, sizeBytes, copies, copiesMin, dataClass, encrypt }
+          const volume = { name, sizeBytes, copies, copiesMin, dataClass, encrypt, rules }
           return { version: 1, kind: 'volume', id, volume } as const
         },
       ),

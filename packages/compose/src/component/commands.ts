@@ -30,6 +30,8 @@ const settings = z.lazy(() => {
     diskMebibytes: vm.diskMebibytes,
     backups: vm.backups.unwrap().optional(),
     ttlMs: vm.ttlMs.unwrap().optional(),
+    /** In `wishes`, each list that is given replaces the former one. */
+    rules: vm.rules,
     /** True if the ports are published on the LAN address that VMs share. */
     isShared: z.boolean().optional(),
   })

@@ -204,6 +204,7 @@ export class ProjectsKit {
         offersOf: (wanted: string) => this.offers.filter((one) => one.service === wanted),
       },
       vmDisks: this.vmDisks,
+      members: () => [{ node: this.self, labels: ['ssd'] }],
       askState: (ask: () => unknown) => ask(),
       connectVm: () =>
         this.isEngineReached ? this.connect() : Promise.reject(new NotReadyError('no route')),

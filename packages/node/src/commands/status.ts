@@ -175,20 +175,21 @@ function renderMembers(
   const ifIds = (cell: string): string[] => (showsIds ? [cell] : [])
   const hasTrust = members.some(({ trust, isBarred }) => trust !== undefined || isBarred)
   const ifTrust = (cell: string): string[] => (hasTrust ? [cell] : [])
+  const hasLabels = members.some(({ labels }) => labels !== undefined)
+  const ifLabels = (cell: string): string[] => (hasLabels ? [cell] : [])
   const rows = members.map(({ node, nodeType, isSelf, isAuthority, state, rttMs, ...rest }) => [
     `${rest.name ?? node}${isSelf ? ' *' : ''}`,
     ...ifIds(node),
     nodeTypeLabel(nodeType),
     isAuthority ? 'yes' : '',
     ...ifTrust(`${rest.trust ?? ''} ${rest.isBarred ? 'barred' : ''}`.trim()),
+    ...ifLabels(rest.labels?.join(',') ?? ''),
     stateLabel(state, rest),
     rttMs === undefined ? '' : `${rttMs.toFixed(1)} ms`,
     rest.message + promotionNoteOf(rest) + (rest.drain ? `, ${rest.drain}` : ''),
   ])
-  return renderTable(
-    ['NODE', ...ifIds('ID'), 'TYPE', 'AUTHORITY', ...ifTrust('TRUST'), 'STATE', 'RTT', 'MESSAGE'],
-    rows,
-  )
+  const heads = ['NODE', ...ifIds('ID'), 'TYPE', 'AUTHORITY', ...ifTrust('TRUST')]
+  return renderTable([...heads, ...ifLabels('LABELS'), 'STATE', 'RTT', 'MESSAGE'], rows)
 }
 
 function promotionNoteOf({ promotion }: Pick<MemberStatus, 'promotion'>): string {

@@ -15,6 +15,8 @@ export interface CandidatesDeps {
   readonly clock: Clock
   readonly random: Random
   readonly members: Pick<Members, 'all' | 'describe' | 'measure' | 'trust'>
+  /** Adds to each node what the volume's rules say of it. */
+  readonly judge?: (nodes: KnownNode[]) => KnownNode[]
 }
 
 /**
@@ -22,12 +24,13 @@ export interface CandidatesDeps {
  * as it needs, {@link MEASURED_MAX} at a time.
  */
 export async function findCandidates(
-  { clock, random, members }: CandidatesDeps,
+  { clock, random, members, judge = (nodes) => nodes }: CandidatesDeps,
   wish: PlacementWish & { readonly copies: number },
   signal: AbortSignal,
 ): Promise<KnownNode[]> {
   // The order is drawn once, so that the same nodes are asked again while their engines start.
-  const order = orderToMeasure(wish, members.describe(members.all), random).map(({ node }) => node)
+  const all = judge(members.describe(members.all))
+  const order = orderToMeasure(wish, all, random).map(({ node }) => node)
   const heard = new Map<NodeId, KnownNode>()
   const unheard = (): KnownNode[] =>
     members
@@ -38,7 +41,7 @@ export async function findCandidates(
     for (const one of await members.measure(unheard().slice(0, MEASURED_MAX), signal)) {
       heard.set(one.node, one)
     }
-    const candidates = [...heard.values()].filter(({ takesCopies }) => takesCopies)
+    const candidates = judge([...heard.values()]).filter(({ takesCopies }) => takesCopies)
     const isEnough =
       heard.size >= MEASURED_MAX && chooseFit(wish, candidates, members.trust).length >= wish.copies
     if (isEnough || unheard().length === 0 || clock.now() >= until) return candidates

@@ -8,7 +8,9 @@ import {
   pathsOf,
   renderDuration,
   renderTable,
+  rulesIn,
 } from '@mycelium/component/cli'
+import { describeRules, type PlacementRules } from '@mycelium/component/core'
 import type { DataClass } from '../core/placement.ts'
 import { execute, type VolumeView } from './commands.ts'
 import { countInSync } from './metrics.ts'
@@ -16,7 +18,7 @@ import { parseSize, renderBehind, renderSize } from './sizes.ts'
 import type { VolumeChange } from './volumes.ts'
 
 /** The arguments and options of all `volume` subcommands. */
-export interface VolumeArguments extends NodeOptions, VolumeChange {
+export interface VolumeArguments extends NodeOptions, Omit<VolumeChange, 'rules'>, PlacementRules {
   readonly name: string
   readonly folder: string | undefined
   readonly size?: string
@@ -68,6 +70,7 @@ export const ACTIONS = {
       encrypt,
       on,
       allow,
+      rules: rulesIn(typed),
     }
     const view = await execute('volume.create', input, at(typed, context))
     for (const warning of view.warnings ?? []) context.note(`Warning: ${warning}`)
@@ -98,12 +101,22 @@ export const ACTIONS = {
   },
   async change(typed, context) {
     const { name, copies, on, allow } = typed
-    if ((copies ?? on ?? allow) === undefined)
-      throw new UsageError('specify what to change: --copies, --on or --allow')
-    const view = await execute('volume.change', { name, copies, on, allow }, at(typed, context))
-    return say(context, 'change', view, [
-      `volume ${name} is changed, and its replicas will follow: mycelium volume show ${name}`,
-    ])
+    const rules = rulesIn(typed)
+    const isChanged = (copies ?? on ?? allow) !== undefined
+    if (!isChanged && !rules) {
+      throw new UsageError(
+        'specify what to change: --copies, --on, --allow, --require, --prefer or --avoid',
+      )
+    }
+    const input = { name, copies, on, allow, rules }
+    const view = await execute('volume.change', input, at(typed, context))
+    const show = `mycelium volume show ${name}`
+    const follows = `volume ${name} is changed, and its replicas will follow: ${show}`
+    const ruled = [
+      `rules of ${name}: ${describeRules(view.rules)}`,
+      'They hold for new replicas. To apply them now: mycelium rebalance',
+    ]
+    return say(context, 'change', view, [...(isChanged ? [follows] : []), ...(rules ? ruled : [])])
   },
   async resize(typed, context) {
     const { name, size = '' } = typed
@@ -187,6 +200,7 @@ function linesOf(view: VolumeView): readonly string[] {
       ['class', `${view.dataClass}, ${view.isEncrypted ? '' : 'not '}encrypted`],
       ['used on', view.usedOn ?? 'no node'],
       ['allowed', ['full nodes', ...view.allow].join(', ')],
+      ...(view.rules ? [['rules', describeRules(view.rules)]] : []),
       ['data path', view.dataPath],
       ['scrubbed', scrub ? `${ago} ago: ${findingsOf(scrub)}` : 'not yet'],
       ['replicas', `${view.copiesWanted} wanted, ${view.copiesMin} needed for a write`],

@@ -2,6 +2,7 @@ import { nodeNameOrId } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
+  addRuleOptions,
   checkArgument,
   integer,
   internalOf,
@@ -99,7 +100,7 @@ const addRelay: AddCommand = (program, act) => {
 }
 
 function addPlacementOptions(command: Command): Command {
-  return command
+  return addRuleOptions(command)
     .option(
       '--copies <count>',
       'number of replicas; a new volume gets up to 3 by default',

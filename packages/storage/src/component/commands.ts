@@ -6,6 +6,7 @@ import {
   nameOfNode,
   nodeId,
   nothing,
+  placementRules,
 } from '@mycelium/component'
 import * as z from 'zod'
 import { BLOCK_BYTES, COPIES_MAX, TTL_MS, VOLUME_BYTES_MAX } from '../constants.ts'
@@ -34,6 +35,8 @@ const changeable = () => ({
   on: z.array(nodeId).max(NODES_MAX).optional(),
   /** The nodes that may use the volume, besides full nodes. */
   allow: z.array(nodeId).max(NODES_MAX).optional(),
+  /** The machines that may have replicas. Each list that is given replaces the former one. */
+  rules: placementRules.optional(),
 })
 
 export const scrubResult = z.lazy(() => z.object({ repairedBytes: z.int(), lostBytes: z.int() }))
@@ -55,6 +58,7 @@ const view = z.lazy(() =>
     dataClass: z.enum(DATA_CLASSES),
     isEncrypted: z.boolean(),
     allow: z.array(nodeId),
+    rules: placementRules.optional(),
     belongsTo: z.string().optional(),
     usedOn: z.string().optional(),
     /** The node `usedOn` has the lease, and has not opened the volume yet. */

@@ -2,7 +2,8 @@
  * A volume's definition: the desired state that full nodes set. The actual size and the locations
  * of the replicas are in its lease record.
  */
-import { nodeId } from '@mycelium/component'
+import { nodeId, placementRules } from '@mycelium/component'
+import type { PlacementRules } from '@mycelium/component/core'
 import {
   jsonCodec,
   openSharedKey,
@@ -17,7 +18,8 @@ import { snapshotListFields } from './snapshots/schemas.ts'
 
 /** The schema is loose, so fields that a later version adds survive an update by this one. */
 const schema = z.looseObject({
-  version: z.literal(1),
+  /** It is 2 with `require`. Earlier releases would not obey that, and ignore version 2. */
+  version: z.literal([1, 2]),
   name: volumeName,
   /** The volume's id in the engine. A later volume of the same name gets another id. */
   id: z.string().regex(/^[a-z0-9-]{1,64}$/),
@@ -26,6 +28,7 @@ const schema = z.looseObject({
   dataClass: z.enum(DATA_CLASSES),
   on: z.array(nodeId),
   allow: z.array(nodeId),
+  rules: placementRules.optional(),
   belongsTo: z.string().optional(),
   /** The key of an encrypted volume, sealed for each node that may use it, in base64. */
   keys: z.record(nodeId, z.string()).optional(),
@@ -38,6 +41,15 @@ const schema = z.looseObject({
 export type VolumeDefinition = z.output<typeof schema>
 
 export const definitionCodec: RecordCodec<VolumeDefinition> = jsonCodec(schema)
+
+/** Returns the definition with these rules instead of its own, and the version that they need. */
+export function withRules(
+  { rules: _, ...volume }: VolumeDefinition,
+  rules: PlacementRules = {},
+): VolumeDefinition {
+  const hasRules = (rules.require ?? rules.prefer ?? rules.avoid) !== undefined
+  return { ...volume, ...(hasRules && { rules }), version: rules.require ? 2 : 1 }
+}
 
 export interface KeyHolder {
   readonly self: string

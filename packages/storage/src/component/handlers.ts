@@ -10,8 +10,9 @@ import {
 import type { AbortOptions, FencingLease, NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
 import { chooseFit, COPIES_DEFAULT } from '../core/placement.ts'
+import type { KnownNode } from '../core/plan-volume.ts'
 import type { ScrubResult } from '../core/owner-state.ts'
-import { isInSync, type VolumeRecord } from '../core/record.ts'
+import { copyOn, isInSync, type VolumeRecord } from '../core/record.ts'
 import {
   StorageExistsError,
   StorageNotFoundError,
@@ -21,7 +22,7 @@ import {
 import { asAuthority, findVolume, holdVolume, refuseUnfilled, signalOf } from './access.ts'
 import { findCandidates } from './candidates.ts'
 import { scrubResult, VOLUME_COMMANDS, type VolumeView } from './commands.ts'
-import { keyOf, sealedFor, type VolumeDefinition } from './definition.ts'
+import { keyOf, sealedFor, type VolumeDefinition, withRules } from './definition.ts'
 import type { HandlersDeps } from './deps.ts'
 import { describeVolume } from './describe.ts'
 import { promoteStaleReplica, lostWith } from './losses.ts'
@@ -81,17 +82,10 @@ export class Handlers implements Volumes {
     }
     const id = `${name.slice(0, 51)}-${randomBytes(6).toString('hex')}`
     const createdAt = Math.floor(clock.unixMs())
-    const plain: VolumeDefinition = {
-      version: 1,
-      name,
-      id,
-      createdAt,
-      copies,
-      dataClass,
-      on,
-      allow,
-      belongsTo,
-    }
+    const plain = withRules(
+      { version: 1, name, id, createdAt, copies, dataClass, on, allow, belongsTo },
+      input.rules,
+    )
     const isSecret = input.encrypt || dataClass === 'critical' || dataClass === 'sensitive'
     const key = isSecret ? randomBytes(KEY_BYTES) : undefined
     const volume = key ? sealedFor(plain, key, members.usersOf(plain)) : plain
@@ -143,11 +137,12 @@ export class Handlers implements Volumes {
     this.#check(input, record.copiesMin)
     if (input.allow) await this.#refuseLockOut({ ...volume, allow: input.allow }, signal)
     const changed = (now: VolumeDefinition): VolumeDefinition => {
-      const { copies = now.copies, on = now.on, allow = now.allow } = input
-      const next = { ...now, copies, on, allow }
+      const { copies = now.copies, on = now.on, allow = now.allow, rules = now.rules } = input
+      const next = withRules({ ...now, copies, on, allow }, rules)
       const key = now.keys?.[self] === undefined ? undefined : keyOf(now, this.#deps)
       return key ? sealedFor(next, key, members.usersOf(next)) : next
     }
+    if (volume.version === 1) await this.#refuseOutdated(changed(volume), signal)
     if (!isDeepStrictEqual(changed(volume), volume))
       await definitions.change(volume, changed, { signal })
   }
@@ -313,6 +308,18 @@ export class Handlers implements Volumes {
     )
   }
 
+  /** Rejects if a node that has or uses the volume could no longer read its definition. */
+  async #refuseOutdated(wanted: VolumeDefinition, signal: AbortSignal): Promise<void> {
+    const outdated = this.#deps.members.outdatedFor(wanted)
+    if (outdated.length === 0) return
+    const { holder, record } = await this.#deps.holders.leaseState(wanted.id, signal)
+    const found = outdated.find((node) => node === holder || copyOn(record, node))
+    if (found === undefined) return
+    throw new NotReadyError(`${found} runs a release without --require`, {
+      fix: 'update mycelium there',
+    })
+  }
+
   /** Deletes the definition last, so an interrupted deletion stays visible and can be repeated. */
   async #remove(volume: VolumeDefinition, signal: AbortSignal): Promise<void> {
     await this.#deps.holders.remove(volume, signal)
@@ -320,17 +327,22 @@ export class Handlers implements Volumes {
   }
 
   async #place(
-    { copies, dataClass, on }: VolumeDefinition,
+    volume: VolumeDefinition,
     { sizeBytes, needed }: { readonly sizeBytes: number; readonly needed: number },
     signal: AbortSignal,
   ): Promise<NodeId[]> {
+    const { members } = this.#deps
+    const { copies, dataClass, on, rules } = volume
     const wish = { sizeBytes, copies, dataClass, prefer: on as NodeId[] }
-    const candidates = await findCandidates(this.#deps, wish, signal)
-    const nodes = chooseFit(wish, candidates, this.#deps.members.trust)
+    const judge = (nodes: KnownNode[]): KnownNode[] => members.judge(volume, nodes)
+    const candidates = await findCandidates({ ...this.#deps, judge }, wish, signal)
+    const nodes = chooseFit(wish, candidates, members.trust)
     if (nodes.length >= needed) return nodes
-    const roomy = candidates.filter(({ freeBytes }) => freeBytes >= sizeBytes)
+    const meeting = candidates.filter(({ unmet }) => unmet === undefined)
+    const roomy = meeting.filter(({ freeBytes }) => freeBytes >= sizeBytes)
     throw new StoragePlacementError(
       `nodes needed: ${needed}, reachable: ${candidates.length}, ` +
+        (rules?.require ? `meeting --require: ${meeting.length}, ` : '') +
         `with ${renderSize(sizeBytes)} free: ${roomy.length}, ` +
         `and eligible for ${dataClass} data: ${nodes.length}`,
     )

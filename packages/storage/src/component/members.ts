@@ -9,6 +9,7 @@ import {
   type Offer,
   type SharedState,
 } from '@mycelium/component'
+import { judgeNode, type NodeLabels } from '@mycelium/component/core'
 import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { COPIES_MAX } from '../constants.ts'
@@ -31,7 +32,15 @@ const MEMBERS_AGE_MS_MAX = 1_000
 
 type MembersDeps = Pick<
   NodeContext,
-  'clock' | 'membership' | 'members' | 'fabric' | 'mesh' | 'folder' | 'trust' | 'workload'
+  | 'clock'
+  | 'membership'
+  | 'members'
+  | 'fabric'
+  | 'mesh'
+  | 'folder'
+  | 'trust'
+  | 'workload'
+  | 'labels'
 > &
   Pick<SharedState, 'directory'> & { readonly rpc: PeerRpc }
 
@@ -67,7 +76,7 @@ export class Members {
     const keepsCopies = isDrained(state) && state !== 'for-good' ? volumeCopies : this.#takesCopies
     return {
       service: SERVICE,
-      details: { ...(zone !== '' && { zone: [zone] }), copies: [String(keepsCopies)] },
+      details: { ...(zone !== '' && { zone: [zone] }), copies: [String(keepsCopies)], rules: [] },
     }
   }
 
@@ -90,6 +99,27 @@ export class Members {
   get maintainers(): readonly NodeId[] {
     const authorities = new Set(this.authorities)
     return this.serving.filter((node) => authorities.has(node))
+  }
+
+  get labels(): NodeLabels {
+    return this.#deps.labels?.() ?? new Map()
+  }
+
+  /** Returns the nodes whose release cannot read the volume's definition. */
+  outdatedFor({ version }: Pick<VolumeDefinition, 'version'>): readonly NodeId[] {
+    const offers = version === 1 ? [] : this.#deps.directory.offersOf(SERVICE)
+    return offers.filter(({ details }) => !details?.['rules']).map(({ node }) => node)
+  }
+
+  /** Adds to each node what the volume's rules say of it. */
+  judge(volume: VolumeDefinition, nodes: readonly KnownNode[]): KnownNode[] {
+    const { labels } = this
+    const outdated = this.outdatedFor(volume)
+    return nodes.map((one) => ({
+      ...one,
+      ...(outdated.includes(one.node) && { unmet: 'it runs a release without --require' }),
+      ...judgeNode(volume.rules, { node: one.node, labels: labels.get(one.node) }),
+    }))
   }
 
   /** True while this node has links to only some of the members. */

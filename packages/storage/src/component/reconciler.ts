@@ -142,8 +142,15 @@ export class Reconciler {
     const { self, members } = this.#deps
     if (!members.isMeshPartial || members.isVoter || copyOn(record, self)) return true
     if (!members.authorities.includes(self)) return false
-    const before = members.maintainers.filter((node) => node < self && !copyOn(record, node))
+    const before = this.#maintainers.filter((node) => node < self && !copyOn(record, node))
     return before.length < SPARE_MAINTAINERS
+  }
+
+  /** The nodes that can maintain this volume. */
+  get #maintainers(): readonly NodeId[] {
+    const { members } = this.#deps
+    const outdated = members.outdatedFor(this.volume)
+    return members.maintainers.filter((node) => !outdated.includes(node))
   }
 
   get #checked(): CheckedRecord | undefined {
@@ -202,7 +209,7 @@ export class Reconciler {
       )
       .map(({ node }) => node)
     const isAuthority = members.authorities.includes(self)
-    const able = isAuthority ? members.maintainers.filter(answers) : []
+    const able = isAuthority ? this.#maintainers.filter(answers) : []
     const maintenance =
       maintainerOf(record, able) === self ? await this.#plan(record, overdue, signal) : undefined
     if (this.#job && this.#job.plan !== JSON.stringify(maintenance)) {
@@ -252,7 +259,10 @@ export class Reconciler {
       .map((one): KnownNode => (isSilent(one.node) ? { ...one, presence: 'away' } : one))
     const situation = { wish, record, overdue, isScrubDue, nodes: replicaNodes }
     const planWith = (others: readonly KnownNode[]): Maintenance | undefined =>
-      planVolume({ ...situation, nodes: [...replicaNodes, ...others] }, members.trust)
+      planVolume(
+        { ...situation, nodes: members.judge(this.volume, [...replicaNodes, ...others]) },
+        members.trust,
+      )
     if (!isShortOfNodes(situation, members.trust)) return planWith([])
     const others = members
       .describe(members.serving.filter(isNew))
@@ -266,7 +276,10 @@ export class Reconciler {
         ({ node }) => isNew(node) && members.isReached(node) && this.#job?.plan.includes(node),
       )
     if (this.#measured === undefined || (!isBegun && clock.now() - this.#measured.at >= AGAIN_MS)) {
-      const asked = orderToMeasure(wish, others, random).slice(0, MEASURED_MAX)
+      const asked = orderToMeasure(wish, members.judge(this.volume, others), random).slice(
+        0,
+        MEASURED_MAX,
+      )
       this.#measured = { nodes: await members.measure(asked, signal), at: clock.now() }
     }
     return planWith(

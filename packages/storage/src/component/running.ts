@@ -1,4 +1,11 @@
-import type { Departure, DrainHooks, Fault, RunningComponent } from '@mycelium/component'
+import {
+  ConflictError,
+  type Departure,
+  type DrainHooks,
+  type Fault,
+  type RunningComponent,
+} from '@mycelium/component'
+import { changeRules, type PlacementRules } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
 import { Mirror } from '@mycelium/spores'
 import { StorageClosedError } from '../errors.ts'
@@ -134,16 +141,22 @@ export function createVolumes(
   const lazy = new LazyManager(context, config)
   const provides = providedBy(lazy)
   const { volumes } = provides
+  const rulesAfter = (before?: PlacementRules, change?: PlacementRules) =>
+    change && { rules: changeRules(before, change, context.members()) ?? {} }
   return {
     start: () => lazy.start(),
     provides,
     handlers: {
-      'volume.create': (input, options) => volumes.create(input, options),
+      'volume.create': (input, options) =>
+        volumes.create({ ...input, ...rulesAfter({}, input.rules) }, options),
       'volume.list': (_, options) =>
         lazy.use(async ({ handlers }) => ({ volumes: await handlers.list(options) })),
       'volume.show': ({ name }, options) => volumes.show(name, options),
       'volume.change': async ({ name, ...change }, options) => {
-        await volumes.change(name, change, options)
+        const { rules, belongsTo } = change.rules ? await volumes.show(name, options) : {}
+        if (belongsTo !== undefined)
+          throw new ConflictError(`volume ${name} has the rules of ${belongsTo}: change those`)
+        await volumes.change(name, { ...change, ...rulesAfter(rules, change.rules) }, options)
         return await volumes.show(name, options)
       },
       'volume.resize': ({ name, sizeBytes }, options) =>
@@ -175,7 +188,10 @@ export function createVolumes(
     isBusy: () => lazy.manager?.isBusy ?? false,
     offers: () => lazy.manager?.offers ?? [],
     metrics: () => volumeMetrics(lazy.manager?.views ?? [], lazy.manager?.nativeRequests),
-    status: () => ({ fields: lazy.manager?.statusFields ?? {} }),
+    status: () => ({
+      fields: lazy.manager?.statusFields ?? {},
+      warnings: lazy.manager?.brokenRules ?? [],
+    }),
     checks: () => {
       const message = lazy.manager ? lazy.manager.trouble : lazy.failure
       return message === undefined ? [] : [{ name: 'volumes', ok: false, message }]

@@ -7,6 +7,7 @@ import {
   type Offer,
   ReconcileLoop,
 } from '@mycelium/component'
+import { brokenRules } from '@mycelium/component/core'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
@@ -177,6 +178,16 @@ export class VolumeManager implements AsyncDisposable {
 
   async waitsOf(departure: Departure, options: AbortOptions): Promise<string[]> {
     return replicaWaits(await this.handlers.list(options), departure)
+  }
+
+  get brokenRules(): ReturnType<typeof brokenRules> {
+    const { labels } = this.#deps.members
+    return this.views.flatMap(({ name, rules, belongsTo, copies }) => {
+      // The owner reports the labels that are gone, so only `require` is checked here.
+      const own = belongsTo === undefined ? rules : { require: rules?.require }
+      const nodes = copies.filter(({ isLeaving }) => !isLeaving).map(({ node }) => node)
+      return brokenRules({ subject: `the volume ${name}`, rules: own, nodes }, labels)
+    })
   }
 
   async refresh(): Promise<void> {

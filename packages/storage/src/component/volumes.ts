@@ -11,8 +11,11 @@ export type NewVolume = OptionsOf<(typeof VOLUME_COMMANDS)['volume.create']> & {
   readonly belongsTo?: string
 }
 
-/** A change to a volume. Lists replace the previous ones. `on` affects only new replicas. */
-export type VolumeChange = Pick<NewVolume, 'copies' | 'on' | 'allow'>
+/**
+ * A change to a volume. Lists replace the previous ones, and `rules` all previous rules. `on` and
+ * `rules` affect only new replicas.
+ */
+export type VolumeChange = Pick<NewVolume, 'copies' | 'on' | 'allow' | 'rules'>
 
 export interface AttachOptions extends Omit<OpenOptions, 'key'> {
   /**
@@ -38,7 +41,7 @@ export interface UsedVolume extends VolumeAttachment<ReplicatedVolume> {
 /**
  * Manages the network's volumes. Only full nodes can create, change and remove them. Methods reject
  * with `ERR_STORAGE_NOT_FOUND`, `ERR_STORAGE_EXISTS`, `ERR_NODE_CONFLICT` while a volume is in use,
- * and the engine's errors.
+ * and the engine's errors. Rules are taken unchecked, and must give nodes by their ids.
  */
 export interface Volumes {
   create(volume: NewVolume, options?: AbortOptions): Promise<VolumeView>

@@ -17,6 +17,13 @@ export interface StorageCandidate {
   readonly load: number
   /** An unproven node is chosen only if there are too few others. */
   readonly isUnproven?: boolean
+  /** Why the node does not meet the volume's `require`. It gets no replica, but may keep one. */
+  readonly unmet?: string
+  /**
+   * How well it suits the volume's `prefer` and `avoid`. Higher is better.
+   * @default 0
+   */
+  readonly preference?: number
 }
 
 /** Tells placement how far each node is trusted with data. */
@@ -57,8 +64,8 @@ const DEMANDS: Readonly<Record<DataClass, { score: number; classes?: readonly st
 
 /**
  * Chooses a volume's nodes among those with the required trust, class and free space. It spreads
- * them over as many zones as possible, then ranks by free space times idleness. The order of the
- * candidates does not matter.
+ * them over as many zones as possible, then ranks by `preference`, and then by free space times
+ * idleness. The order of the candidates does not matter.
  *
  * @throws {StoragePlacementError} `ERR_STORAGE_PLACEMENT`
  * @throws {RangeError} a value of `wish` is out of range
@@ -101,7 +108,7 @@ export function chooseFit(
   const isFit = (one: StorageCandidate): boolean =>
     trust.scoreOf(one.node) >= score &&
     (classes?.includes(one.nodeClass) ?? true) &&
-    (isKept(one) || one.freeBytes >= sizeBytes) &&
+    (isKept(one) || (one.freeBytes >= sizeBytes && one.unmet === undefined)) &&
     !chosen.some((other) => domainOf(other) === domainOf(one))
   const neighbours = (one: StorageCandidate): number =>
     chosen.filter(({ zone }) => zone === one.zone).length
@@ -112,9 +119,11 @@ export function chooseFit(
       .sort(
         (one, other) =>
           Number(isKept(other)) - Number(isKept(one)) ||
+          Number(one.unmet !== undefined) - Number(other.unmet !== undefined) ||
           Number(isPreferred(other)) - Number(isPreferred(one)) ||
           Number(one.isUnproven === true) - Number(other.isUnproven === true) ||
           neighbours(one) - neighbours(other) ||
+          (other.preference ?? 0) - (one.preference ?? 0) ||
           worth(other) - worth(one) ||
           (one.node < other.node ? -1 : 1),
       )
@@ -129,7 +138,7 @@ export const MEASURED_MAX = 32
 
 /**
  * Orders candidates by how much it is worth asking them for their free space: preferred, eligible
- * and trusted ones first, one of each zone in turn, and otherwise at random.
+ * and trusted ones first, one of each zone in turn, and otherwise by `preference` or at random.
  */
 export function orderToMeasure<Candidate extends StorageCandidate>(
   { dataClass = 'standard', prefer = [] }: Pick<PlacementWish, 'dataClass' | 'prefer'>,
@@ -137,14 +146,17 @@ export function orderToMeasure<Candidate extends StorageCandidate>(
   random: Pick<Random, 'below'>,
 ): Candidate[] {
   const { classes } = DEMANDS[dataClass]
-  const rankOf = ({ node, nodeClass, isUnproven }: Candidate): number => {
-    if (classes?.includes(nodeClass) === false) return 3
+  const rankOf = ({ node, nodeClass, isUnproven, unmet }: Candidate): number => {
+    if (classes?.includes(nodeClass) === false || unmet !== undefined) return 3
     return prefer.includes(node) ? 0 : isUnproven ? 2 : 1
   }
   const turns = new Map<string, number>()
   return candidates
     .map((one) => ({ one, rank: rankOf(one), lot: random.below(2 ** 31) }))
-    .sort((a, b) => a.rank - b.rank || a.lot - b.lot)
+    .sort(
+      (a, b) =>
+        a.rank - b.rank || (b.one.preference ?? 0) - (a.one.preference ?? 0) || a.lot - b.lot,
+    )
     .map(({ one, rank }) => {
       const turn = turns.get(one.zone) ?? 0
       turns.set(one.zone, turn + 1)

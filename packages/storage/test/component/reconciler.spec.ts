@@ -111,6 +111,8 @@ class Scene implements AsyncDisposable {
       describe: (nodes: string[]) =>
         nodes.map((node) => ({ ...figures, node, freeBytes: 2 ** 30, presence: presenceOf(node) })),
       measure: async (nodes: object[]) => nodes,
+      outdatedFor: () => [],
+      judge: (_: unknown, nodes: object[]) => nodes,
     }
   }
 

@@ -38,6 +38,17 @@ const trust: StorageTrust = {
 const place = (wish: Partial<PlacementWish>, among = candidates): string =>
   placeCopies({ sizeBytes: GIB, ...wish }, among, trust).join('')
 
+test('rules exclude nodes from new replicas, and order the nodes of a zone', () => {
+  const judged = (node: string, verdict: Partial<StorageCandidate>) =>
+    candidates.map((one) => (one.node === node ? { ...one, ...verdict } : one))
+  const unmet = judged('b', { unmet: 'it lacks a label' })
+  expect(place({}, unmet)).toBe('acd')
+  expect(place({ prefer: ['b' as NodeId] }, unmet)).toBe('acd')
+  expect(place({ keep: ['b' as NodeId] }, unmet)).toBe('bca')
+  expect(place({ copies: 1 }, judged('d', { preference: 1 }))).toBe('d')
+  expect(place({ copies: 2 }, judged('c', { preference: -17 }))).toBe('bd')
+})
+
 test.each<[Partial<PlacementWish>, string]>([
   [{}, 'bca'],
   [{ dataClass: 'public' }, 'fbc'],

@@ -9,6 +9,7 @@ import {
   nodeId,
   nothing,
   type OptionsOf,
+  placementRules,
   type ResultOf,
 } from '@mycelium/component'
 import * as z from 'zod'
@@ -149,8 +150,10 @@ const vm = z.lazy(() =>
     cpus: z.int().optional(),
     /** The VM hosts that cannot take over this VM. */
     unable: unable.optional(),
+    rules: placementRules.optional(),
     /**
-     * Why it runs more slowly than it could, with remedies. It is absent if there are no warnings.
+     * Why it runs more slowly than it could or breaks a rule, with remedies. It is absent if there
+     * are no warnings.
      */
     warnings: z.array(z.string()).optional(),
     pacing: vmPacing.exactOptional(),
@@ -201,6 +204,8 @@ const newVm = z.lazy(() =>
     ttlMs: z.int().min(500).max(60_000).default(VM_TTL_MS),
     pacing: vmPacing.exactOptional(),
     apartFrom,
+    /** The machines that may host it, as active host or standby. */
+    rules: placementRules.optional(),
     restart: restartPolicy.default('no'),
     /** What survives a host failure. The default is `memory`. */
     survive: survival.optional(),
@@ -387,6 +392,15 @@ export const VM_COMMANDS = {
     where: 'daemon',
     isAudited: true,
     input: z.lazy(() => z.object({ name: vmName, backups: z.int().min(0).max(4) })),
+    output: z.object({ vm }),
+  },
+  'vm.rules': {
+    summary: 'Change the placement rules of a VM',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    /** Each list that is given replaces the former one. */
+    input: z.lazy(() => z.object({ name: vmName, rules: placementRules })),
     output: z.object({ vm }),
   },
   'vm.migrate': {

@@ -1,7 +1,7 @@
 /** The schema of a VM's definition in the shared state, and values derived from it. */
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import * as z from 'zod'
-import { UsageError } from '@mycelium/component'
+import { placementRules, UsageError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { snapshotListFields } from '@mycelium/storage/component'
 import { applianceFields } from './appliance.ts'
@@ -47,8 +47,10 @@ const definition = z.object({
    * - 6: its `survive` is being changed or was changed, so its storage may have other names. It may
    *   have everything from 5.
    * - 7: it has `rollback`, `isFilling` or `isIsolated`. It may have everything from 6.
+   * - 8: its rules have `require`, which earlier releases would not obey. It may have everything
+   *   from 7.
    */
-  version: z.literal([1, 2, 3, 4, 5, 6, 7]),
+  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8]),
   name: vmName,
   /** Distinguishes this VM from a later one with the same name. */
   id: storageId,
@@ -140,6 +142,7 @@ const definition = z.object({
   ttlMs: z.int().min(100).max(60_000),
   pacing: vmPacing.exactOptional(),
   apartFrom,
+  rules: placementRules.optional(),
   isStopped: z.boolean(),
   /**
    * A migration request: the host that runs the VM under this fencing epoch must hand it over to
@@ -190,6 +193,7 @@ export function isAppliance(vm: Partial<VmDefinition>): boolean {
  */
 export function versionOf(vm: Partial<VmDefinition>): VmDefinition['version'] {
   const { conversion, volumeId, folderId, unusedVolumeId, unusedFolderId } = vm
+  if (vm.rules?.require) return 8
   if (vm.rollback ?? vm.isFilling ?? vm.isIsolated) return 7
   if (conversion ?? volumeId ?? folderId ?? unusedVolumeId ?? unusedFolderId) return 6
   if (vm.hardware?.gicVersion !== undefined) return 5

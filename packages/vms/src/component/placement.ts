@@ -1,4 +1,12 @@
-import { isDrained, type KnownOffer, type Trust, type Workload } from '@mycelium/component'
+import {
+  isDrained,
+  type KnownOffer,
+  type NodeContext,
+  NotReadyError,
+  type Trust,
+  type Workload,
+} from '@mycelium/component'
+import { brokenRules, judgeNode, type LabeledNode } from '@mycelium/component/core'
 import type { Fabric } from '@mycelium/fabric'
 import type { Clock, NodeId } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
@@ -17,7 +25,12 @@ const HOLDERS_MS = 5_000
 
 const DRAINED = { isDemoted: true, isDrained: true } as const
 
-export interface PlacementDeps extends Pick<PrimaryState, 'directory' | 'listLeases'> {
+/** What the choice of hosts needs to know of a VM that may not exist yet. */
+export type VmToPlace = Pick<VmDefinition, 'name' | 'apartFrom' | 'rules'> &
+  Partial<Pick<VmDefinition, 'version'>>
+
+export interface PlacementDeps
+  extends Pick<PrimaryState, 'directory' | 'listLeases'>, Pick<NodeContext, 'members' | 'labels'> {
   readonly clock: Clock
   readonly workload?: Pick<Workload, 'drainOf'>
   readonly trust: Pick<Trust, 'standingOf'>
@@ -38,6 +51,35 @@ export class Placement {
 
   constructor(deps: PlacementDeps) {
     this.#deps = deps
+  }
+
+  /** The members of the network, whose names and labels a rule may give. */
+  get members(): readonly LabeledNode[] {
+    return this.#deps.members()
+  }
+
+  /** Returns a warning for each rule of the VM that is broken. */
+  brokenRules({ name, rules, hosts }: VmDefinition): ReturnType<typeof brokenRules> {
+    const work = { subject: `the VM ${name}`, rules, nodes: hosts }
+    return brokenRules(work, this.#deps.labels?.() ?? new Map())
+  }
+
+  /**
+   * Checks that the hosts and gateways of a VM with `require` can read its definition. An older
+   * daemon would take the VM for deleted.
+   *
+   * @throws {NotReadyError} one of them cannot
+   */
+  checkReaders({ rules, hosts, gateways }: VmDefinition): void {
+    if (!rules?.require) return
+    const { offersOf } = this.#deps
+    const outdated = [...offersOf(VMS_SERVICE), ...offersOf(GATEWAY_SERVICE)]
+      .filter(({ node }) => hosts.includes(node) || gateways.includes(node))
+      .find(({ details }) => !readsVersion(details, 8))
+    if (outdated === undefined) return
+    throw new NotReadyError(`${outdated.node} runs a release without --require`, {
+      fix: 'update mycelium there',
+    })
   }
 
   /** Returns the nodes that should host the VM. */
@@ -100,9 +142,7 @@ export class Placement {
    * Returns the nodes that host VMs, with their trust rank and the memory that other VMs leave
    * free.
    */
-  async hosts(
-    vm: Pick<VmDefinition, 'name' | 'apartFrom'> & Partial<Pick<VmDefinition, 'version'>>,
-  ): Promise<readonly KnownHost[]> {
+  async hosts(vm: VmToPlace): Promise<readonly KnownHost[]> {
     const { fabric, directory, offersOf, gateways, definitions, trust } = this.#deps
     const recordOf = (node: NodeId) => directory.node(node)
     const hosts = hostCandidates(
@@ -116,11 +156,14 @@ export class Placement {
       },
     )
     const demoted = offersOf(VMS_SERVICE).filter(({ details }) => details?.['demoted'])
+    const version = vm.rules?.require ? 8 : vm.version
     const outdated = offersOf(VMS_SERVICE).filter(
-      ({ details }) => vm.version === 6 && !readsVersion(details, 6),
+      ({ details }) => (version === 6 || version === 8) && !readsVersion(details, version),
     )
+    const labels = this.#deps.labels?.()
     return hosts.map((host) => ({
       ...host,
+      ...judgeNode(vm.rules, { node: host.node, labels: labels?.get(host.node) }),
       ...(outdated.some(({ node }) => node === host.node) && { unfit: TOO_OLD }),
       rank: trust.standingOf(host.node).rank,
       ...(demoted.some(({ node }) => node === host.node) && { isDemoted: true }),

@@ -7,6 +7,7 @@ import { vmMetrics } from '../core/vm-figures.ts'
 import { drainHooksOf } from './drain/running.ts'
 import { vmCreate, vmPlan } from './handlers/create.ts'
 import { PrivatePorts } from './gateway/private-ports.ts'
+import { placementHooks } from './placement-hooks.ts'
 import { reachVm } from './reach-vm.ts'
 import { createSnapshots } from './snapshots/running.ts'
 import type { VmsShape } from './settings.ts'
@@ -22,6 +23,7 @@ import {
   vmStop,
 } from './handlers/lifecycle.ts'
 import type { VmsOfNode } from './vms-of-node.ts'
+import { vmRules } from './handlers/rules.ts'
 import { vmVerify } from './handlers/verify.ts'
 import { VmManager, type VmManagerDeps, type VmManagerInit } from './vm-manager.ts'
 
@@ -67,6 +69,7 @@ export function createVms(
       'vm.stop': handler(vmStop),
       'vm.change': handler((_, input, options) => vmConvertAndChange(converter, input, options)),
       'vm.protect': handler(vmProtect),
+      'vm.rules': handler(vmRules),
       'vm.migrate': handler(vmMigrate),
       'vm.failover': handler(vmFailover),
       'vm.verify': handler(vmVerify),
@@ -79,6 +82,7 @@ export function createVms(
       vms.definitions.all
         .filter(({ hosts }) => hosts.includes(context.membership.node))
         .map(({ name }) => `the VM ${name}`),
+    ...placementHooks(vms),
     partners: () => vms.partners,
     faults: () => vms.health.faults,
     offers: () => (vms.gateway ? [vms.gateway.offer] : []),

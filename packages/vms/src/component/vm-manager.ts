@@ -40,7 +40,7 @@ import type { ImageManager } from './images/image-manager.ts'
 import { LocalHosts } from './reconciler/local-hosts.ts'
 import { HostRepair } from './reconciler/repair.ts'
 import { MergedChannels } from './merged-channels.ts'
-import { Placement } from './placement.ts'
+import { Placement, type VmToPlace } from './placement.ts'
 import type { VmsShape } from './settings.ts'
 import { snapshotsPurpose } from './purposes.ts'
 import { IdleDisks } from './snapshots/idle-disks.ts'
@@ -275,10 +275,7 @@ export class VmManager implements AsyncDisposable {
    * Returns the nodes that host VMs, after waiting until this node has probed itself and advertised
    * the result.
    */
-  async findHosts(
-    vm: Pick<VmDefinition, 'name' | 'apartFrom'>,
-    { signal }: AbortOptions = {},
-  ): Promise<readonly KnownHost[]> {
+  async findHosts(vm: VmToPlace, { signal }: AbortOptions = {}): Promise<readonly KnownHost[]> {
     const { clock, hosting } = this.#deps
     const end = AbortSignal.any([this.#stopped.signal, ...(signal ? [signal] : [])])
     while (!hosting.isKnown && !end.aborted) await pause(POLL_INTERVAL_MS, end, clock)

@@ -1,11 +1,12 @@
+import { compareVerdicts, type RuleVerdict } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
 import { type GuestSize, type HostRole, memoryFor } from './vm-memory.ts'
 
 /** The most nodes that are listed in a message about insufficient memory. */
 const NAMED_MAX = 5
 
-/** A node that may host VMs. */
-export interface HostCandidate {
+/** A node that may host VMs, with what the rules of the VM being placed say of it. */
+export interface HostCandidate extends RuleVerdict {
   readonly node: NodeId
   /** The number of VMs that it already hosts, as active host or standby. */
   readonly vms: number
@@ -49,8 +50,9 @@ export interface VmHostsPlan extends GuestSize {
 /**
  * Returns the nodes that should host a VM. Current hosts stay unless they are lost or unfit.
  * Missing hosts are chosen from the fit nodes with enough memory, preferring in this order: fewer
- * anti-affinity conflicts, not a gateway, fewer VMs, trusted over unproven, and a shorter round
- * trip. Barred and demoted nodes get no new VM.
+ * anti-affinity conflicts, the VM's `prefer` and `avoid`, not a gateway, fewer VMs, trusted over
+ * unproven, and a shorter round trip. Nodes that are barred, are demoted or do not meet its
+ * `require` get no new VM. They keep one that they have, so a removed label costs no standby.
  *
  * Surplus hosts are dropped from the end, but never the active one. A lost host stays if there is
  * no replacement, since it may return.
@@ -63,11 +65,12 @@ export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
   const mayBe = (role: HostRole) => (candidate: HostCandidate) => hasRoom(candidate, plan, role)
   const able = candidates
     .filter(({ node }) => !hosts.includes(node) && !lost.has(node) && !unfit.has(node))
-    .filter(({ rank, isDemoted }) => rank !== 'barred' && !isDemoted)
+    .filter((candidate) => whyNotNew(candidate) === undefined)
     .filter(mayBe('backup'))
     .toSorted(
       (one, other) =>
         one.rivals - other.rivals ||
+        compareVerdicts(one, other) ||
         Number(one.isGateway) - Number(other.isGateway) ||
         one.vms - other.vms ||
         Number(one.rank === 'unproven') - Number(other.rank === 'unproven') ||
@@ -87,9 +90,18 @@ export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
   return [...kept.slice(0, -1), active]
 }
 
+/** Returns the standby that suits the VM's rules best, or the first of equal ones. */
+export function bestStandby(
+  standbys: readonly NodeId[],
+  candidates: readonly HostCandidate[],
+): NodeId | undefined {
+  const verdictOf = (node: NodeId): RuleVerdict => candidates.find((one) => one.node === node) ?? {}
+  return standbys.toSorted((one, other) => compareVerdicts(verdictOf(one), verdictOf(other)))[0]
+}
+
 /** Returns why a node cannot become a new host of the VM, apart from memory. */
 export function whyNotNew(candidate: HostCandidate): string | undefined {
-  const { node, unfit, rank, isDemoted, isDrained } = candidate
+  const { node, unfit = candidate.unmet, rank, isDemoted, isDrained } = candidate
   if (unfit !== undefined) return unfit
   if (rank === 'barred') return `it is barred: see mycelium trust ${node}`
   if (isDrained) return `it is drained: see mycelium resume ${node}`

@@ -1,10 +1,17 @@
 /** The options that `deploy` and `run` share. */
-import { addNodeOptions, integer, type NodeOptions, RenamedOption } from '@mycelium/component/cli'
+import {
+  addNodeOptions,
+  addRuleOptions,
+  integer,
+  type NodeOptions,
+  RenamedOption,
+} from '@mycelium/component/cli'
+import type { PlacementRules } from '@mycelium/component/core'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { type Survival, SURVIVALS } from '../../core/read/survival-costs.ts'
 import { SHARE_NAME } from '../shares/commands.ts'
 
-export interface ProjectOptions extends NodeOptions {
+export interface ProjectOptions extends NodeOptions, PlacementRules {
   readonly plan?: true
   readonly name?: string
   readonly survive?: Survival
@@ -30,59 +37,55 @@ export function addProjectOptions(command: Command): Command {
     '--survive <what>',
     'what survives a host failure; --plan shows the cost of each mode',
   )
-  return addNodeOptions(
-    command
-      .option(
-        '--plan',
-        'show the plan, the suitable --survive mode and what is missing; change nothing',
-      )
-      .option('--name <name>', 'project name (default: derived from the file, directory or image)')
-      .addOption(survive.choices(SURVIVALS))
-      .option(
-        '--disk <size>',
-        'disk size for images, files and volumes, in MiB or with a unit (40g); it can grow',
-        mebibytes(256, 4_194_304),
-      )
-      .addOption(
-        new RenamedOption('--standbys <count>', 'number of standby nodes that can take over', {
-          formerFlag: '--backups',
-        }).argParser(integer(0, 4)),
-      )
-      .option(
-        '--ttl <ms>',
-        'lease duration: how long a hung host process counts as alive',
-        integer(500, 60_000),
-      )
-      .option('--shared', 'publish ports on the LAN address that VMs share')
-      .option('--no-start', 'create the services without starting them, to copy data in first')
-      .option('--no-shared', 'give the project its own LAN address again')
-      .option(
-        '--share <path=name>',
-        'mount this share in place of a host path and the paths below it (repeatable)',
-        sharePath,
-      )
-      .option('--archive <file>', 'load images from a docker save archive (repeatable)', repeated)
-      .option(
-        '--import <path>',
-        'copy a mounted path outside the project into the guest, once (repeatable)',
-        repeated,
-      )
-      .option(
-        '--login <user@registry>',
-        'registry user for pulls (default: credentials from docker login)',
-      )
-      .option(
-        '--password-file <file>',
-        'read the registry password from this file (default: prompt)',
-      )
-      .option('--plain-http', 'pull from the registry without TLS; never applies to Docker Hub')
-      .option(
-        '--insecure-registry <host>',
-        'pull from this registry without TLS (repeatable)',
-        repeated,
-      )
-      .option('--no-plain-http', 'require TLS again after an earlier deploy turned it off'),
-  )
+  const added = command
+    .option(
+      '--plan',
+      'show the plan, the suitable --survive mode and what is missing; change nothing',
+    )
+    .option('--name <name>', 'project name (default: derived from the file, directory or image)')
+    .addOption(survive.choices(SURVIVALS))
+    .option(
+      '--disk <size>',
+      'disk size for images, files and volumes, in MiB or with a unit (40g); it can grow',
+      mebibytes(256, 4_194_304),
+    )
+    .addOption(
+      new RenamedOption('--standbys <count>', 'number of standby nodes that can take over', {
+        formerFlag: '--backups',
+      }).argParser(integer(0, 4)),
+    )
+    .option(
+      '--ttl <ms>',
+      'lease duration: how long a hung host process counts as alive',
+      integer(500, 60_000),
+    )
+    .option('--shared', 'publish ports on the LAN address that VMs share')
+    .option('--no-start', 'create the services without starting them, to copy data in first')
+    .option('--no-shared', 'give the project its own LAN address again')
+    .option(
+      '--share <path=name>',
+      'mount this share in place of a host path and the paths below it (repeatable)',
+      sharePath,
+    )
+    .option('--archive <file>', 'load images from a docker save archive (repeatable)', repeated)
+    .option(
+      '--import <path>',
+      'copy a mounted path outside the project into the guest, once (repeatable)',
+      repeated,
+    )
+    .option(
+      '--login <user@registry>',
+      'registry user for pulls (default: credentials from docker login)',
+    )
+    .option('--password-file <file>', 'read the registry password from this file (default: prompt)')
+    .option('--plain-http', 'pull from the registry without TLS; never applies to Docker Hub')
+    .option(
+      '--insecure-registry <host>',
+      'pull from this registry without TLS (repeatable)',
+      repeated,
+    )
+    .option('--no-plain-http', 'require TLS again after an earlier deploy turned it off')
+  return addNodeOptions(addRuleOptions(added))
 }
 
 /** An option parser that collects the values of a repeatable option. */

@@ -1,7 +1,13 @@
 /** The flow that `deploy` and `run` share: read, plan, confirm, deploy. */
 import { availableParallelism } from 'node:os'
 import { ConflictError, EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
-import { checkArgument, type CommandContext, confirm, pathsOf } from '@mycelium/component/cli'
+import {
+  checkArgument,
+  type CommandContext,
+  confirm,
+  pathsOf,
+  rulesIn,
+} from '@mycelium/component/cli'
 import { decodeYaml } from '@mycelium/component/yaml'
 import { vmName } from '@mycelium/vms/cli'
 import { settleHostDirectories } from '../../core/host-directories.ts'
@@ -126,6 +132,7 @@ export function wishesOf({
   backups,
   ttl,
   shared,
+  ...options
 }: ProjectOptions): Given {
   return given({
     survive,
@@ -135,6 +142,7 @@ export function wishesOf({
     backups,
     ttlMs: ttl,
     isShared: shared,
+    rules: rulesIn(options),
   })
 }
 

@@ -3,6 +3,7 @@
  * one.
  */
 import { NotReadyError } from '@mycelium/component'
+import { describeRules } from '@mycelium/component/core'
 import { isConverted, isGrown } from '../../core/disk-changes.ts'
 import { rollsBackOnFailure } from '../../core/failure-action.ts'
 import { wantedImages } from '../../core/guest-model.ts'
@@ -34,7 +35,7 @@ export async function deploy(
   let record = await records.create(found.record, call)
   const { mounts, servers, spareServers, lacksRoute } = found.shares
   record = await records.change(record, (now) => sharesOf(input, now.shares), call)
-  await prepareGuest(context, { ...found, record }, call)
+  await prepareGuest(context, { ...found, record }, input.wishes, call)
   if (await wouldChange(context, input, found, call))
     await beginChange(context, found.record, 'deploy', call)
   // Ports are published after the services change, unless these need an address or a route first.
@@ -106,6 +107,7 @@ function sharesOf(
 async function prepareGuest(
   context: Context,
   { record, vm, settings }: Survey,
+  { rules = {} }: Input<'project.deploy'>['wishes'],
   call: Call,
 ): Promise<void> {
   const { name } = record
@@ -117,6 +119,9 @@ async function prepareGuest(
   }
   const { memoryMebibytes, cpus, diskMebibytes, survive, backups = vm.backups } = settings
   call.waitFor(`the hosts of ${name} to change or start its guest`)
+  if (describeRules(settings.rules) !== describeRules(vm.rules)) {
+    await context.call('vm.rules', { name, rules }, call)
+  }
   // A standby that is given up must not block the change.
   if (backups < vm.backups) await context.call('vm.protect', { name, backups }, call)
   const change = { name, memoryMebibytes, cpus, diskMebibytes, survive, connect: vm.isIsolated }

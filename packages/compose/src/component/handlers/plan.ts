@@ -1,5 +1,6 @@
 /** Computes what a deploy would do, without changing anything. */
 import { codeOf } from '@mycelium/component'
+import { changeRules, describeRules } from '@mycelium/component/core'
 import { diskChanges, isGrown, needsConfirmation, settleDisk } from '../../core/disk-changes.ts'
 import { lanPortsOf, isForLan, newlyOpened, typedPortsOf } from '../../core/lan-ports.ts'
 import { HOST_VARIABLE, type ProjectSource } from '../../core/project-source.ts'
@@ -92,7 +93,9 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const named = await findVm(context, name, call)
   const vm = isGuestOf(record, named) ? named : undefined
   const disk = vm && settleDisk(vm, wishes)
-  const settings = { ...(vm ? settingsOf(vm, record) : defaults), ...wishes, ...disk?.settings }
+  const before = vm ? settingsOf(vm, record) : defaults
+  const rules = wishes.rules && { rules: changeRules(vm?.rules, wishes.rules, context.members()) }
+  const settings = { ...before, ...wishes, ...rules, ...disk?.settings }
   const lan = await context.call('house.list', {}, call)
   const ports = surveyPorts(input, record, lan)
   if (!vm) call.waitFor(`hosts to be chosen for ${name}`)
@@ -127,8 +130,8 @@ export function sourceOf({ name, source }: Deployment, host: string, lan?: Lan):
 }
 
 function settingsOf(vm: Vm, { isShared }: ProjectRecord): ProjectSettings {
-  const { survive = 'memory', memoryMebibytes, cpus, backups, diskMebibytes } = vm
-  return { survive, memoryMebibytes, cpus, backups, diskMebibytes, isShared }
+  const { survive = 'memory', memoryMebibytes, cpus, backups, diskMebibytes, rules } = vm
+  return { survive, memoryMebibytes, cpus, backups, diskMebibytes, isShared, rules }
 }
 
 function surveyPorts(
@@ -161,6 +164,7 @@ function changesOf(
   ports: readonly string[],
 ): string[] {
   const { memoryMebibytes, cpus, backups } = settings
+  const rules = describeRules(settings.rules)
   const restarts = 'which restarts all services'
   return [
     vm.convertsTo
@@ -171,6 +175,7 @@ function changesOf(
     cpus !== vm.cpus && `CPUs: ${cpus}, ${restarts}`,
     ...diskChanges(vm, settings),
     backups !== vm.backups && `standbys: ${backups}`,
+    rules !== describeRules(vm.rules) && `rules: ${rules}; mycelium rebalance applies them`,
     !isPublished && `ports: ${ports.join(', ') || 'none'}`,
   ].filter((line) => line !== false)
 }

@@ -1,12 +1,13 @@
-/** The copy of the names on this node's disk, which serves while the shared state has no quorum. */
+/** The copy of the names and labels on this node's disk, which serves without a quorum. */
 import { join } from 'node:path'
-import { nodeId, nodeName, readStateFile, writeStateFile } from '@mycelium/component'
-import type { NodeNames } from '@mycelium/component/core'
+import { nodeId, nodeLabels, nodeName, readStateFile, writeStateFile } from '@mycelium/component'
+import type { NodeLabels, NodeNames } from '@mycelium/component/core'
 import * as z from 'zod'
 
 const file = z.object({
   network: z.string(),
   names: z.array(z.tuple([nodeId, nodeName])),
+  labels: z.array(z.tuple([nodeId, nodeLabels])).default([]),
 })
 
 export interface CachedNamesInit {
@@ -20,6 +21,7 @@ export class CachedNames {
   #text = ''
   /** The names in the file. */
   names: NodeNames = new Map()
+  labels: NodeLabels = new Map()
 
   constructor(init: CachedNamesInit) {
     this.#init = init
@@ -30,23 +32,26 @@ export class CachedNames {
   async open(): Promise<void> {
     try {
       const text = new TextDecoder().decode(await readStateFile(this.#path))
-      const { network, names } = file.parse(JSON.parse(text))
+      const { network, names, labels } = file.parse(JSON.parse(text))
       if (network !== this.#init.network) return
       this.#text = text
       this.names = new Map(names)
+      this.labels = new Map(labels)
     } catch {
       // The shared state has the names, and the next save replaces the file.
     }
   }
 
-  /** Writes the file if the names have changed. Rejects with the disk's error. */
-  async save(names: NodeNames): Promise<void> {
+  /** Writes the file if it would change. Rejects with the disk's error. */
+  async save(names: NodeNames, labels: NodeLabels): Promise<void> {
     const { network } = this.#init
-    const sorted = [...names].sort(([one], [other]) => (one < other ? -1 : 1))
-    const text = JSON.stringify({ network, names: sorted })
+    const sorted = (byNode: NodeNames | NodeLabels): unknown =>
+      [...byNode].sort(([one], [other]) => (one < other ? -1 : 1))
+    const text = JSON.stringify({ network, names: sorted(names), labels: sorted(labels) })
     if (text === this.#text) return
     await writeStateFile(this.#path, text)
     this.#text = text
     this.names = names
+    this.labels = labels
   }
 }

@@ -3,7 +3,7 @@ import { addNodeSet } from './cli.ts'
 import { NAME_COMMANDS } from './commands.ts'
 import { NAME_SETTINGS } from './settings.ts'
 
-/** The component that gives each node a unique name. */
+/** The component that gives each node a unique name, and keeps its labels. */
 export const namesComponent: Component = defineComponent({
   name: 'names',
   needs: ['state'],

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os'
 import { type NodeContext, ReconcileLoop } from '@mycelium/component'
-import type { NodeNames } from '@mycelium/component/core'
+import type { NodeLabels, NodeNames } from '@mycelium/component/core'
 import type { AbortOptions, MessageTransport, NodeId } from '@mycelium/interface'
 import { nameFromHostName } from '../../core/node-name-choice.ts'
 import type { Mirror } from '../../mirror.ts'
@@ -40,6 +40,7 @@ export class NameReconciler implements AsyncDisposable {
   #isWhole = false
   #failures = 0
   #names: NodeNames | undefined
+  #labels: NodeLabels | undefined
 
   constructor(deps: NameReconcilerDeps) {
     this.#deps = deps
@@ -63,11 +64,22 @@ export class NameReconciler implements AsyncDisposable {
     return this.#names
   }
 
+  /** The labels of all nodes that are not revoked. */
+  get labels(): NodeLabels {
+    const { store, cache, isRevoked } = this.#deps
+    this.#labels ??= new Map(
+      [...(this.#isWhole ? store.followedLabels : cache.labels)].filter(
+        ([node]) => !isRevoked(node),
+      ),
+    )
+    return this.#labels
+  }
+
   start(): void {
     const { store, membership, transport } = this.#deps
     const { signal } = this.#stopped
     const changed = (): void => {
-      this.#names = undefined
+      this.#names = this.#labels = undefined
       this.#loop.wake()
       for (const check of this.#waiting) check()
     }
@@ -154,7 +166,7 @@ export class NameReconciler implements AsyncDisposable {
     const { cache, membership } = this.#deps
     const { node } = membership
     if (this.names.has(node) || (this.names.size > 0 && !cache.names.has(node))) {
-      await cache.save(this.names)
+      await cache.save(this.names, this.labels)
     }
   }
 }

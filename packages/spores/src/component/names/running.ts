@@ -34,6 +34,7 @@ export async function createNames(
     start: () => reconciler.start(),
     naming: {
       names: () => reconciler.names,
+      labels: () => reconciler.labels,
       untilNamed: () => reconciler.until((names) => names.has(membership.node), NAMED_MS_MAX),
     },
     handlers: handlersOf(context, { store, reconciler, isRevoked }),

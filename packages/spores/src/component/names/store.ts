@@ -1,10 +1,10 @@
 /**
- * The names of nodes in the shared state. A name has two signed records, which change in one
- * transaction: one under the node's id, and one under the name, which makes it unique. Both are
+ * The names and labels of nodes in the shared state. A node has two signed records, which change in
+ * one transaction: one under its id, and one under its name, which makes that unique. Both are
  * below `config/`, so only authorities write them.
  */
-import { ConflictError, nodeId, nodeName, NotReadyError } from '@mycelium/component'
-import type { NodeNames } from '@mycelium/component/core'
+import { ConflictError, nodeId, nodeLabels, nodeName, NotReadyError } from '@mycelium/component'
+import type { NodeLabels, NodeNames } from '@mycelium/component/core'
 import { createCrypto } from '@mycelium/identity'
 import type { AbortOptions, KeyValue, Mutation } from '@mycelium/interface'
 import * as z from 'zod'
@@ -23,8 +23,8 @@ const BY_NAME = `${MACHINES_PREFIX}by-name/`
 /** How often a change is tried while other nodes get in its way. */
 const ATTEMPTS_MAX = 32
 
-const machine = z.looseObject({ node: nodeId, name: nodeName })
-type Machine = z.output<typeof machine>
+const machine = z.looseObject({ node: nodeId, name: nodeName, labels: nodeLabels.optional() })
+export type Machine = z.output<typeof machine>
 const CODEC = jsonCodec(machine)
 
 /** A key as it was read. A transaction can require that it has not changed since. */
@@ -54,6 +54,13 @@ export class NameStore {
     return new Map(this.#records.values.map(({ node, name }) => [node, name]))
   }
 
+  /** Their labels, in the same way. */
+  get followedLabels(): NodeLabels {
+    return new Map(
+      this.#records.values.flatMap(({ node, labels }) => (labels ? [[node, labels]] : [])),
+    )
+  }
+
   follow(changed: () => void): Mirror {
     return this.#records.follow({ prefix: BY_ID }, changed)
   }
@@ -74,18 +81,24 @@ export class NameStore {
   }
 
   /**
-   * Changes a node's name, and returns the former one. Rejects with `ERR_NODE_CONFLICT` if another
-   * node has the name.
+   * Changes a node's name or labels, and returns the former record. Rejects with
+   * `ERR_NODE_CONFLICT` if another node has the name.
    */
-  async rename(node: string, name: string, options: AbortOptions): Promise<string | undefined> {
-    let former: string | undefined
+  async change(
+    node: string,
+    change: (before: Machine | undefined) => Machine,
+    options: AbortOptions,
+  ): Promise<Machine | undefined> {
+    let former: Machine | undefined
     await this.#attempt(async () => {
       const own = await this.#read(BY_ID + node, options)
-      former = own.value?.name
-      if (former === name) return true
-      const holder = await this.#holderOf(name, options)
-      if (holder.value) throw new ConflictError(`another node is already named ${name}`)
-      return await this.#put({ ...own.value, node, name }, own, holder, options)
+      former = own.value
+      const value = change(former)
+      if (JSON.stringify(value) === JSON.stringify(former)) return true
+      const holder = await this.#holderOf(value.name, options)
+      if (holder.value && holder.value.node !== node)
+        throw new ConflictError(`another node is already named ${value.name}`)
+      return await this.#put(value, own, holder, options)
     })
     return former
   }
@@ -110,7 +123,8 @@ export class NameStore {
   async #put(value: Machine, own: Read, holder: Read, options: AbortOptions): Promise<boolean> {
     const content = CODEC.encode(value)
     const puts = [own, holder].map(({ key }) => this.#records.signedPut(key, content))
-    const freed = own.value ? [deletion(BY_NAME + own.value.name)] : []
+    const isRenamed = own.value !== undefined && own.value.name !== value.name
+    const freed = isRenamed ? [deletion(BY_NAME + own.value.name)] : []
     return await this.#transact([own, holder], [...puts, ...freed], options)
   }
 

@@ -46,9 +46,13 @@ it('a node gets one name, however often it asks', async () => {
 it('of two renames to one name, one is refused, and the former name becomes free', async () => {
   const { store, names } = createKit()
   await Promise.all([store.claim(ANN, 'ann', {}), store.claim(BOB, 'bob', {})])
-  const renames = await Promise.allSettled([ANN, BOB].map((node) => store.rename(node, 'pi', {})))
-  expect(renames).toMatchObject([{ value: 'ann' }, { reason: { code: 'ERR_NODE_CONFLICT' } }])
-  await store.rename(BOB, 'ann', {})
+  const rename = (node: string, name: string) => store.change(node, () => ({ node, name }), {})
+  const renames = await Promise.allSettled([ANN, BOB].map((node) => rename(node, 'pi')))
+  expect(renames).toMatchObject([
+    { value: { name: 'ann' } },
+    { reason: { code: 'ERR_NODE_CONFLICT' } },
+  ])
+  await rename(BOB, 'ann')
   expect(await names()).toEqual({ [ANN]: 'pi', [BOB]: 'ann' })
 })
 

@@ -2,12 +2,15 @@ import { EXIT_OK, UsageError } from '@mycelium/component'
 import {
   type Act,
   addNodeOptions,
+  addRuleOptions,
   checkArgument,
   type CommandContext,
   integer,
   type NodeOptions,
   pathsOf,
+  rulesIn,
 } from '@mycelium/component/cli'
+import type { PlacementRules } from '@mycelium/component/core'
 import { type Command, Option } from 'commander'
 import type * as z from 'zod'
 import {
@@ -28,7 +31,7 @@ import { standbysOption } from './standbys-option.ts'
 /** The pacing of `--best-effort`, which applies while the standbys fall behind. */
 const BEST_EFFORT = { emergencyPause: false, outputCommit: 'best-effort' } as const
 
-interface CreateOptions extends NodeOptions {
+interface CreateOptions extends NodeOptions, PlacementRules {
   readonly image: string
   readonly memory: number
   readonly cpus: number
@@ -95,7 +98,7 @@ export function addCreate(vm: Command, act: Act): void {
     )
     .option('--mbit <count>', 'limit outgoing traffic, in Mbit/s', integer(1, 100_000))
     .option('--best-effort', 'never pause the VM; clients may see output that a failover undoes')
-  addFailureOptions(create)
+  addFailureOptions(addRuleOptions(create))
   addNodeOptions(create).action(
     act(async (given: CreateOptions, context) => {
       const name = checkArgument(create.args[0] ?? '', vmName)
@@ -156,6 +159,7 @@ function readCreateOptions(
   const input = {
     ...{ name, image, memoryMebibytes: memory, cpus, backups, unprotected, ttlMs: ttl, network },
     restart,
+    rules: rulesIn(given),
     ...(survive !== 'memory' && { survive }),
     ...(disk !== undefined && { diskMebibytes: disk }),
     ...(encrypt && { encrypt }),

@@ -5,6 +5,7 @@ import {
   type AddCommand,
   addDefaultCommand,
   addNodeOptions,
+  addRuleOptions,
   checkArgument,
   type CommandContext,
   inOneLine,
@@ -12,7 +13,9 @@ import {
   pathsOf,
   renderTable,
   printVerbatim,
+  rulesIn,
 } from '@mycelium/component/cli'
+import { describeRules, type PlacementRules } from '@mycelium/component/core'
 import type { Command } from 'commander'
 import {
   execute,
@@ -73,6 +76,7 @@ export const addVm: AddCommand = (program, act) => {
     }),
   )
   addChanges(vm, act)
+  addRules(vm, act)
   addConnect(vm, act)
   addVerify(vm, act)
 }
@@ -185,6 +189,29 @@ function addChanges(vm: Command, act: Act): void {
   )
 }
 
+function addRules(vm: Command, act: Act): void {
+  const command = vm
+    .command('rules')
+    .description('Show or change which machines may host a VM or a project')
+    .argument('<name>', 'VM name')
+  addNodeOptions(addRuleOptions(command)).action(
+    act(async (options: NodeOptions & PlacementRules, context) => {
+      const name = checkArgument(command.args[0] ?? '', vmName)
+      const rules = rulesIn(options)
+      const init = { paths: pathsOf(options), signal: context.signal }
+      const { vm } = await (rules
+        ? execute('vm.rules', { name, rules }, init)
+        : execute('vm.show', { name }, init))
+      const lines = [
+        `rules of ${name}: ${describeRules(vm.rules)}`,
+        ...(rules ? ['Nothing has moved. To apply them now: mycelium rebalance'] : []),
+      ]
+      context.result('mycelium.vm.rules/1', { vm }, () => lines.map((line) => context.typed(line)))
+      return EXIT_OK
+    }),
+  )
+}
+
 function addConnect(vm: Command, act: Act): void {
   const connect = vm
     .command('connect')
@@ -242,6 +269,7 @@ function renderVm(
   return [
     ...renderVms([vm], typed),
     ...renderVolume(vm).map((line) => typed(line)),
+    ...(vm.rules ? ['', `rules: ${describeRules(vm.rules)}`] : []),
     ...renderUnable(vm),
     ...(vm.warnings ? ['', ...vm.warnings.map(warningLine)] : []),
     ...(vm.unreachable === undefined ? [] : ['', `unreachable from here: ${vm.unreachable}`]),

@@ -1,6 +1,7 @@
 /** Handles `vm.create` and `vm.plan`. */
 import { randomBytes } from 'node:crypto'
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
+import { changeRules } from '@mycelium/component/core'
 import { hostArchitecture } from '@mycelium/images'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from '../commands.ts'
@@ -33,10 +34,18 @@ export async function vmCreate(
 ): Promise<CommandResult<'vm.create'>> {
   const find = () => vms.images[input.systemDisk ? 'findSystem' : 'find'](input.image, options)
   const { view } = await vms.leases.view(input.name)
-  const definition = await defineVm(vms, input, { ...options, find })
+  const definition = await defineVm(vms, withResolvedRules(vms, input), { ...options, find })
   if (!definition.volume) return { vm: await describeNow(vms, definition, { view }) }
   await vms.volumes.prepareNew(definition, options)
   return await vmStart(vms, definition, options)
+}
+
+/** @throws {UsageError} a rule names no label or node, or no machine meets the rules */
+function withResolvedRules(
+  { placement }: VmManager,
+  input: CommandInput<'vm.create'>,
+): CommandInput<'vm.create'> {
+  return input.rules ? { ...input, rules: changeRules({}, input.rules, placement.members) } : input
 }
 
 interface DefineOptions extends AbortOptions {
@@ -45,7 +54,7 @@ interface DefineOptions extends AbortOptions {
   readonly fields?: Pick<Partial<VmDefinition>, 'isFilling' | 'isIsolated' | 'isStopped'>
 }
 
-/** Plans a new VM, and stores its definition. */
+/** Plans a new VM, and stores its definition. Its rules must give nodes by their ids. */
 export async function defineVm(
   vms: VmManager,
   input: CommandInput<'vm.create'>,
@@ -53,7 +62,7 @@ export async function defineVm(
 ): Promise<VmDefinition> {
   const { definitions } = vms
   const { name, image: imageName, memoryMebibytes, cpus, backups, unprotected } = input
-  const { ttlMs, pacing, sendMbitMax, apartFrom } = input
+  const { ttlMs, pacing, sendMbitMax, apartFrom, rules } = input
   checkSurvival(input)
   checkPrivate(input, input.ports ?? [])
   checkHolding(unprotected, backups)
@@ -69,7 +78,7 @@ export async function defineVm(
   const kind = { ...planSurvival(input, diskBytes), ...applianceOf(input), ...platform, ...fields }
   const planned: VmDefinition = {
     ...kind,
-    version: versionOf(kind),
+    version: versionOf({ ...kind, rules }),
     name,
     id: randomBytes(8).toString('hex'),
     image,
@@ -86,12 +95,14 @@ export async function defineVm(
       (input.privatePorts ? [] : portsOf(imageName)).map((port) => ({ own: port, guest: port })),
     ttlMs,
     apartFrom,
+    ...(rules && { rules }),
     ...(pacing && { pacing }),
     ...(sendMbitMax !== undefined && { sendMbitMax }),
     isNew: true,
     bootEpoch: String(view.epoch),
   }
   checkKernelArguments(planned, found)
+  vms.placement.checkReaders(planned)
   const elsewhere = async (taken: readonly string[]): Promise<VmDefinition> => ({
     ...planned,
     ...connectionOf(await networkFor(vms, input, { ...options, opens: true, taken })),
@@ -148,7 +159,8 @@ export async function vmPlan(
       planSurvival(input, found.diskBytes)
     })
     .catch(note)
-  const plan = await platformFor(vms, input, options).catch(note)
+  const place = async () => await platformFor(vms, withResolvedRules(vms, input), options)
+  const plan = await place().catch(note)
   const hosts = [...(plan?.hosts ?? [])]
   const way = input.network ? await networkFor(vms, input, options).catch(note) : undefined
   const { noWayOut } = way ?? {}
@@ -202,7 +214,7 @@ async function platformFor(
 ): Promise<PlatformPlan> {
   const { name, apartFrom, backups, memoryMebibytes, survive, cpus, accelerator } = input
   for (const other of apartFrom) await definitionOf(vms, other)
-  const known = await vms.findHosts({ name, apartFrom }, options)
+  const known = await vms.findHosts({ name, apartFrom, rules: input.rules }, options)
   if (known.length === 0) {
     throw new NotReadyError('no reachable node can host VMs', {
       fix: 'install QEMU on some: sudo apt-get install qemu-system-x86 passt',

@@ -4,7 +4,7 @@ import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { undone } from '../../core/conversion.ts'
-import { describeLack, hasRoom, whyNotNew } from '../../core/plan-vm-hosts.ts'
+import { bestStandby, describeLack, hasRoom, whyNotNew } from '../../core/plan-vm-hosts.ts'
 import { checkScratchHost } from '../conversion/scratch-host.ts'
 import { type VmDefinition, withVersion } from '../definition.ts'
 import { standbysIn, describeVm, fixOfLost } from '../describe.ts'
@@ -227,7 +227,8 @@ export async function vmMigrate(
   const now = await vms.leases.view(name)
   const { view, active } = now
   if (active === undefined) throw new NotReadyError(`${name} does not run`)
-  const target = (to as NodeId | undefined) ?? standbysIn(now)[0]
+  const all = await vms.placement.candidates(before)
+  const target = (to as NodeId | undefined) ?? bestStandby(standbysIn(now), all)
   if (target === active) throw new ConflictError(`${name} runs there already`)
   // Without standbys, the repair loop would remove the extra host before the guest got there.
   if (target === undefined || (backups === 0 && !hosts.includes(target))) {
@@ -236,8 +237,9 @@ export async function vmMigrate(
       fix: backups === 0 ? copy : 'name one with --to, or wait',
     })
   }
+  const { unmet } = all.find(({ node }) => node === target) ?? {}
+  if (unmet !== undefined) throw new ConflictError(`${name} cannot run on ${target}: ${unmet}`)
   if (!hosts.includes(target)) {
-    const all = await vms.placement.candidates(before)
     const candidates = all.filter(({ node }) => node === target)
     const [candidate] = candidates
     if (!candidate) throw new UsageError(`${target} is unreachable, or hosts no VMs`)
@@ -354,7 +356,14 @@ export async function describeNow(
   const others = view.active ? definition.hosts.filter((node) => !inSync.includes(node)) : []
   const silent = others.length > 0 ? await vms.placement.silentAmong(others) : []
   const reached = candidates.filter(({ node }) => !silent.includes(node))
-  return describeVm(vms, definition, view, reached, disk)
+  const vm = describeVm(vms, definition, view, reached, disk)
+  const { rules } = definition
+  if (rules === undefined) return vm
+  const broken = vms.placement
+    .brokenRules(definition)
+    .map((one) => `${one.message}. To do: ${one.fix}`)
+  const warnings = [...(vm.warnings ?? []), ...broken]
+  return { ...vm, rules, ...(warnings.length > 0 && { warnings }) }
 }
 
 /** Reads a VM's definition. Rejects with `ERR_NODE_USAGE` if there is no such VM. */

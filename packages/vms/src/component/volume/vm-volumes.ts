@@ -199,8 +199,8 @@ export function checkStopped(
   if (!isStopped) throw new ConflictError(`${name} runs: first mycelium vm stop ${name}`)
 }
 
-function placementOf({ hosts }: VmDefinition) {
-  return { on: [...hosts], allow: [...hosts] }
+function placementOf({ hosts, rules = {} }: VmDefinition) {
+  return { on: [...hosts], allow: [...hosts], rules }
 }
 
 function ifMissing(error: unknown): undefined {

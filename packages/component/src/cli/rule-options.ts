@@ -1,0 +1,21 @@
+/** The options `--require`, `--prefer` and `--avoid`. */
+import type { Command } from 'commander'
+import { ruleTerm } from '../command-values.ts'
+import type { PlacementRules } from '../core/placement-rules.ts'
+import { checkArgument } from './checked-argument.ts'
+
+/** Adds the options. Their values have the shape of {@link PlacementRules}. */
+export function addRuleOptions(command: Command): Command {
+  const terms = (text: string, earlier: string[] = []): string[] =>
+    text === '' ? earlier : [...earlier, checkArgument(text, ruleTerm)]
+  const how = "(repeatable; '' for none)"
+  return command
+    .option('--require <label-or-node>', `use only such machines ${how}`, terms)
+    .option('--prefer <label-or-node>', `use such machines first ${how}`, terms)
+    .option('--avoid <label-or-node>', `use such machines last ${how}`, terms)
+}
+
+/** Returns the rules among a command's options, or undefined if none was given. */
+export function rulesIn({ require, prefer, avoid }: PlacementRules): PlacementRules | undefined {
+  return (require ?? prefer ?? avoid) && { require, prefer, avoid }
+}
