@@ -24,7 +24,7 @@ export const nodeName = z
 /** What a user may type for a node. Use it to check an argument before it is sent. */
 export const nodeNameOrId = z.string().refine(isNameOrId, 'is not a node name or id')
 /** A label has the form of a name, because rules take either. */
-export const nodeLabel = nodeName
+export const nodeLabel = nodeName.clone()
 export const nodeLabels = z.array(nodeLabel).max(LABELS_MAX, `at most ${LABELS_MAX}`)
 export const ruleTerm = z.string().refine(isNameOrId, 'is not a label, a node name or an id')
 /** A `PlacementRules`. In a command's input, the terms may also be the names of nodes. */

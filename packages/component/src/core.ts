@@ -22,4 +22,13 @@ export {
   type RuledWork,
   type RuleVerdict,
 } from './core/placement-rules.ts'
+export type {
+  Forecast,
+  Move,
+  MovePlan,
+  Mover,
+  Placer,
+  PlannedMove,
+  Shortfall,
+} from './core/placer.ts'
 export { decodeText, folded, numberOf, shellWord, switchOf, unquoted } from './core/typed-text.ts'

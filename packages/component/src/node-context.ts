@@ -11,6 +11,7 @@ import type {
   Random,
 } from '@mycelium/interface'
 import type { NodeLabels } from './core/placement-rules.ts'
+import type { Placer } from './core/placer.ts'
 import type { DrainHooks, DrainState } from './departure.ts'
 import type { MemberStatus } from './node-commands.ts'
 import type { Paths } from './paths.ts'
@@ -89,6 +90,8 @@ export interface Workload extends DrainHooks {
   work(): readonly string[]
   /** Returns the `fullNodeWork` of all running components. */
   fullNodeWork(): readonly string[]
+  /** Returns the `placer` of each component that runs or has records. */
+  placers?(options: AbortOptions): Promise<readonly Placer[]>
 }
 
 /** The context that `needs: ['links']` adds. */

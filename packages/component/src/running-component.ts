@@ -3,6 +3,7 @@ import type { CommandSpecs, Handlers } from './command-spec.ts'
 import type { Metric } from './core/metric.ts'
 import type { NodeNames } from './core/node-names.ts'
 import type { NodeLabels } from './core/placement-rules.ts'
+import type { Placer } from './core/placer.ts'
 import type { DrainHooks, Maintenance } from './departure.ts'
 import type { NodeDescription, Offer } from './node-context.ts'
 import type { Judge } from './trust.ts'
@@ -57,6 +58,8 @@ export interface RunningComponent<Specs extends CommandSpecs = CommandSpecs>
   work?(): readonly string[]
   /** Lists what stops or is lost if this full node becomes a light node, worded like `work`. */
   fullNodeWork?(): readonly string[]
+  /** Its part in `capacity` and `rebalance`, if the network needs machines for its work. */
+  readonly placer?: Placer
   checks?(): readonly Check[]
   /**
    * Returns the faults that `status` shows on every member. It is called once a second and must not

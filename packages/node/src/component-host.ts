@@ -49,6 +49,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
       this.#askAll(options, async (one) => await one.resume?.(departure, options)),
     work: () => this.#listAll('work'),
     fullNodeWork: () => this.#listAll('fullNodeWork'),
+    placers: (options) => this.#askAll(options, async ({ placer }) => placer && [placer]),
   }
   readonly #deps: SlotDeps
   readonly #slots: ComponentSlot[] = []

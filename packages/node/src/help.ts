@@ -42,7 +42,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'leave',
     'revoke',
   ],
-  'Maintenance:': ['drain', 'resume', 'reboot'],
+  'Maintenance:': ['drain', 'resume', 'reboot', 'capacity', 'rebalance'],
   'Shared state:': ['kv', 'members', 'lease', 'etcd'],
   'Governance:': ['propose', 'approve', 'reject', 'decisions', 'trust', 'evidence'],
   'Operations:': [

@@ -98,6 +98,8 @@ it('a broken rule is shown, and bars a migration', { timeout: TEST_MS_MAX }, asy
   await run(`node set ${standby} --remove-label lab`)
   await until('status', /the VM box is on \S+, but it lacks the required label lab/)
   expect((await type(`vm migrate box --to ${standby}`)).stderr).toContain('lacks the required')
+  expect(await run('rebalance --plan')).toMatch(/The VM box stays on \S+ against its --require/)
+  expect(await run('capacity')).toContain('the shared state has no majority')
   expect(await run('vm rules box --require= --prefer lab')).toContain('of box: --prefer lab\n')
   expect(await run('vm show box')).toContain('rules: --prefer lab')
 })

@@ -24,7 +24,11 @@ export class Machine {
   #daemon: Daemon | undefined
   node = ''
   /** The settings for the daemon's next start. */
-  settings: { readonly zone?: string } = {}
+  settings: {
+    readonly zone?: string
+    readonly volumeReplaceSeconds?: number
+    readonly volumeSlowMs?: number
+  } = {}
 
   constructor(place: Place, name: string) {
     this.#place = place

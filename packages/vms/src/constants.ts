@@ -1,5 +1,7 @@
 /** The key prefix of VM definitions in the shared state. */
 export const VMS_PREFIX = 'placement/vms/'
+/** What `rebalance` moves of a VM: the running guest, or one of its standbys. */
+export const VM_MOVES = ['guest', 'standby'] as const
 /** The key prefix of address reservations. Each value is the name of the VM with that address. */
 export const ADDRESSES_PREFIX = 'placement/vm-addresses/'
 /** The service name under which nodes advertise that they can host VMs. */

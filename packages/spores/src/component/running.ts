@@ -74,6 +74,10 @@ export function createState(
       askState: (ask) => askState(primary, ask),
     } satisfies PrimaryState & WithKeySpaces & WithRegistry,
     ...drainHooksOf(primary),
+    placer: {
+      forecast: async (options) =>
+        (await import('./forecast.ts')).forecastVotes(context, primary, options),
+    },
     checks: () => [checkOf(primary.status())],
     faults: () => faultsOf(primary.status(), context.membership.node),
     metrics: () => metricsOf(primary.status()),

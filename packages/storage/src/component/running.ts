@@ -13,6 +13,7 @@ import type { VOLUME_COMMANDS } from './commands.ts'
 import { diskFault, HUNG_MS, startFault } from './faults.ts'
 import { volumeMetrics } from './metrics.ts'
 import { listCopies, VOLUMES_PREFIX } from './paths.ts'
+import { placerOf, zoneOffers } from './placer-hooks.ts'
 import type { VolumesConfig } from './settings.ts'
 import type { VolumeManager, VolumeManagerDeps } from './volume-manager.ts'
 import type { VolumesOfNode } from './volumes.ts'
@@ -62,6 +63,12 @@ class LazyManager implements AsyncDisposable {
     if (clock.now() - (this.#startingSince ?? Infinity) >= HUNG_MS)
       return [diskFault('hung', folder)]
     return this.failure === undefined ? [] : [startFault(this.failure)]
+  }
+
+  /** Reads whether the network has a volume, without starting the engine. */
+  async hasVolumes(options: AbortOptions): Promise<boolean> {
+    const range = { prefix: VOLUMES_PREFIX }
+    return (await this.#context.state.range(range, { ...options, limit: 1 })).items.length > 0
   }
 
   use<Result>(work: (manager: VolumeManager) => Promise<Result>): Promise<Result> {
@@ -122,10 +129,9 @@ function providedBy(lazy: LazyManager): VolumesOfNode {
 }
 
 /** Returns the hooks of a drain. They start no engine in a network without volumes. */
-function drainHooksOf({ state }: VolumeManagerDeps, lazy: LazyManager): DrainHooks {
+function drainHooksOf(lazy: LazyManager): DrainHooks {
   const applies = async ({ scope }: Departure, options: AbortOptions): Promise<boolean> =>
-    scope === 'network' &&
-    (await state.range({ prefix: VOLUMES_PREFIX }, { ...options, limit: 1 })).items.length > 0
+    scope === 'network' && (await lazy.hasVolumes(options))
   return {
     beforeLeaving: async (...given) =>
       (await applies(...given)) ? await lazy.use((manager) => manager.dutiesOf(...given)) : [],
@@ -178,15 +184,16 @@ export function createVolumes(
       lazy.isWanted ? await lazy.use(({ handlers }) => handlers.irreplaceable({})) : [],
     lostWith: async (node, options) =>
       lazy.isWanted ? await lazy.use(({ handlers }) => handlers.lostWith(node, options)) : [],
-    ...drainHooksOf(context, lazy),
+    ...drainHooksOf(lazy),
     work: () =>
       (lazy.manager?.views ?? [])
         .filter(({ copies }) => copies.some(({ node }) => node === context.membership.node))
         .map(({ name }) => `a replica of the volume ${name}`),
+    placer: placerOf(context, lazy),
     faults: () => lazy.faults,
     refresh: async () => await lazy.manager?.refresh(),
     isBusy: () => lazy.manager?.isBusy ?? false,
-    offers: () => lazy.manager?.offers ?? [],
+    offers: () => [...(lazy.manager?.offers ?? []), ...zoneOffers(config.zone)],
     metrics: () => volumeMetrics(lazy.manager?.views ?? [], lazy.manager?.nativeRequests),
     status: () => ({
       fields: lazy.manager?.statusFields ?? {},

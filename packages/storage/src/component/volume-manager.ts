@@ -131,6 +131,10 @@ export class VolumeManager implements AsyncDisposable {
     this.#running = Promise.all(passes.map((pass) => new ReconcileLoop(context, init).run(pass)))
   }
 
+  get deps(): HandlersDeps {
+    return this.#deps
+  }
+
   get isBusy(): boolean {
     return this.#sweeper.hasWork
   }

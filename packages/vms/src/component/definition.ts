@@ -69,6 +69,8 @@ const definition = z.object({
   unprotected: unprotectedPolicy,
   /** Its hosts. The first one boots it when it is new or was stopped. */
   hosts: z.array(node).min(1).max(16),
+  /** The one of its hosts that `rebalance` has added, and that does not count as a standby yet. */
+  extraHost: node.optional(),
   gateways: z.array(node).max(GATEWAYS_MAX),
   /** What survives a host failure. Absent means its memory. */
   survive: z.enum(['disk', 'restart']).exactOptional(),

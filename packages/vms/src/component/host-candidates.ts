@@ -4,6 +4,7 @@ import type { Fabric } from '@mycelium/fabric'
 import type { NodeId } from '@mycelium/interface'
 import type { NodeRecord } from '@mycelium/spores'
 import type { PrimaryState } from '@mycelium/spores/component'
+import { areApart } from '../core/vm-layout.ts'
 import { memoryTaken } from '../core/vm-memory.ts'
 import type { VmDefinition } from './definition.ts'
 import type { KnownHost } from './fit-hosts.ts'
@@ -70,9 +71,4 @@ export function hostCandidates(
       ...(memoryBytes > 0 && { freeMebibytes }),
     }
   })
-}
-
-/** Returns true if either VM asks to be apart from the other. */
-function areApart(one: Placed, other: Placed): boolean {
-  return one.apartFrom.includes(other.name) || other.apartFrom.includes(one.name)
 }

@@ -1,12 +1,23 @@
 /** What the `vms` component tells the node about the placement of VMs. */
 import type { RunningComponent } from '@mycelium/component'
-import type { VmManager } from './vm-manager.ts'
+import { VM_MOVES } from '../constants.ts'
+import type { PlacerDeps } from './placer.ts'
 
-export function placementHooks(vms: VmManager): Pick<RunningComponent, 'status'> {
+export function placementHooks(deps: PlacerDeps): Pick<RunningComponent, 'status' | 'placer'> {
+  const { vms } = deps
+  const placer = () => import('./placer.ts')
   return {
     status: () => {
       const all = vms.areKnown ? vms.definitions.all : []
       return { fields: {}, warnings: all.flatMap((vm) => vms.placement.brokenRules(vm)) }
+    },
+    placer: {
+      forecast: async (options) => (await placer()).forecast(deps, options),
+      mover: {
+        kinds: VM_MOVES,
+        plan: async (options) => (await placer()).plan(deps, options),
+        execute: async (move, options) => (await placer()).execute(deps, move, options),
+      },
     },
   }
 }

@@ -32,16 +32,12 @@ export function createVms(
   context: VmManagerDeps,
   config: ConfigOf<VmsShape>,
 ): RunningComponent<typeof VM_COMMANDS> {
-  const init: VmManagerInit = {
-    ...config,
-    resume: (vm) => resume(converter, vm),
-  }
+  const init: VmManagerInit = { ...config, resume: (vm) => resume(converter, vm) }
   const vms: VmManager = new VmManager(context, init)
   const converter = createConversions(context, vms)
   const snapshots = createSnapshots(context, vms)
   const ports = createPrivatePorts(context, vms)
-  const connectVm: VmsOfNode['connectVm'] = (name, port, options) =>
-    ports.connect(name, port, options)
+  const connectVm: VmsOfNode['connectVm'] = (...given) => ports.connect(...given)
   const handler =
     <Input, Result>(
       ask: (vms: VmManager, input: Input, options: AbortOptions) => Promise<Result>,
@@ -82,7 +78,7 @@ export function createVms(
       vms.definitions.all
         .filter(({ hosts }) => hosts.includes(context.membership.node))
         .map(({ name }) => `the VM ${name}`),
-    ...placementHooks(vms),
+    ...placementHooks({ ...context, ...converter }),
     partners: () => vms.partners,
     faults: () => vms.health.faults,
     offers: () => (vms.gateway ? [vms.gateway.offer] : []),

@@ -12,8 +12,9 @@ export interface VmLockDeps {
 }
 
 /**
- * Runs work that replaces the content of a VM's disk: a conversion, a rollback or a clone. It holds
- * a network-wide lease, whose expiry shows that its daemon has died.
+ * Runs work that replaces the content of a VM's disk: a conversion, a rollback or a clone. A move
+ * of `rebalance` excludes those too. It holds a network-wide lease, whose expiry shows that its
+ * daemon has died.
  */
 export async function withVmLock<Result>(
   { leases, stopped }: VmLockDeps,

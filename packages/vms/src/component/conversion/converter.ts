@@ -17,6 +17,7 @@ import type { CommandInput, CommandResult } from '../commands.ts'
 import { versionOf, type VmDefinition } from '../definition.ts'
 import { checkHosts, prepareGrowth, vmChange } from '../handlers/change.ts'
 import { checkBootable, definitionOf, startAgain, stoppedOn } from '../handlers/lifecycle.ts'
+import { resumeExtraHost } from '../extra-host.ts'
 import { type VmLockDeps, withVmLock } from '../vm-lock.ts'
 import { checkSurvival } from '../volume/plan-survival.ts'
 import { needsScratchHost } from './scratch-host.ts'
@@ -77,10 +78,12 @@ export async function vmConvertAndChange(
 
 /**
  * Finishes what a daemon has left when it died: it undoes a conversion, boots a VM that was stopped
- * for a change, and removes unused storage. It does nothing while a conversion is running.
+ * for a change, gives up a move, and removes unused storage. It does nothing while a conversion or
+ * a move is running.
  */
 export async function resume(deps: ConverterDeps, vm: VmDefinition): Promise<void> {
   const { vms, stopped } = deps
+  if (vm.extraHost) return await resumeExtraHost(deps, vms.definitions, vm.name)
   if (!isUnsettled(vm)) return await startAgain(vms, vm.name, { signal: stopped })
   await withVmLock(deps, vm.name, { wait: false }, (held) =>
     within(RESUME_MS_MAX, held, (signal) => drive(deps, vm.name, { id: newId() }, signal)),

@@ -2,6 +2,7 @@ import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
 import { isUnsettled } from '../../core/conversion.ts'
 import { GATEWAYS_MAX } from '../../core/plan-vm-network.ts'
 import type { VmDefinition } from '../definition.ts'
+import { withExtraHost } from '../extra-host.ts'
 import type { Holding } from '../host-survey.ts'
 import { stateOf, type VmView } from '../vm-view.ts'
 
@@ -104,7 +105,7 @@ export class HostRepair implements AsyncDisposable {
       const { name, hosts, isStopped, startsAgain } = definition
       if (hosts.find((node) => !this.#away.has(node)) !== self) continue
       try {
-        if (isPollDue && (startsAgain || isUnsettled(definition)))
+        if (isPollDue && (startsAgain || definition.extraHost || isUnsettled(definition)))
           await this.#deps.resume(definition)
         // A stopped VM's disk needs as many copies as a running one's.
         const isSteady = !definition.rollback && !definition.isFilling
@@ -113,7 +114,7 @@ export class HostRepair implements AsyncDisposable {
         // A guest that runs for a conversion needs the scratch disk of its first host.
         if (isStopped || definition.conversion) continue
         await this.#addGateways(definition)
-        await this.#replace(definition, lost, isPollDue)
+        await this.#replace(withExtraHost(definition), lost, isPollDue)
         if (isPollDue && definition.disk) await this.#boot(definition)
         if (isPollDue) await this.#deps.placeVolume(definition)
       } catch (error) {

@@ -1,0 +1,77 @@
+/** Finds out which machines and zones the network could lose. Pure. */
+import type { Forecast, Shortfall } from '@mycelium/component/core'
+import type { NodeId } from '@mycelium/interface'
+
+/** The effect of losing one machine or one zone. It is harmless without shortfalls. */
+export interface Scenario {
+  /** Absent for a single machine. */
+  readonly zone?: string | undefined
+  readonly nodes: readonly NodeId[]
+  /** The gravest first. */
+  readonly shortfalls: readonly Shortfall[]
+}
+
+const SEVERITIES: readonly Shortfall['severity'][] = ['blocked', 'stopped', 'weakened']
+
+/**
+ * Takes away each machine, and then each zone. A zone that has all machines is left out, since
+ * nothing could remain.
+ *
+ * @param absent - further machines that are missing in every case
+ */
+export function assessCapacity(
+  machines: readonly NodeId[],
+  forecasts: readonly Forecast[],
+  absent: readonly NodeId[] = [],
+): readonly Scenario[] {
+  const without = (nodes: readonly NodeId[]): Scenario => {
+    const gone = new Set([...nodes, ...absent])
+    const all = forecasts.flatMap((forecast) => forecast.without(gone))
+    // What the replacements would lack does not matter if none can be made.
+    const isBlocked = all.some(({ severity }) => severity === 'blocked')
+    const told = SEVERITIES.filter((severity) => !isBlocked || severity !== 'weakened')
+    return { nodes, shortfalls: told.flatMap((kind) => all.filter((one) => one.severity === kind)) }
+  }
+  const zoneOf = new Map(forecasts.flatMap(({ zones = [] }) => [...zones]))
+  const zones = [...new Set(machines.flatMap((node) => zoneOf.get(node) ?? []))]
+    .sort()
+    .map((zone) => ({ zone, nodes: machines.filter((node) => zoneOf.get(node) === zone) }))
+    .filter(({ nodes }) => nodes.length < machines.length)
+  return [
+    ...machines.map((node) => without([node])),
+    ...zones.map(({ zone, nodes }) => ({ zone, ...without(nodes) })),
+  ]
+}
+
+/** Returns the sentences for people: a summary, and one for each shortfall. */
+export function describeCapacity(scenarios: readonly Scenario[]): string[] {
+  const machines = scenarios.filter(({ zone }) => zone === undefined)
+  const zones = scenarios.filter(({ zone }) => zone !== undefined)
+  const shortfalls = (among: readonly Scenario[]): string[] =>
+    among.flatMap((one) =>
+      one.shortfalls.map(({ message }) => `Without ${nameOf(one)}, ${message}.`),
+    )
+  return [
+    summaryOf('machine', machines),
+    ...shortfalls(machines),
+    ...(zones.length > 0 ? [summaryOf('zone', zones), ...shortfalls(zones)] : []),
+  ]
+}
+
+/** Returns true if everything goes on, even if with less protection. */
+export function isSurvived({ shortfalls }: Scenario): boolean {
+  return shortfalls.every(({ severity }) => severity === 'weakened')
+}
+
+function nameOf({ zone, nodes }: Scenario): string {
+  return zone === undefined ? nodes.join() : `the zone ${zone}`
+}
+
+function summaryOf(noun: string, scenarios: readonly Scenario[]): string {
+  const needed = scenarios.filter((one) => !isSurvived(one))
+  if (scenarios.every(({ shortfalls }) => shortfalls.length === 0))
+    return `Any one ${noun} may fail, and the others can carry all its work.`
+  if (needed.length === 0) return `Any one ${noun} may fail, but some protection is then missing.`
+  if (needed.length === scenarios.length) return `No ${noun} may fail.`
+  return `Any one ${noun} may fail, except ${needed.map(nameOf).join(', ')}.`
+}

@@ -1,0 +1,110 @@
+/** Executes the commands, by asking every component that places work. */
+import {
+  codeOf,
+  ConflictError,
+  type InputOf,
+  isDrained,
+  type NodeContext,
+  NotReadyError,
+  type ResultOf,
+  UsageError,
+} from '@mycelium/component'
+import type { Move, Mover, Placer } from '@mycelium/component/core'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { PrimaryState } from '@mycelium/spores/component'
+import { assessCapacity, describeCapacity, isSurvived, type Scenario } from './capacity.ts'
+import type { PLACEMENT_COMMANDS } from './commands.ts'
+
+export type Context = NodeContext & PrimaryState
+type Commands = typeof PLACEMENT_COMMANDS
+
+/** The lease that allows one move at a time in the network. Its TTL outlasts an election. */
+const MOVE_LEASE = { name: 'rebalance', ttlMs: 15_000 } as const
+const RELEASE_MS_MAX = 3_000
+
+export async function capacity(
+  context: Context,
+  options: AbortOptions,
+): Promise<ResultOf<Commands['placement.capacity']>> {
+  const placers = await placersOf(context, options)
+  const forecasts = await Promise.all(placers.map((placer) => placer.forecast(options)))
+  const members = context
+    .members()
+    .filter(({ nodeType, isAuthority }) => nodeType !== 'hypha' || isAuthority)
+    .sort((one, other) => ((one.name ?? one.node) < (other.name ?? other.node) ? -1 : 1))
+  const nodesThat = (areAway: boolean): NodeId[] =>
+    members.filter(({ state }) => (state === 'away') === areAway).map(({ node }) => node as NodeId)
+  const isOut = (node: NodeId): boolean => isDrained(context.workload?.drainOf?.(node))
+  const drained = [...nodesThat(true), ...nodesThat(false)].filter(isOut)
+  const unreachable = nodesThat(true).filter((node) => !isOut(node))
+  const scenarios = assessCapacity(
+    nodesThat(false).filter((node) => !isOut(node)),
+    forecasts,
+    drained,
+  )
+  const outcomeOf = (one: Scenario) => ({
+    isSurvived: isSurvived(one),
+    shortfalls: [...one.shortfalls],
+  })
+  return {
+    machines: scenarios.flatMap((one) =>
+      one.zone === undefined ? { node: one.nodes.join(), ...outcomeOf(one) } : [],
+    ),
+    zones: scenarios.flatMap((one) =>
+      one.zone === undefined ? [] : { zone: one.zone, nodes: [...one.nodes], ...outcomeOf(one) },
+    ),
+    unreachable,
+    drained,
+    lines: [
+      ...describeCapacity(scenarios),
+      ...unreachable.map((node) => `${node} is unreachable, and counts as lost already.`),
+      ...drained.map((node) => `${node} is drained, and counts as lost already.`),
+    ],
+  }
+}
+
+export async function plan(
+  context: Context,
+  options: AbortOptions,
+): Promise<ResultOf<Commands['placement.plan']>> {
+  const movers = await moversOf(context, options)
+  const plans = await Promise.all(movers.map((mover) => mover.plan(options)))
+  return {
+    moves: plans.flatMap(({ moves }) => moves),
+    obstacles: plans.flatMap(({ obstacles }) => obstacles),
+  }
+}
+
+export async function move(
+  context: Context,
+  input: InputOf<Commands['placement.move']>,
+  options: AbortOptions,
+): Promise<ResultOf<Commands['placement.move']>> {
+  if (context.membership.status().network?.isAuthority !== true)
+    throw new NotReadyError('only an authority can move work', { fix: 'run this on a full node' })
+  const mover = (await moversOf(context, options)).find(({ kinds }) => kinds.includes(input.kind))
+  if (mover === undefined) throw new UsageError(`nothing of the kind ${input.kind} can be moved`)
+  const init = { ttlMs: MOVE_LEASE.ttlMs, record: new Uint8Array(), wait: false }
+  await using lease = await context.leases
+    .acquire(MOVE_LEASE.name, init, options)
+    .catch((cause: unknown) => {
+      if (codeOf(cause) !== 'ERR_LEASE_HELD') throw cause
+      throw new ConflictError('another rebalance is making a move: wait for it', { cause })
+    })
+  const signal = AbortSignal.any([lease.lost, ...(options.signal ? [options.signal] : [])])
+  try {
+    await mover.execute(input as Move, { signal })
+  } finally {
+    // If the release fails, the lease expires.
+    await lease.release({ signal: AbortSignal.timeout(RELEASE_MS_MAX) }).catch(() => {})
+  }
+  return {}
+}
+
+async function placersOf({ workload }: Context, options: AbortOptions): Promise<readonly Placer[]> {
+  return (await workload?.placers?.(options)) ?? []
+}
+
+async function moversOf(context: Context, options: AbortOptions): Promise<Mover[]> {
+  return (await placersOf(context, options)).flatMap(({ mover }) => mover ?? [])
+}

@@ -1,0 +1,90 @@
+/** Tests `rebalance` and `capacity` with a real guest, on three daemons in this process. */
+import type { ResultOf } from '@mycelium/component'
+import {
+  guestKernelArguments,
+  hostArchitecture,
+  openImageStore,
+  prepareGuestImage,
+} from '@mycelium/images'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { missingQemu } from '@mycelium/test-support/system'
+import type { VM_COMMANDS } from '@mycelium/vms'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { BUNDLE } from './bundle.ts'
+import { must, mycelium, Place, untilNamed } from './commands-kit.ts'
+
+const PATIENCE = { timeout: 150_000, interval: 100 }
+const OPTIONS = '--image small --memory 96 --no-network --accelerator tcg --ttl 30000'
+
+async function startNetwork(place: Place): Promise<Map<string, string>> {
+  const at = (name: string): string[] => ['--data-dir', place.path(name)]
+  await must('init', '--name', 'garden', ...at('ann'))
+  const load = { memoryMebibytes: 8, pagesPerTick: 5 }
+  const kernelArguments = guestKernelArguments(hostArchitecture(), load)
+  const kernel = { ...(await prepareGuestImage()), kernelArguments }
+  const diskPath = place.put('disk', Buffer.alloc(2 ** 20))
+  const store = await openImageStore({ folder: place.path('ann/images') })
+  await store.importImage('small', { format: 'raw', diskPath, kernel })
+  await store.stop()
+  const daemons = [await place.start('ann', { nodeName: 'ann' })]
+  for (const nodeName of ['bob', 'cat']) {
+    const token = place.put('token', await must('token', 'create', ...at('ann')))
+    await must('join', '--token-file', token, ...at(nodeName))
+    daemons.push(await place.start(nodeName, { nodeName }))
+  }
+  await untilNamed(...daemons)
+  return new Map(daemons.map(({ status }) => [status.node, status.name ?? '']))
+}
+
+it('rebalance moves a standby and a guest', { timeout: 600_000 }, async ({ skip }) => {
+  skip(!IS_LONG_FORM, 'only in the long form')
+  skip(missingQemu() !== undefined, missingQemu())
+  const [, program = ''] = process.argv
+  process.argv[1] = BUNDLE // A daemon starts the host processes of VMs as this program.
+  const place = new Place()
+  const words = (line: string): string[] => [...line.split(' '), '--data-dir', place.path('ann')]
+  const run = (line: string) => must(...words(line))
+  onTestFinished(async () => {
+    await mycelium(...words('vm stop box')) // Its host processes go on without a daemon.
+    await place[Symbol.asyncDispose]()
+    process.argv[1] = program
+  }, PATIENCE.timeout)
+  const names = await startNetwork(place)
+  const named = (nodes: readonly (string | undefined)[]): string =>
+    nodes.map((node) => names.get(node ?? '')).join()
+  const layout = async (): Promise<string> => {
+    const shown = await run('vm show box -o json')
+    const { vm } = JSON.parse(shown) as ResultOf<(typeof VM_COMMANDS)['vm.show']>
+    return `on ${named([vm.node])}, in sync ${named(vm.protectedBy)}, ${vm.hosts.length} hosts`
+  }
+  const until = (look: () => Promise<string>, text: string) =>
+    vi.waitFor(async () => expect(await look()).toContain(text), PATIENCE)
+  /** Runs `rebalance`, and returns the layouts that were seen meanwhile. */
+  const rebalance = async (plan: string): Promise<string[]> => {
+    const seen = new Set<string>()
+    const done = run('rebalance --yes')
+    let isDone = false
+    void Promise.allSettled([done]).then(() => (isDone = true))
+    await vi.waitUntil(async () => seen.add(await layout()) && isDone, PATIENCE)
+    expect(await done).toContain(plan)
+    return [...seen]
+  }
+  await until(() => run('capacity'), 'the others can carry all its work')
+  await run(`vm create box ${OPTIONS} --prefer ann --avoid cat`)
+  await until(layout, 'on ann, in sync bob, 2 hosts')
+  expect(await run('capacity')).toContain('the others can carry all its work')
+
+  await run('vm rules box --require ann --require cat --avoid=')
+  const seen = await rebalance('A standby of the VM box moves from bob to cat')
+  expect(seen.filter((one) => one.includes('in sync ,'))).toEqual([])
+  await until(layout, 'on ann, in sync cat, 2 hosts')
+  expect(await run('capacity')).toContain('Without cat, the VM box has no standby: no other')
+
+  await run('vm rules box --require bob --require cat --prefer bob')
+  await rebalance('The VM box moves from ann to bob')
+  await until(layout, 'on bob, in sync cat, 2 hosts')
+  await run('vm rules box --prefer cat')
+  await rebalance('The VM box moves from bob to cat')
+  await until(layout, 'on cat, in sync bob, 2 hosts')
+  expect(await run('rebalance')).toBe('Nothing needs to move.\n')
+})

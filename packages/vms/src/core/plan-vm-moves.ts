@@ -1,0 +1,152 @@
+/** Plans the moves that bring VMs in line with their rules and with `apartFrom`. */
+import {
+  compareVerdicts,
+  type Move,
+  type MovePlan,
+  type PlannedMove,
+} from '@mycelium/component/core'
+import type { NodeId } from '@mycelium/interface'
+import type { VM_MOVES } from '../constants.ts'
+import { hasRoom, type HostCandidate, planVmHosts, whyNotNew } from './plan-vm-hosts.ts'
+import { type SurveyedVm, VmLayout } from './vm-layout.ts'
+
+/** Returns true if the VM runs, and all its hosts are reachable and in sync. */
+function isSteady({
+  active,
+  hosts,
+  backups,
+  standbys,
+  candidates,
+  isChanging,
+}: SurveyedVm): boolean {
+  if (isChanging) return false
+  const isWell = (node: NodeId): boolean =>
+    (node === active || standbys.includes(node)) && candidates.some((one) => one.node === node)
+  return hosts.length <= backups + 1 && hosts.some((node) => node === active) && hosts.every(isWell)
+}
+
+/** Plans for each VM in turn. Only a strictly better machine causes a move, so moves end. */
+export function planVmMoves(vms: readonly SurveyedVm[]): MovePlan {
+  const layout = new VmLayout(vms)
+  const plans = vms.map((vm) => {
+    const candidates = layout.candidatesOf(vm)
+    const { moves, after } = isSteady(vm) ? movesOf(vm, candidates) : { moves: [], after: vm }
+    layout.set(after)
+    const broken = candidates.filter(({ node, unmet }) => unmet && after.hosts.includes(node))
+    return { moves, obstacles: broken.map((host) => obstacleOf(after, host, isSteady(vm))) }
+  })
+  return {
+    moves: plans.flatMap(({ moves }) => moves),
+    obstacles: plans.flatMap(({ obstacles }) => obstacles),
+  }
+}
+
+/** Returns why a move cannot be made now, if it cannot. */
+export function whyNotMoved(vm: SurveyedVm, { kind, from, to }: Move): string | undefined {
+  const { hosts, active, survive, candidates } = vm
+  const isGuest = kind === 'guest'
+  if (!isSteady(vm)) return 'it does not run with all its hosts in sync'
+  const isNew = !hosts.includes(to)
+  if (!hosts.includes(from) || isGuest !== (from === active) || to === from || !(isGuest || isNew))
+    return 'its hosts have changed'
+  if (isGuest && survive === 'restart') return 'it would lose its volumes'
+  const target = candidates.find(({ node }) => node === to)
+  if (target === undefined) return `${to} is unreachable, or hosts no VMs`
+  if (!hasRoom(target, vm, isGuest ? 'active' : 'backup')) return `${to} lacks the memory`
+  const why = isNew ? whyNotNew(target) : target.unmet
+  return why && `${to} cannot host it: ${why}`
+}
+
+/** Orders hosts as `planVmHosts` does, but only by what the user has asked for. */
+function compareHosts(one: HostCandidate, other: HostCandidate): number {
+  return (
+    Number(one.unmet !== undefined) - Number(other.unmet !== undefined) ||
+    one.rivals - other.rivals ||
+    compareVerdicts(one, other)
+  )
+}
+
+type Replacement = readonly [from: HostCandidate, to: HostCandidate]
+
+/** Pairs the worst hosts with the best other nodes, as long as these are better. */
+function replacementsOf(vm: SurveyedVm, candidates: readonly HostCandidate[]): Replacement[] {
+  // A VM that lacks a standby gets the next suitable machine in addition.
+  if (vm.hosts.length <= vm.backups) return []
+  const byNode = (node: NodeId): HostCandidate[] => candidates.filter((one) => one.node === node)
+  const planned = planVmHosts({ ...vm, backups: 2 * vm.hosts.length, lost: new Set(), candidates })
+  const others = planned.filter((node) => !vm.hosts.includes(node)).flatMap(byNode)
+  const isActive = ({ node }: HostCandidate): number => Number(node === vm.active)
+  return vm.hosts
+    .flatMap(byNode)
+    .filter((host) => vm.survive !== 'restart' || !isActive(host))
+    .sort((one, other) => compareHosts(other, one) || isActive(one) - isActive(other))
+    .flatMap((from, index): Replacement[] => {
+      const to = others[index]
+      return to && compareHosts(to, from) < 0 ? [[from, to]] : []
+    })
+}
+
+/** Orders the moves of one VM so that its guest moves at most once. */
+function movesOf(
+  vm: SurveyedVm,
+  candidates: readonly HostCandidate[],
+): { readonly moves: PlannedMove[]; readonly after: SurveyedVm } {
+  const active = candidates.find(({ node }) => node === vm.active)!
+  const all = replacementsOf(vm, candidates)
+  const staying = candidates.filter(
+    (one) => vm.hosts.includes(one.node) && !all.some(([from]) => from === one),
+  )
+  const [leader = active] = [
+    ...new Set([
+      ...staying.filter((one) => one === active),
+      ...staying,
+      ...all.map(([, to]) => to),
+    ]),
+  ]
+    .filter((one) => one === active || (vm.survive !== 'restart' && mayLead(one, vm)))
+    .sort(compareVerdicts)
+  // The active host stays if no other host has the memory to run the guest.
+  const replacements = all.filter(([from]) => from !== leader)
+  const own = replacements.find(([from]) => from === active)
+  const guest = leader === active ? [] : [describeMove('guest', vm, [active, leader])]
+  // A guest that goes straight to the replacement of its host makes that replacement too.
+  const rest = replacements.filter((one) => one !== own || own[1] !== leader)
+  const before = rest.filter((one) => one !== own).map((one) => describeMove('standby', vm, one))
+  const later = rest.filter((one) => one === own).map((one) => describeMove('standby', vm, one))
+  const hosts = vm.hosts.map(
+    (node) => replacements.find(([from]) => from.node === node)?.[1].node ?? node,
+  )
+  return { moves: [...before, ...guest, ...later], after: { ...vm, hosts, active: leader.node } }
+}
+
+function mayLead(host: HostCandidate, vm: SurveyedVm): boolean {
+  return host.unmet === undefined && !host.isDemoted && hasRoom(host, vm, 'active')
+}
+
+function describeMove(
+  kind: (typeof VM_MOVES)[number],
+  { name, survive, backups }: SurveyedVm,
+  [from, to]: Replacement,
+): PlannedMove {
+  const what = kind === 'guest' ? `The VM ${name}` : `A standby of the VM ${name}`
+  const why =
+    from.unmet !== undefined
+      ? `${from.node} does not meet its --require`
+      : to.rivals < from.rivals
+        ? 'of --apart-from'
+        : 'of its --prefer or --avoid'
+  const gap = backups > 0 ? ' Its standbys are then out of sync for a moment.' : ''
+  const effect = kind === 'standby' ? '' : survive === 'disk' ? ' It boots again there.' : gap
+  const message = `${what} moves from ${from.node} to ${to.node}, because ${why}.${effect}`
+  return { kind, name, from: from.node, to: to.node, message }
+}
+
+function obstacleOf(vm: SurveyedVm, { node }: HostCandidate, wasSteady: boolean): string {
+  const { name, active, survive } = vm
+  const why = !wasSteady
+    ? `it ${active === undefined ? 'does not run' : 'has hosts that are not in sync'}`
+    : node === active && survive === 'restart'
+      ? `a move would lose its volumes. To accept that: mycelium vm migrate ${name}`
+      : `no other machine can take it: see mycelium vm show ${name}`
+  return `The VM ${name} stays on ${node} against its --require, because ${why}.`
+}
