@@ -9,6 +9,7 @@ export type {
   OutputFormat,
   Streams,
 } from './cli/context.ts'
+export { configGroupOf } from './cli/config-group.ts'
 export { addDefaultCommand } from './cli/default-command.ts'
 export { createDevFolder, findDevNetworks } from './cli/dev-networks.ts'
 export { findNode, hasMember, isFound } from './cli/found-node.ts'

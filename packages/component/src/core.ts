@@ -18,6 +18,7 @@ export {
   LABELS_MAX,
   type NodeLabels,
   type PlacementRules,
+  resolveTerm,
   restoreRules,
   type RuledWork,
   type RuleVerdict,
@@ -31,4 +32,12 @@ export type {
   PlannedMove,
   Shortfall,
 } from './core/placer.ts'
+export {
+  confirmTry,
+  type Health,
+  regressionOf,
+  spendTry,
+  type TryLedger,
+  type TryOutcome,
+} from './core/tries.ts'
 export { decodeText, folded, numberOf, shellWord, switchOf, unquoted } from './core/typed-text.ts'

@@ -49,6 +49,7 @@ export {
   type NodeTypeName,
   nothing,
   placementRules,
+  ruleTerm,
   unixSeconds,
 } from './command-values.ts'
 export {
@@ -75,6 +76,13 @@ export {
   type SupportInit,
   type Words,
 } from './component.ts'
+export type {
+  Configuration,
+  NetworkSettings,
+  SettingsEffect,
+  SettingsTry,
+  SettingValues,
+} from './configuration.ts'
 export {
   EXIT_CONFLICT,
   EXIT_FAILED,
@@ -151,6 +159,7 @@ export {
   type Configured,
   type Settings,
   type SettingsShape,
+  type Sharing,
   textList,
   wholeNumber,
   yesOrNo,

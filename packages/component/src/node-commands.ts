@@ -226,7 +226,15 @@ export const NODE_COMMANDS = {
     input: nothing,
     output: z.lazy(() =>
       z.object({
-        values: z.array(z.object({ key: z.string(), value: z.unknown(), source: z.string() })),
+        values: z.array(
+          z.object({
+            key: z.string(),
+            value: z.unknown(),
+            source: z.string(),
+            /** The network's value, if the local one hides it. */
+            hides: z.unknown().optional(),
+          }),
+        ),
       }),
     ),
   },

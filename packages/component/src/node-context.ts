@@ -13,6 +13,7 @@ import type {
 import type { NodeLabels } from './core/placement-rules.ts'
 import type { Placer } from './core/placer.ts'
 import type { DrainHooks, DrainState } from './departure.ts'
+import type { Configuration } from './configuration.ts'
 import type { MemberStatus } from './node-commands.ts'
 import type { Paths } from './paths.ts'
 import type { Trust } from './trust.ts'
@@ -53,6 +54,8 @@ export interface NodeContext extends OfflineContext {
   readonly hasDiskFault?: (node: NodeId) => boolean
   /** The work of this node, across all components. */
   readonly workload?: Workload
+  /** The daemon's configuration, for the component that manages the network's settings. */
+  readonly configuration?: Configuration
   /** Runs a command of this node as if it came over the socket, with validation and auditing. */
   readonly call: (name: string, input: object, options: AbortOptions) => Promise<unknown>
   /** Which nodes may get work and data, and what the network has decided. */

@@ -13,9 +13,21 @@ export interface Configured<Shape extends SettingsShape = SettingsShape> {
   readonly sources: { readonly [Key in keyof Shape]: string }
 }
 
+/**
+ * Whether `mycelium config set` may set a key: for any machines (`network`), only for one at a time
+ * (`node`), or not at all. `localBecause` completes the sentence "KEY stays local, because".
+ */
+export type Sharing = 'network' | 'node' | { readonly localBecause: string }
+
 /** A component's keys in `config.yaml`. Each also has a variable: `MYCELIUM_A_KEY` for `aKey`. */
 export interface Settings<Shape extends SettingsShape = SettingsShape> {
   readonly shape: Shape
+  /**
+   * Which keys the network may set; `network` stands for all. Never share a path, a secret, or
+   * anything that chooses the code that a machine runs.
+   * @default every key stays local
+   */
+  readonly sharing?: 'network' | { readonly [Key in keyof Shape]?: Sharing }
   /** The options of `up` that set a key, such as `['--gateway <address>', 'help text']`. */
   readonly flags?: { readonly [Key in keyof Shape]?: readonly [flag: string, help: string] }
   /**

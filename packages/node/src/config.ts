@@ -5,6 +5,7 @@ import {
   type NodeCommands,
   type ResultOf,
   type SettingsShape,
+  type SettingValues,
   UsageError,
 } from '@mycelium/component'
 import { folded, numberOf, switchOf, unquoted } from '@mycelium/component/core'
@@ -28,6 +29,8 @@ export interface EffectiveConfig {
   /** The name of the source that set each key last. */
   readonly sources: Configured<NodeShape>['sources'] & Configured['sources']
   readonly composition: Composition
+  /** The network's values that differ from a local one, which wins. */
+  readonly hidden?: SettingValues
 }
 
 /**
@@ -89,8 +92,14 @@ export function componentsIn(given: readonly ConfigSource[]): readonly string[] 
 export function valuesOf({
   config,
   sources,
+  hidden = {},
 }: EffectiveConfig): ResultOf<NodeCommands['config.show']>['values'] {
-  return Object.entries(config).map(([key, value]) => ({ key, value, source: sources[key] ?? '' }))
+  return Object.entries(config).map(([key, value]) => ({
+    key,
+    value,
+    source: sources[key] ?? '',
+    ...(key in hidden && { hides: hidden[key] }),
+  }))
 }
 
 /** Returns a key's environment variable, such as `MYCELIUM_LOG_LEVEL` for `logLevel`. */

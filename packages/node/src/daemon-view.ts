@@ -6,7 +6,7 @@ import {
   type NodeTypeName,
   NotReadyError,
 } from '@mycelium/component'
-import type { Metric, NodeNames } from '@mycelium/component/core'
+import type { Health, Metric, NodeNames } from '@mycelium/component/core'
 import type { Fabric, PeerView } from '@mycelium/fabric'
 import type { Membership } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
@@ -101,6 +101,17 @@ export class DaemonView {
       ...running.components.checks(),
       { name: 'audit', ok: !failure, message: failure ? messageWithRemedy(failure) : 'written' },
     ]
+  }
+
+  /** Returns what a try of new settings must not make worse. Client nodes come and go. */
+  health(): Health {
+    const isReached = ({ isSelf, state, isSilent, nodeType }: MemberStatus): boolean =>
+      !isSelf && state !== 'away' && !isSilent && nodeType !== 'hypha'
+    return {
+      failing: this.checks().filter(({ ok }) => !ok),
+      reached: this.members().flatMap((member) => (isReached(member) ? member.node : [])),
+      hasNetwork: this.#here.bootstrap.state.phase === 'monitoring',
+    }
   }
 
   #membershipIn(network: ReturnType<Membership['status']>['network']): string {

@@ -15,6 +15,7 @@ import {
   NotReadyError,
   type Paths,
 } from '@mycelium/component'
+import type { Health } from '@mycelium/component/core'
 import {
   createFabric,
   createSystemRandom,
@@ -31,8 +32,8 @@ import { BootstrapRunner } from './bootstrap-runner.ts'
 import { checkedCommand } from './checked-command.ts'
 import { ComponentHost } from './component-host.ts'
 import type { NodeCommand } from './composition.ts'
-import type { EffectiveConfig } from './config.ts'
 import { createDaemonClock } from './daemon-clock.ts'
+import { DaemonConfiguration, type DaemonConfigurationDeps } from './daemon-configuration.ts'
 import { DaemonView, type Running, type ViewedNode } from './daemon-view.ts'
 import { discover } from './discover.ts'
 import { DiskWatch } from './disk-watch.ts'
@@ -40,21 +41,20 @@ import { execute } from './execute.ts'
 import { FaultExchange } from './fault-exchange.ts'
 import type { Executor } from './handlers.ts'
 import { JoinCodes } from './join-codes.ts'
-import type { LeveledLogger } from './logger.ts'
 import { configuredPeers, createMeshControl, fabricOfComponents } from './mesh-access.ts'
 import { type NodeParts, offlineContextOf, openNodeParts } from './node-parts.ts'
+import type { LoadedConfig } from './read-config.ts'
 import { scoresBy } from './trust.ts'
 import { WarningWatch } from './warning-watch.ts'
 
-export interface DaemonDeps {
-  readonly logger: LeveledLogger
+export interface DaemonDeps extends DaemonConfigurationDeps {
   /** @default the machine's clock, which includes time spent in suspend */
   readonly clock?: Clock
 }
 
 export interface DaemonInit {
   readonly paths: Paths
-  readonly effective: EffectiveConfig
+  readonly effective: LoadedConfig
   readonly version: string
   /**
    * If true, the workloads that components run end with the daemon.
@@ -63,6 +63,8 @@ export interface DaemonInit {
   readonly isTemporary?: boolean
   /** True under `up --dev`. */
   readonly isDev?: boolean
+  /** True in the child process that tries the network's settings. */
+  readonly isTrial?: boolean
 }
 
 /** How often the node's addresses are polled, since network interfaces come and go. */
@@ -73,6 +75,9 @@ export interface Daemon extends AsyncDisposable {
   /** The path of the admin socket. It accepts requests before the node is ready. */
   readonly socket: string
   readonly status: NodeStatus
+  /** The configuration in use. */
+  readonly effective: LoadedConfig
+  health(): Health
 }
 
 /**
@@ -112,6 +117,10 @@ export async function startDaemon(deps: DaemonDeps, init: DaemonInit): Promise<D
     get status() {
       return node.view.status()
     },
+    get effective() {
+      return node.configuration.effective
+    },
+    health: () => node.view.health(),
     [Symbol.asyncDispose]: () => ends.disposeAsync(),
   }
 }
@@ -141,6 +150,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
   readonly init: DaemonInit
   readonly clock: Clock
   readonly startedAt: number
+  readonly configuration: DaemonConfiguration
   readonly view: DaemonView = new DaemonView(this)
   readonly #ends = new AsyncDisposableStack()
   /** The type and roles of each member when it was last connected. */
@@ -156,6 +166,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     this.init = init
     this.clock = deps.clock ?? createDaemonClock(deps)
     this.startedAt = this.clock.now()
+    this.configuration = new DaemonConfiguration(deps, init)
   }
 
   get executor(): Executor {
@@ -164,6 +175,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       parts,
       logger: this.#deps.logger,
       status: () => this.view.status(),
+      effective: () => this.configuration.effective,
       names: () => this.view.names(),
       refresh: async () => void (await Promise.all([components.refresh(), disk.refresh()])),
       checkMembers: async () => void (await fabric.checkPeers?.()),
@@ -277,6 +289,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
         const command = checkedCommand(composition, name, input, this.view.names())
         return await execute(this.executor, command, options)
       },
+      configuration: this.configuration,
       trust: host.trust,
       workload: host.workload,
       listen: config.listen,

@@ -23,8 +23,9 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { verifyAuditFolder } from './audit-folder.ts'
 import type { NodeCommand } from './composition.ts'
-import { valuesOf } from './config.ts'
+import { type EffectiveConfig, valuesOf } from './config.ts'
 import type { LeveledLogger } from './logger.ts'
+import { removeLedger } from './network-settings.ts'
 import { type NodeParts, offlineContextOf, rotateNodeKey } from './node-parts.ts'
 
 /**
@@ -36,6 +37,8 @@ export interface Executor {
   readonly logger: LeveledLogger
   /** Returns the node's status. Only a daemon has this method. */
   status?(): NodeStatus
+  /** Returns the configuration in use. Only a daemon has this method. */
+  effective?(): EffectiveConfig
   /** Returns the names of the nodes. Only a daemon has this method. */
   names?(): NodeNames
   /** Lets components refresh their status. */
@@ -150,7 +153,9 @@ export const NODE_HANDLERS: NodeHandlers = {
         ? []
         : [force ? executor.irreplaceable?.() : undefined, executor.lostWith?.(self, options)],
     )
-    if (!(await executor.parts.membership.leave())) {
+    const isNotified = await executor.parts.membership.leave()
+    await removeLedger(executor.parts.paths)
+    if (!isNotified) {
       const lost = losses.lost
         ? `. It may have been the only one with ${losses.lost.join(', ')}`
         : ''
@@ -202,7 +207,9 @@ export const NODE_HANDLERS: NodeHandlers = {
     return { level: logger.level }
   },
   'log.show': async ({ logger }, { last }) => ({ lines: logger.recent.slice(-last) }),
-  'config.show': async ({ parts }) => ({ values: valuesOf(parts.effective) }),
+  'config.show': async (executor) => ({
+    values: valuesOf(executor.effective?.() ?? executor.parts.effective),
+  }),
 }
 
 function refuseIfRevoked(executor: Executor): void {

@@ -4,7 +4,7 @@ import { type Act, type NodeOptions, type Streams, untilEnd } from '@mycelium/co
 import { Command, CommanderError, Option } from 'commander'
 import { addAudit } from './commands/audit.ts'
 import { addCompletion } from './commands/completion.ts'
-import { addConfig } from './commands/config.ts'
+import { addConfig, addTrial } from './commands/config.ts'
 import { declaredCommands } from './commands/declared.ts'
 import { addInstall } from './commands/install.ts'
 import { addMembership } from './commands/membership.ts'
@@ -47,7 +47,7 @@ export function createProgram(
     })
   for (const add of [addMembership, addToken, upOf(composition), addStatus, addAudit, addConfig])
     add(program, act)
-  for (const add of [addSupportBundle, addInstall, addCompletion]) add(program, act)
+  for (const add of [addSupportBundle, addInstall, addCompletion, addTrial]) add(program, act)
   for (const { name, cli, commands } of composition.components.filter((one) => one !== NODE)) {
     const add = cli ?? declaredCommands(commands)
     try {

@@ -36,6 +36,18 @@ export type NodeShape = typeof shape
 /** The node's own settings, with their defaults. */
 export const NODE_SETTINGS: Settings<NodeShape> = {
   shape,
+  sharing: {
+    listen: 'network',
+    announce: 'node',
+    peers: 'network',
+    mdns: 'network',
+    relay: 'network',
+    logLevel: 'network',
+    metricsPort: 'network',
+    keyPassphraseFile: { localBecause: 'it is the path of a secret' },
+    auditMebibytes: { localBecause: 'one authority could erase the audit log of every machine' },
+    components: { localBecause: 'one authority could run any code on every machine' },
+  },
   flags: {
     listen: ['--listen <multiaddr>', 'listen on this address (repeatable)'],
     announce: ['--announce <multiaddr>', 'advertise this address instead (repeatable)'],

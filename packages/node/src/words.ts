@@ -56,6 +56,11 @@ export const NODE_WORDS: Words = {
   },
   untold: ['fabric started', 'fabric stopped', 'node started', 'connection cut'],
   sentences: {
+    'node restarts to try settings': ({ revision }) =>
+      `this node restarts to try revision ${revision} of the network's settings`,
+    'settings confirmed': ({ revision }) => `revision ${revision} of the settings works here`,
+    'settings undone': ({ revision, why }) =>
+      `revision ${revision} of the settings is undone on this node: ${why}`,
     bootstrap: ({ failures, message }) =>
       Number(failures) > 0 ? `retrying: ${message}` : undefined,
     'a damaged file is dropped': ({ why }) => `${why}. This node continues without it`,

@@ -258,6 +258,11 @@ const TYPED: Readonly<Record<string, string>> = {
   'project.list': 'ps',
   'project.plan': 'deploy',
   'project.remove': 'rm',
+  'settings.history': 'config history',
+  'settings.rollback': 'config rollback',
+  'settings.rollout': 'config rollout',
+  'settings.set': 'config set',
+  'settings.unset': 'config unset',
 }
 
 it('the docs say which commands need the daemon running, and which need it stopped', () => {

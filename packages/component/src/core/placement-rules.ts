@@ -152,7 +152,12 @@ function rulesOf(
   return used.length > 0 ? Object.fromEntries(used) : undefined
 }
 
-function resolveTerm(kind: string, typed: string, members: readonly LabeledNode[]): string {
+/**
+ * Returns the label or the node id that the user means with the option `--KIND`.
+ *
+ * @throws {UsageError} no member has that label, name or id
+ */
+export function resolveTerm(kind: string, typed: string, members: readonly LabeledNode[]): string {
   const term = isNodeId(typed) ? typed : typed.toLowerCase()
   if (members.some(({ labels }) => labels?.includes(term))) return term
   const named = members.find(({ node, name }) => node === term || name === term)

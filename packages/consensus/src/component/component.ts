@@ -20,6 +20,9 @@ export const consensusComponent: Component = defineComponent({
         .array(z.enum(RULES, `must be of ${RULES.join(', ')}`), 'must be a list of texts')
         .default(['exclude-proven']),
     },
+    sharing: {
+      autoApprove: { localBecause: 'one authority could make every node approve its proposals' },
+    },
   },
   commands: CONSENSUS_COMMANDS,
   cli: addConsensus,

@@ -23,6 +23,9 @@ const shape = {
 
 export const ENDPOINTS_SETTINGS: Settings<typeof shape> = {
   shape,
+  sharing: {
+    services: { localBecause: "it opens a machine's own ports and sockets to the network" },
+  },
   // The path of a service may hold semicolons and spaces.
   separators: { services: /,|[;\s](?=\s?["']?[\w.-]+=)/ },
   pathsIn: ({ services }) => {

@@ -10,6 +10,7 @@ export const etcdComponent: Component = defineComponent({
   isWantedAtStart: ({ etcdListen }) => etcdListen !== '',
   settings: {
     shape: ETCD_SHAPE,
+    sharing: 'network',
     flags: {
       etcdListen: [
         '--etcd-listen <address>',

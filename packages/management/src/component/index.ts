@@ -2,9 +2,14 @@
 import type { Component } from '@mycelium/component'
 import { machinesComponent } from './machines/component.ts'
 import { placementComponent } from './placement/component.ts'
+import { settingsComponent } from './settings/component.ts'
 
 export { MACHINE_COMMANDS } from './machines/commands.ts'
 export type { Turns, TurnsOfNode } from './machines/turns.ts'
 
 /** The components that manage a network's machines. List them after all that run work. */
-export const managementComponents: readonly Component[] = [machinesComponent, placementComponent]
+export const managementComponents: readonly Component[] = [
+  machinesComponent,
+  placementComponent,
+  settingsComponent,
+]

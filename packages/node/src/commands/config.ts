@@ -3,11 +3,14 @@ import {
   type AddCommand,
   addNodeOptions,
   addPlaceOptions,
+  configGroupOf,
   findNode,
+  internalOf,
   type NodeOptions,
   pathsOf,
   renderTable,
   printVerbatim,
+  serveUntilEnd,
 } from '@mycelium/component/cli'
 import { Option } from 'commander'
 import { runCommand } from '../run-command.ts'
@@ -23,15 +26,24 @@ interface LogOptions extends NodeOptions {
   readonly level?: LogLevel
 }
 
+/** Adds `mycelium internal try-settings`: the process in which a daemon tries new settings. */
+export const addTrial: AddCommand = (program, act) => {
+  addPlaceOptions(internalOf(program).command('try-settings').exitOverride()).action(
+    act(async () => {
+      const ended = serveUntilEnd({ isDetached: true })
+      await (await import('../trial/child.ts')).runTrial(ended)
+      return EXIT_OK
+    }),
+  )
+}
+
 /** Adds `mycelium config show|validate` and `mycelium log`. */
 export const addConfig: AddCommand = (program, act) => {
-  const config = printVerbatim(program.command('config')).description(
-    "Show and validate this node's configuration",
-  )
+  const config = printVerbatim(configGroupOf(program))
   addPlaceOptions(
     config
       .command('show')
-      .description('Show the configuration from files, environment and defaults')
+      .description('Show the configuration and the source of each value')
       .option('--effective', 'show the values that the running daemon uses, including its flags'),
   ).action(
     act(async ({ effective, ...options }: ShowOptions, context) => {
@@ -44,7 +56,13 @@ export const addConfig: AddCommand = (program, act) => {
       result('mycelium.config.show/1', { values }, () =>
         renderTable(
           ['KEY', 'VALUE', 'SOURCE'],
-          values.map(({ key, value, source }) => [key, JSON.stringify(value) ?? '', source]),
+          values.map(({ key, value, source, hides }) => [
+            key,
+            JSON.stringify(value) ?? '',
+            hides === undefined
+              ? source
+              : `${source}, hides the network's ${JSON.stringify(hides)}`,
+          ]),
         ),
       )
       return EXIT_OK
@@ -56,7 +74,9 @@ export const addConfig: AddCommand = (program, act) => {
     act(async (options: NodeOptions, { result, note }) => {
       await warnOfIgnored(options, { note })
       const { configFolder } = pathsOf(options)
-      await checkConfig(await configOf(pathsOf(options)))
+      const effective = await configOf(pathsOf(options))
+      await checkConfig(effective)
+      for (const line of effective.ignored) note(`warning: ${line}`)
       result('mycelium.config.validate/1', { ok: true, folder: configFolder }, () => [
         `the configuration in ${configFolder} is valid`,
       ])

@@ -39,6 +39,12 @@ export type LinksConfig = ConfigOf<typeof shape>
 
 export const LINKS_SETTINGS: Settings<typeof shape> = {
   shape,
+  sharing: {
+    linksPort: 'network',
+    linksFrom: 'node',
+    webSocketPort: 'network',
+    webSocketAnnounce: 'node',
+  },
   check: ({ config, sources }) => {
     if (config.webSocketAnnounce.length > 0 && config.webSocketPort === 0) {
       const where = `${sources.webSocketAnnounce}: webSocketAnnounce`

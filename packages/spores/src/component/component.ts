@@ -12,7 +12,7 @@ export const stateComponent: Component = defineComponent({
   // Links provide the probes. Their port must answer for as long as this node may lead.
   needs: ['links'],
   starts: 'always',
-  settings: { shape: STATE_SETTINGS },
+  settings: { shape: STATE_SETTINGS, sharing: 'network' },
   commands: STATE_COMMANDS,
   cli: (program, act) => {
     addKv(program, act)

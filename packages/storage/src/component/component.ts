@@ -28,7 +28,7 @@ export const volumesComponent: Component = defineComponent({
   records: VOLUMES_PREFIX,
   isWantedAtStart: async (_, { dataFolder }) =>
     (await listCopies(join(dataFolder, 'components', 'volumes'))).length > 0,
-  settings: { shape: VOLUMES_SHAPE },
+  settings: { shape: VOLUMES_SHAPE, sharing: 'network' },
   commands: VOLUME_COMMANDS,
   cli: addVolume,
   idleMetrics: volumeMetrics([]),

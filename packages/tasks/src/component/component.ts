@@ -21,6 +21,10 @@ export const tasksComponent: Component = defineComponent({
       /** The capabilities that this node offers to tasks, such as `ffmpeg@6`. */
       taskCapabilities: taskCapabilities.default([]),
     },
+    sharing: {
+      taskThreads: { localBecause: 'one authority could make every machine run its tasks' },
+      taskCapabilities: 'network',
+    },
   },
   commands: TASKS_COMMANDS,
   cli: addTask,

@@ -22,6 +22,7 @@ export type VmsShape = typeof shape
 
 export const VMS_SETTINGS: Settings<VmsShape> = {
   shape,
+  sharing: { gateway: 'node', vms: 'network' },
   flags: {
     gateway: [
       '--gateway <address>',

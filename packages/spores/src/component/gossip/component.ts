@@ -25,7 +25,7 @@ function describeDropped({ sender, tampered, foreign, ahead }: DroppedRecords): 
 export const gossipComponent: Component = defineComponent({
   name: 'gossip',
   starts: 'always',
-  settings: { shape: GOSSIP_SETTINGS },
+  settings: { shape: GOSSIP_SETTINGS, sharing: 'network' },
   status: {
     fields: { droppedRecords: z.array(droppedRecords).optional() },
     lines: (status: { readonly droppedRecords?: readonly DroppedRecords[] }) =>

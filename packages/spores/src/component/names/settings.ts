@@ -14,5 +14,6 @@ const shape = {
 
 export const NAME_SETTINGS: Settings<typeof shape> = {
   shape,
+  sharing: { nodeName: { localBecause: 'it is only the first name, which node set changes' } },
   flags: { nodeName: ['--node-name <name>', "this node's first name, instead of the host name"] },
 }

@@ -9,7 +9,7 @@ export const nodeTypesComponent: Component = defineComponent({
   needs: ['state'],
   // An authority may send a request at any time.
   starts: 'always',
-  settings: { shape: PROMOTION_SETTINGS },
+  settings: { shape: PROMOTION_SETTINGS, sharing: 'network' },
   commands: NODE_TYPE_COMMANDS,
   cli: addNodeTypes,
   status: {

@@ -14,6 +14,9 @@ const shape = {
 
 export const SERVICES_SETTINGS: Settings<typeof shape> = {
   shape,
+  sharing: {
+    probePrograms: { localBecause: 'one authority could run any program on every machine' },
+  },
   separators: { probePrograms: /,/ },
   pathsIn: ({ probePrograms }) => probePrograms,
 }

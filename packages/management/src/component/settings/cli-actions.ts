@@ -1,0 +1,129 @@
+/** What the subcommands of `mycelium config` do. It is loaded only when one of them runs. */
+import { codeOf, ConflictError, type ResultOf } from '@mycelium/component'
+import {
+  type CommandContext,
+  inOneLine,
+  type NodeOptions,
+  pathsOf,
+  renderTable,
+} from '@mycelium/component/cli'
+import { pause } from '@mycelium/interface/system'
+import type { Command } from 'commander'
+import { type RolloutNode, runCommand, type SETTINGS_COMMANDS } from './commands.ts'
+import { TRY_MARGIN_MS } from './constants.ts'
+
+const POLL_INTERVAL_MS = 250
+/** The errors of a daemon that restarts. */
+const RESTARTING = /^ERR_(NODE_(NOT_RUNNING|NOT_READY|NO_ANSWER|SILENT)|KV_UNAVAILABLE)$/
+
+const STATES: Readonly<Record<RolloutNode['state'], string>> = {
+  current: 'has the settings',
+  trying: 'restarts to try the settings',
+  pending: 'does not have the settings yet',
+  failed: 'failed its try',
+  away: 'is unreachable, and takes the settings when it returns',
+  silent: 'does not report its settings; update it if it runs an earlier release',
+}
+
+export interface ChangeOptions extends NodeOptions {
+  readonly on?: string
+  readonly trySeconds: number
+  readonly accept?: string
+  readonly wait: boolean
+}
+
+type Rollout = ResultOf<(typeof SETTINGS_COMMANDS)['settings.rollout']>
+
+/** Runs `set`, `unset` or `rollback`, and follows the rollout. Rejects if that does not finish. */
+export async function change(
+  command: Command,
+  options: ChangeOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { on, trySeconds } = options
+  const via = { paths: pathsOf(options), signal: context.signal }
+  const [key = '', value = ''] = command.args
+  const common = { trySeconds, accept: options.accept?.split(',') }
+  const verb = command.name()
+  const written = await (verb === 'rollback'
+    ? runCommand('settings.rollback', { ...common, revision: Number(key) }, via)
+    : verb === 'set'
+      ? runCommand('settings.set', { ...common, key, value, on }, via)
+      : runCommand('settings.unset', { ...common, key, on }, via))
+  const { revision, isNew, leftOut } = written
+  const line = isNew
+    ? `revision ${revision} is written${leftOutNote(leftOut)}`
+    : `nothing changes: revision ${revision} has that already`
+  const schema = `mycelium.config.${verb}/1`
+  if (!options.wait) return context.result(schema, written, () => [line])
+  context.progress(line)
+  const last = await follow(revision, options, context)
+  const { state, message, fix } = last.rollout
+  if (state !== 'done') throw new ConflictError(`${message}. To do: ${fix}`)
+  context.result(schema, { ...written, ...last }, () => [message])
+}
+
+/** Prints each node's progress until the rollout ends. This node's daemon may restart meanwhile. */
+async function follow(
+  revision: number,
+  options: ChangeOptions,
+  context: CommandContext,
+): Promise<Rollout> {
+  const { signal } = context
+  const said = new Set<string>()
+  const say = (line: string): void => {
+    if (!said.has(line)) context.progress(line)
+    said.add(line)
+  }
+  for (let heardAt = performance.now(); ; await pause(POLL_INTERVAL_MS, signal)) {
+    signal.throwIfAborted()
+    const now = await runCommand('settings.rollout', {}, { paths: pathsOf(options), signal }).catch(
+      (error: unknown) => {
+        const isLate = performance.now() - heardAt > options.trySeconds * 1_000 + TRY_MARGIN_MS
+        if (isLate || !RESTARTING.test(codeOf(error))) throw error
+      },
+    )
+    if (now === undefined || now.rollout.revision < revision) continue
+    heardAt = performance.now()
+    if (now.rollout.revision > revision) say(`revision ${now.rollout.revision} has replaced it`)
+    const { state, message } = now.rollout
+    const shown = now.nodes.filter((one) => state === 'done' || one.state === 'current')
+    for (const line of shown.flatMap(linesOf)) say(line)
+    if (state !== 'rolling') return now
+    say(message)
+  }
+}
+
+function linesOf({ node, name = node, state, notes }: RolloutNode): string[] {
+  return [`${name} ${STATES[state]}`, ...notes.map((note) => `${name}: ${inOneLine(note)}`)]
+}
+
+function leftOutNote(leftOut: readonly number[]): string {
+  return leftOut.length === 0 ? '' : `, without the stopped revision ${leftOut.join(' and ')}`
+}
+
+export async function rollout(options: NodeOptions, context: CommandContext): Promise<void> {
+  const via = { paths: pathsOf(options), signal: context.signal }
+  const now = await runCommand('settings.rollout', {}, via)
+  const { message, fix } = now.rollout
+  context.result('mycelium.config.rollout/1', now, () => [
+    ...now.nodes.flatMap(linesOf),
+    fix === undefined ? message : context.typed(`${message}. To do: ${fix}`),
+  ])
+}
+
+export async function history(options: NodeOptions, context: CommandContext): Promise<void> {
+  const via = { paths: pathsOf(options), signal: context.signal }
+  const { revisions } = await runCommand('settings.history', {}, via)
+  const rows = revisions.map(({ revision, at, author, change: text, leftOut }) => [
+    String(revision),
+    new Date(at).toISOString().replace(/\.\d+/, ''),
+    author.name ?? author.node,
+    inOneLine(text) + leftOutNote(leftOut),
+  ])
+  context.result('mycelium.config.history/1', { revisions }, () =>
+    rows.length === 0
+      ? ['the network has no settings']
+      : renderTable(['REVISION', 'TIME', 'AUTHOR', 'CHANGE'], rows),
+  )
+}

@@ -1,0 +1,23 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import { addSettings } from './cli.ts'
+import { type RolloutSummary, rolloutSummary, SETTINGS_COMMANDS } from './commands.ts'
+import { SETTINGS_PREFIX } from './constants.ts'
+
+/** The component that keeps the network's settings, and rolls them out one machine at a time. */
+export const settingsComponent: Component = defineComponent({
+  name: 'settings',
+  needs: ['state', 'machines'],
+  records: SETTINGS_PREFIX,
+  commands: SETTINGS_COMMANDS,
+  cli: addSettings,
+  status: {
+    fields: { settings: rolloutSummary.optional() },
+    lines: ({ settings }: { readonly settings?: RolloutSummary }) => {
+      if (settings === undefined) return []
+      // A warning gives the cause.
+      const { revision, state, message, fix } = settings
+      return [['settings', fix === undefined ? message : `revision ${revision} is ${state}`]]
+    },
+  },
+  load: async () => (await import('./running.ts')).createSettings,
+})
