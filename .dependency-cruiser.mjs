@@ -93,7 +93,7 @@ export default {
           '^packages/[^/]+/src/(?:index|cli|core|disposal|events|testing)[.]ts$',
           '^packages/interface/src/(?:errors|ipv4|serial|system|tar)[.]ts$',
           '^packages/identity/src/x509[.]ts$',
-          '^packages/component/src/(?:conversation|yaml)[.]ts$',
+          '^packages/component/src/(?:conversation|signed|yaml)[.]ts$',
           '^packages/[^/]+/src/component/index[.]ts$',
         ],
       },

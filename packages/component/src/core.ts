@@ -41,3 +41,4 @@ export {
   type TryOutcome,
 } from './core/tries.ts'
 export { decodeText, folded, numberOf, shellWord, switchOf, unquoted } from './core/typed-text.ts'
+export { compareVersions, VERSION } from './core/versions.ts'

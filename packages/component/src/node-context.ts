@@ -16,6 +16,7 @@ import type { DrainHooks, DrainState } from './departure.ts'
 import type { Configuration } from './configuration.ts'
 import type { MemberStatus } from './node-commands.ts'
 import type { Paths } from './paths.ts'
+import type { Releases } from './releases.ts'
 import type { Trust } from './trust.ts'
 
 /** What a component may use while no daemon runs. */
@@ -56,6 +57,8 @@ export interface NodeContext extends OfflineContext {
   readonly workload?: Workload
   /** The daemon's configuration, for the component that manages the network's settings. */
   readonly configuration?: Configuration
+  /** The daemon's programs and the keys that it trusts, for the component that upgrades it. */
+  readonly releases?: Releases
   /** Runs a command of this node as if it came over the socket, with validation and auditing. */
   readonly call: (name: string, input: object, options: AbortOptions) => Promise<unknown>
   /** Which nodes may get work and data, and what the network has decided. */

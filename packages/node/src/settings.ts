@@ -5,6 +5,13 @@ import { LOG_LEVELS } from './log-levels.ts'
 const addresses = (countMax: number): z.ZodArray<z.ZodString> =>
   textList(z.string().max(256), countMax)
 
+const RELEASE_KEYS_MAX = 16
+const releaseKey = z
+  .string()
+  .toLowerCase()
+  .regex(/^ed25519-[0-9a-f]{64}$/, 'must be a public key, as mycelium release key prints it')
+const RUNS_CODE = { localBecause: 'one authority could run any code on every machine' }
+
 const shape = {
   /** The multiaddrs to listen on. Port 0 picks a free port. IANA has not assigned 7752. */
   listen: addresses(16).default(['/ip4/0.0.0.0/tcp/7752', '/ip6/::/tcp/7752']),
@@ -29,6 +36,10 @@ const shape = {
    * Third-party components: module paths, or packages resolved from the configuration directory.
    */
   components: textList(z.string().min(1).max(4_096), 64).default([]),
+  /** The public keys whose releases and components this machine may run. */
+  releaseKeys: textList(releaseKey, RELEASE_KEYS_MAX).default([]),
+  /** How many of those keys must have signed. */
+  releaseSignatures: wholeNumber(1, RELEASE_KEYS_MAX).default(1),
 }
 
 export type NodeShape = typeof shape
@@ -46,7 +57,9 @@ export const NODE_SETTINGS: Settings<NodeShape> = {
     metricsPort: 'network',
     keyPassphraseFile: { localBecause: 'it is the path of a secret' },
     auditMebibytes: { localBecause: 'one authority could erase the audit log of every machine' },
-    components: { localBecause: 'one authority could run any code on every machine' },
+    components: RUNS_CODE,
+    releaseKeys: RUNS_CODE,
+    releaseSignatures: RUNS_CODE,
   },
   flags: {
     listen: ['--listen <multiaddr>', 'listen on this address (repeatable)'],
