@@ -61,6 +61,7 @@ export {
   type Loss,
   type Maintenance,
 } from './departure.ts'
+export type { Renewal, RenewalHook, RenewalInit } from './renewal.ts'
 export { diskFault, type DiskFaultKind, isDiskFault } from './disk-faults.ts'
 export { examine, type Examined } from './complaint.ts'
 export {

@@ -13,6 +13,7 @@ import type {
 import type { NodeLabels } from './core/placement-rules.ts'
 import type { Placer } from './core/placer.ts'
 import type { DrainHooks, DrainState } from './departure.ts'
+import type { RenewalHook } from './renewal.ts'
 import type { Configuration } from './configuration.ts'
 import type { MemberStatus } from './node-commands.ts'
 import type { Paths } from './paths.ts'
@@ -87,7 +88,7 @@ export interface MeshControl extends Pick<Fabric, 'limitLinks' | 'isReachable'> 
 }
 
 /** Whether a node takes work, and what work it has. Its hooks call those of all components. */
-export interface Workload extends DrainHooks {
+export interface Workload extends DrainHooks, RenewalHook {
   /** Returns false on a drained or demoted node. A component then offers nothing new. */
   takesWork(): boolean
   /** Returns why a member, including this one, is out of service, if it is. */

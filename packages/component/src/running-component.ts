@@ -6,6 +6,7 @@ import type { NodeLabels } from './core/placement-rules.ts'
 import type { Placer } from './core/placer.ts'
 import type { DrainHooks, Maintenance } from './departure.ts'
 import type { NodeDescription, Offer } from './node-context.ts'
+import type { RenewalHook } from './renewal.ts'
 import type { Judge } from './trust.ts'
 
 /** A readiness check, which must pass for the node to serve. */
@@ -30,7 +31,7 @@ export interface Fault {
  * starting. It is disposed of even if it never started or its start failed.
  */
 export interface RunningComponent<Specs extends CommandSpecs = CommandSpecs>
-  extends Partial<AsyncDisposable>, DrainHooks {
+  extends Partial<AsyncDisposable>, DrainHooks, RenewalHook {
   readonly handlers: Handlers<Specs>
   /** What it adds to the context of the components that need it. */
   readonly provides?: object

@@ -47,6 +47,13 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     },
     resume: (departure, options) =>
       this.#askAll(options, async (one) => await one.resume?.(departure, options)),
+    renew: async (init, options) => {
+      const all = await this.#askAll(options, async (one) => {
+        const renewal = await one.renew?.(init, options)
+        return renewal && [renewal]
+      })
+      return { waits: all.flatMap(({ waits }) => waits), left: all.flatMap(({ left }) => left) }
+    },
     work: () => this.#listAll('work'),
     fullNodeWork: () => this.#listAll('fullNodeWork'),
     placers: (options) => this.#askAll(options, async ({ placer }) => placer && [placer]),

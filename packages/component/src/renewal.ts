@@ -1,0 +1,25 @@
+/** How components replace processes that have outlived a daemon of another release. */
+import type { AbortOptions } from '@mycelium/interface'
+
+export interface RenewalInit {
+  /** The names of the losses that the user has accepted, such as `standby`. */
+  readonly accepted: readonly string[]
+}
+
+/** How far the replacement of old processes has come. */
+export interface Renewal {
+  /** What it still waits for, such as `web to move`. It is over when this is empty. */
+  readonly waits: readonly string[]
+  /** One sentence for each old process that stays, with the way to end it. */
+  readonly left: readonly string[]
+}
+
+/** The part of a component in an upgrade. */
+export interface RenewalHook {
+  /**
+   * Takes the next steps that replace its long-lived processes of another release, on all machines.
+   * The full node that manages an upgrade calls it, once all daemons run the new release. It may be
+   * repeated at any time, on any full node.
+   */
+  renew?(init: RenewalInit, options: AbortOptions): Promise<Renewal>
+}
