@@ -168,6 +168,8 @@ export {
 } from './settings.ts'
 export { readStateFile, writeStateFile } from './state-file.ts'
 export type {
+  Approval,
+  ApprovalSubject,
   Computation,
   Compute,
   FinalOptions,

@@ -35,11 +35,28 @@ export interface FinalResult {
   readonly certificate: Uint8Array
 }
 
+/** A signed archive of code that the network may have to approve. */
+export interface ApprovalSubject {
+  readonly kind: 'release' | 'component'
+  readonly name: string
+  /** The archive's id, in 64 hexadecimal digits. */
+  readonly id: string
+}
+
+/**
+ * Whether the network approves an archive. `unneeded`: the policy `upgrades` is `authority`.
+ * `missing`: it is `quorum`, and no decision approves the archive. `unknown`: the network has a
+ * decision log, and this node has not caught up with it.
+ */
+export type Approval = 'approved' | 'unneeded' | 'missing' | 'unknown'
+
 /** The interface of the component that makes BFT decisions and scores the trust of nodes. */
 export interface Judge {
   standingOf(node: NodeId): Standing
   /** Returns the value of a policy such as `tasks.liars`, or `undefined` if none was decided. */
   policy(name: string): string | undefined
+  /** Looks an archive up in this node's copy of the log. Returns `undefined` if it has no log. */
+  approvalOf?(subject: ApprovalSubject): Approval | undefined
   /** Has enough deciding members compute the result that one is honest. It affects their trust. */
   verifyFinally(task: Computation, options: FinalOptions): Promise<FinalResult>
   /** Submits evidence, as `@mycelium/consensus` encodes it. Resolves when it has been decided. */
@@ -51,6 +68,7 @@ export interface Judge {
  * and `report` start the judge's component.
  */
 export interface Trust extends Judge {
+  approvalOf?(subject: ApprovalSubject): Approval
   /** How this node computes results for `verifyFinally`. Set by the component that runs tasks. */
   compute: Compute | undefined
 }

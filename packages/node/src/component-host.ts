@@ -97,6 +97,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     return this.#slots.find(({ component }) => component.isJudge)?.running?.judge
   }
 
+  get hasLog(): boolean {
+    return this.#slots.some(({ component, hasRecords }) => component.isJudge && hasRecords)
+  }
+
   async withJudge<Result>(work: (judge: Judge) => Promise<Result>): Promise<Result> {
     const slot = this.#slots.find(({ component }) => component.isJudge)
     if (slot === undefined) throw new NotReadyError('no component of this node evaluates trust')

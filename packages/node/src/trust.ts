@@ -5,6 +5,8 @@ import type { TrustSource } from '@mycelium/identity'
 export interface JudgeSource {
   /** The judge, if it is running. */
   readonly judge: Judge | undefined
+  /** Whether the shared state says that some member follows a decision log. */
+  readonly hasLog: boolean
   /** Starts the judge if necessary, and keeps it running during `work`. */
   withJudge<Result>(work: (judge: Judge) => Promise<Result>): Promise<Result>
 }
@@ -16,6 +18,8 @@ export function trustBy(source: JudgeSource): Trust {
   return {
     standingOf: (node) => source.judge?.standingOf(node) ?? { rank: 'trusted' },
     policy: (name) => source.judge?.policy(name),
+    approvalOf: (subject) =>
+      source.judge?.approvalOf?.(subject) ?? (source.hasLog ? 'unknown' : 'unneeded'),
     verifyFinally: (task, options) => source.withJudge((one) => one.verifyFinally(task, options)),
     report: (evidence, options) => source.withJudge((one) => one.report(evidence, options)),
     compute: undefined,

@@ -61,7 +61,7 @@ it('creates no consensus log for queries or invalid proposals', async () => {
   expect(await garden.do('a', 'decisions')).toContain('tolerates crashes only')
   expect(await garden.do('a', 'evidence')).toContain('no evidence')
   expect(await garden.do('a', `trust ${garden.ids['b']}`)).toContain('trusted like every node')
-  await refuses('a', 'propose policy colour green', 'there are membership, tasks.liars')
+  await refuses('a', 'propose policy colour green', 'there are membership, upgrades, tasks.liars')
   await refuses('a', 'propose policy tasks.liars 16', 'from 0 to 15')
   await refuses('a', 'propose policy membership quorum', 'it takes 4 full nodes, not 2')
   await refuses('a', `propose admit ${garden.ids['b']}`, 'a token is enough')

@@ -2,7 +2,7 @@ import type { Judge } from '@mycelium/component'
 import { identityScoreOf } from '@mycelium/consensus'
 import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
-import { scoresBy } from '../src/trust.ts'
+import { type JudgeSource, scoresBy, trustBy } from '../src/trust.ts'
 
 const node = 'node' as NodeId
 
@@ -14,3 +14,16 @@ it.each([0, 1, 101, 1_000])('a handshake scores %i trust points as the log does'
 it('there is no consensus score while no judge is running', () => {
   expect(scoresBy(() => undefined).consensusOf(node)).toBeUndefined()
 })
+
+it.each([
+  [undefined, false, 'unneeded'],
+  [undefined, true, 'unknown'],
+  [{ approvalOf: () => undefined }, true, 'unknown'],
+  [{ approvalOf: () => 'missing' }, false, 'missing'],
+])(
+  'approves nothing while it knows of a log that it has not read (%#)',
+  (judge, hasLog, answer) => {
+    const trust = trustBy({ judge, hasLog } as JudgeSource)
+    expect(trust.approvalOf?.({ kind: 'release', name: 'mycelium', id: '' })).toBe(answer)
+  },
+)

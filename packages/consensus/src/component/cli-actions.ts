@@ -66,6 +66,8 @@ function changeIn(
   isFull: boolean,
 ): CommandInput<'propose'>['change'] {
   if (type === 'policy') return { type, name: first, value }
+  if (type === 'upgrade') return { type, id: first }
+  if (type === 'component') return { type, name: first, id: value }
   if (type === 'admit') return { type, node: nodeIn(first), isFull }
   if (type === 'exclude' || type === 'pardon') return { type, node: nodeIn(first) }
   const what = ROTATED.find((one) => one === first)

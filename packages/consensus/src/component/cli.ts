@@ -9,7 +9,7 @@ import {
   printVerbatim,
 } from '@mycelium/component/cli'
 import type * as actions from './cli-actions.ts'
-import { MEMBERSHIP, POLICIES, ROTATED } from './terms.ts'
+import { MEMBERSHIP, POLICY_NAMES, ROTATED, UPGRADES } from './terms.ts'
 
 type Command = Parameters<AddCommand>[0]
 type Run = (options: never, context: CommandContext, command: Command) => Promise<number>
@@ -88,8 +88,11 @@ function addProposals(program: Command, add: (command: Command) => void): void {
     propose
       .command('policy')
       .description('Propose a network-wide policy')
-      .argument('<name>', `policy name: ${[MEMBERSHIP, ...POLICIES.keys()].join(', ')}`)
-      .argument('<value>', `minimum allowed value; for ${MEMBERSHIP}: authority or quorum`),
+      .argument('<name>', `policy name: ${POLICY_NAMES.join(', ')}`)
+      .argument(
+        '<value>',
+        `minimum allowed value; for ${MEMBERSHIP} and ${UPGRADES}: authority or quorum`,
+      ),
   )
   add(
     about('admit', 'Propose admitting a node, when membership is by quorum').option(
@@ -99,6 +102,19 @@ function addProposals(program: Command, add: (command: Command) => void): void {
   )
   add(about('exclude', 'Propose removing a node from the network'))
   add(about('pardon', 'Propose lifting the ban on a node that was found faulty'))
+  add(
+    propose
+      .command('upgrade')
+      .description('Propose approving a signed release')
+      .argument('<id>', 'ID of the release, in 64 hexadecimal digits'),
+  )
+  add(
+    propose
+      .command('component')
+      .description('Propose approving a signed component')
+      .argument('<name>', 'component name')
+      .argument('<id>', 'ID of its file, in 64 hexadecimal digits'),
+  )
   add(
     propose
       .command('rotate')

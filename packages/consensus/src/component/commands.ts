@@ -18,6 +18,8 @@ const byId = z.lazy(() =>
   z.object({ id: z.string().regex(/^[0-9a-f]{4,64}$/i, 'must be 4 to 64 hexadecimal digits') }),
 )
 
+const archiveId = z.lazy(() => z.string().regex(/^[0-9a-f]{64}$/i, 'must be 64 hexadecimal digits'))
+
 export const logStatus = z.lazy(() =>
   z.object({
     log: z.string(),
@@ -76,6 +78,12 @@ export const CONSENSUS_COMMANDS = {
           z.object({ type: z.literal('admit'), node: nodeId, isFull: z.boolean().default(true) }),
           z.object({ type: z.literal('exclude'), node: nodeId }),
           z.object({ type: z.literal('pardon'), node: nodeId }),
+          z.object({ type: z.literal('upgrade'), id: archiveId }),
+          z.object({
+            type: z.literal('component'),
+            name: z.string().regex(/^[a-z][a-z0-9-]{0,31}$/, 'must be 1 to 32 of a-z, 0-9 and -'),
+            id: archiveId,
+          }),
           z.object({ type: z.literal('rotate'), what: z.enum(ROTATED) }),
         ]),
       }),

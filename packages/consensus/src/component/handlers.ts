@@ -13,6 +13,7 @@ import type { Evidence } from '../core/evidence.ts'
 import { sign } from '../core/signed.ts'
 import { evidenceIdOf } from '../documents.ts'
 import type { Hash } from '../wire.ts'
+import { approvalMotionOf } from './archive-approvals.ts'
 import type { LogManager } from './log-manager.ts'
 import { fullNodesIn } from './signed-genesis.ts'
 import type { CommandInput, CommandResult, Commands, ProposalStatus } from './commands.ts'
@@ -31,7 +32,7 @@ import {
 } from './proposal.ts'
 import { toleranceOf, decidedOf, openProposalsOf, statusOf, trustOf } from './describe.ts'
 import { policyIn } from './decided-state.ts'
-import { MEMBERSHIP, POLICIES, shortOf } from './terms.ts'
+import { MEMBERSHIP, POLICIES, shortOf, UPGRADES } from './terms.ts'
 
 /** How long to wait for a proposal or a new log that other nodes have just got. */
 const NEWS_MS = 2_000
@@ -156,6 +157,8 @@ async function motionOf(
       mandate: value === 'quorum' ? mandateOf(networkViewIn(manager)) : undefined,
     }
   }
+  if (change.type === 'upgrade') return approvalMotionOf({ ...change, kind: 'release', name: '' })
+  if (change.type === 'component') return approvalMotionOf({ ...change, kind: 'component' })
   if (change.type === 'rotate') {
     const secret = secretOf(seed, nonce)
     if (change.what === 'isolation-key') return { ...change, next: createCrypto().sha256(secret) }
@@ -213,6 +216,7 @@ function list(manager: LogManager, last: number): CommandResult<'decisions.list'
   const reconciler = reconcilerOf(manager)
   const policies: Record<string, string> = {
     [MEMBERSHIP]: decidedState.mandate ? 'quorum' : 'authority',
+    [UPGRADES]: policyIn(decidedState, UPGRADES) ?? 'authority',
   }
   for (const [name, { min }] of POLICIES)
     policies[name] = policyIn(decidedState, name) ?? String(min)

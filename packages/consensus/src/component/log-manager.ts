@@ -11,7 +11,7 @@ import { type MandatedState, NotMemberError, mandatedOf } from '@mycelium/identi
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { SEAT } from '../core/members.ts'
 import { type Codec, encode } from '../wire.ts'
-import { genesisDataOf, SIGNED_GENESIS, fullNodesIn } from './signed-genesis.ts'
+import { genesisDataOf, SIGNED_GENESIS, fullNodesIn, isCurrent } from './signed-genesis.ts'
 import { Reconciler, type ReconcilerDeps } from './reconciler.ts'
 import { ProposalStore } from './store/proposals.ts'
 import { stateFolderOf } from './store/files.ts'
@@ -86,6 +86,19 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
   /** Whether this node has a log or is founding one. */
   get isInUse(): boolean {
     return this.bootstrap.adopted !== undefined || this.#founders > 0
+  }
+
+  /** Whether this node has a log, or has heard of one. */
+  get hasLog(): boolean {
+    return this.#progress !== undefined || [...this.rpc.cards.values()].some(({ log }) => log)
+  }
+
+  /** Whether the log is open, and applied as far as this node can tell that it goes. */
+  get isCurrent(): boolean {
+    const { reconciler, state, rpc } = this
+    return (
+      reconciler !== undefined && this.#isOpen && isCurrent(reconciler.progress, state, rpc.cards)
+    )
   }
 
   get decidedState(): DecidedState {

@@ -11,10 +11,18 @@ import type { NodeId, UnixMs } from '@mycelium/interface'
 import { DAY_MS } from '../constants.ts'
 import type { Entry } from '../core/entry.ts'
 import { decodeMemberChange } from '../core/members.ts'
+import { describeApproval, objectionToApproval } from './archive-approvals.ts'
 import { fullNodesIn } from './signed-genesis.ts'
 import { MANDATE_ITEMS_MAX, type Motion } from './proposal.ts'
 import { permitsOf, type DecidedState } from './decided-state.ts'
-import { BFT_MEMBERS_MIN, MEMBERSHIP, POLICIES, type Rule } from './terms.ts'
+import {
+  BFT_MEMBERS_MIN,
+  MEMBERSHIP,
+  POLICIES,
+  POLICY_NAMES,
+  type Rule,
+  UPGRADES,
+} from './terms.ts'
 
 /**
  * How many new vote keys a node may get per day. Without a limit, a Byzantine node could use up the
@@ -75,7 +83,11 @@ function mayCut({ state, decidedState }: NetworkView, node: NodeId, lastNumber: 
 /** Returns why this node refuses to sign a motion, even if its operator approves. */
 export function objectionTo(motion: Motion, view: NetworkView): string | undefined {
   const { mandate } = view.decidedState
-  if (motion.type === 'policy') return objectionToPolicy(motion.name, motion.value)
+  if (motion.type === 'policy') {
+    return describeApproval(motion)
+      ? objectionToApproval(motion, view.decidedState.policies)
+      : objectionToPolicy(motion.name, motion.value)
+  }
   if (motion.type === 'membership') return objectionToMandate(motion.mandate, view)
   if (mandate && Math.max(mandate.members.length, mandate.permits.length) + 2 > MANDATE_ITEMS_MAX) {
     return `members and keys have changed ${MANDATE_ITEMS_MAX} times by decision, which is the most`
@@ -103,8 +115,9 @@ export function objectionTo(motion: Motion, view: NetworkView): string | undefin
 
 function objectionToPolicy(name: string, value: string): string | undefined {
   const policy = POLICIES.get(name)
-  if (name === MEMBERSHIP) return `${MEMBERSHIP} is authority or quorum`
-  if (!policy) return `no such policy; there are ${[MEMBERSHIP, ...POLICIES.keys()].join(', ')}`
+  if (name === UPGRADES && (value === 'authority' || value === 'quorum')) return undefined
+  if (name === MEMBERSHIP || name === UPGRADES) return `${name} is authority or quorum`
+  if (!policy) return `no such policy; there are ${POLICY_NAMES.join(', ')}`
   const { min, max } = policy
   const fits = /^(?:0|[1-9]\d*)$/.test(value) && Number(value) >= min && Number(value) <= max
   return fits ? undefined : `${name} is a whole number from ${min} to ${max}`
@@ -129,11 +142,12 @@ function objectionToMandate(mandate: Mandate | undefined, view: NetworkView): st
 }
 
 /**
- * Returns the auto-approval rule that covers a motion. The membership policy and pardons always
- * need an operator.
+ * Returns the auto-approval rule that covers a motion. Pardons, the approval of code, and the
+ * policies `membership` and `upgrades` always need an operator.
  */
 export function ruleFor(motion: Motion, { liars }: NetworkView): Rule | undefined {
   if (motion.type === 'exclude') return liars.includes(motion.node) ? 'exclude-proven' : undefined
+  if (motion.type === 'policy') return POLICIES.has(motion.name) ? 'policy' : undefined
   return motion.type === 'membership' || motion.type === 'pardon' ? undefined : motion.type
 }
 

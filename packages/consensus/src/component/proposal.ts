@@ -6,6 +6,7 @@ import type { Change } from '../core/entry.ts'
 import { kind, signed, type Signed, unlessRefused } from '../core/signed.ts'
 import { bytes, decode, encode, HASH, type Hash, integer, list, NODE } from '../wire.ts'
 import { oneOf, optional, struct, text, union } from '../wire.ts'
+import { describeApproval } from './archive-approvals.ts'
 import { asOneWord, MEMBERSHIP, ROTATED, type Rotated } from './terms.ts'
 
 /** How long a proposal stays open. */
@@ -79,7 +80,9 @@ export const proposalIn = ({ key, data }: Change): Proposal | undefined =>
 export function describeMotion(motion: Motion): string {
   switch (motion.type) {
     case 'policy':
-      return `policy ${asOneWord(motion.name)} ${asOneWord(motion.value)}`
+      return (
+        describeApproval(motion) ?? `policy ${asOneWord(motion.name)} ${asOneWord(motion.value)}`
+      )
     case 'membership':
       return `policy ${MEMBERSHIP} ${motion.mandate ? 'quorum' : 'authority'}`
     case 'admit':

@@ -10,6 +10,7 @@ import { MEMBERS_MAX } from '../constants.ts'
 import { decodeEvidence } from '../core/evidence.ts'
 import { quorumOf } from '../core/members.ts'
 import { encodeResultCertificate } from '../documents.ts'
+import { isApproved } from './archive-approvals.ts'
 import { LogManager } from './log-manager.ts'
 import { fullNodesIn } from './signed-genesis.ts'
 import type { Commands, LogStatus } from './commands.ts'
@@ -17,7 +18,7 @@ import { handlersOf } from './handlers.ts'
 import { metricsOf } from './metrics.ts'
 import { standingOf, statusOf, warningsOf } from './describe.ts'
 import { policyIn } from './decided-state.ts'
-import { BFT_MEMBERS_MIN, type Rule, SERVICE } from './terms.ts'
+import { BFT_MEMBERS_MIN, type Rule, SERVICE, UPGRADES } from './terms.ts'
 
 /** How long to wait for connected members that may still be opening the log. */
 const VOTERS_MS = 20_000
@@ -69,6 +70,15 @@ function judgeOf(manager: LogManager): Judge {
   return {
     standingOf: (node) => standingOf(manager.reconciler, node),
     policy: (name) => policyIn(manager.decidedState, name),
+    approvalOf: (subject) => {
+      const { reconciler, decidedState, hasLog, isCurrent } = manager
+      if (!hasLog) return undefined
+      if (!reconciler || !isCurrent) return 'unknown'
+      if (policyIn(decidedState, UPGRADES) !== 'quorum') return 'unneeded'
+      return isApproved(subject, decidedState.policies, reconciler.progress.decided)
+        ? 'approved'
+        : 'missing'
+    },
     verifyFinally: async (task, options) => {
       const { fabric, membership } = manager.context
       const connected = [membership.node, ...fabric.peers.map(({ peer }) => peer)]

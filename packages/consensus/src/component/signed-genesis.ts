@@ -94,6 +94,17 @@ export function isBehind(
   return hasHonest(nodes, fullNodesIn(state))
 }
 
+/** Returns whether an honest full node has been heard, and none knows of a later decision. */
+export function isCurrent(
+  own: Progress,
+  state: Facts,
+  heard: ReadonlyMap<NodeId, Progress>,
+): boolean {
+  const level = [...heard].filter(([, { log, height }]) => log === own.log && height <= own.height)
+  const nodes = level.map(([node]) => node)
+  return hasHonest(nodes, fullNodesIn(state)) && !isBehind(own, state, heard)
+}
+
 /**
  * Returns whether a node without a log should adopt this verified genesis.
  *

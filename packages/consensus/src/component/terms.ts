@@ -24,6 +24,12 @@ export const POLICIES: ReadonlyMap<string, Policy> = new Map([
 /** The policy that says who admits, excludes and rotates keys: `authority` or `quorum`. */
 export const MEMBERSHIP = 'membership'
 
+/** The policy that says who approves releases and components: `authority` or `quorum`. */
+export const UPGRADES = 'upgrades'
+
+/** The names of all policies. */
+export const POLICY_NAMES: readonly string[] = [MEMBERSHIP, UPGRADES, ...POLICIES.keys()]
+
 /** The kinds of proposals that a node can approve automatically. */
 export const RULES = ['exclude-proven', 'policy', 'admit', 'rotate'] as const
 export type Rule = (typeof RULES)[number]

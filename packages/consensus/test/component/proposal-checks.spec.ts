@@ -1,5 +1,7 @@
 /** Tests which proposals a member refuses to sign. */
 import { expect, it } from 'vitest'
+import { approvalMotionOf, COMPONENT_NAMES_MAX } from '../../src/component/archive-approvals.ts'
+import { isCurrent } from '../../src/component/signed-genesis.ts'
 import { checkJudges } from '../../src/component/running.ts'
 import {
   DAILY_SEATS_MAX,
@@ -16,6 +18,8 @@ import { DAY_MS } from '../../src/constants.ts'
 import { encodeMemberChange } from '../../src/core/members.ts'
 import { type Author, sign } from '../../src/core/signed.ts'
 import { authorOf, networkOfFour, type PaperNetwork, seatOf, stateBy } from './network-kit.ts'
+
+const ID = 'ab'.repeat(32)
 
 const viewOn = ({ state, all }: PaperNetwork): NetworkView =>
   networkViewOf(state, [], {
@@ -78,6 +82,47 @@ it('has no rule that approves an exclusion without evidence or disabling the quo
   expect(
     objectionTo({ type: 'policy', name: 'membership', value: 'authority' }, view),
   ).toBeDefined()
+})
+
+it('has no rule that approves code, or changes who approves it', async () => {
+  const view = viewOn(await networkOfFour())
+  expect(ruleFor({ type: 'policy', name: 'volumes.copies', value: '2' }, view)).toBe('policy')
+  for (const motion of [
+    { type: 'policy', name: 'upgrades', value: 'authority' } as const,
+    approvalMotionOf({ kind: 'release', name: 'mycelium', id: ID }),
+    approvalMotionOf({ kind: 'component', name: 'x'.repeat(32), id: ID }),
+  ]) {
+    expect([objectionTo(motion, view), ruleFor(motion, view)]).toEqual([undefined, undefined])
+  }
+  expect(objectionTo({ type: 'policy', name: 'upgrades', value: '1' }, view)).toContain('or quorum')
+})
+
+it('limits the names of approved components, so that the policies fit in a genesis', async () => {
+  const view = viewOn(await networkOfFour())
+  const motionOf = (index: number) =>
+    approvalMotionOf({ kind: 'component', name: `c${index}`, id: ID })
+  const objection = (count: number, motion: Motion): string | undefined => {
+    const policies = Array.from(
+      { length: count },
+      (_, index) => [motionOf(index).name, ID] as const,
+    )
+    return objectionTo(motion, { ...view, decidedState: { ...INITIAL_STATE, policies } })
+  }
+  expect(objection(COMPONENT_NAMES_MAX - 1, motionOf(999))).toBeUndefined()
+  expect(objection(COMPONENT_NAMES_MAX, motionOf(999))).toContain('which is the most')
+  expect(objection(COMPONENT_NAMES_MAX, motionOf(0))).toBeUndefined()
+  expect(
+    objection(COMPONENT_NAMES_MAX, approvalMotionOf({ kind: 'release', name: '', id: ID })),
+  ).toBeUndefined()
+})
+
+it('takes its log for current only if an honest node is level and none is ahead', async () => {
+  const { state, all } = await networkOfFour()
+  const own = { log: ID, height: 5 }
+  const given = (...heights: number[]): boolean =>
+    isCurrent(own, state, new Map(heights.map((height, at) => [all[at]!.node, { ...own, height }])))
+  expect([given(5), given(5, 9), given(5, 5, 9, 9)]).toEqual([false, false, false])
+  expect([given(5, 5), given(5, 4, 9)]).toEqual([true, true])
 })
 
 it('masks control characters and free text from a proposer', () => {
