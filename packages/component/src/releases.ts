@@ -25,10 +25,12 @@ export interface ReleaseTry {
   readonly id: string
   /** Without it, the installed program is tried. */
   readonly release: Release | undefined
-  /** The time in which the daemon has to become healthy. */
-  readonly limitMs: number
-  /** How long it then has to stay healthy. */
+  /** The try passes once the daemon has been healthy for this long without a break. */
   readonly holdMs: number
+  /** It fails once the daemon has been unhealthy for this long without a break. */
+  readonly unhealthyMsMax: number
+  /** It also fails if it has not passed in this time. */
+  readonly limitMs: number
 }
 
 /** The programs of a daemon, as the component that upgrades the network uses them. */
@@ -40,6 +42,8 @@ export interface Releases {
   /** The release that this daemon runs, unless it runs the installed program. */
   readonly running: Release | undefined
   readonly ledger: ReleaseLedger
+  /** True from the moment that a try is being spent until it has an outcome in the ledger. */
+  readonly isInTry: boolean
   /** Reads the trusted keys from the local configuration, as it is now. */
   trusted(): Promise<TrustedKeys>
   /**

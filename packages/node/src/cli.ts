@@ -36,6 +36,8 @@ import { withoutTokens } from './redact.ts'
 import { WaitingNote } from './waiting-note.ts'
 import type { Composition } from './composition.ts'
 
+export { launch } from './releases/launcher.ts'
+
 /** The exit codes that a shell reports for these signals. Closed output counts as SIGPIPE. */
 const EXIT_CODES_ENDED: Readonly<Record<EndCause, number>> = {
   SIGHUP: EXIT_SIGNAL_BASE + 1,

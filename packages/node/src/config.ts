@@ -76,16 +76,17 @@ export function resolveConfig(
   return { config, sources, composition } as EffectiveConfig
 }
 
-/**
- * Resolves only the key `components`, which determines the other valid keys. Throws like
- * `resolveConfig`.
- */
-export function componentsIn(given: readonly ConfigSource[]): readonly string[] {
+/** Resolves only some of the node's own keys, and ignores others. Throws like `resolveConfig`. */
+export function configIn<Key extends keyof NodeShape>(
+  given: readonly ConfigSource[],
+  keys: readonly Key[],
+): Pick<ConfigOf<NodeShape>, Key> {
+  const wanted = keys.map((key) => folded(key))
   const sources = given.map(({ name, values }) => {
-    const entries = Object.entries(values ?? {}).filter(([key]) => folded(key) === 'components')
+    const entries = Object.entries(values ?? {}).filter(([key]) => wanted.includes(folded(key)))
     return { name, values: Object.fromEntries(entries) }
   })
-  return resolveConfig(sources).config.components
+  return resolveConfig(sources).config
 }
 
 /** Lists the values and their sources for `config show`. */

@@ -14,6 +14,7 @@ import {
   type NodeTypeName,
   NotReadyError,
   type Paths,
+  type Releases,
 } from '@mycelium/component'
 import type { Health } from '@mycelium/component/core'
 import {
@@ -44,12 +45,15 @@ import { JoinCodes } from './join-codes.ts'
 import { configuredPeers, createMeshControl, fabricOfComponents } from './mesh-access.ts'
 import { type NodeParts, offlineContextOf, openNodeParts } from './node-parts.ts'
 import type { LoadedConfig } from './read-config.ts'
+import { DaemonReleases } from './releases/daemon-releases.ts'
 import { scoresBy } from './trust.ts'
 import { WarningWatch } from './warning-watch.ts'
 
 export interface DaemonDeps extends DaemonConfigurationDeps {
   /** @default the machine's clock, which includes time spent in suspend */
   readonly clock?: Clock
+  /** @default those of a daemon that cannot restart itself */
+  readonly releases?: Releases
 }
 
 export interface DaemonInit {
@@ -268,6 +272,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     // The fabric creates each named transport only once, but a component may start many times.
     const transports = new Map<string, FabricTransport>()
     const { membership } = parts
+    const releases = this.#deps.releases ?? new DaemonReleases(deps, this.init)
     const mesh = createMeshControl({ fabric, membership, effective, components: () => host })
     const contextOf = (component: Component): NodeContext => ({
       ...offlineContextOf(parts, component),
@@ -290,6 +295,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
         return await execute(this.executor, command, options)
       },
       configuration: this.configuration,
+      releases,
       trust: host.trust,
       workload: host.workload,
       listen: config.listen,

@@ -42,7 +42,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'leave',
     'revoke',
   ],
-  'Maintenance:': ['drain', 'resume', 'reboot', 'capacity', 'rebalance'],
+  'Maintenance:': ['drain', 'resume', 'reboot', 'capacity', 'rebalance', 'upgrade', 'release'],
   'Shared state:': ['kv', 'members', 'lease', 'etcd'],
   'Governance:': ['propose', 'approve', 'reject', 'decisions', 'trust', 'evidence'],
   'Operations:': [
@@ -120,6 +120,11 @@ const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['Drain one of two machines', 'drain nuc-1 --accept standby'],
   ],
   reboot: [['Reboot at night after system updates', 'reboot --when-needed 03:00-05:00']],
+  upgrade: [['Bring all machines to a release', 'upgrade mycelium-1.4.0.tar']],
+  release: [
+    ['Make a key, and print its public half', 'release key owner.key'],
+    ['Pack this program', 'release pack mycelium-1.4.0.tar --key owner.key --as 1.4.0'],
+  ],
   propose: [
     ['Require at least two replicas of each volume', 'propose policy volumes.copies 2'],
     ['Let a quorum of full nodes decide on membership', 'propose policy membership quorum'],

@@ -8,12 +8,18 @@ import { addConfig, addTrial } from './commands/config.ts'
 import { declaredCommands } from './commands/declared.ts'
 import { addInstall } from './commands/install.ts'
 import { addMembership } from './commands/membership.ts'
+import { addRelease } from './commands/release.ts'
 import { addStatus } from './commands/status.ts'
 import { addSupportBundle } from './commands/support-bundle.ts'
 import { addToken } from './commands/token.ts'
 import { upOf } from './commands/up.ts'
 import { BUILT_IN, NODE } from './composition.ts'
-import { optionsLast, type OrderedWords, withOptionsEnded } from './core/option-order.ts'
+import {
+  lastValueOf,
+  optionsLast,
+  type OrderedWords,
+  withOptionsEnded,
+} from './core/option-order.ts'
 import { messageWithRemedy, oneLine } from './failures.ts'
 import { arrangeHelp, HELP } from './help.ts'
 import { version } from './version.ts'
@@ -47,7 +53,8 @@ export function createProgram(
     })
   for (const add of [addMembership, addToken, upOf(composition), addStatus, addAudit, addConfig])
     add(program, act)
-  for (const add of [addSupportBundle, addInstall, addCompletion, addTrial]) add(program, act)
+  for (const add of [addSupportBundle, addInstall, addRelease, addCompletion, addTrial])
+    add(program, act)
   for (const { name, cli, commands } of composition.components.filter((one) => one !== NODE)) {
     const add = cli ?? declaredCommands(commands)
     try {
@@ -70,8 +77,7 @@ export function thirdPartyConfigOptions(
 ): NodeOptions | undefined {
   const { command, words } = ordered(args, program)
   if (!['', 'up', 'config validate', 'completion', 'internal'].includes(command)) return undefined
-  const parted = words.flatMap((word) => /^(--config-dir)=(.*)$/s.exec(word)?.slice(1) ?? word)
-  const configDir = parted.findLast((_, at) => parted[at - 1] === '--config-dir')
+  const configDir = lastValueOf('--config-dir', words)
   return configDir === undefined ? {} : { configDir }
 }
 

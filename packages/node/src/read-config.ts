@@ -5,7 +5,7 @@ import { COMPONENTS } from './components.ts'
 import { BUILT_IN, Composition } from './composition.ts'
 import { ignoredFiles, readConfigFolder, readNodeDefaults } from './config-files.ts'
 import {
-  componentsIn,
+  configIn,
   type ConfigSource,
   type EffectiveConfig,
   environmentSources,
@@ -80,7 +80,8 @@ export async function compositionOf(paths: Paths): Promise<Composition> {
 
 /** Loads the components that these sources and the environment name. */
 export async function compose(paths: Paths, files: readonly ConfigSource[]): Promise<Composition> {
-  const specifiers = componentsIn([...files, ...environmentSources(process.env)])
+  const sources = [...files, ...environmentSources(process.env)]
+  const specifiers = configIn(sources, ['components']).components
   if (specifiers.length === 0) return BUILT_IN
   const { importComponent } = await import('./foreign-components.ts')
   const foreign = specifiers.map((specifier) => importComponent(specifier, paths.configFolder))

@@ -1,7 +1,7 @@
 /** Installs and controls the node's systemd unit. */
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { existsSync, realpathSync } from 'node:fs'
 import { mkdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -16,14 +16,16 @@ import {
 import type { Machine } from './core/setup-plan.ts'
 import { isUnitOf, renderRebootUnits, renderUnit, renderWritable } from './core/systemd-unit.ts'
 import { configOf } from './read-config.ts'
+import { IS_LAUNCHED, ownLaunch } from './releases/programs.ts'
 
 const UNIT = 'mycelium.service'
 export const UNIT_PATH: string = `/etc/systemd/system/${UNIT}`
 const REBOOT_UNIT_PATH = `/etc/systemd/system/${REBOOT_UNIT}`
-export const PROGRAM: readonly string[] = [
-  process.execPath,
-  fileURLToPath(new URL('bin.js', import.meta.url)),
-]
+const { installed } = ownLaunch()
+/** The installed program. It launches the slots of later releases, so a unit names none of them. */
+export const PROGRAM: readonly string[] = IS_LAUNCHED
+  ? [installed.node, realpathSync(installed.script)]
+  : [process.execPath, fileURLToPath(new URL('bin.js', import.meta.url))]
 
 /** Returns the text of the installed unit, if there is one. */
 export async function readUnit(): Promise<string | undefined> {

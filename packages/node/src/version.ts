@@ -1,7 +1,10 @@
 import { readFileSync } from 'node:fs'
 
-/** Returns this program's version. package.json is one level above both src/ and dist/. */
+/** The directory of this program's package, which is one level above both src/ and dist/. */
+export const PACKAGE_URL: URL = new URL('..', import.meta.url)
+
+/** Returns this program's version. */
 export function version(): string {
-  const manifest = readFileSync(new URL('../package.json', import.meta.url), 'utf8')
+  const manifest = readFileSync(new URL('package.json', PACKAGE_URL), 'utf8')
   return (JSON.parse(manifest) as { readonly version: string }).version
 }

@@ -58,6 +58,9 @@ export const NODE_WORDS: Words = {
   sentences: {
     'node restarts to try settings': ({ revision }) =>
       `this node restarts to try revision ${revision} of the network's settings`,
+    'node restarts to try a release': ({ version }) => `this node restarts to try ${version}`,
+    'release confirmed': ({ version }) => `${version} works here`,
+    'release undone': ({ version, why }) => `${version} is undone on this node: ${why}`,
     'settings confirmed': ({ revision }) => `revision ${revision} of the settings works here`,
     'settings undone': ({ revision, why }) =>
       `revision ${revision} of the settings is undone on this node: ${why}`,

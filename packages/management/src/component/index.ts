@@ -3,6 +3,7 @@ import type { Component } from '@mycelium/component'
 import { machinesComponent } from './machines/component.ts'
 import { placementComponent } from './placement/component.ts'
 import { settingsComponent } from './settings/component.ts'
+import { upgradesComponent } from './upgrades/component.ts'
 
 export { MACHINE_COMMANDS } from './machines/commands.ts'
 export type { Turns, TurnsOfNode } from './machines/turns.ts'
@@ -12,4 +13,5 @@ export const managementComponents: readonly Component[] = [
   machinesComponent,
   placementComponent,
   settingsComponent,
+  upgradesComponent,
 ]

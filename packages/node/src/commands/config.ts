@@ -26,9 +26,9 @@ interface LogOptions extends NodeOptions {
   readonly level?: LogLevel
 }
 
-/** Adds `mycelium internal try-settings`: the process in which a daemon tries new settings. */
+/** Adds `mycelium internal try`: the process in which a daemon tries settings or a release. */
 export const addTrial: AddCommand = (program, act) => {
-  addPlaceOptions(internalOf(program).command('try-settings').exitOverride()).action(
+  addPlaceOptions(internalOf(program).command('try').exitOverride()).action(
     act(async () => {
       const ended = serveUntilEnd({ isDetached: true })
       await (await import('../trial/child.ts')).runTrial(ended)

@@ -1,14 +1,18 @@
-import type { SettingsTry } from '@mycelium/component'
+import type { ReleaseTry, SettingsTry } from '@mycelium/component'
 import type { CommandContext } from '@mycelium/component/cli'
 import type { Daemon, DaemonInit } from '../daemon.ts'
 import { ignoredConfig } from '../read-config.ts'
 
+type Order = SettingsTry | ReleaseTry
+
 /**
- * Runs the daemon until the signal aborts, and restarts it to try the network's settings. The log
- * goes to standard error: as sentences on a terminal, otherwise as JSON.
+ * Runs the daemon until the signal aborts, and restarts it to try the network's settings or a
+ * release. The log goes to standard error: as sentences on a terminal, otherwise as JSON.
+ *
+ * @param init - with the options of `up` besides the directories as `args`
  */
 export async function runNode(
-  init: DaemonInit,
+  init: DaemonInit & { readonly args: readonly string[] },
   { signal }: CommandContext,
   onStarted: (daemon: Daemon) => Promise<void>,
 ): Promise<void> {
@@ -18,20 +22,35 @@ export async function runNode(
     logger.log('warn', 'configuration ignored', { why })
   // This runs last, since the daemon logs while it stops.
   using _flushed = { [Symbol.dispose]: () => logger.flush?.() }
-  let asked = Promise.withResolvers<SettingsTry>()
-  const restart = (order: SettingsTry): void => asked.resolve(order)
+  let asked = Promise.withResolvers<Order>()
   // A restart would end the workloads of a temporary node.
-  const deps = { logger, ...(init.isTemporary !== true && { restart }) }
+  const restarts = init.isTemporary ? {} : { restart: (order: Order) => asked.resolve(order) }
   const aborted = untilAborted(signal)
   const { startDaemon } = await import('../daemon.ts')
-  let next: Daemon | undefined = await startDaemon(deps, init)
+  const { DaemonReleases } = await import('../releases/daemon-releases.ts')
+  const releases = new DaemonReleases({ logger, ...restarts }, init)
+  const deps = { logger, releases, ...restarts }
+  const start = releases.isInTry
+    ? (await import('../trial/start-again.ts')).startAgain
+    : startDaemon
+  let next: Daemon | undefined = await start(deps, init)
+  await releases.confirm()
   for (let isFirst = true; next !== undefined; isFirst = false) {
     const stopped = await serve(next, isFirst)
     if (stopped === undefined) return
     asked = Promise.withResolvers()
-    const { superviseTry } = await import('../trial/parent.ts')
-    const { effective, ...supervised } = stopped
-    next = await superviseTry(deps, { ...init, effective }, { ...supervised, signal })
+    const { order, before, effective } = stopped
+    const [again, supervised] = [
+      { ...init, effective },
+      { before, signal },
+    ]
+    if ('settings' in order) {
+      const { trySettings } = await import('../trial/settings.ts')
+      next = await trySettings(deps, again, order, supervised)
+    } else {
+      const { tryRelease } = await import('../trial/release.ts')
+      next = await tryRelease(deps, again, order, supervised)
+    }
   }
 
   /** Stops the daemon when it asks for a try, or for good when the signal aborts. */
@@ -40,7 +59,12 @@ export async function runNode(
     if (isFirst) await onStarted(daemon)
     const order = await Promise.race([aborted, asked.promise])
     if (order !== undefined) {
-      logger.log('info', 'node restarts to try settings', { revision: order.settings.revision })
+      if ('settings' in order) {
+        logger.log('info', 'node restarts to try settings', { revision: order.settings.revision })
+      } else {
+        const version = order.release?.version ?? releases.installedVersion
+        logger.log('info', 'node restarts to try a release', { version })
+      }
       return { order, before: daemon.health(), effective: daemon.effective }
     }
     if (process.stderr.isTTY) process.stderr.write('\n') // ends the line with the terminal's ^C

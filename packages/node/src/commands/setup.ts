@@ -203,7 +203,8 @@ async function start(init: Start, context: CommandContext): Promise<number> {
   // From here on, `join` ends in the same ways as `up`.
   serveUntilEnd({ isDetached: true })
   const effective = await configOf(paths, flags?.sources)
-  await runNode({ paths, effective, version: version() }, context, async () => {
+  const args = flags?.args ?? []
+  await runNode({ paths, effective, version: version(), args }, context, async () => {
     try {
       await report(init, await untilReady(init, context), context)
     } catch (error) {

@@ -121,7 +121,8 @@ async function up(
   }
   const kind = dev && { isDev: true, isTemporary: options.dataDir === undefined }
   const { signal, isLive, progress, hint, typed } = context
-  await runNode({ paths, effective, version: version(), ...kind }, context, async (daemon) => {
+  const init = { paths, effective, version: version(), args: given.flags.args, ...kind }
+  await runNode(init, context, async (daemon) => {
     if (!isLive && !process.stderr.isTTY) return
     await untilReady(daemon, signal)
     const lines = dev ? await dev.lines() : upLines(daemon.status, typed)

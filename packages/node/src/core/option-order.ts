@@ -88,3 +88,11 @@ function takesNextWord(option: string, valued: ReadonlySet<string>): boolean {
   if (option.startsWith('--')) return valued.has(option)
   return option.split('').findIndex((letter) => valued.has(`-${letter}`)) === option.length - 1
 }
+
+/** Returns the value that an option has last in some words, as `--name VALUE` or `--name=VALUE`. */
+export function lastValueOf(option: string, words: readonly string[]): string | undefined {
+  const parted = words.flatMap((word) =>
+    word.startsWith(`${option}=`) ? [option, word.slice(option.length + 1)] : word,
+  )
+  return parted.findLast((_, at) => parted[at - 1] === option)
+}

@@ -2,4 +2,7 @@
 import type * as Cli from '../cli.ts'
 import { openProgram } from './program.ts'
 
-export const run: typeof Cli.run = (openProgram(import.meta.url)('./cli.js') as typeof Cli).run
+const cli = openProgram(import.meta.url)('./cli.js') as typeof Cli
+
+export const launch: typeof Cli.launch = cli.launch
+export const run: typeof Cli.run = cli.run

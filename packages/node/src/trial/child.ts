@@ -1,4 +1,4 @@
-/** The child process of a try. It runs a whole daemon with the new settings. */
+/** The child process of a try. It runs a whole daemon with the given settings. */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { UsageError } from '@mycelium/component'
@@ -26,6 +26,7 @@ export async function runTrial(ended: AbortSignal): Promise<void> {
   const signal = AbortSignal.any([ended, orphaned.signal])
   // A report that cannot be sent has no reader any more.
   const send = (report: TrialReport): void => void process.send?.(report, undefined, {}, () => {})
+  process.on('uncaughtExceptionMonitor', (error) => send({ crash: oneLine(error) }))
   try {
     const [order] = (await once(process, 'message', { signal })) as [TrialOrder]
     const { paths, local, settings, limitMs, isDev } = order

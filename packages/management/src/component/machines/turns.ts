@@ -23,3 +23,9 @@ export interface Turns {
 export interface TurnsOfNode {
   readonly turns: Turns
 }
+
+/** Returns the machine that has the turn for a purpose, as this node has last seen it. */
+export function turnOf({ turns }: TurnsOfNode, purpose: string): string | undefined {
+  const turn = turns.current()
+  return turn?.purpose === purpose ? turn.node : undefined
+}

@@ -1,5 +1,5 @@
 /** What the subcommands of `mycelium config` do. It is loaded only when one of them runs. */
-import { codeOf, ConflictError, type ResultOf } from '@mycelium/component'
+import { ConflictError, type ResultOf } from '@mycelium/component'
 import {
   type CommandContext,
   inOneLine,
@@ -7,14 +7,9 @@ import {
   pathsOf,
   renderTable,
 } from '@mycelium/component/cli'
-import { pause } from '@mycelium/interface/system'
 import type { Command } from 'commander'
+import { followRoll } from '../roll/follow.ts'
 import { type RolloutNode, runCommand, type SETTINGS_COMMANDS } from './commands.ts'
-import { TRY_MARGIN_MS } from './constants.ts'
-
-const POLL_INTERVAL_MS = 250
-/** The errors of a daemon that restarts. */
-const RESTARTING = /^ERR_(NODE_(NOT_RUNNING|NOT_READY|NO_ANSWER|SILENT)|KV_UNAVAILABLE)$/
 
 const STATES: Readonly<Record<RolloutNode['state'], string>> = {
   current: 'has the settings',
@@ -63,35 +58,25 @@ export async function change(
   context.result(schema, { ...written, ...last }, () => [message])
 }
 
-/** Prints each node's progress until the rollout ends. This node's daemon may restart meanwhile. */
+/** Prints each node's progress until the rollout ends. */
 async function follow(
   revision: number,
   options: ChangeOptions,
   context: CommandContext,
 ): Promise<Rollout> {
-  const { signal } = context
-  const said = new Set<string>()
-  const say = (line: string): void => {
-    if (!said.has(line)) context.progress(line)
-    said.add(line)
-  }
-  for (let heardAt = performance.now(); ; await pause(POLL_INTERVAL_MS, signal)) {
-    signal.throwIfAborted()
-    const now = await runCommand('settings.rollout', {}, { paths: pathsOf(options), signal }).catch(
-      (error: unknown) => {
-        const isLate = performance.now() - heardAt > options.trySeconds * 1_000 + TRY_MARGIN_MS
-        if (isLate || !RESTARTING.test(codeOf(error))) throw error
-      },
-    )
-    if (now === undefined || now.rollout.revision < revision) continue
-    heardAt = performance.now()
+  const via = { paths: pathsOf(options), signal: context.signal }
+  const tryMs = (): number => options.trySeconds * 1_000
+  return await followRoll(context, tryMs, async (say) => {
+    const now = await runCommand('settings.rollout', {}, via)
+    if (now.rollout.revision < revision) return undefined
     if (now.rollout.revision > revision) say(`revision ${now.rollout.revision} has replaced it`)
     const { state, message } = now.rollout
     const shown = now.nodes.filter((one) => state === 'done' || one.state === 'current')
     for (const line of shown.flatMap(linesOf)) say(line)
     if (state !== 'rolling') return now
     say(message)
-  }
+    return undefined
+  })
 }
 
 function linesOf({ node, name = node, state, notes }: RolloutNode): string[] {

@@ -9,6 +9,7 @@ import {
   wholeNumber,
 } from '@mycelium/component'
 import * as z from 'zod'
+import { acceptedLosses } from '../roll/commands.ts'
 import {
   TRY_SECONDS_DEFAULT,
   TRY_SECONDS_MAX,
@@ -43,11 +44,7 @@ export type RolloutNode = z.output<typeof rolloutNode>
 
 const rolloutOptions = () => ({
   trySeconds: wholeNumber(TRY_SECONDS_MIN, TRY_SECONDS_MAX).default(TRY_SECONDS_DEFAULT),
-  /** The names of the losses that a restart may cause. */
-  accept: z
-    .array(z.string().regex(/^[a-z]{1,32}$/, 'must be the name of a loss'))
-    .max(16)
-    .default([]),
+  accept: acceptedLosses(),
 })
 const place = () => ({ key: z.string().min(1).max(64), on: ruleTerm.optional() })
 

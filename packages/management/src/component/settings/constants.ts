@@ -12,5 +12,3 @@ export const ENTRIES_BYTES_MAX = 24_576
 export const TRY_SECONDS_DEFAULT = 45
 export const TRY_SECONDS_MIN = 5
 export const TRY_SECONDS_MAX = 600
-/** The time that a try needs beyond its limit, to stop two daemons and to start one. */
-export const TRY_MARGIN_MS = 120_000

@@ -11,9 +11,3 @@ export interface SettingsContext extends NodeContext, PrimaryState, TurnsOfNode 
 
 /** The purpose of this component's turns. */
 export const PURPOSE = 'settings'
-
-/** Returns the machine that has the turn for settings, as this node has last seen it. */
-export function turnOf({ turns }: TurnsOfNode): string | undefined {
-  const turn = turns.current()
-  return turn?.purpose === PURPOSE ? turn.node : undefined
-}

@@ -3,7 +3,8 @@ import type { NetworkSettings } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { dueStep, type RollStep } from '../../core/roll.ts'
 import { type SettingEntry, valuesFor } from '../../core/setting-entries.ts'
-import { type SettingsContext, turnOf } from './context.ts'
+import { turnOf } from '../machines/turns.ts'
+import { PURPOSE, type SettingsContext } from './context.ts'
 import type { SettingsReport } from './reports.ts'
 import type { Rollout } from './store.ts'
 
@@ -53,7 +54,7 @@ export class OwnSettings {
 
   async #try(options: AbortOptions): Promise<void> {
     const { store, configuration, membership } = this.#context
-    if (turnOf(this.#context) !== membership.node) return
+    if (turnOf(this.#context, PURPOSE) !== membership.node) return
     // The cache may still show a step that the manager has given up.
     const rollout = await store.readRollout(options)
     const step = this.#dueIn(rollout)

@@ -4,10 +4,9 @@
  */
 import type { Offer, SharedState } from '@mycelium/component'
 import type { RollReport } from '../../core/roll.ts'
+import { detailOf } from '../roll/detail.ts'
 
 const SERVICE = 'mycelium-settings'
-/** The directory drops texts of more than 512 characters. */
-const TEXT_CHARS_MAX = 500
 const NOTES_MAX = 16
 
 export interface SettingsReport extends RollReport {
@@ -17,13 +16,11 @@ export interface SettingsReport extends RollReport {
 }
 
 export function offerOf({ target, needsTry, isCurrent, lastTry, notes }: SettingsReport): Offer {
-  const cut = (texts: readonly (string | undefined)[]): string[] =>
-    texts.flatMap((text) => text?.slice(0, TEXT_CHARS_MAX).toWellFormed() ?? [])
   const details = {
     revision: [String(target)],
     state: [needsTry ? 'needs-try' : isCurrent ? 'current' : 'needs-copy'],
-    try: cut([lastTry?.id, lastTry?.failure]),
-    notes: cut(notes.slice(0, NOTES_MAX)),
+    try: detailOf([lastTry?.id, lastTry?.failure]),
+    notes: detailOf(notes.slice(0, NOTES_MAX)),
   }
   return { service: SERVICE, details }
 }

@@ -1,6 +1,7 @@
-import { type NodeContext, ReconcileLoop, type RunningComponent } from '@mycelium/component'
+import type { NodeContext, RunningComponent } from '@mycelium/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 import type { TurnsOfNode } from '../machines/turns.ts'
+import { loopOf } from '../roll/loop.ts'
 import type { SETTINGS_COMMANDS } from './commands.ts'
 import { describeRollout } from './describe.ts'
 import { settingsHandlers } from './handlers.ts'
@@ -8,10 +9,6 @@ import { OwnSettings } from './own-settings.ts'
 import { RolloutManager } from './reconciler.ts'
 import { offerOf } from './reports.ts'
 import { SettingsStore } from './store.ts'
-
-/** The time between passes. An idle pass reads only this node's memory. */
-const IDLE_INTERVAL_MS = 2_000
-const BUSY_INTERVAL_MS = 250
 
 export function createSettings(
   node: NodeContext & PrimaryState & TurnsOfNode,
@@ -27,11 +24,10 @@ export function createSettings(
   return {
     handlers: settingsHandlers(context),
     start: ({ signal }) => {
-      const loopOf = (name: string, part: { readonly isBusy: boolean }): ReconcileLoop => {
-        const intervalMs = (): number => (part.isBusy ? BUSY_INTERVAL_MS : IDLE_INTERVAL_MS)
-        return new ReconcileLoop(node, { name, signal, intervalMs, failureLevel: 'debug' })
-      }
-      const [ownLoop, managerLoop] = [loopOf('settings', own), loopOf('rollout', manager)]
+      const [ownLoop, managerLoop] = [
+        loopOf(node, 'settings', own, signal),
+        loopOf(node, 'rollout', manager, signal),
+      ]
       mirror = store.follow(() => {
         ownLoop.wake()
         managerLoop.wake()

@@ -9,8 +9,9 @@ import {
   type SignedRecordStoreDeps,
 } from '@mycelium/spores/component'
 import * as z from 'zod'
-import { NO_ROLL, type Roll } from '../../core/roll.ts'
+import { NO_ROLL } from '../../core/roll.ts'
 import type { SettingEntry } from '../../core/setting-entries.ts'
+import { rollFields, type RollRecord } from '../roll/record.ts'
 import { REVISIONS_KEPT, SETTINGS_PREFIX, TRY_SECONDS_DEFAULT } from './constants.ts'
 
 const ROLLOUT_KEY = `${SETTINGS_PREFIX}rollout`
@@ -25,18 +26,11 @@ const entries = z.array(
 )
 const revisionSchema = z.looseObject({ change: z.string(), leftOut: z.array(z.int()), entries })
 const rolloutSchema = z.looseObject({
-  roll: z.looseObject({
-    target: z.int(),
-    finished: z.int(),
-    step: z.looseObject({ id: z.string(), node: z.string(), target: z.int() }).optional(),
-    stop: z.looseObject({ node: z.string(), reason: z.string() }).optional(),
-  }),
+  ...rollFields,
   entries,
   finishedEntries: entries,
   firstUnfinished: z.int(),
   trySeconds: z.int(),
-  accepted: z.array(z.string()),
-  wait: z.looseObject({ reason: z.string(), fix: z.string().optional() }).optional(),
 })
 
 export interface Revision {
@@ -45,9 +39,8 @@ export interface Revision {
   readonly entries: SettingEntry[]
 }
 
-export interface Rollout {
-  /** Its target is the newest revision. */
-  readonly roll: Roll
+/** The target of its roll is the newest revision. */
+export interface Rollout extends RollRecord {
   /** The entries of the newest revision. */
   readonly entries: readonly SettingEntry[]
   /** The entries of the last finished revision, while the newest is not finished. */
@@ -55,10 +48,6 @@ export interface Rollout {
   /** The first of the revisions whose changes lead from `finishedEntries` to `entries`. */
   readonly firstUnfinished: number
   readonly trySeconds: number
-  /** The names of the losses that the user has accepted. */
-  readonly accepted: readonly string[]
-  /** Why the next try has not begun. It has a `fix` if it may wait for ever. */
-  readonly wait?: { readonly reason: string; readonly fix?: string | undefined } | undefined
 }
 
 const revisions = jsonCodec<Revision>(revisionSchema)

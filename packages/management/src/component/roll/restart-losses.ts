@@ -1,15 +1,15 @@
 /** Finds what the restart of a daemon would cost the network. */
-import { isDrained, type Loss } from '@mycelium/component'
+import { isDrained, type Loss, type NodeContext } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { PrimaryState } from '@mycelium/spores/component'
 import { type Verdict, whatIsLost } from '../../core/losses.ts'
-import type { SettingsContext } from './context.ts'
 
 /**
  * Checks whether a daemon may restart now. Unlike a drain, a restart moves nothing, and guests
  * outlive it. So only the majority can be lost, and only replicas that catch up are waited for.
  */
 export async function lostByRestart(
-  context: SettingsContext,
+  context: NodeContext & PrimaryState,
   { node, accepted }: { readonly node: NodeId; readonly accepted: readonly string[] },
   options: AbortOptions,
 ): Promise<Pick<Verdict<Loss>, 'losses' | 'waits'>> {

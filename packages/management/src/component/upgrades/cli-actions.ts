@@ -1,0 +1,149 @@
+/** What the subcommands of `mycelium upgrade` do. It is loaded only when one of them runs. */
+import { open } from 'node:fs/promises'
+import { ConflictError, RemoteError, UsageError } from '@mycelium/component'
+import {
+  type CommandContext,
+  type NodeOptions,
+  pathsOf,
+  renderTable,
+} from '@mycelium/component/cli'
+import { converse } from '@mycelium/component/conversation'
+import { messageOf } from '@mycelium/interface/errors'
+import { followRoll } from '../roll/follow.ts'
+import { type Changed, runCommand, type UpgradeNode, type UpgradeStatus } from './commands.ts'
+import { longestTryMs } from './constants.ts'
+
+export type Verb = 'apply' | 'status' | 'pause' | 'resume' | 'skip' | 'undo' | 'finish'
+
+export interface UpgradeOptions extends NodeOptions {
+  readonly trySeconds?: number
+  readonly holdSeconds?: number
+  readonly accept?: string
+  readonly wait?: boolean
+}
+
+const STATES: Readonly<Record<UpgradeNode['state'], string>> = {
+  current: 'is up to date',
+  trying: 'restarts to try the release',
+  pending: 'has not had its turn',
+  refusing: 'refuses the release',
+  failed: 'failed its try',
+  skipped: 'is left out',
+  away: 'is unreachable, and takes the release when it returns',
+  silent: 'does not report its release; update it by hand if it has no upgrade command',
+}
+
+const WRITTEN: Readonly<Record<Exclude<Verb, 'status'>, string>> = {
+  apply: 'the release is verified, and the upgrade begins',
+  pause: 'no further machine restarts; a try that has begun goes on',
+  resume: 'the upgrade goes on',
+  skip: 'the upgrade goes on without that machine',
+  undo: 'the machines return to the former release',
+  finish: 'the upgrade is finished, and cannot be undone any more',
+}
+
+/** Runs a subcommand. One that begins a roll follows it, and rejects if it does not end well. */
+export async function run(
+  verb: Verb,
+  argument: string,
+  options: UpgradeOptions,
+  context: CommandContext,
+): Promise<void> {
+  const via = { paths: pathsOf(options), signal: context.signal }
+  const status = (): Promise<UpgradeStatus> => runCommand('upgrades.status', {}, via)
+  const schema = `mycelium.upgrade.${verb}/1`
+  if (verb === 'status') {
+    const now = await status()
+    return context.result(schema, now, () => [...tableOf(now), ...linesOf(now, context)])
+  }
+  const { trySeconds, holdSeconds } = options
+  const input = { trySeconds, holdSeconds, accept: options.accept?.split(',') }
+  const changed = await (verb === 'apply'
+    ? upload(argument, input, via)
+    : verb === 'resume' || verb === 'undo'
+      ? runCommand(`upgrades.${verb}`, input, via)
+      : verb === 'skip'
+        ? runCommand('upgrades.skip', { node: argument }, via)
+        : runCommand(`upgrades.${verb}`, {}, via))
+  if (changed.proposal !== undefined) {
+    const line = `it begins when enough full nodes have run mycelium approve ${changed.proposal}`
+    return context.result(schema, changed, () => [context.typed(line)])
+  }
+  if (options.wait !== true) return context.result(schema, changed, () => [WRITTEN[verb]])
+  context.progress(WRITTEN[verb])
+  const last = await follow(changed, status, context)
+  const { state, message, fix } = last.upgrade
+  if (state !== 'done') throw new ConflictError(`${message}. To do: ${fix}`)
+  context.result(schema, { ...changed, ...last }, () => linesOf(last, context))
+}
+
+async function upload(
+  path: string,
+  input: object,
+  { paths, signal }: { readonly paths: { readonly socket: string }; readonly signal: AbortSignal },
+): Promise<Changed> {
+  await using file = await open(path).catch((cause: unknown) => {
+    throw new UsageError(`the release cannot be read: ${messageOf(cause)}`, { cause })
+  })
+  const pieces = file.createReadStream({ autoClose: false, highWaterMark: 2 ** 20 })
+  try {
+    return (await converse(
+      paths.socket,
+      { name: 'upgrades.apply', input },
+      {
+        signal,
+        onMessage: (_, caller) => {
+          const send = async (): Promise<void> => {
+            for await (const piece of pieces) await caller.send(piece as Buffer)
+            await caller.send({})
+          }
+          caller.beside(send())
+        },
+      },
+    )) as Changed
+  } catch (error) {
+    if (error instanceof RemoteError) error.message = `${path} is refused: ${error.message}`
+    throw error
+  } finally {
+    pieces.destroy()
+  }
+}
+
+/** Prints each node's progress until the upgrade ends. */
+async function follow(
+  { target }: Changed,
+  status: () => Promise<UpgradeStatus>,
+  context: CommandContext,
+): Promise<UpgradeStatus> {
+  let tryMs = 0
+  const poll = async (say: (line: string) => void): Promise<UpgradeStatus | undefined> => {
+    const now = await status()
+    tryMs = longestTryMs(now)
+    if (now.upgrade.target < target) return undefined
+    const { state, message } = now.upgrade
+    for (const { node, name = node, version, state: its } of now.nodes) {
+      if (its === 'current') say(`${name} runs ${version}`)
+      else if (state === 'done') say(`${name} ${STATES[its]}`)
+    }
+    if (state !== 'rolling') return now
+    say(message)
+    return undefined
+  }
+  return await followRoll(context, () => tryMs, poll)
+}
+
+function tableOf({ nodes }: UpgradeStatus): readonly string[] {
+  return renderTable(
+    ['NODE', 'VERSION', 'STATE'],
+    nodes.map(({ node, name = node, version = '-', state }) => [name, version, STATES[state]]),
+  )
+}
+
+function linesOf({ upgrade, left }: UpgradeStatus, { typed }: CommandContext): string[] {
+  const { state, message, fix, canUndo } = upgrade
+  return [
+    ...left,
+    fix === undefined ? message : `${message}. To do: ${fix}`,
+    ...(state === 'done' && canUndo ? ['For a day, mycelium upgrade undo takes it back.'] : []),
+  ].map((line) => typed(line))
+}

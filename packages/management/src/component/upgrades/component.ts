@@ -1,0 +1,22 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import { addUpgrade } from './cli.ts'
+import { UPGRADE_COMMANDS, type UpgradeSummary, upgradeSummary } from './commands.ts'
+import { UPGRADE_KEY } from './constants.ts'
+
+/** The component that spreads a release, and brings the machines to it one at a time. */
+export const upgradesComponent: Component = defineComponent({
+  name: 'upgrades',
+  needs: ['state', 'links', 'machines'],
+  records: UPGRADE_KEY,
+  commands: UPGRADE_COMMANDS,
+  cli: addUpgrade,
+  status: {
+    fields: { upgrade: upgradeSummary.optional() },
+    lines: ({ upgrade }: { readonly upgrade?: UpgradeSummary }) => {
+      if (upgrade === undefined) return []
+      // A warning gives the cause.
+      return [['upgrade', upgrade.fix === undefined ? upgrade.message : upgrade.state]]
+    },
+  },
+  load: async () => (await import('./running.ts')).createUpgrades,
+})

@@ -1,0 +1,20 @@
+/** The key of the record in the shared state. Only authorities write below `config/`. */
+export const UPGRADE_KEY = 'config/upgrade'
+
+/** The purposes of its turns: a machine's try, and the replacement of old processes. */
+export const TRY_PURPOSE = 'upgrade'
+export const RENEWAL_PURPOSE = 'renewal'
+
+export const TRY_SECONDS_MIN = 5
+export const TRY_SECONDS_MAX = 3_600
+export const HOLD_SECONDS_MAX = 3_600
+
+/** The lease of the node that advances the upgrade. */
+export const MANAGER_LEASE = 'upgrades/manager'
+
+/** Returns the longest time of a try, in which a daemon may lose its health several times. */
+export function longestTryMs(
+  times: Readonly<Record<'trySeconds' | 'holdSeconds', number>>,
+): number {
+  return (times.trySeconds + 4 * times.holdSeconds) * 1_000
+}

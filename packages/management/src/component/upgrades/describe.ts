@@ -1,0 +1,83 @@
+import type { MemberStatus } from '@mycelium/component'
+import { inOneLine } from '@mycelium/component/cli'
+import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
+import type { NodeId } from '@mycelium/interface'
+import type { Upgrade } from '../../core/upgrade.ts'
+import type { UpgradeNode, UpgradeStatus, UpgradeSummary } from './commands.ts'
+import type { UpgradesContext } from './context.ts'
+import { type ReleaseReport, reportsIn } from './reports.ts'
+
+/** Describes an upgrade from this node's memory, so it needs no majority. */
+export function describeUpgrade(context: UpgradesContext, upgrade: Upgrade): UpgradeStatus {
+  const members = context.members()
+  const reports = reportsIn(context)
+  const labelOf = ({ node, name }: MemberStatus): string => name ?? node
+  const nodes = members
+    .toSorted((one, other) => (labelOf(one) < labelOf(other) ? -1 : 1))
+    .map((member): UpgradeNode => {
+      const report = reports.get(member.node)
+      const version = report?.version ?? context.directory.node(member.node as NodeId)?.version
+      return {
+        node: member.node,
+        ...(version && { version }),
+        state: stateOf(upgrade, member, report),
+      }
+    })
+  const named = (text: string): string => inOneLine(withNodeNames(text, namesOfNodes(members)))
+  const { state, message, fix } = summaryOf(upgrade, nodes)
+  const { roll, release, former, renewal, trySeconds, holdSeconds } = upgrade
+  const summary = {
+    target: roll.target,
+    ...release,
+    state,
+    message: named(message),
+    ...(fix !== undefined && { fix: named(fix) }),
+    canUndo: former !== undefined,
+  }
+  return { upgrade: summary, nodes, left: renewal?.left.map(named) ?? [], trySeconds, holdSeconds }
+}
+
+function stateOf(
+  { roll, skipped }: Upgrade,
+  { node, state }: MemberStatus,
+  report: ReleaseReport | undefined,
+): UpgradeNode['state'] {
+  if (roll.step?.node === node) return 'trying'
+  const isReported = report?.target === roll.target
+  if (roll.target === 0 || (isReported && !report.needsTry)) return 'current'
+  if (skipped.includes(node)) return 'skipped'
+  if (roll.stop?.node === node) return 'failed'
+  if (state === 'away') return 'away'
+  if (isReported && report.refusal !== undefined) return 'refusing'
+  return report === undefined && roll.finished === roll.target ? 'silent' : 'pending'
+}
+
+function summaryOf(
+  { roll, release, former, wait, isPaused, renewal }: Upgrade,
+  nodes: readonly UpgradeNode[],
+): Pick<UpgradeSummary, 'state' | 'message' | 'fix'> {
+  const { target, finished, step, stop } = roll
+  if (target === 0) return { state: 'done', message: 'each node runs its installed program' }
+  const what = release ? `the change to ${release.version}` : 'the return to the installed programs'
+  if (stop) {
+    const message = `${what} is stopped, because it failed on ${stop.node}: ${stop.reason}`
+    const undo = former ? ', mycelium upgrade undo' : ''
+    const skip = `mycelium upgrade skip ${stop.node}`
+    const fix = `see its log, then run mycelium upgrade resume${undo} or ${skip}`
+    return { state: 'stopped', message, fix }
+  }
+  if (step) return { state: 'rolling', message: `${what}: ${step.node} restarts to try it` }
+  if (isPaused)
+    return { state: 'paused', message: `${what} is paused`, fix: 'mycelium upgrade resume' }
+  if (wait?.fix !== undefined)
+    return { state: 'blocked', message: `${what} is blocked: ${wait.reason}`, fix: wait.fix }
+  if (wait) return { state: 'rolling', message: `${what}: ${wait.reason}` }
+  const countOf = (...wanted: readonly UpgradeNode['state'][]): number =>
+    nodes.filter(({ state }) => wanted.includes(state)).length
+  if (finished !== target || countOf('pending', 'refusing') > 0 || renewal === undefined)
+    return { state: 'rolling', message: `${what} is under way` }
+  if (renewal.waits.length > 0)
+    return { state: 'rolling', message: `${what}: waiting for ${renewal.waits.join('; ')}` }
+  const run = release ? `have ${release.version}` : 'run their installed program'
+  return { state: 'done', message: `${countOf('current')} of ${nodes.length} nodes ${run}` }
+}

@@ -1,0 +1,39 @@
+import { EXIT_OK } from '@mycelium/component'
+import { type AddCommand, addPlaceOptions, type CommandContext } from '@mycelium/component/cli'
+import type { Command } from 'commander'
+import type * as Actions from '../releases/actions.ts'
+
+/** Adds `mycelium release key|trust|pack|sign`. None of them needs a daemon. */
+export const addRelease: AddCommand = (program, act) => {
+  const group = program.command('release').description('Make, sign and trust releases for upgrade')
+  const add = (verb: keyof typeof Actions, description: string): Command => {
+    const command = group.command(verb).description(description)
+    return command.action(
+      act(async (options: never, context: CommandContext) => {
+        const actions = await import('../releases/actions.ts')
+        await actions[verb](command.args[0] ?? '', options, context)
+        return EXIT_OK
+      }),
+    )
+  }
+  add('key', 'Make a signing key, and print its public key').argument(
+    '<file>',
+    'new file for the private key',
+  )
+  addPlaceOptions(
+    add('trust', 'Let this machine run what a key has signed').argument('<key>', 'public key'),
+  )
+  add('pack', 'Pack this program as a signed release')
+    .argument('<file>', 'file to write')
+    .requiredOption('--key <file>', 'private key to sign with')
+    .option('--as <version>', "version of the release (default: the program's)")
+    .option('--from <dir>', 'pack this build of @mycelium/node instead')
+    .option(
+      '--node <arch=path>',
+      'include this Node, as x64=PATH or arm64=PATH (repeatable)',
+      (text, before: readonly string[] = []) => [...before, text],
+    )
+  add('sign', 'Add a signature to a release or a component')
+    .argument('<file>', 'signed file')
+    .requiredOption('--key <file>', 'private key to sign with')
+}

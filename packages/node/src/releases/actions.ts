@@ -1,0 +1,133 @@
+/** What the subcommands of `mycelium release` do. It is loaded only when one of them runs. */
+import { createReadStream } from 'node:fs'
+import { chmod, mkdir, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { makeOwnFolder, sweepOwnFolders, UsageError } from '@mycelium/component'
+import {
+  type CommandContext,
+  type NodeOptions,
+  pathsOf,
+  readBounded,
+  writeNewFile,
+} from '@mycelium/component/cli'
+import { decodeText, unquoted } from '@mycelium/component/core'
+import {
+  type ArchiveHead,
+  archiveOf,
+  createKey,
+  describeFolder,
+  readArchive,
+  unpack,
+  withSignature,
+} from '@mycelium/component/signed'
+import { createWholeFile, replaceFile } from '@mycelium/disk'
+import { configIn } from '../config.ts'
+import { PACKAGE_URL } from '../version.ts'
+import { ARCHITECTURES, stageRelease } from './stage.ts'
+import { trustedKeysOf } from './trusted-keys.ts'
+
+const KEY_BYTES_MAX = 4_096
+const FOLDER_PREFIX = 'mycelium-release-'
+
+interface PackOptions {
+  readonly key: string
+  readonly as?: string
+  readonly from?: string
+  readonly node?: readonly string[]
+}
+
+export async function key(path: string, _: object, context: CommandContext): Promise<void> {
+  const { privateKey, publicKey } = createKey()
+  await writeNewFile(path, async () => Buffer.from(privateKey))
+  context.hint(`Keep ${path} secret. Run on each machine: mycelium release trust ${publicKey}`)
+  context.result('mycelium.release.key/1', { publicKey }, () => [publicKey])
+}
+
+export async function trust(
+  text: string,
+  options: NodeOptions,
+  context: CommandContext,
+): Promise<void> {
+  const paths = pathsOf(options)
+  const parse = (name: string, releaseKeys: readonly string[]): readonly string[] =>
+    configIn([{ name, values: { releaseKeys } }], ['releaseKeys']).releaseKeys
+  const [added = ''] = parse('the key', [unquoted(text.trim())])
+  const file = join(paths.configFolder, 'config.d/release-keys.yaml')
+  const before = (await trustedKeysOf(paths)).keys
+  if (!before.includes(added)) {
+    const lines = parse(file, [...before, added]).map((one) => `  - ${one}\n`)
+    await mkdir(dirname(file), { recursive: true })
+    await replaceFile(file, Buffer.from(`releaseKeys:\n${lines.join('')}`))
+    // The daemon may run as another user.
+    await chmod(file, 0o644)
+  }
+  const { keys } = await trustedKeysOf(paths)
+  if (!keys.includes(added)) {
+    const fix = 'add the key where mycelium config show says that releaseKeys is set'
+    throw new UsageError(`another source overrides ${file}. To do: ${fix}`)
+  }
+  context.result('mycelium.release.trust/1', { keys }, () => [
+    `This machine runs what ${added} has signed, once the network approves it.`,
+  ])
+}
+
+export async function pack(
+  path: string,
+  { key: keyPath, as, from = fileURLToPath(PACKAGE_URL), node = [] }: PackOptions,
+  context: CommandContext,
+): Promise<void> {
+  const privateKey = await readKey(keyPath)
+  const head = await inScratch(async (folder) => {
+    const version = await stageRelease(folder, { from, version: as, nodes: node })
+    const unsigned = await describeFolder(folder, { kind: 'release', name: 'mycelium', version })
+    return await write(path, withSignature(unsigned, privateKey), folder)
+  })
+  const { version, files } = head.manifest
+  const architectures = [...ARCHITECTURES.keys()].filter((arch) =>
+    files.some((file) => file.path.startsWith(`prebuilds/linux-${arch}/`)),
+  )
+  context.result('mycelium.release.pack/1', { id: head.id, version, architectures }, () => [
+    `Wrote ${path}: release ${version} for ${architectures.join(' and ')}, id ${head.id}`,
+  ])
+}
+
+export async function sign(
+  path: string,
+  options: Pick<PackOptions, 'key'>,
+  context: CommandContext,
+): Promise<void> {
+  const privateKey = await readKey(options.key)
+  const { id, manifest, signatures } = await inScratch(async (folder) => {
+    await using archive = await readArchive(createReadStream(path))
+    await unpack(archive, folder)
+    return await write(path, withSignature(archive.head, privateKey), folder)
+  })
+  const keys = Object.keys(signatures)
+  context.result('mycelium.release.sign/1', { id, keys }, () => [
+    `${manifest.name} ${manifest.version}, id ${id}, is signed by:`,
+    ...keys,
+  ])
+}
+
+async function readKey(path: string): Promise<string> {
+  return decodeText(await readBounded({ file: path, what: 'the key', bytesMax: KEY_BYTES_MAX }))
+}
+
+async function write(path: string, head: ArchiveHead, folder: string): Promise<ArchiveHead> {
+  await using file = await createWholeFile(path, (to) => writeFile(to, archiveOf(head, folder)))
+  await file.chmod(0o644)
+  return head
+}
+
+/** Gives `work` the path of a directory that does not exist yet, and removes it afterwards. */
+async function inScratch<Result>(work: (folder: string) => Promise<Result>): Promise<Result> {
+  await sweepOwnFolders(FOLDER_PREFIX, tmpdir())
+  const scratch = await makeOwnFolder(FOLDER_PREFIX, tmpdir())
+  try {
+    return await work(join(scratch, 'files'))
+  } finally {
+    await rm(scratch, { recursive: true, force: true })
+  }
+}

@@ -1,0 +1,120 @@
+import { join } from 'node:path'
+import type {
+  Paths,
+  Release,
+  ReleaseLedger,
+  Releases,
+  ReleaseTry,
+  TrustedKeys,
+} from '@mycelium/component'
+import { compareVersions, confirmTry, spendTry } from '@mycelium/component/core'
+import type { Logger } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
+import { Serial } from '@mycelium/interface/serial'
+import { readReleaseLedger, slotsIn, writeReleaseLedger } from './ledger.ts'
+import { ownLaunch, type Program, programIn } from './programs.ts'
+import { trustedKeysOf } from './trusted-keys.ts'
+
+export interface DaemonReleasesDeps {
+  readonly logger: Logger
+  /** Stops the daemon and runs a try that is already spent. Without it, every try fails. */
+  readonly restart?: (order: ReleaseTry) => void
+}
+
+export interface DaemonReleasesInit {
+  readonly paths: Paths
+  readonly version: string
+}
+
+/** The releases of one process, which may run several daemons in a row. */
+export class DaemonReleases implements Releases {
+  readonly #deps: DaemonReleasesDeps
+  readonly #init: DaemonReleasesInit
+  readonly #launch = ownLaunch()
+  readonly #writes = new Serial()
+  readonly folder: string
+  readonly installedVersion: string
+  readonly running: Release | undefined = this.#launch.release
+  #ledger: ReleaseLedger
+  isInTry: boolean = this.#launch.passedTry !== undefined
+
+  constructor(deps: DaemonReleasesDeps, init: DaemonReleasesInit) {
+    this.#deps = deps
+    this.#init = init
+    this.folder = slotsIn(init.paths)
+    this.installedVersion = this.running ? this.#launch.installed.version : init.version
+    this.#ledger = readReleaseLedger(init.paths)
+  }
+
+  get ledger(): ReleaseLedger {
+    return this.#ledger
+  }
+
+  async trusted(): Promise<TrustedKeys> {
+    return await trustedKeysOf(this.#init.paths)
+  }
+
+  programOf(release: Release | undefined): Program {
+    return release ? programIn(join(this.folder, release.id)) : this.#launch.installed
+  }
+
+  async check(release: Release): Promise<void> {
+    const { checkSlot } = await import('./check-slot.ts')
+    await checkSlot(this.#init.paths, release)
+  }
+
+  async raiseFloor(floor: string): Promise<void> {
+    if (compareVersions(floor, this.#ledger.floor ?? '0.0.0') > 0)
+      await this.#store((now) => ({ ...now, floor }))
+  }
+
+  async restartToTry(order: ReleaseTry): Promise<void> {
+    const { restart } = this.#deps
+    if (this.isInTry) return
+    if (order.release?.id === this.running?.id) return await this.#pass(order.id)
+    if (restart === undefined)
+      return await this.fail(order.id, 'its daemon cannot restart itself, as under up --dev')
+    const refusal = order.release && (await this.check(order.release).catch(messageOf))
+    if (refusal !== undefined) return await this.fail(order.id, refusal)
+    this.isInTry = true
+    try {
+      await this.#store((now) => ({ ...now, ...spendTry(now, order.id) }))
+    } catch (error) {
+      return await this.fail(order.id, `it could not record the try: ${messageOf(error)}`)
+    }
+    restart(order)
+  }
+
+  /** Makes this program the good one, if it was started after its try. Call it once it runs. */
+  async confirm(): Promise<void> {
+    const { passedTry } = this.#launch
+    if (passedTry === undefined) return
+    await this.#pass(passedTry)
+    this.#deps.logger.log('info', 'release confirmed', { version: this.#init.version })
+  }
+
+  async fail(id: string, failure: string): Promise<void> {
+    await this.#end((now) => ({ ...now, ...spendTry(now, id, failure) }))
+  }
+
+  async #pass(id: string): Promise<void> {
+    await this.#end((now) => ({ ...now, ...confirmTry(id, this.running) }))
+  }
+
+  /** Records an outcome. A disk that refuses it must not keep the node down. */
+  async #end(change: (now: ReleaseLedger) => ReleaseLedger): Promise<void> {
+    await this.#store(change).catch((error: unknown) => {
+      this.#deps.logger.log('warn', 'failed to save the outcome of a try', { error })
+      this.#ledger = change(this.#ledger)
+    })
+    this.isInTry = false
+  }
+
+  async #store(change: (now: ReleaseLedger) => ReleaseLedger): Promise<void> {
+    await this.#writes.run(async () => {
+      const next = change(this.#ledger)
+      await writeReleaseLedger(this.#init.paths, next)
+      this.#ledger = next
+    })
+  }
+}
