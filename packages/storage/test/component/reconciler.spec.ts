@@ -111,6 +111,7 @@ class Scene implements AsyncDisposable {
       describe: (nodes: string[]) =>
         nodes.map((node) => ({ ...figures, node, freeBytes: 2 ** 30, presence: presenceOf(node) })),
       measure: async (nodes: object[]) => nodes,
+      drainOf: () => undefined,
       outdatedFor: () => [],
       judge: (_: unknown, nodes: object[]) => nodes,
     }

@@ -30,7 +30,7 @@ const outcome = () => ({
 
 export const PLACEMENT_COMMANDS = {
   'placement.capacity': {
-    summary: 'Show whether the others could carry the work of each machine',
+    summary: "Show whether the others could carry each machine's work",
     authority: 'read',
     where: 'daemon',
     waitsFor: 'the machines to report their free space',

@@ -147,6 +147,7 @@ class Site {
       volumes: new VmVolumes({ ...volumes, definitions: () => definitions }),
       placement: {
         ...{ hosts, candidates: hosts, unableToGrow: () => [], silentAmong: () => [] },
+        withDrains: () => ({}),
         isReadByAll: () => this.isReadByAll,
       },
       images: { findSystem: () => ({ ref: { name: 'compose', digest: 'e'.repeat(64) } }) },

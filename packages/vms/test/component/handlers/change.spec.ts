@@ -28,6 +28,7 @@ const vms = {
   },
   placement: {
     hosts: () => [],
+    withDrains: () => ({}),
     candidates: () => [{ node: 'b', freeMebibytes: 2_000 }],
     unableToGrow: () => outdatedHosts,
   },

@@ -47,6 +47,7 @@ const vms = {
   placement: {
     candidates: () => candidates,
     hosts: () => candidates,
+    withDrains: () => ({}),
     silentAmong: (nodes: NodeId[]) => nodes.filter((node) => silent.includes(node)),
   },
   volumes: { show: () => {}, follow: () => {}, prepare: () => {} },

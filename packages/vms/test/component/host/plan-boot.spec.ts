@@ -12,6 +12,7 @@ it.each([
   ['keeps them if one is back', ['b', 'c'], { state: 'degraded' }, ['a', 'b']],
 ])('a VM started while its hosts are unreachable %s', async (_, reached, disk, hosts) => {
   const known = reached.map((node) => ({ node, abilities, cores: 1, vms: 0, rivals: 0 }))
-  const vms = { placement: { hosts: () => known }, volumes: { show: () => disk } }
+  const placement = { hosts: () => known, withDrains: () => ({}) }
+  const vms = { placement, volumes: { show: () => disk } }
   expect(await planBoot(vms as unknown as VmManager, someVm())).toMatchObject({ hosts })
 })
