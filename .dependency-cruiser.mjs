@@ -107,8 +107,8 @@ export default {
     rule(
       'node-names-no-subsystem',
       'The node knows subsystems by the list in components.ts alone.',
-      // The clock that includes suspended time is in the addon of `ram`.
-      { path: '^packages/node/src/(?!(?:components|daemon-clock)[.]ts$)' },
+      // The clock that includes suspended time, and waitpid(2), are in the addon of `ram`.
+      { path: '^packages/node/src/(?!(?:components|daemon-clock|trial/after-try)[.]ts$)' },
       {
         path: '^packages/',
         pathNot: folders(['node', 'component', 'interface', 'disk', 'identity', 'fabric']),

@@ -1,5 +1,6 @@
 // Registers the `ram` addon, whose interface is in packages/ram/src/addon.ts.
 #include <napi.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -9,6 +10,7 @@
 #include "core/page_hash.h"
 #include "ram/addon_data.h"
 #include "ram/image.h"
+#include "ram/integers.h"
 #include "ram/memory.h"
 #include "ram/source.h"
 #include "ram/tracker.h"
@@ -22,6 +24,11 @@ Napi::Value BoottimeMs(const Napi::CallbackInfo& info) {
   clock_gettime(CLOCK_BOOTTIME, &now);  // cannot fail: every kernel that Node runs on has the clock
   return Napi::Number::New(
       info.Env(), static_cast<double>(now.tv_sec) * 1e3 + static_cast<double>(now.tv_nsec) / 1e6);
+}
+
+// Returns false while the child process runs. An error means that it is no child any more.
+Napi::Value ReapChild(const Napi::CallbackInfo& info) {
+  return Napi::Boolean::New(info.Env(), waitpid(ReadPid(info[0], "pid"), nullptr, WNOHANG) != 0);
 }
 
 Napi::Value Hash64(const Napi::CallbackInfo& info) {
@@ -39,6 +46,7 @@ Napi::Object Init(Napi::Env env, Napi::Object exports) {
   set_number("chunkHeadBytes", kChunkHeadBytes);
   exports.Set("codecIsa", Napi::String::New(env, BestPageOps().isa));
   exports.Set("boottimeMs", Napi::Function::New<BoottimeMs>(env, "boottimeMs"));
+  exports.Set("reapChild", Napi::Function::New<ReapChild>(env, "reapChild"));
   exports.Set("hash64", Napi::Function::New<Hash64>(env, "hash64"));
   InitMemory(env, exports);
   InitTracker(env, exports);

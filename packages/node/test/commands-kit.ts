@@ -87,6 +87,7 @@ export class Place implements AsyncDisposable {
     name: string,
     values: Partial<NodeConfig> = {},
     deps: Partial<DaemonDeps> = {},
+    version = '0.0.0',
   ): Promise<Daemon> {
     const paths = pathsOf({ dataDir: this.path(name) })
     const listen = ['/ip4/127.0.0.1/tcp/0']
@@ -97,7 +98,7 @@ export class Place implements AsyncDisposable {
       write: () => {},
       unixMs: Date.now,
     })
-    const daemon = await startDaemon({ logger, ...deps }, { paths, effective, version: '0.0.0' })
+    const daemon = await startDaemon({ logger, ...deps }, { paths, effective, version })
     this.#daemons.push(daemon)
     return daemon
   }

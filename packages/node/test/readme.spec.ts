@@ -231,7 +231,7 @@ it('the docs list every configuration key with its default', () => {
 /** Matches the command groups that the list of commands needing a daemon names as a whole. */
 const GROUPS = new RegExp(
   '^(backup|bench|decisions|endpoint|etcd|house|kubernetes|links|' +
-    'log|kv|members|node|place|service|snapshot|vm|volume|image|lease)[.].*',
+    'log|kv|members|node|place|service|snapshot|upgrades|vm|volume|image|lease)[.].*',
 )
 
 const TYPED: Readonly<Record<string, string>> = {
@@ -263,6 +263,7 @@ const TYPED: Readonly<Record<string, string>> = {
   'settings.rollout': 'config rollout',
   'settings.set': 'config set',
   'settings.unset': 'config unset',
+  upgrades: 'upgrade',
 }
 
 it('the docs say which commands need the daemon running, and which need it stopped', () => {

@@ -24,6 +24,8 @@ export interface RamAddon {
   readonly codecIsa: string
   /** Returns CLOCK_BOOTTIME in fractional milliseconds. */
   boottimeMs(): number
+  /** Collects the exit status of a child process. Returns false while it runs. */
+  reapChild(pid: number): boolean
   /**
    * Creates a zero-filled memfd.
    * @param name - shown in /proc/PID/maps; at most 64 characters

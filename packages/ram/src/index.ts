@@ -15,6 +15,7 @@ import type { AdoptInit, Region, RegionInit } from './region-types.ts'
 import { makeRegion, mapRegion } from './region.ts'
 
 export { createBoottimeClock } from './boottime-clock.ts'
+export { reapInheritedChildren } from './inherited-children.ts'
 export { shimPath } from './shim.ts'
 export type { TrackerTierName } from './addon.ts'
 export {

@@ -6,15 +6,22 @@ import { within } from '@mycelium/interface/system'
 const TTL_MS = 8_000
 const RELEASE_MS_MAX = 1_000
 
+/** The name of each manager's lease. */
+export const MANAGER_LEASES = {
+  machines: 'machines/manager',
+  settings: 'settings/manager',
+  upgrades: 'upgrades/manager',
+} as const
+
 /** The lease under which one full node at a time acts as a manager. It is held only for work. */
 export class ManagerLease {
   readonly #deps: Pick<SharedState, 'leases'>
   readonly #name: string
   #lease: FencingLease | undefined
 
-  constructor(deps: Pick<SharedState, 'leases'>, name: string) {
+  constructor(deps: Pick<SharedState, 'leases'>, manager: keyof typeof MANAGER_LEASES) {
     this.#deps = deps
-    this.#name = name
+    this.#name = MANAGER_LEASES[manager]
   }
 
   /**

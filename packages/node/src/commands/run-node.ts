@@ -31,7 +31,7 @@ export async function runNode(
   const releases = new DaemonReleases({ logger, ...restarts }, init)
   const deps = { logger, releases, ...restarts }
   const start = releases.isInTry
-    ? (await import('../trial/start-again.ts')).startAgain
+    ? (await import('../trial/after-try.ts')).startAfterTry
     : startDaemon
   let next: Daemon | undefined = await start(deps, init)
   await releases.confirm()

@@ -12,7 +12,7 @@ import type { Logger } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import { readReleaseLedger, slotsIn, writeReleaseLedger } from './ledger.ts'
-import { ownLaunch, type Program, programIn } from './programs.ts'
+import { type Launch, ownLaunch, type Program, programIn } from './programs.ts'
 import { trustedKeysOf } from './trusted-keys.ts'
 
 export interface DaemonReleasesDeps {
@@ -24,23 +24,28 @@ export interface DaemonReleasesDeps {
 export interface DaemonReleasesInit {
   readonly paths: Paths
   readonly version: string
+  /** @default how this process was started */
+  readonly launch?: Launch
 }
 
 /** The releases of one process, which may run several daemons in a row. */
 export class DaemonReleases implements Releases {
   readonly #deps: DaemonReleasesDeps
   readonly #init: DaemonReleasesInit
-  readonly #launch = ownLaunch()
+  readonly #launch: Launch
   readonly #writes = new Serial()
   readonly folder: string
   readonly installedVersion: string
-  readonly running: Release | undefined = this.#launch.release
+  readonly running: Release | undefined
   #ledger: ReleaseLedger
-  isInTry: boolean = this.#launch.passedTry !== undefined
+  isInTry: boolean
 
   constructor(deps: DaemonReleasesDeps, init: DaemonReleasesInit) {
     this.#deps = deps
     this.#init = init
+    this.#launch = init.launch ?? ownLaunch()
+    this.running = this.#launch.release
+    this.isInTry = this.#launch.passedTry !== undefined
     this.folder = slotsIn(init.paths)
     this.installedVersion = this.running ? this.#launch.installed.version : init.version
     this.#ledger = readReleaseLedger(init.paths)

@@ -13,8 +13,6 @@ export interface Context extends NodeContext, PrimaryState {
   readonly runId: string
 }
 
-/** The lease of the node that advances drains and reboots. */
-export const MANAGER_LEASE = 'machines/manager'
 /** The service under which a machine says that its system asks for a reboot. */
 export const REBOOT_SERVICE = 'mycelium-reboot-required'
 

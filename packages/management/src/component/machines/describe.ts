@@ -47,18 +47,25 @@ export function describeRecord(record: TurnRecord): string[] {
   ]
 }
 
-/**
- * Says where the managers run.
- * @param leader - the leader of the shared state, if there is a majority
- * @param updater - the holder of the lease for drains and reboots
- */
-export function describeManagers(leader: string | undefined, updater: string | undefined): string {
-  if (leader === undefined) {
+/** The nodes that run the managers which need a majority. */
+export interface Managers {
+  /** The leader of the shared state, if there is a majority. */
+  readonly network: string | undefined
+  /** The manager of an upgrade, or else of drains and reboots. */
+  readonly update?: string | undefined
+  /** The manager of a rollout of settings. */
+  readonly configuration?: string | undefined
+}
+
+/** Says where the managers run. */
+export function describeManagers({ network, update, configuration }: Managers): string {
+  if (network === undefined) {
     return (
-      'no majority, so network and update wait; the local core keeps the last configuration, ' +
-      'security and monitoring'
+      'no majority, so network, update and configuration wait; the local core keeps the last ' +
+      'settings, security and monitoring'
     )
   }
-  const update = updater === undefined ? 'idle' : `on ${updater}`
-  return `network on ${leader}; update ${update}; configuration, security, monitoring on each node`
+  const at = (node: string | undefined): string => (node === undefined ? 'idle' : `on ${node}`)
+  const leased = `update ${at(update)}; configuration ${at(configuration)}`
+  return `network on ${network}; ${leased}; security, monitoring on each node`
 }

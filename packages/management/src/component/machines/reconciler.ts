@@ -1,19 +1,16 @@
 /** The manager of drains and reboots. */
 import { type Departure, isReachable, ReconcileLoop, withRemedy } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
-import type { AbortOptions, FencingLease, NodeId } from '@mycelium/interface'
-import { within } from '@mycelium/interface/system'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { type Finding, nextReboot, stepDrain, stepReboot } from '../../core/drain-steps.ts'
 import { type Drain, drainIn, type Reboot, type TurnRecord } from '../../core/turn.ts'
+import { ManagerLease } from '../manager-lease.ts'
 import { assess } from './assess.ts'
-import { type Context, isAuthority, MANAGER_LEASE, REBOOT_SERVICE, stateOf } from './context.ts'
+import { type Context, isAuthority, REBOOT_SERVICE, stateOf } from './context.ts'
 import { describeDrain } from './describe.ts'
 import { ask } from './peer-rpc.ts'
 import { isSame } from './store.ts'
 
-/** How long after a manager has died another goes on. It outlasts an election. */
-const LEASE_TTL_MS = 8_000
-const RELEASE_MS_MAX = 1_000
 /** The time between the steps of a drain. */
 const STEP_MS = 500
 /** How often a drained machine that is still on is checked again, and a due reboot looked for. */
@@ -32,10 +29,11 @@ export class Manager {
   readonly #loop: ReconcileLoop
   /** Why the last action on a machine has failed, by node. */
   readonly #failures = new Map<string, string>()
-  #lease: FencingLease | undefined
+  readonly #lease: ManagerLease
 
   constructor(context: Context, signal: AbortSignal) {
     this.#context = context
+    this.#lease = new ManagerLease(context, 'machines')
     const intervalMs = (): number => {
       const { drains, queue, window } = context.store.cached
       if (drains.some(({ phase }) => phase !== 'drained')) return STEP_MS
@@ -43,7 +41,7 @@ export class Manager {
     }
     const init = { name: 'machines', intervalMs, retryMs: STEP_MS, signal }
     this.#loop = new ReconcileLoop(context, { ...init, failureLevel: 'debug' })
-    this.ended = this.#loop.run(() => this.#reconcile(signal)).then(() => this.#release())
+    this.ended = this.#loop.run(() => this.#reconcile(signal)).then(() => this.#lease.release())
   }
 
   wake(): void {
@@ -51,12 +49,10 @@ export class Manager {
   }
 
   async #reconcile(stopped: AbortSignal): Promise<void> {
-    const { store, leases } = this.#context
-    if (!isAuthority(this.#context) || !this.#hasWork(store.cached)) return await this.#release()
-    if (this.#lease?.lost.aborted) await this.#release()
-    const init = { ttlMs: LEASE_TTL_MS, record: new Uint8Array(), wait: false }
-    this.#lease ??= await leases.acquire(MANAGER_LEASE, init, { signal: stopped })
-    const options = { signal: AbortSignal.any([stopped, this.#lease.lost]) }
+    const { store } = this.#context
+    if (!isAuthority(this.#context) || !this.#hasWork(store.cached))
+      return await this.#lease.release()
+    const options = { signal: await this.#lease.hold(stopped) }
     for (const { node } of store.cached.drains) await this.#advance(node, options)
     const record = await store.read(options)
     const reboot = this.#nextReboot(record)
@@ -179,13 +175,5 @@ export class Manager {
       return isCurrent ? after : now
     }, options)
     return isCurrent
-  }
-
-  async #release(): Promise<void> {
-    await using lease = this.#lease
-    this.#lease = undefined
-    if (lease === undefined) return
-    // If the release fails, the lease expires.
-    await within(RELEASE_MS_MAX, lease.lost, (signal) => lease.release({ signal })).catch(() => {})
   }
 }

@@ -4,9 +4,10 @@ import type { NodeId } from '@mycelium/interface'
 import type { Mirror } from '@mycelium/spores'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { drainIn, hasTurn, NO_TURN, withoutTurn, withTurn } from '../../core/turn.ts'
+import { MANAGER_LEASES } from '../manager-lease.ts'
 import type { MACHINE_COMMANDS } from './commands.ts'
-import { type Context, MANAGER_LEASE, REBOOT_SERVICE, stateOf } from './context.ts'
-import { describeDrain, describeManagers, describeRecord } from './describe.ts'
+import { type Context, REBOOT_SERVICE, stateOf } from './context.ts'
+import { describeDrain, describeManagers, describeRecord, type Managers } from './describe.ts'
 import type { Manager } from './reconciler.ts'
 import { TurnStore } from './store.ts'
 import type { Turns } from './turns.ts'
@@ -87,24 +88,33 @@ function statusOf({
   primary,
   leases,
 }: Context): Pick<RunningComponent, 'refresh' | 'status'> {
-  let updater: string | undefined
+  let holders: Omit<Managers, 'network'> = {}
   let asked: { readonly leader: string | undefined } | undefined
   return {
     refresh: async () => {
       const options = { signal: AbortSignal.timeout(REFRESH_MS_MAX) }
       const { view, leader } = primary.status()
-      const [state, lease] = await Promise.allSettled([
+      // A network in which no machine has had the turn has no manager at work.
+      const holderOf = async (lease: string): Promise<string | undefined> =>
+        store.cached === NO_TURN
+          ? undefined
+          : (await leases.read(lease, options).catch(() => undefined))?.holder
+      const [state, machines, upgrades, configuration] = await Promise.all([
         // A node without a replica has to ask who leads.
-        view ? { leader } : primary.members(options),
-        store.cached === NO_TURN ? undefined : leases.read(MANAGER_LEASE, options),
+        view ? { leader } : primary.members(options).catch(() => undefined),
+        holderOf(MANAGER_LEASES.machines),
+        holderOf(MANAGER_LEASES.upgrades),
+        holderOf(MANAGER_LEASES.settings),
       ])
-      asked = { leader: state.status === 'fulfilled' ? state.value.leader : undefined }
-      updater = lease.status === 'fulfilled' ? lease.value?.holder : undefined
+      asked = { leader: state?.leader }
+      holders = { update: upgrades ?? machines, configuration }
     },
     status: () => {
       const lines = describeRecord(store.cached)
       const known = primary.status().view ?? asked
-      const managers = known && { managers: describeManagers(known.leader, updater) }
+      const managers = known && {
+        managers: describeManagers({ network: known.leader, ...holders }),
+      }
       return { fields: { ...managers, ...(lines.length > 0 && { maintenance: lines }) } }
     },
   }

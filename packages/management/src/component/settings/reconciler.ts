@@ -16,7 +16,7 @@ export class RolloutManager implements AsyncDisposable {
 
   constructor(context: SettingsContext) {
     this.#context = context
-    this.#lease = new ManagerLease(context, 'settings/manager')
+    this.#lease = new ManagerLease(context, 'settings')
     this.#roller = new Roller(context, {
       purpose: PURPOSE,
       retry: 'repeat the change with',

@@ -9,9 +9,6 @@ export const TRY_SECONDS_MIN = 5
 export const TRY_SECONDS_MAX = 3_600
 export const HOLD_SECONDS_MAX = 3_600
 
-/** The lease of the node that advances the upgrade. */
-export const MANAGER_LEASE = 'upgrades/manager'
-
 /** Returns the longest time of a try, in which a daemon may lose its health several times. */
 export function longestTryMs(
   times: Readonly<Record<'trySeconds' | 'holdSeconds', number>>,

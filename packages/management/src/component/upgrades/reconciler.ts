@@ -8,7 +8,7 @@ import { turnOf } from '../machines/turns.ts'
 import { ManagerLease } from '../manager-lease.ts'
 import type { RollWait } from '../roll/record.ts'
 import { Roller } from '../roll/roller.ts'
-import { longestTryMs, MANAGER_LEASE, RENEWAL_PURPOSE, TRY_PURPOSE } from './constants.ts'
+import { longestTryMs, RENEWAL_PURPOSE, TRY_PURPOSE } from './constants.ts'
 import type { UpgradesContext } from './context.ts'
 import { reportsIn } from './reports.ts'
 
@@ -27,7 +27,7 @@ export class UpgradeManager implements AsyncDisposable {
 
   constructor(context: UpgradesContext) {
     this.#context = context
-    this.#lease = new ManagerLease(context, MANAGER_LEASE)
+    this.#lease = new ManagerLease(context, 'upgrades')
     this.#roller = new Roller<Upgrade>(context, {
       purpose: TRY_PURPOSE,
       retry: 'run mycelium upgrade resume',
