@@ -115,7 +115,7 @@ it('a name that is taken, is invalid or comes from a light node is refused', asy
   }
   expect(await refusal('fern', 'first')).toMatch(/^4 .*another node is already named fern/)
   expect(await refusal('12d3koow', 'first')).toMatch(/^2 .*start with a letter/)
-  expect(await refusal('king', 'light')).toMatch(/^3 .*only an authority can name a node/)
+  expect(await refusal('king', 'light')).toMatch(/^3 .*only an authority can name or label/)
 })
 
 it('the name of a revoked node becomes free', async () => {
