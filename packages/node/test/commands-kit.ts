@@ -86,8 +86,7 @@ export class Place implements AsyncDisposable {
   async start(
     name: string,
     values: Partial<NodeConfig> = {},
-    deps: Partial<DaemonDeps> = {},
-    version = '0.0.0',
+    { version = '0.0.0', ...deps }: Partial<DaemonDeps> & { readonly version?: string } = {},
   ): Promise<Daemon> {
     const paths = pathsOf({ dataDir: this.path(name) })
     const listen = ['/ip4/127.0.0.1/tcp/0']

@@ -1,40 +1,10 @@
 /** Tests `rebalance` and `capacity` with a real guest, on three daemons in this process. */
-import type { ResultOf } from '@mycelium/component'
-import {
-  guestKernelArguments,
-  hostArchitecture,
-  openImageStore,
-  prepareGuestImage,
-} from '@mycelium/images'
 import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { missingQemu } from '@mycelium/test-support/system'
-import type { VM_COMMANDS } from '@mycelium/vms'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { BUNDLE } from './bundle.ts'
-import { must, mycelium, Place, untilNamed } from './commands-kit.ts'
-
-const PATIENCE = { timeout: 150_000, interval: 100 }
-const OPTIONS = '--image small --memory 96 --no-network --accelerator tcg --ttl 30000'
-
-async function startNetwork(place: Place): Promise<Map<string, string>> {
-  const at = (name: string): string[] => ['--data-dir', place.path(name)]
-  await must('init', '--name', 'garden', ...at('ann'))
-  const load = { memoryMebibytes: 8, pagesPerTick: 5 }
-  const kernelArguments = guestKernelArguments(hostArchitecture(), load)
-  const kernel = { ...(await prepareGuestImage()), kernelArguments }
-  const diskPath = place.put('disk', Buffer.alloc(2 ** 20))
-  const store = await openImageStore({ folder: place.path('ann/images') })
-  await store.importImage('small', { format: 'raw', diskPath, kernel })
-  await store.stop()
-  const daemons = [await place.start('ann', { nodeName: 'ann' })]
-  for (const nodeName of ['bob', 'cat']) {
-    const token = place.put('token', await must('token', 'create', ...at('ann')))
-    await must('join', '--token-file', token, ...at(nodeName))
-    daemons.push(await place.start(nodeName, { nodeName }))
-  }
-  await untilNamed(...daemons)
-  return new Map(daemons.map(({ status }) => [status.node, status.name ?? '']))
-}
+import { must, mycelium, Place } from './commands-kit.ts'
+import { layoutReader, PATIENCE, SMALL_GUEST, startNetwork } from './small-guest-kit.ts'
 
 it('rebalance moves a standby and a guest', { timeout: 600_000 }, async ({ skip }) => {
   skip(!IS_LONG_FORM, 'only in the long form')
@@ -49,14 +19,8 @@ it('rebalance moves a standby and a guest', { timeout: 600_000 }, async ({ skip 
     await place[Symbol.asyncDispose]()
     process.argv[1] = program
   }, PATIENCE.timeout)
-  const names = await startNetwork(place)
-  const named = (nodes: readonly (string | undefined)[]): string =>
-    nodes.map((node) => names.get(node ?? '')).join()
-  const layout = async (): Promise<string> => {
-    const shown = await run('vm show box -o json')
-    const { vm } = JSON.parse(shown) as ResultOf<(typeof VM_COMMANDS)['vm.show']>
-    return `on ${named([vm.node])}, in sync ${named(vm.protectedBy)}, ${vm.hosts.length} hosts`
-  }
+  const layoutOf = layoutReader(await startNetwork(place), run)
+  const layout = () => layoutOf('box')
   const until = (look: () => Promise<string>, text: string) =>
     vi.waitFor(async () => expect(await look()).toContain(text), PATIENCE)
   /** Runs `rebalance`, and returns the layouts that were seen meanwhile. */
@@ -70,7 +34,7 @@ it('rebalance moves a standby and a guest', { timeout: 600_000 }, async ({ skip 
     return [...seen]
   }
   await until(() => run('capacity'), 'the others can carry all its work')
-  await run(`vm create box ${OPTIONS} --prefer ann --avoid cat`)
+  await run(`vm create box ${SMALL_GUEST} --prefer ann --avoid cat`)
   await until(layout, 'on ann, in sync bob, 2 hosts')
   expect(await run('capacity')).toContain('the others can carry all its work')
 

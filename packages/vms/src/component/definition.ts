@@ -23,6 +23,8 @@ import {
  * The most standbys. A lease record could list 16, but the initial copies would take all bandwidth.
  */
 const BACKUPS_MAX = 4
+/** The longest reason for a failed migration that a definition holds. */
+export const REFUSAL_CHARS_MAX = 512
 
 const node = z
   .string()
@@ -71,6 +73,12 @@ const definition = z.object({
   hosts: z.array(node).min(1).max(16),
   /** The one of its hosts that `rebalance` has added, and that does not count as a standby yet. */
   extraHost: node.optional(),
+  /** Set while an upgrade replaces its host processes. `core/plan-renewal.ts` has the steps. */
+  renewal: z.object({ home: node, hasExtraHost: z.boolean() }).optional(),
+  /** How often the upgrade to this version has failed to move it, and the last reason. */
+  failedMoves: z
+    .object({ version: z.string(), count: z.int(), why: z.string().max(REFUSAL_CHARS_MAX) })
+    .optional(),
   gateways: z.array(node).max(GATEWAYS_MAX),
   /** What survives a host failure. Absent means its memory. */
   survive: z.enum(['disk', 'restart']).exactOptional(),
@@ -157,7 +165,7 @@ const definition = z.object({
       /** Identifies the request. */
       attempt: z.string().max(32).default(''),
       /** Why the migration failed. */
-      refusal: z.string().max(512).exactOptional(),
+      refusal: z.string().max(REFUSAL_CHARS_MAX).exactOptional(),
     })
     .optional(),
   /**

@@ -1,4 +1,4 @@
-/** The additional standby that a VM has while `rebalance` replaces one of its hosts. */
+/** The additional standby that a VM has while `rebalance` or an upgrade replaces a host. */
 import { codeOf } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import type { VmDefinition } from './definition.ts'
@@ -7,7 +7,8 @@ import { type VmLockDeps, withVmLock } from './vm-lock.ts'
 
 /** Returns the definition as the repair of hosts must see it, which would drop that standby. */
 export function withExtraHost(vm: VmDefinition): VmDefinition {
-  return vm.extraHost && vm.hosts.includes(vm.extraHost) ? { ...vm, backups: vm.backups + 1 } : vm
+  const hasExtra = vm.renewal?.hasExtraHost || (vm.extraHost && vm.hosts.includes(vm.extraHost))
+  return hasExtra ? { ...vm, backups: vm.backups + 1 } : vm
 }
 
 /** Gives up a move. The repair of hosts then drops the last standby. */

@@ -20,6 +20,8 @@ export interface SpawnInit {
   readonly logPath: string
   /** If true, the host process exits whenever this process does. */
   readonly isBound: boolean
+  /** This daemon's version, by which a later daemon knows that the process is old. */
+  readonly version: string
 }
 
 /**
@@ -27,13 +29,14 @@ export interface SpawnInit {
  * outlives the daemon unless `isBound` is set.
  */
 export async function spawnHost(init: SpawnInit): Promise<ChildProcess> {
-  const { vm, folder, logPath, isBound } = init
+  const { vm, folder, logPath, isBound, version } = init
   await makeFolders(dirname(logPath))
   await rename(logPath, `${logPath}.1`).catch(() => {}) // there may be no log yet
   await using log = await open(logPath, 'wx', 0o600)
   const own = [YOUNG_HEAP, ...process.execArgv, process.argv[1] ?? '']
   const bound = isBound ? ['--parent', `${process.pid}`] : []
-  const args = [...own, 'internal', 'vm-host', '--folder', folder, '--vm', vm, ...bound]
+  const role = ['internal', 'vm-host', '--folder', folder, '--vm', vm, '--release', version]
+  const args = [...own, ...role, ...bound]
   const child = spawn(process.execPath, args, {
     cwd: '/',
     detached: true,

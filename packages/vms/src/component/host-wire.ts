@@ -64,7 +64,13 @@ const takeover = z.object({
 export type Takeover = z.output<typeof takeover>
 
 const fromHost = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('hello'), pid: z.int(), publicKey: z.string() }),
+  z.object({
+    type: z.literal('hello'),
+    pid: z.int(),
+    publicKey: z.string(),
+    /** The version of the daemon that started it. Earlier releases name none. */
+    release: z.string().exactOptional(),
+  }),
   z.object({ type: z.literal('state'), state: hostState }),
   z.object({
     type: z.literal('machine'),

@@ -32,6 +32,10 @@ export class LocalHost {
   state: HostState = { role: 'starting', text: 'starting' }
   /** The host's public key in PEM, once it has sent `hello`. */
   publicKey: string | undefined
+  /** The version that it runs, if it has named one. */
+  release: string | undefined
+  /** True once {@link end} was called. */
+  isEnding = false
   /** The process ids of the host and of its QEMU. */
   pid: number | undefined
   qemuPid: number | undefined
@@ -69,6 +73,12 @@ export class LocalHost {
 
   tell(message: ToHost): void {
     this.#channel.send(encodeControl(message)).catch(() => {})
+  }
+
+  /** Ends the process. If this node still hosts the VM, its daemon starts another. */
+  end(): void {
+    this.isEnding = true
+    this.tell({ type: 'end', what: 'host' })
   }
 
   /** Sends the network information to the host if it has changed. */
@@ -122,6 +132,7 @@ export class LocalHost {
       case 'hello':
         this.pid = message.pid
         this.publicKey = message.publicKey
+        this.release = message.release
         return
       case 'ask':
         void this.#ask(message)

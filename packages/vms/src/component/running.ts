@@ -9,6 +9,7 @@ import { vmCreate, vmPlan } from './handlers/create.ts'
 import { PrivatePorts } from './gateway/private-ports.ts'
 import { placementHooks } from './placement-hooks.ts'
 import { reachVm } from './reach-vm.ts'
+import { createRenewal } from './renewal/running.ts'
 import { createSnapshots } from './snapshots/running.ts'
 import type { VmsShape } from './settings.ts'
 import {
@@ -36,6 +37,7 @@ export function createVms(
   const vms: VmManager = new VmManager(context, init)
   const converter = createConversions(context, vms)
   const snapshots = createSnapshots(context, vms)
+  const renewal = createRenewal(context, vms)
   const ports = createPrivatePorts(context, vms)
   const connectVm: VmsOfNode['connectVm'] = (...given) => ports.connect(...given)
   const handler =
@@ -72,6 +74,7 @@ export function createVms(
       'vm.delete': handler(vmDelete),
     },
     ...drainHooksOf({ vms, clock: context.clock, workload: context.workload }),
+    renew: renewal.renew,
     provides: { vms, connectVm, vmDisks: snapshots.vmDisks },
     isBusy: () => vms.hasWork || config.gateway !== '',
     work: () =>
@@ -85,6 +88,7 @@ export function createVms(
     metrics: () => vmMetrics(vms.hostStates),
     [Symbol.asyncDispose]: async () => {
       ports[Symbol.dispose]()
+      renewal[Symbol.dispose]()
       await snapshots[Symbol.asyncDispose]()
       await converter[Symbol.asyncDispose]()
       await vms[Symbol.asyncDispose]()

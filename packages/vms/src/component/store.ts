@@ -12,11 +12,9 @@ import {
   decodeDefinition,
   encodeDefinition,
   hostOf,
+  REFUSAL_CHARS_MAX,
   type VmDefinition,
 } from './definition.ts'
-
-/** The length limit of the reason for a failed migration. */
-const REFUSAL_CHARS_MAX = 512
 
 /** The most addresses that a new VM tries. In each round, one of the concurrent VMs succeeds. */
 const ADDRESS_ATTEMPTS_MAX = 64

@@ -230,6 +230,7 @@ export class VmManager implements AsyncDisposable {
       {
         self: this.#self,
         seed: this.#deps.seed,
+        version: this.#deps.version,
         folder,
         logFolder: join(paths.dataFolder, 'endophytes'),
         diskFolder: diskFolderOf(paths.dataFolder),

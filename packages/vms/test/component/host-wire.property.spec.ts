@@ -27,7 +27,7 @@ const bytes = fc.uint8Array({ maxLength: 40 }).map((array) => Uint8Array.from(ar
 const failure = fc.record({ code: text, message: text })
 
 const fromHost: Rests<FromHost> = {
-  hello: fc.record({ pid: id, publicKey: text }),
+  hello: fc.record({ pid: id, publicKey: text, release: text }),
   state: fc.record({
     state: fc.record(
       {

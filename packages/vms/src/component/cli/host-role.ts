@@ -9,6 +9,7 @@ export const addHostRole: AddCommand = (program, act) => {
     .exitOverride()
     .requiredOption('--folder <path>')
     .requiredOption('--vm <name>')
+    .option('--release <version>', 'version of the daemon')
     .option('--parent <pid>', 'process ID of the daemon; the host exits with it', integer(1))
     .action(
       act(async ({ parent, ...init }: VmHostInit & { readonly parent?: number }) => {

@@ -5,6 +5,7 @@ import type { VmDefinition } from '../definition.ts'
 import { drainedLast, standbysWanted } from '../drained-hosts.ts'
 import { vmMigrate } from '../handlers/lifecycle.ts'
 import { CHECK_MS } from '../health/vm-health.ts'
+import { setHosts } from '../set-hosts.ts'
 import { guestIdOf, RESTART, volumeIdOf } from './duties.ts'
 import type { DrainDeps, VmSurvey } from './survey.ts'
 
@@ -30,7 +31,7 @@ export async function moveAway(
     await vms.volumes.protect({ ...vm, backups: backups + 1 }, options)
   if (!hosts.includes(node) && active !== node) return
   const all = drainedLast({ ...vm, hosts: [...new Set([...hosts, ...targets])] }, workload)
-  if (all.join() !== hosts.join()) return await setHosts(deps, vm, all, options)
+  if (all.join() !== hosts.join()) return await setHosts(vms, vm, { hosts: all }, options)
   const ready = targets.filter((one) => inSync.includes(one))
   const [to] = ready
   // The guest waits for its next standby, unless the system is going down anyway.
@@ -39,7 +40,7 @@ export async function moveAway(
   if (active === node) await vmMigrate(vms, { name, to }, options)
   else if (isForGood && !mayBeOutdated(deps, vm)) {
     const rest = hosts.filter((one) => one !== node)
-    await setHosts(deps, vm, rest, options)
+    await setHosts(vms, vm, { hosts: rest }, options)
   }
 }
 
@@ -82,21 +83,9 @@ export async function bringBack(
     const kept = [...new Set([active, node, ...hosts])].slice(0, count)
     const late = others.find((one) => kept.includes(one.node) && !inSync.includes(one.node))
     if (late) return `${name} to be in sync on ${late.node}`
-    if (kept.length < hosts.length) await setHosts(deps, vm, kept, options)
+    if (kept.length < hosts.length) await setHosts(vms, vm, { hosts: kept }, options)
   }
   if (moved.includes(volumeIdOf(name)) && volume?.copiesWanted === backups + 2)
     await vms.volumes.protect(vm, options)
   return undefined
-}
-
-/** Changes the hosts, unless another node has done so meanwhile. */
-async function setHosts(
-  { vms }: DrainDeps,
-  { name, id, hosts: before }: VmDefinition,
-  hosts: NodeId[],
-  options: AbortOptions,
-): Promise<void> {
-  const change = (now: VmDefinition): VmDefinition | undefined =>
-    now.id === id && now.hosts.join() === before.join() ? { ...now, hosts } : undefined
-  await vms.volumes.follow(await vms.definitions.change(name, change, options), options)
 }

@@ -55,6 +55,8 @@ export interface VmHostInit {
   readonly vm: string
   /** The directory of the Unix sockets of this machine's VMs, with mode 0700. */
   readonly folder: string
+  /** The version of the daemon that started this process. */
+  readonly release?: string
 }
 
 /**
@@ -73,7 +75,7 @@ export async function runVmHost(init: VmHostInit, signal: AbortSignal): Promise<
     { local: hostSocketName(init.vm), folder: init.folder, ...CHANNEL_TIMES },
   )
   await near.start() // fails if another host process of this VM runs
-  await using host = new HostProcess({ clock, random, near }, init.vm)
+  await using host = new HostProcess({ clock, random, near }, init)
   signal.addEventListener('abort', () => host.end())
   await host.run()
   return 0
@@ -89,6 +91,7 @@ interface HostProcessDeps {
 class HostProcess implements AsyncDisposable {
   readonly #deps: HostProcessDeps
   readonly #vm: string
+  readonly #release: string | undefined
   readonly #key = generateKeyPairSync('ed25519')
   readonly #ended = new AbortController()
   readonly #parts = new AsyncDisposableStack()
@@ -112,9 +115,10 @@ class HostProcess implements AsyncDisposable {
   #isEnding = false
   #transports: { readonly node: RelayedTransport; readonly vm: RelayedTransport } | undefined
 
-  constructor(deps: HostProcessDeps, vm: string) {
+  constructor(deps: HostProcessDeps, { vm, release }: VmHostInit) {
     this.#deps = deps
     this.#vm = vm
+    this.#release = release
     this.#reporter = new StateReporter((message) => this.#tell(message))
   }
 
@@ -157,7 +161,8 @@ class HostProcess implements AsyncDisposable {
     this.#control = channel
     try {
       const publicKey = this.#key.publicKey.export({ type: 'spki', format: 'pem' }).toString()
-      this.#tell({ type: 'hello', pid: process.pid, publicKey })
+      const release = this.#release
+      this.#tell({ type: 'hello', pid: process.pid, publicKey, ...(release && { release }) })
       this.#reporter.tellAll()
       for await (const { bytes } of channel.receive()) this.#told(decodeToHost(bytes))
     } finally {

@@ -72,6 +72,7 @@ export interface LocalHostsDeps {
 
 export interface LocalHostsInit {
   readonly self: NodeId
+  readonly version: string
   /** The node's private Ed25519 key, 32 bytes, which signs the certificates of host processes. */
   readonly seed: Uint8Array
   /** The directories of the Unix sockets and of the hosts' logs. */
@@ -242,14 +243,14 @@ export class LocalHosts implements AsyncDisposable {
 
   async #spawn(wanted: Wanted): Promise<void> {
     const { near, hasEnded, logger } = this.#deps
-    const { folder, logFolder, areBound: isBound } = this.#init
+    const { folder, logFolder, areBound: isBound, version } = this.#init
     const { definition } = wanted
     const { name: vm } = definition
     // A host process that outlived the previous daemon reconnects by itself.
     if (await isAnswering(near.socketPath(hostSocketName(vm)))) return
     if (await hasEnded(definition)) return
     const logPath = join(logFolder, `${vm}.log`)
-    const child = await spawnHost({ vm, folder, logPath, isBound })
+    const child = await spawnHost({ vm, folder, logPath, isBound, version })
     logger.log('info', 'host of a VM started', { vm, pid: child.pid })
     wanted.child = child
     if (!isBound || !isAlive(child)) return

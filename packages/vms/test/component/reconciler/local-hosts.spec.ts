@@ -79,7 +79,7 @@ beforeEach(() => {
       notMoved: (vm, { attempt, why }) => void refusals.push([vm, attempt, why]),
     },
     {
-      ...{ self: SELF, seed, areBound: false },
+      ...{ self: SELF, seed, version: '2.0.0', areBound: false },
       ...{ folder: '/never/started', logFolder: '/logs', diskFolder: '/disks' },
     },
   )

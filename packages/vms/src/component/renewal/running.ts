@@ -1,0 +1,23 @@
+import type { RenewalHook } from '@mycelium/component'
+import type { VmManager, VmManagerDeps } from '../vm-manager.ts'
+import { RenewalRpc } from './peer-rpc.ts'
+
+/** Returns the part of VMs in an upgrade. Every node answers, and the managing node acts. */
+export function createRenewal(
+  context: VmManagerDeps,
+  vms: VmManager,
+): Required<RenewalHook> & Disposable {
+  const { clock, version, hosting, membership } = context
+  const rpc = new RenewalRpc({
+    ...{ clock, version, transport: context.transport('vm-renewal') },
+    hosts: () => vms.hosts,
+    view: (name) => vms.leases.view(name),
+    mayHost: () => !hosting.isKnown || hosting.abilities !== undefined,
+    isAuthority: (node) => membership.status().network?.authorities.includes(node) === true,
+  })
+  return {
+    renew: async (...given) =>
+      (await import('./steps.ts')).renewVms({ context, vms, rpc }, ...given),
+    [Symbol.dispose]: () => rpc[Symbol.dispose](),
+  }
+}
