@@ -61,7 +61,12 @@ export {
   type Loss,
   type Maintenance,
 } from './departure.ts'
-export type { Renewal, RenewalHook, RenewalInit } from './renewal.ts'
+export {
+  OLD_PROCESSES_SERVICE,
+  type Renewal,
+  type RenewalHook,
+  type RenewalInit,
+} from './renewal.ts'
 export { diskFault, type DiskFaultKind, isDiskFault } from './disk-faults.ts'
 export { examine, type Examined } from './complaint.ts'
 export {

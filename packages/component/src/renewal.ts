@@ -23,3 +23,9 @@ export interface RenewalHook {
    */
   renew?(init: RenewalInit, options: AbortOptions): Promise<Renewal>
 }
+
+/**
+ * The service that a node offers to report old processes that stay. It is for components that do
+ * not run on the managing node. The detail `left` has the sentences.
+ */
+export const OLD_PROCESSES_SERVICE = 'old-processes'

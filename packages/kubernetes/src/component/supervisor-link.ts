@@ -12,6 +12,13 @@ import { type Order, type ProgramState, talk, supervisorPaths } from './supervis
 const POLL_INTERVAL_MS = 100
 const END_MS_MAX = 30_000
 
+interface SupervisorInit {
+  readonly folder: string
+  readonly binaries: string | undefined
+  /** This daemon's version. */
+  readonly version: string
+}
+
 /**
  * The daemon's connection to the supervisor, which keeps running until its deadline if this closes.
  */
@@ -39,20 +46,27 @@ export class SupervisorLink implements Disposable {
     )
   }
 
+  /** Returns true if a supervisor runs that a daemon of another version has started. */
+  static async isOld(folder: string, version: string): Promise<boolean> {
+    using link = await SupervisorLink.find(folder)
+    // Earlier releases wrote no such file.
+    const release = await readFile(supervisorPaths(folder).release, 'utf8').catch(() => undefined)
+    return link !== undefined && release !== version
+  }
+
   /**
    * Starts a supervisor.
    * @param until - returns its first deadline, and is called just before the spawn
    */
   static async start(
-    { folder, binaries }: { readonly folder: string; readonly binaries: string | undefined },
+    { folder, binaries, version }: SupervisorInit,
     { files, programs }: Setup,
     until: () => number,
     signal: AbortSignal,
   ): Promise<SupervisorLink> {
     const paths = supervisorPaths(folder)
-    for (const [path, text] of Object.entries({ ...files, [paths.programs]: jsonOf(programs) })) {
-      await writeStateFile(path, text)
-    }
+    const all = { ...files, [paths.programs]: jsonOf(programs), [paths.release]: version }
+    for (const [path, text] of Object.entries(all)) await writeStateFile(path, text)
     await mkdir(paths.logs, { recursive: true, mode: 0o700 })
     const logPath = join(paths.logs, 'warden.log')
     await using log = await open(logPath, 'w', 0o600)

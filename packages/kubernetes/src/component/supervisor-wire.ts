@@ -21,9 +21,12 @@ export interface ProgramState {
   readonly lastWords?: string | undefined
 }
 
-export function supervisorPaths(folder: string): Record<'socket' | 'programs' | 'logs', string> {
+/** `release` is the file with the version of the daemon that started the supervisor. */
+export function supervisorPaths(
+  folder: string,
+): Record<'socket' | 'programs' | 'logs' | 'release', string> {
   const [socket, programs] = [join(folder, 'warden'), join(folder, 'programs.json')]
-  return { socket, programs, logs: join(folder, 'logs') }
+  return { socket, programs, logs: join(folder, 'logs'), release: join(folder, 'warden-release') }
 }
 
 /** Exchanges messages over the socket, which only root can reach. Returns the send function. */

@@ -43,12 +43,16 @@ async function startSupervisor(leaseMs = 100_000) {
   const link = await eventually(async () => (await SupervisorLink.find(folder)) ?? expect.fail())
   const isPodAlive = (): boolean => spawnSync('flock', ['--nonblock', lock, 'true']).status !== 0
   await eventually(() => expect(isPodAlive()).toBe(true))
-  return { supervisor, exited, link, isPodAlive }
+  return { folder, supervisor, exited, link, isPodAlive }
 }
 
 describe.skipIf(NOT_TRIED)(`the supervisor${NOT_TRIED}`, () => {
   it('starts and restarts programs in order, with full privileges, until stopped', async () => {
-    const { link, exited, isPodAlive } = await startSupervisor()
+    const { folder, link, exited, isPodAlive } = await startSupervisor()
+    const isOld = (version: string) => SupervisorLink.isOld(folder, version)
+    expect(await isOld('1.0.0')).toBe(true)
+    writeFileSync(supervisorPaths(folder).release, '1.0.0')
+    expect([await isOld('1.0.0'), await isOld('2.0.0')]).toEqual([false, true])
     const hears = (isApiReady: boolean, ...states: object[]) =>
       eventually(() => {
         link.order({ isApiReady })
@@ -58,6 +62,7 @@ describe.skipIf(NOT_TRIED)(`the supervisor${NOT_TRIED}`, () => {
     await hears(true, {}, { lastWords: 'NoNewPrivs:\t0' })
     link.order({ isEnd: true })
     expect(await exited).toEqual([0, null])
+    expect(await isOld('2.0.0')).toBe(false)
     await eventually(() => expect(isPodAlive()).toBe(false))
   })
 

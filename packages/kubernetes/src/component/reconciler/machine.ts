@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import type { PodNetwork, RuntimeInit } from '@mycelium/cni'
-import type { Offer } from '@mycelium/component'
+import { type Offer, OLD_PROCESSES_SERVICE } from '@mycelium/component'
 import type { NodePlugin } from '@mycelium/csi'
 import type { AbortOptions, FencingLease } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
@@ -42,7 +42,8 @@ interface Parts {
 export class RunningMachine {
   readonly nodeRole: Server | Agent
   state: Status['state'] = 'starting'
-  offers: readonly Offer[] = []
+  #offers: readonly Offer[] = []
+  #isSupervisorOld = false
   readonly #deps: NodeRoleDeps
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
@@ -62,6 +63,16 @@ export class RunningMachine {
     this.#running = this.#run(this.#stopped.signal).catch((error: unknown) => {
       if (!this.#stopped.signal.aborted) this.#failure = messageOf(error)
     })
+  }
+
+  /** An old supervisor is only reported, because all pods of the machine end with it. */
+  get offers(): readonly Offer[] {
+    if (!this.#isSupervisorOld) return this.#offers
+    const { node } = this.#deps.machine
+    const left =
+      `Kubernetes keeps its old supervisor process on ${node}, because the pods there would end ` +
+      `with it. To do: run mycelium reboot ${node}.`
+    return [...this.#offers, { service: OLD_PROCESSES_SERVICE, details: { left: [left] } }]
   }
 
   get programs(): Status['programs'] {
@@ -124,6 +135,7 @@ export class RunningMachine {
 
   async #run(signal: AbortSignal): Promise<void> {
     const { context, machine, retries } = this.#deps
+    this.#isSupervisorOld = await SupervisorLink.isOld(context.folder, context.version)
     await using ends = new AsyncDisposableStack()
     const serve = () => context.csi.serve({ nodeName: machine.name })
     const plugin = ends.use(await retries.retry('the volume driver', signal, serve))
@@ -215,6 +227,7 @@ export class RunningMachine {
 
   async #start(parts: Parts, until: () => number, signal: AbortSignal): Promise<SupervisorLink> {
     const { context, machine, roster } = this.#deps
+    this.#isSupervisorOld = false
     await parts.plugin.releaseAll()
     const setup = await this.nodeRole.plan(signal)
     // The programs need the machine's address. No pod runs yet, so omitting policies is safe.
@@ -222,14 +235,14 @@ export class RunningMachine {
     await parts.network.update({ ...bareCluster(machines), isPartial: true })
     const { trouble, fault } = parts.network.status()
     if (trouble !== undefined && !fault) throw new Error(`the pod network: ${trouble}`)
-    const place = { folder: context.folder, binaries: machine.binaries }
+    const place = { folder: context.folder, binaries: machine.binaries, version: context.version }
     return await SupervisorLink.start(place, setup, until, signal)
   }
 
   async #serve({ network }: Parts, signal: AbortSignal): Promise<void> {
     using client = await this.nodeRole.connect(signal)
     this.#client = client
-    const offer = (offers: readonly Offer[]): void => void (this.offers = offers)
+    const offer = (offers: readonly Offer[]): void => void (this.#offers = offers)
     const tasks = [
       this.nodeRole.serve(client, signal),
       publishSpores(this.#deps, client, offer, signal),

@@ -1,5 +1,11 @@
 import { existsSync, readFileSync } from 'node:fs'
-import type { DrainState, NodeContext, Offer, RunningComponent } from '@mycelium/component'
+import {
+  type DrainState,
+  type NodeContext,
+  type Offer,
+  OLD_PROCESSES_SERVICE,
+  type RunningComponent,
+} from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import type { Mirror } from '@mycelium/spores'
 import type { PrimaryState } from '@mycelium/spores/component'
@@ -68,6 +74,7 @@ export function createMachines(
       },
     },
     offers: () => offersOf(context),
+    renew: async () => ({ waits: [], left: oldProcessesOf(context) }),
     ...statusOf(context),
     beforeStop: async () => {
       // systemd sets this variable for each unit that it starts (systemd.exec(5)).
@@ -123,6 +130,11 @@ function statusOf({
 function offersOf({ store, bootId }: Context): readonly Offer[] {
   const isAsked = store.cached.window !== undefined && existsSync(REBOOT_REQUIRED)
   return isAsked ? [{ service: REBOOT_SERVICE, details: { bootId: [bootId] } }] : []
+}
+
+function oldProcessesOf({ directory }: Context): readonly string[] {
+  const reached = directory.offersOf(OLD_PROCESSES_SERVICE).filter(({ isReached }) => isReached)
+  return reached.flatMap(({ details }) => details?.['left'] ?? [])
 }
 
 function turnsOf(context: Context): Turns {
