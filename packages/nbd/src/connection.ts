@@ -19,6 +19,14 @@ export interface NbdTransmission {
   readonly unsent: Uint8Array
 }
 
+/** A connection between two requests, on which another server can go on. */
+export interface NbdSession extends Agreement {
+  /** It is paused, and may have buffered further bytes. */
+  readonly stream: Duplex
+  /** Bytes already read from the stream, which are the start of the next requests. */
+  readonly received: Uint8Array
+}
+
 /** The server, as a connection uses it. */
 export interface ConnectionHost {
   readonly interpose: ((transmission: NbdTransmission) => Duplex) | undefined
@@ -52,8 +60,11 @@ export class Connection {
   #isEnding = false
   #isClosed = false
   readonly #ended = Promise.withResolvers<void>()
+  /** Set once {@link release} was called. */
+  #released: PromiseWithResolvers<NbdSession> | undefined
 
-  constructor(stream: Duplex, host: ConnectionHost) {
+  /** @param session - where another server has left off. Without it, the handshake comes first. */
+  constructor(stream: Duplex, host: ConnectionHost, session?: Omit<NbdSession, 'stream'>) {
     this.#stream = stream
     this.#host = host
     this.#handshake = new Handshake(this.#queue)
@@ -61,6 +72,11 @@ export class Connection {
       this.#fail('no export was chosen in time')
     }, host.handshakeTimeoutMs)
     this.#listen(stream)
+    if (session) {
+      const { received, ...agreement } = session
+      this.#queue.push(received)
+      this.#transmit(agreement)
+    }
     this.#proceed()
   }
 
@@ -102,6 +118,33 @@ export class Connection {
     this.#settle()
   }
 
+  /**
+   * Replies to the requests in flight, and gives the stream up without closing it.
+   * @returns nothing if the connection has ended instead, as one in its handshake does
+   */
+  async release(): Promise<NbdSession | undefined> {
+    this.#released = Promise.withResolvers()
+    if (this.#session === undefined) this.end()
+    this.#proceed()
+    return await Promise.race([this.#released.promise, this.ended.then(() => undefined)])
+  }
+
+  #letGo({ agreement }: Session): void {
+    this.#stream.pause()
+    // The last bytes of the handshake may be unsent too.
+    if (this.#inFlight > 0 || this.#stream.writableLength > 0 || this.#isClosed) return
+    this.#isEnding = true
+    const stream = this.#stream.removeAllListeners('data')
+    this.#released?.resolve({ ...agreement, stream, received: this.#takeQueued() })
+    this.#ended.resolve()
+  }
+
+  #takeQueued(): Uint8Array {
+    const bytes = new Uint8Array(this.#queue.length)
+    this.#queue.fill(bytes, 0)
+    return bytes
+  }
+
   #settle(): void {
     if (this.#isClosed && this.#inFlight === 0) this.#ended.resolve()
     if (!this.#isEnding || this.#inFlight > 0 || this.#isClosed) return
@@ -137,9 +180,12 @@ export class Connection {
       if (action.why !== undefined) this.#host.fault(action.why)
       this.end()
     }
-    if (action.type !== 'transmit') return
+    if (action.type === 'transmit') this.#transmit(action.agreement)
+  }
+
+  #transmit({ exportName, isStructured, hasAllocation }: Agreement): void {
     clearTimeout(this.#timeout)
-    const { agreement } = action
+    const agreement = { exportName, isStructured, hasAllocation }
     const served = this.#host.serve(agreement.exportName)
     if (served === undefined) this.#fail('the export has gone')
     else this.#session = { agreement, served, requests: new Requests(this.#queue, agreement) }
@@ -151,8 +197,7 @@ export class Connection {
     if (interpose === undefined) return false
     const stream = this.#stream.removeAllListeners('data')
     while (stream.readableLength > 0) this.#queue.push(stream.read() as Uint8Array)
-    const received = new Uint8Array(this.#queue.length)
-    this.#queue.fill(received, 0)
+    const received = this.#takeQueued()
     try {
       this.#listen((this.#stream = interpose({ stream, isStructured, received, unsent })))
     } catch (error) {
@@ -166,6 +211,7 @@ export class Connection {
     const { volume } = served
     const target = { sizeBytes: volume.sizeBytes, isReadOnly: volume.writer === undefined }
     for (;;) {
+      if (this.#released && !requests.isInRequest) return this.#letGo(session)
       const action = requests.next(target)
       if (action === undefined) break
       if (action.type === 'disconnect') {
@@ -187,7 +233,7 @@ export class Connection {
       requests.answered(request)
       this.#inFlight--
       if (this.#isEnding || this.#isClosed) this.#settle()
-      else if (requests.isFull) this.#proceed()
+      else if (requests.isFull || this.#released) this.#proceed()
     })
   }
 

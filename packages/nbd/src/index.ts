@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export type { NbdTransmission } from './connection.ts'
+export type { NbdSession, NbdTransmission } from './connection.ts'
 export { NbdClosedError, NbdFolderLockedError } from './errors.ts'
 export { createNbdServer } from './server.ts'
-export type { NbdExport, NbdServer, NbdServerInit } from './server.ts'
+export type { NbdExport, NbdServer, NbdServerInit, ReleasingNbdServer } from './server.ts'

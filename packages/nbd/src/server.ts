@@ -4,7 +4,12 @@ import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { lockFolder, openPrivateFolder } from '@mycelium/disk'
 import type { BlockVolume, Logger, Startable } from '@mycelium/interface'
-import { Connection, type ConnectionHost, type NbdTransmission } from './connection.ts'
+import {
+  Connection,
+  type ConnectionHost,
+  type NbdSession,
+  type NbdTransmission,
+} from './connection.ts'
 import {
   CONNECTIONS_MAX_DEFAULT,
   EXPORTS_MAX,
@@ -73,12 +78,23 @@ export interface NbdServer extends Startable {
   accept(connection: Duplex): void
 }
 
+/** A server whose clients can pass to another one, such as one in a newer process. */
+export interface ReleasingNbdServer extends NbdServer {
+  /**
+   * Stops like {@link stop}, but leaves the connections open between two requests. Those in their
+   * handshake are closed. It must not be combined with `interpose`.
+   */
+  release(): Promise<readonly NbdSession[]>
+  /** Serves a connection that a server has released. */
+  resume(session: NbdSession): void
+}
+
 const SOCKET_NAME = 'nbd'
 const LOCK_PURPOSE = 'mycelium-nbd'
 /** Linux's `sun_path` has 108 bytes including the final zero, and longer paths are silently cut. */
 const SOCKET_PATH_BYTES_MAX = 107
 
-class VolumeServer implements NbdServer {
+class VolumeServer implements ReleasingNbdServer {
   readonly socketPath: string | undefined
   readonly #init: NbdServerInit
   readonly #host: ConnectionHost
@@ -86,7 +102,7 @@ class VolumeServer implements NbdServer {
   #views: readonly ExportView[] = []
   #served: ReadonlyMap<string, ServedVolume> = new Map()
   #server: Server | undefined
-  #release: (() => Promise<void>) | undefined
+  #unlock: (() => Promise<void>) | undefined
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
 
@@ -151,7 +167,7 @@ class VolumeServer implements NbdServer {
       await chmod(this.socketPath, 0o600)
       server.on('error', ({ message }) => this.#host.fault(message))
       this.#server = server
-      this.#release = release
+      this.#unlock = release
     } catch (error) {
       await release()
       throw error
@@ -159,15 +175,39 @@ class VolumeServer implements NbdServer {
   }
 
   accept(stream: Duplex): void {
+    this.#serve(stream)
+  }
+
+  resume(session: NbdSession): void {
+    this.#serve(session.stream, session)
+  }
+
+  #serve(stream: Duplex, session?: NbdSession): void {
     const max = this.#init.connectionsMax ?? CONNECTIONS_MAX_DEFAULT
     if (this.#stopping !== undefined || this.#connections.size >= max) {
       stream.once('error', () => {}) // errors no longer matter
       stream.destroy()
       return
     }
-    const connection = new Connection(stream, this.#host)
+    const connection = new Connection(stream, this.#host, session)
     this.#connections.add(connection)
     void connection.ended.then(() => this.#connections.delete(connection))
+  }
+
+  async release(): Promise<readonly NbdSession[]> {
+    if (this.#stopping !== undefined) throw new NbdClosedError()
+    const releasing = this.#releaseAll()
+    this.#stopping = releasing.then(() => {})
+    await this.#stopping
+    return await releasing
+  }
+
+  async #releaseAll(): Promise<readonly NbdSession[]> {
+    await this.#starting?.catch(() => {})
+    this.#server?.close()
+    const sessions = await Promise.all([...this.#connections].map((one) => one.release()))
+    await this.#unlock?.()
+    return sessions.filter((session) => session !== undefined)
   }
 
   async stop(): Promise<void> {
@@ -181,7 +221,7 @@ class VolumeServer implements NbdServer {
     for (const connection of this.#connections) connection.end()
     await Promise.all([...this.#connections].map(({ ended }) => ended))
     await closed
-    await this.#release?.()
+    await this.#unlock?.()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -216,6 +256,6 @@ function listen(server: Server, path: string): Promise<void> {
  *
  * @throws {TypeError | RangeError} as {@link NbdServer.setExports} does, or `folder` is too long
  */
-export function createNbdServer(init: NbdServerInit = {}): NbdServer {
+export function createNbdServer(init: NbdServerInit = {}): ReleasingNbdServer {
   return new VolumeServer(init)
 }

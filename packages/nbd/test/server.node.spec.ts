@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { createMemoryDisk } from '@mycelium/interface/testing'
 import { afterEach, beforeEach, test } from 'vitest'
 import { createNbdServer, type NbdServer, type NbdServerInit } from '../src/index.ts'
-import { RawClient } from '@mycelium/test-support/raw-nbd-client'
+import { RawClient, type Reply } from '@mycelium/test-support/raw-nbd-client'
 
 let parent: string
 const servers: NbdServer[] = []
@@ -105,4 +105,39 @@ test('rejects a directory whose socket path would be too long', () => {
   const folder = `/${'x'.repeat(102)}`
   assert.equal(serve({ folder }).socketPath, `${folder}/nbd`)
   assert.throws(() => serve({ folder: `${folder}x` }), /^RangeError: folder is too long/)
+})
+
+test('another server goes on with released connections, wherever they were', async () => {
+  const first = createNbdServer({
+    folder: join(parent, 'sockets'),
+    exports: [{ name: '', volume }],
+  })
+  await first.start()
+  const [busy, idle, greeted] = [1, 2, 3].map(() => new RawClient(dial(first)))
+  assert(busy && idle && greeted)
+  await Promise.all([busy.go(), idle.go('', false), greeted.greet()])
+  const payloadOf = (index: number): Buffer => Buffer.alloc(60_000, index + 1)
+  const indexes = [...Array.from({ length: 16 }).keys()]
+  const writes = indexes.map((index) =>
+    busy.request({ command: 1, offset: index * 2 ** 16, payload: payloadOf(index) }),
+  )
+  await writes[0]
+  const sessions = await first.release()
+  await greeted.ended()
+  await assert.rejects(first.release(), { code: 'ERR_NBD_CLOSED' })
+  await first.stop()
+
+  const second = createNbdServer({
+    folder: join(parent, 'sockets'),
+    exports: [{ name: '', volume }],
+  })
+  servers.push(second)
+  await second.start()
+  for (const session of sessions) second.resume(session)
+  for (const { error } of await Promise.all(writes)) assert.equal(error, 0)
+  for (const index of indexes) {
+    const read: Reply = await idle.request({ command: 0, offset: index * 2 ** 16, length: 60_000 })
+    assert.deepEqual(read, { error: 0, chunk: -1, payload: payloadOf(index) })
+  }
+  assert.equal((await busy.request({ command: 7, length: 512 })).error, 0)
 })

@@ -33,6 +33,8 @@ import { namedLines } from './named-lines.ts'
 import { createProgram, thirdPartyConfigOptions, parse } from './program.ts'
 import { compositionOf } from './read-config.ts'
 import { withoutTokens } from './redact.ts'
+import { ownLaunch } from './releases/programs.ts'
+import { version } from './version.ts'
 import { WaitingNote } from './waiting-note.ts'
 import type { Composition } from './composition.ts'
 
@@ -158,6 +160,10 @@ async function createContext(
     },
     signal: untilEnd(),
     offline,
+    program: () => {
+      const { node, script } = ownLaunch().installed
+      return { version: version(), installed: [node, ...process.execArgv, script] }
+    },
     isForPeople: format === 'table',
     isLive: format === 'table' && process.stdout.isTTY,
     print,

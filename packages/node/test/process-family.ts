@@ -41,6 +41,20 @@ function everybody(): Process[] {
     .flatMap((name) => look(Number(name)) ?? [])
 }
 
+/** Returns the processes whose command line has this word, and a path in this directory. */
+export function processesWith(word: string, folder: string): { pid: number; words: string[] }[] {
+  return everybody().flatMap(({ pid }) => {
+    try {
+      const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')
+      return words.includes(word) && words.some((one) => one.startsWith(folder))
+        ? { pid, words }
+        : []
+    } catch {
+      return []
+    }
+  })
+}
+
 /** Returns the process `pid` and all its descendants. */
 export function familyOf(pid: number): Process[] {
   const all = everybody()

@@ -1,27 +1,20 @@
 /** Restarts three daemons with another version under real guests, and replaces their hosts. */
-import { readdirSync, readFileSync } from 'node:fs'
 import type { Renewal } from '@mycelium/component'
 import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { missingQemu } from '@mycelium/test-support/system'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
+import { processesWith } from './process-family.ts'
 import { layoutReader, PATIENCE, SMALL_GUEST, startNetwork } from './small-guest-kit.ts'
 
 const NODES = ['ann', 'bob', 'cat']
 
 /** Returns the version that each host process of a VM was started with. */
 function releasesOf({ folder }: Place, vm: string): string[] {
-  return readdirSync('/proc').flatMap((pid) => {
-    try {
-      const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')
-      const after = (flag: string): string => words[words.indexOf(flag) + 1] ?? ''
-      const isHost = words.includes('vm-host') && after('--folder').startsWith(folder)
-      return isHost && after('--vm') === vm ? after('--release') : []
-    } catch {
-      return [] // It is no process, or has ended.
-    }
-  })
+  return processesWith('vm-host', folder)
+    .filter(({ words }) => words.includes(vm))
+    .map(({ words }) => words[words.indexOf('--release') + 1] ?? '')
 }
 
 async function setUp() {

@@ -23,6 +23,8 @@ export class Machine {
   readonly copiesFolder: string
   #daemon: Daemon | undefined
   node = ''
+  /** The version of the daemon at its next start. */
+  version = '0.0.0'
   /** The settings for the daemon's next start. */
   settings: {
     readonly zone?: string
@@ -57,7 +59,7 @@ export class Machine {
         nodeName: this.#name,
         ...this.settings,
       },
-      clock && { clock },
+      { version: this.version, ...(clock && { clock }) },
     )
     const status = await must('status', '--wait', '--timeout', '90', '-o', 'json', ...this.at)
     this.node = (JSON.parse(status) as NodeStatus).node

@@ -1,10 +1,15 @@
 import { execFile, spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { copyFileSync, existsSync, symlinkSync } from 'node:fs'
 import { mkdir, readFile, statfs, writeFile } from 'node:fs/promises'
+import { connect } from 'node:net'
+import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { RawClient } from '@mycelium/test-support/raw-nbd-client'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
+import { processesWith } from './process-family.ts'
 import { Machine, PATIENCE, qemuIo, TEST_MS_MAX } from './volumes-kit.ts'
 
 vi.setConfig({ testTimeout: TEST_MS_MAX, hookTimeout: TEST_MS_MAX })
@@ -14,16 +19,24 @@ const mayMount =
 const why = mayMount ? '' : ' (not tried: needs the right to mount, FUSE and loop devices)'
 const run = promisify(execFile)
 const place = new Place()
+place.put(
+  'etc/config.yaml',
+  `components: ['${import.meta.dirname}/programs/renewing-component.ts']`,
+)
 const ann = new Machine(place, 'ann')
 const folder = place.path('my files')
 beforeAll(() => ann.found())
 afterAll(() => place[Symbol.asyncDispose]())
 
 /** Mounts a volume by running the real program, which leaves a background process. */
-async function mount(name: string, as: string): Promise<{ at: string; fileSystem?: string }> {
+async function mount(
+  name: string,
+  as: string,
+  program = BUNDLE,
+): Promise<{ at: string; fileSystem?: string }> {
   onTestFinished(async () => void (await ann.type(`unmount ${name} --force`)))
   const { stdout } = await run(process.execPath, [
-    BUNDLE,
+    program,
     'volume',
     'mount',
     name,
@@ -106,4 +119,74 @@ it.skipIf(!mayMount)(`a snapshot has the files that were just written${why}`, as
   await must('clone', 'fresh', 'twin', ...ann.at)
   await mount('twin', place.path('twin'))
   expect(await readFile(place.path('twin/note'), 'utf8')).toBe('not flushed')
+})
+
+/** Installs a copy of the program as this version, in place of an earlier copy. */
+function install(version: string): string {
+  const [from, to] = [dirname(BUNDLE), dirname(place.put('program/dist/bin.js', ''))]
+  place.put('program/package.json', JSON.stringify({ type: 'module', version }))
+  for (const name of ['bin.js', 'cli.js']) copyFileSync(join(from, name), join(to, name))
+  if (!existsSync(`${to}/../prebuilds`)) symlinkSync(`${from}/../prebuilds`, `${to}/../prebuilds`)
+  return join(to, 'bin.js')
+}
+
+/** Updates the program and the daemon, and repeats `work` until the mount has a new process. */
+async function updateUnder(version: string, work: (round: number) => Promise<void>): Promise<void> {
+  const relays = () => processesWith('volume-relay', place.folder).map(({ pid }) => pid)
+  const [before] = relays()
+  let isOver = false
+  const working = (async () => {
+    for (let round = 0; !isOver; round++) await work(round)
+    await work(0)
+  })()
+  install(version)
+  await ann.stop()
+  ann.version = version
+  await ann.start()
+  await vi.waitFor(async () => {
+    expect(relays()).toEqual([expect.toSatisfy((pid) => pid !== before)])
+    expect(await renewal()).toMatchObject({ waits: [], left: [] })
+  }, PATIENCE)
+  isOver = true
+  await working
+}
+
+const renewal = async (): Promise<unknown> =>
+  JSON.parse(await must('renewing', 'step', '-o', 'json', ...ann.at))
+
+it('after an update, a mount passes its connections to a process of the new release', async () => {
+  await ann.type('create lasting --size 16M')
+  const { at } = await mount('lasting', '--socket', install('0.0.0'))
+  const client = new RawClient(connect(new URL(at).searchParams.get('socket') ?? ''))
+  onTestFinished(() => void client.stream.destroy())
+  await client.go('lasting')
+  const writeAndRead = async (offset: number, payload: Buffer): Promise<void> => {
+    expect((await client.request({ command: 1, offset, payload })).error).toBe(0)
+    const read = await client.request({ command: 0, offset, length: payload.length })
+    expect(read.payload.subarray(8).equals(payload)).toBe(true)
+  }
+  for (const version of IS_LONG_FORM ? ['1.0.0', '2.0.0', '1.0.0'] : ['1.0.0']) {
+    await updateUnder(version, async (round) => {
+      const parts = [0, 1, 2, 3].map((part) => Buffer.alloc(100_000, round + part))
+      await Promise.all(parts.map((payload, part) => writeAndRead(part * 2 ** 20, payload)))
+    })
+  }
+})
+
+it('reports a mount whose process cannot replace itself', async () => {
+  onTestFinished(async () => void (await ann.ask('volume.detach', { name: 'lasting' })))
+  const { continuity } = await ann.ask('volume.attach', { name: 'lasting', wait: true })
+  await ann.ask('volume.attach', { name: 'lasting', resume: continuity })
+  const left = [expect.stringMatching(/^The mount of volume lasting on .* keeps its old process/)]
+  expect(await renewal()).toMatchObject({ waits: [], left })
+})
+
+const whyNotLong = why || (IS_LONG_FORM ? '' : ' (not tried: only in the long form)')
+it.skipIf(whyNotLong)(`a file system stays mounted across an update${whyNotLong}`, async () => {
+  await ann.type('create files --size 16M')
+  await mount('files', folder, install(ann.version))
+  await updateUnder('3.0.0', (round) => writeFile(`${folder}/note`, `${round}`, { flush: true }))
+  await ann.type('unmount files')
+  await mount('files', folder)
+  expect(await readFile(`${folder}/note`, 'utf8')).toBe('0')
 })

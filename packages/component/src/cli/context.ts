@@ -20,6 +20,11 @@ export interface CommandContext {
   readonly isForPeople: boolean
   /** True if the output goes to a terminal, so lines may be redrawn. */
   readonly isLive: boolean
+  /**
+   * Returns this program's version, and the command line that starts the installed program. That
+   * one verifies the release which an upgrade has brought, and hands over to it.
+   */
+  program?(): { readonly version: string; readonly installed: readonly string[] }
   /** Prints a line of the result to standard output. */
   print(line: string): void
   /**

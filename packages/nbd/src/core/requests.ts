@@ -103,6 +103,11 @@ export class Requests {
     return this.#isFull
   }
 
+  /** True if a request has been read in part. Otherwise the queue begins with the next one. */
+  get isInRequest(): boolean {
+    return this.#header !== undefined
+  }
+
   /** Returns the next action, or `undefined` until more bytes arrive or replies are sent. */
   next(target: Target): RequestAction | undefined {
     this.#isFull = this.#count >= REQUESTS_MAX

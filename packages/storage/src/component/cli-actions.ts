@@ -157,7 +157,8 @@ export const ACTIONS = {
     const as = folder ? { folder: resolve(folder) } : device ? 'device' : 'socket'
     const note = (line: string): void => context.note(context.typed(line))
     const { mount } = await import('./mount/mount.ts')
-    const mounted = await mount({ name, as, wait, note, ...at(typed, context) })
+    const { installed } = context.program?.() ?? {}
+    const mounted = await mount({ name, as, wait, note, installed, ...at(typed, context) })
     if (mounted.way === 'fuse2fs')
       context.note('It is mounted by fuse2fs, which keeps no journal: a crash can damage files.')
     return say(context, 'mount', { name, ...mounted }, [

@@ -1,4 +1,4 @@
-import { nodeNameOrId } from '@mycelium/component'
+import { EXIT_OK, nodeNameOrId } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
@@ -11,7 +11,7 @@ import {
 import { COPIES_MAX, VOLUME_BYTES_MAX } from '../constants.ts'
 import type { ACTIONS, VolumeArguments } from './cli-actions.ts'
 import { DATA_CLASSES } from './commands.ts'
-import type { RelayInit } from './mount/relay.ts'
+import type { RelayInit } from './mount/kernel.ts'
 
 type Command = Parameters<AddCommand>[0]
 
@@ -80,6 +80,20 @@ export const addVolume: AddCommand = (program, act) => {
     .option('--wait', 'wait until no other node uses the volume')
   add('unmount').option('--force', 'unmount even while writes are blocked; pending writes are lost')
   addRelay(program, act)
+  addRelayProgram(volume, act)
+}
+
+/** It is not below `internal`, since the installed program runs those commands itself. */
+const addRelayProgram: AddCommand = (volume, act) => {
+  addNodeOptions(volume.command('relay-program', { hidden: true })).action(
+    act(async (_, context) => {
+      // This also shows that the code of the relay loads.
+      await import('./mount/relay.ts')
+      const { ownWords } = await import('./mount/successor.ts')
+      context.print(JSON.stringify({ version: context.program?.().version, words: ownWords() }))
+      return EXIT_OK
+    }),
+  )
 }
 
 const addRelay: AddCommand = (program, act) => {
@@ -91,10 +105,13 @@ const addRelay: AddCommand = (program, act) => {
     .requiredOption('--name <name>')
     .requiredOption('--resume <continuity>', '', integer(0, Number.MAX_SAFE_INTEGER))
     .requiredOption('--bytes <size>', '', integer(1, VOLUME_BYTES_MAX))
+    .option('--successor <word>', '', (word, all: string[] = []) => [...all, word])
+    .option('--inherits')
     .action(
-      act(async (init: RelayInit) => {
+      act(async (init: RelayInit, context) => {
         const ended = serveUntilEnd({ isDetached: true })
-        return await (await import('./mount/relay.ts')).runRelay(init, ended)
+        const { runRelay } = await import('./mount/relay.ts')
+        return await runRelay(init, context.program?.().version, ended)
       }),
     )
 }

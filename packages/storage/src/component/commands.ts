@@ -171,6 +171,8 @@ export const VOLUME_COMMANDS = {
         /** The `continuity` of the attachment to resume. */
         resume: z.int().min(0).optional(),
         checkBlank: z.boolean().default(false),
+        /** The version of the mount's background process, which resumes the attachment. */
+        release: z.string().max(128).optional(),
       }),
     ),
     output: z.lazy(() =>
@@ -180,6 +182,8 @@ export const VOLUME_COMMANDS = {
         exportName: z.string(),
         continuity: z.int(),
         sizeBytes: z.int(),
+        /** The version of the daemon. */
+        version: z.string().optional(),
         /** Whether the volume holds only zeroes. It is set only with `checkBlank`. */
         isBlank: z.boolean().optional(),
       }),

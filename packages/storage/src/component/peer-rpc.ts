@@ -31,6 +31,7 @@ const request = z.discriminatedUnion('type', [
   z.object({ type: z.literal('figures') }),
   z.object({ type: z.literal('inventory') }),
   z.object({ type: z.literal('room') }),
+  z.object({ type: z.literal('old-relays') }),
   z.object({ type: z.literal('copy'), name: z.string().refine(isCopyName) }),
   z.object({ type: z.literal('use'), id: z.string() }),
   z.object({ type: z.literal('give-way'), id: z.string() }),
@@ -54,6 +55,9 @@ const RESPONSES = {
   inventory: z.object({ disks: z.array(z.string()) }),
   room: z.object({ freeBytes: z.number().min(0), unwrittenBytes: z.number().min(0) }),
   copy: z.object({ disk: z.string().optional(), promised: z.string().regex(/^\d+$/) }),
+  'old-relays': z.object({
+    relays: z.array(z.object({ name: z.string(), isRenewing: z.boolean() })),
+  }),
   use,
   'give-way': use,
   errand: z.object({

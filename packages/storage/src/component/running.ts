@@ -185,6 +185,10 @@ export function createVolumes(
     lostWith: async (node, options) =>
       lazy.isWanted ? await lazy.use(({ handlers }) => handlers.lostWith(node, options)) : [],
     ...drainHooksOf(lazy),
+    renew: async (_, options) =>
+      (await lazy.hasVolumes(options))
+        ? await lazy.use((manager) => manager.renewal(options))
+        : { waits: [], left: [] },
     work: () =>
       (lazy.manager?.views ?? [])
         .filter(({ copies }) => copies.some(({ node }) => node === context.membership.node))

@@ -4,6 +4,7 @@ import {
   type Duty,
   type Fault,
   type NodeContext,
+  type Renewal,
   type Offer,
   ReconcileLoop,
 } from '@mycelium/component'
@@ -32,6 +33,7 @@ import { ReplicaChecks } from './replica-checks.ts'
 import type { VolumesConfig } from './settings.ts'
 import { SnapshotKeeper } from './snapshots/snapshot-keeper.ts'
 import { VolumeSnapshots } from './snapshots/volume-snapshots.ts'
+import { surveyMounts } from './renewal.ts'
 import { Sockets } from './sockets.ts'
 import { Reconciler, VOLUME_LOOP } from './reconciler.ts'
 import { Sweeper } from './sweeper.ts'
@@ -102,7 +104,7 @@ export class VolumeManager implements AsyncDisposable {
     this.#local = new LocalReplicas(base)
     this.#probe = new DiskProbe(base)
     this.handlers = new Handlers(this.#deps)
-    this.sockets = new Sockets(this.handlers)
+    this.sockets = new Sockets(this.handlers, context)
     this.snapshots = new VolumeSnapshots(this.#deps)
     this.#snapshotKeeper = new SnapshotKeeper(this.#deps)
     this.#sweeper = new Sweeper(this.#deps, context.folder)
@@ -182,6 +184,10 @@ export class VolumeManager implements AsyncDisposable {
 
   async waitsOf(departure: Departure, options: AbortOptions): Promise<string[]> {
     return replicaWaits(await this.handlers.list(options), departure)
+  }
+
+  async renewal({ signal = this.#stop.signal }: AbortOptions): Promise<Renewal> {
+    return await surveyMounts(this.#deps.rpc, await this.handlers.list({ signal }), signal)
   }
 
   get brokenRules(): ReturnType<typeof brokenRules> {
@@ -271,6 +277,8 @@ export class VolumeManager implements AsyncDisposable {
         }
       case 'copy':
         return await this.#local.describe(request.name)
+      case 'old-relays':
+        return { relays: this.sockets.oldRelays }
       case 'use':
         return openVolumes.useOf(request.id)
       case 'give-way':

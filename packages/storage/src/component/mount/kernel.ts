@@ -42,8 +42,30 @@ export function deviceOf(files: MountFiles): string | undefined {
   return name && `/dev/${name}`
 }
 
+export interface RelayInit {
+  readonly folder: string
+  /** The daemon's admin socket. */
+  readonly daemon: string
+  readonly name: string
+  readonly resume: number
+  readonly bytes: number
+  /** The command that prints which program should replace the relay after an upgrade. */
+  readonly successor?: readonly string[] | undefined
+}
+
+/** Returns the arguments of a relay. Later releases must take them, as its successor gets them. */
+export function relayArguments(init: RelayInit): string[] {
+  const { daemon, name, resume, bytes, successor = [] } = init
+  const given = Object.entries({ daemon, name, resume, bytes })
+  return [
+    ...relayWords(init),
+    ...given.map(([key, value]) => `--${key}=${value}`),
+    ...successor.map((word) => `--successor=${word}`),
+  ]
+}
+
 /** Returns the command-line arguments that identify the relay of this mount. */
-export const relayWords = ({ folder }: MountFiles): string[] => [
+const relayWords = ({ folder }: Pick<MountFiles, 'folder'>): string[] => [
   'internal',
   'volume-relay',
   '--folder',

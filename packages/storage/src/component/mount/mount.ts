@@ -18,9 +18,10 @@ import { lockFolder, openPrivateFolder } from '@mycelium/disk'
 import { execute, type VOLUME_COMMANDS } from '../commands.ts'
 import { renderSize } from '../sizes.ts'
 import { FILE_SYSTEM_BYTES_MIN, type Preparation, prepareFileSystem } from './file-system.ts'
-import { connectionOf, freeNbdDevice, mounts, relaysOf, relayWords } from './kernel.ts'
+import { connectionOf, freeNbdDevice, mounts, relayArguments, relaysOf } from './kernel.ts'
 import { filesIn, filesOfRoot, isRoot, type MountFiles, mountFolderOf } from './mount-files.ts'
 import { findProgram, leaveRunning, requireProgram, run } from './programs.ts'
+import { ownWords } from './successor.ts'
 import { endRelay, takeDown } from './take-down.ts'
 import { withWaitNotes } from './wait-notes.ts'
 
@@ -33,6 +34,8 @@ interface Named {
 interface MountInit extends Named {
   readonly as: 'socket' | 'device' | { readonly folder: string }
   readonly wait: boolean
+  /** The command line that starts the installed program. */
+  readonly installed: readonly string[] | undefined
   /** Tells the user what the mount waits for. */
   readonly note: (line: string) => void
 }
@@ -171,7 +174,7 @@ async function makeFolder(folder: string): Promise<void> {
 }
 
 async function startRelay(
-  { name, paths, signal }: Named,
+  { name, paths, signal, installed }: MountInit,
   files: MountFiles,
   { socket, continuity, sizeBytes }: Attached,
 ): Promise<void> {
@@ -179,9 +182,10 @@ async function startRelay(
     throw new NotReadyError('only root and the user of the daemon reach its volumes', {
       fix: 'use sudo',
     })
-  const own = [process.execPath, ...process.execArgv, process.argv[1] ?? '']
-  const given = Object.entries({ daemon: paths.socket, name, resume: continuity, bytes: sizeBytes })
-  const words = [...own, ...relayWords(files), ...given.map(([key, value]) => `--${key}=${value}`)]
+  const folders = ['--data-dir', paths.dataFolder, '--config-dir', paths.configFolder]
+  const successor = installed && [...installed, 'volume', 'relay-program', ...folders]
+  const relay = { ...files, daemon: paths.socket, name, resume: continuity, bytes: sizeBytes }
+  const words = [...ownWords(), ...relayArguments({ ...relay, successor })]
   await leaveRunning(words, { ...files, signal, isReady: () => existsSync(files.socket) })
 }
 
