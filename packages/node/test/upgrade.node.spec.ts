@@ -58,7 +58,7 @@ async function start(name: string, release?: Release, passedTry?: string): Promi
   const peers = [...daemons.values()].flatMap(({ status }) => status.listening)
   daemons.set(
     name,
-    await place.start(name, { peers, nodeName: name, vms: false }, { releases }, version),
+    await place.start(name, { peers, nodeName: name, vms: false }, { releases, version }),
   )
   await releases.confirm()
 
