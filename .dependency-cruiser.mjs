@@ -101,7 +101,7 @@ export default {
     rule(
       'library-without-node',
       'A library works without its optional peers: only src/component/ knows of a node.',
-      { path: '^packages/(?!(?:component|vms|drills|node)/)[^/]+/src/(?!component/)' },
+      { path: '^packages/(?!(?:component|vms|drills|management|node)/)[^/]+/src/(?!component/)' },
       { path: ['^packages/component/', '^packages/[^/]+/src/component/'] },
     ),
     rule(

@@ -659,9 +659,6 @@ importers:
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
-      fast-check:
-        specifier: 4.10.2
-        version: 4.10.2
 
   packages/nbd:
     dependencies:

@@ -10,7 +10,7 @@ import type { VmManager, VmManagerDeps } from '../vm-manager.ts'
 import type { HostReport, RenewalRpc } from './peer-rpc.ts'
 
 /** How often a move may fail before the guest stays where it is. */
-export const MOVES_MAX = 3
+const MOVES_MAX = 3
 /** The most machines that are asked whether they are about to host VMs. */
 const ASKED_MAX = 16
 
