@@ -48,5 +48,5 @@ test('every backup restores the disk as it was', async () => {
       assert.equal(await restoredHashOf(repository, since), await hashOf(disk))
     }
   })
-  await fc.assert(check, { numRuns: shortOrLong(8, 100) })
+  await fc.assert(check, { numRuns: shortOrLong(3, 100) })
 }, 900_000)

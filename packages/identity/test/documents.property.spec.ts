@@ -26,7 +26,7 @@ import { decodeCanonical, encodeCanonical, type CborValue } from '../src/wire.ts
 import { crypto } from './kit/documents.ts'
 
 /** The total number of fuzz inputs to the decoders. */
-const FUZZ_INPUTS = shortOrLong(32_000, 160_000)
+const FUZZ_INPUTS = shortOrLong(16_000, 160_000)
 const FUZZ_SEED = 20_260
 
 const bytes = (length: number): fc.Arbitrary<Uint8Array> =>

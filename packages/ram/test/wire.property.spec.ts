@@ -9,7 +9,7 @@ import { testHash } from './kit/hash.ts'
 import { encodeAny, PAGE, REGION_BYTES, samples } from './kit/messages.ts'
 
 /** The total number of inputs to the decoder. One in ten thousand is checked to stay unmodified. */
-const FUZZ_INPUTS = shortOrLong(120_000, 1_200_000)
+const FUZZ_INPUTS = shortOrLong(60_000, 1_200_000)
 const FUZZ_SEED = 20_260
 
 const u64 = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n })

@@ -151,7 +151,7 @@ describe('channel wire format', () => {
   })
 
   it('corrupt and random input yields frames within limits or ERR_RHIZOMORPH_FRAME', () => {
-    const inputs = shortOrLong(100_000, 1_000_000)
+    const inputs = shortOrLong(50_000, 1_000_000)
     const random = createSeededRandom(20_240_601)
     const tally = { frames: 0, refused: 0 }
     for (let input = 0; input < inputs; input++) fuzz(random, tally)

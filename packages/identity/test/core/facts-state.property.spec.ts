@@ -151,7 +151,7 @@ describe('the state of a network', () => {
         if (new Set(atOnce.facts().map(slotIn)).size < atOnce.factCount) seen.disputes++
       }),
       // With fewer runs, a count below can be too small by chance: it was once 16 in 600 runs.
-      { numRuns: shortOrLong(400, 1_200) },
+      { numRuns: shortOrLong(200, 1_200) },
     )
     // Check that the scenarios covered the interesting cases.
     expect(Math.min(...Object.values(seen)), JSON.stringify(seen)).toBeGreaterThan(

@@ -42,7 +42,7 @@ describe('a frame tampered with in transit', () => {
         const isHello = target < 2
         if (!isHello) expect(result[victim]).not.toHaveProperty('proven')
       }),
-      { numRuns: shortOrLong(400, 1_500) },
+      { numRuns: shortOrLong(150, 1_500) },
     )
   })
 

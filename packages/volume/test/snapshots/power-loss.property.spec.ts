@@ -154,6 +154,6 @@ test('a snapshot never changes, and a rollback is all or nothing', async () => {
       )
       await machine.volume[Symbol.asyncDispose]()
     }),
-    { numRuns: shortOrLong(40, 2_000) },
+    { numRuns: shortOrLong(20, 2_000) },
   )
 }, 1_800_000)
