@@ -4,6 +4,9 @@ import assert from 'node:assert/strict'
 /** True in `npm run test:long`. The programs that a test starts inherit the setting. */
 export const IS_LONG_FORM: boolean = process.env['MYCELIUM_LONG_TESTS'] === '1'
 
+/** A suffix for the name of a test that the short form skips. It is empty in the long form. */
+export const ONLY_LONG: string = IS_LONG_FORM ? '' : ' (not tried: only in the long form)'
+
 /** Returns the value for the form that runs, such as a number of seeds or a list of faults. */
 export function shortOrLong<Value>(short: Value, long: Value): Value {
   return IS_LONG_FORM ? long : short

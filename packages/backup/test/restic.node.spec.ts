@@ -19,7 +19,7 @@ import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { openFileStore, type PlaceLogin } from '@mycelium/places'
-import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { IS_LONG_FORM, ONLY_LONG, shortOrLong } from '@mycelium/test-support/long-form'
 import * as real from '@mycelium/test-support/place-servers'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
@@ -153,7 +153,12 @@ for (const [version, program, noRestic] of [
       ['on Apache', onApache, noWebDav],
       ['on MinIO', onMinio, noConda],
     ] as const) {
-      it.skipIf(lack)(`checks, prunes and reads backups ${where}${lack}`, async () => {
+      // The short form runs each of the next two tests on one kind of target.
+      const unless = (short: typeof start): string =>
+        lack || (start === short || real.PROGRAMS !== '' ? '' : ONLY_LONG)
+      const [noReads, noAbort] = [unless(inFolder), unless(onApache)]
+
+      it.skipIf(noReads)(`checks, prunes and reads backups ${where}${noReads}`, async () => {
         const site = await start()
         const restic = resticAt(program, site)
         await using repository = await createRepository(site.url, { passphrase, login: site.login })
@@ -171,7 +176,7 @@ for (const [version, program, noRestic] of [
         expect(await restoredHashOf(repository, second.id)).toBe(await hashOf(disk))
       })
 
-      it.skipIf(lack)(`is run to prune, and ends cleanly on abort ${where}${lack}`, async () => {
+      it.skipIf(noAbort)(`prunes, and ends cleanly on abort ${where}${noAbort}`, async () => {
         const site = await start()
         const init = { passphrase, login: site.login }
         await using repository = await createRepository(site.url, init)
@@ -216,7 +221,7 @@ for (const [version, program, noRestic] of [
         await repository.save('step-0', await sampleDisk(0))
         let step = 1
         for (; await killAt(site, step); step++) {
-          if (!IS_LONG_FORM && step % 4 !== 3) continue
+          if (!IS_LONG_FORM && step !== 3) continue
           await restic('unlock')
           await restic('check')
           await restic('prune')
@@ -236,8 +241,9 @@ for (const [version, program, noRestic] of [
       })
     }
 
-    it.each([
+    const harms = [
       ['a flipped bit', 'data/*/*', (path: string) => flipBit(path), 0.6],
+      ['a changed index file', 'index/*', (path: string) => flipBit(path), 0.1],
       [
         'a truncated pack',
         'data/*/*',
@@ -245,8 +251,8 @@ for (const [version, program, noRestic] of [
         0.1,
       ],
       ['a lost pack', 'data/*/*', (path: string) => rmSync(path), 1.2],
-      ['a changed index file', 'index/*', (path: string) => flipBit(path), 0.1],
-    ])(
+    ] as const
+    it.each(harms.slice(0, shortOrLong(2, harms.length)))(
       'helps to repair %s, and the next backup heals the older one',
       async (_, pattern, harm, sentMax) => {
         const { folder, repository, files } = await newRepository()

@@ -10,7 +10,8 @@ const NEVER_MS = 600_000
 async function setUp() {
   const clock = new ElasticClock()
   const init = { heartbeatMs: NEVER_MS, pingTimeoutMs: 60_000 }
-  const all = await Promise.all([newFabric(init, clock), newFabric(init), newFabric(init)])
+  // Both ends of the idle link share the clock, or one would take it for lost and dial again.
+  const all = await Promise.all([newFabric(init, clock), newFabric(init), newFabric(init, clock)])
   const [node, kept, other] = all
   onTestFinished(async () => void (await Promise.all(all.map((one) => one.stop()))))
   const transport = node.transport('test')
@@ -36,7 +37,8 @@ it('a request opens a link, which closes when it is idle, unlike one that is kep
   expect([...(await ask())]).toEqual([7])
   expect(onDemand()).toEqual([])
   // A heartbeat in flight would time out when the clock leaps.
-  const isMeasured = () => node.peers.every(({ roundTripMs }) => roundTripMs !== undefined)
+  const isMeasured = () =>
+    [...node.peers, ...other.peers].every(({ roundTripMs }) => roundTripMs !== undefined)
   await vi.waitUntil(isMeasured, { timeout: 60_000 })
   clock.elapse(IDLE_LINK_MS)
   await vi.waitUntil(
@@ -44,7 +46,7 @@ it('a request opens a link, which closes when it is idle, unlike one that is kep
       clock.elapse(IDLE_POLL_INTERVAL_MS)
       return !isUp(node, other.nodeId)
     },
-    { timeout: 60_000, interval: 1_000 },
+    { timeout: 60_000, interval: 200 },
   )
   expect(onDemand()).toEqual([other.nodeId])
   expect(isUp(node, kept.nodeId)).toBe(true)

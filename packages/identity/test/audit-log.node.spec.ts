@@ -16,6 +16,7 @@ import {
 import { join } from 'node:path'
 import type { Logger } from '@mycelium/interface'
 import { createVirtualClock } from '@mycelium/simulator'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { afterEach, beforeEach, describe, test, vi } from 'vitest'
 import { createAuditLog } from '../src/audit-log.ts'
 import type { AuditLog, AuditLogDeps } from '../src/audit-log.ts'
@@ -187,7 +188,7 @@ describe('an audit log in a directory', () => {
 
 describe('after kill -9', () => {
   test('all flushed entries survive, and the hash chain continues and verifies', async () => {
-    for (let round = 0; round < 6; round++) {
+    for (let round = 0; round < shortOrLong(2, 6); round++) {
       const run = await runUntilKilled('audit-writer.ts', [folder], 20 + 31 * round)
       assert.equal(run.complaint, '')
       const acknowledged = Number(run.lines.at(-1))
@@ -224,7 +225,7 @@ describe('after kill -9', () => {
     cpSync(folder, state, { recursive: true })
     await log.stop()
     const whole = readFileSync(join(state, name))
-    for (let length = size; length < whole.length; length += 3) {
+    for (let length = size; length < whole.length; length += shortOrLong(11, 3)) {
       rmSync(folder, { recursive: true })
       cpSync(state, folder, { recursive: true })
       chmodSync(folder, 0o700)

@@ -1,14 +1,13 @@
 /** Tests snapshots and backups with guests and on real daemons. Volumes have their own test. */
 import type { BackupReport } from '@mycelium/drills/testing'
 import { prepareComposeGuest, prepareContainerArchive } from '@mycelium/images'
-import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { describe, it } from 'vitest'
 import { NOT_CONTAINED, runContained } from './contained-kit.ts'
 import { runDrill } from './drill-kit.ts'
 import { NO_MKFS } from './shell-disk.ts'
 
 const NOT_TRIED = NOT_CONTAINED || NO_MKFS
-const ONLY_LONG = IS_LONG_FORM ? '' : ' (not tried: only in the long form)'
 
 describe.skipIf(NOT_TRIED)(`snapshots and backups${NOT_TRIED}`, { timeout: 3_600_000 }, () => {
   // This drill mostly waits for the leases of the restored state.

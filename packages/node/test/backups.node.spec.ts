@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { BackupOverview } from '@mycelium/backup/component'
 import { EXIT_CONFLICT, EXIT_FAILED, EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
 import { createBoottimeClock } from '@mycelium/ram'
-import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { IS_LONG_FORM, ONLY_LONG } from '@mycelium/test-support/long-form'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
@@ -14,7 +14,6 @@ import { Machine, PATIENCE, qemuIo, TEST_MS_MAX } from './volumes-kit.ts'
 const RELEASED = join(import.meta.dirname, '../../../released/backups-1/network.tar.gz')
 const DAY_MS = 86_400_000
 const NO_RESTIC = spawnSync('restic', ['version']).status === 0 ? '' : ' (not tried: no restic)'
-const ONLY_LONG = IS_LONG_FORM ? '' : ' (not tried: only in the long form)'
 
 let place: Place
 let a: Machine

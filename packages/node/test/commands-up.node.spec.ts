@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { text } from 'node:stream/consumers'
 import { ask, type NodeStatus, PARENT_POLL_MS } from '@mycelium/component'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
@@ -131,19 +132,23 @@ describe('up', () => {
     await must('init', '--name', 'garden', ...at())
   })
 
-  it.each(['SIGTERM', 'SIGINT'] as const)('shuts down cleanly on %s', async (signal) => {
-    const child = up()
-    const stderr = text(child.stderr!)
-    await statusOf(...at())
-    expect(await ended(child, signal)).toEqual([0, null])
-    expect(existsSync(place.path('node/mycelium.sock'))).toBe(false)
-    const events = (await stderr)
-      .trim()
-      .split('\n')
-      .map((line) => (JSON.parse(line) as { readonly event: string }).event)
-    expect(events).toContain('node started')
-    expect(events).toContain('node stops')
-  })
+  // The other tests end their daemons with SIGTERM.
+  it.each(shortOrLong<NodeJS.Signals[]>(['SIGINT'], ['SIGTERM', 'SIGINT']))(
+    'shuts down cleanly on %s',
+    async (signal) => {
+      const child = up()
+      const stderr = text(child.stderr!)
+      await statusOf(...at())
+      expect(await ended(child, signal)).toEqual([0, null])
+      expect(existsSync(place.path('node/mycelium.sock'))).toBe(false)
+      const events = (await stderr)
+        .trim()
+        .split('\n')
+        .map((line) => (JSON.parse(line) as { readonly event: string }).event)
+      expect(events).toContain('node started')
+      expect(events).toContain('node stops')
+    },
+  )
 
   it('restarts with the same identity after SIGKILL', async () => {
     const first = up()

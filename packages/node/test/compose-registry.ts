@@ -6,7 +6,6 @@ import { promisify } from 'node:util'
 import { startLocalRegistry } from '@mycelium/compose/testing'
 import { type House, SHOP } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
-import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { pushArchive } from './push-archive.ts'
 
 const PAGE = /^200 nginx\S* "Welcome to nginx!\\n"\n$/
@@ -49,7 +48,6 @@ export async function runFirstContainer(
   const run = ['run', '--name', SHOP, '--replace', '-p', `${port}:80`]
   console.log(await one.type([...run, `${secure.host}/nginx`]))
   await waitForPage()
-  if (!IS_LONG_FORM) return
 
   // Only a real guest shows that its engine takes new settings while it runs.
   const plain = await startLocalRegistry(inLan)

@@ -2,17 +2,18 @@
 import { localRegistryLack } from '@mycelium/compose/testing'
 import { prepareShop } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { it } from 'vitest'
 import { NO_PASST, NOT_CONTAINED, runContained } from './contained-kit.ts'
 
 const NOT_TRIED = NOT_CONTAINED || localRegistryLack() || NO_PASST
 
 it.skipIf(NOT_TRIED)(
-  `a project survives a power failure and updates, and pulls the README's container${NOT_TRIED}`,
+  `a project survives a power failure and updates${NOT_TRIED}`,
   { timeout: 1_200_000 },
   async ({ signal }) => {
     await prepareShop({ signal, onProgress: () => {} })
-    await prepareContainerArchive('nginx', { signal })
+    if (IS_LONG_FORM) await prepareContainerArchive('nginx', { signal })
     console.log(await runContained('compose', signal))
   },
 )

@@ -1,4 +1,5 @@
 /** Checks that the demo leaves nothing behind when it is interrupted. */
+import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { describe, expect, it } from 'vitest'
 import { endCommand, NOTHING_LEFT, type Seen, waysOf } from './ended-command.ts'
 
@@ -19,7 +20,7 @@ function isProtected({ family, output }: Seen, isInTerminal: boolean): boolean {
 const TIMEOUT_MS = 300_000
 
 describe('npm run demo leaves nothing behind after', { timeout: TIMEOUT_MS }, () => {
-  it.each(waysOf('demo'))('%s', async (_, way) => {
+  it.skipIf(ONLY_LONG).each(waysOf('demo'))(`%s${ONLY_LONG}`, async (_, way) => {
     const args = ['run', '--silent', 'demo', '--', '--seconds', '600']
     const isUnderWay = (seen: Seen): boolean => isProtected(seen, way.isInTerminal)
     expect(await endCommand(way, args, isUnderWay)).toEqual(NOTHING_LEFT)

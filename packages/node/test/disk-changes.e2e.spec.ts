@@ -1,10 +1,10 @@
 /** Runs programs/disk-changes.ts, which boots a Compose guest a dozen times. */
 import { prepareComposeGuest, prepareContainerArchive } from '@mycelium/images'
-import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { it } from 'vitest'
 import { NOT_CONTAINED, runContained } from './contained-kit.ts'
 
-const NOT_TRIED = NOT_CONTAINED || (IS_LONG_FORM ? '' : ' (not tried: only in the long form)')
+const NOT_TRIED = NOT_CONTAINED || ONLY_LONG
 
 it
   .skipIf(NOT_TRIED)

@@ -1,11 +1,11 @@
 /** Runs programs/drain.ts, which drains machines under real guests. */
 import { prepareShop } from '@mycelium/drills/testing'
-import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { makeImage } from '@mycelium/vms'
 import { it } from 'vitest'
 import { NOT_CONTAINED, runContained } from './contained-kit.ts'
 
-const NOT_TRIED = NOT_CONTAINED || (IS_LONG_FORM ? '' : ' (not tried: only in the long form)')
+const NOT_TRIED = NOT_CONTAINED || ONLY_LONG
 
 it.skipIf(NOT_TRIED).for(['two', 'three'])(
   `a client keeps its connection while one of %s machines is drained and off${NOT_TRIED}`,

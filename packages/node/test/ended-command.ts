@@ -8,7 +8,7 @@ import { chmodSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import {
   familyOf,
   foreignNamespaces,
@@ -69,15 +69,17 @@ export const ways: Readonly<Record<string, Way>> = Object.fromEntries(
 )
 
 /** The ways that are tested on the demo, which has its own containers and is slower to start. */
-const WAYS_OF_DEMO = shortOrLong(['Ctrl-C'], ['Ctrl-C', 'SIGKILL to npm'])
+const WAYS_OF_DEMO = ['Ctrl-C', 'SIGKILL to npm']
 
 /**
  * Returns the ways to test on a command. The two commands share their shutdown code, so each way is
- * tested on only one.
+ * tested on only one. The short form skips the demo, and tests all its ways on the drill.
  */
 export function waysOf(command: 'demo' | 'drill'): [string, Way][] {
-  return Object.entries(ways).filter(
-    ([name]) => WAYS_OF_DEMO.includes(name) === (command === 'demo'),
+  return Object.entries(ways).filter(([name]) =>
+    command === 'demo'
+      ? WAYS_OF_DEMO.includes(name)
+      : !IS_LONG_FORM || !WAYS_OF_DEMO.includes(name),
   )
 }
 

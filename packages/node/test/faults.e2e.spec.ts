@@ -5,6 +5,7 @@ import { connect } from 'node:net'
 import { GuestLife, type HostProcess } from '@mycelium/drills/testing'
 import { connectQmp } from '@mycelium/endophyte'
 import { createBoottimeClock } from '@mycelium/ram'
+import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import {
   damageMemory,
@@ -26,7 +27,7 @@ describe('the guest, on its own,', () => {
     expect(backup.takeover).toBeUndefined()
   })
 
-  it('restarts during replication: it stays protected, and survives a kill', async () => {
+  it.skipIf(ONLY_LONG)(`restarts, stays protected, and survives a kill${ONLY_LONG}`, async () => {
     const kit = await makeFaultKit({ load: { exit: { how: 'reboot', atTick: 200 } } })
     const { active, backup } = await kit.protectedPair()
     await active.until(() => active.status.includes('the guest restarted'), kit.signal)
@@ -136,7 +137,7 @@ async function expectKillAtDeadline(kit: FaultKit, active: HostProcess): Promise
 }
 
 describe('the lease server', () => {
-  it('is killed and restarted: the guest keeps running, and no fencing epoch repeats', async () => {
+  it.skipIf(ONLY_LONG)(`is restarted, and the guest keeps running${ONLY_LONG}`, async () => {
     const kit = await makeFaultKit({ changes: { ttlMs: 5_000 } })
     const { active, backup } = await kit.protectedPair()
     const { leaseServer } = kit.cluster
@@ -205,7 +206,7 @@ function isRunning(pid: number): boolean {
 }
 
 describe('an external client', () => {
-  it('pauses the guest through QMP: it stays paused until that client resumes it', async () => {
+  it.skipIf(ONLY_LONG)(`pauses and resumes the guest through QMP${ONLY_LONG}`, async () => {
     const kit = await makeFaultKit()
     const monitor = `mycelium-test-${randomUUID()}`
     const active = kit.cluster.startHost('active', {

@@ -1,6 +1,6 @@
 /** Runs the end-to-end tests of a Kubernetes cluster, which are in programs/. */
 import { makeImage } from '@mycelium/vms'
-import { IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
+import { ONLY_LONG, shortOrLong } from '@mycelium/test-support/long-form'
 import { it } from 'vitest'
 import { NO_STOCK_PROGRAMS } from '@mycelium/test-support/stock-programs'
 import { missingTools } from '@mycelium/test-support/system'
@@ -24,10 +24,10 @@ it.skipIf(NOT_TRIED)(
   },
 )
 
-const ONLY_LONG = NOT_TRIED || (IS_LONG_FORM ? '' : ' (not tried: only in the long form)')
+const NO_RECOVERY = NOT_TRIED || ONLY_LONG
 
-it.skipIf(ONLY_LONG)(
-  `Kubernetes gets its objects and volumes back after all machines are lost${ONLY_LONG}`,
+it.skipIf(NO_RECOVERY)(
+  `Kubernetes gets its objects and volumes back after all machines are lost${NO_RECOVERY}`,
   { timeout: 1_500_000 },
   async ({ signal }) => console.log(await runContained('kubernetes-recovery', signal)),
 )

@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers'
 import type { DemoReport } from '@mycelium/drills/testing'
 import { probeQemu, probeTiers } from '@mycelium/endophyte'
 import { parseGuestTick, prepareGuestImage } from '@mycelium/images'
-import { shortOrLong } from '@mycelium/test-support/long-form'
+import { ONLY_LONG, shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { familyOf, survivors, watchSharedMemory, withEnvironment } from './process-family.ts'
@@ -199,7 +199,7 @@ describe('mycelium drill memory -o json', () => {
     expect(readdirSync(run.folder)).toEqual([])
   })
 
-  it('survives a kill with four CPUs that all write', async () => {
+  it.skipIf(ONLY_LONG)(`survives a kill with four CPUs that all write${ONLY_LONG}`, async () => {
     const log = temporaryFile('log')
     const run = demo(...SMALL, '--memory', '128', '--cpus', '4', '--kills', '1', '--log', log)
     expect(await run.end(), run.progress.join('\n')).toBe(0)

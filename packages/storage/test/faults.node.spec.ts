@@ -18,8 +18,13 @@ describe.skipIf(why !== undefined)(
   { timeout: 400_000 },
   () => {
     test('fio, ext4 and SQLite lose nothing', async () => {
-      const more = shortOrLong([], ['owner-flipped', 'resync-all-rebooted', 'snapshot-dropped'])
-      const faults = ['copies-rebooted-unflushed', 'snapshot-all-rebooted', ...more]
+      const more = [
+        'snapshot-all-rebooted',
+        'owner-flipped',
+        'resync-all-rebooted',
+        'snapshot-dropped',
+      ]
+      const faults = ['copies-rebooted-unflushed', ...shortOrLong([], more)]
       const lines = await tried({ faults, cutsMax: shortOrLong(1, 2) })
       expect(lines.match(/^ok /gm), lines).toHaveLength(faults.length + WORKLOADS.length)
     })

@@ -4,9 +4,9 @@
  * Tests the whole lifecycle of one project on two machines, since each guest takes a minute to
  * boot. It prints its steps, and fails if a guarantee is violated.
  *
- * The short form saves emulated work: its guest has one CPU and few health checks, and the steps
- * after the failovers run without a standby. The long form also cuts the standby off, runs the test
- * cases for Compose's keys in the guest, and `drill failover`, which tutorial.ts runs too.
+ * The short form saves emulated work: its guest has one CPU and few health checks. The long form
+ * also cuts the standby off, and runs the test cases for Compose's keys in the guest. It adds
+ * `drill failover` and a container from a registry as well, which tutorial.ts covers in CI.
  */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
@@ -105,14 +105,16 @@ if (IS_LONG_FORM) {
     await mycelium(other, 'drill', 'failover', SHOP),
     /ok: a client waited .*, its connection survived.*\nResponding as before: http:.*redis:/,
   )
-} else await house.deployShop(one, 2, ['--standbys', '0'])
+}
 await mycelium(one, 'stop', SHOP, 'web')
 assert.deepEqual(await conditions(), { db: 'healthy', web: 'stopped' })
 
-if (IS_LONG_FORM) await runKeyCases()
-note("the README's first container replaces the services")
-await runFirstContainer(house, address, folder)
-assert.equal(knock(house.laptop.prefix, address, 80), 'ECONNREFUSED')
+if (IS_LONG_FORM) {
+  await runKeyCases()
+  note("the README's first container replaces the services")
+  await runFirstContainer(house, address, folder)
+  assert.equal(knock(house.laptop.prefix, address, 80), 'ECONNREFUSED')
+}
 
 await assert.rejects(mycelium(one, 'rm', SHOP), /with 4: .*--volumes/)
 await mycelium(other, 'rm', SHOP, '--volumes')
