@@ -29,7 +29,8 @@ const SEARCH_TIMEOUT_MS = 600_000
 /** This file takes as long as all others of its project together. */
 const FIRST = /compose[.]e2e/
 /** These files start early, so that a project does not end with one of them running alone. */
-const LONG = /(?:[.]sim|[.]e2e|\/(?:faults|processes|disk|network|commands-\w+)[.]node)[.]spec/
+const LONG =
+  /(?:[.]sim|[.]e2e|\/(?:backups|disk|faults|network|processes|restic|commands-\w+)[.]node)[.]spec/
 /** These files have short leases, and must not run beside the demo among CI's first checks. */
 const LAST = /(?:faults|memory-drill)[.]e2e/
 
@@ -99,7 +100,7 @@ export default defineConfig({
       project('long-searches', search, LONG_SEARCHES),
       project('smoke', system({ maxWorkers: 2, groupOrder: 1 }), SMOKE),
       project('busy-system', system({ maxWorkers: 2, groupOrder: 2 }), BUSY_SYSTEM, [SMOKE]),
-      project('system', system({ maxWorkers: 2, groupOrder: 3 }), [SYSTEM], [SMOKE, BUSY_SYSTEM]),
+      project('system', system({ maxWorkers: 3, groupOrder: 3 }), [SYSTEM], [SMOKE, BUSY_SYSTEM]),
       project('commands', system({ maxWorkers: 1, groupOrder: 4 }), EXCLUSIVE_COMMANDS),
       project(
         'light-commands',

@@ -77,14 +77,21 @@ export const LONG_SEARCHES: readonly string[] = listed(
   'storage/test/storage.sim',
 )
 
-/** The system tests that keep a core busy, most of them with an emulated guest. */
+/**
+ * The system tests that keep a core busy, most of them with an emulated guest, and those with short
+ * leases or timeouts. Two of these run at once, and three of the others.
+ */
 export const BUSY_SYSTEM: readonly string[] = listed(
   '{endophyte,images,ram}/test/**/*.node',
   'compose/test/engine/*.node',
-  'node/test/silent-guest.node',
+  'fabric/test/{peer-clocks,processes}.node',
+  'kubernetes/test/component/supervisor.node',
+  'lease/test/*.node',
+  'node/test/{leave,maintenance,silent-guest,volumes,volumes-released}.node',
   'rhizomorph/test/links.node',
   'storage/test/faults.node',
   'storage/test/processes.node',
+  'vms/test/component/handlers/stop.node',
 )
 
 /** The e2e tests that keep two cores busy, have leases of a second, or measure memory. */
@@ -128,9 +135,10 @@ export const UNMEASURED_DAEMONS: readonly string[] = listed(
  */
 export const UNMEASURED_CHILDREN: readonly string[] = listed(
   '{disk,endophyte,identity,places,ram,rhizomorph,volume}/test/**/*',
+  'backup/test/restic.node',
   'compose/test/engine/*.node',
   'fabric/test/processes.node',
-  'node/test/{daemon-clock,foreign-component,links,refusing-disk}.node',
+  'node/test/{commands-secrets,daemon-clock,foreign-component,links,refusing-disk}.node',
   'storage/test/{faults,processes}.node',
 )
 
