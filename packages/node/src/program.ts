@@ -81,6 +81,12 @@ export function thirdPartyConfigOptions(
   return configDir === undefined ? {} : { configDir }
 }
 
+/** Returns the full name of the built-in command that the arguments name, such as `vm create`. */
+export function commandIn(args: readonly string[]): string {
+  const program = createProgram(process, () => async () => {})
+  return ordered(args, program).command
+}
+
 /**
  * Runs the command that `args` name. Options may appear anywhere.
  *

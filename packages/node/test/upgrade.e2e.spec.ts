@@ -31,7 +31,7 @@ const installed = (...args: string[]) =>
 
 async function start(): Promise<void> {
   const flags = ['--listen', '/ip4/127.0.0.1/tcp/0', '--no-vms', '--node-name', 'ash']
-  daemon = spawn(process.execPath, [BUNDLE, 'up', ...flags, ...at()], {
+  daemon = spawn(process.execPath, [BUNDLE, ...at(), 'up', ...flags], {
     stdio: ['ignore', 'ignore', 'pipe'],
     env: environment(),
   })

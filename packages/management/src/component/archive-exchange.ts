@@ -122,7 +122,9 @@ export class ArchiveExchange {
       .filter(({ node }) => isReachable(this.#deps, node))
       .map(({ node }) => ({ node, rank: random.bytes(1)[0] ?? 0 }))
       .sort((one, other) => one.rank - other.rank)
-    let failure: unknown = new NotReadyError('no reachable member has it')
+    let failure: unknown = new NotReadyError('no reachable member has it', {
+      fix: 'give its file to a full node again',
+    })
     for (const { node } of holders) {
       try {
         return await this.#fetchFrom(node, id, options)

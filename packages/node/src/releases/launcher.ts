@@ -3,6 +3,7 @@ import type { Paths } from '@mycelium/component'
 import { pathsOf } from '@mycelium/component/cli'
 import { compareVersions } from '@mycelium/component/core'
 import { lastValueOf } from '../core/option-order.ts'
+import { commandIn } from '../program.ts'
 import { version } from '../version.ts'
 import { readReleaseLedger } from './ledger.ts'
 import { IS_LAUNCHED, replaceProcess } from './programs.ts'
@@ -16,8 +17,8 @@ export async function launch(args: readonly string[]): Promise<void> {
   const release = paths && readReleaseLedger(paths).good
   if (!paths || !release || compareVersions(release.version, version()) <= 0) return
   const { verifiedProgram } = await import('./verified-program.ts')
-  // The options of `up` come after it in every unit. With --systemd it installs, and runs nothing.
-  const isDaemon = args[0] === 'up' && !args.includes('--systemd')
+  // With --systemd, `up` installs the unit and runs no daemon itself.
+  const isDaemon = commandIn(args) === 'up' && !args.includes('--systemd')
   const program = await verifiedProgram(paths, release, { isDaemon }).catch((error: unknown) => {
     const why = error instanceof Error ? error.message : String(error)
     process.stderr.write(`warning: ${version()} runs instead of ${release.version}: ${why}\n`)
