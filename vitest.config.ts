@@ -26,7 +26,7 @@ const UNIT_TEST_TIMEOUT_MS = 60_000
 /** The time limit of a search: a minute of CPU time, at a low priority on a busy machine. */
 const SEARCH_TIMEOUT_MS = 600_000
 
-/** This file takes as long as all others of its project together. */
+/** This file takes the longest in its project. */
 const FIRST = /compose[.]e2e/
 /** These files start early, so that a project does not end with one of them running alone. */
 const LONG =

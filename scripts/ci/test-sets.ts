@@ -138,7 +138,7 @@ export const UNMEASURED_CHILDREN: readonly string[] = listed(
   'backup/test/restic.node',
   'compose/test/engine/*.node',
   'fabric/test/processes.node',
-  'node/test/{commands-secrets,daemon-clock,foreign-component,links,refusing-disk}.node',
+  'node/test/{daemon-clock,foreign-component,links,refusing-disk}.node',
   'storage/test/{faults,processes}.node',
 )
 

@@ -73,14 +73,11 @@ const WAYS_OF_DEMO = ['Ctrl-C', 'SIGKILL to npm']
 
 /**
  * Returns the ways to test on a command. The two commands share their shutdown code, so each way is
- * tested on only one. The short form skips the demo, and tests all its ways on the drill.
+ * tested on only one. The short form skips the demo, and tests its ways on the drill instead.
  */
 export function waysOf(command: 'demo' | 'drill'): [string, Way][] {
-  return Object.entries(ways).filter(([name]) =>
-    command === 'demo'
-      ? WAYS_OF_DEMO.includes(name)
-      : !IS_LONG_FORM || !WAYS_OF_DEMO.includes(name),
-  )
+  const isLikeDemo = command === 'demo' || !IS_LONG_FORM
+  return Object.entries(ways).filter(([name]) => WAYS_OF_DEMO.includes(name) === isLikeDemo)
 }
 
 /** What a command left behind, one line each. */

@@ -2,12 +2,13 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { expect, it } from 'vitest'
 
-const isRoot = process.geteuid?.() === 0
+const why = process.geteuid?.() === 0 ? ONLY_LONG : ' (needs root)'
 
-it.skipIf(!isRoot)(
-  `the etcd API is linearizable under leader partitions and kills${isRoot ? '' : ' (needs root)'}`,
+it.skipIf(why)(
+  `the etcd API is linearizable under leader partitions and kills${why}`,
   { timeout: 300_000 },
   async () => {
     const program = join(import.meta.dirname, 'programs/etcd-faults.ts')
