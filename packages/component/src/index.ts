@@ -101,6 +101,17 @@ export {
 export type { EventFields, EventWords } from './core/event-words.ts'
 export type { Metric } from './core/metric.ts'
 export type { NodeNames } from './core/node-names.ts'
+export type { NodeLabels } from './core/placement-rules.ts'
+export type {
+  Forecast,
+  Move,
+  MovePlan,
+  Mover,
+  Placer,
+  PlannedMove,
+  Shortfall,
+} from './core/placer.ts'
+export type { TryLedger, TryOutcome } from './core/tries.ts'
 export {
   AlreadyRunningError,
   codeOf,
