@@ -51,6 +51,11 @@ export interface Component<
    */
   readonly isJudge?: boolean
   /**
+   * Whether the node asks it for commands that no component declares, while it has `records`.
+   * @default false
+   */
+  readonly isSupplier?: boolean
+  /**
    * Returns whether its settings, or files of an earlier daemon, require it when the node starts.
    */
   isWantedAtStart?(config: ConfigOf<Shape>, paths: Paths): boolean | Promise<boolean>

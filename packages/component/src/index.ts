@@ -157,6 +157,13 @@ export {
 } from './paths.ts'
 export { PortError } from './port-error.ts'
 export { ReconcileLoop, type ReconcileLoopDeps, type ReconcileLoopInit } from './reconcile-loop.ts'
+export type {
+  CommandOutline,
+  ComponentLoader,
+  ComponentOutline,
+  LoadedComponent,
+  Supplier,
+} from './component-loader.ts'
 export type { Release, ReleaseLedger, Releases, ReleaseTry, TrustedKeys } from './releases.ts'
 export { firstOf, NEEDS_FULL_NODE, type RemedyOf, withRemedy } from './remedy.ts'
 export type {

@@ -10,6 +10,7 @@ import type {
   NodeId,
   Random,
 } from '@mycelium/interface'
+import type { ComponentLoader } from './component-loader.ts'
 import type { NodeLabels } from './core/placement-rules.ts'
 import type { Placer } from './core/placer.ts'
 import type { DrainHooks, DrainState } from './departure.ts'
@@ -62,6 +63,8 @@ export interface NodeContext extends OfflineContext {
   readonly releases?: Releases
   /** Runs a command of this node as if it came over the socket, with validation and auditing. */
   readonly call: (name: string, input: object, options: AbortOptions) => Promise<unknown>
+  /** Adds components to the daemon, for the component that declares `isSupplier`. */
+  readonly loader?: ComponentLoader
   /** Which nodes may get work and data, and what the network has decided. */
   readonly trust: Trust
   /** The multiaddrs that the node is configured to listen on. */

@@ -1,5 +1,6 @@
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandSpecs, Handlers } from './command-spec.ts'
+import type { Supplier } from './component-loader.ts'
 import type { Metric } from './core/metric.ts'
 import type { NodeNames } from './core/node-names.ts'
 import type { NodeLabels } from './core/placement-rules.ts'
@@ -85,6 +86,8 @@ export interface RunningComponent<Specs extends CommandSpecs = CommandSpecs>
   readonly discovery?: Discovery
   /** Set only by the component that declares `isJudge`. */
   readonly judge?: Judge
+  /** Set only by the component that declares `isSupplier`. */
+  readonly supplier?: Supplier
   /** Set only by the component that promotes and demotes light nodes. */
   readonly promotions?: Promotions
   /** Set only by the component that drains machines. */

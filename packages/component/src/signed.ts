@@ -13,3 +13,4 @@ export {
   type ArchiveHead,
   type Manifest,
 } from './signed/manifest.ts'
+export { inScratch, readKey, writeArchive } from './signed/packing.ts'

@@ -30,7 +30,7 @@ import { BUILT_IN } from './composition.ts'
 import { typedForm } from './core/typed-form.ts'
 import { exitCodeOf, oneLine } from './failures.ts'
 import { namedLines } from './named-lines.ts'
-import { createProgram, thirdPartyConfigOptions, parse } from './program.ts'
+import { createProgram, thirdPartyConfigOptions, parse, unknownCommandIn } from './program.ts'
 import { compositionOf } from './read-config.ts'
 import { withoutTokens } from './redact.ts'
 import { ownLaunch } from './releases/programs.ts'
@@ -100,6 +100,12 @@ export async function run(
     const foreign = thirdPartyConfigOptions(program, args)
     if (foreign !== undefined) composition = await compositionOf(pathsOf(foreign))
     if (composition !== BUILT_IN) program = createProgram(streams, act, composition)
+    const unknown = unknownCommandIn(program, args)
+    if (unknown !== undefined) {
+      const { withNetworkComponent } = await import('./commands/network-component.ts')
+      composition = await withNetworkComponent(composition, unknown)
+      if (composition !== BUILT_IN) program = createProgram(streams, act, composition)
+    }
   } catch (error) {
     unloaded = error // --help and --version must still work
   }

@@ -14,6 +14,7 @@ import {
   type Paths,
   type Promotions,
   type RunningComponent,
+  type Supplier,
   type Trust,
   withRemedy,
   type Workload,
@@ -59,7 +60,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     placers: (options) => this.#askAll(options, async ({ placer }) => placer && [placer]),
   }
   readonly #deps: SlotDeps
-  readonly #slots: ComponentSlot[] = []
+  #slots: ComponentSlot[] = []
   /** Resolves when the node listens. Commands wait for it. */
   readonly #begun = Promise.withResolvers<void>()
   #isStopped = false
@@ -71,6 +72,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
       const needs = this.#slots.filter((one) => component.needs?.includes(one.component.name))
       this.#slots.push(new ComponentSlot(deps, component, needs))
     }
+  }
+
+  get #local(): readonly ComponentSlot[] {
+    return this.#slots.filter(({ isFromNetwork }) => !isFromNetwork)
   }
 
   get management(): Management | undefined {
@@ -108,6 +113,36 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
       if (judge === undefined) throw new Error(`${slot.component.name} has no judge`)
       return await work(judge)
     })
+  }
+
+  /** Returns the supplier of the network's components, unless the network has none. */
+  async supplier(options: AbortOptions): Promise<Supplier | undefined> {
+    const slot = this.#slots.find(({ component }) => component.isSupplier)
+    const records = slot?.component.records
+    if (slot === undefined || records === undefined) return undefined
+    const isDue = slot.hasRecords || (await this.management?.hasRecords?.(records, options))
+    return isDue ? await this.#use(slot, async ({ supplier }) => supplier) : undefined
+  }
+
+  /** Adds a component from the network without starting it. It cannot need another such one. */
+  attach(component: Component, config: SlotDeps['config']): ComponentSlot {
+    if (this.#isStopped) throw new NotReadyError('the node is stopping')
+    const needs = this.#local.filter((one) => component.needs?.includes(one.component.name))
+    const slot = new ComponentSlot({ ...this.#deps, config, isFromNetwork: true }, component, needs)
+    this.#slots.push(slot)
+    return slot
+  }
+
+  async detach(slot: ComponentSlot): Promise<void> {
+    this.#slots = this.#slots.filter((one) => one !== slot)
+    await slot.end()
+  }
+
+  /** A component whose `isBusy` throws is treated as busy. */
+  isBusy(slot: ComponentSlot): boolean {
+    return (
+      slot.calls > 0 || (this.#callHook(slot, 'isBusy', (one) => one.isBusy?.() ?? false) ?? true)
+    )
   }
 
   /**
@@ -164,7 +199,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   }
 
   checks(): readonly Check[] {
-    const checks = this.#slots.flatMap((slot) => {
+    const checks = this.#local.flatMap((slot) => {
       const { component, failure, hasRecords } = slot
       if (!failure || !hasRecords)
         return (
@@ -174,7 +209,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
         )
       return { name: component.name, ok: false, message: withRemedy(failure.error) }
     })
-    return [...checks, ...this.#slots.flatMap(({ faults }) => [...faults.values()])]
+    return [...checks, ...this.#local.flatMap(({ faults }) => [...faults.values()])]
   }
 
   /**
@@ -234,7 +269,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
 
   /** Lets the components prepare for the end of the daemon. Never rejects. */
   async beforeStop(): Promise<void> {
-    const on = this.#slots.filter(({ phase }) => phase === 'on')
+    const on = this.#local.filter(({ phase }) => phase === 'on')
     await Promise.allSettled(on.map(async ({ running }) => await running?.beforeStop?.()))
   }
 
@@ -288,7 +323,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   }
 
   #watchRecords(): void {
-    for (const slot of this.#slots) {
+    for (const slot of this.#local) {
       const { records } = slot.component
       if (records === undefined) continue
       this.management?.watch(records, (areThere) => {
@@ -336,8 +371,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     if (slot.component.starts === 'always' || slot.calls > 0 || slot.hasRecords) return true
     if (this.#slots.some((one) => (one.running ?? one.phase !== 'off') && one.needs.includes(slot)))
       return true
-    // A component whose `isBusy` throws is treated as busy.
-    return this.#callHook(slot, 'isBusy', (one) => one.isBusy?.() ?? false) ?? true
+    return this.isBusy(slot)
   }
 
   /**

@@ -8,15 +8,20 @@ import type {
   SettingsShape,
 } from '@mycelium/component'
 import type { Clock, Logger, MonotonicMs } from '@mycelium/interface'
+import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 
 /** How long a stopping node waits for a component that is still starting. */
 const LATE_START_MS_MAX = 10_000
+/** How long a component from the network may take to stop. It must not hold up the daemon. */
+const STOP_MS_MAX = 10_000
 
 export interface SlotDeps {
   readonly clock: Clock
   readonly logger: Logger
   readonly contextOf: (component: Component) => NodeContext
   readonly config: ConfigOf<SettingsShape>
+  /** True for a component from the network, on which the node never depends. */
+  readonly isFromNetwork?: boolean
 }
 
 /**
@@ -47,6 +52,10 @@ export class ComponentSlot {
     this.#deps = deps
     this.component = component
     this.needs = needs
+  }
+
+  get isFromNetwork(): boolean {
+    return this.#deps.isFromNetwork ?? false
   }
 
   /** Imports and creates the component, after its dependencies, without starting any of them. */
@@ -124,11 +133,14 @@ export class ComponentSlot {
   }
 
   async #dispose(running: RunningComponent): Promise<void> {
-    const { logger } = this.#deps
+    const { clock, logger } = this.#deps
     const { name: component } = this.component
     this.faults.clear()
     try {
-      await running[Symbol.asyncDispose]?.()
+      const stopped = Promise.resolve(running[Symbol.asyncDispose]?.())
+      await (this.isFromNetwork
+        ? withTimeout({ clock, ms: STOP_MS_MAX }, (signal) => unlessAborted(stopped, signal))
+        : stopped)
       logger.log('debug', 'component ended', { component })
     } catch (error) {
       logger.log('error', 'component failed to stop', { component, error })

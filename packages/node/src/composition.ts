@@ -13,7 +13,7 @@ import { COMPONENTS } from './components.ts'
 import { NODE_SETTINGS } from './settings.ts'
 import { NODE_WORDS } from './words.ts'
 
-const NAME = /^[a-z][a-z0-9-]{0,31}$/
+export const COMPONENT_NAME: RegExp = /^[a-z][a-z0-9-]{0,31}$/
 
 /**
  * The node's own settings and commands, declared as a component. It runs for as long as the
@@ -86,7 +86,7 @@ function checkNames(components: readonly Component[]): void {
   const shared = new Set<Settings | undefined>()
   for (const { name, needs = [], settings, commands = {}, status } of components) {
     const refuse = (why: string): UsageError => new UsageError(`the component ${name} ${why}`)
-    if (!NAME.test(name)) throw refuse('must be named by 1 to 32 of a-z, 0-9 and -')
+    if (!COMPONENT_NAME.test(name)) throw refuse('must be named by 1 to 32 of a-z, 0-9 and -')
     const missing = needs.find((need) => !owners.has(`name ${need}`))
     if (missing !== undefined) throw refuse(`needs ${missing}, which does not come before it`)
     const keys = shared.has(settings) ? [] : Object.keys(settings?.shape ?? {})

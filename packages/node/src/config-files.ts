@@ -30,7 +30,14 @@ export async function readConfigFolder(folder: string): Promise<readonly ConfigS
   if (files.length > FILES_MAX) {
     throw new UsageError(`${more}: has ${files.length} files, at most ${FILES_MAX} are read`)
   }
-  const paths = [join(folder, 'config.yaml'), ...files.map((name) => join(more, name))]
+  return await readConfigFiles([
+    join(folder, 'config.yaml'),
+    ...files.map((name) => join(more, name)),
+  ])
+}
+
+/** Reads YAML files, and skips missing ones. Rejects like {@link readConfigFolder}. */
+export async function readConfigFiles(paths: readonly string[]): Promise<readonly ConfigSource[]> {
   const sources: ConfigSource[] = []
   for (const path of paths) {
     const text = await unlessMissing(path, async () => decodeText(await readFile(path)))

@@ -43,6 +43,7 @@ import { FaultExchange } from './fault-exchange.ts'
 import type { Executor } from './handlers.ts'
 import { JoinCodes } from './join-codes.ts'
 import { configuredPeers, createMeshControl, fabricOfComponents } from './mesh-access.ts'
+import { NetworkComponents } from './network-components.ts'
 import { type NodeParts, offlineContextOf, openNodeParts } from './node-parts.ts'
 import type { LoadedConfig } from './read-config.ts'
 import { DaemonReleases } from './releases/daemon-releases.ts'
@@ -97,6 +98,7 @@ export async function startDaemon(deps: DaemonDeps, init: DaemonInit): Promise<D
   const { socket } = init.paths
   const admin = {
     composition: init.effective.composition,
+    network: node.network,
     execute: (command: NodeCommand, options: HandlerOptions) =>
       execute(node.executor, command, options),
     checks: () => node.view.checks(),
@@ -155,6 +157,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
   readonly clock: Clock
   readonly startedAt: number
   readonly configuration: DaemonConfiguration
+  readonly network: NetworkComponents
   readonly view: DaemonView = new DaemonView(this)
   readonly #ends = new AsyncDisposableStack()
   /** The type and roles of each member when it was last connected. */
@@ -171,6 +174,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     this.clock = deps.clock ?? createDaemonClock(deps)
     this.startedAt = this.clock.now()
     this.configuration = new DaemonConfiguration(deps, init)
+    this.network = new NetworkComponents(this, () => this.running?.components)
   }
 
   get executor(): Executor {
@@ -181,6 +185,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       status: () => this.view.status(),
       effective: () => this.configuration.effective,
       names: () => this.view.names(),
+      composition: () => this.network.composition,
       refresh: async () => void (await Promise.all([components.refresh(), disk.refresh()])),
       checkMembers: async () => void (await fabric.checkPeers?.()),
       irreplaceable: () => components.irreplaceable(),
@@ -291,11 +296,13 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       labels: () => host.naming?.labels?.() ?? new Map(),
       hasDiskFault: (node) => this.running?.faults.hasDiskFault(node) ?? false,
       call: async (name, input, options) => {
-        const command = checkedCommand(composition, name, input, this.view.names())
+        await this.network.supplyFor(name, options)
+        const command = checkedCommand(this.network.composition, name, input, this.view.names())
         return await execute(this.executor, command, options)
       },
       configuration: this.configuration,
       releases,
+      loader: this.network,
       trust: host.trust,
       workload: host.workload,
       listen: config.listen,

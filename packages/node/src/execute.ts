@@ -16,7 +16,7 @@ export async function execute(
 ): Promise<unknown> {
   const { name, input } = command
   const { audit, effective } = executor.parts
-  const { spec, owner } = effective.composition.command(name)
+  const { spec, owner } = (executor.composition?.() ?? effective.composition).command(name)
   const event = `command:${name.replaceAll('.', '-')}`
   if (spec.isStreamed && options.conversation === undefined) {
     throw new UsageError(`${name} is streamed: it takes CONNECT, not POST`)

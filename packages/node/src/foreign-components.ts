@@ -55,7 +55,7 @@ const DECLARATION = z.strictObject({
       }),
     )
     .optional(),
-} satisfies Record<Exclude<keyof Component, 'isJudge'>, z.ZodType>)
+} satisfies Record<Exclude<keyof Component, 'isJudge' | 'isSupplier'>, z.ZodType>)
 
 /**
  * Imports a module's `component` export. The module runs with all privileges of this process.
@@ -66,17 +66,21 @@ const DECLARATION = z.strictObject({
  */
 export async function importComponent(specifier: string, configFolder: string): Promise<Component> {
   try {
-    const file = fileOf(specifier, configFolder)
-    const { component } = (await import(pathToFileURL(file).href)) as { component?: Component }
-    if (component === undefined) throw new Error('it has no export named component')
-    const { complaint } = examine(DECLARATION, component)
-    if (complaint !== undefined) throw new Error(complaint)
-    checkCommands(component)
-    return component
+    return await importFile(fileOf(specifier, configFolder))
   } catch (cause) {
     const [why] = messageOf(cause).split('\n')
     throw new UsageError(`components: ${specifier}: ${why}`, { cause })
   }
+}
+
+/** Imports and validates the `component` export of a file. */
+export async function importFile(file: string): Promise<Component> {
+  const { component } = (await import(pathToFileURL(file).href)) as { component?: Component }
+  if (component === undefined) throw new Error('it has no export named component')
+  const { complaint } = examine(DECLARATION, component)
+  if (complaint !== undefined) throw new Error(complaint)
+  checkCommands(component)
+  return component
 }
 
 function fileOf(specifier: string, folder: string): string {

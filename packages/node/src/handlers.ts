@@ -22,7 +22,7 @@ import { createSystemRandom, IdentityWriteError, NotMemberError } from '@myceliu
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { verifyAuditFolder } from './audit-folder.ts'
-import type { NodeCommand } from './composition.ts'
+import type { Composition, NodeCommand } from './composition.ts'
 import { type EffectiveConfig, valuesOf } from './config.ts'
 import type { LeveledLogger } from './logger.ts'
 import { removeLedger } from './network-settings.ts'
@@ -39,6 +39,8 @@ export interface Executor {
   status?(): NodeStatus
   /** Returns the configuration in use. Only a daemon has this method. */
   effective?(): EffectiveConfig
+  /** Returns the components, with those from the network. Only a daemon has this method. */
+  composition?(): Composition
   /** Returns the names of the nodes. Only a daemon has this method. */
   names?(): NodeNames
   /** Lets components refresh their status. */

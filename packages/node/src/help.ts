@@ -48,6 +48,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Operations:': [
     'install',
     'config',
+    'component',
     'log',
     'audit',
     'support-bundle',

@@ -1,6 +1,7 @@
 import { type CommandSpec, NODE_COMMANDS, nodeId } from '@mycelium/component'
 import * as z from 'zod'
 import type { Composition } from './composition.ts'
+import { COMPONENT_PATH } from './constants.ts'
 import { METRICS_TYPE } from './core/metrics.ts'
 
 /** Generates the OpenAPI 3.1 document of the admin interface, with one operation per command. */
@@ -33,6 +34,7 @@ export function openApiDocument(version: string, { commands, components }: Compo
     },
     paths: {
       ...paths,
+      [`${COMPONENT_PATH}{name}`]: COMPONENT_ROUTE,
       '/livez': probe('Check that the daemon is alive'),
       '/readyz': probe('Check that the node is ready; ?verbose lists each check'),
       '/metrics': {
@@ -49,6 +51,17 @@ export function openApiDocument(version: string, { commands, components }: Compo
     },
     components: { schemas: { Error: ERROR_SCHEMA } },
   }
+}
+
+const COMPONENT_ROUTE = {
+  get: {
+    summary: "Describe the commands of one of the network's components, without loading it",
+    parameters: [{ name: 'name', in: 'path', required: true, schema: { type: 'string' } }],
+    responses: {
+      200: { description: 'Its commands, each with the JSON Schema of its input' },
+      404: { description: 'The network has no such component' },
+    },
+  },
 }
 
 const ERROR_SCHEMA = {

@@ -13,9 +13,10 @@ import { addStatus } from './commands/status.ts'
 import { addSupportBundle } from './commands/support-bundle.ts'
 import { addToken } from './commands/token.ts'
 import { upOf } from './commands/up.ts'
-import { BUILT_IN, NODE } from './composition.ts'
+import { BUILT_IN, COMPONENT_NAME, NODE } from './composition.ts'
 import {
   lastValueOf,
+  nodeOptionsIn,
   optionsLast,
   type OrderedWords,
   withOptionsEnded,
@@ -85,6 +86,17 @@ export function thirdPartyConfigOptions(
 export function commandIn(args: readonly string[]): string {
   const program = createProgram(process, () => async () => {})
   return ordered(args, program).command
+}
+
+/** Returns the first word and the node's options, if the word is no command but may name one. */
+export function unknownCommandIn(
+  program: Command,
+  args: readonly string[],
+): { readonly name: string; readonly options: NodeOptions } | undefined {
+  const { command, words } = ordered(args, program)
+  const [name = ''] = words
+  if (command !== '' || name === 'help' || !COMPONENT_NAME.test(name)) return undefined
+  return { name, options: nodeOptionsIn(words) }
 }
 
 /**

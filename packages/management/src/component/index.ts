@@ -1,6 +1,7 @@
 /** The components that add this package to a node. */
 import type { Component } from '@mycelium/component'
 import { machinesComponent } from './machines/component.ts'
+import { networkComponentsComponent } from './network-components/component.ts'
 import { placementComponent } from './placement/component.ts'
 import { settingsComponent } from './settings/component.ts'
 import { upgradesComponent } from './upgrades/component.ts'
@@ -11,6 +12,7 @@ export type { Turns, TurnsOfNode } from './machines/turns.ts'
 /** The components that manage a network's machines. List them after all that run work. */
 export const managementComponents: readonly Component[] = [
   machinesComponent,
+  networkComponentsComponent,
   placementComponent,
   settingsComponent,
   upgradesComponent,

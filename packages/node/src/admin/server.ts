@@ -22,9 +22,11 @@ import type { AbortOptions } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { checkedCommand } from '../checked-command.ts'
 import type { NodeCommand } from '../composition.ts'
+import { COMPONENT_PATH } from '../constants.ts'
 import { METRICS_TYPE, renderMetrics } from '../core/metrics.ts'
 import { exitCodeOf, messageWithRemedy } from '../failures.ts'
 import type { Composition } from '../composition.ts'
+import type { NetworkComponents } from '../network-components.ts'
 import { namesHeaderFor } from './names-header.ts'
 
 /** The maximum size of a request body. The largest body is an identity backup. */
@@ -44,6 +46,8 @@ const SOCKET_MODE = 0o660
 
 export interface AdminDeps {
   readonly composition: Composition
+  /** The components from the network. Its composition replaces the one above. */
+  readonly network?: Pick<NetworkComponents, 'composition' | 'outlineOf' | 'supplyFor'>
   /** Executes a command. `signal` aborts when the client disconnects. */
   execute(command: NodeCommand, options: HandlerOptions): Promise<unknown>
   checks(): readonly Check[]
@@ -201,6 +205,8 @@ interface Answer {
 }
 
 const COMMAND_PATH = '/v1/commands/'
+const compositionOf = ({ network, composition }: AdminDeps): Composition =>
+  network?.composition ?? composition
 const plainText = (status: number, text: string): Answer => ({ status, type: 'text/plain', text })
 const json = (status: number, value: unknown): Answer => ({
   status,
@@ -231,7 +237,8 @@ async function serve(
   response.end(text)
 }
 
-function failure(thrown: unknown, { composition }: AdminDeps): { status: number; error: Failure } {
+function failure(thrown: unknown, deps: AdminDeps): { status: number; error: Failure } {
+  const composition = compositionOf(deps)
   const error = firstOf(thrown)
   const message = messageWithRemedy(error, composition)
   const causes = messagesOf(error).slice(1)
@@ -263,6 +270,10 @@ async function answerTo(
     return await runCommand(pathname.slice(COMMAND_PATH.length), request, serving, options)
   }
   if (method !== 'GET') return json(405, notFound(`${pathname} takes GET`))
+  if (pathname.startsWith(COMPONENT_PATH) && serving.isLocal) {
+    const outline = await serving.network?.outlineOf(pathname.slice(COMPONENT_PATH.length), options)
+    return outline ? json(200, outline) : json(404, notFound('there is no such component'))
+  }
   switch (pathname) {
     case '/livez':
       return plainText(200, 'ok\n')
@@ -273,7 +284,7 @@ async function answerTo(
     case '/openapi.json':
       if (serving.isLocal) {
         const { openApiDocument } = await import('../openapi.ts')
-        return json(200, openApiDocument(serving.version, serving.composition))
+        return json(200, openApiDocument(serving.version, compositionOf(serving)))
       }
   }
   return json(404, notFound(`there is no ${pathname}`))
@@ -293,11 +304,15 @@ function readiness(checks: readonly Check[], isVerbose: boolean): Answer {
 async function runCommand(
   name: string,
   request: IncomingMessage,
-  { execute, composition, names }: Serving,
+  serving: Serving,
   options: AbortOptions,
 ): Promise<Answer> {
-  if (!composition.commands.has(name)) return json(404, notFound('there is no such command'))
+  const { execute, names, network } = serving
+  // The body comes first, since a fetch may outlast the time limit of a request.
   const body = await readBody(request)
+  await network?.supplyFor(name, options)
+  const composition = compositionOf(serving)
+  if (!composition.commands.has(name)) return json(404, notFound('there is no such command'))
   let given: unknown
   try {
     given = body === '' ? {} : JSON.parse(body)

@@ -20,11 +20,22 @@ interface Field {
   readonly default?: unknown
 }
 
+/** The part of a JSON Schema that is needed to define the options of a command. */
+interface Fields {
+  readonly properties?: object
+  readonly required?: readonly string[]
+}
+
 /**
  * Creates a CLI command for each spec. For example, `toy.greet` with the input `{ firstName }`
  * becomes `mycelium toy greet --first-name TEXT`.
+ *
+ * @param inputs - JSON Schemas by command, which replace the inputs of the specs
  */
-export function declaredCommands(specs: CommandSpecs = {}): AddCommand {
+export function declaredCommands(
+  specs: CommandSpecs = {},
+  inputs: Readonly<Record<string, Fields>> = {},
+): AddCommand {
   return (program, act) => {
     const made = new Set<Command>()
     for (const [name, { summary, input }] of Object.entries(specs)) {
@@ -34,7 +45,7 @@ export function declaredCommands(specs: CommandSpecs = {}): AddCommand {
         made.add(next)
         return next
       }, program)
-      const { properties = {}, required = [] } = input.toJSONSchema({ io: 'input' })
+      const { properties = {}, required = [] } = inputs[name] ?? input.toJSONSchema({ io: 'input' })
       for (const [key, field] of Object.entries(properties)) {
         if (TAKEN.includes(key)) throw new Error(`${name}: every command has the option ${key}`)
         command.addOption(optionOf(key, field as Field, required.includes(key)))

@@ -96,3 +96,15 @@ export function lastValueOf(option: string, words: readonly string[]): string | 
   )
   return parted.findLast((_, at) => parted[at - 1] === option)
 }
+
+/** Returns the options in some words that select a node. */
+export function nodeOptionsIn(words: readonly string[]): {
+  readonly dataDir?: string
+  readonly configDir?: string
+} {
+  const [dataDir, configDir] = [
+    lastValueOf('--data-dir', words),
+    lastValueOf('--config-dir', words),
+  ]
+  return { ...(dataDir && { dataDir }), ...(configDir && { configDir }) }
+}

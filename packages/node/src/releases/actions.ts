@@ -1,35 +1,31 @@
 /** What the subcommands of `mycelium release` do. It is loaded only when one of them runs. */
 import { createReadStream } from 'node:fs'
-import { chmod, mkdir, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { chmod, mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { makeOwnFolder, sweepOwnFolders, UsageError } from '@mycelium/component'
+import { UsageError } from '@mycelium/component'
 import {
   type CommandContext,
   type NodeOptions,
   pathsOf,
-  readBounded,
   writeNewFile,
 } from '@mycelium/component/cli'
-import { decodeText, unquoted } from '@mycelium/component/core'
+import { unquoted } from '@mycelium/component/core'
 import {
-  type ArchiveHead,
-  archiveOf,
   createKey,
   describeFolder,
+  inScratch,
   readArchive,
+  readKey,
   unpack,
   withSignature,
+  writeArchive,
 } from '@mycelium/component/signed'
-import { createWholeFile, replaceFile } from '@mycelium/disk'
+import { replaceFile } from '@mycelium/disk'
 import { configIn } from '../config.ts'
 import { PACKAGE_URL } from '../version.ts'
 import { ARCHITECTURES, stageRelease } from './stage.ts'
 import { trustedKeysOf } from './trusted-keys.ts'
-
-const KEY_BYTES_MAX = 4_096
-const FOLDER_PREFIX = 'mycelium-release-'
 
 interface PackOptions {
   readonly key: string
@@ -82,7 +78,7 @@ export async function pack(
   const head = await inScratch(async (folder) => {
     const version = await stageRelease(folder, { from, version: as, nodes: node })
     const unsigned = await describeFolder(folder, { kind: 'release', name: 'mycelium', version })
-    return await write(path, withSignature(unsigned, privateKey), folder)
+    return await writeArchive(path, withSignature(unsigned, privateKey), folder)
   })
   const { version, files } = head.manifest
   const architectures = [...ARCHITECTURES.keys()].filter((arch) =>
@@ -102,32 +98,11 @@ export async function sign(
   const { id, manifest, signatures } = await inScratch(async (folder) => {
     await using archive = await readArchive(createReadStream(path))
     await unpack(archive, folder)
-    return await write(path, withSignature(archive.head, privateKey), folder)
+    return await writeArchive(path, withSignature(archive.head, privateKey), folder)
   })
   const keys = Object.keys(signatures)
   context.result('mycelium.release.sign/1', { id, keys }, () => [
     `${manifest.name} ${manifest.version}, id ${id}, is signed by:`,
     ...keys,
   ])
-}
-
-async function readKey(path: string): Promise<string> {
-  return decodeText(await readBounded({ file: path, what: 'the key', bytesMax: KEY_BYTES_MAX }))
-}
-
-async function write(path: string, head: ArchiveHead, folder: string): Promise<ArchiveHead> {
-  await using file = await createWholeFile(path, (to) => writeFile(to, archiveOf(head, folder)))
-  await file.chmod(0o644)
-  return head
-}
-
-/** Gives `work` the path of a directory that does not exist yet, and removes it afterwards. */
-async function inScratch<Result>(work: (folder: string) => Promise<Result>): Promise<Result> {
-  await sweepOwnFolders(FOLDER_PREFIX, tmpdir())
-  const scratch = await makeOwnFolder(FOLDER_PREFIX, tmpdir())
-  try {
-    return await work(join(scratch, 'files'))
-  } finally {
-    await rm(scratch, { recursive: true, force: true })
-  }
 }

@@ -2,7 +2,7 @@
 import type { Paths } from '@mycelium/component'
 import { pathsOf } from '@mycelium/component/cli'
 import { compareVersions } from '@mycelium/component/core'
-import { lastValueOf } from '../core/option-order.ts'
+import { nodeOptionsIn } from '../core/option-order.ts'
 import { commandIn } from '../program.ts'
 import { version } from '../version.ts'
 import { readReleaseLedger } from './ledger.ts'
@@ -28,9 +28,8 @@ export async function launch(args: readonly string[]): Promise<void> {
 
 /** Returns the paths that the arguments select. The command itself reports invalid ones. */
 function pathsIn(args: readonly string[]): Paths | undefined {
-  const [dataDir, configDir] = [lastValueOf('--data-dir', args), lastValueOf('--config-dir', args)]
   try {
-    return pathsOf({ ...(dataDir && { dataDir }), ...(configDir && { configDir }) })
+    return pathsOf(nodeOptionsIn(args))
   } catch {
     return undefined
   }

@@ -6,6 +6,7 @@ import { pause } from '@mycelium/interface/system'
 import { createDaemonLogger } from '../daemon-logger.ts'
 import { oneLine } from '../failures.ts'
 import { compose, withLedger } from '../read-config.ts'
+import { handlerOfUncaught } from '../uncaught-errors.ts'
 import { version } from '../version.ts'
 import { STOP_MS_MAX, type TrialOrder, type TrialReport } from './messages.ts'
 import { startAgain } from './start-again.ts'
@@ -26,7 +27,9 @@ export async function runTrial(ended: AbortSignal): Promise<void> {
   const signal = AbortSignal.any([ended, orphaned.signal])
   // A report that cannot be sent has no reader any more.
   const send = (report: TrialReport): void => void process.send?.(report, undefined, {}, () => {})
-  process.on('uncaughtExceptionMonitor', (error) => send({ crash: oneLine(error) }))
+  process.on('uncaughtExceptionMonitor', (error) => {
+    if (!handlerOfUncaught(error)) send({ crash: oneLine(error) })
+  })
   try {
     const [order] = (await once(process, 'message', { signal })) as [TrialOrder]
     const { paths, local, settings, limitMs, isDev } = order

@@ -1,14 +1,12 @@
 /** What the subcommands of `mycelium upgrade` do. It is loaded only when one of them runs. */
-import { open } from 'node:fs/promises'
-import { ConflictError, RemoteError, UsageError } from '@mycelium/component'
+import { ConflictError } from '@mycelium/component'
 import {
   type CommandContext,
   type NodeOptions,
   pathsOf,
   renderTable,
 } from '@mycelium/component/cli'
-import { converse } from '@mycelium/component/conversation'
-import { messageOf } from '@mycelium/interface/errors'
+import { upload } from '../archive-upload.ts'
 import { followRoll } from '../roll/follow.ts'
 import { type Changed, runCommand, type UpgradeNode, type UpgradeStatus } from './commands.ts'
 import { longestTryMs } from './constants.ts'
@@ -59,7 +57,7 @@ export async function run(
   const { trySeconds, holdSeconds } = options
   const input = { trySeconds, holdSeconds, accept: options.accept?.split(',') }
   const changed = await (verb === 'apply'
-    ? upload(argument, input, via)
+    ? (upload(argument, { name: 'upgrades.apply', input }, via) as Promise<Changed>)
     : verb === 'resume' || verb === 'undo'
       ? runCommand(`upgrades.${verb}`, input, via)
       : verb === 'skip'
@@ -75,38 +73,6 @@ export async function run(
   const { state, message, fix } = last.upgrade
   if (state !== 'done') throw new ConflictError(`${message}. To do: ${fix}`)
   context.result(schema, { ...changed, ...last }, () => linesOf(last, context))
-}
-
-async function upload(
-  path: string,
-  input: object,
-  { paths, signal }: { readonly paths: { readonly socket: string }; readonly signal: AbortSignal },
-): Promise<Changed> {
-  await using file = await open(path).catch((cause: unknown) => {
-    throw new UsageError(`the release cannot be read: ${messageOf(cause)}`, { cause })
-  })
-  const pieces = file.createReadStream({ autoClose: false, highWaterMark: 2 ** 20 })
-  try {
-    return (await converse(
-      paths.socket,
-      { name: 'upgrades.apply', input },
-      {
-        signal,
-        onMessage: (_, caller) => {
-          const send = async (): Promise<void> => {
-            for await (const piece of pieces) await caller.send(piece as Buffer)
-            await caller.send({})
-          }
-          caller.beside(send())
-        },
-      },
-    )) as Changed
-  } catch (error) {
-    if (error instanceof RemoteError) error.message = `${path} is refused: ${error.message}`
-    throw error
-  } finally {
-    pieces.destroy()
-  }
 }
 
 /** Prints each node's progress until the upgrade ends. */

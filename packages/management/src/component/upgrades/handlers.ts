@@ -20,6 +20,7 @@ import {
   withSkipped,
 } from '../../core/upgrade.ts'
 import { requestApproval } from '../approval.ts'
+import { uploadIn } from '../archive-upload.ts'
 import { isAuthority } from '../machines/context.ts'
 import type { Changed, RollOptions, UPGRADE_COMMANDS } from './commands.ts'
 import type { UpgradesContext } from './context.ts'
@@ -127,9 +128,4 @@ function checkIsNewer(context: UpgradesContext, now: Upgrade, version: string): 
   throw new ConflictError(
     `no node runs a version before ${version}. To do: pack it with a higher one, as --as VERSION`,
   )
-}
-
-async function* uploadIn(conversation: Conversation): AsyncGenerator<Uint8Array> {
-  await conversation.send({})
-  for (let piece; (piece = await conversation.receive()) instanceof Uint8Array;) yield piece
 }

@@ -1,0 +1,20 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { type Component, defineComponent } from '@mycelium/component'
+import { addComponents } from './cli.ts'
+import { COMPONENT_COMMANDS } from './commands.ts'
+import { COMPONENTS_PREFIX, SUPPLIER } from './constants.ts'
+
+/** The component that fetches, verifies and loads the signed components of others. */
+export const networkComponentsComponent: Component = defineComponent({
+  name: SUPPLIER,
+  isSupplier: true,
+  needs: ['state', 'links'],
+  records: COMPONENTS_PREFIX,
+  // The last component may have been removed while this node was off.
+  isWantedAtStart: (_, { dataFolder }) =>
+    existsSync(join(dataFolder, 'components', SUPPLIER, 'archives')),
+  commands: COMPONENT_COMMANDS,
+  cli: addComponents,
+  load: async () => (await import('./running.ts')).createNetworkComponents,
+})

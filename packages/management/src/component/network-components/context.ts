@@ -1,0 +1,18 @@
+import type { ComponentLoader, Links, NodeContext } from '@mycelium/component'
+import type { MessageTransport } from '@mycelium/interface'
+import type { PrimaryState } from '@mycelium/spores/component'
+import type { ArchiveExchange } from '../archive-exchange.ts'
+import type { ComponentStore } from './store.ts'
+
+/** What the parts of this component share. */
+export interface Context extends NodeContext, PrimaryState, Links {
+  readonly loader: ComponentLoader
+  readonly store: ComponentStore
+  readonly archives: ArchiveExchange
+  readonly peers: MessageTransport
+  /** Aborts when this component stops. */
+  readonly stopped: AbortSignal
+}
+
+export const isFullNode = ({ membership }: Pick<Context, 'membership'>): boolean =>
+  membership.status().network?.isAuthority === true
