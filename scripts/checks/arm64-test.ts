@@ -1,7 +1,8 @@
 /**
  * Builds the arm64 prebuilds, and runs the C++ core's tests and the addon suites
- * (`packages/NAME/test/*.arm64.ts`, in Node for arm64) under user-mode emulation. Prints TAP. The
- * emulator has no userfaultfd, so the tests of the tiers `async` and `sync` are skipped.
+ * (`packages/NAME/test/*.arm64.ts`, in Node for arm64) and the slot of a release under user-mode
+ * emulation. Prints TAP. The emulator has no userfaultfd, so the tests of the tiers `async` and
+ * `sync` are skipped.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, globSync, readFileSync } from 'node:fs'
@@ -34,10 +35,20 @@ async function test(): Promise<void> {
     '--test-reporter=tap',
     ...globSync('packages/*/test/*.arm64.ts', { cwd: root }),
   ])
+  run(process.execPath, [
+    '--conditions=@mycelium/source',
+    '--test-reporter=tap',
+    'scripts/checks/arm64-slot-test.ts',
+    ...[nodeForArm64(), emulator, ...libraries],
+  ])
 }
 
 function emulate(command: readonly string[]): void {
-  const { status } = spawnSync(emulator, [...libraries, ...command], {
+  run(emulator, [...libraries, ...command])
+}
+
+function run(program: string, args: readonly string[]): void {
+  const { status } = spawnSync(program, args, {
     cwd: root,
     stdio: 'inherit',
     env: { ...process.env, TEST_ROUNDS_DIVISOR: '10' }, // Emulation is ten times slower.
