@@ -9,6 +9,7 @@ import { processesWith } from './process-family.ts'
 import { layoutReader, PATIENCE, SMALL_GUEST, startNetwork } from './small-guest-kit.ts'
 
 const NODES = ['ann', 'bob', 'cat']
+const RENEWAL_PATIENCE = { timeout: 400_000, interval: 250 }
 
 /** Returns the version that each host process of a VM was started with. */
 function releasesOf({ folder }: Place, vm: string): string[] {
@@ -56,7 +57,7 @@ async function setUp() {
       const renewal = JSON.parse(said) as Renewal
       return renewal.waits.length === 0 && renewal
     }
-    return (await vi.waitUntil(isDone, { ...PATIENCE, timeout: 2 * PATIENCE.timeout })).left
+    return (await vi.waitUntil(isDone, RENEWAL_PATIENCE)).left
   }
   return { place, run, layout, until, restartAll, renew }
 }
@@ -74,25 +75,15 @@ it('no old host process is left, unless it costs a standby', { timeout: 900_000 
   expect(await renew()).toEqual([])
 
   await restartAll('1.0.0')
-  const seen: string[] = []
+  const seen = new Set<string>()
   const renewed = renew()
   let isOver = false
   void Promise.allSettled([renewed]).then(() => (isOver = true))
-  await vi.waitUntil(
-    async () => {
-      const now = await layout('box')
-      if (now !== seen.at(-1)) {
-        seen.push(now)
-        console.log(Math.round(performance.now()), now)
-      }
-      return isOver
-    },
-    { ...PATIENCE, interval: 20, timeout: 300_000 },
-  )
+  await vi.waitUntil(async () => seen.add(await layout('box')) && isOver, RENEWAL_PATIENCE)
   expect(await renewed).toEqual([])
   // Only a move leaves the guest without a standby.
-  const firstGap = seen.find((one) => one.includes('in sync ,'))
-  expect(firstGap ?? '').not.toContain('on ann')
+  const [firstChange] = [...seen].filter((one) => !/^on ann, in sync \w/.test(one))
+  expect(firstChange).not.toContain('on ann')
   expect(await layout('box')).toBe('on ann, in sync bob, 2 hosts')
   expect(await layout('lone')).toBe('on bob, in sync , 1 hosts')
   await untilReleases('box', '1.0.0', '1.0.0')

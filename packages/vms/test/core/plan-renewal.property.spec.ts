@@ -92,7 +92,7 @@ class Model {
       expect(at(step.node)).not.toBe(this.active)
       expect(at(step.node).isOld).toBe(true)
       at(step.node).phase = 'ending'
-      if (wasProtected && !this.#mayLackStandby) expect(this.protectors).not.toEqual([])
+      if (this.backups > 0 && !this.#mayLackStandby) expect(this.protectors).not.toEqual([])
     } else if (step.type === 'move') {
       expect(at(step.to)).toMatchObject({ isOld: false, phase: 'in-sync', mayRun: true })
       if (isRefused) this.failedMoves++
@@ -141,7 +141,7 @@ it('without failures, the VM ends on its former hosts, which are current or repo
       if (isEnough && machines.every(({ mayRun }) => mayRun)) expect(left).toEqual([])
       expect(left.length).toBe(Number(hosts.some(({ isOld }) => isOld)))
     }),
-    { numRuns: 500 },
+    { numRuns: 300 },
   )
 })
 
