@@ -139,7 +139,7 @@ describe('mycelium upgrade', { timeout: TEST_MS_MAX }, () => {
     const bad = place.put('bad.tar', Buffer.from(changed, 'latin1'))
     await refuses('full', `upgrade ${bad}`, 'its file dist/cli.js differs from the manifest')
     await refuses('full', `upgrade ${place.path('key')}`, 'not a signed archive')
-    await refuses('full', 'upgrade nothing.tar', 'the release cannot be read')
+    await refuses('full', 'upgrade nothing.tar', 'the file cannot be read')
     await refuses('full', `upgrade ${await pack('1.0.0')}`, 'no node runs a version before 1.0.0')
     const foreign = await pack('1.0.1', { arch: 'mips' })
     await refuses('full', `upgrade ${foreign}`, `no native code for ${process.arch}`)
