@@ -257,6 +257,9 @@ importers:
       '@mycelium/lease':
         specifier: workspace:^
         version: link:../lease
+      '@mycelium/management':
+        specifier: workspace:^
+        version: link:../management
       '@mycelium/ram':
         specifier: workspace:^
         version: link:../ram

@@ -121,6 +121,7 @@ export const UNMEASURED_DAEMONS: readonly string[] = listed(
   'node/test/etcd-faults.e2e',
   'node/test/health-drill.e2e',
   'node/test/late-passt.e2e',
+  'node/test/maintenance-drills.e2e',
   'node/test/network.e2e',
   'node/test/pair.e2e',
   'node/test/primary.e2e',

@@ -10,6 +10,7 @@ import {
 } from '@mycelium/component'
 import { PROJECT_COMMANDS } from '@mycelium/compose/component'
 import { ENDPOINTS_COMMANDS } from '@mycelium/endpoints/component'
+import { UPGRADE_COMMANDS } from '@mycelium/management/component'
 import { LINKS_COMMANDS } from '@mycelium/rhizomorph/component'
 import { PLACE_COMMANDS, primaryStatus, STATE_COMMANDS } from '@mycelium/spores/component'
 import { VOLUME_COMMANDS } from '@mycelium/storage/component'
@@ -28,7 +29,8 @@ type Commands = Omit<NodeCommands, 'status'> & { readonly status: Status } & typ
   typeof VM_COMMANDS &
   typeof HOUSE_COMMANDS &
   Pick<typeof PROJECT_COMMANDS, 'project.list'> &
-  Pick<typeof BACKUP_COMMANDS, 'backup.show'>
+  Pick<typeof BACKUP_COMMANDS, 'backup.show'> &
+  Pick<typeof UPGRADE_COMMANDS, 'upgrades.status'>
 
 const COMMANDS: Commands = {
   ...NODE_COMMANDS,
@@ -42,6 +44,7 @@ const COMMANDS: Commands = {
   ...HOUSE_COMMANDS,
   'project.list': PROJECT_COMMANDS['project.list'],
   'backup.show': BACKUP_COMMANDS['backup.show'],
+  'upgrades.status': UPGRADE_COMMANDS['upgrades.status'],
 }
 
 export type CommandName = keyof Commands

@@ -27,6 +27,8 @@ import {
 import { describeFailovers } from '../drill/failover-report.ts'
 import { HEALTH_FAULTS, ROLES } from '../drill/health/options.ts'
 import { describeHealth } from '../drill/health/report.ts'
+import { SOAK_STEPS, UPGRADE_STEPS } from '../drill/maintenance/options.ts'
+import { describeSoak, describeUpgrade } from '../drill/maintenance/report.ts'
 import { describeMajority } from '../drill/majority-report.ts'
 import {
   type NetworkDrillInit,
@@ -91,6 +93,31 @@ export const addDrill: AddCommand = (program, act) => {
   addProject(drill, act)
   addHealth(drill, act)
   addBackup(drill, act)
+  addMaintenance(drill, act)
+}
+
+function addMaintenance(drill: Command, act: Act): void {
+  const known = Object.fromEntries([...SOAK_STEPS, ...UPGRADE_STEPS].map((step) => [step, step]))
+  const add = (name: string, steps: readonly string[]): Command =>
+    drill
+      .command(name)
+      .addOption(
+        new Option('--steps <list>', `kinds of steps: ${namesOf(known)}`)
+          .argParser(listOf(known))
+          .default(steps, steps.join()),
+      )
+      .option('--no-guest', 'use a client of the shared state instead of a Compose project')
+      .addOption(slack())
+  add('upgrade', UPGRADE_STEPS)
+    .description('Upgrade three machines under load, also with bad releases and a power cut')
+    .action(act(contained('upgrade', describeUpgrade)))
+  add('soak', SOAK_STEPS)
+    .description('Mix failures, drains, settings and an upgrade, and count the late answers')
+    .option('--minutes <count>', 'duration', decimal(0.01, 10_080), 60)
+    .option('--interval <seconds>', 'time from one step to the next', integer(1, 86_400), 300)
+    .option('--aim <percent>', 'share of requests to answer within 2 s', decimal(0, 100), 99.9)
+    .option('--seed <number>', 'random seed for the order and the targets', integer(0), 1)
+    .action(act(contained('soak', describeSoak)))
 }
 
 function addBackup(drill: Command, act: Act): void {
@@ -335,7 +362,7 @@ function listOf(known: object): (text: string) => readonly string[] {
 
 function slack(): Option {
   return new Option('--slack <factor>', 'multiply the promised time limits by this factor')
-    .argParser(factor)
+    .argParser(decimal(0, 100))
     .default(1)
     .hideHelp()
 }
@@ -378,8 +405,10 @@ async function network(init: NetworkDrillInit, context: CommandContext): Promise
   return report.ok ? EXIT_OK : EXIT_FAILED
 }
 
-function factor(text: string): number {
-  const value = Number(text)
-  if (value >= 0 && value <= 100) return value
-  throw new InvalidArgumentError('It must be a number from 0 to 100.')
+function decimal(min: number, max: number): (text: string) => number {
+  return (text) => {
+    const value = Number(text)
+    if (text.trim() !== '' && value >= min && value <= max) return value
+    throw new InvalidArgumentError(`It must be a number from ${min} to ${max}.`)
+  }
 }

@@ -48,6 +48,7 @@ function addDrillRoles(internal: Command, act: Act): void {
     .exitOverride()
     .requiredOption('--host <address>')
     .requiredOption('--port <port>', '', integer(1, 65_535))
+    .option('--paced')
     .action(
       act(
         asChild(async (init: WriterInit, { signal }) => {

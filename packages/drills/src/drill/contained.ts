@@ -13,6 +13,8 @@ import type { FailoverDeps } from './failover.ts'
 import { thawAtEnd } from './health/loop-disk.ts'
 import { type HealthDrillInit, needsVm } from './health/options.ts'
 import type { HealthReport } from './health/report.ts'
+import type { SoakDrillInit, UpgradeDrillInit } from './maintenance/options.ts'
+import type { MaintenanceReport, SoakReport } from './maintenance/report.ts'
 import type { MajorityReport } from './majority-report.ts'
 import type { MajorityInit } from './majority.ts'
 import type { PairDrillInit } from './pair-options.ts'
@@ -38,6 +40,8 @@ export interface ContainedDrills {
   readonly project: { readonly init: ProjectDrillInit; readonly report: ProjectReport }
   readonly reboot: { readonly init: RebootInit; readonly report: RebootReport }
   readonly service: { readonly init: ServiceDrillInit; readonly report: ServiceReport }
+  readonly soak: { readonly init: SoakDrillInit; readonly report: SoakReport }
+  readonly upgrade: { readonly init: UpgradeDrillInit; readonly report: MaintenanceReport }
   readonly volume: { readonly init: VolumeDrillInit; readonly report: VolumeReport }
 }
 
@@ -78,6 +82,7 @@ function container(): readonly string[] {
 
 function needsImage(command: ContainedCommand): boolean {
   if (command.drill === 'backup') return command.init.project === true
+  if (command.drill === 'soak' || command.drill === 'upgrade') return command.init.guest
   return command.drill !== 'health' || needsVm(command.init)
 }
 

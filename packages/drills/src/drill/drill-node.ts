@@ -36,6 +36,8 @@ export class DrillNode implements AsyncDisposable {
   #daemon: CliProcess | undefined
   /** The multiaddr to listen on. It stays the same across restarts. */
   #listen: string
+  /** A wrapper for the command lines of {@link type}. */
+  #commandPrefix: readonly string[] = []
   /** The node id, once the node has an identity. */
   id = ''
 
@@ -54,6 +56,11 @@ export class DrillNode implements AsyncDisposable {
   /** The daemon's process id, while it runs. */
   get pid(): number | undefined {
     return this.#daemon?.pid
+  }
+
+  /** The ids of all processes of the machine. */
+  get pids(): readonly number[] {
+    return this.#init.place.pids?.() ?? []
   }
 
   get address(): string {
@@ -203,17 +210,22 @@ export class DrillNode implements AsyncDisposable {
     }
   }
 
+  /** Makes later command lines use this directory as their cache, and not the user's. */
+  useCache(folder: string): void {
+    this.#commandPrefix = ['env', `XDG_CACHE_HOME=${folder}`]
+  }
+
   /** Runs a `mycelium` command line on this machine, and returns its output. */
-  async type(args: readonly string[], input?: string): Promise<string> {
-    const process = this.#start(args, input)
+  async type(args: readonly string[], input?: string, timeoutMs?: number): Promise<string> {
+    const process = this.#start(args, input, this.#commandPrefix)
+    const { signal } = this.#init
+    const limit = timeoutMs === undefined ? signal : AbortSignal.timeout(timeoutMs)
     try {
-      return await process.result(this.#init.signal)
+      return await process.result(AbortSignal.any([signal, limit]))
     } catch (error) {
-      this.#init.signal.throwIfAborted()
-      const [name] = args
-      throw new DrillFailedError(`${this.name}: ${name}: ${(error as Error).message}`, {
-        cause: error,
-      })
+      signal.throwIfAborted()
+      const why = limit.aborted ? `it did not end: ${process.complaint}` : (error as Error).message
+      throw new DrillFailedError(`${this.name}: ${args[0]}: ${why}`, { cause: error })
     }
   }
 
@@ -247,12 +259,12 @@ export class DrillNode implements AsyncDisposable {
     await this.#daemon?.stop()
   }
 
-  #start(args: readonly string[], input?: string): CliProcess {
+  #start(args: readonly string[], input?: string, prefix: readonly string[] = []): CliProcess {
     const { place, folder, programFolder } = this.#init
-    // The config directory never exists, which keeps the real node's configuration out.
+    // The drill's own config directory keeps the real node's configuration out.
     const places = ['--data-dir', this.#dataFolder, '--config-dir', join(folder, 'no-config')]
     return new CliProcess({
-      prefix: place.prefix,
+      prefix: [...place.prefix, ...prefix],
       args: [...places, ...args],
       ...(programFolder !== undefined && { programFolder }),
       ...(input !== undefined && { input }),

@@ -3,6 +3,7 @@ import { connect, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { setTimeout } from 'node:timers/promises'
 import { messageOf } from '@mycelium/interface/errors'
+import { PacedRequests, type Waits } from './paced-requests.ts'
 
 /** How many keys are read back per request. */
 const PAGE_KEYS = 500
@@ -12,6 +13,8 @@ const RETRY_MS = 200
 export interface WriterInit {
   readonly host: string
   readonly port: number
+  /** Whether requests are sent at a fixed rate, and not each after the last answer. */
+  readonly paced?: boolean
 }
 
 /** Requests a progress report, or the final check. */
@@ -31,6 +34,8 @@ export type WriterEvent =
       readonly runId: string
       /** Why the connection ended. Absent while it is open. */
       readonly problem?: string
+      /** With `paced`, the waits since the previous report, while the connection is open. */
+      readonly waits?: Waits
     }
   | {
       readonly type: 'checked'
@@ -56,6 +61,8 @@ export class KeyWriter {
   #isAsked = false
   #isChecking = false
   #redis: Redis | undefined
+  #paced: PacedRequests | undefined
+  #lastAt = 0
   #written: Promise<void> = Promise.resolve()
 
   constructor(init: WriterInit, tell: (event: WriterEvent) => void) {
@@ -67,7 +74,9 @@ export class KeyWriter {
   async start(signal: AbortSignal): Promise<void> {
     const redis = await this.#connect(signal)
     this.#redis = redis
-    this.#written = this.#write(redis).catch((error: unknown) => {
+    this.#lastAt = performance.now()
+    if (this.#init.paced) this.#paced = new PacedRequests((key) => this.#increment(redis, key))
+    this.#written = (this.#paced?.run(signal) ?? this.#write(redis)).catch((error: unknown) => {
       this.#problem = messageOf(error)
       if (this.#isAsked) this.#report()
     })
@@ -76,7 +85,12 @@ export class KeyWriter {
   /** Requests one report, sent at the next response, or at once if the connection has ended. */
   report(): void {
     this.#isAsked = true
-    if (this.#problem !== undefined) this.#report()
+    if (this.#problem !== undefined) return this.#report()
+    // If the connection ends meanwhile, `start` reports that.
+    this.#paced?.take().then(
+      (waits) => this.#report({ waits }),
+      () => {},
+    )
   }
 
   /** Ends the writing, and reads everything back. */
@@ -115,27 +129,30 @@ export class KeyWriter {
   }
 
   async #write(redis: Redis): Promise<void> {
-    let lastAt = performance.now()
     while (!this.#isChecking) {
-      await redis.count(`INCR key:${this.#acknowledged + 1}`)
-      this.#acknowledged++
-      const now = performance.now()
-      this.#gapMs = Math.max(this.#gapMs, now - lastAt)
-      lastAt = now
+      await this.#increment(redis, this.#acknowledged + 1)
       if (this.#isAsked) this.#report()
     }
   }
 
-  #report(): void {
+  async #increment(redis: Redis, key: number): Promise<void> {
+    await redis.count(`INCR key:${key}`)
+    this.#acknowledged++
+    const now = performance.now()
+    this.#gapMs = Math.max(this.#gapMs, now - this.#lastAt)
+    this.#lastAt = now
+  }
+
+  #report(more: { readonly waits?: Waits } = {}): void {
     this.#isAsked = false
     const [acknowledged, gapMs, runId] = [this.#acknowledged, Math.round(this.#gapMs), this.#runId]
     const problem = this.#problem === undefined ? {} : { problem: this.#problem }
     this.#gapMs = 0
-    this.#tell({ type: 'report', acknowledged, gapMs, runId, ...problem })
+    this.#tell({ type: 'report', acknowledged, gapMs, runId, ...problem, ...more })
   }
 }
 
-/** One connection, one request at a time. Requests reject when it ends. */
+/** One connection. Only `count` may be pipelined. Requests reject when it ends. */
 class Redis {
   readonly #socket: Socket
   readonly #lines: AsyncIterator<string>

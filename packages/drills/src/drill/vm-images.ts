@@ -13,5 +13,7 @@ export const VM_IMAGES = {
   project: 'compose',
   reboot: 'postgres',
   service: undefined,
+  soak: 'compose',
+  upgrade: 'compose',
   volume: undefined,
 } as const satisfies Readonly<Record<string, MadeImage | 'compose' | undefined>>

@@ -30,6 +30,8 @@ export interface Place {
   }
   /** Sends a signal to all of its processes. SIGKILL simulates a crash. */
   signalAll?(signal: NodeJS.Signals): void
+  /** Lists the ids of its processes. */
+  pids?(): readonly number[]
 }
 
 /** A test network of simulated machines. Stop their processes before disposing it. */
@@ -206,6 +208,7 @@ async function createNamespaces(
       signalAll: (sent) => {
         namespace.signalAll(sent)
       },
+      pids: () => namespace.pids(),
     })
   }
   const ends = made.move()
@@ -270,16 +273,22 @@ class Namespace implements AsyncDisposable {
     await rejectsAtEnd(tool, 'ip (Debian: iproute2)')
   }
 
+  /** Lists the processes in the namespace, except the one that keeps it alive. */
+  pids(): readonly number[] {
+    const own = readlinkSync(`/proc/${this.pid}/ns/net`)
+    return readdirSync('/proc')
+      .map(Number)
+      .filter((pid) => Number.isInteger(pid) && pid !== this.pid && namespaceOf(pid) === own)
+  }
+
   /** Signals every process in the namespace, except the one that keeps it alive. */
   signalAll(signal: NodeJS.Signals): void {
-    const own = readlinkSync(`/proc/${this.pid}/ns/net`)
     const sent = new Set([this.pid])
     // Repeat, because a process may fork before the signal reaches it.
     for (let before = 0; sent.size > before;) {
       before = sent.size
-      for (const name of readdirSync('/proc')) {
-        const pid = Number(name)
-        if (!Number.isInteger(pid) || sent.has(pid) || namespaceOf(pid) !== own) continue
+      for (const pid of this.pids()) {
+        if (sent.has(pid)) continue
         sent.add(pid)
         sendIfAlive(pid, signal)
       }

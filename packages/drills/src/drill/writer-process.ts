@@ -20,9 +20,9 @@ export class WriterProcess implements AsyncDisposable {
   readonly #signal: AbortSignal
   #heard: ((event: WriterEvent) => void) | undefined
 
-  constructor({ host, port }: WriterInit, prefix: readonly string[], signal: AbortSignal) {
+  constructor({ host, port, paced }: WriterInit, prefix: readonly string[], signal: AbortSignal) {
     this.#signal = signal
-    const args = ['key-writer', '--host', host, '--port', `${port}`]
+    const args = ['key-writer', '--host', host, '--port', `${port}`, ...(paced ? ['--paced'] : [])]
     const program = { ...ownProgram(), prefix }
     this.#child = new Child(args, (event) => this.#heard?.(event), program)
   }

@@ -4,6 +4,7 @@ import { drillBackup } from '../drill/backup/drill.ts'
 import type { ContainedCommand, ContainedEvent } from '../drill/contained.ts'
 import { drillFailover, type FailoverDeps } from '../drill/failover.ts'
 import { drillHealth } from '../drill/health/drill.ts'
+import { drillSoak, drillUpgrade } from '../drill/maintenance/drill.ts'
 import { drillMajority } from '../drill/majority.ts'
 import { drillPair } from '../drill/pair.ts'
 import { drillProject } from '../drill/project/drill.ts'
@@ -57,6 +58,10 @@ async function run(
       return await drillReboot(command.init, deps)
     case 'service':
       return await drillService(command.init, deps)
+    case 'soak':
+      return await drillSoak(command.init, deps)
+    case 'upgrade':
+      return await drillUpgrade(command.init, deps)
     case 'volume':
       return await drillVolume(command.init, deps)
   }

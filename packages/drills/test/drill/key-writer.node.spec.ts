@@ -136,3 +136,21 @@ it('reports a lost connection, and does not reconnect to keep writing', async ()
   await writer.check(signal)
   expect(await next()).toMatchObject({ type: 'checked', missing: 0, duplicated: 0 })
 })
+
+it('reports the waits of paced requests, and the end of their connection', async () => {
+  const { port } = store.server.address() as AddressInfo
+  let told = Promise.withResolvers<WriterEvent>()
+  const paced = new KeyWriter({ host: '127.0.0.1', port, paced: true }, (one) => told.resolve(one))
+  const after = async (act: () => unknown): Promise<WriterEvent> => {
+    told = Promise.withResolvers()
+    await act()
+    return await told.promise
+  }
+  await paced.start(signal)
+  expect(await after(() => paced.report())).toMatchObject({ waits: { requests: acknowledged } })
+  store.sockets[0]?.destroy()
+  const ended = await after(() => paced.report())
+  expect(ended).toHaveProperty('problem')
+  expect(ended).not.toHaveProperty('waits')
+  expect(await after(() => paced.check(signal))).toMatchObject({ missing: 0, duplicated: 0 })
+})

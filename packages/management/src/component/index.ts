@@ -8,6 +8,8 @@ import { upgradesComponent } from './upgrades/component.ts'
 
 export { MACHINE_COMMANDS } from './machines/commands.ts'
 export type { Turns, TurnsOfNode } from './machines/turns.ts'
+export { MANAGER_LEASES } from './manager-lease.ts'
+export { UPGRADE_COMMANDS } from './upgrades/commands.ts'
 
 /** The components that manage a network's machines. List them after all that run work. */
 export const managementComponents: readonly Component[] = [

@@ -12,7 +12,7 @@ import { createWire, type Place, type Wire } from '../wire.ts'
 import { prepareShop, SHOP, writeShop } from './shop.ts'
 
 /** The range of virtual IPs. It is in the test subnet, above the machines' addresses. */
-const RANGE = '10.203.0.240-249'
+export const RANGE = '10.203.0.240-249'
 
 export type HouseDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'>
 
@@ -71,21 +71,13 @@ export class House implements AsyncDisposable {
     return house
   }
 
-  /**
-   * Deploys the shop through the CLI.
-   * @param options - further options for `mycelium deploy`
-   */
+  /** See {@link deployShop}. */
   async deployShop(
     at: DrillNode,
     edition: number,
     options: readonly string[] = [],
   ): Promise<Deployed> {
-    const { signal, note } = this.#deps
-    const folder = join(this.#deps.folder, SHOP)
-    await writeShop(folder, edition)
-    const archive = await prepareShop({ signal, onProgress: note })
-    const line = ['deploy', folder, '--archive', archive, ...options, '-o', 'json']
-    return JSON.parse(await at.type(line)) as Deployed
+    return await deployShop({ at, edition, options }, this.#deps)
   }
 
   otherThan(node: DrillNode): DrillNode {
@@ -96,25 +88,7 @@ export class House implements AsyncDisposable {
   /** Waits until both the project's VM and its virtual IP can fail over. */
   async waitProtected(name: string): Promise<Parts> {
     await waitHealthy(this.formation)
-    let parts: Parts | undefined
-    const check = async (): Promise<string | undefined> => {
-      for (const node of this.nodes) {
-        const { vm } = await node.command('vm.show', { name })
-        if (!vm.isProtected) return vm.message
-        const { vms } = await node.command('house.list', {})
-        const { address, standbys = [], ...published } = vms.find((one) => one.vm === name) ?? {}
-        const [runner, holder] = [vm.node, 'holder' in published && published.holder].map((id) =>
-          this.nodes.find((one) => one.id === id),
-        )
-        if (!runner || !holder || !address) return 'no node holds its virtual IP'
-        if (standbys.length === 0) return 'its virtual IP has no standby'
-        parts = { runner, holder, address }
-      }
-      return undefined
-    }
-    await this.formation.wait(() => check().catch(String), 'protection', PROTECTED_MS_MAX)
-    if (parts === undefined) throw new DrillFailedError(`no node runs ${name}`)
-    return parts
+    return await waitProtected(this.formation, name)
   }
 
   /** Kills every process, since guests would outlive their daemons. */
@@ -123,4 +97,42 @@ export class House implements AsyncDisposable {
     await this.#bucket.stop()
     await this.#wire[Symbol.asyncDispose]()
   }
+}
+
+/**
+ * Deploys the shop through the CLI.
+ * @param options - further options for `mycelium deploy`
+ */
+export async function deployShop(
+  { at, edition, options }: { at: DrillNode; edition: number; options: readonly string[] },
+  { signal, note, ...deps }: HouseDeps,
+): Promise<Deployed> {
+  const folder = join(deps.folder, SHOP)
+  await writeShop(folder, edition)
+  const archive = await prepareShop({ signal, onProgress: note })
+  const line = ['deploy', folder, '--archive', archive, ...options, '-o', 'json']
+  return JSON.parse(await at.type(line)) as Deployed
+}
+
+/** Waits until every node reports that a project's VM and its virtual IP can fail over. */
+export async function waitProtected(formation: Formation, name: string): Promise<Parts> {
+  let parts: Parts | undefined
+  const check = async (): Promise<string | undefined> => {
+    for (const node of formation.nodes) {
+      const { vm } = await node.command('vm.show', { name })
+      if (!vm.isProtected) return vm.message
+      const { vms } = await node.command('house.list', {})
+      const { address, standbys = [], ...published } = vms.find((one) => one.vm === name) ?? {}
+      const [runner, holder] = [vm.node, 'holder' in published && published.holder].map((id) =>
+        formation.nodes.find((one) => one.id === id),
+      )
+      if (!runner || !holder || !address) return 'no node holds its virtual IP'
+      if (standbys.length === 0) return 'its virtual IP has no standby'
+      parts = { runner, holder, address }
+    }
+    return undefined
+  }
+  await formation.wait(() => check().catch(String), 'protection', PROTECTED_MS_MAX)
+  if (parts === undefined) throw new DrillFailedError(`no node runs ${name}`)
+  return parts
 }
