@@ -218,4 +218,19 @@ describe('mycelium upgrade', { timeout: TEST_MS_MAX }, () => {
     await eventually(() => expect(existsSync(slotOf('full', '1.1.0'))).toBe(false))
     expect(await said('full', 'status')).not.toContain('has the turn')
   })
+
+  it('has the release decided, if the policy upgrades is quorum', async () => {
+    await said('full', 'propose policy upgrades quorum')
+    await eventually(async () =>
+      expect(await said('full', 'decisions')).toContain('upgrades quorum'),
+    )
+    const file = await pack('1.5.0')
+    // The one full node is the quorum, so its own proposal is decided at once.
+    await said('full', `upgrade ${file} --accept majority --no-wait`)
+    await eventually(async () =>
+      expect(await said('full', 'upgrade status')).toContain('2 of 2 nodes'),
+    )
+    expect(tries.splice(0)).toEqual(['light 1.5.0', 'full 1.5.0'])
+    expect(await said('light', 'decisions')).toContain(ids.get('1.5.0')?.slice(0, 16))
+  })
 })

@@ -98,11 +98,7 @@ export class OwnRelease {
     if (compareVersions(version, floor) < 0)
       throw new ConflictError(`${version} is older than ${floor}, whose upgrade is finished`)
     if (release === undefined) return
-    const missing = missingApproval(this.#context, {
-      kind: 'release',
-      name: 'mycelium',
-      ...release,
-    })
+    const missing = this.#missingApproval(release)
     if (missing !== undefined) throw new NotReadyError(missing)
     const trusted = await releases.trusted()
     try {
@@ -114,6 +110,10 @@ export class OwnRelease {
     await releases.check(release)
   }
 
+  #missingApproval({ id }: Release): string | undefined {
+    return missingApproval(this.#context, { kind: 'release', name: 'mycelium', id })
+  }
+
   async #try(options: AbortOptions): Promise<void> {
     const { store, releases } = this.#context
     // The cache may still show a step that the manager has given up, or a former target.
@@ -121,11 +121,17 @@ export class OwnRelease {
     const step = this.#dueIn(upgrade)
     const { target, needsTry, isPrepared } = this.report ?? {}
     if (step === undefined || target !== upgrade.roll.target || (needsTry && !isPrepared)) return
+    const release = this.#wantedIn(upgrade)
+    // A node that had just joined or returned may have learned of the policy only since.
+    if (needsTry && release && this.#missingApproval(release) !== undefined) {
+      this.#preparation = undefined
+      return
+    }
     const times = {
       holdMs: upgrade.holdSeconds * 1_000,
       unhealthyMsMax: upgrade.trySeconds * 1_000,
       limitMs: longestTryMs(upgrade),
     }
-    await releases.restartToTry({ id: step.id, release: this.#wantedIn(upgrade), ...times })
+    await releases.restartToTry({ id: step.id, release, ...times })
   }
 }
