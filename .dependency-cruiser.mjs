@@ -78,7 +78,8 @@ export default {
       'The simulator is for tests and simulations; drills use its checker of histories, and its seeds.',
       {
         path: '^packages/(?!simulator/)[^/]+/(?:src|bench|examples)/',
-        pathNot: '^packages/drills/src/drill/(?:linearizable|volume|health/disk-scenario)[.]ts$',
+        pathNot:
+          '^packages/drills/src/drill/(?:linearizable|volume|health/disk-scenario|maintenance/drill)[.]ts$',
       },
       { path: '^packages/simulator/' },
     ),
