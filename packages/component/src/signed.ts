@@ -6,7 +6,7 @@
  */
 export { type Archive, archiveOf, readArchive } from './signed/archive.ts'
 export { describeFolder, openFolder, unpack, verifyFolder } from './signed/folder.ts'
-export { checkSignatures, createKey, withSignature } from './signed/keys.ts'
+export { checkSignatures, createKey, publicKeyIn, withSignature } from './signed/keys.ts'
 export {
   ARCHIVE_BYTES_MAX,
   type ArchiveFile,

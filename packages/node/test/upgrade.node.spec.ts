@@ -122,6 +122,21 @@ describe('mycelium release', () => {
     expect(stderr).toContain(why)
   })
 
+  it('never overwrites the key, whose public key it prints again', async () => {
+    const key = place.path('key')
+    const { stderr } = await mycelium(
+      'release',
+      'pack',
+      key,
+      '--key',
+      key,
+      '--from',
+      place.path('toy'),
+    )
+    expect(stderr).toContain('exists already')
+    expect(await must('release', 'key', key)).toBe(`${publicKey}\n`)
+  })
+
   it('trust refuses what is no key, and says if another file hides its own', async () => {
     await refuses('other', 'release trust abc', 'must be a public key')
     place.put('other.d/config.d/z.yaml', 'releaseKeys: []\n')
@@ -139,8 +154,8 @@ describe('mycelium upgrade', { timeout: TEST_MS_MAX }, () => {
     const bad = place.put('bad.tar', Buffer.from(changed, 'latin1'))
     await refuses('full', `upgrade ${bad}`, 'its file dist/cli.js differs from the manifest')
     await refuses('full', `upgrade ${place.path('key')}`, 'not a signed archive')
-    await refuses('full', 'upgrade nothing.tar', 'the file cannot be read')
-    await refuses('full', `upgrade ${await pack('1.0.0')}`, 'no node runs a version before 1.0.0')
+    await refuses('full', 'upgrade nothing.tar', 'neither a file nor a subcommand')
+    await refuses('full', `upgrade ${await pack('1.0.0')}`, '1.0.0 is not newer than 1.0.0')
     const foreign = await pack('1.0.1', { arch: 'mips' })
     await refuses('full', `upgrade ${foreign}`, `no native code for ${process.arch}`)
     const broken = await pack('1.0.2', { program: 'throw new Error("it is broken")' })
@@ -213,6 +228,7 @@ describe('mycelium upgrade', { timeout: TEST_MS_MAX }, () => {
     )
     expect(tries.splice(0)).toEqual(['full 1.3.0'])
     await eventually(() => expect(existsSync(slotOf('full', '1.2.0'))).toBe(false))
+    await refuses('full', 'upgrade pause', 'no upgrade is under way')
     await said('full', 'upgrade finish')
     await refuses('full', 'upgrade undo', 'no release before 1.3.0 is taken')
     await eventually(() => expect(existsSync(slotOf('full', '1.1.0'))).toBe(false))

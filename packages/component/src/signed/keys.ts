@@ -23,6 +23,11 @@ export function createKey(): { readonly privateKey: string; readonly publicKey: 
   return { privateKey: pem, publicKey: publicTextOf(privateKey) }
 }
 
+/** Returns the public key of a private key in PEM. Throws `UsageError` for any other text. */
+export function publicKeyIn(privateKey: string): string {
+  return publicTextOf(privateKeyIn(privateKey))
+}
+
 /** Adds the signature of a private key in PEM. Throws `UsageError` for any other text. */
 export function withSignature(head: ArchiveHead, privateKey: string): ArchiveHead {
   const key = privateKeyIn(privateKey)

@@ -73,6 +73,8 @@ export function resumed(now: Upgrade): Upgrade {
 
 export function undone(now: Upgrade): UpgradeChange {
   if (now.former) return resumed({ ...now, release: now.former.release, former: undefined })
+  // An undo that is under way is resumed, so that it can be repeated with other options.
+  if (!isRolledOut(now)) return resumed(now)
   const why = now.floor === undefined ? '' : `, and no release before ${now.floor} is taken`
   return { refusal: `there is no unfinished upgrade to undo${why}` }
 }

@@ -29,7 +29,9 @@ it('returns to the last release that reached all machines', () => {
   expect(ok(undone(AT_TWO)).release).toBeUndefined()
   const repaired = to(to(AT_TWO, '3.0.0'), '3.0.0', 'repaired')
   expect(ok(undone(repaired)).release).toEqual(release('2.0.0'))
-  expect(() => ok(undone(ok(undone(repaired))))).toThrow('no release before 2.0.0')
+  const repeated = ok(undone(ok(undone(repaired))))
+  expect(repeated.release).toEqual(release('2.0.0'))
+  expect(() => ok(undone(rolledOut(repeated)))).toThrow('no release before 2.0.0')
 })
 
 it('takes only newer releases, also during and after an undo', () => {

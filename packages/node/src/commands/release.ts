@@ -18,7 +18,7 @@ export const addRelease: AddCommand = (program, act) => {
   }
   add('key', 'Make a signing key, and print its public key').argument(
     '<file>',
-    'new file for the private key',
+    'file of the private key; an existing key is kept',
   )
   addPlaceOptions(
     add('trust', 'Let this machine run what a key has signed').argument('<key>', 'public key'),

@@ -1,5 +1,5 @@
 /** What the subcommands of `mycelium release` do. It is loaded only when one of them runs. */
-import { createReadStream } from 'node:fs'
+import { createReadStream, existsSync } from 'node:fs'
 import { chmod, mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -15,6 +15,7 @@ import {
   createKey,
   describeFolder,
   inScratch,
+  publicKeyIn,
   readArchive,
   readKey,
   unpack,
@@ -35,8 +36,8 @@ interface PackOptions {
 }
 
 export async function key(path: string, _: object, context: CommandContext): Promise<void> {
-  const { privateKey, publicKey } = createKey()
-  await writeNewFile(path, async () => Buffer.from(privateKey))
+  if (!existsSync(path)) await writeNewFile(path, async () => Buffer.from(createKey().privateKey))
+  const publicKey = publicKeyIn(await readKey(path))
   context.hint(`Keep ${path} secret. Run on each machine: mycelium release trust ${publicKey}`)
   context.result('mycelium.release.key/1', { publicKey }, () => [publicKey])
 }

@@ -68,7 +68,8 @@ export const resume: Action = async (given = '', options, context) => {
     if (own && own.phase !== 'resuming') throw new ConflictError(`${node} is being drained again`)
     return own?.waits.map(waiting)
   })
-  context.result('mycelium.resume/1', overview, () => [`${node} is back in service.`])
+  const line = options.force ? `The drain of ${node} has ended.` : `${node} is back in service.`
+  context.result('mycelium.resume/1', overview, () => [line])
   return EXIT_OK
 }
 

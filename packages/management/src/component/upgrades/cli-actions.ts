@@ -1,5 +1,6 @@
 /** What the subcommands of `mycelium upgrade` do. It is loaded only when one of them runs. */
-import { ConflictError } from '@mycelium/component'
+import { existsSync } from 'node:fs'
+import { ConflictError, UsageError } from '@mycelium/component'
 import {
   type CommandContext,
   type NodeOptions,
@@ -54,6 +55,10 @@ export async function run(
     const now = await status()
     return context.result(schema, now, () => [...tableOf(now), ...linesOf(now, context)])
   }
+  if (verb === 'apply' && !existsSync(argument)) {
+    const verbs = 'status, pause, resume, skip, undo and finish'
+    throw new UsageError(`${argument} is neither a file nor a subcommand; upgrade has ${verbs}`)
+  }
   const { trySeconds, holdSeconds } = options
   const input = { trySeconds, holdSeconds, accept: options.accept?.split(',') }
   const changed = await (verb === 'apply'
@@ -77,7 +82,7 @@ export async function run(
 
 /** Prints each node's progress until the upgrade ends. */
 async function follow(
-  { target }: Changed,
+  { target, version: wanted }: Changed,
   status: () => Promise<UpgradeStatus>,
   context: CommandContext,
 ): Promise<UpgradeStatus> {
@@ -86,7 +91,9 @@ async function follow(
     const now = await status()
     tryMs = longestTryMs(now)
     if (now.upgrade.target < target) return undefined
-    const { state, message } = now.upgrade
+    const { state, message, version: replacement = 'the installed programs' } = now.upgrade
+    if (now.upgrade.version !== wanted)
+      throw new ConflictError(`another command has replaced it with a change to ${replacement}`)
     for (const { node, name = node, version, state: its } of now.nodes) {
       if (its === 'current') say(`${name} runs ${version}`)
       else if (state === 'done') say(`${name} ${STATES[its]}`)

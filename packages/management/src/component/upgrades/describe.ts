@@ -66,6 +66,8 @@ function summaryOf(
     const fix = `see its log, then run mycelium upgrade resume${undo} or ${skip}`
     return { state: 'stopped', message, fix }
   }
+  if (step && step.target !== target)
+    return { state: 'rolling', message: `${what}: ${step.node} ends its earlier try first` }
   if (step) return { state: 'rolling', message: `${what}: ${step.node} restarts to try it` }
   if (isPaused)
     return { state: 'paused', message: `${what} is paused`, fix: 'mycelium upgrade resume' }

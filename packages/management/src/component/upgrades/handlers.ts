@@ -35,8 +35,7 @@ export function upgradeHandlers(context: UpgradesContext): Handlers<typeof UPGRA
       const cached = context.primary.status().leader === undefined ? store.cached : undefined
       return describeUpgrade(context, cached ?? (await askState(() => store.read(options))))
     },
-    'upgrades.pause': async (_, options) =>
-      await commit(context, (now) => ({ ...begun(now), isPaused: true }), options),
+    'upgrades.pause': async (_, options) => await commit(context, paused, options),
     'upgrades.resume': async (given, options) =>
       await commit(context, (now) => resumed(withOptions(begun(now), given)), options),
     'upgrades.skip': async ({ node }, options) => {
@@ -53,6 +52,11 @@ export function upgradeHandlers(context: UpgradesContext): Handlers<typeof UPGRA
 function begun(now: Upgrade): Upgrade {
   if (now.roll.target > 0) return now
   throw new ConflictError('there is no upgrade. To do: begin one with mycelium upgrade FILE')
+}
+
+function paused(now: Upgrade): UpgradeChange {
+  const isDone = begun(now).renewal?.waits.length === 0 && now.wait === undefined
+  return isDone ? { refusal: 'no upgrade is under way' } : { ...now, isPaused: true }
 }
 
 /** Options that are not given keep their values, and accepted losses add up. */
@@ -125,7 +129,8 @@ function checkIsNewer(context: UpgradesContext, now: Upgrade, version: string): 
   const { nodes } = describeUpgrade(context, now)
   const isNewer = (other = '0.0.0'): boolean => compareVersions(version, other) > 0
   if (now.roll.finished !== now.roll.target || nodes.some((one) => isNewer(one.version))) return
+  const [oldest] = nodes.flatMap((one) => one.version ?? []).sort(compareVersions)
   throw new ConflictError(
-    `no node runs a version before ${version}. To do: pack it with a higher one, as --as VERSION`,
+    `${version} is not newer than ${oldest}, which the nodes run. To do: pack with a higher --as`,
   )
 }

@@ -10,7 +10,7 @@ import { longestTryMs, TRY_PURPOSE } from './constants.ts'
 import type { UpgradesContext } from './context.ts'
 import type { ReleaseReport } from './reports.ts'
 
-/** How long a failure that may pass, such as a lagging decision, is not reported as a refusal. */
+/** How long a failure that may pass, such as a broken transfer, is not reported as a refusal. */
 const PATIENCE_MS = 20_000
 /** The time between two attempts grows with the time since the first, up to this. */
 const RETRY_MS_MAX = 30_000
@@ -85,7 +85,7 @@ export class OwnRelease {
       options.signal?.throwIfAborted()
       const ageMs = clock.now() - preparation.beganAt
       preparation.nextAt = clock.now() + Math.min(ageMs / 4, RETRY_MS_MAX)
-      const mayPass = error instanceof NotReadyError && ageMs < PATIENCE_MS
+      const mayPass = !(error instanceof ConflictError) && ageMs < PATIENCE_MS
       preparation.refusal = mayPass ? undefined : withRemedy(error)
     }
   }
