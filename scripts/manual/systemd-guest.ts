@@ -18,6 +18,7 @@ const PARTS: Readonly<Record<string, string>> = {
   repair: 'systemd-repair.sh',
   vm: 'systemd-session.sh',
   reboot: 'systemd-reboot.sh',
+  upgrade: 'systemd-upgrade.sh',
 }
 /** The time limit of the guest. It only serves to end a hang. */
 const GUEST_TIMEOUT_MS = 60 * 60_000
