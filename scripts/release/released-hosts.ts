@@ -1,10 +1,11 @@
 /**
  * Updates the daemons of a release to this build, one by one, under a protected VM and under a
  * Compose project. The old host processes must run on, be found by the new daemons, and obey them.
+ * From then on `upgrade` must work, and replace them.
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { REDIS_PORT } from '../../packages/drills/src/drill/failover-options.ts'
@@ -12,12 +13,23 @@ import { KeyWriter, type WriterEvent } from '../../packages/drills/src/drill/key
 import { readPage } from '../../packages/drills/src/drill/project/page-reader.ts'
 import { PAGE, SHOP, WEB_PORT } from '../../packages/drills/src/drill/project/shop.ts'
 import type { CommandResult } from '../../packages/drills/src/testing.ts'
+import { openGuestCache } from '../../packages/images/src/guest/cache.ts'
+import { commandLineOf, familyOf } from '../../packages/node/test/process-family.ts'
 import { deployShop, exitWith, isolateWithGuests, LAN_RANGE } from './released-guests.ts'
-import { DIRECTORY, eventually, type Network, withNetwork } from './released-network.ts'
+import {
+  CURRENT_PROGRAM,
+  DIRECTORY,
+  eventually,
+  type Network,
+  withNetwork,
+} from './released-network.ts'
 
 /** Bounds a wait for a guest, which is emulated where there is no KVM. */
 const GUEST_MS_MAX = 300_000
 const NOTE = 'written to a guest of the release'
+/** Commands copy a slot into the cache. This one is removed with the network. */
+const CACHE = join(DIRECTORY, 'cache')
+const NEXT_VERSION = '99.0.0'
 
 type Shown = CommandResult<'vm.show'>
 type Report = Extract<WriterEvent, { readonly type: 'report' }>
@@ -30,6 +42,7 @@ const released = isolateWithGuests(checkout)
 
 const help = execFileSync(process.execPath, [released, 'deploy', '--help'], { encoding: 'utf8' })
 const lacksProjects = !help.includes('Compose') && 'this release has no Compose projects'
+const lacksLan = lacksProjects && 'this release publishes no ports on the LAN'
 
 /** A VM, and the nodes that all have a host process for it. */
 interface Guest {
@@ -96,14 +109,18 @@ async function untilHostsEnd({ network, nodes, name }: Guest): Promise<void> {
   }
 }
 
-/** Uses the project from the LAN: it writes to Redis over one connection, and reads the page. */
-class ShopClient {
-  readonly #host: string
+/** Returns the LAN address of the only guest. */
+async function publishedAddress(network: Network): Promise<string> {
+  const { vms } = await network.ask<CommandResult<'house.list'>>('1', ['house', 'list'])
+  return vms[0]?.address ?? assert.fail('the guest has no address')
+}
+
+/** Writes to the Redis of a guest from the LAN, over one connection. */
+class RedisClient {
   readonly #writer: KeyWriter
   #onEvent: ((event: WriterEvent) => void) | undefined
 
   constructor(host: string) {
-    this.#host = host
     this.#writer = new KeyWriter({ host, port: REDIS_PORT }, (event) => this.#onEvent?.(event))
   }
 
@@ -111,7 +128,7 @@ class ShopClient {
     await this.#writer.start(AbortSignal.timeout(GUEST_MS_MAX))
   }
 
-  /** Asserts that the connection goes on and that a new one works. Returns the longest wait. */
+  /** Asserts that the connection goes on. Returns the longest wait. */
   async assertServed(): Promise<number> {
     const signal = AbortSignal.timeout(GUEST_MS_MAX)
     const { problem, gapMs } = await new Promise<Report>((resolve, reject) => {
@@ -120,7 +137,6 @@ class ShopClient {
       this.#writer.report()
     })
     assert.equal(problem, undefined)
-    assert.equal((await readPage({ host: this.#host, port: WEB_PORT }, signal)).body, PAGE)
     return gapMs
   }
 
@@ -152,6 +168,25 @@ async function assertNoteKept(network: Network): Promise<void> {
   assert.ok((await network.run('2', ['cp', `${SHOP}/volume/data:/note`, '-'])).includes(NOTE))
 }
 
+/** Packs this build as a later release, and upgrades to it. Returns the release's id. */
+async function upgrade({ network, nodes }: Guest): Promise<string> {
+  const [key, file] = [join(DIRECTORY, 'release.key'), join(DIRECTORY, 'release.tar')]
+  const run = (...words: readonly string[]): string =>
+    execFileSync(process.execPath, [CURRENT_PROGRAM, 'release', ...words], { encoding: 'utf8' })
+  const publicKey = run('key', key)
+  for (const node of nodes) await network.run(node, ['release', 'trust', publicKey])
+  const packed = run('pack', file, '--key', key, '--as', NEXT_VERSION, '-o', 'json')
+  await network.run('1', ['upgrade', file, '--hold-seconds', '5'])
+  return (JSON.parse(packed) as { readonly id: string }).id
+}
+
+/** Returns the script of each daemon and host process. All descend from the namespace's init. */
+function runningScripts(): string[] {
+  return familyOf(1)
+    .flatMap((one) => commandLineOf(one))
+    .filter((word) => word.endsWith('/dist/bin.js'))
+}
+
 test('a VM of the release runs on under daemons of this build', () =>
   withNetwork(async (network) => {
     const guest: Guest = { network, nodes: ['1', '2', '3'], name: 'cache' }
@@ -167,6 +202,38 @@ test('a VM of the release runs on under daemons of this build', () =>
     await network.run('1', ['vm', 'stop', guest.name])
     await untilHostsEnd(guest)
   }))
+
+test('upgrade replaces the last processes of the release', { skip: lacksLan }, (context) =>
+  withNetwork(
+    async (network) => {
+      mkdirSync(CACHE)
+      symlinkSync((await openGuestCache()).folder, join(CACHE, 'mycelium'))
+      const guest: Guest = { network, nodes: ['1', '2', '3'], name: 'cache' }
+      for (const node of guest.nodes) network.gateways.add(node)
+      await network.enroll(guest.nodes, released)
+      const options = ['--image', 'redis', '--memory', '128', '--backups', '2']
+      await network.run('1', ['house', 'range', LAN_RANGE])
+      await network.run('1', ['vm', 'create', guest.name, ...options])
+      await network.run('1', ['house', 'publish', guest.name, '-p', `${REDIS_PORT}`])
+      const hosts = await protectedHosts(guest)
+      const client = new RedisClient(await publishedAddress(network))
+      await client.connect()
+      for (const node of guest.nodes) {
+        await network.update(node)
+        assert.deepEqual(await protectedHosts(guest), hosts)
+      }
+      context.diagnostic(`updates: the client waited at most ${await client.assertServed()} ms`)
+      assert.ok(runningScripts().includes(released))
+      const id = await upgrade(guest)
+      await protectedHosts(guest)
+      context.diagnostic(`upgrade: the client waited at most ${await client.assertServed()} ms`)
+      const slots = guest.nodes.map((node) => join(DIRECTORY, node, 'releases', id, 'dist/bin.js'))
+      assert.deepEqual(new Set(runningScripts()), new Set(slots))
+      context.diagnostic(`${await client.assertNothingLost()} acknowledged writes, none lost`)
+    },
+    { XDG_CACHE_HOME: CACHE },
+  ),
+)
 
 test('a node of the release leads, hosts and stops a VM beside nodes of this build', (context) =>
   withNetwork(async (network) => {
@@ -193,11 +260,14 @@ test('a project of the release keeps its client', { skip: lacksProjects }, (cont
     await network.run('1', ['house', 'range', LAN_RANGE])
     await deployShop(network, '1', 1)
     const hosts = await protectedHosts(guest)
-    const { vms } = await network.ask<CommandResult<'house.list'>>('1', ['house', 'list'])
-    const client = new ShopClient(vms[0]?.address ?? assert.fail('the project has no address'))
+    const host = await publishedAddress(network)
+    const client = new RedisClient(host)
     await client.connect()
-    const assertServed = async (step: string): Promise<void> =>
+    const assertServed = async (step: string): Promise<void> => {
       context.diagnostic(`${step}: the client waited at most ${await client.assertServed()} ms`)
+      const page = await readPage({ host, port: WEB_PORT }, AbortSignal.timeout(GUEST_MS_MAX))
+      assert.equal(page.body, PAGE)
+    }
     await assertServed('before the update')
     for (const node of guest.nodes) {
       await network.update(node)

@@ -100,6 +100,8 @@ export class Network implements AsyncDisposable {
   readonly #programs = new Map<string, string>()
   readonly #daemons = new Map<string, ChildProcess>()
   readonly #env: NodeJS.ProcessEnv
+  /** The nodes whose daemons start as gateways. A project needs none, but a plain VM does. */
+  readonly gateways: Set<string> = new Set()
   /** What all daemons have logged, each line with the name of its node. */
   log = ''
 
@@ -145,6 +147,7 @@ export class Network implements AsyncDisposable {
   /** Starts the daemon of a node, and waits until it is ready. */
   async start(node: string): Promise<void> {
     const line = this.#lineOf(node, ['up', '--listen', `/ip4/${addressOf(node)}/tcp/7752`])
+    if (this.gateways.has(node)) line.push('--gateway', `10.77.0.${node}/24`)
     const daemon = spawn('nsenter', line, { env: this.#env, stdio: ['ignore', 'ignore', 'pipe'] })
     daemon.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.log += text.replaceAll(/^(?=.)/gm, `${node}: `)
