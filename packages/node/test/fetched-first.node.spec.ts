@@ -26,6 +26,8 @@ const COMMANDS: Readonly<Record<string, boolean>> = {
   'drill project': true,
   'drill health': true,
   'drill backup': false,
+  'drill upgrade': true,
+  'drill soak': true,
 }
 
 let folder: string
