@@ -69,17 +69,32 @@ bool Source::AbsorbPage(size_t page, bool populated) {
   return true;
 }
 
-size_t Source::Seed() {
+// Starts the tracking anew, and finds the populated pages.
+void Source::Arm() {
   seeded_ = false;
   staging_.Clear();
   held_.reset();
-  tracker_->Scan(found_);  // arms the tracker; all pages are read below anyway
+  tracker_->Scan(found_);  // the caller sets the shadow of all pages anyway
   found_.ClearAll();
-  PageBitmap populated(pages());
-  memory_->PopulatedPages(populated);
-  for (size_t page = 0; page < pages(); ++page) AbsorbPage(page, populated.Test(page));
-  populated_ = std::move(populated);
+  populated_.ClearAll();
+  memory_->PopulatedPages(populated_);
   populated_count_ = populated_.Count();
+}
+
+size_t Source::Seed() {
+  Arm();
+  for (size_t page = 0; page < pages(); ++page) AbsorbPage(page, populated_.Test(page));
+  seeded_ = true;
+  return populated_count_;
+}
+
+size_t Source::SeedWith(std::span<const uint64_t> hashes) {
+  if (hashes.size() != pages()) throw std::out_of_range("hashes must have one for each page");
+  Arm();
+  for (size_t page = 0; page < pages(); ++page) {
+    copies_.Forget(page);
+    SetHash(page, hashes[page]);
+  }
   seeded_ = true;
   return populated_count_;
 }

@@ -64,6 +64,9 @@ class Source {
   // Arms the tracker, reads the memory into the shadow, and drops the staged pages. Returns the
   // number of populated pages. Throws SystemFailure, std::bad_alloc.
   size_t Seed();
+  // Like Seed, but takes the page hashes instead of reading the memory. Nobody may have written to
+  // it since they were computed, or write during the call. Also throws std::out_of_range.
+  size_t SeedWith(std::span<const uint64_t> hashes);
   // Scans for dirty pages. Returns the number found and not yet copied. Throws NotSeededError,
   // SystemFailure.
   size_t Find();
@@ -100,6 +103,7 @@ class Source {
  private:
   const uint8_t* Page(size_t page) const { return memory_->data() + page * kPageBytes; }
   void Require(const PageBitmap& pages) const;
+  void Arm();
   size_t Capacity() const;
   void SetHash(size_t page, uint64_t hash);
   // Returns true unless the file has a hole at the page. It never makes the kernel allocate.

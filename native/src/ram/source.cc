@@ -3,6 +3,7 @@
 #include <optional>
 #include <stdexcept>
 #include <utility>
+#include <vector>
 
 #include "ram/addon_data.h"
 #include "ram/memory.h"
@@ -79,10 +80,12 @@ Napi::Value SourceObject::Root(const Napi::CallbackInfo& info) {
 }
 
 Napi::Value SourceObject::Seed(const Napi::CallbackInfo& info) {
+  std::optional<std::vector<uint64_t>> hashes;
+  if (!info[0].IsUndefined()) hashes = ReadHashes(info[0], "hashes");
   return Run(
       info.Env(),
-      [](Source& core) {
-        const size_t pages = core.Seed();
+      [hashes = std::move(hashes)](Source& core) {
+        const size_t pages = hashes ? core.SeedWith(*hashes) : core.Seed();
         return std::pair(pages, core.root());
       },
       [state = state_](Napi::Env env, std::pair<size_t, uint64_t> result) {

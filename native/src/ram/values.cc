@@ -81,6 +81,17 @@ PageBitmap ReadPages(const Napi::Value& value, size_t pages, const char* name) {
   return out;
 }
 
+std::vector<uint64_t> ReadHashes(const Napi::Value& value, const char* name) {
+  const Napi::Uint8Array bytes = ReadBytes(value, name);
+  if (bytes.ByteLength() == 0 || bytes.ByteLength() % sizeof(uint64_t) != 0) {
+    throw Napi::RangeError::New(value.Env(),
+                                std::string(name) + " must have 8 bytes for each page");
+  }
+  std::vector<uint64_t> out(bytes.ByteLength() / sizeof(uint64_t));
+  std::memcpy(out.data(), bytes.Data(), bytes.ByteLength());
+  return out;
+}
+
 Napi::Value PagesToJs(Napi::Env env, const PageBitmap& pages) {
   return BytesToJs(env, pages.words().data(), (pages.pages() + 7) / 8);
 }

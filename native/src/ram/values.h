@@ -24,6 +24,8 @@ Napi::Value OptionOf(const Napi::Value& options, const char* name);
 EncodeOptions ReadEncodeOptions(const Napi::Value& value);
 // Reads a page bitmap. It must have exactly the bytes that `pages` needs, and no bit set beyond.
 PageBitmap ReadPages(const Napi::Value& value, size_t pages, const char* name);
+// Reads page hashes of 8 bytes each.
+std::vector<uint64_t> ReadHashes(const Napi::Value& value, const char* name);
 
 Napi::Value PagesToJs(Napi::Env env, const PageBitmap& pages);
 Napi::Value HashesToJs(Napi::Env env, std::span<const uint64_t> hashes);

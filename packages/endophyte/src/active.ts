@@ -1,7 +1,7 @@
 import type { BulkChannelProvider, Clock, MonotonicMs, NodeId, VmPort } from '@mycelium/interface'
 import { errorOf, messageOf } from '@mycelium/interface/errors'
 import type { HeldLease } from '@mycelium/lease'
-import { createPrimary, type RamPrimary } from '@mycelium/ram'
+import type { RamPrimary } from '@mycelium/ram'
 import { readBootId } from '@mycelium/storage'
 import { GUARD_LEAD_MS, PROTECTED_CHECKS_MIN, SAVE_MS_MAX } from './constants.ts'
 import { decodeVmRecord, type VmDeparture } from './core/vm-record.ts'
@@ -21,6 +21,8 @@ import { OutputCommit } from './output-commit.ts'
 import { forwardFrames } from './forward-frames.ts'
 import { sleep } from './sleep.ts'
 import { StandbyLinks } from './standby-links.ts'
+import type { TakenOver } from './standby.ts'
+import { startPrimary } from './start-primary.ts'
 import { StatusLines } from './status-lines.ts'
 import { describeTracker } from './tiers.ts'
 import { watchFaults } from './watch-faults.ts'
@@ -44,7 +46,7 @@ export class ActiveVm {
   readonly #config: VmConfig
   readonly #lines: StatusLines
   readonly #commit: OutputCommit
-  /** The sending side of memory replication. It is set by `start`. */
+  /** The sending side of memory replication. It is set by `start` at the latest. */
   #primary: RamPrimary | undefined
   readonly #end = Promise.withResolvers<Error | undefined>()
   readonly #stopping = new AbortController()
@@ -63,11 +65,16 @@ export class ActiveVm {
   #protectedChecks = 0
   /** Where and when the guest was paused, if it was migrated here. */
   readonly #departure: VmDeparture | undefined
+  /** True if standbys have the checkpoint with which the guest migrated here. */
+  readonly #hasKeptStandbys: boolean
   /** Resolves when the checkpoint loop has ended. Never rejects. */
   #loop: Promise<void> = Promise.resolve()
 
-  constructor(deps: ActiveDeps, config: VmConfig, record: Uint8Array) {
+  constructor(deps: ActiveDeps, config: VmConfig, { record, continuation }: TakenOver) {
     this.#deps = deps
+    this.#primary = continuation?.primary
+    const kept = continuation?.standbys.filter((id) => config.peers.includes(id)) ?? []
+    this.#hasKeptStandbys = kept.length > 0
     this.#departure = decodeVmRecord(record).departure
     this.#config = config
     const { machine, clock, lease, emit } = deps
@@ -91,6 +98,7 @@ export class ActiveVm {
         },
       },
       record,
+      kept,
     )
     this.#epochs = new CheckpointLoop(
       { machine, clock, commit: this.#commit, lines: this.#lines, signal, emit },
@@ -98,7 +106,7 @@ export class ActiveVm {
     )
     const changed = (): void => this.#epochs.wake()
     const shared = { commit: this.#commit, lines: this.#lines, signal }
-    this.#standbys = new StandbyLinks({ ...deps, ...shared, changed }, config)
+    this.#standbys = new StandbyLinks({ ...deps, ...shared, changed }, config, kept)
   }
 
   /** Resolves when the VM no longer runs here, with the reason, or undefined after `stop`. */
@@ -140,22 +148,29 @@ export class ActiveVm {
       failed: (cause) => this.#diskFailed(cause),
       broken: (cause) => this.#endByDisk(cause),
     })
+    if (this.#hasKeptStandbys) this.#disk?.beginContinuation()
     watchFaults({ ...this.#deps, signal, found: (fault, reason) => this.#faulted(fault, reason) })
     await machine.cont()
     this.#emitMoved(clock.now())
     // The record is updated only once the guest runs. Until then other hosts may resume it.
     this.#commit.protect({ type: 'begin' })
     port?.receive((frames) => machine.deliver(frames))
-    const primary = await this.#startPrimary()
+    const primary =
+      this.#primary ??
+      (await startPrimary(this.#deps, this.#config, { fencing: lease.epoch, signal }))
     this.#primary = primary
     this.#deps.emit('tracker', primary.tracker)
     const tracking = describeTracker(primary.tracker, machine.pid)
     if (tracking !== undefined) this.#lines.say(tracking)
-    this.#loop = this.#epochs.run(primary, this.#disk).catch((error: unknown) => {
+    this.#loop = this.#replicate(primary).catch((error: unknown) => {
       // If QEMU is gone, its exit event gives the better reason.
       if (!(error instanceof QmpLostError)) this.#fail(error)
     })
-    this.#standbys.start(primary, this.#disk)
+  }
+
+  async #replicate(primary: RamPrimary): Promise<void> {
+    await this.#standbys.start(primary, this.#disk)
+    await this.#epochs.run(primary, this.#disk)
   }
 
   #emitMoved(at: MonotonicMs): void {
@@ -163,26 +178,6 @@ export class ActiveVm {
     if (node === undefined || stoppedAt === undefined || node === this.#config.self) return
     const blackout = bootId === readBootId() ? { blackoutMs: at - stoppedAt } : {}
     this.#deps.emit('moved', { from: node, ...blackout })
-  }
-
-  async #startPrimary(): Promise<RamPrimary> {
-    const { machine, clock, lease } = this.#deps
-    const { vm, tier, compression } = this.#config
-    const { region, writer } = machine
-    const init = {
-      name: `vm/${vm}`,
-      fencing: lease.epoch,
-      mayBlock: true,
-      ...(writer && { writer }),
-      ...(tier && { tier }),
-      ...(compression && { compression }),
-    }
-    const { signal } = this.#stopping
-    const primary = createPrimary({ region, clock }, init)
-    await primary.start({ signal })
-    if (!signal.aborted) return primary
-    await primary.stop()
-    throw signal.reason
   }
 
   #listenToMachine(): void {

@@ -232,6 +232,8 @@ export class CheckpointLoop {
 
   /** Copies dirty pages while the guest runs, for standbys that are not yet in sync. */
   async #precopy(primary: RamPrimary): Promise<void> {
+    // Output waits for the standbys in the record, and a fill would leave them unusable.
+    if (this.#deps.commit.inSync.length > 0) return
     for (let round = 0; round < PRECOPY_ROUNDS_MAX; round++) {
       if (this.#deps.signal.aborted) return
       if ((await primary.precopy()) <= JOIN_PAGES_MAX) return

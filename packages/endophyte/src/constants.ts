@@ -53,3 +53,9 @@ export const PROTECTED_CHECKS_MIN = 4
 
 /** How long before the deadline the guard kills a guest: `kKillLead` in guard.cc. */
 export const GUARD_LEAD_MS = 5
+
+/**
+ * How long the target of a migration holds output for the other standbys to connect. A longer time
+ * keeps the guest protected on slower machines. A shorter one costs less if a standby has failed.
+ */
+export const KEPT_STANDBY_MS_MAX = 3_000

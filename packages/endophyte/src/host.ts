@@ -296,13 +296,15 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
       await this.#activate(taken)
     } catch (error) {
       await this.#machine?.stop()
+      await taken.continuation?.primary.stop()
       await giveBack(taken.lease, this.#deps.clock)
       this.#settle(errorOf(error))
     }
   }
 
   /** Starts the active role. The guest must be ready to run, and this host must hold the lease. */
-  async #activate({ lease, record }: TakenOver): Promise<void> {
+  async #activate(taken: TakenOver): Promise<void> {
+    const { lease } = taken
     this.#stopping.signal.throwIfAborted()
     const machine = this.#machine
     if (machine === undefined) throw new TypeError('there is no machine')
@@ -311,7 +313,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     const active = new ActiveVm(
       { ...this.#deps, machine, lease, emit },
       { ...this.#config, peers: this.#peers },
-      record,
+      taken,
     )
     this.#active = active
     active.setHashing(this.#isHashing)

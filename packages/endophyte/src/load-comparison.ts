@@ -1,17 +1,15 @@
-import { PAGE_BYTES } from '@mycelium/ram'
 import { countChangedPages, findClockCandidates } from './core/loaded-memory.ts'
 import type { Machine } from './machine.ts'
 
 /**
  * Call this before loading `state`. The returned function counts the pages that loading changed.
- * @param hashes - the page hashes of the checkpoint. Without them every page counts as changed.
+ * @param hashes - the page hashes of the checkpoint
  */
 export function prepareComparison(
   { region, accelerator }: Machine,
-  hashes: Uint8Array | undefined,
+  hashes: Uint8Array,
   state: Uint8Array,
 ): () => Promise<number> {
-  if (hashes === undefined) return () => Promise.resolve(region.bytes / PAGE_BYTES)
   const checkpoint = { memory: region.buffer, hashes }
   const clocks = accelerator === 'kvm' ? findClockCandidates(state, checkpoint) : []
   return async () => countChangedPages(checkpoint, await region.hashPages(), clocks)

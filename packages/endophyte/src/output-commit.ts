@@ -86,10 +86,10 @@ export class OutputCommit {
   /** True if the guest shut down by itself. Its last console lines then explain why. */
   hasEndedByItself = false
 
-  /** @param record - the record as committed with the grant of the lease */
-  constructor(deps: OutputCommitDeps, record: Uint8Array) {
+  /** See {@link ProtectionCore} for `record` and `kept`. */
+  constructor(deps: OutputCommitDeps, record: Uint8Array, kept: readonly NodeId[] = []) {
     this.#deps = deps
-    this.#protection = new ProtectionCore(decodeVmRecord(record), deps.unprotected)
+    this.#protection = new ProtectionCore(decodeVmRecord(record), deps.unprotected, kept)
     const { lease, clock, signal } = deps
     this.leaseTimer = new LeaseTimer({ lease, clock, signal, changed: () => this.#leaseChanged() })
   }

@@ -1,10 +1,11 @@
 import type { BulkChannel, BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
 import { errorOf, messageOf } from '@mycelium/interface/errors'
 import type { HeldLease } from '@mycelium/lease'
-import type { RamPrimary } from '@mycelium/ram'
+import type { BackupPhase, RamPrimary } from '@mycelium/ram'
 import type { DiskSource } from './disk/disk-source.ts'
 import { NotInSyncError } from './errors.ts'
 import type { EndophyteEvents, VmConfig, WatchPeer } from './host-types.ts'
+import { KeptStandbys } from './kept-standbys.ts'
 import type { OutputCommit } from './output-commit.ts'
 import { PeerDialer } from './peer-dialer.ts'
 import type { StatusLines } from './status-lines.ts'
@@ -27,12 +28,16 @@ export interface StandbyLinksDeps {
 export class StandbyLinks {
   readonly #deps: StandbyLinksDeps
   readonly #dialer: PeerDialer
+  readonly #kept: KeptStandbys
   #primary: RamPrimary | undefined
   #disk: DiskSource | undefined
 
-  constructor(deps: StandbyLinksDeps, { vm, peers }: VmConfig) {
+  /** @param kept - the standbys that have the checkpoint with which the guest migrated here */
+  constructor(deps: StandbyLinksDeps, { vm, peers }: VmConfig, kept: readonly NodeId[]) {
     this.#deps = deps
     const { channels, clock, lease, signal, commit } = deps
+    const dropped = (backup: NodeId): void => commit.protect({ type: 'left', backup })
+    this.#kept = new KeptStandbys({ clock, signal, dropped }, kept)
     this.#dialer = new PeerDialer(
       {
         ...{ channels, clock, signal },
@@ -40,18 +45,27 @@ export class StandbyLinks {
         isAttached: (peer) => this.#attached().includes(peer),
         // A new channel keeps a standby from taking over, and a late host could not use it.
         mayOpen: () => commit.leaseTimer.untilInTime(),
-        attach: (channel) => this.#attach(channel),
+        attach: (channel) =>
+          this.#attach(channel).catch((error: unknown) => {
+            this.#kept.drop(channel.remote)
+            throw error
+          }),
       },
       peers,
     )
   }
 
-  /** Starts connecting. `disk` is absent if the guest has none. */
-  start(primary: RamPrimary, disk: DiskSource | undefined): void {
+  /**
+   * Starts connecting. Resolves when the first checkpoint may be taken.
+   * @param disk - absent if the guest has none
+   */
+  async start(primary: RamPrimary, disk: DiskSource | undefined): Promise<void> {
     this.#primary = primary
     this.#disk = disk
     this.#listenTo(primary)
     this.#dialer.start()
+    await this.#kept.wait()
+    disk?.endContinuation()
   }
 
   /** Sets the nodes that may be standbys. Connects to new ones and detaches removed ones. */
@@ -86,6 +100,7 @@ export class StandbyLinks {
       ({ detail: { id, phase } }) => {
         emit('backup', { id, phase })
         if (phase === 'in-sync') lines.over(`backup ${id}`)
+        else if (this.#kept.isAwaited(id)) this.#keptChanged(id, phase)
         else if (phase !== 'joining') commit.protect({ type: 'left', backup: id })
         changed()
       },
@@ -97,6 +112,7 @@ export class StandbyLinks {
         emit('backup', { id, phase: 'lost', reason: reason.message })
         lines.say(`${id} is no longer a standby: ${reason.message}`, `backup ${id}`)
         commit.protect({ type: 'left', backup: id })
+        this.#kept.drop(id)
         this.#dialer.redial(id)
       },
       { signal },
@@ -109,14 +125,22 @@ export class StandbyLinks {
     )
   }
 
+  /** A standby that is filled although it was kept leaves the record with the first checkpoint. */
+  #keptChanged(id: NodeId, phase: BackupPhase): void {
+    if (phase === 'filling') this.#kept.arrived(id)
+    else if (phase === 'comparing') this.#kept.drop(id)
+  }
+
   async #attach(channel: BulkChannel): Promise<void> {
     const { commit, lease } = this.#deps
     const { remote } = channel
-    if (this.#disk !== undefined && commit.mustStay(remote)) {
+    const isKept = this.#kept.isAwaited(remote)
+    if (this.#disk !== undefined && !isKept && commit.mustStay(remote)) {
       throw new NotInSyncError(`${remote} may still take over, so its disk cannot be resynced yet`)
     }
     if (lease.lasts === true) await this.#watchAndConfirm(channel)
-    const memory = this.#disk === undefined ? channel : await this.#resync(this.#disk, channel)
+    const memory =
+      this.#disk === undefined ? channel : await this.#join(this.#disk, channel, isKept)
     if (!this.#dialer.isPeer(remote)) throw new NotInSyncError(`${remote} is no longer a peer`)
     this.#primary?.attach(memory)
   }
@@ -143,14 +167,14 @@ export class StandbyLinks {
     await commit.confirm(AbortSignal.any([signal, commit.leaseTimer.late]))
   }
 
-  /** Resyncs the standby's disk, and returns the channel for its memory. */
-  async #resync(disk: DiskSource, channel: BulkChannel): Promise<BulkChannel> {
+  /** Resyncs the standby's disk unless it is kept, and returns the channel for its memory. */
+  async #join(disk: DiskSource, channel: BulkChannel, isKept: boolean): Promise<BulkChannel> {
     const { lines, signal } = this.#deps
     const { remote } = channel
     const end = (): void => channel.abort(errorOf(signal.reason))
     signal.addEventListener('abort', end)
     try {
-      return await disk.join(channel)
+      return await (isKept ? disk.continue(channel) : disk.join(channel))
     } catch (error) {
       const text = `${remote} could not resync the guest's disk: ${messageOf(error)}`
       if (!signal.aborted) lines.say(text, `backup ${remote}`)

@@ -4,6 +4,7 @@ import type {
   Clock,
   LeaseView,
   MonotonicMs,
+  NodeId,
   VmPort,
 } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
@@ -17,7 +18,7 @@ import {
   decodeDeviceState,
   type DeviceState,
 } from './core/state-difference.ts'
-import { maySeize } from './core/succession.ts'
+import { maySeize, standbysKept } from './core/succession.ts'
 import { decodeVmRecord, type VmRecord } from './core/vm-record.ts'
 import type { DiskReplica } from './disk/disk-replica.ts'
 import { GuestEndedError, NotInSyncError, OtherMachineError, StateError } from './errors.ts'
@@ -30,8 +31,8 @@ import type {
   WatchPeer,
 } from './host-types.ts'
 import { isLasting, requestAfter, TRANSIENT_REFUSALS } from './lease-request.ts'
-import { prepareComparison } from './load-comparison.ts'
 import type { Machine } from './machine.ts'
+import { type Continuation, promote, type Promotion } from './promotion.ts'
 import { sleep } from './sleep.ts'
 import { StateTrials } from './state-trials.ts'
 import { StatusLines } from './status-lines.ts'
@@ -55,6 +56,8 @@ export interface TakenOver {
   readonly lease: HeldLease
   /** The lease record as committed with the grant. */
   readonly record: Uint8Array
+  /** Set after a live migration that other standbys have followed too. */
+  readonly continuation?: Continuation | undefined
 }
 
 /**
@@ -403,7 +406,7 @@ export class StandbyVm {
   }
 
   async #takeOver(view: LeaseView, record: VmRecord, signal: AbortSignal): Promise<void> {
-    const { leases, machine, clock } = this.#deps
+    const { leases, clock } = this.#deps
     const init = requestAfter(view, record, this.#config)
     const active = { followed: this.#followed, isDown: this.#isActiveDown && !this.isLeaseRequired }
     const seize = maySeize({ epoch: view.epoch, record }, active)
@@ -414,55 +417,30 @@ export class StandbyVm {
     this.#isTakingOver = true
     void this.#trials.stop()
     this.#deps.emit('lease', { epoch: lease.epoch, at: grantedAt })
-    try {
-      const { name: from } = await this.#promote()
-      machine.bind(lease)
-      const { head, tail } = this.#state ?? { head: undefined, tail: undefined }
-      if (head === undefined) throw new StateError('there is no device state')
-      const compare =
-        this.#config.verify === true ? prepareComparison(machine, this.#hashes, tail) : undefined
-      await Promise.all([
-        machine.load(head, tail),
-        this.#deps.port?.activate(
-          { fencing: lease.epoch, from },
-          { signal: this.#stopping.signal },
-        ),
-      ])
-      const loadedAt = clock.now()
-      const verified = compare && { mismatchPages: await compare() }
-      this.#stopping.signal.throwIfAborted()
-      this.#deps.emit('takeover', {
-        epoch: formatName(from),
-        fencing: lease.epoch,
-        missedAt,
-        grantedAt,
-        loadedAt,
-        ...verified,
-      })
-    } catch (error) {
-      // The guest never ran here, so another standby may take over at once.
-      await machine.stop()
-      await giveBack(lease, clock)
-      throw error
-    }
-    const taken = { lease, record: init.record }
+    const { self, holderOf = (id) => id } = this.#config
+    const standbys = standbysKept(record, { self, isTransferred: view.holder === holderOf(self) })
+    const { from, continuation, ...loaded } = await this.#promote(lease, standbys)
+    const times = { missedAt, grantedAt, ...loaded }
+    this.#deps.emit('takeover', { epoch: formatName(from), fencing: lease.epoch, ...times })
+    const taken = { lease, record: init.record, continuation }
     this.#outcome.resolve(taken)
-    // If QEMU ended at the last moment, nobody else would release the lease.
-    if ((await this.outcome) !== taken) await giveBack(lease, clock)
+    if ((await this.outcome) === taken) return
+    // QEMU has ended at the last moment, and nobody else would release the lease.
+    await continuation?.primary.stop()
+    await giveBack(lease, clock)
   }
 
-  #hashes: Uint8Array | undefined
-
-  async #promote(): Promise<{ readonly name: { fencing: bigint; counter: number } }> {
-    const replica = this.#replica
-    if (replica === undefined) throw new NotInSyncError('the standby is not started')
-    const version = await replica.promote()
-    await this.#disk?.promote()
-    // The last checkpoint may still have been on its way to the disk while the lease was requested.
-    if (this.#disk?.isWhole === false)
-      throw new NotInSyncError('its disk lacks the last checkpoint')
-    this.#hashes = replica.hashes()
-    return version
+  async #promote(lease: HeldLease, standbys: readonly NodeId[]): Promise<Promotion> {
+    const { signal } = this.#stopping
+    const own = { replica: this.#replica, disk: this.#disk, state: () => this.#state, signal }
+    try {
+      return await promote({ ...this.#deps, ...own }, this.#config, { lease, standbys })
+    } catch (error) {
+      // The guest never ran here, so another standby may take over at once.
+      await this.#deps.machine.stop()
+      await giveBack(lease, this.#deps.clock)
+      throw error
+    }
   }
 }
 

@@ -1,20 +1,29 @@
 /** A real guest's memory stays intact across migrations. */
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { expect, it } from 'vitest'
+import type { EpochReport, VmConfig } from '../src/index.ts'
 import { makeGuestHosts, tickOf } from './guest-hosts.ts'
 import { until } from './process-kit.ts'
 
 /** This allows for emulation on a busy machine. */
 const BOOT_MS_MAX = 60_000
 
-it('a guest resumes on the source if the target fails, and migrates to another host', async () => {
-  const [first, second, third] = await makeGuestHosts({ ids: ['first', 'second', 'third'] })
-  if (!first || !second || !third) throw new Error('there are three hosts')
-  await Promise.all([second.host.startBackup(), third.host.startBackup()])
+const CONFIGS = shortOrLong<readonly Partial<VmConfig>[]>(
+  [{}],
+  [{}, { tier: 'sync' }, { tier: 'log' }, { tier: 'hash' }],
+)
+
+it.each(CONFIGS)('a guest survives a failed migration, and keeps a standby: %o', async (config) => {
+  const ids = ['first', 'second', 'third', 'fourth']
+  const [first, second, third, fourth] = await makeGuestHosts({ ids, config })
+  if (!first || !second || !third || !fourth) throw new Error('there are four hosts')
+  await Promise.all([second, third, fourth].map(({ host }) => host.startBackup()))
   await first.host.startActive()
   await until(() => tickOf(first) !== undefined, 'it has booted', BOOT_MS_MAX)
-  const protect = async ({ id }: typeof first): Promise<void> => {
-    first.host.setPeers([id])
-    await until(() => first.told['in-sync']?.members.join() === id, 'it is protected')
+  const protect = async (...standbys: (typeof first)[]): Promise<void> => {
+    const peers = standbys.map(({ id }) => id)
+    first.host.setPeers(peers)
+    await until(() => first.told['in-sync']?.members.join() === peers.join(), 'it is protected')
   }
 
   await protect(second)
@@ -28,7 +37,13 @@ it('a guest resumes on the source if the target fails, and migrates to another h
   await until(() => (tickOf(first)?.tick ?? 0) > stoodAt + 5, 'it goes on')
   expect(tickOf(first)?.errors).toBe(0)
 
-  await protect(third)
+  await protect(fourth, third)
+  third.host.setPeers([fourth.id])
+  third.host.setHashing(true)
+  const members: string[] = []
+  third.host.addEventListener('in-sync', ({ detail }) => members.push(detail.members.join()))
+  const reports: EpochReport[] = []
+  third.host.addEventListener('epoch', ({ detail }) => reports.push(detail))
   await first.host.handOver(third.id)
   const leftAt = tickOf(first)?.tick ?? 0
   await until(() => (tickOf(third)?.tick ?? 0) > leftAt, 'it runs elsewhere')
@@ -36,4 +51,7 @@ it('a guest resumes on the source if the target fails, and migrates to another h
   expect(third.told.takeover?.mismatchPages).toBe(0)
   const { blackoutMs } = third.told.moved ?? {}
   expect(blackoutMs).toBeGreaterThan(0)
+  await until(() => reports.length > 2, 'the other standby has compared its memory')
+  expect(reports.filter(({ mismatchPages }) => mismatchPages !== 0)).toEqual([])
+  expect(members).toEqual(['fourth'])
 })

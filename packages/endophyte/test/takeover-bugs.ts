@@ -123,6 +123,15 @@ export const BUGS_BEYOND_THE_MODEL: readonly KnownBug[] = [
     PROTECTION,
     [`isWaiting: true, ...departure,`, `isWaiting: true,`],
   ),
+  inCore(
+    'output passes until a kept standby has connected',
+    { breaks: DIVERGES, seed: 1 },
+    PROTECTION,
+    [
+      `this.#hasBegun = true\n`,
+      `this.#hasBegun = true\n if (this.#holders.length > 0) return [{ type: 'open' }]\n`,
+    ],
+  ),
   inShell('a VM with a disk is stopped without a write', { breaks: OFF, seed: 187 }),
   inShell('an order to boot is never withdrawn', { breaks: HANGS, seed: 2033 }),
   inShell('a late update ends an attempt to boot', { breaks: HANGS, seed: 6465 }),

@@ -13,6 +13,8 @@ const SEEDS_TO_FIND = 30_000
 const RARE = [
   'boot from disk',
   'link: a late host ends one that is confirming',
+  'move: a standby is given up',
+  'move: a standby is kept',
   'move: handed over',
   'output: released under a late lease',
   'repair: withdraws its order',

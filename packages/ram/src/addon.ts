@@ -130,8 +130,10 @@ export interface NativeSource {
   /**
    * Arms the tracker, then reads every populated page into the shadow while writers run. The next
    * capture finds the pages written meanwhile. Resolves to the number of pages read.
+   *
+   * @param hashes - the hashes of all pages, which are then not read. No writer may run.
    */
-  seed(): Promise<number>
+  seed(hashes?: Uint8Array): Promise<number>
   /**
    * Copies the dirty pages to the staging area. Repeated calls, such as a tail scan, merge their
    * results. Resolves to the number of pages that this call found.

@@ -75,6 +75,7 @@ export type {
   EncodingStats,
   EpochAttachment,
   EpochCapture,
+  PrimaryBase,
   RamPrimary,
   RamPrimaryDeps,
   RamPrimaryEvents,

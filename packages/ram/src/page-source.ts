@@ -71,7 +71,7 @@ export class PageSource {
     void this.#opened
   }
 
-  /** Opens the tracker and reads the region once. A second call waits for the first. */
+  /** Opens the tracker and sets the shadow. A second call waits for the first. */
   open(): Promise<void> {
     if (this.#isClosed) return Promise.reject(new RamClosedError('the primary is stopped'))
     this.#opening ??= this.#work.run(() => this.#open())
@@ -83,13 +83,16 @@ export class PageSource {
     let source: NativeSource | undefined
     try {
       const memory = nativeOf(this.#region)
-      const { tier, writer, mayBlock, copiedPart } = this.#config
+      const { tier, writer, mayBlock, copiedPart, base } = this.#config
       tracker = await this.#addon.openTracker(memory, { ...writer, ...(tier && { tier }) })
       source = this.#addon.createSource(memory, tracker, {
         mayBlock,
         ...(copiedPart !== undefined && { copiedPart }),
       })
-      if (!this.#isClosed) await source.seed()
+      if (!this.#isClosed) await source.seed(base?.hashes)
+      if (!this.#isClosed && base && source.root !== base.version.root) {
+        throw new RangeError('base.hashes are not those of base.version')
+      }
     } catch (cause) {
       this.#isClosed = true
       source?.close()

@@ -12,6 +12,7 @@ export interface PrimaryConfig {
   readonly copiedPart: number | undefined
   /** See {@link RamPrimaryInit.mayBlock}. */
   readonly mayBlock: boolean
+  readonly base: RamPrimaryInit['base']
 }
 
 const TIERS: readonly (string | undefined)[] = ['async', 'sync', 'log', 'hash', 'shadow', undefined]
@@ -44,7 +45,11 @@ export function resolvePrimaryInit(init: RamPrimaryInit): PrimaryConfig {
     }
   }
   const name = resolveName(init.name)
-  return Object.freeze({ name, fencing, tier, writer, compression, copiedPart, mayBlock })
+  const { base } = init
+  if (base !== undefined && fencing <= base.version.name.fencing) {
+    throw new RangeError(`fencing must be above that of base.version, got ${fencing}`)
+  }
+  return Object.freeze({ name, fencing, tier, writer, compression, copiedPart, mayBlock, base })
 }
 
 /** @throws {RangeError} if the compression is unknown */

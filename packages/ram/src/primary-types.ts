@@ -8,7 +8,7 @@ import type {
   TypedEvents,
 } from '@mycelium/interface'
 import type { TrackerTierName } from './addon.ts'
-import type { EpochName } from './core/epoch.ts'
+import type { EpochName, Version } from './core/epoch.ts'
 import type { BackupPhase } from './core/primary.ts'
 import type { Region } from './region-types.ts'
 
@@ -77,6 +77,24 @@ export interface RamPrimaryInit {
    * @default false
    */
   readonly mayBlock?: boolean
+  /**
+   * The checkpoint that a promoted region holds. `start` then does not read the region, and nobody
+   * may write to it between the promotion and the end of `start`.
+   */
+  readonly base?: PrimaryBase
+}
+
+/** The checkpoint of a former primary from which a new one continues. */
+export interface PrimaryBase {
+  /** The result of the backup's `promote()`. */
+  readonly version: Version
+  /** The result of the backup's `hashes()`. */
+  readonly hashes: Uint8Array
+  /**
+   * The other backups that may hold `version`. One that does, and has reached the phase `filling`
+   * before the first checkpoint or `precopy`, joins with that checkpoint and stays promotable.
+   */
+  readonly backups: readonly NodeId[]
 }
 
 export type Compression = 'none' | 'lz4' | 'zstd'

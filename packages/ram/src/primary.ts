@@ -76,6 +76,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
       pages: bytes / PAGE_BYTES,
       joinPagesMax: JOIN_PAGES_MAX,
       fillBytesMax: bytes * FILL_FACTOR_MAX,
+      base: config.base,
     })
     this.#regionHash = this.#addon.hash64(new TextEncoder().encode(config.name))
     this.#writer = new EpochWriter({

@@ -28,7 +28,7 @@ export class Active {
   #move: Move | undefined
   #isShuttingDown = false
 
-  constructor(host: Host, guest: Guest, lease: Lease, record: VmRecord) {
+  constructor(host: Host, guest: Guest, lease: Lease, record: VmRecord, kept: readonly NodeId[]) {
     const { scenario, clock, machine, isLeaseRequired } = host
     this.#host = host
     this.#guest = guest
@@ -44,8 +44,9 @@ export class Active {
         stopped: () => host.end('the guest has shut down'),
       },
       record,
+      kept,
     )
-    this.links = new StandbyLinks(host, this.#commit, lease.epoch)
+    this.links = new StandbyLinks(host, this.#commit, lease.epoch, kept)
   }
 
   start(): void {

@@ -33,7 +33,7 @@ export interface Host {
   hasMemory: boolean
   requestAfter(last: LastLease, expectVersion: bigint): Omit<Acquisition, 'granted' | 'refused'>
   holds(lease: Lease): void
-  run(guest: Guest, lease: Lease, record: VmRecord): void
+  run(guest: Guest, lease: Lease, record: VmRecord, kept?: readonly NodeId[]): void
   regain(guest: Guest): void
   end(reason: string): void
 }

@@ -72,14 +72,14 @@ export class HostProcess implements Host {
     this.hasMemory = true
   }
 
-  run(guest: Guest, lease: Lease, record: VmRecord): void {
+  run(guest: Guest, lease: Lease, record: VmRecord, kept: readonly NodeId[] = []): void {
     const { disk } = this.machine
     this.standby = undefined
     this.#guest = guest
     this.#epochs.push(lease.epoch)
     this.scenario.judge.runs(guest, lease.epoch)
     if (disk) disk.state = { kind: 'used', fencing: lease.epoch }
-    this.active = new Active(this, guest, lease, record)
+    this.active = new Active(this, guest, lease, record, kept)
     this.active.start()
   }
 

@@ -1,5 +1,5 @@
 /** The shell around the real {@link ProtectionCore}. It mirrors output-commit.ts and its timer. */
-import type { Clock } from '@mycelium/interface'
+import type { Clock, NodeId } from '@mycelium/interface'
 import type {
   ProtectionCore,
   ProtectionEffect,
@@ -40,10 +40,10 @@ export class OutputCommit {
   #holds = 0
   #cancelTimer = (): void => {}
 
-  constructor(deps: OutputCommitDeps, record: VmRecord) {
+  constructor(deps: OutputCommitDeps, record: VmRecord, kept: readonly NodeId[]) {
     const { code, setup } = deps.scenario
     this.#deps = deps
-    this.core = new code.ProtectionCore(record, setup.unprotected)
+    this.core = new code.ProtectionCore(record, setup.unprotected, kept)
   }
 
   get isHeld(): boolean {

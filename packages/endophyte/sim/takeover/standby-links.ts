@@ -8,6 +8,8 @@ import { after, note } from './events.ts'
 
 /** How long a channel may be silent before it ends, if the other machine answers probes. */
 const SILENCE_MS_MAX = 300
+/** How long the first checkpoint after a move waits for the standbys that are kept. */
+const KEPT_MS_MAX = 300
 
 interface Link {
   readonly id: NodeId
@@ -29,22 +31,28 @@ export class StandbyLinks {
   readonly #commit: OutputCommit
   readonly #fencing: bigint
   readonly #links = new Map<NodeId, Link>()
+  /** The standbys that have the checkpoint of the move, and have yet to connect. */
+  readonly #kept: Set<NodeId>
+  readonly #keptUntil: MonotonicMs
   #lastNumber = 0
   #inFlight: Checkpoint | undefined
 
-  constructor(host: Host, commit: OutputCommit, fencing: bigint) {
+  constructor(host: Host, commit: OutputCommit, fencing: bigint, kept: readonly NodeId[]) {
+    this.#kept = new Set(kept)
+    this.#keptUntil = host.clock.now() + KEPT_MS_MAX
     this.#host = host
     this.#commit = commit
     this.#fencing = fencing
   }
 
   get canSend(): boolean {
-    return this.#inFlight === undefined && this.#attached().length > 0
+    return this.#inFlight === undefined && this.#kept.size === 0 && this.#attached().length > 0
   }
 
   /** Ends the channels whose peers are away, and opens those that are missing. */
   poll(): void {
     const { scenario, clock, lasts, id: self } = this.#host
+    if (clock.now() > this.#keptUntil) for (const id of this.#kept) this.drop(id)
     for (const id of scenario.setup.hosts) {
       const link = this.#links.get(id)
       if (link === undefined) {
@@ -79,6 +87,10 @@ export class StandbyLinks {
   }
 
   drop(id: NodeId): void {
+    if (this.#kept.delete(id)) {
+      note(this.#host.scenario, id, 'move: a standby is given up')
+      this.#commit.protect({ type: 'left', backup: id })
+    }
     const link = this.#links.get(id)
     if (link === undefined) return
     this.#links.delete(id)
@@ -106,7 +118,8 @@ export class StandbyLinks {
     const channel = new ChannelEnd(scenario.network, host, peer)
     peer.standby.listen(channel.peer)
     channel.send({ type: 'opened', fencing: this.#fencing })
-    if (scenario.setup.hasDisk && this.#commit.core.mustStay(id)) return channel.close()
+    const needsResync = scenario.setup.hasDisk && !this.#kept.has(id)
+    if (needsResync && this.#commit.core.mustStay(id)) return channel.close()
     const number = ++this.#lastNumber
     const link: Link = { id, number, channel, phase: 'confirming', heardAt: clock.now() }
     channel.receive = (message) => this.#receive(link, message)
@@ -118,7 +131,8 @@ export class StandbyLinks {
 
   #attach(link: Link): void {
     link.phase = 'attached'
-    link.channel.send({ type: 'fill' })
+    if (this.#kept.delete(link.id)) note(this.#host.scenario, link.id, 'move: a standby is kept')
+    else link.channel.send({ type: 'fill' })
   }
 
   #receive(link: Link, message: ChannelMessage): void {

@@ -1,5 +1,5 @@
 /** The standby role. It mirrors standby.ts. */
-import type { FencingEpoch, MonotonicMs } from '@mycelium/interface'
+import type { FencingEpoch, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { VmRecord } from '../../src/core/vm-record.ts'
 import type { KnownLease } from './grantor.ts'
 import type { Host } from './host-types.ts'
@@ -146,7 +146,7 @@ export class Standby {
     return isNamed && this.checkpoint !== undefined
   }
 
-  #decide(contention: Contention, { epoch, version, record }: KnownLease): void {
+  #decide(contention: Contention, { epoch, version, record, holder }: KnownLease): void {
     const host = this.#host
     const { code, setup } = host.scenario
     if (contention !== this.#contention || record === undefined) return
@@ -161,11 +161,13 @@ export class Standby {
     const active = { followed: this.#followed, isDown: this.#isActiveDown && !mustWait }
     const seize = code.maySeize({ epoch, record }, active)
     const request = host.requestAfter({ epoch, record }, version)
+    const isTransferred = holder === host.id && !host.isReleased
+    const kept = code.standbysKept(record, { self: host.id, isTransferred })
     note(host.scenario, host.id, seize ? 'standby: tries to seize' : 'standby: asks for the lease')
     contention.request = host.leases.acquire({
       ...request,
       seize,
-      granted: (lease) => this.#takeOver(lease, request.record),
+      granted: (lease) => this.#takeOver(lease, request.record, kept),
       refused: () => this.#contend(contention),
     })
   }
@@ -183,7 +185,7 @@ export class Standby {
     this.#host.hasMemory = false
   }
 
-  #takeOver(lease: Lease, record: VmRecord): void {
+  #takeOver(lease: Lease, record: VmRecord, kept: readonly NodeId[]): void {
     const host = this.#host
     const { scenario, clock, id, lasts } = host
     const memory = this.checkpoint
@@ -193,6 +195,6 @@ export class Standby {
     if (memory === undefined) return host.end('the winner has no checkpoint')
     note(scenario, id, host.isReleased ? 'takeover by a released host' : 'takeover')
     const loadMs = scenario.world.random.below(LOAD_MS_MAX)
-    after(clock, loadMs, () => host.run({ host: id, lasts, memory }, lease, record))
+    after(clock, loadMs, () => host.run({ host: id, lasts, memory }, lease, record, kept))
   }
 }

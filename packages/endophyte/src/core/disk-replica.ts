@@ -13,6 +13,8 @@ import { costOf, type DiskWrite, type SnapshotMark } from './disk-write.ts'
 export type DiskReplicaInput =
   /** An active host starts a resync under this fencing epoch. */
   | { readonly type: 'offered'; readonly fencing: FencingEpoch }
+  /** An active host goes on from the last applied checkpoint, under this fencing epoch. */
+  | { readonly type: 'continued'; readonly fencing: FencingEpoch }
   /** A batch of resync data. */
   | { readonly type: 'fill'; readonly writes: readonly DiskWrite[] }
   /** The next batch of the guest's writes in a checkpoint (1, 2, ...). */
@@ -44,6 +46,8 @@ export type DiskReplicaEffect =
       readonly writes: readonly DiskWrite[]
       readonly snapshots?: readonly SnapshotMark[]
     }
+  /** Durably mark the disk as the start of this lease. It stays consistent throughout. */
+  | { readonly type: 'rebase'; readonly fencing: FencingEpoch }
   /** Flush, and durably mark the disk as consistent at the end of this checkpoint. */
   | { readonly type: 'close'; readonly fencing: FencingEpoch; readonly epoch: number }
 
@@ -58,7 +62,7 @@ interface Batch {
 }
 
 export class DiskReplicaCore {
-  /** The fencing epoch of the active host that started the latest resync. */
+  /** The fencing epoch of the active host whose writes arrive. */
   #fencing: FencingEpoch | undefined
   #isWhole = false
   #waiting: Batch[] = []
@@ -75,6 +79,12 @@ export class DiskReplicaCore {
       case 'offered':
         this.#reset(input.fencing)
         return [{ type: 'open' }]
+      case 'continued':
+        if (!this.#isWhole) throw new DiskError('this disk holds no checkpoint to continue from')
+        this.#fencing = input.fencing
+        // Buffered writes belong to a checkpoint that the new active host does not have.
+        this.#take(Infinity)
+        return [{ type: 'rebase', fencing: input.fencing }]
       case 'fill':
         if (this.#fencing === undefined) throw new DiskError('resync data arrived before an offer')
         if (this.#isWhole) throw new DiskError('resync data arrived after the resync')

@@ -91,7 +91,7 @@ export class ProtectionCore {
   #mayNameNobody: boolean
   #hasBegun = false
   /** The attached standbys that have the newest acknowledged checkpoint. */
-  #holders: readonly NodeId[] = []
+  #holders: readonly NodeId[]
   #state: VmState = 'running'
   /** The `isCaptured` of the `shutdown` input. */
   #isCaptured = false
@@ -109,8 +109,12 @@ export class ProtectionCore {
   #confirming: readonly number[] = []
   readonly #mustHold: boolean
 
-  /** @param record - the record as committed with the grant of the lease */
-  constructor(record: VmRecord, unprotected: UnprotectedPolicy) {
+  /**
+   * @param record - the record as committed with the grant of the lease
+   * @param kept - members of that record that stay in it, as if they had acknowledged checkpoint 0
+   */
+  constructor(record: VmRecord, unprotected: UnprotectedPolicy, kept: readonly NodeId[] = []) {
+    this.#holders = kept
     this.#committed = record
     this.#mayNameNobody = record.inSync.length === 0
     this.#mustHold = unprotected === 'hold'

@@ -32,6 +32,20 @@ export function maySeize(
 }
 
 /**
+ * Returns the standbys that go on protecting a guest when `self` takes it over. Only a live
+ * migration leaves them all with the same checkpoint. After a failure, waiting for them would
+ * prolong the outage.
+ *
+ * @param isTransferred - whether the former host has transferred the lease to `self`
+ */
+export function standbysKept(
+  { departure, inSync }: VmRecord,
+  { self, isTransferred }: { readonly self: NodeId; readonly isTransferred: boolean },
+): readonly NodeId[] {
+  return departure !== undefined && isTransferred ? inSync.filter((id) => id !== self) : []
+}
+
+/**
  * Returns true if a host that has given up or lost the lease, and has kept the guest, may take the
  * lease back. That is so until a successor has committed an update, before which it releases
  * nothing.

@@ -262,6 +262,17 @@ export class DiskFolder {
   async endFilling(fencing: FencingEpoch, epoch: number): Promise<void> {
     await this.volume.flush()
     await this.#journal.clear()
+    await this.#beginHistory(fencing, epoch)
+  }
+
+  /** Durably marks a replica as the start of a later lease. A crash leaves a valid replica. */
+  async rebase(fencing: FencingEpoch): Promise<void> {
+    // The journal's checkpoints have the numbers of the former lease.
+    await this.#shorten()
+    await this.#beginHistory(fencing, 0)
+  }
+
+  async #beginHistory(fencing: FencingEpoch, epoch: number): Promise<void> {
     await this.#setState({ kind: 'replica', fencing, epoch })
     this.#history = new DiskHistory(fencing, this.volume.sizeBytes, epoch)
   }

@@ -75,6 +75,8 @@ export class DiskReplica {
         // This runs concurrently, because the active host sends data before it has all checksums.
         this.#sendSums(channel, message.regions).catch((error: unknown) => abort(channel, error))
         return
+      case 'continue':
+        return await this.#step({ type: 'continued', fencing: this.#fencing })
       case 'writes': {
         const { epoch, writes } = message
         const isMemoryWhole = this.#isMemoryWhole()
@@ -141,6 +143,8 @@ export class DiskReplica {
         return await folder.write(effect.writes)
       case 'commit':
         return await folder.commit(effect.epoch, effect.writes, effect.snapshots)
+      case 'rebase':
+        return await folder.rebase(effect.fencing)
       case 'close':
         return await folder.endFilling(effect.fencing, effect.epoch)
     }

@@ -4,6 +4,7 @@ import { CHUNK_BYTES, chunksOf, groupChunks, readChunks, sumOfChunk } from '@myc
 import {
   type DiskHistory,
   DiskMap,
+  type DiskOrigin,
   lackingAt,
   REGION_BYTES,
   SUM_BYTES,
@@ -49,6 +50,8 @@ export class DiskSource {
   readonly #followers = new Map<NodeId, Follower>()
   /** Resolves when the memory of the latest captured checkpoint is sealed. */
   #sealed = Promise.withResolvers<void>()
+  /** True while all writes of this lease are kept for its first checkpoint. */
+  #isContinuable = false
 
   /** @param histories - the known write histories of the disk. The last is the current lease's. */
   constructor(disk: ServedDisk, histories: readonly [...DiskHistory[], DiskHistory]) {
@@ -65,9 +68,7 @@ export class DiskSource {
    */
   async join(channel: BulkChannel): Promise<BulkChannel> {
     const disk = this.#disk
-    const shared = new SharedChannel(channel, () =>
-      Promise.reject(new DiskError('unexpected disk message from a standby after its resync')),
-    )
+    const shared = share(channel)
     const lacking = new DiskMap(disk.sizeBytes, CHUNK_BYTES)
     const listener = {
       written: (offset: number, length: number): void => lacking.add(offset, length),
@@ -95,6 +96,35 @@ export class DiskSource {
       disk.listeners.delete(listener)
     }
     return shared.memory
+  }
+
+  /** Keeps all writes for standbys that {@link continue}. Call it before the guest runs. */
+  beginContinuation(): void {
+    this.#isContinuable = true
+    this.#disk.isLogging = true
+  }
+
+  /**
+   * Like {@link join}, for a standby whose disk equals the one with which this lease began. That
+   * disk stays consistent throughout. Rejects if it differs, or after {@link endContinuation}.
+   */
+  async continue(channel: BulkChannel): Promise<BulkChannel> {
+    const shared = share(channel)
+    const origin = await this.#offer(shared, channel)
+    const past = this.#histories.at(-2)
+    if (!past || origin?.fencing !== past.fencing || origin.epoch !== past.epoch) {
+      throw new DiskError('it lacks the checkpoint with which the guest moved here')
+    }
+    await channel.send(encodeDiskMessage({ type: 'continue' }))
+    if (!this.#isContinuable) throw new DiskError('it is too late for the first checkpoint')
+    this.#follow({ channel, last: Promise.resolve() })
+    return shared.memory
+  }
+
+  /** Lets no further standby {@link continue}. Call it before the first capture. */
+  endContinuation(): void {
+    this.#isContinuable = false
+    this.#endUnusedLog()
   }
 
   /** Returns the writes since the last call as a new checkpoint. The guest must be paused. */
@@ -149,7 +179,11 @@ export class DiskSource {
     follower.channel.abort(new DiskError(`the disk of ${remote} is no longer replicated`))
     if (this.#followers.get(remote) !== follower) return
     this.#followers.delete(remote)
-    if (this.#followers.size > 0) return
+    this.#endUnusedLog()
+  }
+
+  #endUnusedLog(): void {
+    if (this.#followers.size > 0 || this.#isContinuable) return
     this.#disk.isLogging = false
     this.#disk.captureSnapshots()
     this.#disk.capture()
@@ -161,8 +195,8 @@ export class DiskSource {
     return result
   }
 
-  /** Negotiates with the standby, and returns the regions in which its disk may differ. */
-  async #agree(shared: SharedChannel, { channel }: Follower): Promise<DiskMap> {
+  /** Offers the disk to a standby, and returns what that has, if it is usable. */
+  async #offer(shared: SharedChannel, channel: BulkChannel): Promise<DiskOrigin | undefined> {
     const { sizeBytes } = this.#disk
     const current = this.#histories.at(-1)
     const ends = this.#histories.map((history) => ({
@@ -172,9 +206,15 @@ export class DiskSource {
     await channel.send(encodeDiskMessage({ type: 'offer', sizeBytes, ends }))
     const message = decodeDiskMessage(await shared.next(), sizeBytes)
     if (message.type !== 'origin') throw new DiskError('the standby did not describe its disk')
+    return message.origin
+  }
+
+  /** Negotiates with the standby, and returns the regions in which its disk may differ. */
+  async #agree(shared: SharedChannel, { channel }: Follower): Promise<DiskMap> {
+    const origin = await this.#offer(shared, channel)
     const regions =
-      (message.origin && lackingAt(message.origin, this.#histories)) ??
-      DiskMap.full(sizeBytes, REGION_BYTES)
+      (origin && lackingAt(origin, this.#histories)) ??
+      DiskMap.full(this.#disk.sizeBytes, REGION_BYTES)
     await channel.send(encodeDiskMessage({ type: 'compare', regions }))
     return regions
   }
@@ -216,4 +256,10 @@ export class DiskSource {
       await follower.channel.send(encodeDiskMessage({ type: 'writes', epoch: 0, writes }))
     })
   }
+}
+
+function share(channel: BulkChannel): SharedChannel {
+  return new SharedChannel(channel, () =>
+    Promise.reject(new DiskError('unexpected disk message from a standby after its resync')),
+  )
 }

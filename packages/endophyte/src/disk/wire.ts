@@ -43,11 +43,16 @@ export type DiskMessage =
   | { readonly type: 'writes'; readonly epoch: number; readonly writes: readonly DiskWrite[] }
   /** Active to standby: a snapshot follows the writes of that checkpoint which were sent so far. */
   | { readonly type: 'snapshot'; readonly epoch: number; readonly name: string }
+  /**
+   * Active to standby, instead of `compare`: its disk equals the one with which the current lease
+   * began, and gets all writes of that lease. A standby of a released version ends the channel.
+   */
+  | { readonly type: 'continue' }
 
 export const HEAD_BYTES = 24
 const VERSION = 1
 const MAGIC = 0x4b53444d // 'MDSK'
-const TYPES = ['offer', 'origin', 'compare', 'sums', 'writes', 'snapshot'] as const
+const TYPES = ['offer', 'origin', 'compare', 'sums', 'writes', 'snapshot', 'continue'] as const
 /** The size of a `DiskEnd`: a fencing epoch and a checkpoint number. */
 const END_BYTES = 16
 /** Kinds of a write. */
@@ -87,6 +92,8 @@ export function encodeDiskMessage(message: DiskMessage): Uint8Array {
     }
     case 'writes':
       return encodeWrites(message.epoch, message.writes)
+    case 'continue':
+      return seal(pack(message.type, 0, 0))
     case 'snapshot': {
       const name = Buffer.from(message.name)
       const bytes = pack(message.type, message.epoch, name.length)
@@ -182,6 +189,8 @@ export function decodeDiskMessage(bytes: Uint8Array, sizeBytes: number): DiskMes
       return { type, first: value, sums: payload }
     case 'writes':
       return { type, epoch: value, writes: decodeWrites(payload, sizeBytes) }
+    case 'continue':
+      return { type }
     case 'snapshot':
       return { type, epoch: value, name: Buffer.from(payload).toString() }
   }

@@ -52,7 +52,12 @@ export class Link {
   #applied = Promise.withResolvers<void>()
 
   /** @param node - the standby's id, by which a source tells its links apart */
-  constructor(source: DiskSource, replica: DiskReplica, node = 'acceptor') {
+  constructor(
+    source: DiskSource,
+    replica: DiskReplica,
+    node = 'acceptor',
+    how: 'join' | 'continue' = 'join',
+  ) {
     const bufferBytesMax = 32 * 2 ** 20
     this.channels = createMemoryChannelPair({
       bufferBytesMax,
@@ -61,7 +66,7 @@ export class Link {
     })
     this.replica = replica
     const memory = replica.attach(this.channels.acceptor)
-    this.joined = source.join(this.channels.opener)
+    this.joined = source[how](this.channels.opener)
     this.joined.catch(() => {})
     void this.#follow(memory).catch((error: unknown) => this.#applied.reject(error))
     this.#applied.promise.catch(() => {})

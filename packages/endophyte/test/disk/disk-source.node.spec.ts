@@ -201,3 +201,46 @@ test('the dirty bitmap is on disk by the time a write completes', async () => {
   await marks.close()
   expect([...found.buffer]).toEqual([0b100, 0])
 })
+
+describe('a disk replica that continues after a migration', () => {
+  async function migrate(isBehind = false) {
+    const { disk, source: former } = await makeActive()
+    const folder = await makeFolder()
+    const [target, other] = [await openDisk(await makeFolder()), await openDisk(folder)]
+    const toTarget = new Link(former, target.follow(whole.isMemoryWhole), 'target')
+    const toOther = new Link(former, other.follow(whole.isMemoryWhole), 'other')
+    await Promise.all([toTarget.joined, toOther.joined])
+    await takeEpoch(former, [toTarget, toOther])
+    await disk.volume.write(0, block(1))
+    await takeEpoch(former, isBehind ? [toTarget] : [toTarget, toOther])
+    await toTarget.replica.promote()
+    const source = target.use(2n, COMMIT, { failed: NEVER, broken: NEVER })
+    source.beginContinuation()
+    const connect = () => new Link(source, toOther.replica, 'other', 'continue')
+    return { target, other, folder, source, connect }
+  }
+
+  test('gets the writes from before it connected, and keeps them across a restart', async () => {
+    const { target, other, folder, source, connect } = await migrate()
+    await target.volume.write(MEBIBYTE, block(2))
+    const link = connect()
+    await link.joined
+    source.endContinuation()
+    await takeEpoch(source, [link])
+    await other.close()
+    const reopened = await openDisk(folder)
+    expect(reopened.state).toEqual({ kind: 'replica', fencing: 2n, epoch: 0 })
+    expect([await tagAt(reopened, 0), await tagAt(reopened, MEBIBYTE)]).toEqual([1, 2])
+  })
+
+  test('is refused if it lacks the last checkpoint', async () => {
+    const { connect } = await migrate(true)
+    await expect(connect().joined).rejects.toThrow('it lacks the checkpoint')
+  })
+
+  test('is refused once the first writes are no longer kept', async () => {
+    const { source, connect } = await migrate()
+    source.endContinuation()
+    await expect(connect().joined).rejects.toThrow('it is too late')
+  })
+})

@@ -35,6 +35,7 @@ const message: fc.Arbitrary<DiskMessage> = fc.oneof(
     ends: fc.array(fc.record({ fencing, epoch })),
   }),
   fc.constant({ type: 'origin' as const }),
+  fc.constant({ type: 'continue' as const }),
   fc.record({
     type: fc.constant('origin' as const),
     origin: fc.record({ fencing, epoch, later: regions }),

@@ -130,6 +130,8 @@ export interface PrimaryConfig {
   readonly joinPagesMax: number
   /** The fill traffic after which a backup joins regardless of what it lacks. */
   readonly fillBytesMax: number
+  /** The former primary's checkpoint that the shadow equals at first, and who may have it. */
+  readonly base?: { readonly version: Version; readonly backups: readonly NodeId[] } | undefined
 }
 
 /** The state machine of a primary, which turns inputs into effects. */
@@ -147,6 +149,11 @@ export class PrimaryCore {
 
   constructor(config: PrimaryConfig) {
     this.#config = config
+    const { base, pages } = config
+    if (base === undefined) return
+    for (const id of base.backups) {
+      this.#lost.set(id, { versions: [base.version], missing: new Uint8Array(pageSetBytes(pages)) })
+    }
   }
 
   /** True while a checkpoint is unacknowledged. The next must not be sealed until then. */

@@ -1,0 +1,60 @@
+/** Tests a primary that continues from the checkpoint of a former one. */
+import type { NodeId } from '@mycelium/interface'
+import { expect, it } from 'vitest'
+import { createBackup, createPrimary, createRegion, JOIN_PAGES_MAX } from '../src/index.ts'
+import type { RamBackup, RamPrimary } from '../src/index.ts'
+import { channelPair, PAGE } from './kit/cluster.ts'
+
+const PAGES = JOIN_PAGES_MAX + 64
+
+async function connect(primary: RamPrimary, backup: RamBackup, id: string) {
+  const { promise, resolve } = Promise.withResolvers<void>()
+  primary.addEventListener('backup:phase', ({ detail }) => {
+    if (detail.id === id && detail.phase === 'filling') resolve()
+  })
+  const pair = channelPair(id)
+  primary.attach(pair.opener)
+  await Promise.all([backup.attach(pair.acceptor), promise])
+}
+
+it.each([{}, { tier: 'hash' }, { tier: 'shadow' }] as const)(
+  'a standby of the former primary joins with the first checkpoint, however large: %o',
+  async (init) => {
+    using first = createRegion({ bytes: PAGES * PAGE })
+    using second = createRegion({ bytes: PAGES * PAGE })
+    using third = createRegion({ bytes: PAGES * PAGE })
+    first.buffer.fill(1, 0, 32 * PAGE)
+    await using former = createPrimary({ region: first })
+    await using promoted = createBackup({ region: second })
+    await using other = createBackup({ region: third })
+    await former.start()
+    await connect(former, promoted, 'b')
+    await connect(former, other, 'c')
+    while ((await (await former.checkpoint()).acknowledged).by.length < 2);
+
+    const version = await promoted.promote()
+    const base = { version, hashes: promoted.hashes(), backups: ['c' as NodeId] }
+    await using primary = createPrimary({ region: second }, { ...init, fencing: 2n, base })
+    await primary.start()
+    second.buffer.fill(0, 8 * PAGE, 16 * PAGE).fill(2, 16 * PAGE)
+    await connect(primary, other, 'c')
+    const epoch = await primary.beginEpoch()
+    await epoch.capture()
+    expect(other.applied).toEqual(version)
+    expect(await (await epoch.seal()).acknowledged).toMatchObject({ by: ['c'] })
+    expect(Buffer.compare(second.buffer, third.buffer)).toBe(0)
+  },
+)
+
+it('refuses a base that does not fit', async () => {
+  using region = createRegion({ bytes: 16 * PAGE })
+  const version = { name: { fencing: 1n, counter: 1 }, root: 1n }
+  const create = (bytes: number, fencing = 2n) => {
+    const base = { version, hashes: new Uint8Array(bytes), backups: [] }
+    return createPrimary({ region }, { fencing, base })
+  }
+  expect(() => create(128, 1n)).toThrow(/^fencing must be above/)
+  await expect(create(127).start()).rejects.toThrow('hashes must have 8 bytes for each page')
+  await expect(create(136).start()).rejects.toThrow('hashes must have one for each page')
+  await expect(create(128).start()).rejects.toThrow('base.hashes are not those of base.version')
+})
