@@ -37,6 +37,20 @@ void Unite(PageBitmap& target, const PageBitmap& other) {
   other.ForEach([&](size_t page) { target.Set(page); });
 }
 
+TEST("source: seeded with known hashes, it finds only later writes") {
+  Bench bench({}, false);
+  for (size_t page = 0; page < kPages; page += 3) *bench.Write(page) = 1;
+  bench.source.Seed();
+  Source next(bench.memory, bench.told);
+  next.SeedWith(bench.source.hashes());
+  CHECK_EQ(next.root(), bench.source.root());
+  *bench.Write(3) = 0;
+  *bench.Write(4) = 2;
+  CHECK_EQ(next.Absorb().changed.Count(), size_t{2});
+  bench.source.Seed();
+  CHECK_EQ(next.root(), bench.source.root());
+}
+
 TEST("page cache: holds no more than its capacity, and each page as it was given") {
   Generator generator(harness::Seed("page cache"));
   PageCache cache(kPages);

@@ -31,6 +31,12 @@ export const INTERVAL_MS_MAX = 60_000
 export const BUSY_PAUSES = 8
 
 /**
+ * The limit on that time. An overloaded host has pauses of 100 ms, and a request that needs three
+ * checkpoints would then wait for seconds.
+ */
+export const BUSY_MS_MAX = 200
+
+/**
  * How often the backlog is measured while a checkpoint is in flight. A shorter interval throttles a
  * fast writer sooner. A longer one copies fewer pages twice.
  */

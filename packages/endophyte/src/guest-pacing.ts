@@ -9,6 +9,7 @@ import {
   type RamPrimary,
 } from '@mycelium/ram'
 import {
+  BUSY_MS_MAX,
   BUSY_PAUSES,
   CONVERGE_MS,
   INTENSITY_STEP,
@@ -81,7 +82,9 @@ export class GuestPacing {
   constructor(deps: GuestPacingDeps, config: VmConfig) {
     this.#deps = deps
     this.#hasOutputInterval = config.outputIntervalMs !== undefined
-    const busy = this.#hasOutputInterval ? {} : { outputPausesMin: BUSY_PAUSES }
+    const busy = this.#hasOutputInterval
+      ? {}
+      : { outputPausesMin: BUSY_PAUSES, outputIntervalMsMax: BUSY_MS_MAX }
     this.#pacer = createPacer({ ...config, ...busy })
     this.#compression = config.compression
     this.#idleBackoff = config.intervalMs === undefined ? new IdleBackoff() : undefined

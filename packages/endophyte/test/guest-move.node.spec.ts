@@ -13,45 +13,49 @@ const CONFIGS = shortOrLong<readonly Partial<VmConfig>[]>(
   [{}, { tier: 'sync' }, { tier: 'log' }, { tier: 'hash' }],
 )
 
-it.each(CONFIGS)('a guest survives a failed migration, and keeps a standby: %o', async (config) => {
-  const ids = ['first', 'second', 'third', 'fourth']
-  const [first, second, third, fourth] = await makeGuestHosts({ ids, config })
-  if (!first || !second || !third || !fourth) throw new Error('there are four hosts')
-  await Promise.all([second, third, fourth].map(({ host }) => host.startBackup()))
-  await first.host.startActive()
-  await until(() => tickOf(first) !== undefined, 'it has booted', BOOT_MS_MAX)
-  const protect = async (...standbys: (typeof first)[]): Promise<void> => {
-    const peers = standbys.map(({ id }) => id)
-    first.host.setPeers(peers)
-    await until(() => first.told['in-sync']?.members.join() === peers.join(), 'it is protected')
-  }
+it.for(CONFIGS)(
+  'a guest survives a failed migration, and keeps a standby: %o',
+  async (config, { skip }) => {
+    skip(config.tier === 'sync' && process.getuid?.() !== 0, 'the tier sync needs root')
+    const ids = ['first', 'second', 'third', 'fourth']
+    const [first, second, third, fourth] = await makeGuestHosts({ ids, config })
+    if (!first || !second || !third || !fourth) throw new Error('there are four hosts')
+    await Promise.all([second, third, fourth].map(({ host }) => host.startBackup()))
+    await first.host.startActive()
+    await until(() => tickOf(first) !== undefined, 'it has booted', BOOT_MS_MAX)
+    const protect = async (...standbys: (typeof first)[]): Promise<void> => {
+      const peers = standbys.map(({ id }) => id)
+      first.host.setPeers(peers)
+      await until(() => first.told['in-sync']?.members.join() === peers.join(), 'it is protected')
+    }
 
-  await protect(second)
-  second.host.addEventListener('lease', () => {
-    process.kill(second.told.machine?.pid ?? 0, 'SIGKILL')
-  })
-  const stoodAt = tickOf(first)?.tick ?? 0
-  await expect(first.host.handOver(second.id)).rejects.toMatchObject({
-    code: 'ERR_ENDOPHYTE_NOT_MOVED',
-  })
-  await until(() => (tickOf(first)?.tick ?? 0) > stoodAt + 5, 'it goes on')
-  expect(tickOf(first)?.errors).toBe(0)
+    await protect(second)
+    second.host.addEventListener('lease', () => {
+      process.kill(second.told.machine?.pid ?? 0, 'SIGKILL')
+    })
+    const stoodAt = tickOf(first)?.tick ?? 0
+    await expect(first.host.handOver(second.id)).rejects.toMatchObject({
+      code: 'ERR_ENDOPHYTE_NOT_MOVED',
+    })
+    await until(() => (tickOf(first)?.tick ?? 0) > stoodAt + 5, 'it goes on')
+    expect(tickOf(first)?.errors).toBe(0)
 
-  await protect(fourth, third)
-  third.host.setPeers([fourth.id])
-  third.host.setHashing(true)
-  const members: string[] = []
-  third.host.addEventListener('in-sync', ({ detail }) => members.push(detail.members.join()))
-  const reports: EpochReport[] = []
-  third.host.addEventListener('epoch', ({ detail }) => reports.push(detail))
-  await first.host.handOver(third.id)
-  const leftAt = tickOf(first)?.tick ?? 0
-  await until(() => (tickOf(third)?.tick ?? 0) > leftAt, 'it runs elsewhere')
-  expect(tickOf(third)?.errors).toBe(0)
-  expect(third.told.takeover?.mismatchPages).toBe(0)
-  const { blackoutMs } = third.told.moved ?? {}
-  expect(blackoutMs).toBeGreaterThan(0)
-  await until(() => reports.length > 2, 'the other standby has compared its memory')
-  expect(reports.filter(({ mismatchPages }) => mismatchPages !== 0)).toEqual([])
-  expect(members).toEqual(['fourth'])
-})
+    await protect(fourth, third)
+    third.host.setPeers([fourth.id])
+    third.host.setHashing(true)
+    const members: string[] = []
+    third.host.addEventListener('in-sync', ({ detail }) => members.push(detail.members.join()))
+    const reports: EpochReport[] = []
+    third.host.addEventListener('epoch', ({ detail }) => reports.push(detail))
+    await first.host.handOver(third.id)
+    const leftAt = tickOf(first)?.tick ?? 0
+    await until(() => (tickOf(third)?.tick ?? 0) > leftAt, 'it runs elsewhere')
+    expect(tickOf(third)?.errors).toBe(0)
+    expect(third.told.takeover?.mismatchPages).toBe(0)
+    const { blackoutMs } = third.told.moved ?? {}
+    expect(blackoutMs).toBeGreaterThan(0)
+    await until(() => reports.length > 2, 'the other standby has compared its memory')
+    expect(reports.filter(({ mismatchPages }) => mismatchPages !== 0)).toEqual([])
+    expect(members).toEqual(['fourth'])
+  },
+)

@@ -125,7 +125,7 @@ export const BUGS_BEYOND_THE_MODEL: readonly KnownBug[] = [
   ),
   inCore(
     'output passes until a kept standby has connected',
-    { breaks: DIVERGES, seed: 1 },
+    { breaks: DIVERGES, seed: 530 },
     PROTECTION,
     [
       `this.#hasBegun = true\n`,

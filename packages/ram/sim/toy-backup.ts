@@ -179,6 +179,8 @@ export class ToyBackup extends Process {
       }
       case 'send-hashes':
         return yield* this.#sendHashes(end)
+      case 'return-barrier':
+        return this.#send(end, { type: 'barrier', ...this.#address() })
       case 'stage':
         yield this.work()
         if (toyHash(effect.payload) !== effect.checksum) throw new ToyError('ERR_RAM_FRAME', 'sum')

@@ -182,6 +182,7 @@ export class ToyPrimary extends Process {
       }
       case 'refuse':
         return this.#step({ ...message, type: 'refused', backup: id })
+      case 'barrier':
       case 'chunk':
       case 'fill':
       case 'footer':

@@ -209,11 +209,14 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
           ...this.#address(applied),
           regionBytes,
           root,
+          returnsBarriers: true,
           ...(applied && { applied }),
         })
       }
       case 'send-hashes':
         return await this.#sendHashes()
+      case 'return-barrier':
+        return await this.#send({ type: 'barrier', ...this.#address() })
       case 'stage':
         await native(() => this.#image.stage(effect.payload, effect.checksum))
         return

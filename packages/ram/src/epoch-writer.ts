@@ -45,6 +45,10 @@ export class EpochWriter {
     return encodeMessage({ type: 'offer', ...address, mode, regionBytes }, this.#config.hash)
   }
 
+  barrier(): Uint8Array {
+    return encodeMessage({ type: 'barrier', ...this.#address() }, this.#config.hash)
+  }
+
   fill(chunk: EncodedChunk): Promise<Uint8Array> {
     return this.#finish(chunk, 'fill', 0, this.#address())
   }

@@ -3,6 +3,7 @@ import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withTimeout } from '@mycelium/interface/system'
 import { loadAddon, type RamAddon } from './addon.ts'
+import { Barriers } from './barriers.ts'
 import {
   BACKUPS_MAX,
   CHUNK_BYTES_MAX,
@@ -52,6 +53,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   /** The channel of each backup. Work is tied to a channel, since a backup may reconnect. */
   readonly #channels = new Map<NodeId, BulkChannel>()
   readonly #sender: PageSender
+  readonly #barriers: Barriers
   #counter = 0
   #outgoing: OutgoingEpoch | undefined
   #settlers: Settlers | undefined
@@ -85,6 +87,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
       hash: this.#addon.hash64,
     })
     this.#sender = new PageSender(this.#source, this.#writer)
+    this.#barriers = new Barriers(this.#writer.barrier())
     this.setCompression(config.compression)
   }
 
@@ -259,6 +262,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     switch (message.type) {
       case 'hello': {
         const { regionBytes, root, applied } = message
+        if (message.returnsBarriers) this.#barriers.enable(channel)
         return await this.#step({
           type: 'hello',
           backup: id,
@@ -288,6 +292,8 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
         const { code, text } = message
         return await this.#step({ type: 'refused', backup: id, code, text })
       }
+      case 'barrier':
+        return this.#barriers.returned(channel)
       case 'chunk':
       case 'fill':
       case 'footer':
@@ -338,6 +344,8 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
           const { backup, pages } = effect
           const isWanted = (): boolean => this.#channels.get(backup) === channel
           const filled = await this.#sender.fill(channel, pages, isWanted)
+          // Backups that are in sync would wait with the checkpoint that this one joins with.
+          if (!this.#core.mayPrecopy) await this.#barriers.pass(channel)
           await this.#stepFor(channel, { type: 'filled', backup, ...filled })
         })
         return undefined

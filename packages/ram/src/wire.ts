@@ -11,7 +11,7 @@
  * | 8 | 8 | fencing epoch |
  * | 16 | 8 | checkpoint counter; 0 outside a checkpoint |
  * | 24 | 8 | region: hash of its name |
- * | 32 | 4 | chunk index in its checkpoint; in an ack, 1 if the checkpoint is unusable |
+ * | 32 | 4 | chunk index in its checkpoint; 1 for the flag of an ack or a hello |
  * | 36 | 4 | bytes of the payload |
  * | 40 | 8 | XXH3-64 of the payload before compression |
  * | 48 | 8 | bytes of the payload before compression; 0 if it is not compressed |
@@ -63,6 +63,8 @@ export interface HelloMessage extends Address {
   readonly applied?: Version
   /** The hash of the current image, whether or not that is a checkpoint. */
   readonly root: bigint
+  /** True if it returns a `barrier`, which backups of released versions refuse. */
+  readonly returnsBarriers?: true
 }
 /**
  * Tells a backup how it will be brought up to date. With `resume`, its image is unchanged until the
@@ -106,6 +108,10 @@ export interface RefuseMessage extends Address {
   readonly code: string
   readonly text: string
 }
+/** A backup sends this message back once it has written all earlier fills. */
+export interface BarrierMessage extends Address {
+  readonly type: 'barrier'
+}
 export type RamMessage =
   | ChunkMessage
   | FillMessage
@@ -115,17 +121,26 @@ export type RamMessage =
   | FooterMessage
   | AckMessage
   | RefuseMessage
+  | BarrierMessage
 
 const MAGIC = 0x4d41524d // 'MRAM'
-const TYPES = ['chunk', 'fill', 'hello', 'offer', 'hashes', 'footer', 'ack', 'refuse'] as const
+const TYPES = [
+  'chunk',
+  'fill',
+  'hello',
+  'offer',
+  'hashes',
+  'footer',
+  'ack',
+  'refuse',
+  'barrier',
+] as const
 const MODES = ['resume', 'fill', 'compare'] as const
 const ATTACHMENT_KINDS = ['none', 'full', 'difference'] as const
 const FLAG_ZSTD = 1
 const NOT_COMPARED = 0xffff_ffff
-/**
- * The flag for an unusable checkpoint. It goes in the index field, which older primaries ignore.
- */
-const UNUSABLE = 1
+/** The flag of an ack or a hello. It goes in the index field, which older primaries ignore. */
+const FLAGGED = 1
 const VERSION_BYTES = 25
 
 const viewOf = (bytes: Uint8Array): DataView =>
@@ -164,8 +179,10 @@ export function encodeMessage(
   const payload = encodePayload(message)
   const bytes = new Uint8Array(HEAD_BYTES + payload.byteLength)
   bytes.set(payload, HEAD_BYTES)
-  const index = message.type === 'ack' && message.isUnusable ? UNUSABLE : 0
-  writeHead(bytes, message.type, message, index, hash(payload), hash)
+  const isFlagged =
+    (message.type === 'ack' && message.isUnusable) ||
+    (message.type === 'hello' && message.returnsBarriers)
+  writeHead(bytes, message.type, message, isFlagged ? FLAGGED : 0, hash(payload), hash)
   return bytes
 }
 
@@ -190,6 +207,8 @@ function encodePayload(message: Exclude<RamMessage, ChunkMessage | FillMessage>)
       payload.set(message.hashes, 4)
       return payload
     }
+    case 'barrier':
+      return new Uint8Array()
     case 'footer':
       return encodeFooter(message)
     case 'ack': {
@@ -257,8 +276,9 @@ export function decodeMessage(bytes: Uint8Array, regionBytes: number, hash: Hash
   }
   if (hash(payload) !== checksum) throw new FrameError('the payload checksum does not match')
   const message = decodePayload(type, address, payload, regionBytes)
-  const isUnusable = message.type === 'ack' && view.getUint32(32, true) === UNUSABLE
-  return isUnusable ? { ...message, isUnusable } : message
+  if (view.getUint32(32, true) !== FLAGGED) return message
+  if (message.type === 'ack') return { ...message, isUnusable: true }
+  return message.type === 'hello' ? { ...message, returnsBarriers: true } : message
 }
 
 function readUnpackedBytes(view: DataView, type: RamMessage['type']): number {
@@ -294,6 +314,9 @@ function decodePayload(
     }
     case 'hashes':
       return decodeHashes(address, payload, regionBytes)
+    case 'barrier':
+      expectLength(payload, 0)
+      return { type, ...address }
     case 'footer':
       return decodeFooter(address, payload)
     case 'ack': {

@@ -21,7 +21,7 @@ import {
 } from '@mycelium/storage/core'
 import type { DiskInit } from '../core/qemu-command.ts'
 import { type DiskState, encodeDiskState } from '../core/disk-state.ts'
-import type { DiskWrite, SnapshotMark } from '../core/disk-write.ts'
+import { costOf, type DiskWrite, type SnapshotMark } from '../core/disk-write.ts'
 import { DiskError } from '../errors.ts'
 import {
   type DiskPaths,
@@ -69,6 +69,8 @@ export class DiskFolder {
   #state: DiskState
   #hasStateFile: boolean
   #isMissing = false
+  /** The bytes of a resync that were written since its last flush. */
+  #unflushedBytes = 0
   /** The write history, if the disk is a replica. */
   #history: DiskHistory | undefined
 
@@ -196,6 +198,18 @@ export class DiskFolder {
       if (bytes) await this.#bytes.write(offset, bytes)
       else await this.#bytes.writeZeroes(offset, length)
     }
+  }
+
+  /**
+   * Applies writes of a resync. It flushes as often as a replica does, because the guest's output
+   * waits for the flush in {@link endFilling}.
+   */
+  async fill(writes: readonly DiskWrite[]): Promise<void> {
+    await this.write(writes)
+    for (const write of writes) this.#unflushedBytes += costOf(write)
+    if (this.#unflushedBytes <= JOURNAL_BYTES_MAX) return
+    this.#unflushedBytes = 0
+    await this.volume.flush()
   }
 
   /** Writes a checkpoint to a replica, durably and atomically. */

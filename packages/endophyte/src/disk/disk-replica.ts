@@ -140,7 +140,7 @@ export class DiskReplica {
       case 'open':
         return await folder.beginFilling()
       case 'write':
-        return await folder.write(effect.writes)
+        return await folder.fill(effect.writes)
       case 'commit':
         return await folder.commit(effect.epoch, effect.writes, effect.snapshots)
       case 'rebase':

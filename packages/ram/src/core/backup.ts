@@ -26,6 +26,7 @@ export type BackupInput =
 export type BackupEffect =
   | { readonly type: 'hello'; readonly applied?: Version }
   | { readonly type: 'send-hashes' }
+  | { readonly type: 'return-barrier' }
   | { readonly type: 'stage'; readonly payload: Uint8Array; readonly checksum: bigint }
   /** Write these pages directly, without staging or checking the image hash. */
   | { readonly type: 'fill'; readonly payload: Uint8Array; readonly checksum: bigint }
@@ -101,6 +102,8 @@ export class BackupCore {
   }
 
   #message(message: RamMessage): BackupEffect[] {
+    // The primary waits for its barrier even after a refusal.
+    if (message.type === 'barrier') return [{ type: 'return-barrier' }]
     if (this.#isAwaitingOffer && message.type !== 'offer') return []
     if (message.region !== this.#config.region) {
       return this.#refuseError(new RegionError('the message is for a different region'))

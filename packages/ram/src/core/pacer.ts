@@ -36,6 +36,11 @@ export interface PacerInit extends Partial<OverflowConfig> {
    * @default 2
    */
   readonly outputPausesMin?: number
+  /**
+   * The most that `outputPausesMin` may delay a checkpoint, unless that is less than two pauses.
+   * @default no limit
+   */
+  readonly outputIntervalMsMax?: number
 }
 
 export type PacerInput =
@@ -93,6 +98,7 @@ export function createPacer(init: PacerInit = {}): Pacer {
     'intervalMs',
     'outputIntervalMs',
     'outputPausesMin',
+    'outputIntervalMsMax',
   ] as const) {
     const value = init[name]
     if (value === undefined || (value > 0 && value < Infinity)) continue
@@ -151,8 +157,10 @@ class CheckpointPacer implements Pacer {
     const regularAt = this.#startedAt + this.#pacing.intervalMs
     if (!isOutputHeld) return regularAt
     const { outputIntervalMs = OUTPUT_INTERVAL_MS } = this.#init
-    const { outputPausesMin = OUTPUT_INTERVAL_PAUSES_MIN } = this.#init
-    const restMs = Math.max(outputIntervalMs, outputPausesMin * this.#pauseMs)
+    const { outputPausesMin = OUTPUT_INTERVAL_PAUSES_MIN, outputIntervalMsMax = Infinity } =
+      this.#init
+    const limitMs = Math.max(outputIntervalMsMax, OUTPUT_INTERVAL_PAUSES_MIN * this.#pauseMs)
+    const restMs = Math.max(outputIntervalMs, Math.min(outputPausesMin * this.#pauseMs, limitMs))
     return Math.min(regularAt, this.#endedAt + restMs)
   }
 

@@ -157,3 +157,13 @@ describe('the next checkpoint', () => {
     )
   })
 })
+
+it.each([
+  [10, 70],
+  [50, 200],
+  [300, 600],
+])('after a pause of %i ms, outputIntervalMsMax lets output wait %i ms', (pauseMs, restMs) => {
+  const pacer = createPacer({ outputPausesMin: 8, outputIntervalMsMax: 200 })
+  pacer.step({ type: 'checkpoint', startedAt: 0, pauseMs }, pauseMs)
+  expect(pacer.checkpointAt(true)).toBe(pauseMs + restMs)
+})

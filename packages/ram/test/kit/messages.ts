@@ -62,5 +62,7 @@ export function samples(hash: Hasher): readonly RamMessage[] {
     { type: 'ack', ...ADDRESS, root: 5n, mismatchPages: 2 ** 29 },
     { type: 'refuse', ...ADDRESS, code: 'ERR_RAM_BASE', text: 'größer als 5 – nein' },
     { type: 'refuse', ...ADDRESS, code: '', text: '' },
+    { type: 'hello', ...ADDRESS, regionBytes: 4_096, root: 0n, returnsBarriers: true },
+    { type: 'barrier', ...ADDRESS },
   ]
 }
