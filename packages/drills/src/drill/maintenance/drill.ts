@@ -168,8 +168,8 @@ class MaintenanceDrill {
     const volumeWaitMs = await this.#volume?.check()
     this.#waits.push(await workload.takeWaits())
     const standby = workload.takeStandby?.()
-    if (standby?.withoutStandby && !UNPLANNED.includes(kind))
-      throw new DrillFailedError(`the guest had no standby in ${standby.withoutStandby} samples`)
+    if (standby?.unprotectedMs && !UNPLANNED.includes(kind))
+      throw new DrillFailedError(`the guest had no standby in sync for ${standby.unprotectedMs} ms`)
     return {
       kind,
       what,

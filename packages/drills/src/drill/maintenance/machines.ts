@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { CommandName, CommandOptions, CommandResult } from '../../node-client.ts'
 import { DrillNode } from '../drill-node.ts'
@@ -8,12 +9,17 @@ import type { UpgradeDrillInit } from './options.ts'
 
 export type MachinesInit = Pick<UpgradeDrillInit, 'guest' | 'slack'>
 
+/** How long one daemon may take to answer before the others are asked too. */
+const ANSWER_MS = 500
+
 /** A test LAN with three full nodes, and a laptop for the client. */
 export class Machines implements AsyncDisposable {
   readonly formation: Formation
   readonly nodes: readonly [DrillNode, DrillNode, DrillNode]
   readonly laptop: Place
   readonly #wire: Wire
+  /** The node that has answered last. */
+  #preferred: DrillNode
 
   private constructor(wire: Wire, { guest, slack }: MachinesInit, deps: HouseDeps) {
     const { folder, signal, note: progress } = deps
@@ -28,6 +34,7 @@ export class Machines implements AsyncDisposable {
     this.formation = new Formation({ signal, progress }, { nodes: this.nodes, slack })
     this.laptop = laptop
     this.#wire = wire
+    this.#preferred = this.nodes[0]
   }
 
   /** Creates the machines, on which nothing runs yet. */
@@ -43,13 +50,22 @@ export class Machines implements AsyncDisposable {
     return this.nodes[(this.nodes.indexOf(node) + steps) % this.nodes.length] ?? node
   }
 
-  /** Sends a command that only reads to all daemons, and returns the first answer. */
+  /**
+   * Returns any daemon's answer to a command that only reads. It asks all of them only if one fails
+   * or is slow, because they share their CPUs with the guest.
+   */
   async ask<Name extends CommandName>(
     name: Name,
     input: CommandOptions<Name>,
   ): Promise<CommandResult<Name>> {
+    const askAt = async (node: DrillNode) => ({ node, result: await node.command(name, input) })
+    const others = this.nodes.filter((node) => node !== this.#preferred)
+    const first = askAt(this.#preferred)
+    const prompt = await Promise.race([first.catch(() => undefined), setTimeout(ANSWER_MS)])
     try {
-      return await Promise.any(this.nodes.map((node) => node.command(name, input)))
+      const { node, result } = prompt ?? (await Promise.any([first, ...others.map(askAt)]))
+      this.#preferred = node
+      return result
     } catch (error) {
       throw (error as AggregateError).errors[0]
     }
