@@ -248,7 +248,9 @@ export async function vmMigrate(
     if (!hasRoom(candidate, before, 'active')) {
       throw new NotReadyError(describeLack({ ...before, backups: 0, candidates }))
     }
-    const change = (now: VmDefinition): VmDefinition => ({ ...now, hosts: [active, target] })
+    // The target replaces one standby, and the others protect the guest meanwhile.
+    const wanted = [...new Set([active, target, ...standbysIn(now)])].slice(0, backups + 1)
+    const change = (latest: VmDefinition): VmDefinition => ({ ...latest, hosts: wanted })
     await vms.volumes.follow(await vms.definitions.change(name, change, options), options)
   }
   await vms.leases.until(name, (latest) => standbysIn(latest).includes(target), options)

@@ -91,6 +91,14 @@ describe('a migration', () => {
     expect((await migrate(c)).vm).toMatchObject({ node: c, hosts: [a, c] })
   })
 
+  it('replaces only one of two standbys', async () => {
+    const d = 'd' as NodeId
+    vm = { ...vm, backups: 2, hosts: [a, d, b] }
+    candidates = [{ node: c }]
+    later = [viewOf(a, 5n, c), viewOf(c, 6n)]
+    expect((await migrate(c)).vm.hosts).toEqual([a, c, b])
+  })
+
   it.each([
     [[], 'is unreachable'],
     [[{ node: c, unfit: 'it has no KVM' }], 'cannot run on c: it has no KVM'],
