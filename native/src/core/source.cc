@@ -74,7 +74,8 @@ void Source::Arm() {
   seeded_ = false;
   staging_.Clear();
   held_.reset();
-  tracker_->Scan(found_);  // the caller sets the shadow of all pages anyway
+  // The caller sets the shadow of all pages. A tracker that compares content is always armed.
+  if (!ComparesContent(tier())) tracker_->Scan(found_);
   found_.ClearAll();
   populated_.ClearAll();
   memory_->PopulatedPages(populated_);

@@ -262,7 +262,7 @@ export class ActiveVm {
 
   /** True if another host could take over. Without a quorum, the record names a lost one too. */
   get #isProtected(): boolean {
-    return this.#commit.inSync.some((id) => this.#standbys.isInSync(id))
+    return this.#commit.inSync.some((id) => this.#standbys.hasCheckpoint(id))
   }
 
   /** Sets the nodes that may be standbys. */
@@ -297,7 +297,7 @@ export class ActiveVm {
       pages,
       encodedBytes,
       backlogPages,
-      inSync: this.#commit.inSync,
+      inSync: this.#commit.inSync.filter((id) => !this.#standbys.isAwaited(id)),
       ...this.#epochs.stats(),
     }
   }

@@ -1,5 +1,6 @@
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import {
+  type BackupStatus,
   type Compression,
   createPacer,
   LATENCY_PROFILES,
@@ -147,9 +148,7 @@ export class GuestPacing {
   taken(startedAt: MonotonicMs, primary: RamPrimary): void {
     const now = this.#deps.clock.now()
     this.#idleBackoff?.taken(startedAt, primary.stats().waitingPages)
-    const trips = primary
-      .backups()
-      .flatMap(({ phase, roundTripMs }) => (phase === 'in-sync' ? (roundTripMs ?? []) : []))
+    const trips = this.#awaited(primary).flatMap(({ roundTripMs }) => roundTripMs ?? [])
     if (trips.length === 0) return
     // Output waits for the most distant standby.
     const { profile } = this.#pacer.step({ type: 'round-trip', ms: Math.max(...trips) }, now)
@@ -198,6 +197,12 @@ export class GuestPacing {
     this.#isPaused = false
   }
 
+  /** Returns the standbys that output waits for. After a migration, those may still be joining. */
+  #awaited(primary: RamPrimary): readonly BackupStatus[] {
+    const { inSync } = this.#deps.commit
+    return primary.backups().filter(({ id, phase }) => phase === 'in-sync' || inSync.includes(id))
+  }
+
   #mustPause(): boolean {
     return this.pacing.state === 'paused' || this.#deps.clock.now() < this.#pausedUntil
   }
@@ -205,7 +210,7 @@ export class GuestPacing {
   async #follow(primary: RamPrimary): Promise<void> {
     const { clock, throttleables, commit } = this.#deps
     // The initial sync of a standby does not throttle the guest.
-    const isAhead = primary.backups().some(({ phase }) => phase === 'in-sync')
+    const isAhead = this.#awaited(primary).length > 0
     const bytes = isAhead ? primary.stats().waitingPages * PAGE_BYTES : 0
     const { intensity: needed, state } = this.#pacer.step({ type: 'backlog', bytes }, clock.now())
     const intensity = Math.max(needed, this.#convergence?.intensityAt(clock.now()) ?? 0)

@@ -41,11 +41,15 @@ export class KeptStandbys {
     this.#deps.dropped(standby)
   }
 
+  dropAllBut(standbys: readonly NodeId[]): void {
+    for (const standby of this.#awaited) if (!standbys.includes(standby)) this.drop(standby)
+  }
+
   /** Resolves when each standby has arrived or was dropped, or the guest has ended here. */
   async wait(): Promise<void> {
     const { clock, signal } = this.#deps
     if (this.#awaited.size === 0) return
     await sleep(clock, KEPT_STANDBY_MS_MAX, AbortSignal.any([signal, this.#complete.signal]))
-    if (!signal.aborted) for (const standby of this.#awaited) this.drop(standby)
+    if (!signal.aborted) this.dropAllBut([])
   }
 }

@@ -71,6 +71,8 @@ export class StandbyLinks {
   /** Sets the nodes that may be standbys. Connects to new ones and detaches removed ones. */
   setPeers(peers: readonly NodeId[]): void {
     this.#dialer.setPeers(peers)
+    // Before the start, the guest does not run yet and the record must not change.
+    if (this.#primary) this.#kept.dropAllBut(peers)
     for (const id of this.#attached()) if (!peers.includes(id)) void this.#primary?.detach(id)
   }
 
@@ -82,11 +84,15 @@ export class StandbyLinks {
     })
   }
 
-  /** Returns true if this standby is connected and has acknowledged a checkpoint. */
-  isInSync(peer: NodeId): boolean {
-    return (
-      this.#primary?.backups().some(({ id, phase }) => id === peer && phase === 'in-sync') === true
-    )
+  /** Returns true if this standby is connected, and has shown that it holds a checkpoint. */
+  hasCheckpoint(peer: NodeId): boolean {
+    const { phase, isResuming } = this.#primary?.backups().find(({ id }) => id === peer) ?? {}
+    return phase === 'in-sync' || isResuming === true
+  }
+
+  /** Returns true if this standby was kept across a migration, and has yet to connect. */
+  isAwaited(peer: NodeId): boolean {
+    return this.#kept.isAwaited(peer)
   }
 
   #attached(): readonly NodeId[] {
@@ -125,10 +131,9 @@ export class StandbyLinks {
     )
   }
 
-  /** A standby that is filled although it was kept leaves the record with the first checkpoint. */
   #keptChanged(id: NodeId, phase: BackupPhase): void {
-    if (phase === 'filling') this.#kept.arrived(id)
-    else if (phase === 'comparing') this.#kept.drop(id)
+    if (this.hasCheckpoint(id)) this.#kept.arrived(id)
+    else if (phase !== 'greeting') this.#kept.drop(id)
   }
 
   async #attach(channel: BulkChannel): Promise<void> {

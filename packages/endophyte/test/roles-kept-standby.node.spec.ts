@@ -71,3 +71,10 @@ it('a standby whose first channel fails is resynced', async () => {
   await Promise.all([world.takenOverBy(other), target.crash()])
   world.checkOutput()
 })
+
+it('a target that hangs before its first checkpoint gives way to the other standby', async () => {
+  const { world, target, other, move } = await threeHosts(false)
+  target.onEvent = (name) => void (name === 'moved' && (target.machine.hangs = true))
+  await Promise.all([world.takenOverBy(other), move()])
+  world.checkOutput()
+})

@@ -160,6 +160,8 @@ export interface BackupStatus {
   readonly id: NodeId
   readonly phase: BackupPhase
   readonly missingPages: number
+  /** True if it is not in sync yet, but holds an earlier checkpoint and can be promoted. */
+  readonly isResuming?: true
   /** The mean round-trip time, as measured by its channel. */
   readonly roundTripMs?: number
 }

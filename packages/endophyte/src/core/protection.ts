@@ -171,7 +171,8 @@ export class ProtectionCore {
         return []
       case 'shutdown':
         this.#state = 'stopped'
-        this.#isCaptured = input.isCaptured
+        // A standby that was kept has yet to show which checkpoint it has.
+        this.#isCaptured = input.isCaptured && this.#acknowledgedEpoch > 0
         return []
       case 'lease':
         this.#lease = input

@@ -117,6 +117,12 @@ interface Backup {
   comparedPages: number
 }
 
+export interface BackupProgress {
+  readonly phase: BackupPhase
+  readonly missingPages: number
+  readonly isResuming?: true
+}
+
 /** A disconnected backup. Its image is one of `versions`, and lacks at most `missing`. */
 interface LostBackup {
   readonly versions: readonly Version[]
@@ -161,10 +167,15 @@ export class PrimaryCore {
     return this.#inFlight !== undefined
   }
 
-  backups(): ReadonlyMap<NodeId, { readonly phase: BackupPhase; readonly missingPages: number }> {
+  backups(): ReadonlyMap<NodeId, BackupProgress> {
     return new Map(
       [...this.#backups].map(([id, backup]) => {
-        return [id, { phase: backup.phase, missingPages: missingPages(backup) }]
+        const { phase, applied } = backup
+        const isResuming = phase !== 'in-sync' && applied !== undefined
+        return [
+          id,
+          { phase, missingPages: missingPages(backup), ...(isResuming && { isResuming }) },
+        ]
       }),
     )
   }
