@@ -1,5 +1,5 @@
 /** The part of the shared state in the drain of a machine. The leader moves votes by itself. */
-import type { Departure, Duty } from '@mycelium/component'
+import type { Departure, Duty, NodeContext } from '@mycelium/component'
 import { LEARNER_LAG_MAX } from '../constants.ts'
 import type { MembersView, MemberView } from '../core/model.ts'
 import type { PairLimit, PairStanding } from '../core/pair-standing.ts'
@@ -19,24 +19,37 @@ const isCurrent = ({ lag = 0 }: MemberView): boolean => lag <= LEARNER_LAG_MAX
  * Lists what the shared state needs of the machine.
  *
  * @param view - the leader's view. Who is reachable is left to the caller.
+ * @param hasDiskFault - tells who cannot store entries, although it may have all of them so far
  */
-export function voteDuties(view: MembersView, witnessed: Witnessed, { node }: Departure): Duty[] {
+export function voteDuties(
+  view: MembersView,
+  witnessed: Witnessed,
+  { node }: Departure,
+  hasDiskFault: NodeContext['hasDiskFault'],
+): Duty[] {
   const { members, leader } = view
   const { pair, votingPlaces } = witnessed
   const voters = members.filter(({ role }) => role !== 'learner')
   if (!nodesOf(voters).includes(node)) return []
   const limit = pair?.limit && describeLimit(pair.limit, String)
-  const fix = limit ? `see to the witness, since ${limit}` : 'start or add another full node'
+  const isSound = (member: MemberView): boolean => hasDiskFault?.(member.node) !== true
+  const candidates = nodesOf(members.filter(isSound))
+  const faulty = members.find((member) => member.node !== node && !isSound(member))
+  const otherwise = limit ? `see to the witness, since ${limit}` : 'start or add another full node'
+  const fix = faulty ? `see to the disk of ${faulty.node}, which is full or faulty` : otherwise
   const message = 'the shared state has no majority, so nothing can change or fail over'
   const loss = { name: 'majority', message, fix }
-  const handed = { holders: [node], needed: 1, candidates: nodesOf(members), loss }
+  const handed = { holders: [node], needed: 1, candidates, loss }
   const count = voters.length + (votingPlaces ? 1 : 0)
   // The number of votes is even only in the middle of a change.
   if (count % 2 === 0) return [{ ...handed, waitsFor: 'the change of the voters' }]
   const votes: Duty = {
-    holders: [...nodesOf(voters.filter(isCurrent)), ...(canVote(pair, node) ? [WITNESS] : [])],
+    holders: [
+      ...nodesOf(voters.filter(isSound).filter(isCurrent)),
+      ...(canVote(pair, node) ? [WITNESS] : []),
+    ],
     needed: (count + 1) / 2,
-    candidates: [...nodesOf(members), ...(PASSING.includes(pair?.limit?.why) ? [WITNESS] : [])],
+    candidates: [...candidates, ...(PASSING.includes(pair?.limit?.why) ? [WITNESS] : [])],
     waitsFor: limit ? `the witness, since ${limit}` : 'other machines to have a majority of votes',
     loss,
   }

@@ -7,13 +7,15 @@ import type { Primary } from '../primary.ts'
 const MESSAGE = 'the shared state has no majority, so nothing can fail over or be replaced'
 
 export async function forecastVotes(
-  context: Pick<NodeContext, 'fabric' | 'mesh'>,
+  context: Pick<NodeContext, 'fabric' | 'mesh' | 'hasDiskFault'>,
   primary: Pick<Primary, 'members' | 'status'>,
   options: AbortOptions,
 ): Promise<Forecast> {
   const { members } = await primary.members(options)
   const voters = members.filter(({ role }) => role !== 'learner').map(({ node }) => node)
-  const reached = voters.filter((node) => isReachable(context, node))
+  const working = voters.filter(
+    (node) => isReachable(context, node) && !context.hasDiskFault?.(node),
+  )
   const { pair } = primary.status()
   if (voters.length === 2 && pair === undefined) {
     throw new NotReadyError('only the two voters know whether their witness can vote', {
@@ -22,8 +24,8 @@ export async function forecastVotes(
   }
   return {
     without: (gone) => {
-      const lost = reached.filter((node) => gone.has(node))
-      const left = reached.length - lost.length
+      const lost = working.filter((node) => gone.has(node))
+      const left = working.length - lost.length
       const hasMajority = pair
         ? left > 0 && lost.every((node) => pair.mayDie.includes(node))
         : 2 * left > voters.length

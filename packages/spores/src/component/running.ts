@@ -34,12 +34,12 @@ export interface WithRegistry {
   readonly registry: () => Registry | undefined
 }
 
-function drainHooksOf(primary: Primary): DrainHooks {
+function drainHooksOf({ hasDiskFault }: StateContext, primary: Primary): DrainHooks {
   return {
     beforeLeaving: async (departure, options) => {
       if (departure.scope !== 'network') return []
       const { voteDuties } = await import('./drain.ts')
-      return voteDuties(await primary.members(options), primary.status(), departure)
+      return voteDuties(await primary.members(options), primary.status(), departure, hasDiskFault)
     },
     resume: async (departure, options) => {
       if (departure.scope !== 'network') return []
@@ -73,7 +73,7 @@ export function createState(
       listLeases: () => leaseList(part),
       askState: (ask) => askState(primary, ask),
     } satisfies PrimaryState & WithKeySpaces & WithRegistry,
-    ...drainHooksOf(primary),
+    ...drainHooksOf(context, primary),
     placer: {
       forecast: async (options) =>
         (await import('./forecast.ts')).forecastVotes(context, primary, options),
