@@ -8,7 +8,7 @@ import '@libp2p/tls'
 import { pathsOf } from '@mycelium/component/cli'
 import { run } from '../src/cli.ts'
 import type { NodeConfig } from '../src/config.ts'
-import { type Daemon, type DaemonDeps, startDaemon } from '../src/daemon.ts'
+import { type Daemon, type DaemonDeps, type DaemonInit, startDaemon } from '../src/daemon.ts'
 import { createLogger } from '../src/logger.ts'
 import { configOf } from '../src/read-config.ts'
 
@@ -86,7 +86,11 @@ export class Place implements AsyncDisposable {
   async start(
     name: string,
     values: Partial<NodeConfig> = {},
-    { version = '0.0.0', ...deps }: Partial<DaemonDeps> & { readonly version?: string } = {},
+    {
+      version = '0.0.0',
+      isTrial = false,
+      ...deps
+    }: Partial<DaemonDeps & Pick<DaemonInit, 'version' | 'isTrial'>> = {},
   ): Promise<Daemon> {
     const paths = pathsOf({ dataDir: this.path(name) })
     const listen = ['/ip4/127.0.0.1/tcp/0']
@@ -97,7 +101,7 @@ export class Place implements AsyncDisposable {
       write: () => {},
       unixMs: Date.now,
     })
-    const daemon = await startDaemon({ logger, ...deps }, { paths, effective, version })
+    const daemon = await startDaemon({ logger, ...deps }, { paths, effective, version, isTrial })
     this.#daemons.push(daemon)
     return daemon
   }

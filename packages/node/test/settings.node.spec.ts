@@ -2,12 +2,14 @@
 import { EXIT_CONFLICT, EXIT_USAGE } from '@mycelium/component'
 import { pathsOf } from '@mycelium/component/cli'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import type { Daemon } from '../src/daemon.ts'
 import { configOf } from '../src/read-config.ts'
 import { must, mycelium, type Outcome, Place, untilNamed } from './commands-kit.ts'
 
 const TEST_MS_MAX = 120_000
 
 let place: Place
+let light: Daemon
 
 const at = (name: string): string[] => ['--data-dir', place.path(name)]
 const on = (name: string, line: string): Promise<Outcome> =>
@@ -21,7 +23,8 @@ beforeAll(async () => {
   await said('full', 'status --wait')
   const token = place.put('token', await said('full', 'token create --type light'))
   await said('light', `join --token-file ${token}`)
-  await untilNamed(full, await place.start('light', { vms: false, nodeName: 'light' }))
+  light = await place.start('light', { vms: false, nodeName: 'light' })
+  await untilNamed(full, light)
 }, TEST_MS_MAX)
 
 afterAll(() => place[Symbol.asyncDispose]())
@@ -101,6 +104,18 @@ describe('mycelium config', { timeout: TEST_MS_MAX }, () => {
     await said('full', 'node set light --remove-label ssd')
     await expectLevel('light', 'info')
     expect(await said('full', 'config unset logLevel --on ssd --no-wait')).toContain('is written')
+  })
+
+  it('lists the settings of a node that has restarted to try a release', async () => {
+    await said('full', 'config set logLevel warn')
+    await light[Symbol.asyncDispose]()
+    // The local value adds a note, which tells the new report from the one before the restart.
+    const local = { vms: false, nodeName: 'light', logLevel: 'error' } as const
+    await place.start('light', local, { isTrial: true })
+    await vi.waitFor(async () => {
+      const lines = /^light has the settings\nlight: .*logLevel.*\n.* is on 2 of 2 nodes$/m
+      expect(await said('full', 'config rollout')).toMatch(lines)
+    }, TEST_MS_MAX / 4)
   })
 })
 

@@ -17,7 +17,7 @@ const STATES: Readonly<Record<RolloutNode['state'], string>> = {
   pending: 'does not have the settings yet',
   failed: 'failed its try',
   away: 'is unreachable, and takes the settings when it returns',
-  silent: 'does not report its settings; update it if it runs an earlier release',
+  silent: 'does not report its settings: it is starting, or runs an earlier release',
 }
 
 export interface ChangeOptions extends NodeOptions {

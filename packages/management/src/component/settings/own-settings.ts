@@ -21,22 +21,28 @@ export class OwnSettings {
 
   /** True while this node has a try to begin. */
   get isBusy(): boolean {
-    return this.#dueIn(this.#context.store.rollout) !== undefined
+    const { store, configuration } = this.#context
+    return !configuration.isTrial && this.#dueIn(store.rollout) !== undefined
   }
 
   async reconcile(options: AbortOptions): Promise<void> {
-    const { store, configuration } = this.#context
+    const { store, configuration, membership } = this.#context
     if (this.isBusy) await this.#try(options)
     const { rollout } = store
     const inputs = [rollout, configuration.ledger, this.#selectors.join()]
     if (rollout === undefined || inputs.every((one, at) => one === this.#inputs[at])) return
     const { roll, entries } = rollout
+    // Settings that are being tried are not the node's yet, unlike those in the try of a release.
+    if (configuration.isTrial && roll.step?.node === membership.node) {
+      this.report = undefined
+      return
+    }
     const settings = this.#settingsOf(roll.target, entries)
     const { needsRestart, notes } = configuration.effectOf(settings)
     const isCurrent = (): boolean => isDeepStrictEqual(configuration.ledger.good, settings)
     try {
       // A value that is hidden here is copied only once the others have shown that it works.
-      const mayAdopt = !needsRestart && roll.finished === roll.target
+      const mayAdopt = !needsRestart && roll.finished === roll.target && !configuration.isTrial
       if (mayAdopt && !isCurrent()) await configuration.adopt(settings)
       this.#inputs = inputs
     } finally {

@@ -32,11 +32,8 @@ export function createSettings(
         ownLoop.wake()
         managerLoop.wake()
       })
-      if (configuration.isTrial) return
-      running = [
-        ownLoop.run(() => own.reconcile({ signal })),
-        managerLoop.run(() => manager.reconcile(signal)),
-      ]
+      running = [ownLoop.run(() => own.reconcile({ signal }))]
+      if (!configuration.isTrial) running.push(managerLoop.run(() => manager.reconcile(signal)))
     },
     offers: () => (own.report ? [offerOf(own.report)] : []),
     status: () => {
