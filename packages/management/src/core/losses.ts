@@ -47,3 +47,18 @@ export function whatIsLost<Loss>(
     moving: curable.flatMap(({ id }) => id ?? []),
   }
 }
+
+/**
+ * Returns what to wait for until every candidate that stays is a holder. If only the needed ones
+ * were awaited, each restart in a row would leave one holder fewer than the one before.
+ */
+export function whatIsBehind(
+  leaving: readonly string[],
+  duties: readonly HeldDuty<unknown>[],
+): string[] {
+  return duties
+    .filter(({ holders, candidates }) =>
+      candidates.some((id) => !leaving.includes(id) && !holders.includes(id)),
+    )
+    .map(({ waitsFor }) => waitsFor)
+}

@@ -2,7 +2,7 @@
 import { isDrained, type Loss, type NodeContext } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
-import { type Verdict, whatIsLost } from '../../core/losses.ts'
+import { type Verdict, whatIsBehind, whatIsLost } from '../../core/losses.ts'
 
 /**
  * Checks whether a daemon may restart now. Unlike a drain, a restart moves nothing, and guests
@@ -36,5 +36,5 @@ export async function lostByRestart(
     )
   const gone = [node, ...absent.map((one) => one.node)]
   const { losses, waits } = whatIsLost(gone, votes)
-  return { losses, waits: [...waits, ...whatIsLost(gone, dutiesOf('volume')).waits] }
+  return { losses, waits: [...waits, ...whatIsBehind(gone, dutiesOf('volume'))] }
 }
