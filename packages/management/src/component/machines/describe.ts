@@ -51,21 +51,24 @@ export function describeRecord(record: TurnRecord): string[] {
 export interface Managers {
   /** The leader of the shared state, if there is a majority. */
   readonly network: string | undefined
-  /** The manager of an upgrade, or else of drains and reboots. */
-  readonly update?: string | undefined
-  /** The manager of a rollout of settings. */
-  readonly configuration?: string | undefined
+  /** The managers of an upgrade and of drains and reboots, if they are known. */
+  readonly update?: readonly string[] | undefined
+  /** The manager of a rollout of settings, if it is known. */
+  readonly configuration?: readonly string[] | undefined
 }
 
 /** Says where the managers run. */
 export function describeManagers({ network, update, configuration }: Managers): string {
   if (network === undefined) {
     return (
-      'no majority, so network, update and configuration wait; the local core keeps the last ' +
-      'settings, security and monitoring'
+      'no majority in reach, so network, update and configuration wait; this node keeps its ' +
+      'release and settings, and runs security and monitoring'
     )
   }
-  const at = (node: string | undefined): string => (node === undefined ? 'idle' : `on ${node}`)
+  const at = (nodes: readonly string[] | undefined): string => {
+    if (nodes === undefined) return 'unknown'
+    return nodes.length === 0 ? 'idle' : `on ${nodes.join(' and ')}`
+  }
   const leased = `update ${at(update)}; configuration ${at(configuration)}`
   return `network on ${network}; ${leased}; security, monitoring on each node`
 }

@@ -6,11 +6,13 @@ import {
   OLD_PROCESSES_SERVICE,
   type RunningComponent,
 } from '@mycelium/component'
-import type { NodeId } from '@mycelium/interface'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { Mirror } from '@mycelium/spores'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { drainIn, hasTurn, NO_TURN, withoutTurn, withTurn } from '../../core/turn.ts'
 import { MANAGER_LEASES } from '../manager-lease.ts'
+import { SETTINGS_SERVICE } from '../settings/constants.ts'
+import { RELEASE_SERVICE } from '../upgrades/constants.ts'
 import type { MACHINE_COMMANDS } from './commands.ts'
 import { type Context, REBOOT_SERVICE, stateOf } from './context.ts'
 import { describeDrain, describeManagers, describeRecord, type Managers } from './describe.ts'
@@ -90,31 +92,22 @@ export function createMachines(
   }
 }
 
-function statusOf({
-  store,
-  primary,
-  leases,
-}: Context): Pick<RunningComponent, 'refresh' | 'status'> {
+function statusOf(context: Context): Pick<RunningComponent, 'refresh' | 'status'> {
+  const { store, primary } = context
   let holders: Omit<Managers, 'network'> = {}
   let asked: { readonly leader: string | undefined } | undefined
   return {
     refresh: async () => {
       const options = { signal: AbortSignal.timeout(REFRESH_MS_MAX) }
       const { view, leader } = primary.status()
-      // A network in which no machine has had the turn has no manager at work.
-      const holderOf = async (lease: string): Promise<string | undefined> =>
-        store.cached === NO_TURN
-          ? undefined
-          : (await leases.read(lease, options).catch(() => undefined))?.holder
-      const [state, machines, upgrades, configuration] = await Promise.all([
+      const [state, update, configuration] = await Promise.all([
         // A node without a replica has to ask who leads.
         view ? { leader } : primary.members(options).catch(() => undefined),
-        holderOf(MANAGER_LEASES.machines),
-        holderOf(MANAGER_LEASES.upgrades),
-        holderOf(MANAGER_LEASES.settings),
+        holdersOf(context, ['upgrades', 'machines'], options),
+        holdersOf(context, ['settings'], options),
       ])
       asked = { leader: state?.leader }
-      holders = { update: upgrades ?? machines, configuration }
+      holders = { update, configuration }
     },
     status: () => {
       const lines = describeRecord(store.cached)
@@ -125,6 +118,25 @@ function statusOf({
       return { fields: { ...managers, ...(lines.length > 0 && { maintenance: lines }) } }
     },
   }
+}
+
+/** Resolves to the nodes that hold these managers' leases, or to undefined if a read fails. */
+async function holdersOf(
+  { store, directory, leases }: Context,
+  managers: readonly (keyof typeof MANAGER_LEASES)[],
+  options: AbortOptions,
+): Promise<string[] | undefined> {
+  // A manager that has never had work is idle, which saves most networks the requests.
+  const hasHadWork = {
+    machines: store.cached !== NO_TURN,
+    settings: directory.offersOf(SETTINGS_SERVICE).length > 0,
+    upgrades: directory.offersOf(RELEASE_SERVICE).length > 0,
+  }
+  const reads = managers
+    .filter((one) => hasHadWork[one])
+    .map((one) => leases.read(MANAGER_LEASES[one], options))
+  const views = await Promise.all(reads).catch(() => undefined)
+  return views && [...new Set(views.flatMap(({ holder }) => holder ?? []))]
 }
 
 function offersOf({ store, bootId }: Context): readonly Offer[] {

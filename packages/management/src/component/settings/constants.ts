@@ -12,3 +12,6 @@ export const ENTRIES_BYTES_MAX = 24_576
 export const TRY_SECONDS_DEFAULT = 45
 export const TRY_SECONDS_MIN = 5
 export const TRY_SECONDS_MAX = 600
+
+/** The service in the directory under which each node reports its settings. */
+export const SETTINGS_SERVICE = 'mycelium-settings'

@@ -31,8 +31,8 @@ export class RolloutManager implements AsyncDisposable {
     const type = cached ? this.#roller.moveOf(cached).type : 'rest'
     this.isBusy = type !== 'rest' && cached?.wait === undefined
     if (type === 'rest' && cached?.wait === undefined) return await this.#lease.release()
-    if (type === 'wait') return
     const options = { signal: await this.#lease.hold(stopped) }
+    if (type === 'wait') return
     const before = await store.readRollout(options)
     const after = await this.#roller.execute(before, this.#roller.moveOf(before), options)
     if (JSON.stringify(after) !== JSON.stringify(before))

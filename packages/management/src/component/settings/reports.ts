@@ -5,8 +5,8 @@
 import type { Offer, SharedState } from '@mycelium/component'
 import type { RollReport } from '../../core/roll.ts'
 import { detailOf } from '../roll/detail.ts'
+import { SETTINGS_SERVICE } from './constants.ts'
 
-const SERVICE = 'mycelium-settings'
 const NOTES_MAX = 16
 
 export interface SettingsReport extends RollReport {
@@ -22,13 +22,13 @@ export function offerOf({ target, needsTry, isCurrent, lastTry, notes }: Setting
     try: detailOf([lastTry?.id, lastTry?.failure]),
     notes: detailOf(notes.slice(0, NOTES_MAX)),
   }
-  return { service: SERVICE, details }
+  return { service: SETTINGS_SERVICE, details }
 }
 
 /** Returns the last report of each node. That of an unreachable node may be old. */
 export function reportsIn({ directory }: SharedState): ReadonlyMap<string, SettingsReport> {
   return new Map(
-    directory.offersOf(SERVICE).map(({ node, details = {} }) => {
+    directory.offersOf(SETTINGS_SERVICE).map(({ node, details = {} }) => {
       const { revision = [], state: [state] = [], try: [id, failure] = [], notes = [] } = details
       const report = {
         target: Number(revision[0]),

@@ -15,3 +15,6 @@ export function longestTryMs(
 ): number {
   return (times.trySeconds + 4 * times.holdSeconds) * 1_000
 }
+
+/** The service in the directory under which each node reports its release. */
+export const RELEASE_SERVICE = 'mycelium-release'

@@ -2,8 +2,7 @@
 import type { Offer, SharedState } from '@mycelium/component'
 import type { RollReport } from '../../core/roll.ts'
 import { detailOf } from '../roll/detail.ts'
-
-const SERVICE = 'mycelium-release'
+import { RELEASE_SERVICE } from './constants.ts'
 
 export interface ReleaseReport extends RollReport {
   /** The version that the daemon runs. */
@@ -23,13 +22,13 @@ export function offerOf(report: ReleaseReport): Offer {
     try: detailOf([lastTry?.id, lastTry?.failure]),
     refusal: detailOf([refusal]),
   }
-  return { service: SERVICE, details }
+  return { service: RELEASE_SERVICE, details }
 }
 
 /** Returns the last report of each node. That of an unreachable node may be old. */
 export function reportsIn({ directory }: SharedState): ReadonlyMap<string, ReleaseReport> {
   return new Map(
-    directory.offersOf(SERVICE).map(({ node, details = {} }) => {
+    directory.offersOf(RELEASE_SERVICE).map(({ node, details = {} }) => {
       const { target = [], state: [state] = [], version: [version = ''] = [] } = details
       const { try: [id, failure] = [], refusal: [refusal] = [] } = details
       const report = {
