@@ -10,7 +10,7 @@ import {
 } from '@mycelium/component'
 import { PROJECT_COMMANDS } from '@mycelium/compose/component'
 import { ENDPOINTS_COMMANDS } from '@mycelium/endpoints/component'
-import { UPGRADE_COMMANDS } from '@mycelium/management/component'
+import { PLACEMENT_COMMANDS, UPGRADE_COMMANDS } from '@mycelium/management/component'
 import { LINKS_COMMANDS } from '@mycelium/rhizomorph/component'
 import { PLACE_COMMANDS, primaryStatus, STATE_COMMANDS } from '@mycelium/spores/component'
 import { VOLUME_COMMANDS } from '@mycelium/storage/component'
@@ -30,6 +30,7 @@ type Commands = Omit<NodeCommands, 'status'> & { readonly status: Status } & typ
   typeof HOUSE_COMMANDS &
   Pick<typeof PROJECT_COMMANDS, 'project.list'> &
   Pick<typeof BACKUP_COMMANDS, 'backup.show'> &
+  Pick<typeof PLACEMENT_COMMANDS, 'placement.capacity'> &
   Pick<typeof UPGRADE_COMMANDS, 'upgrades.status'>
 
 const COMMANDS: Commands = {
@@ -44,6 +45,7 @@ const COMMANDS: Commands = {
   ...HOUSE_COMMANDS,
   'project.list': PROJECT_COMMANDS['project.list'],
   'backup.show': BACKUP_COMMANDS['backup.show'],
+  'placement.capacity': PLACEMENT_COMMANDS['placement.capacity'],
   'upgrades.status': UPGRADE_COMMANDS['upgrades.status'],
 }
 

@@ -161,3 +161,9 @@ it('capacity foretells what happens when a machine is killed', async () => {
   }, PATIENCE)
   await until('capacity', 'dan is unreachable, and counts as lost already.')
 })
+
+it('capacity foretells the loss of the majority, and status then says what goes on', async () => {
+  expect(await run('capacity')).toContain('Without ann, the shared state has no majority')
+  await ann.stop()
+  await until('status', /^managers +no majority in reach, .* runs security and monitoring$/m, bob)
+})

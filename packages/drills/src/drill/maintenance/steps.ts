@@ -40,11 +40,19 @@ function targetOf({ machines, active, round, random }: Scene): DrillNode {
   return round % 2 === 0 ? active : machines.after(active, 1 + random.below(2))
 }
 
+/** Kills a machine, and compares the outcome with what `capacity` has foretold. */
 export const death: Step = async (scene) => {
   const node = targetOf(scene)
   const { how, kill } = KILLS[scene.round % KILLS.length] ?? KILLS[0]
+  const { machines, lines } = await scene.machines.ask('placement.capacity', {})
+  const told = `capacity had said: ${lines.join(' ')}`
   await kill(node)
-  await scene.whileOff()
+  await scene.whileOff().catch((cause: unknown) => {
+    if (!(cause instanceof DrillFailedError)) throw cause
+    throw new DrillFailedError(`${cause.message}; ${told}`, { cause })
+  })
+  if (!machines.some((one) => one.node === node.id && one.isSurvived))
+    throw new DrillFailedError(`the client was served without ${node.name}, but ${told}`)
   await node.restorePower()
   return `${node.name}: ${DEATHS[how]}`
 }
