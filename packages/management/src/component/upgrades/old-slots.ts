@@ -1,4 +1,5 @@
 import { readdir, readFile } from 'node:fs/promises'
+import { isSlotInUse, oldSlots } from '../../core/slots.ts'
 import type { UpgradesContext } from './context.ts'
 
 /** How often the processes are listed while one of them keeps a slot. */
@@ -16,19 +17,16 @@ export class OldSlots {
   async remove(): Promise<void> {
     const { store, releases, slots, uploads, clock } = this.#context
     if (store.cached === undefined || releases.isInTry) return
-    const { release, former, doneAt } = store.cached
-    const kept = [release, former?.release, releases.running, releases.ledger.good]
+    const { release, doneAt } = store.cached
     if (release) uploads.delete(release.id)
-    const isKept = (id: string): boolean => uploads.has(id) || kept.some((one) => one?.id === id)
-    const old = slots.ids.filter((id) => !isKept(id))
+    const users = { upgrade: store.cached, running: releases.running, good: releases.ledger.good }
+    const old = oldSlots(slots.ids, users).filter((id) => !uploads.has(id))
     const inputs = `${old.join()} ${doneAt}`
     const isDue = inputs !== this.#last?.inputs || clock.now() - this.#last.at > SCAN_INTERVAL_MS
     if (old.length === 0 || !isDue) return
     this.#last = { at: clock.now(), inputs }
-    // A host process starts its guard by a path in its slot, and may do so at any time.
     const commands = await commandLines()
-    for (const id of old)
-      if (!isKept(id) && !commands.some((line) => line.includes(`/${id}/`))) await slots.remove(id)
+    for (const id of old) if (!uploads.has(id) && !isSlotInUse(id, commands)) await slots.remove(id)
   }
 }
 
