@@ -58,7 +58,8 @@ class Model {
   run(all: readonly (readonly [string, number])[]): readonly string[] {
     for (let index = 0; index < all.length + STEPS_MAX; index++) {
       const [event, which] = all[index] ?? ['progress', index]
-      const left = this.#step(event === 'refusal')
+      // A manager that dies has made no step, and its successor knows only what is stored.
+      const left = event === 'manager-death' ? undefined : this.#step(event === 'refusal')
       if (left) return left
       this.#happen(event, this.hosts[which % this.hosts.length]!)
     }
@@ -116,7 +117,18 @@ class Model {
     this.moves++
   }
 
+  /** Cuts the power of any host. The guest fails over, or boots again when the machine is back. */
+  #lose(host: Machine): void {
+    const [standby] = this.protectors
+    if (host === this.active && standby) this.#moveTo(standby)
+    if (host === this.active) host.isOld = false
+    else host.phase = 'off'
+  }
+
   #happen(event: string, host: Machine): void {
+    if (event === 'manager-death') return this.#lose(host)
+    if (event === 'power-on' && host.phase === 'off')
+      Object.assign(host, { isOld: false, phase: 'starting' })
     if (host === this.active || host.phase === 'off') return
     if (event === 'power-cut') host.phase = 'off'
     if (event === 'failover' && host.phase === 'in-sync') this.#moveTo(host)
@@ -145,9 +157,12 @@ it('without failures, the VM ends on its former hosts, which are current or repo
   )
 })
 
-it('under failures, no step takes the last standby, and what stays is reported', () => {
+it.each([
+  ['failures', ['refusal', 'failover', 'lag', 'power-cut']],
+  ["deaths of the manager's machine", ['manager-death', 'power-on', 'progress', 'progress']],
+])('under %s, no step takes the last standby, and what stays is reported', (_, faults) => {
   fc.assert(
-    fc.property(networks, events('refusal', 'failover', 'lag', 'power-cut'), (network, all) => {
+    fc.property(networks, events(...faults), (network, all) => {
       const model = new Model(network)
       const left = model.run(all)
       const old = model.hosts.filter(({ isOld, phase }) => isOld && phase !== 'off')

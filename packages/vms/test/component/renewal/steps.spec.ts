@@ -27,6 +27,8 @@ let probing: NodeId[]
 let silent: NodeId[]
 let isBusy: boolean
 let events: string[]
+/** Runs each write of a definition. A test replaces it to kill the manager there. */
+let write: (commit: () => VmDefinition) => VmDefinition | Promise<never>
 let nodes: ReturnType<typeof createRenewal>[]
 
 const view = (): VmView => ({
@@ -60,7 +62,12 @@ function managerOf(node: NodeId): VmManager {
   const candidates = () => offering.map((one) => ({ node: one, vms: 0, rivals: 0 }))
   return {
     untilKnown: () => {},
-    definitions: { list: () => [vm], find: () => vm, change, until: () => new Promise(() => {}) },
+    definitions: {
+      list: () => [vm],
+      find: () => vm,
+      change: (...given: Parameters<typeof change>) => write(() => change(...given)),
+      until: () => new Promise(() => {}),
+    },
     hosts: { get: () => hostOn(node), holdingOf: () => (silent.includes(node) ? 'unknown' : '') },
     leases: {
       view,
@@ -79,6 +86,7 @@ beforeEach(() => {
     [b, '1.0.0'],
   ])
   ;[offering, probing, silent, events] = [NODES, [], [], []]
+  write = (commit) => commit()
   nodes = createMemoryTransports({ clock }, NODES).transports.map((transport) => {
     const node = transport.self
     const context = {
@@ -114,6 +122,24 @@ it('adds a standby, ends the old one, moves the guest away and back, and tidies 
   expect(events).toEqual(['hosts abc', 'end b', 'move b', 'move a', 'hosts ab'])
   expect(withExtraHost(vm).backups).toBe(1)
 })
+
+it.each([1, 2, 3, 4].flatMap((count) => [['before', count] as const, ['after', count] as const]))(
+  'repeats and omits no step if the manager dies %s its write %i',
+  async (when, count) => {
+    const died = Promise.withResolvers<void>()
+    let writes = 0
+    write = (commit) => {
+      if (++writes !== count) return commit()
+      if (when === 'after') commit()
+      died.resolve()
+      return new Promise<never>(() => {})
+    }
+    await Promise.race([renew(), died.promise])
+    expect(writes).toBe(count)
+    expect([await renew(), vm.renewal, vm.failedMoves]).toEqual(['', undefined, undefined])
+    expect(events).toEqual(['hosts abc', 'end b', 'move b', 'move a', 'hosts ab'])
+  },
+)
 
 it('on two machines, does nothing unless the loss of the standby is accepted', async () => {
   offering = [a, b]
