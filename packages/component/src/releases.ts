@@ -51,6 +51,11 @@ export interface Releases {
    * cannot run on this machine.
    */
   check(release: Release): Promise<void>
+  /**
+   * Reads the newest version of each stored format that a release knows, or the installed program.
+   * A program reads all earlier versions too. Resolves to undefined if it declares no formats.
+   */
+  formatsOf(release: Release | undefined): Promise<Readonly<Record<string, number>> | undefined>
   /** Stores {@link ReleaseLedger.floor}, unless it is higher already. */
   raiseFloor(version: string): Promise<void>
   /** Works like `restartToTry` of the configuration. */

@@ -11,6 +11,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import type { Daemon } from '../src/daemon.ts'
 import { DaemonReleases } from '../src/releases/daemon-releases.ts'
 import { readReleaseLedger, writeReleaseLedger } from '../src/releases/ledger.ts'
+import { readFormats } from '../src/releases/stored-formats.ts'
 import { must, mycelium, type Outcome, Place, untilNamed } from './commands-kit.ts'
 
 const PATIENCE = { timeout: 90_000, interval: 100 }
@@ -78,9 +79,13 @@ async function stop(name: string): Promise<void> {
 }
 
 /** Packs a toy release, and resolves to its path. */
-async function pack(version: string, { program = TOY, arch = process.arch } = {}): Promise<string> {
+async function pack(
+  version: string,
+  { program = TOY, arch = process.arch, formats = {} } = {},
+): Promise<string> {
   rmSync(place.path('toy'), { recursive: true, force: true })
-  place.put('toy/package.json', '{"version":"0.0.1"}')
+  const storedFormats = { ...(await readFormats()), ...formats }
+  place.put('toy/package.json', JSON.stringify({ version: '0.0.1', storedFormats }))
   place.put('toy/dist/bin.js', program)
   place.put('toy/dist/cli.js', 'the code')
   chmodSync(place.put(`toy/prebuilds/linux-${arch}/guard`, ''), 0o755)
@@ -160,6 +165,10 @@ describe('mycelium upgrade', { timeout: TEST_MS_MAX }, () => {
     await refuses('full', `upgrade ${foreign}`, `no native code for ${process.arch}`)
     const broken = await pack('1.0.2', { program: 'throw new Error("it is broken")' })
     await refuses('full', `upgrade ${broken}`, 'its command --version failed: Error: it is broken')
+    const older = await pack('1.0.3', { formats: { 'vm-definition': 1 } })
+    await refuses('full', `upgrade ${older} --accept undo`, 'cannot read what 1.0.0 writes (vm-def')
+    const newer = await pack('1.0.4', { formats: { 'raft-log': 99 } })
+    await refuses('full', `upgrade ${newer}`, /cannot read \(raft-log 99\).* --accept undo$/m)
     await refuses('full', 'upgrade pause', 'there is no upgrade')
     await refuses('full', 'upgrade undo', 'there is no unfinished upgrade')
     expect(await said('light', 'upgrade status')).toContain('each node runs its installed program')
@@ -241,13 +250,18 @@ describe('mycelium upgrade', { timeout: TEST_MS_MAX }, () => {
     await eventually(async () =>
       expect(await said('full', 'decisions')).toContain('upgrades quorum'),
     )
-    const file = await pack('1.5.0')
+    const file = await pack('1.5.0', { formats: { 'raft-log': 99 } })
     // The one full node is the quorum, so its own proposal is decided at once.
-    await said('full', `upgrade ${file} --accept majority --no-wait`)
+    await said('full', `upgrade ${file} --accept majority,undo --no-wait`)
     await eventually(async () =>
       expect(await said('full', 'upgrade status')).toContain('2 of 2 nodes'),
     )
     expect(tries.splice(0)).toEqual(['light 1.5.0', 'full 1.5.0'])
     expect(await said('light', 'decisions')).toContain(ids.get('1.5.0')?.slice(0, 16))
+  })
+
+  it('does not undo a release with a newer format', async () => {
+    await refuses('full', 'upgrade undo', 'the way back was given up with --accept undo')
+    expect(await said('full', 'upgrade status')).not.toContain('takes it back')
   })
 })

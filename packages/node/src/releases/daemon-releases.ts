@@ -68,6 +68,11 @@ export class DaemonReleases implements Releases {
     await checkSlot(this.#init.paths, release)
   }
 
+  async formatsOf(release: Release | undefined): ReturnType<Releases['formatsOf']> {
+    const { readFormats } = await import('./stored-formats.ts')
+    return await readFormats((release ?? this.running) && this.programOf(release))
+  }
+
   async raiseFloor(floor: string): Promise<void> {
     if (compareVersions(floor, this.#ledger.floor ?? '0.0.0') > 0)
       await this.#store((now) => ({ ...now, floor }))

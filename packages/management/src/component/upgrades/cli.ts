@@ -43,6 +43,6 @@ function addRollOptions(command: Command): void {
       `time for which it must stay healthy (default: ${holdSeconds})`,
       integer(1, HOLD_SECONDS_MAX),
     )
-    .option('--accept <losses>', 'accept these losses: majority, volume, standby')
+    .option('--accept <losses>', 'accept these losses: majority, volume, standby, undo')
     .option('--no-wait', 'return without waiting for the machines')
 }

@@ -5,6 +5,9 @@ export const UPGRADE_KEY = 'config/upgrade'
 export const TRY_PURPOSE = 'upgrade'
 export const RENEWAL_PURPOSE = 'renewal'
 
+/** The name under which a user gives up the way back, for a release with newer formats. */
+export const UNDO_LOSS = 'undo'
+
 export const TRY_SECONDS_MIN = 5
 export const TRY_SECONDS_MAX = 3_600
 export const HOLD_SECONDS_MAX = 3_600

@@ -4,6 +4,7 @@ import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
 import type { Upgrade } from '../../core/upgrade.ts'
 import type { UpgradeNode, UpgradeStatus, UpgradeSummary } from './commands.ts'
+import { UNDO_LOSS } from './constants.ts'
 import type { UpgradesContext } from './context.ts'
 import { type ReleaseReport, reportsIn } from './reports.ts'
 
@@ -25,16 +26,24 @@ export function describeUpgrade(context: UpgradesContext, upgrade: Upgrade): Upg
     })
   const named = (text: string): string => inOneLine(withNodeNames(text, namesOfNodes(members)))
   const { state, message, fix } = summaryOf(upgrade, nodes)
-  const { roll, release, former, renewal, trySeconds, holdSeconds } = upgrade
+  const { roll, release, renewal, trySeconds, holdSeconds } = upgrade
   const summary = {
     target: roll.target,
     ...release,
     state,
     message: named(message),
     ...(fix !== undefined && { fix: named(fix) }),
-    canUndo: former !== undefined,
+    canUndo: canUndo(upgrade, nodes),
   }
   return { upgrade: summary, nodes, left: renewal?.left.map(named) ?? [], trySeconds, holdSeconds }
+}
+
+/** An upgrade that no machine has taken can be called off, whatever was accepted. */
+function canUndo({ former, accepted, release }: Upgrade, nodes: readonly UpgradeNode[]): boolean {
+  const isTaken = nodes.some(
+    ({ state, version }) => state === 'trying' || version === release?.version,
+  )
+  return former !== undefined && !(accepted.includes(UNDO_LOSS) && isTaken)
 }
 
 function stateOf(
@@ -53,15 +62,16 @@ function stateOf(
 }
 
 function summaryOf(
-  { roll, release, former, wait, isPaused, renewal }: Upgrade,
+  upgrade: Upgrade,
   nodes: readonly UpgradeNode[],
 ): Pick<UpgradeSummary, 'state' | 'message' | 'fix'> {
+  const { roll, release, wait, isPaused, renewal } = upgrade
   const { target, finished, step, stop } = roll
   if (target === 0) return { state: 'done', message: 'each node runs its installed program' }
   const what = release ? `the change to ${release.version}` : 'the return to the installed programs'
   if (stop) {
     const message = `${what} is stopped, because it failed on ${stop.node}: ${stop.reason}`
-    const undo = former ? ', mycelium upgrade undo' : ''
+    const undo = canUndo(upgrade, nodes) ? ', mycelium upgrade undo' : ''
     const skip = `mycelium upgrade skip ${stop.node}`
     const fix = `see its log, then run mycelium upgrade resume${undo} or ${skip}`
     return { state: 'stopped', message, fix }

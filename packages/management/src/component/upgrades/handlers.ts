@@ -25,6 +25,7 @@ import { isAuthority } from '../machines/context.ts'
 import type { Changed, RollOptions, UPGRADE_COMMANDS } from './commands.ts'
 import type { UpgradesContext } from './context.ts'
 import { describeUpgrade } from './describe.ts'
+import { checkFormats } from './formats.ts'
 
 export function upgradeHandlers(context: UpgradesContext): Handlers<typeof UPGRADE_COMMANDS> {
   const { store, askState } = context
@@ -44,7 +45,7 @@ export function upgradeHandlers(context: UpgradesContext): Handlers<typeof UPGRA
       return await commit(context, (now) => withSkipped(begun(now), node), options)
     },
     'upgrades.undo': async (given, options) =>
-      await commit(context, (now) => undone(withOptions(now, given)), options),
+      await commit(context, (now) => undone(withOptions(undoable(context, now), given)), options),
     'upgrades.finish': async (_, options) => await commit(context, finished, options),
   }
 }
@@ -52,6 +53,13 @@ export function upgradeHandlers(context: UpgradesContext): Handlers<typeof UPGRA
 function begun(now: Upgrade): Upgrade {
   if (now.roll.target > 0) return now
   throw new ConflictError('there is no upgrade. To do: begin one with mycelium upgrade FILE')
+}
+
+function undoable(context: UpgradesContext, now: Upgrade): Upgrade {
+  if (now.former === undefined || describeUpgrade(context, now).upgrade.canUndo) return now
+  throw new ConflictError(
+    'the way back was given up with --accept undo. To do: upgrade to a later release',
+  )
 }
 
 function paused(now: Upgrade): UpgradeChange {
@@ -116,6 +124,7 @@ async function apply(
     })
     const release = { id, version: manifest.version }
     await releases.check(release)
+    await checkFormats(releases, accepted(changeTo(release)(before)), 'repeat this with')
     audit.append({ event: 'release:added', ...release })
     return await commit(context, changeTo(release), options)
   } catch (error) {

@@ -8,6 +8,7 @@ import { missingApproval } from '../approval.ts'
 import { turnOf } from '../machines/turns.ts'
 import { longestTryMs, TRY_PURPOSE } from './constants.ts'
 import type { UpgradesContext } from './context.ts'
+import { checkFormats } from './formats.ts'
 import type { ReleaseReport } from './reports.ts'
 
 /** How long a failure that may pass, such as a broken transfer, is not reported as a refusal. */
@@ -72,7 +73,7 @@ export class OwnRelease {
   }
 
   async #prepare(upgrade: Upgrade, options: AbortOptions): Promise<void> {
-    const { clock } = this.#context
+    const { clock, releases } = this.#context
     const { target } = upgrade.roll
     if (this.#preparation?.target !== target)
       this.#preparation = { target, beganAt: clock.now(), nextAt: 0, isPrepared: false }
@@ -80,6 +81,7 @@ export class OwnRelease {
     if (preparation.isPrepared || clock.now() < preparation.nextAt) return
     try {
       await this.#obtain(this.#wantedIn(upgrade), options)
+      await checkFormats(releases, upgrade, 'run mycelium upgrade resume')
       Object.assign(preparation, { isPrepared: true, refusal: undefined })
     } catch (error) {
       options.signal?.throwIfAborted()

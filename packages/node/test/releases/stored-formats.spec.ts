@@ -1,0 +1,97 @@
+/** Keeps `storedFormats` of package.json equal to what the sources can write. */
+import { globSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { root } from '@mycelium/test-support/system'
+import { expect, it, onTestFinished } from 'vitest'
+import { readFormats } from '../../src/releases/stored-formats.ts'
+
+const PACKAGES = join(root, 'packages')
+
+/** The file that numbers each format. */
+const NUMBERED = {
+  'audit-log': 'identity/src/core/audit-codec.ts',
+  'backup-manifest': 'backup/src/component/manifest.ts',
+  'backup-record': 'backup/src/component/store.ts',
+  'backup-repository': 'backup/src/master-key.ts',
+  'discovery-record': 'spores/src/discovery/signed-json.ts',
+  'identity-log': 'identity/src/disk/frame-log.ts',
+  'image-store': 'images/src/core/store-manifest.ts',
+  'key-file': 'identity/src/key-file.ts',
+  'lease-log': 'lease/src/lease-log.ts',
+  'pod-network': 'cni/src/saved-state.ts',
+  'project-record': 'compose/src/component/store.ts',
+  'raft-log': 'raft/src/core/file-headers.ts',
+  'replica-header': 'storage/src/copy-folder.ts',
+  'sealed-secret': 'identity/src/sealed.ts',
+  'share-record': 'compose/src/component/shares/store.ts',
+  'signed-archive': 'component/src/signed/manifest.ts',
+  'snapshot-catalog': 'volume/src/snapshots/catalog.ts',
+  'state-snapshot': 'spores/src/core/primary-snapshot.ts',
+  'vm-definition': 'vms/src/component/definition.ts',
+  'vm-disk-state': 'endophyte/src/core/disk-state.ts',
+  'vm-record': 'endophyte/src/core/vm-record.ts',
+  'volume-definition': 'storage/src/component/definition.ts',
+  'volume-header': 'volume/src/volume-header.ts',
+  'volume-record': 'storage/src/core/record.ts',
+  'vote-journal': 'consensus/src/journal.ts',
+}
+/** The entries of logs have no version, but only gain kinds. So their number serves as one. */
+const COUNTED = {
+  'decision-kinds': ['consensus/src/component/proposal.ts', 'export type Motion ='],
+  'fact-kinds': ['identity/src/core/facts.ts', 'const KINDS ='],
+  'key-space-changes': ['spores/src/core/spaces/model.ts', 'export type SpaceChange ='],
+  'state-commands': ['spores/src/core/model.ts', 'export type Command ='],
+  'state-operations': ['spores/src/core/model.ts', 'export type Operation ='],
+} as const
+/** These number protocols, caches that are rebuilt, and an export that no daemon reads. */
+const NOT_STORED = [
+  /wire\.ts$|^(ram|rhizomorph)\/|^endophyte\/src\/(guard|core\/migration-stream)\.ts$/,
+  /^images\/src\/(compose|guest)\//,
+  /^identity\/src\/backup\.ts$/,
+]
+/** The ways in which the sources give a version. `VERSION_AT` is an offset. */
+const MARKS = [
+  /const (?:VERSION|FORMAT)(?:_(?!AT\b)\w+)? = (\d+)/g,
+  /\b(?:version|format)(?::| =) z\.literal\(\[?([\d,\s]+)/g,
+  /stringify\(\{\s+version: (\d+)/g,
+  /'MYCELAU(\d)'/g,
+]
+
+const sourceOf = (path: string): string => readFileSync(join(PACKAGES, path), 'utf8')
+
+function newestIn(path: string): number {
+  const source = sourceOf(path)
+  const marks = MARKS.flatMap((mark) => [...source.matchAll(mark)])
+  return Math.max(0, ...marks.flatMap(([, list = '']) => list.split(',').map(Number)))
+}
+
+/** Counts the members of a union or a list, each of which begins a line. */
+function kindsIn([path, start]: readonly [string, string]): number {
+  const [declaration] = sourceOf(path).split(start)[1]?.split('\n\n') ?? []
+  return declaration?.match(/^ {2}['|]/gm)?.length ?? 0
+}
+
+it('declares the newest version of each stored format', async () => {
+  expect(await readFormats()).toEqual(
+    Object.fromEntries([
+      ...Object.entries(NUMBERED).map(([name, path]) => [name, newestIn(path)]),
+      ...Object.entries(COUNTED).map(([name, place]) => [name, kindsIn(place)]),
+    ]),
+  )
+})
+
+it('knows every file that numbers a format', () => {
+  const found = globSync('*/src/**/*.ts', { cwd: PACKAGES }).filter(
+    (path) => !NOT_STORED.some((pattern) => pattern.test(path)) && newestIn(path) > 0,
+  )
+  expect(found.sort()).toEqual(Object.values(NUMBERED).sort())
+})
+
+it('reads the formats of a program that is installed as a link', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'mycelium-formats-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const script = join(folder, 'mycelium')
+  symlinkSync(join(PACKAGES, 'node/src/bin.ts'), script)
+  expect(await readFormats({ node: process.execPath, script })).toEqual(await readFormats())
+})
