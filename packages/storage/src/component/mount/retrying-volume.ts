@@ -7,8 +7,11 @@ import { FLAGS, NbdLine, type NbdRequest } from './nbd-line.ts'
 
 /** The largest request to send, which is half of the server's limit. */
 const PART_BYTES = 2 ** 24
-/** The retry delay. Every attempt that reaches the daemon adds an entry to its audit log. */
-const AGAIN_MS = 1_000
+/**
+ * The retry delay. It begins short, because a restarted daemon is back in about a second. It grows,
+ * because every attempt that reaches the daemon adds an entry to its audit log.
+ */
+const AGAIN = { firstMs: 100, factor: 1.1, msMax: 1_000 } as const
 /** The transient errors `EPERM` and `ESHUTDOWN`: the daemon has lost the lease or is stopping. */
 const PASSING: readonly number[] = [1, 108]
 /** The permanent errors: no retry can restore the volume as its user left it. */
@@ -122,7 +125,9 @@ export class RetryingVolume implements BlockVolume {
   /** Connects even when no request is pending, so the lease is free as briefly as possible. */
   async #connect(afterMs: number): Promise<NbdLine | undefined> {
     const { signal } = this.#end
-    for (await pause(afterMs, signal); !signal.aborted; await pause(AGAIN_MS, signal)) {
+    let failures = 0
+    const againMs = (): number => Math.min(AGAIN.firstMs * AGAIN.factor ** failures++, AGAIN.msMax)
+    for (await pause(afterMs, signal); !signal.aborted; await pause(againMs(), signal)) {
       try {
         const { socket, exportName } = await this.#init.attach(signal)
         const line = new NbdLine(socket, exportName)
