@@ -5,7 +5,7 @@ import { TRY_MARGIN_MS } from './constants.ts'
 
 const POLL_INTERVAL_MS = 250
 /** The errors of a daemon that restarts. */
-const RESTARTING = /^ERR_(NODE_(NOT_RUNNING|NOT_READY|NO_ANSWER|SILENT)|KV_UNAVAILABLE)$/
+const RESTARTING = /^ERR_(NODE_(NOT_RUNNING|NOT_READY|NO_ANSWER|SILENT)|KV_(UNAVAILABLE|CLOSED))$/
 
 /**
  * Polls a roll until it has a result. This node's own daemon may restart for a try meanwhile.

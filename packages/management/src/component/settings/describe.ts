@@ -50,7 +50,7 @@ function summaryOf(
     const back =
       finished === target
         ? 'give that node another value with mycelium config set --on, or in its config.yaml'
-        : `correct the value and set it again, or run mycelium config rollback ${finished}`
+        : `correct the value or the machine and repeat the command, or run mycelium config rollback ${finished}`
     const message = `${revision} is stopped, because it failed on ${stop.node}: ${stop.reason}`
     return { state: 'stopped', message, fix: back }
   }
@@ -60,8 +60,10 @@ function summaryOf(
   if (wait) return { state: 'rolling', message: `${revision}: ${wait.reason}` }
   const countOf = (wanted: RolloutNode['state']): number =>
     nodes.filter(({ state }) => state === wanted).length
-  if (finished !== target || countOf('pending') > 0)
-    return { state: 'rolling', message: `${revision} is being rolled out` }
+  if (finished !== target) return { state: 'rolling', message: `${revision} is being rolled out` }
+  const late = nodes.find(({ state }) => state === 'pending')
+  if (late)
+    return { state: 'rolling', message: `${revision}: waiting for ${late.node} to store it` }
   const count = countOf('current')
   return { state: 'done', message: `${revision} is on ${count} of ${nodes.length} nodes` }
 }
