@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { must } from './commands-kit.ts'
 import { bundleComponent } from './component-bundle.ts'
-import { Garden } from './decisions-kit.ts'
+import { eventually, Garden } from './decisions-kit.ts'
 
 const READY = 'status --wait --timeout 120'
 
@@ -100,3 +100,14 @@ it.runIf(IS_LONG_FORM)(
     await garden.shows('abc', 'component', /moody .* running/)
   },
 )
+
+it.runIf(IS_LONG_FORM)(`a try ends when the node that adds it dies${ONLY_LONG}`, async () => {
+  const added = garden.try('a', adding(8))
+  await eventually(async () => {
+    const lists = await Promise.all([...'bc'].map((name) => garden.do(name, 'component')))
+    expect(lists.join('')).toMatch(/being tried.* running/)
+  })
+  daemons.get('a')?.kill('SIGKILL')
+  expect((await added).exitCode).not.toBe(0)
+  await garden.shows('bc', 'component', /^(?![^]*being tried)[^]*moody .* running/)
+})

@@ -12,6 +12,8 @@ import { fetchCopy, verifiedModule } from './verify.ts'
 /** The try of a version that is not current yet. It has neither outcome while it is loading. */
 export interface Trial {
   readonly addition: Addition
+  /** True once its files are here. Until then, commands get the current version. */
+  isVerified?: boolean
   loaded?: LoadedComponent
   failure?: string
 }
@@ -95,10 +97,18 @@ export class OwnComponent implements AsyncDisposable {
   beginTrial(addition: Addition): Trial {
     const trial: Trial = { addition }
     this.trial = trial
-    void this.#enqueue(async () => {
-      if (this.trial === trial) trial.loaded = await this.#load(addition)
-    }).catch((error: unknown) => (trial.failure = withRemedy(error)))
+    void this.#try(trial).catch((error: unknown) => (trial.failure = withRemedy(error)))
     return trial
+  }
+
+  async #try(trial: Trial): Promise<void> {
+    // A fetch may take long, so it stays out of the queue in which commands wait.
+    await verifiedModule(this.#context, trial.addition)
+    this.#context.stopped.throwIfAborted()
+    trial.isVerified = true
+    await this.#enqueue(async () => {
+      if (this.trial === trial) trial.loaded = await this.#load(trial.addition)
+    })
   }
 
   /** Starts the next step in the background, so that a slow component delays no other. */
@@ -140,7 +150,8 @@ export class OwnComponent implements AsyncDisposable {
   }
 
   get #tried(): Addition | undefined {
-    return this.trial?.failure === undefined ? this.trial?.addition : undefined
+    const { addition, isVerified, failure } = this.trial ?? {}
+    return isVerified && failure === undefined ? addition : undefined
   }
 
   get #wanted(): Addition | undefined {

@@ -1,9 +1,10 @@
 /** Keeps the components on this node in line with the network's records. */
 import { rmdir } from 'node:fs/promises'
-import { ReconcileLoop } from '@mycelium/component'
+import { isReachable, ReconcileLoop } from '@mycelium/component'
+import type { NodeId } from '@mycelium/interface'
 import type { Context } from './context.ts'
 import { OwnComponent } from './own-component.ts'
-import { additionsIn } from './store.ts'
+import { type Addition, additionsIn } from './store.ts'
 
 /** The time between passes. An idle pass reads only this node's memory. */
 const INTERVAL_MS = 1_000
@@ -35,7 +36,7 @@ export class Reconciler implements AsyncDisposable {
   }
 
   async reconcile(): Promise<void> {
-    const { store, membership, stopped: signal } = this.#context
+    const { store, stopped: signal } = this.#context
     const names = new Set(store.additions.map(({ name }) => name))
     for (const name of new Set([...names, ...this.#components.keys()])) {
       const own = this.componentOf(name)
@@ -43,10 +44,8 @@ export class Reconciler implements AsyncDisposable {
       if (!names.has(name) && own.isIdle) this.#components.delete(name)
     }
     for (const name of names) {
-      // This node's `component add` has ended without a result, as when the daemon crashed.
       const { candidate } = store.cached(name)
-      if (candidate?.by === membership.node && !this.componentOf(name).adding)
-        await store.withdraw(candidate, { signal })
+      if (candidate && this.#isAbandoned(candidate)) await store.withdraw(candidate, { signal })
     }
     await this.#removeUnused()
   }
@@ -56,6 +55,14 @@ export class Reconciler implements AsyncDisposable {
     // Without its directory, this component does not start with the next daemon.
     const { archives } = this.#context
     if (archives.ids.length === 0) await rmdir(archives.folderOf('')).catch(() => {})
+  }
+
+  /** Returns true if the `component add` of a candidate has ended without a result. */
+  #isAbandoned({ name, token, by }: Addition): boolean {
+    const { adding, trial } = this.componentOf(name)
+    if (by === this.#context.membership.node) return !adding
+    // A daemon without the try may just have started, and reach no node yet.
+    return trial?.addition.token === token && !isReachable(this.#context, by as NodeId)
   }
 
   async #removeUnused(): Promise<void> {

@@ -1,6 +1,6 @@
 /** Gets the files of a component, and checks them and both approvals before each load. */
 import { join } from 'node:path'
-import { codeOf, ConflictError, NotReadyError } from '@mycelium/component'
+import { codeOf, ConflictError, NotReadyError, withRemedy } from '@mycelium/component'
 import { type ArchiveHead, checkSignatures, verifyFolder } from '@mycelium/component/signed'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
@@ -64,7 +64,7 @@ async function wholeCopy(context: Context, addition: Addition): Promise<ArchiveH
     }
   }
   await fetchCopy(context, addition).catch((cause: unknown) => {
-    const why = messageOf(cause)
+    const why = withRemedy(cause)
     const fix = why.includes('. To do: ') ? {} : { fix: 'run mycelium component add with its file' }
     throw new NotReadyError(`${problem}: ${why}`, { cause, ...fix })
   })
