@@ -1,6 +1,7 @@
 /**
  * The parts `root` and `user`: two daemons of that user host a guest with a disk, and a third one
- * of root is its gateway. A client loads the guest while it is taken over and moved.
+ * of root is its gateway. A client loads the guest while it is taken over and moved. A further host
+ * joins before the move, as a second standby.
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -26,6 +27,7 @@ export async function tryTakeover(who: 'root' | 'user', system: System): Promise
   using gateway = new Daemon(`${who}-gateway`, 'root', ['gateway: 10.77.0.1/24', 'vms: false'])
   using one = new Daemon(`${who}-one`, who, [])
   using two = new Daemon(`${who}-two`, who, [])
+  using three = new Daemon(`${who}-three`, who, [])
   const network = new Network(gateway, [one, two])
   let client: BlockClient | undefined
   const loadAndVerify = async (): Promise<void> => {
@@ -40,6 +42,10 @@ export async function tryTakeover(who: 'root' | 'user', system: System): Promise
   const relocate = async (command: 'vm.failover' | 'vm.migrate'): Promise<void> => {
     const before = await network.active()
     await gateway.command(command, { name })
+    if (command === 'vm.migrate') {
+      const { vm } = await gateway.command('vm.show', { name })
+      assert.notDeepEqual(vm.protectedBy, [], 'the other standby stays in sync')
+    }
     assert.notEqual((await network.active()).id, before.id)
     await loadAndVerify()
   }
@@ -47,6 +53,7 @@ export async function tryTakeover(who: 'root' | 'user', system: System): Promise
     ['a VM runs under KVM', () => network.createVm()],
     [`the tier is ${tier}, and memory is equal under disk and network load`, loadAndVerify],
     ['a takeover keeps the connection, and memory is equal', () => relocate('vm.failover')],
+    ['a second standby joins', () => network.addStandby(three)],
     ['a planned move keeps the connection, and memory is equal', () => relocate('vm.migrate')],
     [
       'every acknowledged block is on the disk',
@@ -80,32 +87,44 @@ async function waitForWrites(client: BlockClient): Promise<void> {
 
 class Network {
   readonly #gateway: Daemon
-  readonly #hosts: readonly [Daemon, Daemon]
+  readonly #hosts: [Daemon, ...Daemon[]]
 
   constructor(gateway: Daemon, hosts: readonly [Daemon, Daemon]) {
     this.#gateway = gateway
-    this.#hosts = hosts
+    this.#hosts = [...hosts]
   }
 
   async createVm(): Promise<void> {
-    for (const daemon of [this.#gateway, ...this.#hosts]) {
-      const isFounder = daemon === this.#gateway
-      daemon.start(isFounder ? undefined : (await this.#gateway.command('token.create', {})).token)
-      await wait('the start of a node', async () => {
-        const status = await daemon.command('status', {}).catch(() => undefined)
-        return status?.isReady ? undefined : (status?.message ?? 'it does not respond')
-      })
-    }
+    for (const daemon of [this.#gateway, ...this.#hosts]) await this.#start(daemon)
     const [host] = this.#hosts
     host.type(['image', 'import', name, '/opt/block-server.disk', '--format', 'raw'])
     const { vm } = await host.command('vm.create', { name, image: name, memoryMebibytes: 96 })
     assert.equal(vm.accelerator, 'kvm')
   }
 
-  async waitProtected(): Promise<void> {
+  async addStandby(daemon: Daemon): Promise<void> {
+    await this.#start(daemon)
+    const backups = this.#hosts.push(daemon) - 1
+    // The command is refused until the new node offers to host VMs.
+    await wait('the new host', () =>
+      this.#gateway.command('vm.protect', { name, backups }).then(() => undefined, String),
+    )
+    await this.waitProtected(backups)
+  }
+
+  async #start(daemon: Daemon): Promise<void> {
+    const isFounder = daemon === this.#gateway
+    daemon.start(isFounder ? undefined : (await this.#gateway.command('token.create', {})).token)
+    await wait('the start of a node', async () => {
+      const status = await daemon.command('status', {}).catch(() => undefined)
+      return status?.isReady ? undefined : (status?.message ?? 'it does not respond')
+    })
+  }
+
+  async waitProtected(standbys = 1): Promise<void> {
     await wait('protection', async () => {
       const { vm } = await this.#gateway.command('vm.show', { name })
-      return vm.state === 'running' && vm.protectedBy.length > 0 ? undefined : vm.message
+      return vm.state === 'running' && vm.protectedBy.length >= standbys ? undefined : vm.message
     })
   }
 
