@@ -4,6 +4,7 @@
  * minutes, so CI does not run them.
  *
  *     sudo npm run systemd-guest [-- PART]
+ *     sudo npm run systemd-guest -- released CHECKOUT
  */
 import { spawn } from 'node:child_process'
 import { hash } from 'node:crypto'
@@ -19,6 +20,7 @@ const PARTS: Readonly<Record<string, string>> = {
   vm: 'systemd-session.sh',
   reboot: 'systemd-reboot.sh',
   upgrade: 'systemd-upgrade.sh',
+  released: 'systemd-released.sh',
 }
 /** The time limit of the guest. It only serves to end a hang. */
 const GUEST_TIMEOUT_MS = 60 * 60_000
@@ -50,10 +52,13 @@ if (process.getuid?.() !== 0 || process.arch !== 'x64') {
   console.error('needs root on x86-64; try: sudo npm run systemd-guest')
   process.exit(EXIT_MACHINE_LACKS)
 }
-const [wanted] = process.argv.slice(2)
-const parts = Object.entries(PARTS).filter(([name]) => wanted === undefined || name === wanted)
+// The part `released` runs only if it is named, with a built checkout of a release.
+const [wanted, checkout] = process.argv.slice(2)
+const parts = Object.entries(PARTS).filter(
+  ([name]) => name === (wanted ?? name) && (name === 'released') === (checkout !== undefined),
+)
 if (parts.length === 0) {
-  console.error(`usage: sudo npm run systemd-guest [-- ${Object.keys(PARTS).join(' | ')}]`)
+  console.error(`usage: sudo npm run systemd-guest [-- ${Object.keys(PARTS).join(' | ')} CHECKOUT]`)
   process.exit(2)
 }
 if (!existsSync(debian)) installDebian()
@@ -84,6 +89,13 @@ function makeDisk({ session, disk }: Record<'session' | 'disk', string>): void {
   const folder = join(debian, 'opt/session')
   mkdirSync(folder, { recursive: true })
   runTool('pnpm', ['pack', '--out', join(folder, 'mycelium.tgz')], join(root, 'packages/node'))
+  if (checkout !== undefined) {
+    runTool(
+      'pnpm',
+      ['pack', '--out', join(folder, 'released.tgz')],
+      join(checkout, 'packages/node'),
+    )
+  }
   runTool('as', ['-o', join(folder, 'counter'), 'scripts/manual/fixtures/counter.s'])
   runTool('objcopy', ['-O', 'binary', '-j', '.text', join(folder, 'counter')])
   copyFileSync(process.execPath, join(folder, 'node'))
