@@ -37,7 +37,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'what is sent after a stall counts as moved too',
-    seed: 2,
+    seed: 19,
     file: LINK,
     right: 'this.#movedCount = Math.max(0, this.#movedCount - count)',
     wrong: '',
@@ -79,7 +79,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a message is begun without credit',
-    seed: 2,
+    seed: 4,
     file: OUTGOING,
     right: 'const usedBytes = this.#begunBytes - this.#peerConsumedBytes',
     wrong: 'const usedBytes = this.#acknowledgedBytes - this.#peerConsumedBytes',
@@ -100,7 +100,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a duplicate of a fragment counts as one more',
-    seed: 1,
+    seed: 2,
     file: INCOMING,
     right: 'if (partial.there[fragment] === 1) return',
     wrong: '',
@@ -128,7 +128,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a close that may be lost is not said again',
-    seed: 4,
+    seed: 23,
     file: ENDS,
     right: '(repeats && this.#isClosing)',
     wrong: 'false',
