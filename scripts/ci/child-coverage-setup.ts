@@ -5,18 +5,32 @@
  */
 import { join, matchesGlob, relative } from 'node:path'
 import { expect } from 'vitest'
-import { COMPILE_CACHE, UNMEASURED_CHILDREN, UNMEASURED_DAEMONS } from './test-sets.ts'
+import { COMMANDS, COMPILE_CACHE, UNMEASURED_CHILDREN, UNMEASURED_DAEMONS } from './test-sets.ts'
+
+/** Returns the Node option that runs a module's code before the program. */
+const preload = (code: string): string =>
+  ` --import="data:text/javascript,${encodeURIComponent(code)}"`
+
+/** An expression that is true in a daemon. At a terminal, `join` goes on to run the node. */
+const IS_DAEMON = `(process.argv.includes('up') ||
+  (process.argv.includes('join') && process.getBuiltinModule('node:tty').isatty(1)))`
 
 /**
- * A module that restarts a daemon in its own process without coverage, which the daemon's children
- * inherit. `v8.stopCoverage()` would make Node print an error at exit.
+ * Restarts a daemon in its own process without coverage, which the daemon's children inherit.
+ * `v8.stopCoverage()` would make Node print an error at exit.
  */
-const RESTART_DAEMON = `const { argv, env, execArgv, execPath } = process
-  if (env.NODE_V8_COVERAGE && argv.includes('up')) {
+const RESTART_DAEMON = preload(`const { argv, env, execArgv, execPath } = process
+  if (env.NODE_V8_COVERAGE && ${IS_DAEMON}) {
     const line = [execPath, ...execArgv, ...argv.slice(1)]
     process.execve(execPath, line, { ...env, NODE_V8_COVERAGE: '' })
-  }`
-const PRELOAD = ` --import="data:text/javascript,${encodeURIComponent(RESTART_DAEMON)}"`
+  }`)
+
+/**
+ * Lets the heaps of daemons and their child processes grow further between full collections, which
+ * saves a tenth of their CPU time. With this flag, V8 would reject the bytecode of a command.
+ */
+const GROW_HEAP = preload(`if (${IS_DAEMON} || process.argv.includes('internal'))
+  process.getBuiltinModule('node:v8').setFlagsFromString('--heap-growing-percent=400')`)
 
 const file = relative('.', expect.getState().testPath ?? '')
 const isMeasured = !UNMEASURED_CHILDREN.some((pattern) => matchesGlob(file, pattern))
@@ -29,7 +43,10 @@ if (directory !== undefined) {
   // Each test file has a directory of its own, which shows what that file adds to the coverage.
   if (isMeasured) process.env['NODE_V8_COVERAGE'] = join(directory, file)
   else delete process.env['NODE_V8_COVERAGE']
-  // A worker runs several files, so the option of the previous one is removed first.
-  const others = (process.env['NODE_OPTIONS'] ?? '').replace(PRELOAD, '')
-  process.env['NODE_OPTIONS'] = UNMEASURED_DAEMONS.includes(file) ? others + PRELOAD : others
+  process.env['NODE_OPTIONS'] = [
+    // A worker runs several files, so the options of the previous one are removed first.
+    (process.env['NODE_OPTIONS'] ?? '').replace(RESTART_DAEMON, '').replace(GROW_HEAP, ''),
+    UNMEASURED_DAEMONS.includes(file) ? RESTART_DAEMON : '',
+    matchesGlob(file, COMMANDS) ? GROW_HEAP : '',
+  ].join('')
 }
