@@ -174,6 +174,8 @@ function runCheck(name: string, script: string): Promise<Ran> {
     command: process.execPath,
     args: ['--run', name],
     count: script.startsWith('node ') ? countTap : () => undefined,
+    // The type checker and the linter are Go programs. This trades their memory for CPU time.
+    env: { GOGC: '400' },
     nice: niceOfCheck(name),
   })
 }
