@@ -4,7 +4,6 @@ import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, truncateSync } from 'node:fs'
 import { text } from 'node:stream/consumers'
-import { fileURLToPath } from 'node:url'
 import {
   EXIT_CONFLICT,
   EXIT_FAILED,
@@ -13,6 +12,7 @@ import {
   EXIT_USAGE,
 } from '@mycelium/component'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { BUNDLE } from './bundle.ts'
 import { damaged, Nodes, STRANGER, table, usage } from './cli-errors-kit.ts'
 import { must, mycelium } from './commands-kit.ts'
 
@@ -95,8 +95,7 @@ describe('kv backup', () => {
     await must(...kv('put', 'big', '--file', file(Buffer.alloc(100_000, 'v'))))
     // Use a child process, so that no other process sees the mount.
     const script = `mount -t tmpfs -o size=64k none ${disk} && { "$@"; echo $?; ls -A ${disk}; }`
-    const program = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
-    const node = [process.execPath, '--conditions=@mycelium/source', program]
+    const node = [process.execPath, BUNDLE]
     const line = ['sh', '-c', script, 'sh', ...node, ...kv('backup', `${disk}/backup`)]
     const child = spawn('unshare', ['--mount', ...line], { stdio: ['ignore', 'pipe', 'pipe'] })
     const [stdout, stderr] = await Promise.all([

@@ -1,8 +1,8 @@
 /** Tests the errors and limits of the `kv` commands. */
 import { spawnSync } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
 import { EXIT_CONFLICT, EXIT_FAILED, EXIT_USAGE } from '@mycelium/component'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { BUNDLE } from './bundle.ts'
 import { Nodes, table, usage } from './cli-errors-kit.ts'
 import { must, mycelium } from './commands-kit.ts'
 
@@ -253,8 +253,7 @@ describe('kv txn', () => {
   )
 
   it('reports invalid JSON on standard input', () => {
-    const program = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
-    const line = ['--conditions=@mycelium/source', program, ...kv('txn', '--file', '-')]
+    const line = [BUNDLE, ...kv('txn', '--file', '-')]
     const { status, stderr } = spawnSync(process.execPath, line, { input: 'frog' })
     expect(stderr.toString()).toMatch(/^mycelium: standard input is not JSON: .*\n$/)
     expect(status).toBe(EXIT_USAGE)

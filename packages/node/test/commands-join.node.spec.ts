@@ -1,13 +1,12 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
-import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { parse } from 'yaml'
+import { BUNDLE } from './bundle.ts'
 import { must, Place } from './commands-kit.ts'
 
-const bin = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
-const program = [process.execPath, '--conditions=@mycelium/source', bin]
+const program = [process.execPath, BUNDLE]
 
 let place: Place
 const at = (name: string): string[] => ['--data-dir', place.path(name)]

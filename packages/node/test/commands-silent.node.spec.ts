@@ -3,12 +3,12 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import { text } from 'node:stream/consumers'
-import { fileURLToPath } from 'node:url'
 import { askCommand, EXIT_NOT_READY, EXIT_SIGNAL_BASE } from '@mycelium/component'
 import type { CommandOptions, CommandResult } from '@mycelium/drills/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { startAdminServer } from '../src/admin/server.ts'
 import { BUILT_IN } from '../src/composition.ts'
+import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 
 let place: Place
@@ -114,8 +114,7 @@ describe('a daemon that fails', () => {
 })
 
 it('status --wait prints nothing when SIGTERM ends it', async () => {
-  const program = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
-  const line = ['--conditions=@mycelium/source', program, 'status', '--wait', ...at]
+  const line = [BUNDLE, 'status', '--wait', ...at]
   const child = spawn(process.execPath, line, { stdio: ['ignore', 'pipe', 'pipe'] })
   const output = Promise.all([text(child.stdout), text(child.stderr)])
   let looks = 0
