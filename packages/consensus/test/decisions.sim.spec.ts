@@ -10,9 +10,8 @@ import { VOTING_TRICKS } from '../sim/decisions/byzantine-voters.ts'
 import { WORKING_TRICKS } from '../sim/decisions/byzantine-workers.ts'
 
 const SEEDS = shortOrLong(25, 200)
-const timeout = 300_000
 
-test(`${SEEDS} seeds: one decision per height, no honest node convicted`, { timeout }, async () => {
+test(`${SEEDS} seeds: one decision per height, no honest node convicted`, async () => {
   const { coverage } = await runSeeds(decisions, { packageName: 'consensus', seeds: SEEDS })
   const rare = [
     ...[...VOTING_TRICKS, ...WORKING_TRICKS, 'two seals', 'leads with 2'].map(
@@ -27,7 +26,7 @@ test(`${SEEDS} seeds: one decision per height, no honest node convicted`, { time
   assertReached(coverage, rare)
 })
 
-test('each deliberately injected bug is detected', { timeout }, async ({ signal }) => {
+test('each deliberately injected bug is detected', async ({ signal }) => {
   const program = join(import.meta.dirname, 'programs/put-back.ts')
   const args = ['--conditions=@mycelium/source', program, 'decisions']
   const { stdout } = await promisify(execFile)(process.execPath, args, { signal })

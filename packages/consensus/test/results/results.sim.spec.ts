@@ -7,25 +7,19 @@ import * as results from '../../sim/results.sim.ts'
 import { TRICKS } from '../../sim/results/byzantine-peer.ts'
 import { MISTAKES } from '../../sim/results/mistakes.ts'
 
-const timeout = 180_000
+it('200 seeds: no wrong or copied result is accepted, no honest node convicted', async () => {
+  const { coverage } = await runSeeds(results, { packageName: 'consensus', seeds: 200 })
+  const kinds = ['commitments', 'seals', 'opening', 'result']
+  for (const event of [
+    ...TRICKS.map((trick) => `liar: ${trick}`),
+    ...kinds.flatMap((kind) => [`evidence: ${kind}`, `forgery refused: ${kind}`]),
+    ...['guess failed', 'no-result', 'process crashed', 'clock leapt', 'message lost'],
+  ]) {
+    expect(coverage[event] ?? 0, event).toBeGreaterThan(5)
+  }
+})
 
-it(
-  '200 seeds: no wrong or copied result is accepted, and no honest node is convicted',
-  { timeout },
-  async () => {
-    const { coverage } = await runSeeds(results, { packageName: 'consensus', seeds: 200 })
-    const kinds = ['commitments', 'seals', 'opening', 'result']
-    for (const event of [
-      ...TRICKS.map((trick) => `liar: ${trick}`),
-      ...kinds.flatMap((kind) => [`evidence: ${kind}`, `forgery refused: ${kind}`]),
-      ...['guess failed', 'no-result', 'process crashed', 'clock leapt', 'message lost'],
-    ]) {
-      expect(coverage[event] ?? 0, event).toBeGreaterThan(5)
-    }
-  },
-)
-
-it('each deliberately injected bug is detected', { timeout }, async () => {
+it('each deliberately injected bug is detected', async () => {
   const program = join(import.meta.dirname, '../programs/put-back.ts')
   const { stdout } = await promisify(execFile)(process.execPath, [
     '--conditions=@mycelium/source',
