@@ -86,6 +86,9 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'a takeover drops what its checkpoint does not contain': 59,
   'checkpoints of different hosts are compared by number': 18,
   'an older host is not fenced': 26,
+  'a gateway stays open for the next host': 25,
+  'frames of the host before wait for their old numbers': 25,
+  'a host that returns makes a gateway forget': 17,
 }
 
 /** Loads a class from `file` with a bug patched in. */

@@ -9,7 +9,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createCrypto } from '../src/crypto.ts'
 
-const RUNS = 1_500
+const RUNS = shortOrLong(500, 1_500)
 const { Point } = ed25519
 type EdwardsPoint = ReturnType<typeof Point.fromHex>
 const ORDER = Point.Fn.ORDER
