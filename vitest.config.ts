@@ -26,8 +26,11 @@ const UNIT_TEST_TIMEOUT_MS = 60_000
 /** The time limit of a search: a minute of CPU time, at a low priority on a busy machine. */
 const SEARCH_TIMEOUT_MS = 600_000
 
-/** This file takes the longest in its project. */
-const FIRST = /compose[.]e2e/
+/**
+ * These files take the longest in their project, and start in this order. Vitest would start them
+ * last, because they are small. The drills mostly wait, and keep the two Compose guests apart.
+ */
+const FIRST = ['compose', 'maintenance-drills', 'health-drill', 'backups', 'tutorial', 'pods']
 /** These files start early, so that a project does not end with one of them running alone. */
 const LONG =
   /(?:[.]sim|[.]e2e|\/(?:backups|disk|faults|network|processes|restic|commands-\w+)[.]node)[.]spec/
@@ -37,8 +40,11 @@ const LAST = /(?:faults|memory-drill)[.]e2e/
 class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files)
-    const rank = ({ moduleId }: TestSpecification): number =>
-      FIRST.test(moduleId) ? 0 : LONG.test(moduleId) && !LAST.test(moduleId) ? 1 : 2
+    const rank = ({ moduleId }: TestSpecification): number => {
+      const index = FIRST.findIndex((name) => moduleId.endsWith(`/${name}.e2e.spec.ts`))
+      if (index >= 0) return index
+      return FIRST.length + (LONG.test(moduleId) && !LAST.test(moduleId) ? 0 : 1)
+    }
     return sorted.toSorted((one, other) => rank(one) - rank(other))
   }
 }
