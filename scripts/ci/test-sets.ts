@@ -135,11 +135,12 @@ export const UNMEASURED_DAEMONS: readonly string[] = listed(
  * and start in a third of the time. The tests' workers reach almost all the lines that they run.
  */
 export const UNMEASURED_CHILDREN: readonly string[] = listed(
-  '{disk,endophyte,identity,places,ram,rhizomorph,volume}/test/**/*',
-  'backup/test/restic.node',
+  '{disk,endophyte,identity,lease,places,raft,ram,rhizomorph,volume}/test/**/*',
+  'backup/test/*.node',
+  'cni/test/hubs.node',
   'compose/test/engine/*.node',
   'fabric/test/processes.node',
-  'node/test/{daemon-clock,foreign-component,links,refusing-disk}.node',
+  'node/test/{daemon-clock,foreign-component,links,refusing-disk,upgrade}.node',
   'storage/test/{faults,processes}.node',
 )
 
