@@ -1,5 +1,5 @@
 /** A client's connection to a guest survives the failure of the guest's hosts. */
-import { shortOrLong } from '@mycelium/test-support/long-form'
+import { ONLY_LONG, shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, expect, test } from 'vitest'
 import type { ClockReport } from './programs/clock-client.ts'
 import { makeNetworkKit, whyNoTap } from './network/network-kit.ts'
@@ -45,7 +45,8 @@ describe.skipIf(why !== '')(`a client of a guest${why && ` (not tried: ${why})`}
     expect(answered).toBeGreaterThanOrEqual(80 * standbys.length)
   })
 
-  test("loses no memory write of QEMU's network card with tracking tier log", async () => {
+  // In CI, the memory drill uses this tier, without a network card.
+  test.skipIf(ONLY_LONG)(`loses no write of QEMU's card with tier log${ONLY_LONG}`, async () => {
     await using kit = await makeNetworkKit(INTERVAL_MS, 'redis', undefined, 'log')
     const active = kit.startHost('first', 'active')
     await active.serves()

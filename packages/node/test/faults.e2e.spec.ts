@@ -17,7 +17,8 @@ import {
 } from './fault-kit.ts'
 
 describe('the guest, on its own,', () => {
-  it('shuts down during replication: it is not resumed from a checkpoint', async () => {
+  // In CI, qemu.node.spec.ts shuts a real guest down, and roles.node.spec.ts has the standby.
+  it.skipIf(ONLY_LONG)(`shuts down, and is not resumed by its standby${ONLY_LONG}`, async () => {
     const kit = await makeFaultKit({ load: { exit: { how: 'poweroff', atTick: 200 } } })
     const { active, backup } = await kit.protectedPair()
     await active.exited

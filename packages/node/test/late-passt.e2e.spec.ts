@@ -1,8 +1,10 @@
 import { prepareComposeGuest } from '@mycelium/images'
+import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { it } from 'vitest'
 import { NO_PASST, NOT_CONTAINED, runContained } from './contained-kit.ts'
 
-const why = NOT_CONTAINED || NO_PASST
+// In CI, optional-passt.node.spec.ts installs passt late, without a guest.
+const why = NOT_CONTAINED || NO_PASST || ONLY_LONG
 
 it.skipIf(why)(
   `plans and ps warn of a missing passt until it is installed${why}`,

@@ -303,7 +303,8 @@ describe.skipIf(process.getuid?.() !== 0)('without permission to trace QEMU [nee
   const told = ({ progress }: Run): readonly string[] =>
     progress.filter((line) => line.includes('dirty pages are found'))
 
-  it('a preloaded library is used, and the guest survives failover intact', async ({ skip }) => {
+  // In CI, tracking.node.spec.ts tracks a guest with this library.
+  it.skipIf(ONLY_LONG)(`a preloaded library allows a failover${ONLY_LONG}`, async ({ skip }) => {
     const run = demoUnder(without('sys_ptrace'), [...SMALL, '--kills', '1'])
     expect(await run.end(), run.progress.join('\n')).toBe(0)
     const { tracker, ramMismatchPages } = JSON.parse(await run.stdout) as DemoReport

@@ -5,6 +5,7 @@ import { chmodSync, closeSync, openSync, renameSync, writeSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { CommandResult } from '@mycelium/drills/testing'
 import { probeQemu } from '@mycelium/endophyte'
+import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
@@ -24,8 +25,9 @@ function damageMemory(qemuPid: number | undefined): void {
   closeSync(fd)
 }
 
-it(
-  'a machine that cannot load a guest is reported, and is no standby until its QEMU is updated',
+// In CI, guest-trial.node.spec.ts has such QEMUs, without daemons.
+it.skipIf(ONLY_LONG)(
+  `a machine that cannot load a guest is reported, and is no standby until updated${ONLY_LONG}`,
   { timeout: TEST_MS_MAX },
   async () => {
     const place = new Place()

@@ -1,6 +1,6 @@
 /** The short form of `npm run storage-faults`. */
 import { text } from 'node:stream/consumers'
-import { shortOrLong } from '@mycelium/test-support/long-form'
+import { ONLY_LONG, shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { type RigInit, startRig, whyNoRig, WORKLOADS } from './faults/container.ts'
 import { kill } from './faults/tools.ts'
@@ -29,7 +29,8 @@ describe.skipIf(why !== undefined)(
       expect(lines.match(/^ok /gm), lines).toHaveLength(faults.length + WORKLOADS.length)
     })
 
-    test('nothing is lost on the TypeScript data path either', async () => {
+    // In CI, the other system tests run this path, without power cuts.
+    test.skipIf(ONLY_LONG)(`the TypeScript data path loses nothing${ONLY_LONG}`, async () => {
       expect(await tried({ faults: ['snapshot-all-rebooted'], dataPath: 'typescript' })).toMatch(
         /^ok /,
       )
