@@ -50,7 +50,8 @@ function summaryOf(
     const back =
       finished === target
         ? 'give that node another value with mycelium config set --on, or in its config.yaml'
-        : `correct the value or the machine and repeat the command, or run mycelium config rollback ${finished}`
+        : 'correct the value or the machine and repeat the command, ' +
+          `or run mycelium config rollback ${finished}`
     const message = `${revision} is stopped, because it failed on ${stop.node}: ${stop.reason}`
     return { state: 'stopped', message, fix: back }
   }
