@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import type { Attachment, EpochName, Version } from '../src/core/epoch.ts'
 import type { RefusedError } from '../src/errors.ts'
-import { PrimaryCore, type PrimaryEffect, type PrimaryInput } from '../src/core/primary.ts'
+import { PrimaryCore } from '../src/core/primary.ts'
+import type { PrimaryEffect, PrimaryInput } from '../src/core/primary-steps.ts'
 import {
   type Address,
   decodeMessage,

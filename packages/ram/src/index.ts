@@ -36,7 +36,7 @@ export {
   type PacerInput,
   type Pacing,
 } from './core/pacer.ts'
-export type { BackupPhase } from './core/primary.ts'
+export type { BackupPhase } from './core/primary-steps.ts'
 export {
   type ThrottleConfig,
   type ThrottleCurve,

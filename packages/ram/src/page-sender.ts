@@ -1,7 +1,7 @@
 import type { BulkChannel } from '@mycelium/interface'
 import { FILL_CHUNKS_MAX } from './constants.ts'
 import type { EpochName } from './core/epoch.ts'
-import type { PrimaryEffect } from './core/primary.ts'
+import type { PrimaryEffect } from './core/primary-steps.ts'
 import type { EpochWriter, OutgoingEpoch } from './epoch-writer.ts'
 import { FillSender } from './fill-sender.ts'
 import type { PageSource } from './page-source.ts'

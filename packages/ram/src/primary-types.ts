@@ -9,7 +9,7 @@ import type {
 } from '@mycelium/interface'
 import type { TrackerTierName } from './addon.ts'
 import type { EpochName, Version } from './core/epoch.ts'
-import type { BackupPhase } from './core/primary.ts'
+import type { BackupPhase } from './core/primary-steps.ts'
 import type { Region } from './region-types.ts'
 
 /** The tracking method that a primary uses. */

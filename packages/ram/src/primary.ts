@@ -13,7 +13,8 @@ import {
   PAGE_BYTES,
 } from './constants.ts'
 import type { EpochName, Version } from './core/epoch.ts'
-import { PrimaryCore, type PrimaryEffect, type PrimaryInput } from './core/primary.ts'
+import { PrimaryCore } from './core/primary.ts'
+import type { PrimaryEffect, PrimaryInput } from './core/primary-steps.ts'
 import { type Captured, EpochSteps } from './epoch-steps.ts'
 import { attachmentsOf, differenceBytes, EpochWriter, type OutgoingEpoch } from './epoch-writer.ts'
 import { OrderError, RamClosedError, RegionError } from './errors.ts'

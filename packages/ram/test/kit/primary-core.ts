@@ -2,7 +2,8 @@
 import type { NodeId } from '@mycelium/interface'
 import { expect } from 'vitest'
 import type { Version } from '../../src/core/epoch.ts'
-import { PrimaryCore, type PrimaryEffect } from '../../src/core/primary.ts'
+import { PrimaryCore } from '../../src/core/primary.ts'
+import type { PrimaryEffect } from '../../src/core/primary-steps.ts'
 
 export const JOIN_PAGES_MAX = 16
 export const PAGES = 64
