@@ -74,8 +74,7 @@ void Source::Arm() {
   seeded_ = false;
   staging_.Clear();
   held_.reset();
-  // The caller sets the shadow of all pages. A tracker that compares content is always armed.
-  if (!ComparesContent(tier())) tracker_->Scan(found_);
+  tracker_->Scan(found_);  // the caller sets the shadow of all pages anyway
   found_.ClearAll();
   populated_.ClearAll();
   memory_->PopulatedPages(populated_);
