@@ -13,7 +13,7 @@ const layers = [
   ['vms'],
   ['compose', 'kubernetes'],
   ['backup', 'management'],
-  ['drills'],
+  ['drills', 'events'],
   ['node'],
 ]
 const folders = (names) => `^packages/(?:${names.join('|')})/`

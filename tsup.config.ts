@@ -34,6 +34,7 @@ const libraries = [
   'kubernetes',
   'management',
   'drills',
+  'events',
 ].filter((name) => existsSync(`packages/${name}/src/index.ts`))
 
 /** Returns the source files of a package's entry points. */

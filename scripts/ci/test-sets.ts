@@ -39,6 +39,7 @@ export const SMOKE: readonly string[] = listed(
   'endophyte/test/guest-takeover.node',
   'endpoints/test/tcp-endpoint.node',
   'etcd/test/serve-etcd.node',
+  'events/test/component/history/store.node',
   'fabric/test/fabric.node',
   'gateway/test/gateway.node',
   'grpc/test/serve-grpc.node',

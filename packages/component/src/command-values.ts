@@ -112,6 +112,8 @@ export const status = z.object({
         name: z.string(),
         message: z.string(),
         fix: z.string(),
+        /** True if nothing is broken. */
+        isAdvice: z.boolean().optional(),
         /** The member that reports this fault of its own machine. */
         node: nodeId.optional(),
       }),

@@ -68,6 +68,14 @@ export interface Component<
   /** Its metrics while it is stopped, so that a collector always sees the same names. */
   readonly idleMetrics?: readonly Metric[]
   readonly status?: StatusPart
+  /**
+   * Returns rows with which `mycelium status` begins for people. It runs once in the command's
+   * process, so it may ask for what would cost too much in each poll of the status. Only built-in
+   * components are asked.
+   */
+  headline?(
+    init: { readonly paths: Paths } & AbortOptions,
+  ): Promise<ReturnType<StatusPart['lines']>>
   readonly words?: Words
   /** What `up` offers to switch on in a new network. */
   readonly offer?: SetupOffer

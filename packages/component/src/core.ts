@@ -1,5 +1,6 @@
 /** The exports that do no I/O, for use in pure code. */
-export type { EventWords } from './core/event-words.ts'
+export { commandEvents, type EventWords } from './core/event-words.ts'
+export type { History, NewEvent } from './core/history.ts'
 export type { Metric } from './core/metric.ts'
 export {
   namesOfNodes,
@@ -32,6 +33,7 @@ export type {
   PlannedMove,
   Shortfall,
 } from './core/placer.ts'
+export type { ServiceReport, ServiceState } from './core/survey.ts'
 export {
   confirmTry,
   type Health,

@@ -11,12 +11,14 @@ import type {
   Random,
 } from '@mycelium/interface'
 import type { ComponentLoader } from './component-loader.ts'
+import type { History } from './core/history.ts'
 import type { NodeLabels } from './core/placement-rules.ts'
 import type { Placer } from './core/placer.ts'
+import type { ServiceReport } from './core/survey.ts'
 import type { DrainHooks, DrainState } from './departure.ts'
 import type { RenewalHook } from './renewal.ts'
 import type { Configuration } from './configuration.ts'
-import type { MemberStatus } from './node-commands.ts'
+import type { MemberStatus, NodeStatus } from './node-commands.ts'
 import type { Paths } from './paths.ts'
 import type { Releases } from './releases.ts'
 import type { Trust } from './trust.ts'
@@ -55,6 +57,9 @@ export interface NodeContext extends OfflineContext {
   readonly labels?: () => NodeLabels
   /** Returns whether a member, including this one, reports a fault of its data disk. */
   readonly hasDiskFault?: (node: NodeId) => boolean
+  /** Returns the warnings of `status`, which include the faults of all connected members. */
+  readonly warnings?: () => NonNullable<NodeStatus['warnings']>
+  readonly history?: History
   /** The work of this node, across all components. */
   readonly workload?: Workload
   /** The daemon's configuration, for the component that manages the network's settings. */
@@ -102,6 +107,8 @@ export interface Workload extends DrainHooks, RenewalHook {
   fullNodeWork(): readonly string[]
   /** Returns the `placer` of each component that runs or has records. */
   placers?(options: AbortOptions): Promise<readonly Placer[]>
+  /** Returns the `survey` of each component that runs or has records. */
+  survey?(options: AbortOptions): Promise<readonly ServiceReport[]>
 }
 
 /** The context that `needs: ['links']` adds. */

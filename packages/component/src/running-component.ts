@@ -5,6 +5,7 @@ import type { Metric } from './core/metric.ts'
 import type { NodeNames } from './core/node-names.ts'
 import type { NodeLabels } from './core/placement-rules.ts'
 import type { Placer } from './core/placer.ts'
+import type { ServiceReport } from './core/survey.ts'
 import type { DrainHooks, Maintenance } from './departure.ts'
 import type { NodeDescription, Offer } from './node-context.ts'
 import type { RenewalHook } from './renewal.ts'
@@ -62,6 +63,8 @@ export interface RunningComponent<Specs extends CommandSpecs = CommandSpecs>
   fullNodeWork?(): readonly string[]
   /** Its part in `capacity` and `rebalance`, if the network needs machines for its work. */
   readonly placer?: Placer
+  /** Checks the services that it runs in the whole network, for the verdict. It changes nothing. */
+  survey?(options: AbortOptions): Promise<readonly ServiceReport[]>
   checks?(): readonly Check[]
   /**
    * Returns the faults that `status` shows on every member. It is called once a second and must not
@@ -121,6 +124,8 @@ export interface ComponentStatus {
     readonly message: string
     /** How to fix it. */
     readonly fix: string
+    /** True if nothing is broken. Such a warning changes no verdict and causes no alert. */
+    readonly isAdvice?: boolean
   }[]
 }
 

@@ -42,6 +42,16 @@ export interface GatewayDeps {
   readonly firewallOf?: (vm: string) => Firewall | undefined
   /** Called when a guest has rebooted and has therefore lost its connections. */
   readonly booted?: (vm: string) => void
+  /** Called when the output of a protected guest flows again after a takeover or a move. */
+  readonly resumed?: (vm: string, takeover: GatewayTakeover) => void
+}
+
+/** A change of a guest's host, as a gateway has seen it. */
+export interface GatewayTakeover {
+  /** The fencing epoch of the new host. */
+  readonly fencing: bigint
+  /** The time from the former host's last release of output to the new host's first. */
+  readonly waitedMs: number
 }
 
 export interface GatewayInit {

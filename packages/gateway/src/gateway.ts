@@ -7,6 +7,7 @@ import type {
   Gateway,
   GatewayDeps,
   GatewayInit,
+  GatewayTakeover,
   GatewayVm,
   GatewayVmStats,
 } from './gateway-types.ts'
@@ -98,7 +99,8 @@ export class SegmentGateway implements Gateway {
     const pass = (frames: FrameBatch): void => this.#fromGuest(init.vm, frames)
     const firewall = () => this.#deps.firewallOf?.(init.vm)
     const booted = () => this.#deps.booted?.(init.vm)
-    const served = new ServedVm({ clock: this.#deps.clock, pass, firewall, booted }, init)
+    const resumed = (takeover: GatewayTakeover) => this.#deps.resumed?.(init.vm, takeover)
+    const served = new ServedVm({ clock: this.#deps.clock, pass, firewall, booted, resumed }, init)
     return { init, served, unplugged: new AbortController(), serving: Promise.resolve() }
   }
 

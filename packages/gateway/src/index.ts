@@ -73,6 +73,7 @@ export type {
   Gateway,
   GatewayDeps,
   GatewayInit,
+  GatewayTakeover,
   GatewayVm,
   GatewayVmStats,
 } from './gateway-types.ts'

@@ -10,9 +10,10 @@ import {
   type HostMessage,
 } from './core/gateway-port.ts'
 import { type GuestAddresses, isFromGuest } from './core/source-guard.ts'
+import { TakeoverTimer } from './core/takeover-timer.ts'
 import { TokenBucket } from './core/token-bucket.ts'
 import { FrameSender } from './frame-sender.ts'
-import type { GatewayVm, GatewayVmStats } from './gateway-types.ts'
+import type { GatewayTakeover, GatewayVm, GatewayVmStats } from './gateway-types.ts'
 import { decodeHostMessage, encodeGatewayMessage } from './wire.ts'
 
 export interface ServedVmDeps {
@@ -21,6 +22,7 @@ export interface ServedVmDeps {
   pass(frames: FrameBatch): void
   firewall(): Firewall | undefined
   booted(): void
+  resumed(takeover: GatewayTakeover): void
 }
 
 /**
@@ -34,6 +36,7 @@ export class ServedVm {
   readonly #bucket: TokenBucket | undefined
   readonly #senders = new Map<HostId, FrameSender>()
   readonly #channels = new Map<HostId, BulkChannel>()
+  readonly #timer = new TakeoverTimer()
   #lastHost: HostId = 0
   #fencing = 0n
   #foreign = 0
@@ -109,11 +112,13 @@ export class ServedVm {
       if (this.#fencing > 0n && message.from === undefined) this.#deps.booted()
       this.#fencing = message.fencing
     }
+    const now = this.#deps.clock.now()
     if (message.type !== 'sent') {
       this.#step({ type: 'told', host, message })
+      const waitedMs = this.#timer.step(message, now)
+      if (waitedMs !== undefined) this.#deps.resumed({ fencing: message.fencing, waitedMs })
       return
     }
-    const now = this.#deps.clock.now()
     const frames = selectFrames(message.frames, (frame) => this.#mayPass(frame, now))
     if (frames) this.#step({ type: 'told', host, message: { ...message, frames } })
   }

@@ -58,6 +58,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     work: () => this.#listAll('work'),
     fullNodeWork: () => this.#listAll('fullNodeWork'),
     placers: (options) => this.#askAll(options, async ({ placer }) => placer && [placer]),
+    survey: (options) => this.#askAll(options, async (one) => await one.survey?.(options)),
   }
   readonly #deps: SlotDeps
   #slots: ComponentSlot[] = []

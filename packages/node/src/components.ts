@@ -7,6 +7,7 @@ import { csiComponent } from '@mycelium/csi/component'
 import { drillsComponent } from '@mycelium/drills'
 import { endpointsComponent } from '@mycelium/endpoints/component'
 import { etcdComponent } from '@mycelium/etcd/component'
+import { eventsComponents } from '@mycelium/events/component'
 import { kubernetesComponent } from '@mycelium/kubernetes/component'
 import { managementComponents } from '@mycelium/management/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
@@ -49,4 +50,5 @@ export const COMPONENTS: readonly Component[] = [
   kubernetesComponent,
   ...managementComponents,
   drillsComponent,
+  ...eventsComponents,
 ]

@@ -1,6 +1,7 @@
 /** Reports the status, health checks and metrics of a running node. */
 import {
   type Check,
+  type ComponentStatus,
   type MemberStatus,
   type NodeStatus,
   type NodeTypeName,
@@ -15,6 +16,7 @@ import type { ComponentHost } from './component-host.ts'
 import type { EffectiveConfig } from './config.ts'
 import { differenceOf, isOff } from './core/warnings.ts'
 import type { DiskWatch } from './disk-watch.ts'
+import type { EventFeed } from './event-feed.ts'
 import { messageWithRemedy } from './failures.ts'
 import type { FaultExchange } from './fault-exchange.ts'
 import type { JoinCodes } from './join-codes.ts'
@@ -31,6 +33,7 @@ export interface Running {
   readonly disk: DiskWatch
   readonly faults: FaultExchange
   readonly codes: JoinCodes
+  readonly history: EventFeed
 }
 
 /** The node state that {@link DaemonView} reads. */
@@ -137,11 +140,7 @@ export class DaemonView {
     const { state } = bootstrap
     const failing = this.checks().find(({ ok }) => !ok)
     const statuses = components.statuses()
-    const warnings = [
-      ...this.#here.faults.all.map((one) => ({ ...one, message: `${one.node}: ${one.message}` })),
-      ...this.#here.warnings.all,
-      ...statuses.flatMap((one) => one.warnings ?? []),
-    ]
+    const warnings = this.warnings(statuses)
     return {
       node,
       ...this.#nameOf(node),
@@ -161,6 +160,16 @@ export class DaemonView {
       members: this.members(),
       ...(warnings.length > 0 && { warnings }),
     }
+  }
+
+  warnings(
+    statuses: readonly ComponentStatus[] = this.#here.components.statuses(),
+  ): NonNullable<NodeStatus['warnings']> {
+    return [
+      ...this.#here.faults.all.map((one) => ({ ...one, message: `${one.node}: ${one.message}` })),
+      ...this.#here.warnings.all,
+      ...statuses.flatMap((one) => one.warnings ?? []),
+    ]
   }
 
   members(): MemberStatus[] {

@@ -38,6 +38,7 @@ import { DaemonConfiguration, type DaemonConfigurationDeps } from './daemon-conf
 import { DaemonView, type Running, type ViewedNode } from './daemon-view.ts'
 import { discover } from './discover.ts'
 import { DiskWatch } from './disk-watch.ts'
+import { EventFeed } from './event-feed.ts'
 import { execute } from './execute.ts'
 import { FaultExchange } from './fault-exchange.ts'
 import type { Executor } from './handlers.ts'
@@ -99,8 +100,13 @@ export async function startDaemon(deps: DaemonDeps, init: DaemonInit): Promise<D
   const admin = {
     composition: init.effective.composition,
     network: node.network,
-    execute: (command: NodeCommand, options: HandlerOptions) =>
-      execute(node.executor, command, options),
+    execute: async (command: NodeCommand, options: HandlerOptions) => {
+      const { words } = node.network.composition.command(command.name).owner
+      const result = await execute(node.executor, command, options)
+      // Only the commands of users are history. Those of components are steps of these.
+      node.running?.history.tell(words, command.name, command.input)
+      return result
+    },
     checks: () => node.view.checks(),
     metrics: () => node.view.metrics(),
     names: () => node.view.names(),
@@ -230,7 +236,8 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     }
     const codes = this.#ends.use(new JoinCodes({ clock, logger, parts }))
     const fabric = this.#ends.use(this.#makeFabric(parts, codes))
-    const components = this.#ends.use(this.#makeComponents(parts, fabric))
+    const history = new EventFeed(logger, membership.node)
+    const components = this.#ends.use(this.#makeComponents(parts, fabric, history))
     await components.prepare(paths)
     // The configured addresses come last, so that they replace stored ones.
     for (const { peer, addresses } of configuredPeers(effective)) fabric.learn(peer, addresses)
@@ -239,8 +246,8 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     const disk = this.#ends.use(new DiskWatch(paths.dataFolder))
     const own = (): readonly Fault[] => ownFaults(disk, components)
     const transport = fabric.transport('faults')
-    const faults = this.#ends.use(new FaultExchange({ clock, logger, transport, own }))
-    this.running = { parts, bootstrap, warnings, fabric, components, disk, faults, codes }
+    const faults = this.#ends.use(new FaultExchange({ clock, logger, transport, own, history }))
+    this.running = { parts, bootstrap, warnings, fabric, components, disk, faults, codes, history }
     this.#listen(this.running)
     bootstrap.start()
     await bootstrap.untilFirstOutcome()
@@ -270,7 +277,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     )
   }
 
-  #makeComponents(parts: NodeParts, fabric: Fabric): ComponentHost {
+  #makeComponents(parts: NodeParts, fabric: Fabric, history: EventFeed): ComponentHost {
     const { effective, version, isTemporary = false, isDev = false } = this.init
     const { config, composition } = effective
     const deps = { clock: this.clock, logger: this.#deps.logger }
@@ -282,6 +289,9 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     const contextOf = (component: Component): NodeContext => ({
       ...offlineContextOf(parts, component),
       ...deps,
+      logger: history.loggerFor(component.words),
+      history,
+      warnings: () => this.view.warnings(),
       signer: parts.signer,
       seed: parts.seed,
       fabric: fabricOfComponents(fabric),

@@ -14,14 +14,24 @@ const CHECK_EVERY_TICKS = 3
 const HUNG_TICKS = 10
 /** With less free space, the node's logs will soon fail. */
 const FREE_BYTES_MIN = 2 ** 20
+/** A disk is nearly full with less than this share and this amount free. */
+const NEARLY_FULL = { share: 0.1, bytes: 5 * 2 ** 30 }
+/** This is no fault of the disk yet, so the node keeps its vote and its replicas. */
+const NEARLY_FULL_FAULT: Fault = {
+  name: 'disk-nearly-full',
+  message: 'the disk of the data directory is more than 90 % full',
+  fix: diskFault('full').fix,
+}
 /** `status` waits this long for a new check. */
 const REFRESH_MS_MAX = 100
+
+type Finding = DiskFaultKind | 'nearly-full' | undefined
 
 /** Checks a data directory every few seconds, one check at a time. */
 export class DiskWatch implements Disposable {
   readonly #folder: string
   readonly #timer = setInterval(() => this.#tick(), TICK_MS).unref()
-  #found: DiskFaultKind | undefined
+  #found: Finding
   #checking: Promise<void> | undefined
   /** The number of ticks since the last check began. */
   #ticks = 1
@@ -31,11 +41,13 @@ export class DiskWatch implements Disposable {
   }
 
   get kind(): DiskFaultKind | undefined {
-    return this.#checking !== undefined && this.#ticks >= HUNG_TICKS ? 'hung' : this.#found
+    if (this.#checking !== undefined && this.#ticks >= HUNG_TICKS) return 'hung'
+    return this.#found === 'nearly-full' ? undefined : this.#found
   }
 
   get fault(): Fault | undefined {
-    return this.kind && diskFault(this.kind)
+    if (this.kind) return diskFault(this.kind)
+    return this.#found && NEARLY_FULL_FAULT
   }
 
   /** Checks now, at most once a tick, and waits a moment for the result. */
@@ -66,7 +78,7 @@ export class DiskWatch implements Disposable {
 }
 
 /** Never rejects. It does not settle while the disk hangs. */
-async function checkDisk(folder: string): Promise<DiskFaultKind | undefined> {
+async function checkDisk(folder: string): Promise<Finding> {
   try {
     await using key = await open(join(folder, 'identity', 'node-key'), 'r')
     // Linux takes write access to the file system before it looks the name up (`do_unlinkat` in
@@ -79,7 +91,9 @@ async function checkDisk(folder: string): Promise<DiskFaultKind | undefined> {
     await key.datasync()
     const { blocks, bavail, bsize, files, ffree } = await statfs(folder)
     const isFull = (blocks > 0 && bavail * bsize < FREE_BYTES_MIN) || (files > 0 && ffree === 0)
-    return isFull ? 'full' : undefined
+    if (isFull) return 'full'
+    const isLow = bavail < NEARLY_FULL.share * blocks && bavail * bsize < NEARLY_FULL.bytes
+    return isLow ? 'nearly-full' : undefined
   } catch (error) {
     // Other errors, such as too many open files, say nothing about the disk.
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 'emptied'

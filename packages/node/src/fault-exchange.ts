@@ -3,6 +3,7 @@
  * reason why the shared state cannot be written.
  */
 import { type Fault, isDiskFault } from '@mycelium/component'
+import type { History } from '@mycelium/component/core'
 import type { Clock, Logger, MessageTransport, MonotonicMs, NodeId } from '@mycelium/interface'
 import * as z from 'zod'
 
@@ -30,6 +31,7 @@ export interface FaultExchangeDeps {
   readonly clock: Clock
   readonly logger: Logger
   readonly transport: MessageTransport
+  readonly history?: History
   /** The faults of this machine, the most important first. */
   readonly own: () => readonly Fault[]
 }
@@ -100,18 +102,32 @@ export class FaultExchange implements Disposable {
   }
 
   #collect(): void {
-    const { clock, logger, transport, own } = this.#deps
-    const known = new Set(this.#own.map(({ name }) => name))
+    const { clock, transport, own } = this.#deps
+    const before = this.#own
     this.#own = own()
-    for (const { name, message, fix } of this.#own) {
-      if (!known.has(name)) logger.log('warn', message, { fix })
-    }
+    this.#tellChanges(before)
     const json = JSON.stringify(bounded(this.#own))
     if (json === this.#sent && clock.now() < this.#repeatAt) return
     this.#sent = json
     this.#repeatAt = this.#own.length > 0 ? clock.now() + REPEAT_EVERY_MS : Infinity
     const bytes = Buffer.from(json)
     for (const peer of transport.peers()) transport.send(peer, bytes)
+  }
+
+  #tellChanges(before: readonly Fault[]): void {
+    const { logger, history, transport } = this.#deps
+    const subject = transport.self
+    const onlyIn = (faults: readonly Fault[], others: readonly Fault[]): Fault[] =>
+      faults.filter(({ name }) => !others.some((other) => other.name === name))
+    for (const { message } of onlyIn(before, this.#own)) {
+      const over = `A fault of ${subject} is over. It was: ${message}.`
+      history?.record({ type: 'fault.ended', subject, message: over })
+    }
+    for (const { message, fix } of onlyIn(this.#own, before)) {
+      logger.log('warn', message, { fix })
+      const begun = `${subject} has a fault: ${message}.`
+      history?.record({ type: 'fault.begun', subject, message: begun, isTrouble: true })
+    }
   }
 
   #receive(from: NodeId, bytes: Uint8Array): void {

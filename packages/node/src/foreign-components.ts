@@ -55,7 +55,7 @@ const DECLARATION = z.strictObject({
       }),
     )
     .optional(),
-} satisfies Record<Exclude<keyof Component, 'isJudge' | 'isSupplier'>, z.ZodType>)
+} satisfies Record<Exclude<keyof Component, 'headline' | 'isJudge' | 'isSupplier'>, z.ZodType>)
 
 /**
  * Imports a module's `component` export. The module runs with all privileges of this process.

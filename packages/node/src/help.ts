@@ -42,6 +42,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'leave',
     'revoke',
   ],
+  'Monitoring:': ['overview', 'events', 'alert'],
   'Maintenance:': ['drain', 'resume', 'reboot', 'capacity', 'rebalance', 'upgrade', 'release'],
   'Shared state:': ['kv', 'members', 'lease', 'etcd'],
   'Governance:': ['propose', 'approve', 'reject', 'decisions', 'trust', 'evidence'],
@@ -115,6 +116,10 @@ const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'witness add': [
     ['Use a directory that both machines mount from a NAS', 'witness add /mnt/nas/garden'],
     ['Use a WebDAV server', 'witness add davs://nas.example/garden --login-file login.txt'],
+  ],
+  'alert add': [
+    ['Send alerts to a phone, by ntfy', 'alert add ntfy https://ntfy.example/garden'],
+    ['Send them by mail', 'alert add mail smtps://mail.example --to me@example.org --login-file -'],
   ],
   drain: [
     ['Show what switching off nuc-1 would take and lose', 'drain nuc-1 --plan'],

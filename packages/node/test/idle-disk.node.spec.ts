@@ -5,6 +5,7 @@ import type { FullStatus } from '@mycelium/drills/testing'
 import type { Clock } from '@mycelium/interface'
 import { expect, it, vi } from 'vitest'
 import { createLogger } from '../src/logger.ts'
+import { startWebReceiver } from './alert-receivers.ts'
 import { must, Place } from './commands-kit.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 50 }
@@ -59,6 +60,7 @@ function marksOf(folder: string): readonly string[] {
 
 it('idle members write nothing to disk or to their log for a minute', async () => {
   using clock = new SteppedClock()
+  await using web = await startWebReceiver()
   await using place = new Place()
   const at = (name: string): string[] => ['--data-dir', place.path(name)]
   const logger = createLogger({ level: 'info', form: 'json', write: () => {}, unixMs: Date.now })
@@ -75,6 +77,8 @@ it('idle members write nothing to disk or to their log for a minute', async () =
   // The QEMU probe runs in real time, so wait for it.
   const probes = (): number => logger.recent.filter((line) => line.includes('hosted here')).length
   await vi.waitUntil(() => probes() === daemons.length, PATIENCE)
+  // With a receiver, one node holds a lease and keeps checking the network.
+  await must('alert', 'heartbeat', `${web.base}/ping`, ...at('first'))
   clock.stepMs = 25
   const settledAt = clock.now() + SETTLING_MS
   let seen = new Set<string>()
@@ -87,4 +91,5 @@ it('idle members write nothing to disk or to their log for a minute', async () =
     seen = marks
   }
   expect(isWhole()).toBe(true)
+  expect(web.at('/ping').length).toBeGreaterThan(1)
 })

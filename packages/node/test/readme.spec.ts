@@ -230,11 +230,12 @@ it('the docs list every configuration key with its default', () => {
 
 /** Matches the command groups that the list of commands needing a daemon names as a whole. */
 const GROUPS = new RegExp(
-  '^(backup|bench|decisions|endpoint|etcd|house|kubernetes|links|' +
+  '^(alerts|backup|bench|decisions|endpoint|etcd|events|house|kubernetes|links|overview|' +
     'log|kv|members|node|place|service|snapshot|upgrades|vm|volume|image|lease)[.].*',
 )
 
 const TYPED: Readonly<Record<string, string>> = {
+  alerts: 'alert',
   'backup.restore': 'restore',
   'snapshot.clone': 'clone',
   'snapshot.rollback': 'rollback',

@@ -1,2 +1,3 @@
 /** The exports that code without I/O may import. */
 export { largestGuest } from './core/vm-memory.ts'
+export { serviceStateOf, type VmProtection } from './core/service-state.ts'

@@ -1,6 +1,10 @@
 /** Seals the passphrase and the login of the target, so that only full nodes can read them. */
-import { publicKeyOf } from '@mycelium/identity'
-import { keyHolders, openSharedKey, type SharedKey, shareKey } from '@mycelium/spores/component'
+import {
+  fullNodeHolders,
+  openSharedKey,
+  type SharedKey,
+  shareKey,
+} from '@mycelium/spores/component'
 import * as z from 'zod'
 import { login } from './commands.ts'
 import type { Context } from './context.ts'
@@ -15,10 +19,7 @@ type Sealed = Pick<Target, 'revision' | 'keys'>
 
 /** Returns the nodes that should hold the secrets. */
 export function holdersOf({ membership }: Context, { keys }: Sealed): string[] {
-  const { authorities = [] } = membership.status().network ?? {}
-  const isRevoked = (node: string): boolean =>
-    membership.state?.isNodeRevoked(publicKeyOf(node)) === true
-  return keyHolders(keys, authorities, isRevoked)
+  return fullNodeHolders(membership, keys)
 }
 
 /** Returns the sealed copies for exactly those nodes. Copies that exist are kept. */

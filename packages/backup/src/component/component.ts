@@ -9,6 +9,7 @@ import {
   EXIT_NOT_READY,
   EXIT_USAGE,
 } from '@mycelium/component'
+import { commandEvents } from '@mycelium/component/core'
 import { PROJECTS_PREFIX } from '@mycelium/compose/component'
 import * as z from 'zod'
 import { addBackupCommands } from './cli/commands.ts'
@@ -34,6 +35,20 @@ const backups = defineComponent({
       text === undefined ? [] : [['backups', text]],
   },
   words: {
+    history: {
+      ...commandEvents('disk of', { 'snapshot.rollback': 'rolled back' }),
+      'backup saved': ({ name = '' }) => ({
+        type: 'backup.saved',
+        subject: name,
+        message: `A backup of ${name} was saved.`,
+      }),
+      'backup failed': ({ name = '', error }) => ({
+        type: 'backup.failed',
+        subject: name,
+        isTrouble: true,
+        message: `The backup of ${name} failed: ${error}.`,
+      }),
+    },
     exitCodes: {
       ERR_BACKUP_EXISTS: EXIT_CONFLICT,
       ERR_BACKUP_LOCKED: EXIT_CONFLICT,

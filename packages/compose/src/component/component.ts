@@ -1,4 +1,5 @@
 import { type Component, defineComponent, EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
+import { commandEvents } from '@mycelium/component/core'
 import * as z from 'zod'
 import { addProjectCommands } from './cli/project-commands.ts'
 import { addDataCommands } from './cli/data-commands.ts'
@@ -21,6 +22,14 @@ export const projectsComponent: Component = defineComponent({
       projects === undefined ? [] : [['projects', projects]],
   },
   words: {
+    history: commandEvents('project', {
+      'project.deploy': 'deployed',
+      'project.update': 'updated',
+      'project.restart': 'told to restart services',
+      'project.stop': 'told to stop services',
+      'project.start': 'told to start services',
+      'project.remove': 'removed',
+    }),
     exitCodes: {
       ERR_COMPOSE_DATA_REFUSED: EXIT_USAGE,
       ERR_COMPOSE_ENGINE_UNREACHABLE: EXIT_NOT_READY,

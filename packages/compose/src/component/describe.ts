@@ -27,7 +27,7 @@ const ASK_MS_MAX = 15_000
 const SETTLE_MS_MAX = 120_000
 const SETTLE_POLL_INTERVAL_MS = 2_000
 
-const SURVIVES = {
+export const SURVIVES = {
   memory: 'with memory and open connections',
   disk: 'by rebooting with all flushed data',
   restart: 'by rebooting with new containers and empty volumes',
@@ -106,7 +106,7 @@ export async function describeSettled(
   }
 }
 
-function stateOf(
+export function stateOf(
   { stage }: ProjectRecord,
   vm: Vm | undefined,
   conditions: Conditions | undefined,

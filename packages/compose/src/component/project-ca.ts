@@ -1,9 +1,13 @@
 /** The CA that a project's guest trusts. Only full nodes can decrypt its key. */
 import { createPrivateKey, generateKeyPairSync, randomBytes } from 'node:crypto'
 import { NEEDS_FULL_NODE, type NodeContext, NotReadyError } from '@mycelium/component'
-import { publicKeyOf } from '@mycelium/identity'
 import { buildCertificate } from '@mycelium/identity/x509'
-import { keyHolders, openSharedKey, type SharedKey, shareKey } from '@mycelium/spores/component'
+import {
+  fullNodeHolders,
+  openSharedKey,
+  type SharedKey,
+  shareKey,
+} from '@mycelium/spores/component'
 import type { ProjectRecord } from './store.ts'
 
 /**
@@ -46,10 +50,7 @@ export function holdersOf(
   { membership }: KeyDeps,
   { keys }: Pick<ProjectRecord, 'keys'>,
 ): string[] {
-  const { authorities = [] } = membership.status().network ?? {}
-  const isRevoked = (node: string): boolean =>
-    membership.state?.isNodeRevoked(publicKeyOf(node)) === true
-  return keyHolders(keys, authorities, isRevoked)
+  return fullNodeHolders(membership, keys)
 }
 
 /** Encrypts the CA key for exactly the nodes of {@link holdersOf}. */

@@ -15,6 +15,7 @@ import { list } from './handlers/list.ts'
 import { plan } from './handlers/plan.ts'
 import { createProjectDisks, type ProjectsOfNode } from './snapshots/project-disks.ts'
 import { ProjectStore } from './store.ts'
+import { surveyProjects } from './survey.ts'
 import { Reconciler } from './reconciler.ts'
 
 type Work<Given, Answer> = (context: Context, input: Given, call: Call) => Promise<Answer>
@@ -70,6 +71,7 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
     provides: {
       projectDisks: createProjectDisks(context, stopped.signal),
     } satisfies ProjectsOfNode,
+    survey: (options) => surveyProjects(context, options),
     offers: () => reconciler.offers,
     refresh: async () => {
       summary = await summarize(context, stopped.signal)

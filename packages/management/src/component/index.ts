@@ -8,7 +8,7 @@ import { upgradesComponent } from './upgrades/component.ts'
 
 export { MACHINE_COMMANDS } from './machines/commands.ts'
 export type { Turns, TurnsOfNode } from './machines/turns.ts'
-export { MANAGER_LEASES } from './manager-lease.ts'
+export { MANAGER_LEASES, ManagerLease } from './manager-lease.ts'
 export { PLACEMENT_COMMANDS } from './placement/commands.ts'
 export { UPGRADE_COMMANDS } from './upgrades/commands.ts'
 

@@ -8,6 +8,7 @@ const RELEASE_MS_MAX = 1_000
 
 /** The name of each manager's lease. */
 export const MANAGER_LEASES = {
+  alerts: 'alerts/manager',
   machines: 'machines/manager',
   settings: 'settings/manager',
   upgrades: 'upgrades/manager',

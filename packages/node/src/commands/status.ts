@@ -55,8 +55,19 @@ export const addStatus: AddCommand = (program, act) => {
 async function showStatus(options: StatusOptions, context: CommandContext): Promise<number> {
   const status = await (options.wait ? untilReady(options, context) : fetchStatus(options, context))
   const parts = context.isForPeople ? await partsOf(status, options) : []
-  context.result('mycelium.status/1', status, () => renderStatus(status, parts))
+  const head = context.isForPeople ? await fetchHeadlines(options, context) : []
+  context.result('mycelium.status/1', status, () => [...head, ...renderStatus(status, parts)])
   return status.isReady ? EXIT_OK : EXIT_NOT_READY
+}
+
+async function fetchHeadlines(options: NodeOptions, context: CommandContext): Promise<string[]> {
+  const init = { paths: pathsOf(await findNode(options, context)), signal: context.signal }
+  const rows = BUILT_IN.components.map(async (one) => (await one.headline?.(init)) ?? [])
+  return (await Promise.all(rows)).flat().map(renderRow)
+}
+
+function renderRow([label, text]: readonly [string, string]): string {
+  return `${label.padEnd(8)} ${text}`
 }
 
 async function fetchStatus(
@@ -121,9 +132,7 @@ function renderStatus(status: NodeStatus, parts: readonly StatusPart[]): readonl
     `node     ${self}, ${phase}, up ${renderDuration(uptimeMs)}, ${mebibytes} MiB`,
     `listen   ${listening.join(', ') || 'none'}`,
     `members  ${connected} of ${members.length - 1} others connected`,
-    ...parts
-      .flatMap((part) => part.lines(status))
-      .map(([label, text]) => `${label.padEnd(8)} ${text}`),
+    ...parts.flatMap((part) => part.lines(status)).map(renderRow),
     `status   ${status.message}`,
     ...renderWarnings(status),
     '',

@@ -12,6 +12,7 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import type { ProjectView } from '@mycelium/compose/component'
 import { KEY_OBSERVATIONS, observeKeyCases, writeKeyCases } from '@mycelium/compose/testing'
 import { type Deployed, House, ProjectDrill, SHOP } from '@mycelium/drills/testing'
@@ -76,6 +77,15 @@ assert.deepEqual(
 assert(report.acknowledged !== null && report.acknowledged > 0 && report.missing === 0)
 
 const { address } = await house.waitProtected(SHOP)
+const history = await mycelium(other, 'events', SHOP)
+note(`the client waited ${report.kills[0]?.clientGapMs} ms\n${history}`)
+assert.match(history, /shop was deployed[^]* took over shop, with its memory\. Clients waited \d/)
+// The machine that lost power needs a moment until it may fail again.
+for (let tries = 1; ; tries++, await setTimeout(1_000)) {
+  const status = await mycelium(one, 'status')
+  if (status.startsWith('verdict  All is well. Any one machine may fail.')) break
+  assert(tries < 60, status)
+}
 assert.equal(knock(house.laptop.prefix, address, 80), 'open')
 assert.equal(knock(house.laptop.prefix, address, ENGINE_PORT), 'ECONNREFUSED')
 const guest = (await one.command('vm.show', { name: SHOP })).vm.address ?? ''

@@ -31,6 +31,7 @@ export type { PrimaryState } from './running.ts'
 export { SERVICE_COMMANDS } from './services/commands.ts'
 export { servicesComponent } from './services/component.ts'
 export {
+  fullNodeHolders,
   keyHolders,
   openSharedKey,
   type SealedCopies,

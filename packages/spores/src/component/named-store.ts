@@ -13,8 +13,8 @@ export class NamedStore<Value> {
   }
 
   /** Keeps {@link all} up to date until the result is disposed of. */
-  follow(): AsyncDisposable {
-    return this.#records.follow({ prefix: this.#prefix })
+  follow(changed?: () => void): AsyncDisposable {
+    return this.#records.follow({ prefix: this.#prefix }, changed)
   }
 
   /** The locally cached records, which may be stale. */

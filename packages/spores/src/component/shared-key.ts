@@ -3,7 +3,7 @@
  * it. Any holder can seal it for a node that joins later.
  */
 import { NotReadyError } from '@mycelium/component'
-import { openSealed, sealForNode } from '@mycelium/identity'
+import { type Membership, openSealed, publicKeyOf, sealForNode } from '@mycelium/identity'
 
 /** The sealed copies of a shared key in base64, by the id of the node that can open each. */
 export type SealedCopies = Readonly<Record<string, string>>
@@ -24,6 +24,14 @@ export function keyHolders(
   isRevoked: (node: string) => boolean,
 ): string[] {
   return [...new Set([...Object.keys(copies), ...wanted])].filter((node) => !isRevoked(node))
+}
+
+/** Returns the {@link keyHolders} of a key that all full nodes should have. */
+export function fullNodeHolders(membership: Membership, copies: SealedCopies): string[] {
+  const { authorities = [] } = membership.status().network ?? {}
+  const isRevoked = (node: string): boolean =>
+    membership.state?.isNodeRevoked(publicKeyOf(node)) === true
+  return keyHolders(copies, authorities, isRevoked)
 }
 
 /** Returns copies of `secret` for exactly these holders. Copies that exist are kept as they are. */

@@ -7,6 +7,7 @@ import {
   EXIT_NOT_READY,
   EXIT_USAGE,
 } from '@mycelium/component'
+import { commandEvents } from '@mycelium/component/core'
 import * as z from 'zod'
 import { addVolume } from './cli.ts'
 import { VOLUME_COMMANDS } from './commands.ts'
@@ -47,6 +48,15 @@ export const volumesComponent: Component = defineComponent({
       ERR_STORAGE_SNAPSHOT: EXIT_NOT_READY,
     },
     remedyOf: (error) => REMEDIES[codeOf(error)],
+    history: {
+      ...commandEvents('volume', { 'volume.create': 'created', 'volume.delete': 'deleted' }),
+      'state of a volume': ({ volume = '', state, why, isNews }) => {
+        if (isNews !== 'true') return undefined
+        const isTrouble = state !== 'healthy'
+        const message = `The volume ${volume} is ${state}${isTrouble ? `: ${why}` : ' again'}.`
+        return { type: `volume.${state}`, subject: volume, message, isTrouble }
+      },
+    },
     sentences: {
       'state of a volume': ({ volume, state, why }) => `volume ${volume} is ${state}: ${why}`,
     },

@@ -67,6 +67,7 @@ export class Reconciler {
   #failedAt = -Infinity
   #measured: { readonly at: number; readonly nodes: readonly KnownNode[] } | undefined
   #job: Job | undefined
+  #toldState = 'healthy'
   #loggedTrouble = ''
   /** The replica of this node that was last found missing, and when. */
   #missed: { readonly disk: string; readonly at: number } | undefined
@@ -329,8 +330,14 @@ export class Reconciler {
     // This lasts a moment after every start, and is not worth a warning.
     if (copies.some(({ isUnchecked }) => isUnchecked)) return
     const trouble = state === 'healthy' ? '' : why
+    // Only the holders of replicas tell the history, and not of a volume that is being created.
+    const isNews =
+      state !== this.#toldState &&
+      state !== 'incomplete' &&
+      copies.some(({ node }) => node === this.#deps.self)
     if (trouble !== this.#loggedTrouble)
-      this.#log(trouble === '' ? 'info' : 'warn', 'state of a volume', { state, why })
+      this.#log(trouble === '' ? 'info' : 'warn', 'state of a volume', { state, why, isNews })
+    if (state !== 'incomplete') this.#toldState = state
     this.#loggedTrouble = trouble
   }
 

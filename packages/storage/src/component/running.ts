@@ -5,6 +5,7 @@ import {
   type Fault,
   type RunningComponent,
 } from '@mycelium/component'
+import type { ServiceReport } from '@mycelium/component/core'
 import { changeRules, type PlacementRules } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
 import { Mirror } from '@mycelium/spores'
@@ -13,6 +14,7 @@ import type { VOLUME_COMMANDS } from './commands.ts'
 import { diskFault, HUNG_MS, startFault } from './faults.ts'
 import { volumeMetrics } from './metrics.ts'
 import { listCopies, VOLUMES_PREFIX } from './paths.ts'
+import { serviceReportsOf } from './service-reports.ts'
 import { placerOf, zoneOffers } from './placer-hooks.ts'
 import type { VolumesConfig } from './settings.ts'
 import type { VolumeManager, VolumeManagerDeps } from './volume-manager.ts'
@@ -69,6 +71,11 @@ class LazyManager implements AsyncDisposable {
   async hasVolumes(options: AbortOptions): Promise<boolean> {
     const range = { prefix: VOLUMES_PREFIX }
     return (await this.#context.state.range(range, { ...options, limit: 1 })).items.length > 0
+  }
+
+  async survey(options: AbortOptions): Promise<ServiceReport[]> {
+    if (!(await this.hasVolumes(options))) return []
+    return serviceReportsOf(await this.use(({ handlers }) => handlers.list(options)))
   }
 
   use<Result>(work: (manager: VolumeManager) => Promise<Result>): Promise<Result> {
@@ -194,6 +201,7 @@ export function createVolumes(
         .filter(({ copies }) => copies.some(({ node }) => node === context.membership.node))
         .map(({ name }) => `a replica of the volume ${name}`),
     placer: placerOf(context, lazy),
+    survey: (options) => lazy.survey(options),
     faults: () => lazy.faults,
     refresh: async () => await lazy.manager?.refresh(),
     isBusy: () => lazy.manager?.isBusy ?? false,

@@ -57,6 +57,8 @@ export const vmTakeover = z.lazy(() =>
     loadedAt: z.number(),
     /** The downtime of a migration to this node. It is known only if both hosts share a clock. */
     blackoutMs: z.number().optional(),
+    /** The epoch of the new lease. */
+    fencing: z.string().optional(),
   }),
 )
 

@@ -54,6 +54,8 @@ export type HostState = z.output<typeof hostState>
 
 const takeover = z.object({
   epoch: z.string(),
+  /** The epoch of the new lease. Earlier releases name none. */
+  fencing: z.string().optional(),
   missedAt: z.number(),
   grantedAt: z.number(),
   loadedAt: z.number(),

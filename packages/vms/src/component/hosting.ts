@@ -101,7 +101,7 @@ export class Hosting implements AsyncDisposable {
     const { emulation } = this.abilities ?? {}
     if (emulation === undefined) return { fields: {} }
     const message = `VMs on this node are emulated, which is much slower: ${emulation.reason}`
-    return { fields: {}, warnings: [{ name: 'KVM', message, fix: emulation.fix }] }
+    return { fields: {}, warnings: [{ name: 'KVM', message, fix: emulation.fix, isAdvice: true }] }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -11,6 +11,7 @@ import { placementHooks } from './placement-hooks.ts'
 import { reachVm } from './reach-vm.ts'
 import { createRenewal } from './renewal/running.ts'
 import { createSnapshots } from './snapshots/running.ts'
+import { surveyVms } from './survey.ts'
 import type { VmsShape } from './settings.ts'
 import {
   vmConsole,
@@ -82,6 +83,7 @@ export function createVms(
         .filter(({ hosts }) => hosts.includes(context.membership.node))
         .map(({ name }) => `the VM ${name}`),
     ...placementHooks({ ...context, ...converter }),
+    survey: (options) => surveyVms(vms, options),
     partners: () => vms.partners,
     faults: () => vms.health.faults,
     offers: () => (vms.gateway ? [vms.gateway.offer] : []),

@@ -7,6 +7,7 @@ import {
   type RemedyOf,
   type Words,
 } from '@mycelium/component'
+import { VMS_HISTORY } from './history.ts'
 
 /**
  * Returns the remedy for an error, if one is known.
@@ -42,7 +43,13 @@ export const VMS_WORDS: Words = {
     ERR_IMAGES_FULL: EXIT_NOT_READY,
   },
   remedyOf: remedyOfVms,
-  untold: ['host of a VM started', 'the host of a VM is gone', 'gateways added to a VM'],
+  untold: [
+    'host of a VM started',
+    'the host of a VM is gone',
+    'gateways added to a VM',
+    'VM answers again',
+  ],
+  history: VMS_HISTORY,
   sentences: {
     'no VMs are hosted here': ({ why }) => `no VM can run here: ${why?.replace(/^\w+Error: /, '')}`,
     'VMs are hosted here': ({ isEmulated, reason }) =>

@@ -24,6 +24,13 @@ export const machinesComponent: Component = defineComponent({
     ],
   },
   words: {
+    history: {
+      'a drain has advanced': ({ node = '', state }) => ({
+        type: 'machine.maintenance',
+        subject: node,
+        message: `${node} is ${state}.`,
+      }),
+    },
     sentences: {
       'a drain has advanced': ({ node, state }) => `${node} is ${state}`,
       'the system shuts down': () => 'the system shuts down, so this node drains first',

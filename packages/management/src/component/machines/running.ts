@@ -123,7 +123,7 @@ function statusOf(context: Context): Pick<RunningComponent, 'refresh' | 'status'
 /** Resolves to the nodes that hold these managers' leases, or to undefined if a read fails. */
 async function holdersOf(
   { store, directory, leases }: Context,
-  managers: readonly (keyof typeof MANAGER_LEASES)[],
+  managers: readonly Exclude<keyof typeof MANAGER_LEASES, 'alerts'>[],
   options: AbortOptions,
 ): Promise<string[] | undefined> {
   // A manager that has never had work is idle, which saves most networks the requests.

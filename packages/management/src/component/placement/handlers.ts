@@ -33,14 +33,18 @@ export async function capacity(
     .filter(({ nodeType, isAuthority }) => nodeType !== 'hypha' || isAuthority)
     .sort((one, other) => ((one.name ?? one.node) < (other.name ?? other.node) ? -1 : 1))
   const nodesThat = (areAway: boolean): NodeId[] =>
-    members.filter(({ state }) => (state === 'away') === areAway).map(({ node }) => node as NodeId)
+    members
+      .filter(({ state, isSilent = false }) => (state === 'away' || isSilent) === areAway)
+      .map(({ node }) => node as NodeId)
   const isOut = (node: NodeId): boolean => isDrained(context.workload?.drainOf?.(node))
   const drained = [...nodesThat(true), ...nodesThat(false)].filter(isOut)
   const unreachable = nodesThat(true).filter((node) => !isOut(node))
+  // The components still take a machine for present that has only just stopped answering.
+  const silent = members.flatMap(({ node, isSilent }) => (isSilent ? (node as NodeId) : []))
   const scenarios = assessCapacity(
     nodesThat(false).filter((node) => !isOut(node)),
     forecasts,
-    drained,
+    [...drained, ...silent],
   )
   const outcomeOf = (one: Scenario) => ({
     isSurvived: isSurvived(one),

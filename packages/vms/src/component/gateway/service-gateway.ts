@@ -166,6 +166,12 @@ export class ServiceGateway implements AsyncDisposable {
         carries,
         firewallOf: (vm) => this.#firewallOf(vm),
         booted: (vm) => this.#closeConnections(vm),
+        resumed: (vm, { fencing, waitedMs }) =>
+          deps.logger.log('info', 'VM answers again', {
+            vm,
+            fencing,
+            waitedMs: Math.round(waitedMs),
+          }),
       },
       { vms: [] },
     )

@@ -82,8 +82,8 @@ export class StateReporter {
       this.#tell({ type: 'output', lines: [...detail.lines] })
     })
     host.addEventListener('takeover', ({ detail }) => {
-      const { epoch, missedAt, grantedAt, loadedAt } = detail
-      this.#takeover = { epoch, missedAt, grantedAt, loadedAt }
+      const { epoch, fencing, missedAt, grantedAt, loadedAt } = detail
+      this.#takeover = { epoch, fencing: String(fencing), missedAt, grantedAt, loadedAt }
       this.#tell({ type: 'takeover', takeover: this.#takeover })
       this.#change({ role: 'active', text: `took over at epoch ${epoch}` })
     })

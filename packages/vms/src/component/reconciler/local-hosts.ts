@@ -19,7 +19,13 @@ import { alertOf } from '../../core/vm-figures.ts'
 import type { VmDefinition } from '../definition.ts'
 import { spawnHost } from '../host-folder.ts'
 import { setupOf } from '../host-setup.ts'
-import { type FromHost, hostSocketName, type HostState, type Surroundings } from '../host-wire.ts'
+import {
+  type FromHost,
+  hostSocketName,
+  type HostState,
+  type Surroundings,
+  type Takeover,
+} from '../host-wire.ts'
 import type { Holding } from '../host-survey.ts'
 import { LocalHost } from '../local-host.ts'
 import { partsOf } from '../purposes.ts'
@@ -91,6 +97,8 @@ interface Wanted {
   alert: string | undefined
   /** True if the log last said that the guest runs here. */
   isActive: boolean
+  /** True if this daemon has seen the host as a standby since its last takeover. */
+  wasStandby?: boolean
   host: LocalHost | undefined
   /** When the host was last sent its setup, by the wall clock that its certificate uses. */
   setUpAt: UnixMs
@@ -321,15 +329,23 @@ export class LocalHosts implements AsyncDisposable {
     }
   }
 
+  /** A host repeats its last takeover when it has more figures, and to each new daemon. */
+  #tookOver(vm: string, takeover: Takeover): void {
+    const wanted = this.#wanted.get(vm)
+    const isNew = wanted?.wasStandby ?? false
+    this.#deps.logger.log('warn', 'VM taken over', { vm, ...takeover, isNew })
+    if (wanted) wanted.wasStandby = false
+  }
+
   #changed(vm: string, message: FromHost): void {
     const { logger, failures } = this.#deps
-    if (message.type === 'takeover')
-      logger.log('warn', 'VM taken over', { vm, ...message.takeover })
+    if (message.type === 'takeover') this.#tookOver(vm, message.takeover)
     if (message.type !== 'state') return
     const { role, text, unfit, hasFailed } = message.state
     logger.log('debug', 'VM', { vm, role, text })
     this.#deps.stateChanged(vm, message.state)
     const wanted = this.#wanted.get(vm)
+    if (wanted && role === 'backup') wanted.wasStandby = true
     if (wanted && hasFailed) this.#failed(wanted, 'the host of a VM has failed', text)
     if (wanted && unfit !== undefined) {
       logger.log('warn', 'a VM cannot be resumed here', { vm, why: unfit })
@@ -337,12 +353,14 @@ export class LocalHosts implements AsyncDisposable {
     }
     if (wanted && wanted.isActive !== (role === 'active')) {
       wanted.isActive = role === 'active'
-      if (wanted.isActive) logger.log('info', 'VM runs here', { vm })
+      // A guest without replicated memory goes from standby to active by booting.
+      const hasBooted = wanted.wasStandby === true && wanted.definition.survive !== undefined
+      if (wanted.isActive) logger.log('info', 'VM runs here', { vm, hasBooted })
     }
     const alert = alertOf(message.state, wanted?.definition.backups ?? 0)
     if (wanted && alert !== wanted.alert) {
       wanted.alert = alert
-      if (alert === undefined) logger.log('info', 'VM is well again', { vm })
+      if (alert === undefined) logger.log('info', 'VM is well again', { vm, role })
       else logger.log('warn', 'VM is in danger', { vm, why: alert })
     }
     if (!wanted || (role !== 'active' && role !== 'backup')) return

@@ -1,0 +1,27 @@
+/** What components contribute to the verdict on a network, which `mycelium overview` prints. */
+
+/**
+ * The states of a service.
+ *
+ * - `running`: it works, with all the protection that was asked for.
+ * - `unprotected`: it works, but lacks a standby or a replica.
+ * - `degraded`: a part of it has failed.
+ * - `down`: it should work, and does not.
+ * - `starting`: it is being created, started or changed.
+ * - `stopped`: it does not run, because nobody wants it to.
+ */
+export type ServiceState = 'running' | 'unprotected' | 'degraded' | 'down' | 'starting' | 'stopped'
+
+/** The present state of something that the network runs or stores for its users. */
+export interface ServiceReport {
+  /** What it is, in a word that can follow "the", such as `project`. */
+  readonly kind: string
+  readonly name: string
+  readonly state: ServiceState
+  /** The node that runs or uses it. */
+  readonly node?: string | undefined
+  /** What it survives, or why it is in this state. It may end with ". To do: " and a remedy. */
+  readonly message: string
+  /** The command that tells more. */
+  readonly details: string
+}

@@ -1,0 +1,16 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import { RECEIVERS_PREFIX } from '../../constants.ts'
+import { addAlert } from './cli.ts'
+import { ALERT_COMMANDS } from './commands.ts'
+import { ALERT_SETTINGS } from './settings.ts'
+
+/** The component that sends alerts and heartbeats. It runs while the network has a receiver. */
+export const alertsComponent: Component = defineComponent({
+  name: 'alerts',
+  needs: ['state'],
+  records: RECEIVERS_PREFIX,
+  settings: ALERT_SETTINGS,
+  commands: ALERT_COMMANDS,
+  cli: addAlert,
+  load: async () => (await import('./running.ts')).createAlerts,
+})

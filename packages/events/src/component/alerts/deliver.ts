@@ -1,0 +1,121 @@
+/** Delivers one message to one receiver. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import http from 'node:http'
+import https from 'node:https'
+import { text } from 'node:stream/consumers'
+import { codeOf, UsageError } from '@mycelium/component'
+import { within } from '@mycelium/interface/system'
+import { DELIVERY_MS_MAX } from '../../constants.ts'
+import type { AlertMessage } from '../../core/alert-message.ts'
+import type { Target } from './commands.ts'
+
+/** By default, ntfy turns a message of 4,096 bytes into an attachment, or refuses it. */
+const NTFY_BYTES_MAX = 4_000
+/** The priorities of ntfy, where 3 is the default and 5 the highest. */
+const NTFY_PRIORITIES = { critical: '5', warning: '4', none: '3' } as const
+
+/**
+ * Checks that the parts of a target fit its kind, and returns its host.
+ * @throws {UsageError} with a message that never repeats the URL
+ */
+export function checkTarget({ kind, url, login, token, to, from }: Target): string {
+  const scheme = kind === 'mail' ? 'smtp' : 'http'
+  const { protocol, host = '', username, password, pathname } = URL.parse(url) ?? {}
+  const refusals: readonly (readonly [unknown, string])[] = [
+    [/\s/.test(url), 'the URL must be one line without spaces'],
+    [
+      host === '' || (protocol !== `${scheme}:` && protocol !== `${scheme}s:`),
+      `the URL must begin with ${scheme}s:// or ${scheme}://, and name a host`,
+    ],
+    [username || password, 'the URL must not contain a login: give it with --login-file'],
+    [login && token, 'give either --login-file or --token-file'],
+    [kind === 'ntfy' && pathname === '/', 'the URL must end with the topic'],
+    [kind === 'mail' && !to?.length, 'mail needs a recipient: give --to ADDRESS'],
+    [kind === 'mail' && token, 'mail takes --login-file, not --token-file'],
+    [kind !== 'mail' && (to ?? from), 'only mail takes --to and --from'],
+  ]
+  for (const [applies, why] of refusals) if (applies) throw new UsageError(why)
+  return host
+}
+
+/** Resolves when the receiver has accepted the message. An error names no secret. */
+export function deliver(
+  target: Target,
+  message: AlertMessage,
+  stopped: AbortSignal,
+): Promise<void> {
+  const url = new URL(target.url)
+  switch (target.kind) {
+    case 'heartbeat':
+      return sendHeartbeat(target, stopped)
+    case 'webhook':
+      return send(target, { url, type: 'application/json', body: JSON.stringify(message) }, stopped)
+    case 'ntfy': {
+      // Unlike a header, the query can carry any text.
+      url.searchParams.set('title', message.title)
+      url.searchParams.set('priority', NTFY_PRIORITIES[message.severity])
+      const body = Buffer.from(message.text).toString('utf8', 0, NTFY_BYTES_MAX)
+      return send(target, { url, type: 'text/plain; charset=utf-8', body }, stopped)
+    }
+    case 'mail':
+      return inTime(stopped, (signal) => sendByMailProcess(target, message, signal))
+  }
+}
+
+export function sendHeartbeat(target: Target, stopped: AbortSignal): Promise<void> {
+  return send(target, { url: new URL(target.url) }, stopped)
+}
+
+function inTime(stopped: AbortSignal, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+  return within(DELIVERY_MS_MAX, stopped, (signal) =>
+    work(signal).catch((error: unknown) => {
+      stopped.throwIfAborted()
+      throw signal.aborted ? new Error(`it gave no answer in ${DELIVERY_MS_MAX / 1e3} s`) : error
+    }),
+  )
+}
+
+/** Sends one request. It follows no redirect, so that credentials go nowhere else. */
+function send(
+  { login, token }: Target,
+  { url, type, body }: { readonly url: URL; readonly type?: string; readonly body?: string },
+  stopped: AbortSignal,
+): Promise<void> {
+  const options = {
+    method: body === undefined ? 'GET' : 'POST',
+    headers: {
+      'user-agent': 'mycelium',
+      ...(type && { 'content-type': type }),
+      ...(token && { authorization: `Bearer ${token}` }),
+    },
+    auth: login && `${login.user}:${login.password}`,
+    agent: false,
+  }
+  return inTime(stopped, async (signal) => {
+    const request = (url.protocol === 'https:' ? https : http).request(url, { ...options, signal })
+    const status = await new Promise<number>((resolve, reject) => {
+      request.on('response', ({ statusCode = 0 }) => resolve(statusCode))
+      request.on('error', (error) => reject(new Error(`the connection failed (${codeOf(error)})`)))
+      request.on('close', () => reject(new Error('it closed the connection')))
+      request.end(body)
+    }).finally(() => request.destroy())
+    if (status >= 300)
+      throw new Error(`it responded with ${status} (${http.STATUS_CODES[status] ?? 'unknown'})`)
+  })
+}
+
+/** The mail library runs in a process of its own, because Node never frees loaded code. */
+async function sendByMailProcess(
+  target: Target,
+  message: AlertMessage,
+  signal: AbortSignal,
+): Promise<void> {
+  const args = [...process.execArgv, process.argv[1] ?? '', 'internal', 'send-mail']
+  const options = { cwd: '/', signal, killSignal: 'SIGKILL' } as const
+  const child = spawn(process.execPath, args, { ...options, stdio: ['pipe', 'pipe', 'ignore'] })
+  // If the process ends before it has read its input, its exit code reports that.
+  child.stdin.on('error', () => {}).end(JSON.stringify({ target, message }))
+  const [said] = await Promise.all([text(child.stdout), once(child, 'exit')])
+  if (child.exitCode !== 0) throw new Error(said.trim() || 'the mail process failed')
+}

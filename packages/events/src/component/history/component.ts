@@ -1,0 +1,13 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import { addEvents } from './cli.ts'
+import { HISTORY_COMMANDS } from './commands.ts'
+
+/** The component that sends this node's events to the full nodes, which keep them. */
+export const historyComponent: Component = defineComponent({
+  name: 'events',
+  needs: ['state'],
+  starts: 'always',
+  commands: HISTORY_COMMANDS,
+  cli: addEvents,
+  load: async () => (await import('./running.ts')).createHistory,
+})

@@ -1,0 +1,44 @@
+import { type CommandSpecs, nodeId, nothing } from '@mycelium/component'
+import * as z from 'zod'
+
+const listOf = <Shape extends z.ZodRawShape>(shape: Shape) => z.array(z.object(shape)).readonly()
+
+export const OVERVIEW_COMMANDS = {
+  'overview.show': {
+    summary: 'Show whether all is well, and what to do if not',
+    authority: 'read',
+    where: 'daemon',
+    waitsFor: 'the machines to report their services',
+    input: nothing,
+    /** An `Overview`. */
+    output: z.lazy(() =>
+      z.object({
+        level: z.enum(['well', 'warning', 'critical']),
+        verdict: z.string(),
+        isComplete: z.boolean(),
+        services: listOf({
+          kind: z.string(),
+          name: z.string(),
+          state: z.enum(['running', 'unprotected', 'degraded', 'down', 'starting', 'stopped']),
+          node: z.string().optional(),
+          message: z.string(),
+          details: z.string(),
+        }),
+        machines: listOf({
+          node: nodeId,
+          name: z.string(),
+          state: z.enum(['up', 'unreachable', 'maintenance']),
+          mayFail: z.boolean().optional(),
+          consequences: z.array(z.string()).readonly(),
+        }),
+        findings: listOf({
+          key: z.string(),
+          severity: z.enum(['critical', 'warning', 'advice']),
+          message: z.string(),
+          fix: z.string(),
+          isExpected: z.boolean().optional(),
+        }),
+      }),
+    ),
+  },
+} as const satisfies CommandSpecs

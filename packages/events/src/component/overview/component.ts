@@ -1,0 +1,13 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import { addOverview, fetchHeadline } from './cli.ts'
+import { OVERVIEW_COMMANDS } from './commands.ts'
+
+/** The component that gives the verdict on the network. It runs only for its command. */
+export const overviewComponent: Component = defineComponent({
+  name: 'overview',
+  needs: ['state'],
+  commands: OVERVIEW_COMMANDS,
+  cli: addOverview,
+  headline: fetchHeadline,
+  load: async () => (await import('./running.ts')).createOverview,
+})

@@ -1,0 +1,28 @@
+/** Lays out the overview for a terminal. */
+import { type CommandContext, inOneLine, renderTable } from '@mycelium/component/cli'
+import type { MachineOverview, Overview } from '../../core/overview.ts'
+
+export function renderOverview(
+  { verdict, services, machines, findings }: Overview,
+  context: Pick<CommandContext, 'typed'>,
+): readonly string[] {
+  const rows = services.map(({ name, kind, state, node = '', message }) => {
+    return [name, kind, state, node, message.split('. To do: ')[0] ?? '']
+  })
+  const sections = [
+    rows.length > 0 ? renderTable(['SERVICE', 'KIND', 'STATE', 'MACHINE', 'MESSAGE'], rows) : [],
+    renderTable(['MACHINE', 'STATE', 'MAY FAIL', 'WITHOUT IT'], machines.flatMap(machineRows)),
+    findings.flatMap(({ severity, message, fix }) => [
+      `${severity.padEnd(8)} ${message}`,
+      `         -> ${context.typed(fix)}`,
+    ]),
+  ]
+  const lines = sections.flatMap((section) => (section.length > 0 ? ['', ...section] : []))
+  return [verdict, ...lines].map(inOneLine)
+}
+
+function machineRows({ name, state, mayFail, consequences }: MachineOverview): string[][] {
+  if (mayFail === undefined) return [[name, state]]
+  const [first = 'the others carry all its work', ...more] = consequences
+  return [[name, state, mayFail ? 'yes' : 'no', first], ...more.map((one) => ['', '', '', one])]
+}

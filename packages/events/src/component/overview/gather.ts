@@ -1,0 +1,57 @@
+/** Collects the facts of the verdict from the node and its components. */
+import { type ResultOf, withRemedy } from '@mycelium/component'
+import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
+import { unlessAborted, withTimeout } from '@mycelium/interface/system'
+import type { PLACEMENT_COMMANDS } from '@mycelium/management/component'
+import type { NetworkFacts, Survey } from '../../core/facts.ts'
+import { type Context, machinesOf, ownName } from '../context.ts'
+
+/** How long the shared state may take to prove that it has a majority. An election fits in it. */
+const MAJORITY_MS_MAX = 2_500
+const SURVEY_MS_MAX = 10_000
+
+type Capacity = ResultOf<(typeof PLACEMENT_COMMANDS)['placement.capacity']>
+type Namer = <Said extends { readonly message: string }>(said: Said) => Said
+
+export async function gatherFacts(context: Context, stopped: AbortSignal): Promise<NetworkFacts> {
+  const bounded = <Result>(ms: number, work: (signal: AbortSignal) => Promise<Result>) =>
+    withTimeout({ clock: context.clock, ms, signal: stopped }, (signal) =>
+      unlessAborted(work(signal), signal),
+    )
+  const [, majority] = await Promise.allSettled([
+    // This pings the members, so that one that has just lost power does not count as connected.
+    context.call('nodes', {}, { signal: stopped }),
+    // Any read needs a majority, whether or not its key exists.
+    bounded(MAJORITY_MS_MAX, (signal) => context.state.get('config/overview', { signal })),
+  ])
+  const names = namesOfNodes(context.members())
+  const named: Namer = (said) => ({ ...said, message: withNodeNames(said.message, names) })
+  const survey =
+    majority.status === 'rejected'
+      ? 'no-majority'
+      : await bounded(SURVEY_MS_MAX, (signal) => surveyOf(context, named, signal)).catch(
+          (error: unknown) => ({ failure: withNodeNames(withRemedy(error), names) }),
+        )
+  stopped.throwIfAborted()
+  return {
+    observer: ownName(context),
+    machines: machinesOf(context.members()),
+    warnings: (context.warnings?.() ?? []).map((one) => ({
+      ...named(one),
+      fix: withNodeNames(one.fix, names),
+    })),
+    survey,
+  }
+}
+
+async function surveyOf(context: Context, named: Namer, signal: AbortSignal): Promise<Survey> {
+  const [services = [], { machines }] = await Promise.all([
+    context.workload?.survey?.({ signal }),
+    // SAFETY: a command's result follows its specification.
+    context.call('placement.capacity', {}, { signal }) as Promise<Capacity>,
+  ])
+  return {
+    services: services.map(named).sort((one, other) => (one.name < other.name ? -1 : 1)),
+    shortfalls: new Map(machines.map(({ node, shortfalls }) => [node, shortfalls.map(named)])),
+  }
+}

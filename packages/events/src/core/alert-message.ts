@@ -1,0 +1,59 @@
+/** Puts alerts into words. */
+import type { AlertStep } from './alerts.ts'
+import type { Finding } from './facts.ts'
+
+/** The most findings that one message lists. */
+const FINDINGS_MAX = 10
+const TITLE_CHARS_MAX = 160
+
+/** A message to a receiver. A webhook gets it as JSON. */
+export interface AlertMessage {
+  readonly schema: 'mycelium.alert/1'
+  /** The same in the messages of an alert's beginning and its end. */
+  readonly id: string
+  readonly network: string
+  readonly state: 'begun' | 'ended' | 'test'
+  readonly severity: 'critical' | 'warning' | 'none'
+  /** One line. */
+  readonly title: string
+  /** The whole message, as plain text. */
+  readonly text: string
+  readonly findings: readonly Finding[]
+}
+
+/** The network at the moment of a message. */
+export interface Occasion {
+  readonly network: string
+  readonly verdict: string
+}
+
+export function alertMessage(
+  step: Exclude<AlertStep, { readonly type: 'narrowed' }>,
+  { network, verdict }: Occasion,
+): AlertMessage {
+  const { sentAt, title } = step.incident
+  const common = { id: String(sentAt), network, state: step.type }
+  if (step.type === 'ended') {
+    const text = `This trouble in ${network} is over: ${title}\n\nNow: ${verdict}`
+    return messageOf({ ...common, title: `Resolved in ${network}: ${title}`, text })
+  }
+  const findings = step.findings.slice(0, FINDINGS_MAX)
+  const more = step.findings.length - findings.length
+  const text = [
+    `There is trouble in ${network}.`,
+    ...findings.map(({ message, fix }) => `${message}\nTo do: ${fix}`),
+    ...(more > 0 ? [`mycelium overview lists ${more} more.`] : []),
+  ].join('\n\n')
+  const severity = findings[0]?.severity === 'critical' ? 'critical' : 'warning'
+  return { ...messageOf({ ...common, title: `${network}: ${title}`, text }), severity, findings }
+}
+
+export function testMessage({ network, verdict }: Occasion): AlertMessage {
+  const text = `This is a test of the alerts of ${network}.\n\nNow: ${verdict}`
+  return messageOf({ id: 'test', network, state: 'test', title: `${network}: test alert`, text })
+}
+
+function messageOf(fields: Omit<AlertMessage, 'schema' | 'severity' | 'findings'>): AlertMessage {
+  const title = fields.title.replaceAll(/\s+/g, ' ').slice(0, TITLE_CHARS_MAX).toWellFormed()
+  return { schema: 'mycelium.alert/1', ...fields, title, severity: 'none', findings: [] }
+}

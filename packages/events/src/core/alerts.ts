@@ -1,0 +1,100 @@
+/** Decides when a receiver is told that trouble has begun, and that it is over. */
+import type { Finding } from './facts.ts'
+import type { Overview } from './overview.ts'
+
+/** An expected finding must last this many delays before it causes an alert. */
+export const EXPECTED_DELAYS = 15
+
+/** An alert that a receiver has got, and whose end it has not been told yet. */
+export interface Incident {
+  /** When it was sent, in ms since 1970. This also identifies it. */
+  readonly sentAt: number
+  readonly title: string
+  /** The keys of its findings that have not ended. */
+  readonly keys: readonly string[]
+}
+
+/** The next thing to do for one receiver. `open` is its list of incidents afterwards. */
+export type AlertStep = { readonly open: readonly Incident[] } & (
+  | { readonly type: 'begun'; readonly incident: Incident; readonly findings: readonly Finding[] }
+  | { readonly type: 'ended'; readonly incident: Incident }
+  /** Some findings of an incident have ended. Nothing is sent, but their return is news again. */
+  | { readonly type: 'narrowed' }
+)
+
+interface Age {
+  /** For how long it has been seen in total. */
+  readonly presentMs: number
+  readonly seenAt: number
+}
+
+/**
+ * Tracks how long findings have lasted. A finding has ended only after it has been absent for half
+ * the delay, so one that comes and goes causes one alert.
+ */
+export class FindingAges {
+  readonly #delayMs: number
+  readonly #ages = new Map<string, Age>()
+  #present: readonly Finding[] = []
+  #now = -Infinity
+  /** Since when every overview has been complete. Only those prove that a finding is absent. */
+  #completeSince = Infinity
+
+  constructor(delayMs: number) {
+    this.#delayMs = delayMs
+  }
+
+  /** The findings of the last overview, without advice. */
+  get present(): readonly Finding[] {
+    return this.#present
+  }
+
+  /** @param now - the time of a monotonic clock, in ms */
+  observe({ findings, isComplete }: Pick<Overview, 'findings' | 'isComplete'>, now: number): void {
+    this.#present = findings.filter(({ severity }) => severity !== 'advice')
+    for (const key of new Set(this.#present.map((one) => one.key))) {
+      const age = this.#ages.get(key)
+      this.#ages.set(key, { presentMs: age ? age.presentMs + now - this.#now : 0, seenAt: now })
+    }
+    this.#now = now
+    this.#completeSince = isComplete ? Math.min(this.#completeSince, now) : Infinity
+    for (const key of this.#ages.keys()) if (this.hasEnded(key)) this.#ages.delete(key)
+  }
+
+  isDue({ key, isExpected }: Finding): boolean {
+    const { presentMs = 0 } = this.#ages.get(key) ?? {}
+    return presentMs >= this.#delayMs * (isExpected ? EXPECTED_DELAYS : 1)
+  }
+
+  hasEnded(key: string): boolean {
+    const { seenAt = -Infinity } = this.#ages.get(key) ?? {}
+    return this.#now - Math.max(seenAt, this.#completeSince) >= this.#delayMs / 2
+  }
+}
+
+/**
+ * Returns the next step for a receiver that has these open incidents, if there is one. An alert
+ * also covers the younger findings of its moment, because they mostly have the same cause.
+ */
+export function nextAlert(
+  open: readonly Incident[],
+  ages: FindingAges,
+  unixMs: number,
+): AlertStep | undefined {
+  const told = new Set(open.flatMap(({ keys }) => keys))
+  const findings = ages.present.filter(({ key }) => !told.has(key))
+  const due = findings.find((one) => ages.isDue(one))
+  if (due !== undefined) {
+    const keys = [...new Set(findings.map(({ key }) => key))]
+    const incident = { sentAt: unixMs, title: due.message, keys }
+    return { type: 'begun', incident, findings, open: [...open, incident] }
+  }
+  const incident = open.find(({ keys }) => keys.every((key) => ages.hasEnded(key)))
+  if (incident) return { type: 'ended', incident, open: open.filter((one) => one !== incident) }
+  if (![...told].some((key) => ages.hasEnded(key))) return undefined
+  const narrowed = (one: Incident): Incident => ({
+    ...one,
+    keys: one.keys.filter((key) => !ages.hasEnded(key)),
+  })
+  return { type: 'narrowed', open: open.map(narrowed) }
+}

@@ -1,0 +1,53 @@
+/** What the verdict is made from, and the findings that it is made of. */
+import type { ServiceReport, Shortfall } from '@mycelium/component/core'
+
+export interface MachineFacts {
+  readonly name: string
+  /** The node id. */
+  readonly node: string
+  readonly isReachable: boolean
+  /** How far its drain has come, such as `rebooting`, if it is out of service. */
+  readonly drain?: string | undefined
+  readonly hasExpiredCertificate?: boolean | undefined
+}
+
+/** What can be found out only with a majority of the voters. */
+export interface Survey {
+  readonly services: readonly ServiceReport[]
+  /** What the failure of each working machine would cost, by node id, the gravest first. */
+  readonly shortfalls: ReadonlyMap<string, readonly Shortfall[]>
+}
+
+/** The network as one node sees it at one moment. */
+export interface NetworkFacts {
+  /** The name of that node. */
+  readonly observer: string
+  /** The members, without client nodes. */
+  readonly machines: readonly MachineFacts[]
+  /** The warnings of `status`. */
+  readonly warnings: readonly {
+    readonly name: string
+    readonly message: string
+    readonly fix: string
+    readonly node?: string | undefined
+    readonly isAdvice?: boolean | undefined
+  }[]
+  /** The survey, or why there is none. */
+  readonly survey: Survey | 'no-majority' | { readonly failure: string }
+}
+
+/** Something that the owner of a network should know, with its remedy. */
+export interface Finding {
+  /** It stays the same while the cause lasts, even if the message changes. */
+  readonly key: string
+  /**
+   * `critical`: something does not work. `warning`: something has failed or is at risk. `advice`:
+   * nothing is broken.
+   */
+  readonly severity: 'critical' | 'warning' | 'advice'
+  /** A full sentence. */
+  readonly message: string
+  readonly fix: string
+  /** True if it usually ends by itself, as during a start or a drain. Its alert waits longer. */
+  readonly isExpected?: boolean | undefined
+}

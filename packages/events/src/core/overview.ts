@@ -1,0 +1,75 @@
+/** Decides whether all is well, which machine may fail, and what to do. */
+import type { ServiceReport } from '@mycelium/component/core'
+import type { Finding, MachineFacts, NetworkFacts, Survey } from './facts.ts'
+import { findingsOf } from './findings.ts'
+
+export interface MachineOverview {
+  readonly node: string
+  readonly name: string
+  readonly state: 'up' | 'unreachable' | 'maintenance'
+  /** Whether everything would go on without it. Absent if it is not up, or if that is unknown. */
+  readonly mayFail?: boolean | undefined
+  /** What its failure would cost. Each is a clause that follows "Without it,". */
+  readonly consequences: readonly string[]
+}
+
+export interface Overview {
+  /** The severity of the gravest finding. Advice counts as `well`. */
+  readonly level: 'well' | 'warning' | 'critical'
+  /** The verdict, such as `All is well. Any one machine may fail.` */
+  readonly verdict: string
+  /** False if the services could not be checked. Further things may then be wrong. */
+  readonly isComplete: boolean
+  readonly services: readonly ServiceReport[]
+  readonly machines: readonly MachineOverview[]
+  /** The gravest first. */
+  readonly findings: readonly Finding[]
+}
+
+/** Returns the verdict on a network. It never calls a network well that it could not check. */
+export function overviewOf(facts: NetworkFacts): Overview {
+  const survey =
+    facts.survey === 'no-majority' || 'failure' in facts.survey ? undefined : facts.survey
+  const findings = findingsOf(facts)
+  const machines = facts.machines.map((one) => machineOverviewOf(one, survey))
+  const { severity = 'advice' } = findings[0] ?? {}
+  return {
+    level: severity === 'advice' ? 'well' : severity,
+    verdict: [...stateSentences(findings), toleranceSentence(machines)].join(' '),
+    isComplete: survey !== undefined,
+    services: survey?.services ?? [],
+    machines,
+    findings,
+  }
+}
+
+function machineOverviewOf(machine: MachineFacts, survey: Survey | undefined): MachineOverview {
+  const { node, name, isReachable, drain } = machine
+  const state = drain !== undefined ? 'maintenance' : isReachable ? 'up' : 'unreachable'
+  const shortfalls = state === 'up' ? survey?.shortfalls.get(node) : undefined
+  return {
+    node,
+    name,
+    state,
+    ...(shortfalls && { mayFail: shortfalls.every(({ severity }) => severity === 'weakened') }),
+    consequences: shortfalls?.map(({ message }) => message) ?? [],
+  }
+}
+
+function stateSentences(findings: readonly Finding[]): string[] {
+  const [first, ...more] = findings.filter(({ severity }) => severity !== 'advice')
+  if (first === undefined) return ['All is well.']
+  if (more.length === 0) return [first.message]
+  const rest = more.length === 1 ? 'is 1 more problem' : `are ${more.length} more problems`
+  return [first.message, `There ${rest}.`]
+}
+
+function toleranceSentence(machines: readonly MachineOverview[]): string {
+  const up = machines.filter(({ state }) => state === 'up')
+  if (up.some(({ mayFail }) => mayFail === undefined))
+    return 'It is not known which machine may fail.'
+  const machine = up.length < machines.length ? 'further machine' : 'machine'
+  const needed = up.filter(({ mayFail }) => !mayFail).map(({ name }) => name)
+  if (needed.length === up.length) return `No ${machine} may fail.`
+  return `Any one ${machine} may fail${needed.length > 0 ? `, except ${needed.join(', ')}` : ''}.`
+}

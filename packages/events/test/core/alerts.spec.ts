@@ -1,0 +1,65 @@
+import { expect, it } from 'vitest'
+import { alertMessage } from '../../src/core/alert-message.ts'
+import { EXPECTED_DELAYS } from '../../src/core/alerts.ts'
+import { type Finding, FindingAges, type Incident, nextAlert } from '../../src/index.ts'
+
+/** The delay, in checks. */
+const DELAY = 4
+
+/** The finding `e` is expected, and `v` is advice. */
+const findingOf = (key: string): Finding => {
+  const severity = key === 'v' ? 'advice' : 'warning'
+  return { key, severity, message: key, fix: 'fix', isExpected: key === 'e' }
+}
+
+/**
+ * Plays checks, each a word with the keys of its findings. With `?` the check is incomplete, and
+ * with `!` another node has become the sender. Returns the messages, with the check of each.
+ */
+function play(checks: string): string[] {
+  let ages = new FindingAges(DELAY)
+  let open: readonly Incident[] = []
+  return checks.split(' ').flatMap((check, now) => {
+    if (check.includes('!')) ages = new FindingAges(DELAY)
+    const findings = (check.match(/\w/g) ?? []).map(findingOf)
+    ages.observe({ findings, isComplete: !check.includes('?') }, now)
+    const step = nextAlert(open, ages, now)
+    open = step?.open ?? open
+    if (step === undefined || step.type === 'narrowed') return []
+    return `${now} ${step.type} ${step.type === 'begun' ? step.incident.keys.join('') : step.incident.title}`
+  })
+}
+
+it.each([
+  ['short trouble', 'a a a a - - a a a a - -', []],
+  ['advice', 'v v v v v v', []],
+  ['lasting trouble', 'a a a a a a a - - - -', ['4 begun a', '8 ended a']],
+  [
+    'one cause with several effects',
+    'a ab ab abc abc abc bc c c c - -',
+    ['4 begun abc', '11 ended a'],
+  ],
+  ['trouble that comes and goes', 'a - a - a - a - a - a - a - -', ['8 begun a', '14 ended a']],
+  ['further trouble', 'a a a a a ab ab ab ab ab a a a', ['4 begun a', '9 begun b', '11 ended b']],
+  ['a part that returns', 'ab ab ab ab ab b b ab ab ab ab ab', ['4 begun ab', '11 begun a']],
+  ['checks that fail', 'a a a a a ? ? ? ? - - -', ['4 begun a', '11 ended a']],
+  ['a new sender', 'a a a a a !a a a a a a ! - -', ['4 begun a', '13 ended a']],
+])('%s', (_, checks, messages) => {
+  expect(play(checks)).toEqual(messages)
+})
+
+it('waits longer for what is expected, but not forever', () => {
+  expect(play('e '.repeat(100).trim())).toEqual([`${EXPECTED_DELAYS * DELAY} begun e`])
+})
+
+it('bounds a message, and keeps its title on one line', () => {
+  const findings = Array.from({ length: 12 }, (_, index) => findingOf(`${index}`))
+  const incident = { sentAt: 7, title: `one\r\nBcc: two ${'x'.repeat(10_000)}`, keys: [] }
+  const message = alertMessage(
+    { type: 'begun', incident, findings, open: [] },
+    { network: 'garden', verdict: '' },
+  )
+  expect(message.title).toMatch(/^garden: one Bcc: two x{139}$/)
+  expect(message.findings).toHaveLength(10)
+  expect(message.text).toMatch(/lists 2 more\.$/)
+})

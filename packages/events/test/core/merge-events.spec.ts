@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest'
+import { describeEvent, mergeEvents } from '../../src/index.ts'
+import { eventOf } from '../event-of.ts'
+
+const bob = { node: 'bob' }
+
+it.each([
+  ['sorts, and drops copies', [eventOf(2), eventOf(1), eventOf(2)], '1. 2.'],
+  ['joins the reports of two nodes', [eventOf(1), eventOf(60_001, bob)], '1.'],
+  ['keeps them if they are far apart', [eventOf(1), eventOf(60_002, bob)], '1. 60002.'],
+  ['keeps subjects apart', [eventOf(1), eventOf(2, { ...bob, subject: 'db' })], '1. 2.'],
+  ['keeps a relapse', [eventOf(1), eventOf(2, { type: 'back' }), eventOf(3, bob)], '1. 2. 3.'],
+  [
+    "gives a takeover the longest wait of its gateways, and the host's words",
+    [
+      eventOf(1, { occurrence: '7', waitedMs: 400 }),
+      eventOf(2, { occurrence: '7' }),
+      eventOf(3, { occurrence: '8', waitedMs: 45 }),
+      eventOf(4, { occurrence: '7', waitedMs: 610, ...bob }),
+    ],
+    '2. Clients waited 0.6 s. 3. Clients waited 45 ms.',
+  ],
+])('%s', (_, events, told) => {
+  expect(mergeEvents(events).map(describeEvent).join(' ')).toBe(told)
+})

@@ -1,0 +1,106 @@
+import type { ServiceReport, Shortfall } from '@mycelium/component/core'
+import { expect, it } from 'vitest'
+import { type MachineFacts, type NetworkFacts, overviewOf } from '../../src/index.ts'
+
+const BLOCKED: Shortfall = { severity: 'blocked', message: 'there is no majority' }
+const STOPPED: Shortfall = { severity: 'stopped', message: 'the VM web stops' }
+const WEAKENED: Shortfall = { severity: 'weakened', message: 'the VM web has no standby' }
+
+type Machine = Partial<MachineFacts> & { readonly costs?: Shortfall }
+
+function factsOf(machines: Record<string, Machine>, ...services: ServiceReport[]): NetworkFacts {
+  const all = Object.entries(machines)
+  return {
+    observer: 'ann',
+    machines: all.map(([name, more]) => ({ name, node: name, isReachable: true, ...more })),
+    warnings: [],
+    survey: {
+      services,
+      shortfalls: new Map(all.map(([name, { costs }]) => [name, costs ? [costs] : []])),
+    },
+  }
+}
+
+const web = (state: ServiceReport['state'], message = 'why'): ServiceReport => {
+  return { kind: 'VM', name: 'web', state, message, details: 'mycelium vm show web' }
+}
+const THREE = { ann: {}, bob: {}, cat: {} }
+const NEEDED = { ann: { costs: BLOCKED }, bob: { costs: BLOCKED } }
+
+it.each([
+  ['well', 'All is well. Any one machine may fail.', factsOf(THREE, web('running'))],
+  ['well', 'All is well. Any one machine may fail.', factsOf(THREE, web('stopped'))],
+  [
+    'well',
+    'All is well. Any one machine may fail.',
+    factsOf({ ...THREE, ann: { costs: WEAKENED } }),
+  ],
+  [
+    'well',
+    'All is well. Any one machine may fail, except bob.',
+    factsOf({ ...THREE, bob: { costs: STOPPED } }),
+  ],
+  ['well', 'All is well. No machine may fail.', factsOf({ ann: { costs: BLOCKED } })],
+  ['warning', 'The network stops if ann or bob fails. No machine may fail.', factsOf(NEEDED)],
+  [
+    'warning',
+    'cat is unreachable. There is 1 more problem. No further machine may fail.',
+    factsOf({ ...NEEDED, cat: { isReachable: false } }),
+  ],
+  [
+    'critical',
+    'The VM web is down: why. There are 2 more problems. No further machine may fail.',
+    factsOf({ ...NEEDED, cat: { isReachable: false } }, web('down')),
+  ],
+  [
+    'warning',
+    'cat is draining. Any one further machine may fail.',
+    factsOf({ ...THREE, cat: { drain: 'draining' } }),
+  ],
+  [
+    'warning',
+    'The certificate of cat has expired. Any one machine may fail.',
+    factsOf({ ...THREE, cat: { hasExpiredCertificate: true } }),
+  ],
+])('%s: %s', (level, verdict, facts) => {
+  expect(overviewOf(facts)).toMatchObject({ level, verdict, isComplete: true })
+})
+
+it.each([
+  ['no-majority', 'critical'],
+  [{ failure: 'no answer' }, 'warning'],
+] as const)('promises nothing without a survey: %o', (survey, level) => {
+  const overview = overviewOf({ ...factsOf(THREE), survey })
+  expect(overview).toMatchObject({ level, isComplete: false })
+  expect(overview.verdict).toMatch(/^ann .* It is not known which machine may fail\.$/)
+  expect(overview.machines.filter((one) => 'mayFail' in one)).toEqual([])
+})
+
+it("takes the remedy from a service's message, or else names the command that tells more", () => {
+  const fixOf = (message: string) => overviewOf(factsOf(THREE, web('down', message))).findings[0]
+  expect(fixOf('it is lost. To do: wait')).toMatchObject({
+    message: 'The VM web is down: it is lost.',
+    fix: 'wait',
+  })
+  expect(fixOf('it is lost')?.fix).toBe('see mycelium vm show web')
+})
+
+it('counts warnings, but not advice', () => {
+  const warning = { name: 'state-full', message: 'the state is full', fix: 'free it' }
+  const verdictWith = (more: object) =>
+    overviewOf({ ...factsOf(THREE), warnings: [{ ...warning, ...more }] }).verdict
+  expect(verdictWith({})).toMatch(/^The state is full\. /)
+  expect(verdictWith({ isAdvice: true })).toMatch(/^All is well/)
+})
+
+it('expects less protection during maintenance, but no outage and no second loss', () => {
+  const off = { cat: { isReachable: false, drain: 'rebooting' }, dan: { isReachable: false } }
+  const { findings } = overviewOf(factsOf({ ...NEEDED, ...off }, web('unprotected'), web('down')))
+  expect(findings.map(({ key, isExpected = false }) => [key, isExpected])).toEqual([
+    ['down/VM/web', false],
+    ['unreachable/cat', true],
+    ['unreachable/dan', false],
+    ['unprotected/VM/web', true],
+    ['no-spare-vote', true],
+  ])
+})

@@ -1,0 +1,25 @@
+import type { FencingEpoch, MonotonicMs } from '@mycelium/interface'
+import type { HostMessage } from './gateway-port.ts'
+
+/**
+ * Measures how long a guest's output stands still when another host resumes it: from the former
+ * host's last release to the new host's first. Output that is not held has no releases, and a guest
+ * that boots loses its clients, so neither is measured.
+ */
+export class TakeoverTimer {
+  #fencing: FencingEpoch = 0n
+  #last: { readonly fencing: FencingEpoch; readonly at: MonotonicMs } | undefined
+
+  /** Takes a message of any host. Returns the wait in ms if this message ends a takeover. */
+  step(message: HostMessage, now: MonotonicMs): number | undefined {
+    const { type, fencing } = message
+    if (type === 'activate' && fencing > this.#fencing) {
+      this.#fencing = fencing
+      if (message.from === undefined) this.#last = undefined
+    }
+    if (fencing !== this.#fencing || (type !== 'release' && type !== 'open')) return undefined
+    const last = this.#last
+    this.#last = type === 'release' ? { fencing, at: now } : undefined
+    return last && last.fencing < fencing ? now - last.at : undefined
+  }
+}

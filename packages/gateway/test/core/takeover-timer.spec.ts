@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest'
+import type { HostMessage } from '../../src/core/gateway-port.ts'
+import { TakeoverTimer } from '../../src/core/takeover-timer.ts'
+
+const boot = (fencing: bigint): HostMessage => ({ type: 'activate', fencing, received: 0 })
+const resume = (fencing: bigint) => ({ ...boot(fencing), from: { fencing: 1n, counter: 1 } })
+const open = (fencing: bigint): HostMessage => ({ type: 'open', fencing })
+const release = (fencing: bigint): HostMessage => ({
+  type: 'release',
+  fencing,
+  checkpoint: 1,
+  received: 0,
+})
+
+it.each([
+  ['a takeover', [release(1n), release(1n), resume(2n), release(2n), release(2n)], [2]],
+  ['one without a further standby', [release(1n), resume(2n), open(2n), release(2n)], [2]],
+  ['two in a row', [release(1n), resume(2n), resume(3n), release(3n)], [3]],
+  ['a deposed host', [release(1n), resume(2n), release(1n), release(2n)], [3]],
+  ['a host that reconnects', [release(1n), boot(1n), release(1n)], []],
+  ['a boot', [release(1n), boot(2n), open(2n)], []],
+  ['output that is not held', [release(1n), open(1n), resume(2n), open(2n)], []],
+])('measures %s', (_, messages, waits) => {
+  const timer = new TakeoverTimer()
+  expect([boot(1n), ...messages].flatMap((one, now) => timer.step(one, now) ?? [])).toEqual(waits)
+})

@@ -1,0 +1,21 @@
+import type { ServiceReport, ServiceState } from '@mycelium/component/core'
+import type { VolumeView } from './commands.ts'
+
+const STATES: Readonly<Record<VolumeView['state'], ServiceState>> = {
+  healthy: 'running',
+  degraded: 'unprotected',
+  damaged: 'degraded',
+  waiting: 'down',
+  unavailable: 'down',
+  incomplete: 'starting',
+}
+
+/** Reports volumes for the verdict. The disk of a guest is left out while it is healthy. */
+export function serviceReportsOf(volumes: readonly VolumeView[]): ServiceReport[] {
+  return volumes
+    .filter(({ belongsTo, state }) => belongsTo === undefined || state !== 'healthy')
+    .map(({ name, state, usedOn: node, message }) => {
+      const details = `mycelium volume show ${name}`
+      return { kind: 'volume', name, state: STATES[state], node, message, details }
+    })
+}

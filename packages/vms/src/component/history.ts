@@ -1,0 +1,43 @@
+import { commandEvents, type EventWords } from '@mycelium/component/core'
+
+/** What the history of the network says about VMs, including the guests of projects. */
+export const VMS_HISTORY: NonNullable<EventWords['history']> = {
+  ...commandEvents('VM', {
+    'vm.create': 'created',
+    'vm.start': 'started',
+    'vm.stop': 'stopped',
+    'vm.delete': 'deleted',
+  }),
+  'VM taken over': ({ vm = '', self, fencing, isNew }) => {
+    if (isNew !== 'true') return undefined
+    const message = `${self} took over ${vm}, with its memory.`
+    return { type: 'vm.takeover', subject: vm, occurrence: fencing, message }
+  },
+  'VM runs here': ({ vm = '', self, hasBooted }) =>
+    hasBooted === 'true'
+      ? { type: 'vm.booted', subject: vm, message: `${vm} booted on ${self}.` }
+      : undefined,
+  'VM answers again': ({ vm = '', fencing, waitedMs }) => ({
+    type: 'vm.takeover',
+    subject: vm,
+    occurrence: fencing,
+    waitedMs: Number(waitedMs),
+    message: `Another machine took over ${vm}, with its memory.`,
+  }),
+  'all hosts of a VM have failed: it boots from its disk': ({ vm = '' }) => ({
+    type: 'vm.lost',
+    subject: vm,
+    isTrouble: true,
+    message: `All hosts of ${vm} failed. It boots from its disk.`,
+  }),
+  'VM is in danger': ({ vm = '', why }) => ({
+    type: 'vm.unprotected',
+    subject: vm,
+    isTrouble: true,
+    message: `${vm} lacks protection: ${why}.`,
+  }),
+  'VM is well again': ({ vm = '', role }) =>
+    role === 'active'
+      ? { type: 'vm.protected', subject: vm, message: `${vm} is protected again.` }
+      : undefined,
+}
