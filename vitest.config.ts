@@ -11,13 +11,15 @@ import {
   SMOKE,
   SYSTEM,
 } from './scripts/ci/test-sets.ts'
-import { lineMarkers } from './scripts/ci/worker-coverage.ts'
 
-/** Tests run on the sources, never on a stale build. Vitest's workers resolve by `ssr`. */
-const conditions = ['@mycelium/source', 'node', 'import', 'default']
+const IS_MEASURED = process.env['MYCELIUM_WORKER_COVERAGE'] !== undefined
 
 const SEEDS = 'scripts/ci/property-seed-setup.ts'
-const SET_UP = [SEEDS, 'scripts/ci/child-coverage-setup.ts', 'scripts/ci/worker-coverage-setup.ts']
+const SET_UP = [
+  SEEDS,
+  'scripts/ci/child-coverage-setup.ts',
+  ...(IS_MEASURED ? ['scripts/ci/worker-coverage-setup.ts'] : []),
+]
 
 /** The time limit of a test with real processes. An emulated guest boots in seconds. */
 const SYSTEM_TEST_TIMEOUT_MS = 120_000
@@ -51,9 +53,14 @@ class LongFirst extends BaseSequencer {
 
 const common = {
   isolate: false, // A process for each file would cost more than most of the tests.
-  execArgv: ['--conditions=@mycelium/source'], // This applies to what a test loads outside of vite.
+  // Node loads the files itself. Vite would transform them in each run, bypass the compile cache,
+  // and turn each use of an import into a call.
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  // Tests run on the sources, never on a stale build.
+  execArgv: ['--conditions=@mycelium/source'],
   setupFiles: SET_UP,
-  env: { NODE_COMPILE_CACHE: COMPILE_CACHE },
+  // The cache has one entry for each path, so sources with line markers need their own.
+  env: { NODE_COMPILE_CACHE: IS_MEASURED ? `${COMPILE_CACHE}-measured` : COMPILE_CACHE },
 }
 
 const unit = {
@@ -65,8 +72,6 @@ const unit = {
 
 const search = {
   ...unit,
-  // Node loads these files itself, because vite turns each use of an import into a call.
-  experimental: { viteModuleRunner: false, nodeLoader: false },
   execArgv: [...common.execArgv, '--max-semi-space-size=64'],
   testTimeout: SEARCH_TIMEOUT_MS,
   setupFiles: [SEEDS],
@@ -89,9 +94,6 @@ const project = <Options>(
   include: readonly string[],
   exclude: readonly (readonly string[])[] = [],
 ) => ({
-  plugins: process.env['MYCELIUM_WORKER_COVERAGE'] === undefined ? [] : [lineMarkers],
-  resolve: { conditions },
-  ssr: { resolve: { conditions } },
   test: { ...options, name, include: [...include], exclude: exclude.flat() },
 })
 

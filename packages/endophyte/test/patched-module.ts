@@ -17,5 +17,5 @@ export async function importPatched<Module>(source: URL, changes: Changes): Prom
     (_, path: string) => `'${new URL(path, source)}'`,
   )
   const address = `data:text/javascript,${encodeURIComponent(module)}`
-  return (await import(/* @vite-ignore */ address)) as Module
+  return (await import(address)) as Module
 }

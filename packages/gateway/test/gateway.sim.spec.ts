@@ -104,7 +104,7 @@ async function wrong<Class>(file: string, name: string, changes: Changes): Promi
     (_, path: string) => `'${new URL(path, source)}'`,
   )
   const address = `data:text/javascript,${encodeURIComponent(module)}`
-  const exports = (await import(/* @vite-ignore */ address)) as Readonly<Record<string, Class>>
+  const exports = (await import(address)) as Readonly<Record<string, Class>>
   const found = exports[name]
   assert.ok(found)
   return found
