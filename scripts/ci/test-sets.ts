@@ -114,11 +114,9 @@ export const EXCLUSIVE_COMMANDS: readonly string[] = listed(
  * tests reach almost all the lines that these daemons run. Commands and drills are still measured.
  */
 export const UNMEASURED_DAEMONS: readonly string[] = listed(
-  'node/test/byzantine.e2e',
   'node/test/compose.e2e',
   'node/test/demo.e2e',
   'node/test/demo-end.e2e',
-  'node/test/drill-end.e2e',
   'node/test/etcd-faults.e2e',
   'node/test/health-drill.e2e',
   'node/test/late-passt.e2e',
@@ -126,7 +124,6 @@ export const UNMEASURED_DAEMONS: readonly string[] = listed(
   'node/test/network.e2e',
   'node/test/pair.e2e',
   'node/test/primary.e2e',
-  'node/test/tutorial.e2e',
   'node/test/unable-machine.e2e',
   'node/test/volume-drill.e2e',
 )
@@ -138,11 +135,14 @@ export const UNMEASURED_DAEMONS: readonly string[] = listed(
 export const UNMEASURED_CHILDREN: readonly string[] = listed(
   '{disk,endophyte,identity,lease,places,raft,ram,rhizomorph,volume}/test/**/*',
   'backup/test/*.node',
-  'cni/test/hubs.node',
+  'cni/test/{hubs,machine}.node',
   'compose/test/engine/*.node',
   'fabric/test/processes.node',
-  'node/test/{daemon-clock,foreign-component,links,refusing-disk,upgrade}.node',
+  'node/test/{byzantine,deploy,drill-end,faults,restore,tutorial,volumes-mount}.e2e',
+  'node/test/{backups,commands-secrets,daemon-clock,foreign-component}.node',
+  'node/test/{links,placement,refusing-disk,upgrade}.node',
   'storage/test/{faults,processes}.node',
+  'vms/test/reachability/*.node',
 )
 
 /** The directory in which Node keeps compiled modules, and sources without their types. */

@@ -15,7 +15,7 @@ import {
   whyNotContained,
 } from '@mycelium/drills/testing'
 import { probeQemu } from '@mycelium/endophyte'
-import { IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
+import { IS_LONG_FORM, ONLY_LONG } from '@mycelium/test-support/long-form'
 import { VM_TTL_MS } from '@mycelium/vms'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE, NO_CACHE } from './bundle.ts'
@@ -117,18 +117,22 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
     expect({ code, files }).toEqual({ code: 0, files: [] })
   })
 
-  it('--two: survives losing the leader of two machines', async () => {
-    const ranVms = shortOrLong([true], [true, false])
-    const args = ['drill', 'failover', '--two', '--seconds', '1', '--kills', `${ranVms.length}`]
-    const { code, report, progress, files } = await mycelium<FailoverReport>(args)
-    expect(report, progress).toMatchObject({
-      failures: [],
-      missing: 0,
-      connectionSurvived: true,
-      kills: ranVms.map((ranVm) => ({ how: 'plug', ranVm })),
-    })
-    expect({ code, files }).toEqual({ code: 0, files: [] })
-  })
+  // In the short form, compose.e2e fails one of two machines under a guest.
+  it.skipIf(ONLY_LONG)(
+    `--two: survives losing the leader of two machines${ONLY_LONG}`,
+    async () => {
+      const ranVms = [true, false]
+      const args = ['drill', 'failover', '--two', '--seconds', '1', '--kills', `${ranVms.length}`]
+      const { code, report, progress, files } = await mycelium<FailoverReport>(args)
+      expect(report, progress).toMatchObject({
+        failures: [],
+        missing: 0,
+        connectionSurvived: true,
+        kills: ranVms.map((ranVm) => ({ how: 'plug', ranVm })),
+      })
+      expect({ code, files }).toEqual({ code: 0, files: [] })
+    },
+  )
 
   it('--running: uses an existing network, and deletes its VMs', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'running-e2e-'))
