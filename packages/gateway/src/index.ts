@@ -18,7 +18,13 @@ export { seal as sealFrame } from './core/packet.ts'
 export type { GatewayPortStats } from './core/gateway-port.ts'
 export type { RateLimit } from './core/token-bucket.ts'
 export { hasPasst, openPasst } from './passt.ts'
-export { type AdmittedSocket, Firewall, type FirewallInit, type OpenPort } from './core/firewall.ts'
+export {
+  type AdmittedSocket,
+  type Confinement,
+  Firewall,
+  type FirewallInit,
+  type OpenPort,
+} from './core/firewall.ts'
 export { type WayOutInit, withWayOut } from './egress.ts'
 export type {
   LeadPort,

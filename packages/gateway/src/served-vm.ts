@@ -132,7 +132,9 @@ export class ServedVm {
       this.#limited++
       return false
     }
-    this.#deps.firewall()?.sent(frame)
+    const firewall = this.#deps.firewall()
+    if (firewall?.maySend(frame) === false) return false
+    firewall?.sent(frame)
     return true
   }
 

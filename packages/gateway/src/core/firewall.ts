@@ -1,9 +1,12 @@
-/** The inbound packet filter for a guest whose ports are closed by default. */
+/** The packet filter for a guest whose ports are closed by default. */
 import { answerTo } from './icmp.ts'
 import {
   addressOf,
   type End,
   ICMP,
+  IP_AT,
+  IP_BYTES_MIN,
+  networkOf,
   type Packet,
   readPacket,
   TCP,
@@ -14,10 +17,36 @@ import {
 import { Recent } from './recent.ts'
 
 const ARP = 0x0806
+const RARP = 0x8035
+const DNS_PORT = 53
+/** The ICMP types that answer a packet: echo reply and destination unreachable. */
+const ICMP_ANSWERS: readonly unknown[] = [0, 3]
 const SYN = 0x02
 const ACK = 0x10
 /** How many outbound UDP flows are remembered. A full table takes about 1 MB. */
 const FLOWS_KEPT = 8_192
+
+/** The addresses that are not on the Internet (RFC 6890), with multicast and broadcast. */
+const PRIVATE_SUBNETS = [
+  '0.0.0.0/8',
+  '10.0.0.0/8',
+  '100.64.0.0/10',
+  '127.0.0.0/8',
+  '169.254.0.0/16',
+  '172.16.0.0/12',
+  '192.0.0.0/24',
+  '192.168.0.0/16',
+  '198.18.0.0/15',
+  '224.0.0.0/3',
+]
+
+/** What a guest that may reach only the Internet is kept from. */
+export interface Confinement {
+  /** The local subnets besides the private ranges, such as `203.0.113.0/24`. */
+  readonly subnets?: readonly string[] | undefined
+  /** The local address to which it may still send DNS queries. */
+  readonly nameServer?: string | undefined
+}
 
 /** A guest port that accepts inbound traffic. */
 export interface OpenPort {
@@ -70,6 +99,10 @@ export class Firewall {
   readonly #open = new Map<string, boolean>()
   readonly #admitted = new Set<string>()
   readonly #asked = new Recent<string, true>(FLOWS_KEPT)
+  /** The inbound UDP flows of a confined guest, which it may answer. */
+  readonly #heard = new Recent<string, true>(FLOWS_KEPT)
+  #closedSubnets: readonly ((address: number) => boolean)[] | undefined
+  #nameServer: number | undefined
 
   /** @throws {RangeError} an address is malformed */
   constructor({ guest, gateway }: FirewallInit) {
@@ -96,6 +129,29 @@ export class Firewall {
     return () => void this.#admitted.delete(flow)
   }
 
+  /** Lets the guest only answer local addresses. `undefined` lifts that limit. */
+  confine(confinement: Confinement | undefined): void {
+    const { subnets = [], nameServer } = confinement ?? {}
+    this.#closedSubnets = confinement && [...PRIVATE_SUBNETS, ...subnets].map(networkOf)
+    this.#nameServer = nameServer === undefined ? undefined : addressOf(nameServer)
+  }
+
+  /** Returns true if the guest may send this frame. */
+  maySend(frame: Uint8Array): boolean {
+    if (this.#closedSubnets === undefined) return true
+    const packet = readPacket(frame)
+    if (packet === undefined) return [ARP, RARP].includes(viewOf(frame).getUint16(12))
+    const { protocol, part, from, to, bodyAt } = packet
+    // An IP option could route the packet on to another address.
+    if (bodyAt !== IP_AT + IP_BYTES_MIN) return false
+    if (!this.#closedSubnets.some((has) => has(to.address))) return true
+    if (protocol === TCP) return part === 'whole' && !isOpening(packet)
+    if (part === 'later') return true
+    if (protocol === ICMP) return ICMP_ANSWERS.includes(frame[bodyAt])
+    if (to.address === this.#nameServer && to.port === DNS_PORT) return true
+    return this.#heard.get(flowOf(from.port, to)) === true
+  }
+
   /** Records a frame that the guest sent, so that replies to its UDP datagrams are allowed. */
   sent(frame: Uint8Array): void {
     const packet = readPacket(frame)
@@ -117,7 +173,11 @@ export class Firewall {
     if (packet === undefined) return viewOf(frame).getUint16(12) === ARP
     // Other destinations are dropped, because the guest may route to its internal networks.
     if (packet.to.address !== this.#guest) return false
-    if (this.#allows(packet)) return true
+    if (this.#allows(packet)) {
+      if (this.#closedSubnets && packet.protocol === UDP)
+        this.#heard.set(flowOf(packet.to.port, packet.from), true)
+      return true
+    }
     const answer = answerTo(packet)
     answer?.set([...frame.subarray(6, 12), ...frame.subarray(0, 6)])
     if (answer) refuse(answer)

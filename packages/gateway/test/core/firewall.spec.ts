@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest'
 import { Firewall } from '../../src/core/firewall.ts'
-import { type End, TCP, UDP } from '../../src/core/packet.ts'
+import { type End, ICMP, TCP, UDP } from '../../src/core/packet.ts'
 import { Switchboard, SWITCHED_PORT } from '../../src/core/switchboard.ts'
 import { arp, OTHER } from '../frames.ts'
 import { end, packet, read } from '../packets.ts'
@@ -72,4 +72,29 @@ it('a passt connection goes to its registered guest port; a new one does not inh
   close()
   expect(read(board.fromGuest(packet(guest(7), local).frame)).from.port).toBe(SWITCHED_PORT)
   expect([leadsTo(0x11), leadsTo(2)]).toEqual([7, SWITCHED_PORT])
+})
+
+it('a confined guest reaches the Internet and its name server, and only answers the LAN', () => {
+  const sends = (to: End, protocol = TCP, flags = 2): boolean =>
+    firewall.maySend(packet(guest(2_048), to, { protocol, flags }).frame)
+  const internet = end('198.51.100.1', 53)
+  const all = [
+    internet,
+    local,
+    neighbour,
+    ...['192.168.1.1', '203.0.113.5', '224.0.0.251'].map((address) => end(address, 53)),
+  ]
+  firewall.confine({ subnets: ['203.0.113.1/24'], nameServer: '10.0.0.9' })
+  // In ICMP, the bytes of port 2048 mean an echo request.
+  for (const protocol of [TCP, UDP, ICMP])
+    expect(all.filter((to) => sends(to, protocol))).toEqual([internet])
+  expect([sends({ ...local, port: 53 }, UDP), sends(neighbour, TCP, 0x12)]).toEqual([true, true])
+  firewall.open([{ protocol: 'udp', port: 2_048 }])
+  passes(neighbour, guest(2_048), UDP)
+  expect(all.filter((to) => sends(to, UDP))).toEqual([internet, neighbour])
+  const { frame } = packet(guest(1), internet)
+  const [withOptions, tunnelled] = [frame.with(14, 0x46), frame.with(23, 4)]
+  expect([withOptions, tunnelled].filter((one) => firewall.maySend(one))).toEqual([])
+  firewall.confine(undefined)
+  expect(all.filter((to) => sends(to))).toEqual(all)
 })
