@@ -17,7 +17,7 @@ const OBJECT_ID = 0x06
 const UTF8_STRING = 0x0c
 const UTC_TIME = 0x17
 const GENERALIZED_TIME = 0x18
-/** `[0]` around the version. */
+/** `[0]` around the version, and around permitted subtrees. */
 const CONTEXT_0 = 0xa0
 /** `[3]` around the extensions. */
 const CONTEXT_3 = 0xa3
@@ -48,7 +48,12 @@ const USAGES = {
   client: Buffer.from('30130603551d25040c300a06082b06010505070302', 'hex'),
 }
 /** Last numbers of the OIDs below 2.5.29. */
-const EXTENSIONS = { subjectKeyIdentifier: 14, subjectAltName: 17, authorityKeyIdentifier: 35 }
+const EXTENSIONS = {
+  subjectKeyIdentifier: 14,
+  subjectAltName: 17,
+  nameConstraints: 30,
+  authorityKeyIdentifier: 35,
+}
 
 export interface CertificateInit {
   readonly subject: string
@@ -67,6 +72,8 @@ export interface CertificateInit {
   readonly usage?: 'authority' | 'server' | 'client'
   /** Names, in ASCII, and addresses by which a server is reached. */
   readonly hosts?: readonly string[]
+  /** For an authority: the only domains and IPv4 subnets (`10.0.0.0/8`) that it may sign for. */
+  readonly permitted?: readonly string[]
 }
 
 /**
@@ -111,7 +118,18 @@ function extensionsOf(init: CertificateInit): Buffer[] {
     add('authorityKeyIdentifier', der(SEQUENCE, der(KEY_ID, keyIdOf(createPublicKey(issuerKey)))))
   }
   if (hosts.length > 0) add('subjectAltName', der(SEQUENCE, ...hosts.map(generalName)))
+  if (init.permitted)
+    add('nameConstraints', der(SEQUENCE, der(CONTEXT_0, ...init.permitted.map(subtreeOf))))
   return extensions
+}
+
+/** Encodes a GeneralSubtree (section 4.2.1.10). */
+function subtreeOf(text: string): Buffer {
+  const [host = '', prefixLength] = text.split('/')
+  if (prefixLength === undefined) return der(SEQUENCE, generalName(host))
+  const mask = Buffer.alloc(4)
+  mask.writeUInt32BE(2 ** 32 - 2 ** (32 - Number(prefixLength)))
+  return der(SEQUENCE, der(IP_ADDRESS, ipv4Bytes(host), mask))
 }
 
 function keyIdOf(publicKey: KeyObject): Buffer {
