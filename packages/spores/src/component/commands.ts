@@ -199,6 +199,7 @@ export const STATE_COMMANDS = {
   },
   'members.list': {
     summary: 'List the voters and learners of the shared state',
+    access: { role: 'read', on: 'network' },
     authority: 'read',
     where: 'daemon',
     waitsFor: 'the leader',

@@ -3,6 +3,7 @@ import { type NodeContext, NotReadyError } from '@mycelium/component'
 import { createCrypto, type Crypto, type NetworkId } from '@mycelium/identity'
 import type {
   AbortOptions,
+  Compare,
   Defaulted,
   KeyValue,
   KeyValueState,
@@ -42,6 +43,8 @@ export interface RecordUpdate<Value> {
   readonly isUnchanged?: boolean
   /** Mutations of other keys, which are made in the same transaction. */
   readonly alongside?: readonly Mutation[]
+  /** Conditions on other keys. If one fails, the update starts again. */
+  readonly conditions?: readonly Compare[]
 }
 
 export interface SignedRecordStoreDeps extends Pick<NodeContext, 'clock' | 'logger' | 'signer'> {
@@ -201,18 +204,37 @@ export class SignedRecordStore<Value> {
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
       const stored = await state.get(key, options)
       const { value: current, at: before = 0 } = this.#openOrRefuse(stored) ?? {}
-      const { value, isUnchanged, alongside = [] } = await decide(current)
+      const { value, isUnchanged, alongside = [], conditions = [] } = await decide(current)
       if (isUnchanged) return { value, at: before }
       const at = Math.max(Math.floor(clock.unixMs()), before + 1)
       const own: Mutation =
         value === undefined
           ? { type: 'delete', range: { key } }
           : this.signedPut(key, codec.encode(value), at)
-      const compare = [{ key, modRevision: stored?.modRevision ?? 0n }]
+      const compare = [{ key, modRevision: stored?.modRevision ?? 0n }, ...conditions]
       const { succeeded } = await state.transact({ compare, success: [own, ...alongside] }, options)
       if (succeeded) return { value, at }
     }
     throw new NotReadyError(`other nodes keep changing ${key}`, { fix: 'try again' })
+  }
+
+  /**
+   * Reads a record as a guard for the update of another. Of the updates that use the result of one
+   * read, only the first succeeds, because it writes this record again.
+   */
+  async guard(
+    key: string,
+    options: AbortOptions,
+  ): Promise<Required<Omit<RecordUpdate<Value>, 'isUnchanged'>> | undefined> {
+    const stored = await this.#deps.state.get(key, options)
+    const record = this.#openOrRefuse(stored)
+    if (stored === undefined || record === undefined) return undefined
+    const { value, at } = record
+    return {
+      value,
+      alongside: [this.signedPut(key, this.#init.codec.encode(value), at + 1)],
+      conditions: [{ key, modRevision: stored.modRevision }],
+    }
   }
 
   /** Returns a mutation that writes any content as a signed record, for use in `alongside`. */

@@ -5,6 +5,7 @@ import * as z from 'zod'
 export const NAME_COMMANDS = {
   'node.set': {
     summary: 'Change the name or the labels of a node',
+    access: { role: 'admin', on: 'network' },
     authority: 'admin',
     where: 'daemon',
     isAudited: true,

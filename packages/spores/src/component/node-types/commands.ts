@@ -33,10 +33,19 @@ const promotionCommand = {
 } as const
 
 export const NODE_TYPE_COMMANDS = {
-  'node.promote': { summary: 'Let a light node take work', ...promotionCommand },
-  'node.demote': { summary: 'Keep new work off a light node', ...promotionCommand },
+  'node.promote': {
+    summary: 'Let a light node take work',
+    access: { role: 'admin', on: 'network' },
+    ...promotionCommand,
+  },
+  'node.demote': {
+    summary: 'Keep new work off a light node',
+    access: { role: 'admin', on: 'network' },
+    ...promotionCommand,
+  },
   'node.auto': {
     summary: "Let a light node's thresholds promote and demote it",
+    access: { role: 'admin', on: 'network' },
     ...promotionCommand,
   },
   'node.type': {
