@@ -12,7 +12,7 @@ const layers = [
   ['endophyte'],
   ['vms'],
   ['compose', 'kubernetes'],
-  ['backup', 'management'],
+  ['access', 'backup', 'management'],
   ['drills', 'events'],
   ['node'],
 ]
@@ -102,7 +102,9 @@ export default {
     rule(
       'library-without-node',
       'A library works without its optional peers: only src/component/ knows of a node.',
-      { path: '^packages/(?!(?:component|vms|drills|management|node)/)[^/]+/src/(?!component/)' },
+      {
+        path: '^packages/(?!(?:access|component|vms|drills|management|node)/)[^/]+/src/(?!component/)',
+      },
       { path: ['^packages/component/', '^packages/[^/]+/src/component/'] },
     ),
     rule(

@@ -30,6 +30,33 @@ importers:
         specifier: 24.21.0
         version: 24.21.0
 
+  packages/access:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/compose':
+        specifier: workspace:^
+        version: link:../compose
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+
   packages/backup:
     dependencies:
       '@mycelium/interface':
@@ -720,6 +747,9 @@ importers:
       '@multiformats/multiaddr':
         specifier: 13.0.3
         version: 13.0.3
+      '@mycelium/access':
+        specifier: workspace:^
+        version: link:../access
       '@mycelium/backup':
         specifier: workspace:^
         version: link:../backup

@@ -31,6 +31,7 @@ const libraries = [
   'endophyte',
   'vms',
   'compose',
+  'access',
   'kubernetes',
   'management',
   'drills',

@@ -12,8 +12,14 @@ export type {
 export { configGroupOf } from './cli/config-group.ts'
 export { addDefaultCommand } from './cli/default-command.ts'
 export { createDevFolder, findDevNetworks } from './cli/dev-networks.ts'
-export { findNode, hasMember, isFound } from './cli/found-node.ts'
-export { duration, integer } from './cli/integer.ts'
+export {
+  CURRENT_CONTEXT_FILE,
+  currentContext,
+  findNode,
+  hasMember,
+  isFound,
+} from './cli/found-node.ts'
+export { duration, integer, mebibytes } from './cli/integer.ts'
 export { internalOf } from './cli/internal.ts'
 export { isServedToItsEnd, serveUntilEnd, untilEnd } from './cli/lifetime.ts'
 export { writeNewFile } from './cli/new-file.ts'
@@ -21,12 +27,15 @@ export { nodeGroupOf } from './cli/node-group.ts'
 export {
   addNodeOptions,
   addPlaceOptions,
+  contextFolderOf,
+  contextsFolderOf,
   type NodeOptions,
   pathsOf,
   seeksNode,
 } from './cli/node-options.ts'
 export { confirm, prompt } from './cli/prompt.ts'
 export { RenamedOption } from './cli/renamed-option.ts'
+export { repeated } from './cli/repeated.ts'
 export { addRuleOptions, rulesIn } from './cli/rule-options.ts'
 export {
   readLogin,

@@ -1,5 +1,7 @@
 import type { AbortOptions } from '@mycelium/interface'
 import type * as z from 'zod'
+import type { AccessRule } from './core/access-rule.ts'
+import type { ActorOptions } from './remote-caller.ts'
 
 /** The privilege that a command needs. Access to the admin socket grants all of them, like root. */
 export type Authority = 'read' | 'operate' | 'admin'
@@ -12,6 +14,11 @@ export interface CommandSpec {
   readonly summary: string
   readonly authority: Authority
   readonly where: Where
+  /**
+   * Who may run it from the network. Only the rules of built-in commands count.
+   * @default nobody: it works on the local socket only
+   */
+  readonly access?: AccessRule
   /**
    * Whether the audit log records each call, without its input.
    * @default false
@@ -65,7 +72,8 @@ export interface HandlerOptions extends AbortOptions {
 
 export type Handler<Spec extends CommandSpec = CommandSpec> = (
   input: InputOf<Spec>,
-  options: Spec extends { readonly isStreamed: true } ? Required<HandlerOptions> : AbortOptions,
+  options: (Spec extends { readonly isStreamed: true } ? Required<HandlerOptions> : AbortOptions) &
+    ActorOptions,
 ) => Promise<ResultOf<Spec>> | ResultOf<Spec>
 
 /** One handler for each command that can run in the mode `Here`. */

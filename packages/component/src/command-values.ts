@@ -41,6 +41,9 @@ export const name = z
   .string()
   .min(1, 'must have 1 to 64 characters')
   .max(64, 'must have 1 to 64 characters')
+export const namespaceName = z
+  .string()
+  .regex(/^[a-z][a-z0-9-]{0,31}$/, 'must be 1 to 32 of a-z, 0-9 and -, the first a letter')
 export const names = z.array(name).max(16)
 export const hex16 = z.string().regex(/^[0-9a-f]{32}$/, 'must be 32 hexadecimal digits')
 export const reason = z.enum(['left', 'removed', 'compromised'])

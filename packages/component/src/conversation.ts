@@ -5,8 +5,10 @@
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { connect, type Socket } from 'node:net'
-import { type AskOptions, SILENCE_MS_MAX, unansweredBy } from './client/ask.ts'
+import { addAbortSignal } from 'node:stream'
+import { type AskOptions, connectIfRemote, SILENCE_MS_MAX, unansweredBy } from './client/ask.ts'
 import { askingForNames, publishNames } from './client/learned-names.ts'
+import type { RemoteConnection } from './client/remote-connection.ts'
 import { type Failure, RemoteError } from './client/remote-error.ts'
 import type { Conversation } from './command-spec.ts'
 import { SilentError, UsageError } from './errors.ts'
@@ -116,7 +118,8 @@ export async function converse(
   const failed = new AbortController()
   const ended = AbortSignal.any([failed.signal, ...(signal ? [signal] : [])])
   ended.throwIfAborted()
-  const socket = connect({ path, signal: ended })
+  const remote = await connectIfRemote(path, ended)
+  const socket = remote ? addAbortSignal(ended, remote.socket) : connect({ path, signal: ended })
   const heard = async <Answer>(answer: Promise<Answer>): Promise<Answer> => {
     const silent = (): void => failed.abort(new SilentError(path, Math.ceil(silenceMs / 1_000)))
     const timer = setTimeout(silent, silenceMs)
@@ -130,7 +133,7 @@ export async function converse(
     }
   }
   try {
-    const frames = await heard(open(socket, path, command.name))
+    const frames = await heard(open(socket, path, command.name, remote))
     const caller: Caller = {
       send: (message) => frames.send(message),
       beside: (work) =>
@@ -151,13 +154,18 @@ export async function converse(
   }
 }
 
-async function open(socket: Socket, socketPath: string, name: string): Promise<FramedSocket> {
+async function open(
+  socket: Socket,
+  socketPath: string,
+  name: string,
+  remote: RemoteConnection | undefined,
+): Promise<FramedSocket> {
   const path = `/v1/commands/${name}`
   const asked = request({
     createConnection: () => socket,
     method: 'CONNECT',
     path,
-    ...askingForNames(),
+    ...askingForNames(remote?.headers),
   })
   const [response, , head] = (await once(asked.end(), 'connect')) as [
     IncomingMessage,
@@ -165,5 +173,7 @@ async function open(socket: Socket, socketPath: string, name: string): Promise<F
     Buffer,
   ]
   publishNames(socketPath, response)
-  return new FramedSocket(socket, head)
+  const frames = new FramedSocket(socket, head)
+  await remote?.learn(response)
+  return frames
 }

@@ -44,3 +44,10 @@ export {
 } from './core/tries.ts'
 export { decodeText, folded, numberOf, shellWord, switchOf, unquoted } from './core/typed-text.ts'
 export { compareVersions, VERSION } from './core/versions.ts'
+export {
+  type AccessRule,
+  type AccessTarget,
+  DEFAULT_NAMESPACE,
+  type Role,
+  ROLES,
+} from './core/access-rule.ts'

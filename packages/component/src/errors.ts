@@ -12,6 +12,11 @@ export class ConflictError extends KnownError<typeof ConflictError> {
   static readonly kind = { name: 'ConflictError', code: 'ERR_NODE_CONFLICT' } as const
 }
 
+/** A caller from the network has no valid key, or lacks the role that the command needs. */
+export class ForbiddenError extends KnownError<typeof ForbiddenError> {
+  static readonly kind = { name: 'ForbiddenError', code: 'ERR_NODE_FORBIDDEN' } as const
+}
+
 /** The machine lacks something that the command needs; the message says what. */
 export class NotReadyError extends KnownError<typeof NotReadyError> {
   static readonly kind = { name: 'NotReadyError', code: 'ERR_NODE_NOT_READY' } as const

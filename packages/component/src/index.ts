@@ -21,6 +21,14 @@ export {
   NAMES_IN_HEADER_MAX,
   onLearnedNames,
 } from './client/learned-names.ts'
+export {
+  ADDRESSES_HEADER,
+  API_HOST_NAME,
+  isRemote,
+  onStaleAnswer,
+  STALE_HEADER,
+} from './client/remote-target.ts'
+export { ADDRESSES_MAX, type Login, loginSchema, readContext } from './client/context-file.ts'
 export { EXIT_CODE_STATUSES, type Failure, RemoteError } from './client/remote-error.ts'
 export { type ClientRequest, onRequest } from './client/requests.ts'
 export type {
@@ -40,6 +48,7 @@ export {
   base64,
   name,
   nameOfNode,
+  namespaceName,
   NODE_TYPES,
   nodeId,
   nodeLabel,
@@ -98,6 +107,7 @@ export {
   EXIT_USAGE,
   PARENT_POLL_MS,
 } from './constants.ts'
+export type { AccessRule, AccessTarget, Role } from './core/access-rule.ts'
 export type { EventFields, EventWords } from './core/event-words.ts'
 export type { Metric } from './core/metric.ts'
 export type { NodeNames } from './core/node-names.ts'
@@ -119,6 +129,7 @@ export {
   type EndCause,
   EndedError,
   ExistsError,
+  ForbiddenError,
   NoAnswerError,
   NotReadyError,
   NotRunningError,
@@ -143,6 +154,14 @@ export type {
   SharedState,
   Workload,
 } from './node-context.ts'
+export type {
+  Actor,
+  ActorOptions,
+  Admission,
+  Authenticate,
+  RemoteCaller,
+  ServeCommands,
+} from './remote-caller.ts'
 export { isReachable } from './reachability.ts'
 export { makeOwnFolder, sweepOwnFolders, SWEPT_MAX } from './own-folder.ts'
 export {

@@ -39,6 +39,7 @@ export const NODE_COMMANDS = {
   },
   'token.create': {
     summary: 'Create a single-use join token',
+    access: { role: 'admin', on: 'network' },
     authority: 'admin',
     where: 'either',
     isAudited: true,
@@ -54,6 +55,7 @@ export const NODE_COMMANDS = {
   },
   'token.list': {
     summary: "List this node's join tokens",
+    access: { role: 'admin', on: 'network' },
     authority: 'read',
     where: 'either',
     input: nothing,
@@ -61,6 +63,7 @@ export const NODE_COMMANDS = {
   },
   'token.revoke': {
     summary: 'Revoke an unused join token',
+    access: { role: 'admin', on: 'network' },
     authority: 'admin',
     where: 'either',
     isAudited: true,
@@ -105,6 +108,7 @@ export const NODE_COMMANDS = {
   },
   status: {
     summary: 'Show node and network status',
+    access: { role: 'read', on: 'network' },
     authority: 'read',
     where: 'daemon',
     waitsFor: 'the status of the node',
@@ -113,6 +117,7 @@ export const NODE_COMMANDS = {
   },
   nodes: {
     summary: 'List the nodes of the network',
+    access: { role: 'read', on: 'network' },
     authority: 'read',
     where: 'daemon',
     input: nothing,
@@ -120,6 +125,7 @@ export const NODE_COMMANDS = {
   },
   revoke: {
     summary: 'Remove a node from the network',
+    access: { role: 'admin', on: 'network' },
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -182,6 +188,7 @@ export const NODE_COMMANDS = {
   },
   'audit.show': {
     summary: 'Show the latest audit log entries',
+    access: { role: 'admin', on: 'network' },
     authority: 'read',
     where: 'either',
     input: z.lazy(() => z.object({ last: z.int().min(1).max(10_000).default(100) })),
@@ -189,6 +196,7 @@ export const NODE_COMMANDS = {
   },
   'audit.verify': {
     summary: 'Verify that the audit log has not been altered',
+    access: { role: 'admin', on: 'network' },
     authority: 'read',
     where: 'either',
     waitsFor: 'the audit log to be read',

@@ -8,6 +8,7 @@ import {
   EXIT_SIGNAL_BASE,
   firstOf,
   onLearnedNames,
+  onStaleAnswer,
 } from '@mycelium/component'
 import {
   type Act,
@@ -50,6 +51,8 @@ const EXIT_CODES_ENDED: Readonly<Record<EndCause, number>> = {
   'parent gone': EXIT_FAILED,
 }
 
+const STALE_NOTE = 'warning: this node reaches no majority, and answers from its last known state'
+
 interface GlobalOptions {
   readonly output: OutputFormat
   readonly verbose?: boolean
@@ -68,12 +71,12 @@ export async function run(
   caller = 'mycelium',
 ): Promise<number> {
   let exitCode = EXIT_OK
-  let givenDataDir: string | undefined
+  let chosen: NodeOptions = {}
   /** The names that the node has sent. Output for programs asks for none, and so keeps its ids. */
   const names = new Map<string, string>()
   const stderr = { write: (text: string) => streams.stderr.write(withNodeNames(text, names)) }
-  const typed = (text: string, dataDir = givenDataDir): string =>
-    typedForm(text, program, { caller, dataDir })
+  const typed = (text: string, dataDir = chosen.dataDir): string =>
+    typedForm(text, program, { caller, dataDir, context: chosen.loginContext })
   const act: Act =
     <Options>(action: Action<Options>) =>
     async (...given: readonly unknown[]) => {
@@ -89,7 +92,8 @@ export async function run(
       using _learning = context.isForPeople ? learnNames(socket, names) : undefined
       // Third-party components were loaded, but their commands could not be added.
       if (unloaded instanceof Error && composition !== BUILT_IN) throw unloaded
-      givenDataDir = (options as NodeOptions).dataDir
+      using _stale = onStaleAnswer(() => context.note(STALE_NOTE))
+      chosen = found
       if (seeksNode(command)) found = await findNode(found, context)
       exitCode = await action(found as Options, context)
     }

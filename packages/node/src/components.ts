@@ -1,3 +1,4 @@
+import { accessComponent } from '@mycelium/access/component'
 import { backupComponents } from '@mycelium/backup/component'
 import { cniComponent } from '@mycelium/cni/component'
 import type { Component } from '@mycelium/component'
@@ -47,6 +48,7 @@ export const COMPONENTS: readonly Component[] = [
   sharesComponent,
   projectsComponent,
   ...backupComponents,
+  accessComponent,
   kubernetesComponent,
   ...managementComponents,
   drillsComponent,

@@ -7,7 +7,6 @@ import {
   AlreadyRunningError,
   type Component,
   type Fault,
-  type HandlerOptions,
   isDiskFault,
   type NodeContext,
   type NodeStatus,
@@ -28,18 +27,17 @@ import {
 import { recoveryOf } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { type AdminServer, startAdminServer } from './admin/server.ts'
+import { type AdminServer, type RemoteDeps, serveRemote, startAdminServer } from './admin/server.ts'
 import { BootstrapRunner } from './bootstrap-runner.ts'
 import { checkedCommand } from './checked-command.ts'
 import { ComponentHost } from './component-host.ts'
-import type { NodeCommand } from './composition.ts'
 import { createDaemonClock } from './daemon-clock.ts'
 import { DaemonConfiguration, type DaemonConfigurationDeps } from './daemon-configuration.ts'
 import { DaemonView, type Running, type ViewedNode } from './daemon-view.ts'
 import { discover } from './discover.ts'
 import { DiskWatch } from './disk-watch.ts'
 import { EventFeed } from './event-feed.ts'
-import { execute } from './execute.ts'
+import { execute, executeForUser, screen } from './execute.ts'
 import { FaultExchange } from './fault-exchange.ts'
 import type { Executor } from './handlers.ts'
 import { JoinCodes } from './join-codes.ts'
@@ -97,23 +95,9 @@ export async function startDaemon(deps: DaemonDeps, init: DaemonInit): Promise<D
   const node = new RunningNode(deps, init)
   deps.logger.nodeNames = () => node.view.names()
   const { socket } = init.paths
-  const admin = {
-    composition: init.effective.composition,
-    network: node.network,
-    execute: async (command: NodeCommand, options: HandlerOptions) => {
-      const { words } = node.network.composition.command(command.name).owner
-      const result = await execute(node.executor, command, options)
-      // Only the commands of users are history. Those of components are steps of these.
-      node.running?.history.tell(words, command.name, command.input)
-      return result
-    },
-    checks: () => node.view.checks(),
-    metrics: () => node.view.metrics(),
-    names: () => node.view.names(),
-  }
   const { metricsPort } = init.effective.config
   const server: AdminServer = opened.use(
-    await startAdminServer(admin, {
+    await startAdminServer(node.admin, {
       socket,
       version: init.version,
       ...groupOf('mycelium'),
@@ -183,10 +167,23 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     this.network = new NetworkComponents(this, () => this.running?.components)
   }
 
+  get admin(): Omit<RemoteDeps, 'authenticate'> {
+    return {
+      composition: this.init.effective.composition,
+      network: this.network,
+      execute: (command, options) => executeForUser(this.executor, command, options),
+      screen: (name, caller) => void screen(this.executor, name, caller),
+      checks: () => this.view.checks(),
+      metrics: () => this.view.metrics(),
+      names: () => this.view.names(),
+    }
+  }
+
   get executor(): Executor {
-    const { parts, fabric, components, disk, codes } = this.#here
+    const { parts, fabric, components, disk, codes, history } = this.#here
     return {
       parts,
+      history,
       logger: this.#deps.logger,
       status: () => this.view.status(),
       effective: () => this.configuration.effective,
@@ -310,6 +307,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
         const command = checkedCommand(this.network.composition, name, input, this.view.names())
         return await execute(this.executor, command, options)
       },
+      serveCommands: (server, authenticate) => serveRemote(server, { ...this.admin, authenticate }),
       configuration: this.configuration,
       releases,
       loader: this.network,

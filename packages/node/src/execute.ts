@@ -1,29 +1,122 @@
-import { codeOf, type HandlerOptions, type NodeCommands, UsageError } from '@mycelium/component'
+import {
+  type AccessRule,
+  type ActorOptions,
+  codeOf,
+  type Conversation,
+  ForbiddenError,
+  type HandlerOptions,
+  type NodeCommands,
+  type RemoteCaller,
+  UsageError,
+} from '@mycelium/component'
 import { messageOf } from '@mycelium/interface/errors'
-import { NODE, type NodeCommand } from './composition.ts'
+import { unlessAborted } from '@mycelium/interface/system'
+import { BUILT_IN, NODE, type NodeCommand, type OwnedCommand } from './composition.ts'
 import { type Executor, NODE_HANDLERS } from './handlers.ts'
 import { namedResult } from './named-result.ts'
 
+export interface ExecuteOptions extends HandlerOptions, ActorOptions {
+  /** A caller from the network. Without one, the command has the node's rights. */
+  readonly caller?: RemoteCaller | undefined
+}
+
+const eventOf = (name: string): string => `command:${name.replaceAll('.', '-')}`
+
 /**
- * Executes and audits a command. All commands go through this function. Rejects with the handler's
- * error. `signal` only aborts work that benefits nobody but the caller, such as remote work and
- * measurements.
+ * Authorizes, executes and audits a command. All commands go through this function. Rejects with
+ * `ERR_NODE_FORBIDDEN` or the handler's error. `signal` only aborts work that benefits nobody but
+ * the caller, such as remote work and measurements.
  */
 export async function execute(
   executor: Executor,
   command: NodeCommand,
-  options: HandlerOptions = {},
+  { caller, ...options }: ExecuteOptions = {},
+): Promise<unknown> {
+  if (caller === undefined) return await runAudited(executor, command, options)
+  const rule = screen(executor, command.name, caller)
+  using admission = await caller
+    .admit(rule, command.input)
+    .catch((error: unknown) => refuse(executor, command.name, caller, error))
+  const { actor, revoked } = admission
+  const signal = AbortSignal.any([revoked, ...(options.signal ? [options.signal] : [])])
+  const stream = options.conversation && { conversation: until(revoked, options.conversation) }
+  const running = runAudited(executor, command, { actor, signal, ...stream })
+  return await admission.filter(await unlessAborted(running, revoked))
+}
+
+/** Executes a command that has come by a socket, rather than as a step of a component's work. */
+export async function executeForUser(
+  executor: Executor,
+  command: NodeCommand,
+  options: ExecuteOptions,
+): Promise<unknown> {
+  const { owner } = lookUp(executor, command.name)
+  const result = await execute(executor, command, options)
+  executor.history?.tell(owner.words, command.name, command.input)
+  return result
+}
+
+function lookUp(executor: Executor, name: string): OwnedCommand {
+  return (executor.composition?.() ?? executor.parts.effective.composition).command(name)
+}
+
+/**
+ * Returns the rule of an existing command, unless it refuses the caller whatever the input is. A
+ * server calls it before it reads the input.
+ *
+ * @throws {ForbiddenError} after the refusal has been audited
+ */
+export function screen(executor: Executor, name: string, caller: RemoteCaller): AccessRule {
+  try {
+    const rule = BUILT_IN.commands.get(name)?.spec.access
+    if (rule === undefined)
+      throw new ForbiddenError(`${name} works only on the local socket: run it on a node`)
+    caller.screen(rule)
+    return rule
+  } catch (error) {
+    return refuse(executor, name, caller, error)
+  }
+}
+
+function refuse({ parts }: Executor, name: string, caller: RemoteCaller, error: unknown): never {
+  parts.audit.append({
+    event: eventOf(name),
+    address: caller.address,
+    reason: `refused: ${messageOf(error)}`,
+    detail: { caller: caller.name },
+  })
+  throw error
+}
+
+/** Returns a stream that carries nothing after a revocation, even if its handler goes on. */
+function until(revoked: AbortSignal, conversation: Conversation): Conversation {
+  const guarded = async <Result>(step: () => Promise<Result>): Promise<Result> => {
+    revoked.throwIfAborted()
+    return await unlessAborted(step(), revoked)
+  }
+  return {
+    send: (message) => guarded(() => conversation.send(message)),
+    receive: () => guarded(() => conversation.receive()),
+  }
+}
+
+async function runAudited(
+  executor: Executor,
+  command: NodeCommand,
+  options: HandlerOptions & ActorOptions,
 ): Promise<unknown> {
   const { name, input } = command
-  const { audit, effective } = executor.parts
-  const { spec, owner } = (executor.composition?.() ?? effective.composition).command(name)
-  const event = `command:${name.replaceAll('.', '-')}`
+  const { audit } = executor.parts
+  const { spec, owner } = lookUp(executor, name)
+  const event = eventOf(name)
   if (spec.isStreamed && options.conversation === undefined) {
     throw new UsageError(`${name} is streamed: it takes CONNECT, not POST`)
   }
   const fields = Object.entries(input as object).filter(([key]) =>
     spec.auditedFields?.includes(key),
   )
+  const { name: caller, target, namespace } = options.actor ?? {}
+  fields.push(...Object.entries({ caller, target, namespace }).filter(([, value]) => value))
   const detail = Object.fromEntries(fields.map(([key, value]) => [key, String(value)]))
   const entry = { event, ...(fields.length > 0 && { detail }) }
   // A stream may outlast the daemon, so its start is audited too.

@@ -24,6 +24,7 @@ import { pause } from '@mycelium/interface/system'
 import { verifyAuditFolder } from './audit-folder.ts'
 import type { Composition, NodeCommand } from './composition.ts'
 import { type EffectiveConfig, valuesOf } from './config.ts'
+import type { EventFeed } from './event-feed.ts'
 import type { LeveledLogger } from './logger.ts'
 import { removeLedger } from './network-settings.ts'
 import { type NodeParts, offlineContextOf, rotateNodeKey } from './node-parts.ts'
@@ -43,6 +44,8 @@ export interface Executor {
   composition?(): Composition
   /** Returns the names of the nodes. Only a daemon has this method. */
   names?(): NodeNames
+  /** Only a daemon has a history. */
+  readonly history?: EventFeed
   /** Lets components refresh their status. */
   refresh?(): Promise<void>
   /** Checks whether the connected members still answer. */

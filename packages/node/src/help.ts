@@ -42,6 +42,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'leave',
     'revoke',
   ],
+  'Access:': ['login', 'logout', 'whoami', 'context', 'person', 'key', 'namespace'],
   'Monitoring:': ['overview', 'events', 'alert'],
   'Maintenance:': ['drain', 'resume', 'reboot', 'capacity', 'rebalance', 'upgrade', 'release'],
   'Shared state:': ['kv', 'members', 'lease', 'etcd'],

@@ -1,6 +1,12 @@
 /** Builds the Commander program and parses command lines with it. */
 import { UsageError } from '@mycelium/component'
-import { type Act, type NodeOptions, type Streams, untilEnd } from '@mycelium/component/cli'
+import {
+  type Act,
+  type NodeOptions,
+  seeksNode,
+  type Streams,
+  untilEnd,
+} from '@mycelium/component/cli'
 import { Command, CommanderError, Option } from 'commander'
 import { addAudit } from './commands/audit.ts'
 import { addCompletion } from './commands/completion.ts'
@@ -64,8 +70,17 @@ export function createProgram(
       throw new UsageError(`the component ${name}: ${messageWithRemedy(cause)}`, { cause })
     }
   }
+  addContextOption(program)
   arrangeHelp(program)
   return program
+}
+
+/** Adds `--context` to the commands that talk to a node, unless one has an option of that name. */
+function addContextOption(command: Command): void {
+  for (const inner of command.commands) addContextOption(inner)
+  if (!seeksNode(command) || command.options.some(({ long }) => long === '--context')) return
+  const option = new Option('--context <name>', 'run it in this remote network; see login')
+  command.addOption(Object.assign(option, { attributeName: () => 'loginContext' }))
 }
 
 /**

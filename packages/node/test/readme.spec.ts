@@ -92,7 +92,7 @@ it('option tables list every option of their command, with its default', async (
     const told = list
       .split(/^ {2}(?=-)/m)
       .slice(1)
-      .filter((text) => !/^(?:-h|--data-dir|--config-dir)/.test(text))
+      .filter((text) => !/^(?:-h|--data-dir|--config-dir|--context)/.test(text))
       .map((text) => ({
         option: /^--\S+(?: <.*?>)?/.exec(text)?.[0],
         byDefault: /default:\s+"?([^")]*)/.exec(text)?.[1]?.replaceAll(/\s+/g, ' ') ?? '',
@@ -230,7 +230,8 @@ it('the docs list every configuration key with its default', () => {
 
 /** Matches the command groups that the list of commands needing a daemon names as a whole. */
 const GROUPS = new RegExp(
-  '^(alerts|backup|bench|decisions|endpoint|etcd|events|house|kubernetes|links|overview|' +
+  '^(backup|bench|decisions|endpoint|etcd|house|key|kubernetes|links|namespace|person|' +
+    'alerts|events|overview|' +
     'log|kv|members|node|place|service|snapshot|upgrades|vm|volume|image|lease)[.].*',
 )
 
@@ -274,7 +275,9 @@ it('the docs say which commands need the daemon running, and which need it stopp
       ...new Set(
         names
           .map(([name]) => (where === 'daemon' && !TYPED[name] ? name.replace(GROUPS, '$1') : name))
-          .map((name) => TYPED[name] ?? name.replace(/^project\./, '').replace('.', ' ')),
+          .map(
+            (name) => TYPED[name] ?? name.replace(/^(?:access|project)\./, '').replace('.', ' '),
+          ),
       ),
     ].sort()
   }

@@ -15,3 +15,6 @@ export const DETAIL_CHARS_MAX = 512
 
 /** The service name under which nodes advertise that they are gateways. */
 export const GATEWAY_SERVICE = 'mycelium-gateway'
+
+/** The key prefix of namespaces in the shared state. */
+export const NAMESPACES_PREFIX = 'config/access/namespaces/'

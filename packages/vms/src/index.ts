@@ -3,11 +3,17 @@
  *
  * @packageDocumentation
  */
-export { ADDRESSES_PREFIX, VMS_PREFIX } from './constants.ts'
+export { ADDRESSES_PREFIX, NAMESPACES_PREFIX, VMS_PREFIX } from './constants.ts'
 export { VM_COMMANDS, VM_TTL_MS } from './component/commands.ts'
 export { vmComponents } from './component/component.ts'
 export { HOUSE_COMMANDS, HOUSE_COMMANDS as LAN_COMMANDS } from './component/lan/commands.ts'
 export { type MadeImage, makeImage } from './component/images/made-images.ts'
+export {
+  type NamespaceRecord,
+  namespaceStore,
+  refuseUnknownNamespace,
+} from './component/namespaces.ts'
+export { type CountedVm, type Usage, usageOf } from './core/quota.ts'
 export { takesConnections } from './component/reach-vm.ts'
 export type { DiskContent } from './component/snapshots/create-from.ts'
 export { type VmTemplate, vmTemplate } from './component/snapshots/template.ts'

@@ -99,6 +99,7 @@ export const BACKUP_COMMANDS = {
   'snapshot.list': {
     ...READ,
     summary: 'List the snapshots of a project, a VM or a volume, or of all',
+    access: { role: 'read', on: { field: 'name' } },
     input: z.lazy(() => z.object({ name: name.optional() })),
     output: z.lazy(() =>
       z.object({
@@ -109,12 +110,14 @@ export const BACKUP_COMMANDS = {
   'snapshot.take': {
     ...OPERATION,
     summary: 'Take a snapshot of a project, a VM or a volume',
+    access: { role: 'operate', on: { field: 'name' } },
     input: z.lazy(() => z.object({ name, snapshot: snapshotName.optional() })),
     output: z.lazy(() => z.object({ snapshot: snapshotView, notes: lines })),
   },
   'snapshot.remove': {
     ...AUDITED,
     summary: 'Remove a snapshot',
+    access: { role: 'admin', on: { field: 'name' } },
     authority: 'operate',
     silenceMs: 120_000,
     input: z.lazy(() => z.object({ name, snapshot: snapshotName })),
@@ -129,6 +132,7 @@ export const BACKUP_COMMANDS = {
   'snapshot.rollback': {
     ...ADMINISTRATION,
     summary: 'Return to a snapshot, by default the one before the last deploy or update',
+    access: { role: 'admin', on: { field: 'name' } },
     input: z.lazy(() =>
       z.object({
         name,

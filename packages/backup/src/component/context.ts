@@ -1,10 +1,11 @@
 import {
+  type ActorOptions,
   NEEDS_FULL_NODE,
+  type NodeCommands,
   type NodeContext,
   NotReadyError,
   type OptionsOf,
   type ResultOf,
-  type NodeCommands,
 } from '@mycelium/component'
 import type { ProjectsOfNode } from '@mycelium/compose/component'
 import type { AbortOptions } from '@mycelium/interface'
@@ -36,7 +37,7 @@ export interface Context extends Omit<BackupDeps, 'call'> {
 }
 
 /** A running command, or a run of the schedule. */
-export interface Job {
+export interface Job extends ActorOptions {
   readonly signal: AbortSignal
   readonly onProgress: (line: string) => void
 }

@@ -83,7 +83,7 @@ function templateFor(vm: VmTemplate, name: string, role: Role): VmTemplate {
   const { address: _, belongsTo: __, ...settings } = vm.settings
   const copy = { ...settings, name, ports: [], apartFrom: [] }
   if (role === 'copy') return { ...vm, settings: copy, isIsolated: settings.network }
-  const alone = { ...copy, backups: 0, unprotected: 'continue' } as const
+  const alone = { ...copy, backups: 0, unprotected: 'continue', isUncounted: true } as const
   return { ...vm, settings: alone, isIsolated: settings.network, isStopped: false }
 }
 

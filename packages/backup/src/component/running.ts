@@ -1,4 +1,5 @@
 import {
+  type ActorOptions,
   type HandlerOptions,
   isReachable,
   NotReadyError,
@@ -82,13 +83,16 @@ function handlersOf(context: Context): RunningComponent<Commands>['handlers'] {
   const { store, stopped, askState } = context
   const handler =
     <Input, Result>(work: (context: Context, input: Input, job: Job) => Promise<Result>) =>
-    (input: Input, { signal = stopped, conversation }: HandlerOptions): Promise<Result> => {
+    (
+      input: Input,
+      { signal = stopped, conversation, actor }: HandlerOptions & ActorOptions,
+    ): Promise<Result> => {
       checkFullNode(context)
       // The signal already reports a caller that has gone.
       const onProgress = (line: string): void =>
         void conversation?.send({ type: 'progress', line }).catch(() => {})
       return askState(() =>
-        work(context, input, { signal: AbortSignal.any([signal, stopped]), onProgress }),
+        work(context, input, { signal: AbortSignal.any([signal, stopped]), onProgress, actor }),
       )
     }
   const passphrase = async (options: AbortOptions) => ({

@@ -1,15 +1,19 @@
 /** Finds the projects, VMs and volumes of the network. */
-import { UsageError } from '@mycelium/component'
+import { type ActorOptions, UsageError } from '@mycelium/component'
 import type { ProjectDisks } from '@mycelium/compose/component'
 import type { AbortOptions } from '@mycelium/interface'
 import type { Snapshots } from '@mycelium/storage/component'
 import type { VmTemplate } from '@mycelium/vms'
+import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { TEST_COPY } from './constants.ts'
 import type { Context } from './context.ts'
 import { chooseKey, type Guest, keyOf, nameOf, type Subject } from './manifest.ts'
 
-/** Lists all that can be backed up. A project's guest and a VM's volume count as their owner. */
-export async function listSubjects(context: Context, options: AbortOptions): Promise<Subject[]> {
+/**
+ * Lists all that can be backed up. A project's guest and a VM's volume count as their owner. For a
+ * remote caller, it lists only the guests of the namespace for which that was admitted.
+ */
+export async function listSubjects(context: Context, options: ActorOptions): Promise<Subject[]> {
   const { projectDisks, vmDisks, call } = context
   const [projects, vms, { volumes }] = await Promise.all([
     projectDisks.templates(options),
@@ -38,7 +42,11 @@ export async function listSubjects(context: Context, options: AbortOptions): Pro
         },
       ),
   ]
-  return all.filter((one) => !TEST_COPY.test(nameOf(one)))
+  const { actor } = options
+  const isVisible = (one: Subject): boolean =>
+    actor === undefined ||
+    (one.kind !== 'volume' && (one.vm.settings.namespace ?? DEFAULT_NAMESPACE) === actor.namespace)
+  return all.filter((one) => isVisible(one) && !TEST_COPY.test(nameOf(one)))
 }
 
 /** @throws {UsageError} there is nothing of that name */

@@ -1,15 +1,19 @@
-import { access, readdir } from 'node:fs/promises'
+import { access, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isAnswering } from '../client/answering.ts'
 import { chooseNode } from '../core/choose-node.ts'
+import { decodeText, unquoted } from '../core/typed-text.ts'
 import type { Paths } from '../paths.ts'
 import type { CommandContext } from './context.ts'
 import { findDevNetworks, hasForeignNetwork } from './dev-networks.ts'
-import { type NodeOptions, pathsOf } from './node-options.ts'
+import { contextsFolderOf, type NodeOptions, pathsOf } from './node-options.ts'
+
+/** The file among the contexts that names the one in use. */
+export const CURRENT_CONTEXT_FILE = '.current'
 
 /**
- * Chooses the node for a command whose options name none: the node in the default directories, or
- * else the only running dev network.
+ * Chooses the node for a command whose options name none: the context of `MYCELIUM_CONTEXT`, the
+ * node in the default directories, the only running dev network, or else the current context.
  *
  * Rejects with `ERR_NODE_USAGE` if several dev networks are candidates.
  */
@@ -17,9 +21,15 @@ export async function findNode<Options extends NodeOptions>(
   options: Options,
   { hint }: Pick<CommandContext, 'hint'>,
 ): Promise<Options> {
+  if ((options.loginContext ?? options.dataDir) !== undefined) return options
+  const variable = unquoted(process.env['MYCELIUM_CONTEXT'] ?? '')
+  if (variable !== '') return { ...options, loginContext: variable }
   if (isNamed(options)) return options
   const devNetworks = await findDevNetworks()
   if (devNetworks.length === 0) {
+    const loginContext = await currentContext(options)
+    if (loginContext && (await stateOfOwn(pathsOf(options))) === 'none')
+      return { ...options, loginContext }
     if (await hasForeignNetwork())
       hint('another user runs a dev network here, which only that user can access')
     return options
@@ -34,6 +44,15 @@ export async function findNode<Options extends NodeOptions>(
  */
 export async function isFound(): Promise<boolean> {
   return !isNamed({}) && (await stateOfOwn(pathsOf({}))) === 'none'
+}
+
+/** Returns the name of the context that commands use on a machine without a node, if any. */
+export async function currentContext(options: NodeOptions): Promise<string | undefined> {
+  try {
+    return decodeText(await readFile(join(contextsFolderOf(options), CURRENT_CONTEXT_FILE))).trim()
+  } catch {
+    return undefined // this user has never logged in, or has no home directory
+  }
 }
 
 /** Returns whether `init` or `join` has created a network member in this directory. */

@@ -19,6 +19,19 @@ export function duration(max: number): (text: string) => number {
     const [, digits = '', unit = ''] = /^(\d{1,9})([smhd])$/.exec(text) ?? []
     const seconds = Number(digits) * (UNITS[unit] ?? 0)
     if (seconds >= 1 && seconds <= max) return seconds
-    throw new InvalidArgumentError('It must be a time as 30s, 5m, 2h or 7d, of at most 30 days.')
+    throw new InvalidArgumentError(
+      `It must be a time as 30s, 5m, 2h or 7d, of at most ${Math.ceil(max / 86_400)} days.`,
+    )
+  }
+}
+
+/** Returns a parser for sizes with Docker's units. A bare number is in MiB. */
+export function mebibytes(min: number, max: number): (text: string) => number {
+  return (text) => {
+    const [, digits, unit = 'm'] =
+      /^(\d+(?:\.\d+(?=\D))?)(?:([bkmgt])i?b?)?$/.exec(text.toLowerCase()) ?? []
+    const value = Math.ceil(Number(digits) * 1_024 ** ('bkmgt'.indexOf(unit) - 2))
+    if (value >= min && value <= max) return value
+    throw new InvalidArgumentError(`It must be ${min} to ${max} MiB, as 512, 512m or 2g.`)
   }
 }

@@ -1,10 +1,15 @@
+import { join } from 'node:path'
 import type { Command } from 'commander'
+import { REMOTE_PREFIX } from '../client/remote-target.ts'
+import { UsageError } from '../errors.ts'
 import { type Paths, resolvePaths } from '../paths.ts'
 
 /** The options that select a node. */
 export interface NodeOptions {
   readonly dataDir?: string
   readonly configDir?: string
+  /** The value of `--context`: the saved login of a remote network. */
+  readonly loginContext?: string
 }
 
 /**
@@ -35,11 +40,30 @@ export function seeksNode(command: Command): boolean {
  *
  * @throws {UsageError} if the socket path is too long
  */
-export function pathsOf({ dataDir, configDir }: NodeOptions): Paths {
-  return resolvePaths({
+export function pathsOf(options: NodeOptions): Paths {
+  const { dataDir, configDir, loginContext } = options
+  const paths = resolvePaths({
     isRoot: process.geteuid?.() === 0,
     environment: process.env,
     ...(dataDir !== undefined && { dataDir }),
     ...(configDir !== undefined && { configDir }),
   })
+  if (loginContext === undefined) return paths
+  if (dataDir !== undefined) throw new UsageError('give either --context or --data-dir')
+  return { ...paths, socket: REMOTE_PREFIX + contextFolderOf(options, loginContext) }
+}
+
+/** Returns the directory of this user's contexts. Those of root are in its home directory too. */
+export function contextsFolderOf({ configDir }: NodeOptions): string {
+  const init = { isRoot: false, environment: process.env, ...(configDir && { configDir }) }
+  return join(resolvePaths(init).configFolder, 'contexts')
+}
+
+/**
+ * Returns the directory of one context.
+ * @throws {UsageError} if the name is invalid
+ */
+export function contextFolderOf(options: NodeOptions, name: string): string {
+  if (/^\w[\w-]{0,63}$/.test(name)) return join(contextsFolderOf(options), name)
+  throw new UsageError('the name of a context must be 1 to 64 letters, digits, _ and -')
 }

@@ -1,4 +1,4 @@
-/** Sends HTTP requests to the daemon over its admin socket. */
+/** Sends HTTP requests to the daemon over its admin socket, or to the nodes of a context. */
 import { request, STATUS_CODES } from 'node:http'
 import { connect, type Socket } from 'node:net'
 import type { AbortOptions } from '@mycelium/interface'
@@ -6,6 +6,8 @@ import { CODE_OF_UNCODED } from '../constants.ts'
 import { NoAnswerError, NotReadyError, NotRunningError, SilentError } from '../errors.ts'
 import { askingForNames, publishNames } from './learned-names.ts'
 import { type Failure, RemoteError } from './remote-error.ts'
+import type { RemoteConnection } from './remote-connection.ts'
+import { isRemote } from './remote-target.ts'
 
 /** The maximum size of a response. The largest is a Base64 backup of the state with its history. */
 const ANSWER_BYTES_MAX = 384 * 1_048_576
@@ -51,15 +53,22 @@ export async function ask(
   { signal, silenceMs = SILENCE_MS_MAX }: AskOptions = {},
 ): Promise<HttpAnswer> {
   const { method, path, body } = what
+  const remote = await connectIfRemote(socket, signal)
+  let learning: Promise<void> | undefined
   try {
     return await new Promise((resolve, reject) => {
-      const headers = { 'content-type': 'application/json', connection: 'close' }
+      const headers = {
+        'content-type': 'application/json',
+        connection: 'close',
+        ...remote?.headers,
+      }
       // An agent would compile Node's IPv6 address pattern, which adds 5 ms to each command.
-      const createConnection = (): Socket => connect({ path: socket })
+      const createConnection = (): Socket => remote?.socket ?? connect({ path: socket })
       const asked = request(
         { createConnection, method, path, ...askingForNames(headers), ...(signal && { signal }) },
         (response) => {
           publishNames(socket, response)
+          learning = remote?.learn(response)
           const chunks: Buffer[] = []
           let bytes = 0
           response.on('data', (chunk: Buffer) => {
@@ -84,7 +93,19 @@ export async function ask(
     signal?.throwIfAborted()
     if (error instanceof AnswerTooLongError || error instanceof SilentError) throw error
     throw unansweredBy(socket, error as NodeJS.ErrnoException)
+  } finally {
+    remote?.socket.destroy()
+    await learning
   }
+}
+
+/** Connects to a node of a context, or returns undefined for a local socket. */
+export async function connectIfRemote(
+  socket: string,
+  signal: AbortSignal | undefined,
+): Promise<RemoteConnection | undefined> {
+  if (!isRemote(socket)) return undefined
+  return await (await import('./remote-connection.ts')).connectRemote(socket, signal)
 }
 
 /** Converts a socket error into the node error that explains it. */

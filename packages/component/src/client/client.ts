@@ -3,6 +3,7 @@ import type { CommandSpecs, OptionsOf, ResultOf } from '../command-spec.ts'
 import { AlreadyRunningError, codeOf } from '../errors.ts'
 import type { Paths } from '../paths.ts'
 import { askCommand, type AskOptions } from './ask.ts'
+import { isRemote } from './remote-target.ts'
 import { publishRequest } from './requests.ts'
 
 /** Runs a command in this process, without a daemon. */
@@ -40,7 +41,7 @@ export function clientOf<Specs extends CommandSpecs>(specs: Specs): Client<Specs
     const { where = 'daemon', silenceMs } = specs[name] ?? {}
     const { socket } = init.paths
     const options = { ...(silenceMs !== undefined && { silenceMs }), ...init }
-    if (where === 'daemon' || init.offline === undefined) {
+    if (where === 'daemon' || init.offline === undefined || isRemote(socket)) {
       return await askCommand(socket, name, input, options)
     }
     if (where === 'either') {

@@ -1,5 +1,5 @@
 /** The daemon's side of streaming commands. */
-import type { Conversation } from '@mycelium/component'
+import type { ActorOptions, Conversation } from '@mycelium/component'
 import type { Clock } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
 import type { Progress } from '../core/progress.ts'
@@ -14,7 +14,7 @@ const UNREAD_LINES_MAX = 4_096
 export const SHARED_STATE = 'the shared state'
 
 /** A running command and its connection to the caller. */
-export interface Call {
+export interface Call extends ActorOptions {
   readonly signal: AbortSignal
   readonly onProgress: (line: string) => void
   /** Names what the next step waits for, as in {@link WaitNotice.waitFor}. */

@@ -13,6 +13,7 @@ export interface ProjectCallInit extends AbortOptions {
 
 export interface Deployment {
   readonly source: ProjectSource
+  readonly namespace?: string | undefined
   /** Explicit settings. Those that are absent keep their current values. */
   readonly wishes?: ProjectSettings
   /** Fallback settings, which apply only to a new project. */
@@ -77,7 +78,7 @@ export async function deployProject(
 }
 
 function inputOf(deployment: Deployment): OptionsOf<Commands['project.deploy']> {
-  const { source, wishes, defaults, isConfirmed } = deployment
+  const { source, namespace, wishes, defaults, isConfirmed } = deployment
   // SAFETY: the types differ only in `readonly` modifiers.
-  return { name: source.name, source: source as never, wishes, defaults, isConfirmed }
+  return { name: source.name, source: source as never, namespace, wishes, defaults, isConfirmed }
 }

@@ -1,5 +1,11 @@
 /** The input and output schemas of the project commands. */
-import { type CommandSpecs, type InputOf, nodeId, type ResultOf } from '@mycelium/component'
+import {
+  type CommandSpecs,
+  type InputOf,
+  namespaceName,
+  nodeId,
+  type ResultOf,
+} from '@mycelium/component'
 import { VM_COMMANDS } from '@mycelium/vms'
 import * as z from 'zod'
 import { CONDITIONS, PROJECT_STATES } from '../core/project-health.ts'
@@ -81,6 +87,8 @@ const source = z.lazy(() => {
 const deployment = z.lazy(() =>
   z.object({
     name,
+    /** The namespace of a new project. An existing one keeps its own. */
+    namespace: namespaceName.optional(),
     source,
     wishes: settings.default({}),
     defaults: settings.default({}),
@@ -88,6 +96,18 @@ const deployment = z.lazy(() =>
     isConfirmed: z.boolean().optional(),
   }),
 )
+
+/** Names what a deployment takes of the network, besides its quota and an address of its own. */
+function beyondNamespace({
+  source,
+  wishes,
+  defaults,
+}: z.output<typeof deployment>): string | undefined {
+  if (source.shares?.length) return 'mounting a share'
+  if (wishes.isShared || defaults.isShared) return 'publishing on the shared address'
+  const { address } = source.ports.find((port) => port.address !== undefined) ?? {}
+  return address && `publishing a port on ${address}`
+}
 
 /** A `ProjectUsage`. The totals of a disk are what services can have, without the reserve. */
 const usage = z.lazy(() => {
@@ -109,6 +129,8 @@ const restarts = z.lazy(() =>
 const project = z.lazy(() =>
   z.object({
     name: z.string(),
+    /** It is absent for `default`. */
+    namespace: z.string().optional(),
     /** The state is `unfinished` if the last deploy or the removal has not completed. */
     state: z.enum(PROJECT_STATES),
     survive: settings.unwrap().shape.survive,
@@ -160,6 +182,7 @@ const OPERATION = { ...STREAMED, authority: 'operate', input: chosen, output: ch
 export const PROJECT_COMMANDS = {
   'project.list': {
     summary: 'List projects and the status of their services',
+    access: { role: 'read', on: { field: 'name' }, lists: { field: 'projects', by: 'name' } },
     authority: 'read',
     where: 'daemon',
     waitsFor: 'the guests of the projects to answer',
@@ -170,6 +193,7 @@ export const PROJECT_COMMANDS = {
   },
   'project.plan': {
     summary: 'Show what a deploy would change or reject',
+    access: { role: 'admin', on: { field: 'name', creates: true }, beyondNamespace },
     authority: 'read',
     where: 'daemon',
     isStreamed: true,
@@ -193,6 +217,7 @@ export const PROJECT_COMMANDS = {
   'project.deploy': {
     ...STREAMED,
     summary: 'Create a project, or apply changes to it',
+    access: { role: 'admin', on: { field: 'name', creates: true }, beyondNamespace },
     authority: 'admin',
     input: deployment,
     output: changed,
@@ -200,6 +225,7 @@ export const PROJECT_COMMANDS = {
   'project.logs': {
     ...STREAMED,
     summary: "Show the logs of a project's services",
+    access: { role: 'operate', on: { field: 'name' } },
     authority: 'operate',
     input: z.lazy(() =>
       chosen
@@ -211,6 +237,7 @@ export const PROJECT_COMMANDS = {
   'project.exec': {
     ...STREAMED,
     summary: "Run a command in a project's service",
+    access: { role: 'admin', on: { field: 'name' } },
     authority: 'admin',
     input: z.lazy(() =>
       z.object({
@@ -229,17 +256,31 @@ export const PROJECT_COMMANDS = {
     output: z.lazy(() => z.object({ exitCode: z.int() })),
   },
   ...DATA_COMMANDS,
-  'project.restart': { ...OPERATION, summary: 'Restart a project or some of its services' },
-  'project.stop': { ...OPERATION, summary: 'Stop a project or some services, keeping the data' },
-  'project.start': { ...OPERATION, summary: 'Start a project or some of its services' },
+  'project.restart': {
+    ...OPERATION,
+    summary: 'Restart a project or some of its services',
+    access: { role: 'operate', on: { field: 'name' } },
+  },
+  'project.stop': {
+    ...OPERATION,
+    summary: 'Stop a project or some services, keeping the data',
+    access: { role: 'operate', on: { field: 'name' } },
+  },
+  'project.start': {
+    ...OPERATION,
+    summary: 'Start a project or some of its services',
+    access: { role: 'operate', on: { field: 'name' } },
+  },
   'project.update': {
     ...OPERATION,
     summary: "Update a project's images, kernel and container engine",
+    access: { role: 'operate', on: { field: 'name' } },
     input: z.lazy(() => z.object({ name, only: z.enum(UPDATED_PARTS).optional() })),
   },
   'project.failover': {
     ...STREAMED,
     summary: "Kill a project's active instance and report what its clients saw",
+    access: { role: 'admin', on: { field: 'name' } },
     authority: 'admin',
     input: z.lazy(() => z.object({ name })),
     output: z.lazy(() =>
@@ -262,6 +303,7 @@ export const PROJECT_COMMANDS = {
   'project.remove': {
     ...STREAMED,
     summary: 'Remove a project and all its data',
+    access: { role: 'admin', on: { field: 'name' } },
     authority: 'admin',
     input: z.lazy(() => z.object({ name, volumes: z.boolean().default(false) })),
     output: z.lazy(() => z.object({ name })),

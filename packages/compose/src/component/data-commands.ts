@@ -27,6 +27,7 @@ export const DATA_COMMANDS = {
   'project.copy': {
     ...DATA,
     summary: 'Copy files into or out of a project, as a tar archive',
+    access: { role: 'admin', on: { field: 'name' } },
     input: z.lazy(() =>
       place.unwrap().extend({
         direction: z.enum(['in', 'out']),
@@ -43,6 +44,7 @@ export const DATA_COMMANDS = {
   'project.files': {
     ...DATA,
     summary: 'List files in a volume or a bind mount of a project',
+    access: { role: 'admin', on: { field: 'name' } },
     input: place,
     output: z.lazy(() => {
       const numbers = { uid: z.int(), gid: z.int(), bytes: z.int(), mtime: z.int() }
@@ -53,12 +55,14 @@ export const DATA_COMMANDS = {
   'project.remove-files': {
     ...DATA,
     summary: 'Remove files from a volume or a bind mount of a project',
+    access: { role: 'admin', on: { field: 'name' } },
     input: z.lazy(() => place.unwrap().extend({ isRecursive: z.boolean().default(false) })),
     output: nothing,
   },
   'project.volumes': {
     ...DATA,
     summary: "List a project's volumes with their sizes and users",
+    access: { role: 'operate', on: { field: 'name' } },
     authority: 'operate',
     input: z.lazy(() => z.object({ name })),
     output: z.lazy(() => {
@@ -70,12 +74,14 @@ export const DATA_COMMANDS = {
   'project.remove-volume': {
     ...DATA,
     summary: 'Delete a volume of a project that no service uses',
+    access: { role: 'admin', on: { field: 'name' } },
     input: z.lazy(() => z.object({ name, volume: owner })),
     output: z.lazy(() => z.object({ volume: z.string() })),
   },
   'project.passwords': {
     ...DATA,
     summary: "Show the passwords that a project's guest has recorded",
+    access: { role: 'admin', on: { field: 'name' } },
     input: z.lazy(() => z.object({ name })),
     output: z.lazy(() => z.object({ passwords: z.record(z.string(), z.string()) })),
   },

@@ -63,6 +63,7 @@ export async function describe(
   const isEmpty = record.stage !== 'deployed' && containers?.length === 0
   return {
     name,
+    ...(record.namespace && { namespace: record.namespace }),
     state: stateOf(record, vm, conditions),
     ...(vm && { vm, survive: vm.survive ?? 'memory' }),
     services,

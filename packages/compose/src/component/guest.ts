@@ -16,6 +16,7 @@ export function newVmOf(record: ProjectRecord, settings: ProjectSettings): NewVm
     memoryMebibytes: MEMORY_MEBIBYTES,
     ...settings,
     name: record.name,
+    ...(record.namespace && { namespace: record.namespace }),
     belongsTo: ownerOf(record),
     image: 'compose',
     systemDisk: true,

@@ -6,6 +6,7 @@ import type { ProjectView } from './commands.ts'
 /** Formats a project's status and the next steps, as `ps` prints them. */
 export function projectLines({
   name,
+  namespace,
   state,
   message,
   services,
@@ -17,6 +18,7 @@ export function projectLines({
   const details = [
     ...(first ? renderTable(first, more) : []),
     ...(usage ? [usageText(usage)] : []),
+    ...(namespace ? [`namespace: ${namespace}`] : []),
     ...urls,
     ...notes,
   ]

@@ -1,4 +1,9 @@
-import { type HandlerOptions, NotReadyError, type RunningComponent } from '@mycelium/component'
+import {
+  type ActorOptions,
+  type HandlerOptions,
+  NotReadyError,
+  type RunningComponent,
+} from '@mycelium/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { withProjectLock } from './project-lock.ts'
 import { checkFullNode, holdersOf } from './project-ca.ts'
@@ -32,11 +37,14 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
   let summary = ''
   const streamed =
     <Given, Answer>(work: Work<Given, Answer>) =>
-    async (input: Given, { conversation, signal }: Required<HandlerOptions>): Promise<Answer> => {
+    async (
+      input: Given,
+      { conversation, signal, actor }: Required<HandlerOptions> & ActorOptions,
+    ): Promise<Answer> => {
       checkFullNode(context)
       using call = callOf(conversation, AbortSignal.any([signal, stopped.signal]), deps.clock)
       call.waitFor(SHARED_STATE)
-      return await deps.askState(() => work(context, input, call))
+      return await deps.askState(() => work(context, input, { ...call, actor }))
     }
   const changing = <Given extends { readonly name: string }, Answer>(work: Work<Given, Answer>) =>
     streamed<Given, Answer>((_, input, call) =>

@@ -21,13 +21,17 @@ export function shapeOf({ model, ports }: Source): string {
 }
 
 /**
- * Returns a warning for each other project that a new one resembles.
+ * Returns a warning for each project of its namespace that a new one resembles.
  * @param ports - the new project's ports, as the LAN lists them
  */
 export async function similarWarnings(
   { records, directory }: Context,
   { name, source }: Input<'project.deploy'>,
-  { ports, lan }: { readonly ports: readonly string[]; readonly lan: Lan },
+  {
+    ports,
+    lan,
+    record,
+  }: { readonly record: ProjectRecord; readonly ports: readonly string[]; readonly lan: Lan },
   options: AbortOptions,
 ): Promise<string[]> {
   const shape = shapeOf(source)
@@ -39,6 +43,7 @@ export async function similarWarnings(
   const isSimilar = (other: ProjectRecord): boolean =>
     other.shape === undefined ? looksAlike(other.name) : other.shape === shape
   return (await records.list(options))
+    .filter((other) => other.namespace === record.namespace)
     .filter((other) => other.name !== name && other.stage !== 'removing' && isSimilar(other))
     .map(
       (other) =>

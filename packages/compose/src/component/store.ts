@@ -1,7 +1,8 @@
-import { nodeId, UsageError } from '@mycelium/component'
+import { type ActorOptions, ForbiddenError, nodeId, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/spores/component'
 import * as z from 'zod'
+import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { PROJECTS_PREFIX } from './commands.ts'
 
 const pendingSchema = z.looseObject({
@@ -23,6 +24,8 @@ const schema = z.looseObject({
   name: z.string(),
   /** A random id that distinguishes projects of the same name. */
   id: z.string(),
+  /** It is absent for `default`, and never changes. */
+  namespace: z.string().optional(),
   /** In stage `new`, no deploy has reached the engine, so the project has no data. */
   stage: z.enum(['new', 'deploying', 'deployed', 'removing']),
   /** The certificate of the project's CA, as PEM. */
@@ -54,6 +57,17 @@ export type ProjectRecord = z.output<typeof schema>
 export class ProjectStore extends NamedStore<ProjectRecord> {
   constructor(deps: SignedRecordStoreDeps) {
     super(deps, PROJECTS_PREFIX, schema)
+  }
+
+  /**
+   * Reads a record, if it exists. While a command waits for its lock, a project of another
+   * namespace may take the name. It then rejects with `ERR_NODE_FORBIDDEN`.
+   */
+  override async find(name: string, options: ActorOptions): Promise<ProjectRecord | undefined> {
+    const record = await super.find(name, options)
+    const admitted = options.actor?.namespace
+    if (!record || !admitted || admitted === (record.namespace ?? DEFAULT_NAMESPACE)) return record
+    throw new ForbiddenError(`${name} is not in the namespace ${admitted}`)
   }
 
   /** Reads a record. Rejects with `ERR_NODE_USAGE` if it does not exist. */

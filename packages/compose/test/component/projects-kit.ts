@@ -7,7 +7,13 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
-import { type KnownOffer, NotReadyError, type OptionsOf, UsageError } from '@mycelium/component'
+import {
+  type Actor,
+  type KnownOffer,
+  NotReadyError,
+  type OptionsOf,
+  UsageError,
+} from '@mycelium/component'
 import { createMembership, createSigner, type Membership, nodeIdOf } from '@mycelium/identity'
 import { createMemoryStore } from '@mycelium/identity/testing'
 import type { Clock, FencingLease, NodeId } from '@mycelium/interface'
@@ -118,6 +124,7 @@ export class ProjectsKit {
   run<Name extends keyof Commands>(
     command: Name,
     input: OptionsOf<Commands[Name]>,
+    actor?: Actor,
   ): Promise<Result<Name>> {
     const conversation = {
       send: (message: DaemonMessage | Uint8Array): Promise<void> => {
@@ -132,6 +139,7 @@ export class ProjectsKit {
     const handler = this.component.handlers[command] as (...args: unknown[]) => Promise<unknown>
     const done = handler(spec.input.parse(input), {
       conversation,
+      actor,
       signal: this.#ended.signal,
     }).then((result) => spec.output.parse(result) as Result<Name>)
     this.#commands.push(done.catch(() => {}))

@@ -12,7 +12,10 @@ export interface ConversationInit {
   readonly head: Uint8Array
   /** The headers of the response that opens the stream. */
   readonly headers: Readonly<Record<string, string>>
-  runCommand(input: unknown, options: HandlerOptions): Promise<unknown>
+  /** How long the client may keep the connection after the command. @default without a limit */
+  readonly lingerMs?: number
+  /** Returns the function that runs the command, or throws to refuse it before its input. */
+  begin(): (input: unknown, options: HandlerOptions) => Promise<unknown>
   failureOf(error: unknown): object
 }
 
@@ -29,11 +32,24 @@ export async function serveConversation(socket: Socket, init: ConversationInit):
     if (socket.writableLength === 0) frames.write('pulse', {}).catch(() => {})
   }, HEARTBEAT_MS).unref()
   frames.closed.addEventListener('abort', () => clearInterval(pulse))
-  const late = setTimeout(() => socket.destroy(), INPUT_MS_MAX)
-  try {
+  const run = async (): Promise<unknown> => {
+    const runCommand = init.begin()
+    const late = setTimeout(() => socket.destroy(), INPUT_MS_MAX)
     const input = await frames.receive().finally(() => clearTimeout(late))
-    const result = await init.runCommand(input, { signal: frames.closed, conversation: frames })
-    await frames.write('result', result ?? {})
+    return await runCommand(input, { signal: frames.closed, conversation: frames })
+  }
+  const linger = (): void => {
+    if (init.lingerMs === undefined) return
+    setTimeout(() => socket.destroy(), init.lingerMs).unref()
+    // Unread input would hide that the client has closed the connection, which counts as open.
+    const discard = (): void => {
+      while (socket.read() !== null);
+    }
+    socket.on('readable', discard)
+    discard()
+  }
+  try {
+    await frames.write('result', (await run().finally(linger)) ?? {})
   } catch (error) {
     await frames.write('failure', init.failureOf(error))
   }

@@ -5,15 +5,17 @@ import type { Socket } from 'node:net'
 import { dirname } from 'node:path'
 import {
   AlreadyRunningError,
+  type Authenticate,
   type Check,
   codeOf,
   EXIT_CODE_STATUSES,
   type Failure,
   firstOf,
-  type HandlerOptions,
+  ForbiddenError,
   isAnswering,
   NotReadyError,
   PortError,
+  type RemoteCaller,
   UsageError,
 } from '@mycelium/component'
 import type { Metric, NodeNames } from '@mycelium/component/core'
@@ -24,9 +26,11 @@ import { checkedCommand } from '../checked-command.ts'
 import type { NodeCommand } from '../composition.ts'
 import { COMPONENT_PATH } from '../constants.ts'
 import { METRICS_TYPE, renderMetrics } from '../core/metrics.ts'
+import type { ExecuteOptions } from '../execute.ts'
 import { exitCodeOf, messageWithRemedy } from '../failures.ts'
 import type { Composition } from '../composition.ts'
 import type { NetworkComponents } from '../network-components.ts'
+import type { ConversationInit } from './conversation.ts'
 import { namesHeaderFor } from './names-header.ts'
 
 /** The maximum size of a request body. The largest body is an identity backup. */
@@ -49,7 +53,7 @@ export interface AdminDeps {
   /** The components from the network. Its composition replaces the one above. */
   readonly network?: Pick<NetworkComponents, 'composition' | 'outlineOf' | 'supplyFor'>
   /** Executes a command. `signal` aborts when the client disconnects. */
-  execute(command: NodeCommand, options: HandlerOptions): Promise<unknown>
+  execute(command: NodeCommand, options: ExecuteOptions): Promise<unknown>
   checks(): readonly Check[]
   metrics(): readonly Metric[]
   /** Returns the names of the nodes, which commands take instead of ids. */
@@ -89,7 +93,11 @@ export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promis
   const server = listener((request, response) =>
     serve(request, response, { ...deps, version, isLocal: true }),
   )
-  const conversations = takeConversations(server, deps)
+  const conversations = takeConversations(server, deps, async (request) => ({
+    headers: namesHeaderFor(request, deps.names?.()),
+    admit: () => undefined,
+    failureOf: (error) => failure(error, deps),
+  }))
   const mask = process.umask(0o177) // keeps others out until the mode is set
   try {
     await listening(server, { path: socket })
@@ -122,33 +130,94 @@ export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promis
   }
 }
 
+export interface RemoteDeps extends AdminDeps {
+  readonly authenticate: Authenticate
+  /** Throws if the caller may not run this command with any input. */
+  screen(name: string, caller: RemoteCaller): void
+}
+
+/** Serves only the commands on a server that the network reaches, each with its caller. */
+export function serveRemote(server: Server, deps: RemoteDeps): void {
+  limitRequests(server)
+  const take = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const { headers, admit, failureOf } = await receiveRemote(request, deps)
+    const closing = () => ({ ...headers, connection: 'close' })
+    await respond(response, { headers: closing, failureOf }, (options) => {
+      const caller = admit()
+      if (request.method !== 'POST') throw new UsageError('commands take POST')
+      return runCommand(commandIn(request), request, deps, { ...options, caller })
+    })
+  }
+  server.on('request', (request, response) => {
+    take(request, response).catch(() => response.destroy()) // it must not end the daemon
+  })
+  takeConversations(server, deps, (request) => receiveRemote(request, deps))
+}
+
+/** How a request is treated, given who has sent it. */
+interface Reception extends Pick<ConversationInit, 'headers' | 'lingerMs'> {
+  /** Returns the caller, of which the local socket has none, or throws its refusal. */
+  readonly admit: () => RemoteCaller | undefined
+  readonly failureOf: (error: unknown) => { status: number; error: Failure }
+}
+
+const commandIn = ({ url = '' }: IncomingMessage): string => url.replace(COMMAND_PATH, '')
+
+/** Authenticates a request before its input is read. It never rejects. */
+async function receiveRemote(request: IncomingMessage, deps: RemoteDeps): Promise<Reception> {
+  const [found] = await Promise.allSettled([deps.authenticate(request)])
+  const isKnown = found.status === 'fulfilled'
+  return {
+    headers: isKnown ? { ...found.value.headers, ...namesHeaderFor(request, deps.names?.()) } : {},
+    lingerMs: REQUEST_MS_MAX,
+    admit: () => {
+      if (!isKnown) throw found.reason
+      const name = commandIn(request)
+      if (!deps.composition.commands.has(name)) throw new UsageError('there is no such command')
+      deps.screen(name, found.value.caller)
+      return found.value.caller
+    },
+    failureOf: (thrown) => {
+      // The causes stay here, because they describe the machine.
+      const { status, error } = failure(thrown, deps)
+      return { status, error: { code: error.code, message: error.message } }
+    },
+  }
+}
+
 /**
  * Handles CONNECT requests.
  * @returns the open streams, which closing the server does not close
  */
-function takeConversations(server: Server, deps: AdminDeps): ReadonlySet<Socket> {
+function takeConversations(
+  server: Server,
+  deps: AdminDeps,
+  receive: (request: IncomingMessage) => Promise<Reception>,
+): ReadonlySet<Socket> {
   const open = new Set<Socket>()
-  server.on('connect', (request: IncomingMessage, socket: Socket, head: Buffer) => {
-    const { url = '' } = request
-    const hasRoom = open.add(socket).size <= CONVERSATIONS_MAX
-    socket.on('close', () => open.delete(socket)).on('error', () => {})
-    const runCommand = async (input: unknown, options: HandlerOptions): Promise<unknown> => {
-      if (!hasRoom) {
+  // Only admitted streams count, so that strangers cannot use up the limit.
+  const admitted = new Set<Socket>()
+  const take = async (request: IncomingMessage, socket: Socket, head: Buffer): Promise<void> => {
+    const { admit, ...reception } = await receive(request)
+    const begin: ConversationInit['begin'] = () => {
+      const caller = admit()
+      if (admitted.size >= CONVERSATIONS_MAX) {
         throw new NotReadyError(`${CONVERSATIONS_MAX} streams are already open`, {
           fix: 'close one',
         })
       }
-      const name = url.replace(COMMAND_PATH, '')
-      const command = checkedCommand(deps.composition, name, input, deps.names?.())
-      return await deps.execute(command, options)
+      admitted.add(socket.on('close', () => admitted.delete(socket)))
+      return async (input, options) => {
+        const command = checkedCommand(deps.composition, commandIn(request), input, deps.names?.())
+        return await deps.execute(command, { ...options, caller })
+      }
     }
-    const failureOf = (error: unknown): object => failure(error, deps)
-    const init = { head, headers: namesHeaderFor(request, deps.names?.()), runCommand, failureOf }
-    import('./conversation.ts')
-      .then(({ serveConversation }) =>
-        socket.destroyed ? undefined : serveConversation(socket, init),
-      )
-      .catch(() => socket.destroy()) // the client has disconnected
+    const { serveConversation } = await import('./conversation.ts')
+    if (!socket.destroyed) await serveConversation(socket, { ...reception, head, begin })
+  }
+  server.on('connect', (request: IncomingMessage, socket: Socket, head: Buffer) => {
+    open.add(socket.on('close', () => open.delete(socket)).on('error', () => {}))
+    take(request, socket, head).catch(() => socket.destroy()) // the client has disconnected
   })
   return open
 }
@@ -168,9 +237,13 @@ function listener(
     void handle(request, response)
   })
   server.maxConnections = CONNECTIONS_MAX
+  limitRequests(server)
+  return server
+}
+
+function limitRequests(server: Server): void {
   server.requestTimeout = REQUEST_MS_MAX
   server.headersTimeout = REQUEST_MS_MAX
-  return server
 }
 
 async function listening(server: Server, where: object): Promise<void> {
@@ -194,7 +267,7 @@ async function closed(server: Server): Promise<void> {
 
 interface Serving extends AdminDeps {
   readonly version: string
-  /** True on the Unix socket, which is the only listener that accepts commands. */
+  /** True on the Unix socket, which accepts commands, unlike the metrics port. */
   readonly isLocal: boolean
 }
 
@@ -219,20 +292,33 @@ async function serve(
   response: ServerResponse,
   serving: Serving,
 ): Promise<void> {
+  const headers = () => (serving.isLocal ? namesHeaderFor(request, serving.names?.()) : {})
+  const failureOf = (error: unknown) => failure(error, serving)
+  await respond(response, { headers, failureOf }, (options) => answerTo(request, serving, options))
+}
+
+async function respond(
+  response: ServerResponse,
+  {
+    headers,
+    failureOf,
+  }: Pick<Reception, 'failureOf'> & { readonly headers: () => Reception['headers'] },
+  work: (options: AbortOptions) => Promise<Answer>,
+): Promise<void> {
   const gone = new AbortController()
   response.once('close', () => gone.abort(new Error('the client disconnected')))
   let answer: Answer
   try {
-    answer = await answerTo(request, serving, { signal: gone.signal })
+    answer = await work({ signal: gone.signal })
   } catch (thrown) {
-    const { status, error } = failure(thrown, serving)
+    const { status, error } = failureOf(thrown)
     answer = json(status, { error })
   }
   const { status, type, text } = answer
   response.writeHead(status, {
     'content-type': type,
     'content-length': Buffer.byteLength(text),
-    ...(serving.isLocal && namesHeaderFor(request, serving.names?.())),
+    ...headers(),
   })
   response.end(text)
 }
@@ -245,7 +331,7 @@ function failure(thrown: unknown, deps: AdminDeps): { status: number; error: Fai
   const exitCode = exitCodeOf(error, composition)
   const [, status = 500] = EXIT_CODE_STATUSES.find(([known]) => known === exitCode) ?? []
   const said: Failure = { code: codeOf(error), message, ...(causes.length > 0 && { causes }) }
-  return { status, error: said }
+  return { status: error instanceof ForbiddenError ? 403 : status, error: said }
 }
 
 /** Returns the messages of an error and its causes. */
@@ -304,8 +390,8 @@ function readiness(checks: readonly Check[], isVerbose: boolean): Answer {
 async function runCommand(
   name: string,
   request: IncomingMessage,
-  serving: Serving,
-  options: AbortOptions,
+  serving: AdminDeps,
+  options: ExecuteOptions,
 ): Promise<Answer> {
   const { execute, names, network } = serving
   // The body comes first, since a fetch may outlast the time limit of a request.

@@ -57,7 +57,9 @@ export function declaredCommands(
 
 function actionOf(specs: CommandSpecs, name: string): Action<NodeOptions> {
   return async (options, { signal, offline, result }) => {
-    const given = Object.entries(options).filter(([key]) => !TAKEN.includes(key))
+    const given = Object.entries(options).filter(
+      ([key]) => !TAKEN.includes(key) && key !== 'loginContext',
+    )
     const init = { paths: pathsOf(options), signal, offline }
     const answer = (await clientOf(specs)(name, Object.fromEntries(given), init)) ?? {}
     const fields =

@@ -31,12 +31,21 @@ export function calledAs(environment: Readonly<Record<string, string | undefined
 /**
  * Replaces `mycelium COMMAND` in a text with the equivalent command for this invocation.
  *
+ * @param context - the value of `--context`, if it was given
  * @param dataDir - the node's data directory, if commands have to specify it
  */
 export function typedForm(
   text: string,
   program: TypedCommand,
-  { caller, dataDir }: { readonly caller: string; readonly dataDir?: string | undefined },
+  {
+    caller,
+    dataDir,
+    context,
+  }: {
+    readonly caller: string
+    readonly context?: string | undefined
+    readonly dataDir?: string | undefined
+  },
 ): string {
   return text.replaceAll(/(?<![\w./@:-])mycelium((?: [a-z]+)+| --help)/g, (all, words: string) => {
     let command = program
@@ -46,9 +55,10 @@ export function typedForm(
       command = below
     }
     if (command === program && words !== ' --help') return all
-    const hasDataDir = command.options.some(({ long }) => long === '--data-dir')
-    const dataDirOption =
-      hasDataDir && dataDir !== undefined ? ` --data-dir ${shellWord(dataDir)}` : ''
-    return `${caller}${dataDirOption}${words}`
+    const option = (flag: string, value: string | undefined): string =>
+      value !== undefined && command.options.some(({ long }) => long === flag)
+        ? ` ${flag} ${shellWord(value)}`
+        : ''
+    return `${caller}${option('--data-dir', dataDir)}${option('--context', context)}${words}`
   })
 }

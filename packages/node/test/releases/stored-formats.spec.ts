@@ -10,6 +10,7 @@ const PACKAGES = join(root, 'packages')
 
 /** The file that numbers each format. */
 const NUMBERED = {
+  'access-record': 'access/src/component/store.ts',
   'audit-log': 'identity/src/core/audit-codec.ts',
   'backup-manifest': 'backup/src/component/manifest.ts',
   'backup-record': 'backup/src/component/store.ts',
@@ -19,6 +20,7 @@ const NUMBERED = {
   'image-store': 'images/src/core/store-manifest.ts',
   'key-file': 'identity/src/key-file.ts',
   'lease-log': 'lease/src/lease-log.ts',
+  'namespace-record': 'vms/src/component/namespaces.ts',
   'pod-network': 'cni/src/saved-state.ts',
   'project-record': 'compose/src/component/store.ts',
   'raft-log': 'raft/src/core/file-headers.ts',

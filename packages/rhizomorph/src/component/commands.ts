@@ -47,6 +47,7 @@ const link = z.lazy(() =>
 export const LINKS_COMMANDS = {
   'links.list': {
     summary: 'List channels to other nodes and the links that carry them',
+    access: { role: 'read', on: 'network' },
     authority: 'read',
     where: 'daemon',
     input: z.lazy(() => z.object({ node: nodeId.optional() })),

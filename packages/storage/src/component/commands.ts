@@ -116,12 +116,14 @@ export const VOLUME_COMMANDS = {
   },
   'volume.list': {
     summary: "List the network's volumes",
+    access: { role: 'read', on: 'network' },
     ...READS,
     input: nothing,
     output: z.lazy(() => z.object({ volumes: z.array(view) })),
   },
   'volume.show': {
     summary: 'Show a volume and its replicas',
+    access: { role: 'read', on: 'network' },
     ...READS,
     input: named,
     output: view,

@@ -2,6 +2,7 @@
  * The extra fields of appliances, which are VMs that a component owns. Commands and definitions
  * share them.
  */
+import { namespaceName } from '@mycelium/component'
 import * as z from 'zod'
 
 export const port = z
@@ -23,6 +24,10 @@ export function applianceFields() {
      * published.
      */
     privatePorts: z.array(port).max(16).exactOptional(),
+    /** The namespace whose quota it uses. A definition omits `default`. */
+    namespace: namespaceName.optional(),
+    /** True for the temporary copy of a restore test, which uses no quota. */
+    isUncounted: z.boolean().optional(),
     /** How long the guest has to shut down cleanly before it is powered off. */
     shutdownSeconds: z.int().min(1).max(60).exactOptional(),
   }

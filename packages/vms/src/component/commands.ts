@@ -224,10 +224,14 @@ const newVm = z.lazy(() =>
   }),
 )
 
+/** Images and forwarded ports belong to the machines, and not to a namespace. */
+const beyondNamespace = (): string => 'creating a VM from an image of the node'
+
 /** The daemon's commands for VMs. */
 export const VM_COMMANDS = {
   'vm.create': {
     summary: 'Create and start a highly available VM',
+    access: { role: 'admin', on: { field: 'name', creates: true }, beyondNamespace },
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -239,6 +243,7 @@ export const VM_COMMANDS = {
   },
   'vm.plan': {
     summary: 'Show which nodes would host a new VM, or why it cannot be created',
+    access: { role: 'admin', on: { field: 'name', creates: true }, beyondNamespace },
     authority: 'read',
     where: 'daemon',
     input: newVm,
@@ -262,6 +267,7 @@ export const VM_COMMANDS = {
   },
   'vm.list': {
     summary: "List the network's VMs",
+    access: { role: 'read', on: 'anywhere', lists: { field: 'vms', by: 'name' } },
     authority: 'read',
     where: 'daemon',
     input: nothing,
@@ -269,6 +275,7 @@ export const VM_COMMANDS = {
   },
   'vm.show': {
     summary: "Show a VM's status, with details from its host on this node",
+    access: { role: 'operate', on: { field: 'name' } },
     authority: 'read',
     where: 'daemon',
     input: z.object({ name: vmName }),
@@ -288,6 +295,7 @@ export const VM_COMMANDS = {
   },
   'vm.reach': {
     summary: 'Wait until a VM is reachable from this machine',
+    access: { role: 'read', on: { field: 'name' } },
     authority: 'read',
     where: 'daemon',
     input: z.lazy(() => z.object({ name: vmName, waitSeconds: z.int().min(0).max(10).default(0) })),
@@ -307,6 +315,7 @@ export const VM_COMMANDS = {
   },
   'vm.console': {
     summary: "Get a VM's committed console output, wherever it runs",
+    access: { role: 'operate', on: { field: 'name' } },
     authority: 'read',
     where: 'daemon',
     waitsFor: 'output of the VM',
@@ -337,6 +346,7 @@ export const VM_COMMANDS = {
   },
   'vm.start': {
     summary: 'Boot a stopped VM',
+    access: { role: 'operate', on: { field: 'name' } },
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
@@ -348,6 +358,7 @@ export const VM_COMMANDS = {
   },
   'vm.stop': {
     summary: 'Stop a VM on all its hosts',
+    access: { role: 'operate', on: { field: 'name' } },
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
@@ -388,6 +399,7 @@ export const VM_COMMANDS = {
   },
   'vm.protect': {
     summary: 'Change the number of standbys of a VM',
+    access: { role: 'admin', on: { field: 'name' } },
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
@@ -396,6 +408,7 @@ export const VM_COMMANDS = {
   },
   'vm.rules': {
     summary: 'Change the placement rules of a VM',
+    access: { role: 'admin', on: { field: 'name' } },
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -405,6 +418,7 @@ export const VM_COMMANDS = {
   },
   'vm.migrate': {
     summary: 'Live-migrate a VM to another node',
+    access: { role: 'operate', on: 'network' },
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
@@ -416,6 +430,7 @@ export const VM_COMMANDS = {
   },
   'vm.failover': {
     summary: "Kill a VM's active host so that a standby takes over",
+    access: { role: 'operate', on: 'network' },
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
@@ -447,6 +462,7 @@ export const VM_COMMANDS = {
   },
   'vm.delete': {
     summary: 'Delete a stopped VM',
+    access: { role: 'admin', on: { field: 'name' } },
     authority: 'admin',
     where: 'daemon',
     isAudited: true,

@@ -51,8 +51,10 @@ const definition = z.object({
    * - 7: it has `rollback`, `isFilling` or `isIsolated`. It may have everything from 6.
    * - 8: its rules have `require`, which earlier releases would not obey. It may have everything
    *   from 7.
+   * - 9: it has a `namespace`, whose limits earlier releases would not enforce. It may have
+   *   everything from 8.
    */
-  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8]),
+  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9]),
   name: vmName,
   /** Distinguishes this VM from a later one with the same name. */
   id: storageId,
@@ -101,6 +103,8 @@ const definition = z.object({
   disk: z.object({ bytes: z.int().min(4_096) }).optional(),
   /** The sizes that `disk` had before it grew, which a host that was away may still have. */
   earlierDiskBytes: z.array(z.int()).exactOptional(),
+  /** The size that counts for the quota, from before its volume begins to grow. */
+  reservedDiskBytes: z.int().optional(),
   /** The ids in the names of its volume, and of its directory on each host. The default is `id`. */
   volumeId: storageId.optional(),
   folderId: storageId.optional(),
@@ -203,6 +207,7 @@ export function isAppliance(vm: Partial<VmDefinition>): boolean {
  */
 export function versionOf(vm: Partial<VmDefinition>): VmDefinition['version'] {
   const { conversion, volumeId, folderId, unusedVolumeId, unusedFolderId } = vm
+  if (vm.namespace !== undefined) return 9
   if (vm.rules?.require) return 8
   if (vm.rollback ?? vm.isFilling ?? vm.isIsolated) return 7
   if (conversion ?? volumeId ?? folderId ?? unusedVolumeId ?? unusedFolderId) return 6

@@ -65,19 +65,20 @@ export class Placement {
   }
 
   /**
-   * Checks that the hosts and gateways of a VM with `require` can read its definition. An older
-   * daemon would take the VM for deleted.
+   * Checks that the hosts and gateways of a VM with `require` or a namespace can read its
+   * definition. An older daemon would take the VM for deleted.
    *
    * @throws {NotReadyError} one of them cannot
    */
-  checkReaders({ rules, hosts, gateways }: VmDefinition): void {
-    if (!rules?.require) return
+  checkReaders({ rules, namespace, hosts, gateways }: VmDefinition): void {
+    if (!rules?.require && !namespace) return
+    const [version, feature] = namespace ? [9, 'namespaces'] : [8, '--require']
     const { offersOf } = this.#deps
     const outdated = [...offersOf(VMS_SERVICE), ...offersOf(GATEWAY_SERVICE)]
       .filter(({ node }) => hosts.includes(node) || gateways.includes(node))
-      .find(({ details }) => !readsVersion(details, 8))
+      .find(({ details }) => !readsVersion(details, version))
     if (outdated === undefined) return
-    throw new NotReadyError(`${outdated.node} runs a release without --require`, {
+    throw new NotReadyError(`${outdated.node} runs a release without ${feature}`, {
       fix: 'update mycelium there',
     })
   }
@@ -156,9 +157,9 @@ export class Placement {
       },
     )
     const demoted = offersOf(VMS_SERVICE).filter(({ details }) => details?.['demoted'])
-    const version = vm.rules?.require ? 8 : vm.version
+    const version = Math.max(vm.rules?.require ? 8 : 0, vm.version ?? 0)
     const outdated = offersOf(VMS_SERVICE).filter(
-      ({ details }) => (version === 6 || version === 8) && !readsVersion(details, version),
+      ({ details }) => (version === 6 || version >= 8) && !readsVersion(details, version),
     )
     const labels = this.#deps.labels?.()
     return hosts.map((host) => ({

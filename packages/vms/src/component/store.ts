@@ -3,10 +3,11 @@ import type { AbortOptions, UnixMs } from '@mycelium/interface'
 import { type Mirror, SporesRecordError } from '@mycelium/spores'
 import {
   type RecordCodec,
+  type RecordUpdate,
   SignedRecordStore,
   type SignedRecordStoreDeps,
 } from '@mycelium/spores/component'
-import { VMS_PREFIX } from '../constants.ts'
+import { NAMESPACES_PREFIX, VMS_PREFIX } from '../constants.ts'
 import {
   addressKeyOf,
   decodeDefinition,
@@ -15,6 +16,8 @@ import {
   REFUSAL_CHARS_MAX,
   type VmDefinition,
 } from './definition.ts'
+import { type CountedVm, excessOf, isGrowth } from '../core/quota.ts'
+import { type NamespaceRecord, namespaceStore, refuseUnknownNamespace } from './namespaces.ts'
 
 /** The most addresses that a new VM tries. In each round, one of the concurrent VMs succeeds. */
 const ADDRESS_ATTEMPTS_MAX = 64
@@ -35,6 +38,10 @@ const codec: RecordCodec<VmDefinition> = {
 export class VmStore implements AsyncDisposable {
   readonly #records: SignedRecordStore<VmDefinition>
   readonly #mirror: Mirror
+  readonly #namespaces: SignedRecordStore<NamespaceRecord>
+  readonly #state: SignedRecordStoreDeps['state']
+  /** It starts with the first question about a namespace, since most networks have none. */
+  #namespacesMirror: Mirror | undefined
   readonly #listeners = new Set<() => void>()
   /** Resolves when all existing definitions have been read. */
   readonly whole: Promise<void>
@@ -46,6 +53,8 @@ export class VmStore implements AsyncDisposable {
       onUnreadable: (error) =>
         deps.logger.log('warn', 'an unreadable VM is treated as absent', { error: String(error) }),
     })
+    this.#state = deps.state
+    this.#namespaces = namespaceStore(deps)
     this.#mirror = this.#records.follow({ prefix: VMS_PREFIX }, () => {
       for (const listener of this.#listeners) listener()
     })
@@ -128,8 +137,61 @@ export class VmStore implements AsyncDisposable {
     const addressKey = addressKeyOf(definition)
     const alongside =
       addressKey === undefined ? [] : [this.#records.signedPut(addressKey, Buffer.from(name))]
-    const created = { value: definition, alongside }
-    return await this.#records.create(VMS_PREFIX + name, created, options)
+    const key = VMS_PREFIX + name
+    if (definition.namespace === undefined)
+      return await this.#records.create(key, { value: definition, alongside }, options)
+    const free = [key, ...alongside.map((put) => put.key)].map((key) => ({ key, modRevision: 0n }))
+    const decide = async (): Promise<RecordUpdate<VmDefinition | undefined>> => {
+      const stored = await Promise.all(free.map((one) => this.#state.get(one.key, options)))
+      if (stored.some(Boolean)) return { value: undefined, isUnchanged: true }
+      const guard = await this.checkQuota({ after: definition }, options)
+      return {
+        value: definition,
+        alongside: [...alongside, ...guard.alongside],
+        conditions: [...free, ...guard.conditions],
+      }
+    }
+    return (await this.#records.update(key, decide, options)).value !== undefined
+  }
+
+  /**
+   * Checks a new or changed VM against the quota of its namespace. Rejects with `ERR_NODE_CONFLICT`
+   * if it does not fit.
+   *
+   * @returns what its transaction must include, so that it fails if the namespace has grown since
+   */
+  async checkQuota(
+    change: {
+      readonly before?: CountedVm
+      readonly after: CountedVm & Pick<VmDefinition, 'name' | 'namespace'>
+    },
+    options: AbortOptions,
+  ): Promise<Required<Pick<RecordUpdate<never>, 'alongside' | 'conditions'>>> {
+    const { name, namespace } = change.after
+    const own = { before: change.before ? [change.before] : [], after: [change.after] }
+    if (namespace === undefined || !isGrowth(own)) return { alongside: [], conditions: [] }
+    // The guard is read before the VMs, so it also covers a growth between the two reads.
+    const { value, ...guard } =
+      (await this.#namespaces.guard(NAMESPACES_PREFIX + namespace, options)) ??
+      refuseUnknownNamespace(namespace)
+    const others = (await this.list(options)).filter(
+      (vm) => vm.namespace === namespace && vm.name !== name,
+    )
+    const excess = excessOf(value.quota, {
+      before: [...others, ...own.before],
+      after: [...others, ...own.after],
+    })
+    if (excess === undefined) return guard
+    throw new ConflictError(
+      `with ${name} and its standbys, the namespace ${namespace} would have ${excess}. ` +
+        'To do: use less, or ask for a larger quota',
+    )
+  }
+
+  /** Returns whether a namespace's guests may reach the LAN. It is false until that is known. */
+  reachesLan(namespace: string): boolean {
+    this.#namespacesMirror ??= this.#namespaces.follow({ prefix: NAMESPACES_PREFIX })
+    return this.#namespaces.cached.get(NAMESPACES_PREFIX + namespace)?.value.reachesLan === true
   }
 
   /**
@@ -142,9 +204,10 @@ export class VmStore implements AsyncDisposable {
     change: (before: VmDefinition) => VmDefinition | undefined,
     options: AbortOptions = {},
   ): Promise<VmDefinition> {
-    const decide = (before: VmDefinition = refuseUnknown(name)) => {
+    const decide = async (before: VmDefinition = refuseUnknown(name)) => {
       const after = change(before)
-      return { value: after ?? before, isUnchanged: after === undefined }
+      if (after === undefined) return { value: before, isUnchanged: true }
+      return { value: after, ...(await this.checkQuota({ before, after }, options)) }
     }
     return (await this.#records.update(VMS_PREFIX + name, decide, options)).value
   }
@@ -184,6 +247,7 @@ export class VmStore implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#mirror.stop()
+    await this.#namespacesMirror?.stop()
   }
 }
 

@@ -104,7 +104,8 @@ export class VmManager implements AsyncDisposable {
     const folder = hostFolderOf(paths.socket)
     this.#near = createUnixChannels({ clock, random }, { local: DAEMON, folder, ...CHANNEL_TIMES })
     const channels = new MergedChannels([this.#near, deps.channels])
-    this.own = new OwnGateway({ ...deps, channels, self: this.#self })
+    const reachesLan = (namespace: string): boolean => this.definitions.reachesLan(namespace)
+    this.own = new OwnGateway({ ...deps, channels, reachesLan, self: this.#self })
     this.images = deps.images
     this.idleDisks = this.#ends.use(new IdleDisks(clock, diskFolderOf(paths.dataFolder)))
     this.leases = new VmLeases(deps, this.#stopped.signal)

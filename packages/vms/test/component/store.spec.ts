@@ -5,10 +5,12 @@ import { createMemoryKeyValueStates, type MemoryKeyValueStates } from '@mycelium
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import { readRecord, signRecord } from '@mycelium/spores'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { VMS_PREFIX } from '../../src/constants.ts'
+import { NAMESPACES_PREFIX, VMS_PREFIX } from '../../src/constants.ts'
 import { encodeDefinition, type VmDefinition } from '../../src/component/definition.ts'
 import { VmStore } from '../../src/component/store.ts'
 import { someVm } from '../some-vm.ts'
+import { namespaceStore } from '../../src/component/namespaces.ts'
+import type { Quota } from '../../src/core/quota.ts'
 
 const crypto = createCrypto()
 const [one, other] = [1, 2].map((number) => createSigner(new Uint8Array(32).fill(number))) as [
@@ -174,5 +176,62 @@ describe('an invalid definition record', () => {
     expect(warnings.length).toBeGreaterThan(0)
     await put('db', record(content))
     expect(here.all).toEqual([db])
+  })
+})
+
+describe('a namespace', () => {
+  const inShop = (name: string, more: Partial<VmDefinition> = {}): VmDefinition =>
+    someVm({ version: 9, name, namespace: 'shop', ...more })
+  const statusesOf = async (...all: Promise<unknown>[]): Promise<string[]> =>
+    (await Promise.allSettled(all)).map(({ status }) => status).sort()
+
+  async function setQuota(quota: Quota, reachesLan = false): Promise<void> {
+    const deps = { clock, state: stateOf(2), network, signer: one, logger: { log: () => {} } }
+    const value = { version: 1, name: 'shop', quota, reachesLan } as const
+    await namespaceStore(deps).update(`${NAMESPACES_PREFIX}shop`, () => ({ value }), {})
+    await clock.advance(0)
+  }
+
+  it.each([{ projects: 1 }, { memoryMebibytes: 1_023 }])(
+    'with %j takes one of two VMs that two nodes create at once',
+    async (quota) => {
+      await setQuota(quota)
+      await here.create(db)
+      expect(await statusesOf(here.create(inShop('a')), there.create(inShop('b')))).toEqual([
+        'fulfilled',
+        'rejected',
+      ])
+      await here.create(inShop('test', { isUncounted: true }))
+    },
+  )
+
+  it.each([{ backups: 2 }, { reservedDiskBytes: 2 ** 20 }])(
+    'lets one of two VMs grow to %j',
+    async (growth) => {
+      await setQuota({ memoryMebibytes: 1_280, diskMebibytes: 2 })
+      await Promise.all([here.create(inShop('a')), there.create(inShop('b'))])
+      const grow = (now: VmDefinition): VmDefinition => ({ ...now, ...growth })
+      expect(await statusesOf(here.change('a', grow), there.change('b', grow))).toEqual([
+        'fulfilled',
+        'rejected',
+      ])
+    },
+  )
+
+  it('must exist, and can shrink when it is above its quota', async () => {
+    await expect(here.create(inShop('a'))).rejects.toThrow('there is no namespace shop')
+    await setQuota({})
+    await here.create(inShop('a'))
+    await expect(there.create(inShop('a'))).rejects.toThrow('there is a VM a already')
+    await setQuota({ memoryMebibytes: 1 })
+    await here.change('a', (now) => ({ ...now, backups: 0 }))
+  })
+
+  it('reaches the LAN only while its record says so', async () => {
+    expect(here.reachesLan('shop')).toBe(false)
+    for (const reachesLan of [true, false]) {
+      await setQuota({}, reachesLan)
+      expect(here.reachesLan('shop')).toBe(reachesLan)
+    }
   })
 })

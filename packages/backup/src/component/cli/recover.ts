@@ -9,6 +9,7 @@ import {
   ConflictError,
   EXIT_OK,
   isAnswering,
+  isRemote,
   NODE_COMMANDS,
   UsageError,
   writeStateFile,
@@ -33,6 +34,10 @@ export const recover: Action = async ([text = ''], options, context) => {
   const paths = pathsOf(options)
   const { until, id } = choiceOf(options)
   if (id !== undefined) throw new UsageError('--at of recover must be a date or a time')
+  if (isRemote(paths.socket))
+    throw new UsageError(
+      'recover makes this machine a node: remove the context, or give --data-dir',
+    )
   if (await isAnswering(paths.socket)) throw new AlreadyRunningError(paths.socket)
   const access = {
     url: targetOf(text).url,

@@ -33,6 +33,7 @@ export interface DeployOptions extends ProjectOptions {
 
 const OF_PROJECTS = [
   'name',
+  'namespace',
   'survive',
   'cpus',
   'disk',

@@ -3,8 +3,10 @@ import {
   addNodeOptions,
   addRuleOptions,
   integer,
+  mebibytes,
   type NodeOptions,
   RenamedOption,
+  repeated,
 } from '@mycelium/component/cli'
 import type { PlacementRules } from '@mycelium/component/core'
 import { type Command, InvalidArgumentError, Option } from 'commander'
@@ -14,6 +16,7 @@ import { SHARE_NAME } from '../shares/commands.ts'
 export interface ProjectOptions extends NodeOptions, PlacementRules {
   readonly plan?: true
   readonly name?: string
+  readonly namespace?: string
   readonly survive?: Survival
   readonly memory?: number | undefined
   readonly cpus?: number | undefined
@@ -43,6 +46,7 @@ export function addProjectOptions(command: Command): Command {
       'show the plan, the suitable --survive mode and what is missing; change nothing',
     )
     .option('--name <name>', 'project name (default: derived from the file, directory or image)')
+    .option('--namespace <name>', 'create the project in this namespace')
     .addOption(survive.choices(SURVIVALS))
     .option(
       '--disk <size>',
@@ -88,25 +92,9 @@ export function addProjectOptions(command: Command): Command {
   return addNodeOptions(addRuleOptions(added))
 }
 
-/** An option parser that collects the values of a repeatable option. */
-export function repeated(value: string, earlier: readonly string[] = []): readonly string[] {
-  return [...earlier, value]
-}
-
 function sharePath(text: string, earlier: ProjectOptions['share']): Record<string, string> {
   const [, path, name = ''] = /^(.+)=(.*)$/.exec(text) ?? []
   if (path !== undefined && (name === '' || SHARE_NAME.test(name)))
     return { ...earlier, [path]: name }
   throw new InvalidArgumentError('It must be a host path and a share, as /mnt/media=media.')
-}
-
-/** Returns a parser for sizes with Docker's units. A bare number is in MiB. */
-export function mebibytes(min: number, max: number): (text: string) => number {
-  return (text) => {
-    const [, digits, unit = 'm'] =
-      /^(\d+(?:\.\d+(?=\D))?)(?:([bkmgt])i?b?)?$/.exec(text.toLowerCase()) ?? []
-    const value = Math.ceil(Number(digits) * 1_024 ** ('bkmgt'.indexOf(unit) - 2))
-    if (value >= min && value <= max) return value
-    throw new InvalidArgumentError(`It must be ${min} to ${max} MiB, as 512, 512m or 2g.`)
-  }
 }

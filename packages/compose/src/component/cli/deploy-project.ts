@@ -56,12 +56,13 @@ export async function planAndDeploy(
   options: ProjectOptions,
   context: CommandContext,
 ): Promise<number> {
+  const { namespace } = options
   const { source, findings, open } = await read(reading, options, context)
   const [summary, workloads] = [summaryOf(source), workloadsOf(source.model)]
   const select = (memory: number | undefined): Selection =>
     selectModel(workloads, { ...summary, memory, cpus: availableParallelism() })
   const call = { paths: pathsOf(options), signal: context.signal, onProgress: context.progress }
-  const wanted = { source, open, wishes: wishesOf(options), isConfirmed }
+  const wanted = { source, open, wishes: wishesOf(options), isConfirmed, namespace }
   const ask = (defaults: GuestSettings) => planProject({ ...wanted, defaults }, call)
   const hosted = await planOnHosts(select(options.memory), ask, !options.plan)
   const { defaults, found } = hosted

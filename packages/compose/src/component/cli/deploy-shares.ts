@@ -22,6 +22,8 @@ export function shareFinder(
         // A plan needs no node, and a daemon of an earlier release does not have the command.
         const isOld = String(error).includes('there is no command')
         if (isOld || codeOf(error) === 'ERR_NODE_NOT_RUNNING') return { shares: [] }
+        // A remote caller may deploy without the right to use shares.
+        if (codeOf(error) === 'ERR_NODE_FORBIDDEN') return { shares: [] }
         throw error
       },
     )

@@ -1,6 +1,6 @@
-import { type AddCommand, integer } from '@mycelium/component/cli'
+import { type AddCommand, integer, mebibytes, repeated } from '@mycelium/component/cli'
 import type { DeployOptions } from './deploy-action.ts'
-import { addProjectOptions, mebibytes, repeated } from './deploy-options.ts'
+import { addProjectOptions } from './deploy-options.ts'
 
 /** Adds `mycelium deploy`. */
 export const addDeploy: AddCommand = (program, act) => {

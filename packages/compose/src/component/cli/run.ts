@@ -1,6 +1,6 @@
-import type { AddCommand } from '@mycelium/component/cli'
+import { type AddCommand, mebibytes, repeated } from '@mycelium/component/cli'
 import { InvalidArgumentError, Option } from 'commander'
-import { addProjectOptions, mebibytes, repeated } from './deploy-options.ts'
+import { addProjectOptions } from './deploy-options.ts'
 import { DOCKER_OPTIONS } from './run-docker-options.ts'
 import type { RunOptions } from './run-service.ts'
 

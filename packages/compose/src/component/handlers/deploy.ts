@@ -2,7 +2,7 @@
  * Deploys a project. Each step checks the current state, so a new deploy completes an interrupted
  * one.
  */
-import { NotReadyError } from '@mycelium/component'
+import { codeOf, NotReadyError } from '@mycelium/component'
 import { describeRules } from '@mycelium/component/core'
 import { isConverted, isGrown } from '../../core/disk-changes.ts'
 import { rollsBackOnFailure } from '../../core/failure-action.ts'
@@ -14,7 +14,7 @@ import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
 import { isUnreachable, withEngineRetries } from '../engine-access.ts'
-import { explainingFailure, newVmOf } from '../guest.ts'
+import { explainingFailure, findGuest, newVmOf } from '../guest.ts'
 import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
 import { shapeOf } from '../similar-projects.ts'
 import { moveBridge } from './move-bridge.ts'
@@ -114,7 +114,15 @@ async function prepareGuest(
   if (vm === undefined) {
     call.onProgress(`creating the guest of ${name}; the first on a machine takes a few minutes`)
     call.waitFor(`the system and the disk of ${name} to be ready`)
-    await context.call('vm.create', newVmOf(record, settings), call)
+    await context
+      .call('vm.create', newVmOf(record, settings), call)
+      .catch(async (error: unknown) => {
+        // Another deploy has used up the quota since the plan, so the name is given back.
+        const isRefused = record.namespace !== undefined && codeOf(error) === 'ERR_NODE_CONFLICT'
+        if (isRefused && !(await findGuest(context, record, call)))
+          await context.records.delete(record, call)
+        throw error
+      })
     return
   }
   const { memoryMebibytes, cpus, diskMebibytes, survive, backups = vm.backups } = settings

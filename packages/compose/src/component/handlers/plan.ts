@@ -13,6 +13,7 @@ import { isUnreachable, withEngine } from '../engine-access.ts'
 import { findVm, halfRemoved, isGuestOf, newVmOf } from '../guest.ts'
 import { similarWarnings } from '../similar-projects.ts'
 import type { ProjectRecord } from '../store.ts'
+import { namespaceLacks, namespaceOfNew } from './plan-namespace.ts'
 import { surveyRoom } from './plan-room.ts'
 import { type SharesSurvey, surveyShares } from './plan-shares.ts'
 
@@ -89,7 +90,10 @@ export async function plan(
 
 export async function survey(context: Context, input: Deployment, call: Call): Promise<Survey> {
   const { name, wishes, defaults } = input
-  const record = (await context.records.find(name, call)) ?? createRecord(context, name)
+  const record = (await context.records.find(name, call)) ?? {
+    ...createRecord(context, name),
+    ...namespaceOfNew(input, call),
+  }
   const named = await findVm(context, name, call)
   const vm = isGuestOf(record, named) ? named : undefined
   const disk = vm && settleDisk(vm, wishes)
@@ -110,12 +114,14 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   if (record.isFilling) lacks.push(`the clone or restore of ${name} has not finished`)
   if (record.stage === 'removing') lacks.push(halfRemoved(record))
   const shares = await surveyShares(context, input, { lan, isShared: settings.isShared }, call)
-  lacks.push(...shares.lacks)
+  lacks.push(...shares.lacks, ...namespaceLacks(input, { record, lan }, call))
   if (vm) lacks.push(...(await surveyRoom(context, { record, vm, settings }, call)))
   const changes = vm ? changesOf(vm, settings, ports, typedPortsOf(sourceOf(input, ''))) : []
   if (lan.range === 'dhcp' && ports.host === undefined)
     changes.push('address: from the DHCP server of the LAN')
-  const similar = vm ? ports.opened : await similarWarnings(context, input, { ...ports, lan }, call)
+  const similar = vm
+    ? ports.opened
+    : await similarWarnings(context, input, { ...ports, lan, record }, call)
   const overlaps = subnetWarnings(sourceOf(input, '').model, lan.subnets ?? [])
   const more = [...similar, ...overlaps, ...(disk?.warnings ?? [])]
   const said = { changes, warnings: more.length > 0 ? [...more, ...(warnings ?? [])] : warnings }

@@ -40,6 +40,7 @@ const CHANGE = {
 export const SHARE_COMMANDS = {
   'share.list': {
     summary: 'List the shares and the projects that use them',
+    access: { role: 'admin', on: 'network' },
     authority: 'read',
     where: 'daemon',
     input: nothing,
@@ -48,6 +49,7 @@ export const SHARE_COMMANDS = {
   'share.add': {
     ...CHANGE,
     summary: 'Add an NFS or SMB share that projects can mount',
+    access: { role: 'admin', on: 'network' },
     input: z.lazy(() =>
       z.object({
         name: shareName,
@@ -61,6 +63,7 @@ export const SHARE_COMMANDS = {
   'share.remove': {
     ...CHANGE,
     summary: 'Forget a share that no project uses; its data stays on the NAS',
+    access: { role: 'admin', on: 'network' },
     input: z.lazy(() => z.object({ name: shareName })),
     output: z.lazy(() => z.object({ name: z.string() })),
   },

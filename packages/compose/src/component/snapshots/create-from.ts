@@ -26,12 +26,12 @@ export async function createFrom(
   call: Call,
 ): Promise<void> {
   const { records, vmDisks } = context
-  const { name } = vm.settings
+  const { name, namespace } = vm.settings
   if ((await records.find(name, call))?.isFilling)
     await remove(context, { name, volumes: true }, call)
   if (await findVm(context, name, call))
     throw new ConflictError(`there is a project or VM ${name} already`)
-  const fresh = { ...createRecord(context, name), isFilling: true }
+  const fresh = { ...createRecord(context, name), namespace, isFilling: true }
   const record = await records.create(fresh, call)
   if (record.id !== fresh.id) throw new ConflictError(`there is a project ${name} already`)
   const { belongsTo = '', bootFiles = {} } = newVmOf(record, {})

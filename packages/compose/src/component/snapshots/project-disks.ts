@@ -2,6 +2,7 @@
 import type { AbortOptions } from '@mycelium/interface'
 import type { NewSnapshot, Snapshots, SnapshotView } from '@mycelium/storage/component'
 import type { DiskContent } from '@mycelium/vms'
+import type { ActorOptions } from '@mycelium/component'
 import { type Call, callOf } from '../call.ts'
 import type { ProjectView } from '../commands.ts'
 import type { Context } from '../context.ts'
@@ -55,7 +56,7 @@ type Work<Result> = (record: ProjectRecord, call: Call) => Promise<Result>
 export function createProjectDisks(context: Context, stopped: AbortSignal): ProjectDisks {
   const { vmDisks, records, clock } = context
   const calling = async <Result>(
-    { signal = stopped, onProgress }: ProjectWorkOptions,
+    { signal = stopped, onProgress, actor }: ProjectWorkOptions & ActorOptions,
     work: (call: Call) => Promise<Result>,
   ): Promise<Result> => {
     checkFullNode(context)
@@ -67,7 +68,7 @@ export function createProjectDisks(context: Context, stopped: AbortSignal): Proj
       AbortSignal.any([signal, stopped]),
       clock,
     )
-    return await work(call)
+    return await work({ ...call, actor })
   }
   const reading = <Result>(name: string, options: ProjectWorkOptions, work: Work<Result>) =>
     calling(options, async (call) => await work(await records.get(name, call), call))

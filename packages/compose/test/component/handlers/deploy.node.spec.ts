@@ -52,6 +52,17 @@ describe('a new project', () => {
     expect((await kit.plan()).warnings).toBeUndefined()
   })
 
+  it('neither sees nor replaces a project outside the namespace of its caller', async () => {
+    const kit = await deployed()
+    const [actor, source] = [{ name: 'ann', keyHash: '', namespace: 'lab' }, SHOP as never]
+    expect(
+      (await kit.run('project.plan', { name: 'store', source }, actor)).warnings,
+    ).toBeUndefined()
+    await expect(kit.run('project.deploy', { name, source }, actor)).rejects.toThrow(
+      'not in the namespace lab',
+    )
+  })
+
   it('receives its archives from the caller in chunks', async () => {
     const kit = new ProjectsKit()
     kit.answers.push(Buffer.from('one '), Buffer.from('two'))

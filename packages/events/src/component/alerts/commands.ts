@@ -27,6 +27,7 @@ export const target = z.lazy(() =>
 )
 export type Target = z.output<typeof target>
 
+/** These work only on the local socket, because a receiver can be any address that nodes reach. */
 const change = {
   authority: 'admin',
   where: 'daemon',
@@ -46,6 +47,7 @@ export const ALERT_COMMANDS = {
   'alerts.list': {
     summary: 'List the receivers, and the alerts that are not over',
     authority: 'read',
+    access: { role: 'read', on: 'network' },
     where: 'daemon',
     input: nothing,
     output: z.lazy(() =>

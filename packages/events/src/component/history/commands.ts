@@ -34,6 +34,7 @@ export const HISTORY_COMMANDS = {
   'events.list': {
     summary: 'Show what has happened in the network',
     authority: 'read',
+    access: { role: 'read', on: 'network' },
     where: 'daemon',
     waitsFor: 'the full nodes to send their history',
     /** `subject` is the name of a service or a machine. */

@@ -7,6 +7,7 @@ export const OVERVIEW_COMMANDS = {
   'overview.show': {
     summary: 'Show whether all is well, and what to do if not',
     authority: 'read',
+    access: { role: 'read', on: 'network' },
     where: 'daemon',
     waitsFor: 'the machines to report their services',
     input: nothing,

@@ -61,6 +61,7 @@ const CHANGE = { authority: 'admin', where: 'daemon', isAudited: true, silenceMs
 export const MACHINE_COMMANDS = {
   'machines.show': {
     summary: 'Show which machines are drained, and what their drains wait for',
+    access: { role: 'read', on: 'network' },
     authority: 'read',
     where: 'daemon',
     silenceMs: 60_000,
@@ -70,6 +71,7 @@ export const MACHINE_COMMANDS = {
   'machines.drain': {
     ...CHANGE,
     summary: 'Move all work off a machine, to switch it off',
+    access: { role: 'admin', on: 'network' },
     auditedFields: ['node', 'isForGood', 'accept', 'isPlan'],
     input: z.lazy(() =>
       z.object({ node: nodeId, isForGood: z.boolean().default(false), accept, isPlan }),
@@ -79,6 +81,7 @@ export const MACHINE_COMMANDS = {
   'machines.resume': {
     ...CHANGE,
     summary: 'Put a drained machine back into service',
+    access: { role: 'admin', on: 'network' },
     auditedFields: ['node', 'force'],
     /** `force` ends the drain at once, and brings nothing back. */
     input: z.lazy(() => z.object({ node: nodeId, force: z.boolean().default(false) })),
@@ -87,6 +90,7 @@ export const MACHINE_COMMANDS = {
   'machines.reboot': {
     ...CHANGE,
     summary: 'Drain and reboot machines, one at a time',
+    access: { role: 'admin', on: 'network' },
     auditedFields: ['node', 'accept', 'isPlan'],
     /**
      * Without `node`, it concerns all full and light nodes. With `window`, each reboots in that
@@ -100,6 +104,7 @@ export const MACHINE_COMMANDS = {
   'machines.cancel-reboots': {
     ...CHANGE,
     summary: 'Forget the reboots that have not begun, and the time for needed ones',
+    access: { role: 'admin', on: 'network' },
     input: nothing,
     output: nothing,
   },

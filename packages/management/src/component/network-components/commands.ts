@@ -38,6 +38,7 @@ export const COMPONENT_COMMANDS = {
   },
   'component.list': {
     summary: "List the network's components, and their state on this node",
+    access: { role: 'read', on: 'network' },
     authority: 'read',
     where: 'daemon',
     input: nothing,

@@ -31,6 +31,7 @@ const outcome = () => ({
 export const PLACEMENT_COMMANDS = {
   'placement.capacity': {
     summary: "Show whether the others could carry each machine's work",
+    access: { role: 'read', on: 'network' },
     authority: 'read',
     where: 'daemon',
     waitsFor: 'the machines to report their free space',
@@ -51,6 +52,7 @@ export const PLACEMENT_COMMANDS = {
   },
   'placement.plan': {
     summary: 'Plan the moves that bring guests and replicas in line with their rules',
+    access: { role: 'read', on: 'network' },
     authority: 'read',
     where: 'daemon',
     waitsFor: 'the machines to report their free space',
@@ -66,6 +68,7 @@ export const PLACEMENT_COMMANDS = {
   },
   'placement.move': {
     summary: 'Make one move of such a plan',
+    access: { role: 'operate', on: 'network' },
     authority: 'operate',
     where: 'daemon',
     isAudited: true,

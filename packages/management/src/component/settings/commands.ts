@@ -108,6 +108,7 @@ export const SETTINGS_COMMANDS = {
   },
   'settings.rollout': {
     summary: 'Show which nodes have the newest settings',
+    access: { role: 'read', on: 'network' },
     authority: 'read',
     where: 'daemon',
     input: nothing,

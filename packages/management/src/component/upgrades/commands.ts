@@ -92,6 +92,7 @@ export const UPGRADE_COMMANDS = {
   },
   'upgrades.status': {
     summary: 'Show which release each node runs',
+    access: { role: 'read', on: 'network' },
     authority: 'read',
     where: 'daemon',
     input: nothing,

@@ -22,6 +22,7 @@ import { execute, type CommandResult } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
 import { openIncoming } from './incoming.ts'
 import { findSavedLogin } from './saved-login.ts'
+import { importIncoming } from '../images/upload.ts'
 
 export interface PullOptions extends NodeOptions {
   readonly as?: string
@@ -69,7 +70,7 @@ export async function pullAndImport(
     },
   )
   const input = { name, file, origin, ...(given.disk && { spareMebibytes: given.disk }) }
-  const { image } = await execute('image.import', input, { paths, signal })
+  const { image } = await importIncoming(input, { paths, signal })
   return { image, source: `${reference.registry}/${reference.repository}@${digest}` }
 }
 

@@ -141,7 +141,8 @@ async function importImage(
     ...(initrd !== undefined && { initrdFile: await incoming.take(initrd) }),
     ...(append !== undefined && { kernelArguments: append }),
   }
-  const { image: made } = await execute('image.import', input, { paths, signal })
+  const { importIncoming } = await import('../images/upload.ts')
+  const { image: made } = await importIncoming(input, { paths, signal })
   result('mycelium.image.import/1', { image: made }, () => renderImages([made]))
   return EXIT_OK
 }

@@ -15,7 +15,7 @@ import { incomingFolder } from '../folders.ts'
 /**
  * The most that is read from a pipe, which could be endless. It equals a node's total image quota.
  */
-const PIPED_BYTES_MAX = 64 * 2 ** 30
+export const PIPED_BYTES_MAX: number = 64 * 2 ** 30
 
 export interface Incoming extends AsyncDisposable {
   /** Reserves an unused path. The daemon knows it by `name`. */

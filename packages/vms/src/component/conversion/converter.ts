@@ -118,6 +118,7 @@ async function prepare(
     throw new NotReadyError(`the data of ${name} cannot move while ${away} is unreachable`, { fix })
   }
   const size = { memoryMebibytes, cpus }
+  await vms.definitions.checkQuota({ before: vm, after: { ...vm, ...size } }, { signal })
   const { survive: _, ...rest } = vm
   await checkHosts(vms, vm, { ...rest, ...size, ...(to !== 'memory' && { survive: to }) })
   // Only the guest moves its volumes, and the system of an earlier release cannot.

@@ -32,7 +32,7 @@ import { unicastAnswerTo } from '../../core/lan/mdns.ts'
 import type { GatewayOffer } from '../../core/plan-vm-network.ts'
 import { carriesBetween, conflictOf, routersToStandInFor } from '../../core/vm-gateways.ts'
 import { hostOf, usedBy, type VmDefinition } from '../definition.ts'
-import { clientSubnets } from '../lan/link.ts'
+import { clientSubnets, localSubnets } from '../lan/link.ts'
 import { STREAM } from '../lan/relays.ts'
 import type { OptionalPasst } from './optional-passt.ts'
 import { checkApart, openUplink } from './uplink.ts'
@@ -48,6 +48,8 @@ export interface ServiceGatewayDeps {
   readonly logger: Logger
   /** Accepts channels from host processes on this and other machines. */
   readonly channels: BulkChannelProvider
+  /** Returns whether the guests of a namespace may reach the LAN. @default false */
+  readonly reachesLan?: (namespace: string) => boolean
 }
 
 /**
@@ -122,6 +124,7 @@ export class ServiceGateway implements AsyncDisposable {
   /** The address conflict that keeps this node from serving VMs, if any. */
   #conflict: string | undefined
   readonly #logger: Logger
+  readonly #reachesLan: ServiceGatewayDeps['reachesLan']
 
   /**
    * @throws {NotReadyError} neither a TAP interface nor passt is available; `fix` says what to do
@@ -137,6 +140,7 @@ export class ServiceGateway implements AsyncDisposable {
   ) {
     this.#self = self
     this.#logger = deps.logger
+    this.#reachesLan = deps.reachesLan
     const parsed = parseIpv4Interface(address)
     if (parsed === undefined) throw new TypeError(`invalid gateway address: ${address}`)
     this.#address = parsed
@@ -316,7 +320,8 @@ export class ServiceGateway implements AsyncDisposable {
   #guard(served: readonly VmDefinition[]): void {
     const before = this.#firewalls
     this.#firewalls = new Map()
-    for (const { name, network, ports, privatePorts } of served) {
+    let subnets: readonly string[] | undefined
+    for (const { name, namespace, network, ports, privatePorts } of served) {
       if (network === undefined || privatePorts === undefined) continue
       const firewall =
         before.get(network.address) ??
@@ -326,6 +331,9 @@ export class ServiceGateway implements AsyncDisposable {
       firewall.open(
         all.filter(({ protocol, port }) => protocol === 'udp' || !privatePorts.includes(port)),
       )
+      const isConfined = namespace !== undefined && !this.#reachesLan?.(namespace)
+      if (isConfined) subnets ??= [this.address, ...localSubnets()]
+      firewall.confine(isConfined ? { subnets, nameServer: network.router } : undefined)
       this.#firewalls.set(network.address, firewall)
     }
   }

@@ -90,6 +90,14 @@ export async function prepareGrowth(
   if (bytes < nowBytes)
     throw new UsageError(`the disk of ${vm.name} has ${nowBytes / MEBIBYTE} MiB, and can only grow`)
   if (bytes === nowBytes) return
+  if (vm.namespace !== undefined && vm.volume) {
+    // A volume cannot shrink again, so the quota is taken first.
+    const reserve = (now: VmDefinition): VmDefinition => ({
+      ...now,
+      reservedDiskBytes: Math.max(bytes, now.reservedDiskBytes ?? 0),
+    })
+    await vms.definitions.change(vm.name, reserve, options)
+  }
   if (vm.volume) return await vms.volumes.grow(vm, bytes, options)
   const outdated = vms.placement.unableToGrow(vm).join(', ')
   if (outdated === '') return

@@ -1,7 +1,7 @@
 /** Handles `vm.create` and `vm.plan`. */
 import { randomBytes } from 'node:crypto'
-import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
-import { changeRules } from '@mycelium/component/core'
+import { type ActorOptions, ConflictError, NotReadyError, UsageError } from '@mycelium/component'
+import { changeRules, DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { hostArchitecture } from '@mycelium/images'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from '../commands.ts'
@@ -29,15 +29,30 @@ interface WayOptions extends AbortOptions {
 
 export async function vmCreate(
   vms: VmManager,
-  input: CommandInput<'vm.create'>,
-  options: AbortOptions,
+  given: CommandInput<'vm.create'>,
+  options: ActorOptions,
 ): Promise<CommandResult<'vm.create'>> {
+  const input = inNamespace(given, options)
   const find = () => vms.images[input.systemDisk ? 'findSystem' : 'find'](input.image, options)
   const { view } = await vms.leases.view(input.name)
   const definition = await defineVm(vms, withResolvedRules(vms, input), { ...options, find })
   if (!definition.volume) return { vm: await describeNow(vms, definition, { view }) }
   await vms.volumes.prepareNew(definition, options)
   return await vmStart(vms, definition, options)
+}
+
+/**
+ * Returns the input with the namespace for which the caller was admitted.
+ * @throws {UsageError} the VM would have no firewall, which keeps a namespace from the LAN
+ */
+function inNamespace(
+  input: CommandInput<'vm.create'>,
+  { actor }: ActorOptions,
+): CommandInput<'vm.create'> {
+  const namespace = actor?.namespace ?? input.namespace ?? DEFAULT_NAMESPACE
+  if (namespace === DEFAULT_NAMESPACE) return { ...input, namespace: undefined }
+  if (input.privatePorts && input.systemDisk) return { ...input, namespace }
+  throw new UsageError(`the namespace ${namespace} takes only projects: VMs are in default`)
 }
 
 /** @throws {UsageError} a rule names no label or node, or no machine meets the rules */
@@ -128,6 +143,7 @@ function applianceOf(input: CommandInput<'vm.create'>): Partial<VmDefinition> {
   return {
     ...(systemDisk && { hasSystemDisk: true }),
     ...(belongsTo && { belongsTo }),
+    ...(input.namespace && { namespace: input.namespace, isUncounted: input.isUncounted }),
     ...(bootFiles && { bootFiles }),
     ...(privatePorts && { privatePorts }),
     ...(shutdownSeconds && { shutdownSeconds }),
@@ -140,9 +156,10 @@ function applianceOf(input: CommandInput<'vm.create'>): Partial<VmDefinition> {
  */
 export async function vmPlan(
   vms: VmManager,
-  input: CommandInput<'vm.plan'>,
-  options: AbortOptions,
+  given: CommandInput<'vm.plan'>,
+  options: ActorOptions,
 ): Promise<CommandResult<'vm.plan'>> {
+  const input = inNamespace(given, options)
   const lacks: string[] = []
   const note = (error: unknown): void => {
     const isRefusal = [NotReadyError, UsageError, ConflictError].some((one) => error instanceof one)
@@ -159,6 +176,10 @@ export async function vmPlan(
       planSurvival(input, found.diskBytes)
     })
     .catch(note)
+  if (input.namespace !== undefined) {
+    const after = { ...input, ...planSurvival(input, undefined) }
+    await vms.definitions.checkQuota({ after }, options).catch(note)
+  }
   const place = async () => await platformFor(vms, withResolvedRules(vms, input), options)
   const plan = await place().catch(note)
   const hosts = [...(plan?.hosts ?? [])]

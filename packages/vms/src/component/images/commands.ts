@@ -19,6 +19,34 @@ const image = z.lazy(() =>
 
 const incomingFile = z.string().regex(/^[\w-]{1,64}$/)
 
+const imported = z.lazy(() =>
+  z.object({
+    name: imageName,
+    /** The file's name in the node's incoming directory. The import removes it. */
+    file: incomingFile,
+    /** The name that the user gave for that file, for error messages. */
+    origin: z.string().max(4_096).optional(),
+    format: z.enum(['container', 'raw', 'qcow2', 'kernel']).default('container'),
+    /** For a kernel: its initrd, in the same directory. */
+    initrdFile: incomingFile.optional(),
+    /**
+     * For a kernel: its command line. The default enables the console and what a guest needs
+     * for a failover.
+     */
+    kernelArguments: z.string().max(2_048).optional(),
+    /** For a disk: the device of its ext4 root file system. */
+    rootDevice: z
+      .string()
+      .regex(/^\/dev\/vda\d{0,2}$/, 'must be like /dev/vda1')
+      .optional(),
+    /**
+     * For a container: the free space on a disk for its files. If absent, the files are kept in
+     * the VM's memory.
+     */
+    spareMebibytes: z.int().min(16).max(1_048_576).optional(),
+  }),
+)
+
 /** The daemon's commands for VM images. */
 export const IMAGE_COMMANDS = {
   'image.import': {
@@ -28,37 +56,24 @@ export const IMAGE_COMMANDS = {
     isAudited: true,
     // Unpacks and compresses gigabytes.
     silenceMs: 1_800_000,
-    input: z.lazy(() =>
-      z.object({
-        name: imageName,
-        /** The file's name in the node's incoming directory. The import removes it. */
-        file: incomingFile,
-        /** The name that the user gave for that file, for error messages. */
-        origin: z.string().max(4_096).optional(),
-        format: z.enum(['container', 'raw', 'qcow2', 'kernel']).default('container'),
-        /** For a kernel: its initrd, in the same directory. */
-        initrdFile: incomingFile.optional(),
-        /**
-         * For a kernel: its command line. The default enables the console and what a guest needs
-         * for a failover.
-         */
-        kernelArguments: z.string().max(2_048).optional(),
-        /** For a disk: the device of its ext4 root file system. */
-        rootDevice: z
-          .string()
-          .regex(/^\/dev\/vda\d{0,2}$/, 'must be like /dev/vda1')
-          .optional(),
-        /**
-         * For a container: the free space on a disk for its files. If absent, the files are kept in
-         * the VM's memory.
-         */
-        spareMebibytes: z.int().min(16).max(1_048_576).optional(),
-      }),
-    ),
+    input: imported,
+    output: z.object({ image }),
+  },
+  'image.upload': {
+    summary: 'Import an image whose files the caller sends',
+    // An image is unpacked on the node, and serves every namespace.
+    access: { role: 'admin', on: 'network' },
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    auditedFields: ['name'],
+    isStreamed: true,
+    input: imported,
     output: z.object({ image }),
   },
   'image.list': {
     summary: "List this node's images",
+    access: { role: 'read', on: 'network' },
     authority: 'read',
     where: 'daemon',
     input: nothing,
@@ -72,6 +87,7 @@ export const IMAGE_COMMANDS = {
   },
   'image.remove': {
     summary: 'Remove an image from this node; VMs that use it keep running',
+    access: { role: 'admin', on: 'network' },
     authority: 'admin',
     where: 'daemon',
     isAudited: true,

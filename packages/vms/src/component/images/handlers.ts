@@ -1,15 +1,18 @@
 import type { Handlers } from '@mycelium/component'
+import { openIncoming } from '../cli/incoming.ts'
 import type { IMAGE_COMMANDS } from './commands.ts'
 import { describeImage } from './describe.ts'
 import type { ImageJobs } from './image-jobs.ts'
 import type { ImageManager } from './image-manager.ts'
+import { receiveFiles } from './upload.ts'
 
 /** Returns the handlers of the commands that import, list and remove disk images. */
 export function imageHandlers(
   images: ImageManager,
   making: ImageJobs,
+  dataFolder: string,
 ): Handlers<typeof IMAGE_COMMANDS> {
-  return {
+  const handlers: Handlers<typeof IMAGE_COMMANDS> = {
     'image.import': async ({ name, spareMebibytes, ...given }, options) => {
       const { file, origin, format, rootDevice, initrdFile, kernelArguments } = given
       const spareBytes = spareMebibytes && spareMebibytes * 2 ** 20
@@ -24,6 +27,19 @@ export function imageHandlers(
       }
       return { image: describeImage(await images.import(name, init, options)) }
     },
+    'image.upload': async (input, { conversation, signal }) => {
+      await using incoming = await openIncoming(dataFolder, signal)
+      const [file, initrd] = [incoming.reserve(), incoming.reserve()]
+      await receiveFiles(
+        conversation,
+        new Map([
+          [input.initrdFile, initrd.path],
+          [input.file, file.path],
+        ]),
+      )
+      const names = { file: file.name, initrdFile: input.initrdFile && initrd.name }
+      return await handlers['image.import']({ ...input, ...names }, { signal })
+    },
     'image.list': async () => ({
       images: (await images.list()).map(describeImage),
       making: [...making.steps].map(([name, step]) => ({ name, step })),
@@ -33,4 +49,5 @@ export function imageHandlers(
       return {}
     },
   }
+  return handlers
 }

@@ -12,7 +12,7 @@ export function createImages(
   return {
     start: () => images.start(),
     provides: { images },
-    handlers: imageHandlers(images, making),
+    handlers: imageHandlers(images, making, context.paths.dataFolder),
     [Symbol.asyncDispose]: () => images[Symbol.asyncDispose](),
   }
 }

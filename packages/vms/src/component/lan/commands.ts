@@ -43,6 +43,7 @@ export type Published = z.output<typeof published>
 export const HOUSE_COMMANDS = {
   'house.list': {
     summary: 'List the LAN address range and the published VMs',
+    access: { role: 'read', on: 'anywhere', lists: { field: 'vms', by: 'vm' } },
     authority: 'read',
     where: 'daemon',
     input: nothing,
@@ -57,6 +58,7 @@ export const HOUSE_COMMANDS = {
   },
   'house.range': {
     summary: 'Reserve a range of LAN addresses for VMs',
+    access: { role: 'admin', on: 'network' },
     authority: 'admin',
     where: 'daemon',
     isAudited: true,

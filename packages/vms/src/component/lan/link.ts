@@ -16,6 +16,14 @@ export function clientSubnets(): string[] {
   return clientSubnetsIn(readRoutes())
 }
 
+/** Returns the subnets of this machine's routes and interfaces, which may be public ones. */
+export function localSubnets(): string[] {
+  const own = Object.values(networkInterfaces()).flatMap((addresses = []) =>
+    addresses.flatMap(({ family, cidr }) => (family === 'IPv4' && cidr ? cidr : [])),
+  )
+  return [...clientSubnets(), ...own]
+}
+
 /** Returns the interfaces that have a carrier and on which the pool's addresses can be used. */
 export function linksTo(pool: Pool): readonly LanLink[] {
   const routes = readRoutes()

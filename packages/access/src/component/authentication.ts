@@ -1,0 +1,69 @@
+/** Finds the caller of a request by its key. What a caller may do is decided in caller.ts. */
+import type { IncomingMessage } from 'node:http'
+import { ForbiddenError } from '@mycelium/component'
+import { type Accounts, callerNameOf, grantsOf, type Key, validKeys } from '../core/accounts.ts'
+import { Caller, readAccounts } from './caller.ts'
+import type { Context } from './context.ts'
+import { hashOf } from './tokens.ts'
+
+/** The most keys in a second that this node does not know, and asks the leader for. */
+const LOOKUPS_PER_SECOND_MAX = 8
+
+/** Returns the valid key with this hash. @throws {ForbiddenError} if there is none */
+export function keyOf({ clock }: Context, accounts: Accounts, hash: string): Key {
+  const key = validKeys(accounts, clock.unixMs()).find((one) => one.hash === hash)
+  if (key) return key
+  throw new ForbiddenError('the key is unknown, used, expired or revoked. To do: ask for a new one')
+}
+
+export class KeyAuthenticator {
+  readonly #context: Context
+  readonly #running = new Map<object, string>()
+  #lookups = { second: 0, count: 0 }
+
+  constructor(context: Context) {
+    this.#context = context
+  }
+
+  /** Returns the caller, or audits the request and rejects with `ERR_NODE_FORBIDDEN`. */
+  async authenticate({ headers, socket }: IncomingMessage): Promise<Caller> {
+    const context = this.#context
+    const { remoteAddress: address = '' } = socket
+    const [, secret] = /^Bearer +([\w-]{43})$/i.exec(headers.authorization ?? '') ?? []
+    try {
+      if (secret === undefined)
+        throw new ForbiddenError('the request has no key. To do: mycelium login')
+      const keyHash = hashOf(secret)
+      const current = this.#mayLookUp(keyHash) ? await readAccounts(context) : undefined
+      const key = keyOf(context, current ?? context.store.cached, keyHash)
+      return new Caller(
+        { ...context, running: this.#running },
+        {
+          name: callerNameOf(key),
+          owner: key.person ?? callerNameOf(key),
+          keyHash,
+          address,
+          current,
+          grantsIn: (accounts) => grantsOf(accounts, keyOf(context, accounts, keyHash)),
+        },
+      )
+    } catch (error) {
+      context.audit.append({
+        event: 'access:refused',
+        address,
+        reason: 'no valid key',
+        isStranger: true,
+      })
+      throw error
+    }
+  }
+
+  /** A key may be newer than this node's copy, but strangers must not keep the leader busy. */
+  #mayLookUp(hash: string): boolean {
+    const { store, clock } = this.#context
+    if (store.cached.keys.some((key) => key.hash === hash)) return true
+    const second = Math.floor(clock.now() / 1_000)
+    if (second !== this.#lookups.second) this.#lookups = { second, count: 0 }
+    return ++this.#lookups.count <= LOOKUPS_PER_SECOND_MAX
+  }
+}

@@ -1,0 +1,166 @@
+/** Admits the commands of an authenticated caller: the I/O shell around `core/decide.ts`. */
+import {
+  type AccessRule,
+  type Admission,
+  ForbiddenError,
+  NotReadyError,
+  ReconcileLoop,
+  type RemoteCaller,
+  UsageError,
+} from '@mycelium/component'
+import { withTimeout } from '@mycelium/interface/system'
+import type { Accounts } from '../core/accounts.ts'
+import { type AccessRequest, decide, homeOf } from '../core/decide.ts'
+import type { Grants } from '../core/grants.ts'
+import type { Context } from './context.ts'
+
+/** How long the leader may take to answer. It outlasts an election. */
+const READ_MS_MAX = 5_000
+/** How often the caller of a running command is checked again. */
+const RECHECK_INTERVAL_MS = 2_000
+/** How long a command above `read` goes on without a majority. One more check ends it by 30 s. */
+const UNCONFIRMED_MS_MAX = 22_000
+/** The most commands of one person at a time: half of a node's streams. */
+const RUNNING_MAX = 16
+
+type Fields = Readonly<Record<string, unknown>>
+
+interface CallerDeps extends Context {
+  /** The owner of each running command, across all callers. */
+  readonly running: Map<object, string>
+}
+
+/** What authentication has found out. */
+interface Identity {
+  readonly name: string
+  /** The person, or the key that has none. */
+  readonly owner: string
+  readonly keyHash: string
+  readonly address: string
+  /** The result of {@link readAccounts} for this request. */
+  readonly current: Accounts | undefined
+  /** Returns its grants, or throws if its credentials are no longer valid. */
+  readonly grantsIn: (accounts: Accounts) => Grants
+}
+
+/** Reads the people and keys from the leader. Returns undefined if no majority answers. */
+export async function readAccounts({ clock, store }: Context): Promise<Accounts | undefined> {
+  const reading = withTimeout({ clock, ms: READ_MS_MAX }, (signal) => store.read({ signal }))
+  return await reading.catch(() => undefined)
+}
+
+/** The caller of one request. */
+export class Caller implements RemoteCaller {
+  readonly name: string
+  readonly address: string
+  readonly #deps: CallerDeps
+  readonly #identity: Identity
+  #current: Accounts | undefined
+
+  constructor(deps: CallerDeps, identity: Identity) {
+    this.name = identity.name
+    this.address = identity.address
+    this.#deps = deps
+    this.#identity = identity
+    this.#current = identity.current
+  }
+
+  /** True if the caller is known only from the last known state. */
+  get isStale(): boolean {
+    return this.#current === undefined
+  }
+
+  get #grants(): Grants {
+    return this.#identity.grantsIn(this.#current ?? this.#deps.store.cached)
+  }
+
+  screen(rule: AccessRule): void {
+    this.#check({ rule })
+    this.#checkMajority(rule)
+  }
+
+  async admit(rule: AccessRule, input: Fields): Promise<Admission> {
+    const { running, askState } = this.#deps
+    const { name, keyHash, owner } = this.#identity
+    // The caller may have held its input back since it was authenticated.
+    this.#current &&= await readAccounts(this.#deps)
+    this.screen(rule)
+    const { target, namespace } = await askState(() => this.#locate(rule, input))
+    // SAFETY: the rule and the validated input belong to the same command.
+    const request = { rule, namespace, beyond: rule.beyondNamespace?.(input as never) }
+    this.#check(request)
+    if ([...running.values()].filter((one) => one === owner).length >= RUNNING_MAX)
+      throw new NotReadyError(`${owner} runs ${RUNNING_MAX} commands already`, { fix: 'end one' })
+    const ended = new AbortController()
+    running.set(ended, owner)
+    return {
+      actor: { name, keyHash, target, namespace },
+      revoked: this.#watch(request, ended.signal),
+      filter: (result) => askState(() => this.#filter(rule, result as Fields)),
+      [Symbol.dispose]: () => {
+        running.delete(ended)
+        ended.abort()
+      },
+    }
+  }
+
+  #check(request: AccessRequest): void {
+    const decision = decide(this.#grants, request)
+    if (!decision.isAllowed)
+      throw new ForbiddenError(`${this.name} may not do that: ${decision.lack}`)
+  }
+
+  #checkMajority({ role }: AccessRule): void {
+    if (!this.isStale || role === 'read') return
+    throw new NotReadyError('this node reaches no majority, so it only lets remote callers read', {
+      fix: 'try again, which asks another node first',
+    })
+  }
+
+  /** Finds the namespace of the command's target. No handler sees a target that has none. */
+  async #locate(rule: AccessRule, input: Fields): Promise<{ target?: string; namespace?: string }> {
+    const { on, lists } = rule
+    if (typeof on === 'string') return {}
+    const { [on.field]: target, namespace: wanted } = input
+    if (target === undefined && lists) return {}
+    if (typeof target !== 'string') throw new UsageError('name a project or a VM')
+    const [namespace, other] = await this.#deps.store.namespacesOf(target, {})
+    if (other !== undefined) this.#check({ rule, namespace: other })
+    if (namespace !== undefined) return { target, namespace }
+    if (!on.creates) throw new UsageError(`there is no project or VM ${target}`)
+    return { target, namespace: typeof wanted === 'string' ? wanted : homeOf(this.#grants) }
+  }
+
+  /** Returns a signal that aborts when the request would no longer be admitted. */
+  #watch(request: AccessRequest, signal: AbortSignal): AbortSignal {
+    const { clock } = this.#deps
+    const revoked = new AbortController()
+    // A login and a logout remove their own key.
+    if (request.rule.on === 'self') return revoked.signal
+    const times = { intervalMs: RECHECK_INTERVAL_MS, firstDelayMs: RECHECK_INTERVAL_MS }
+    let confirmedAt = clock.now()
+    void new ReconcileLoop(this.#deps, { name: 'caller', ...times, signal }).run(async () => {
+      this.#current = await readAccounts(this.#deps)
+      if (!this.isStale) confirmedAt = clock.now()
+      try {
+        this.#check(request)
+        if (clock.now() - confirmedAt >= UNCONFIRMED_MS_MAX) this.#checkMajority(request.rule)
+      } catch (error) {
+        revoked.abort(error)
+      }
+    })
+    return revoked.signal
+  }
+
+  async #filter(rule: AccessRule, result: Fields): Promise<Fields> {
+    if (rule.lists === undefined) return result
+    const { field, by } = rule.lists
+    const owned = Map.groupBy(await this.#deps.store.listOwned({}), ({ name }): unknown => name)
+    const grants = this.#grants
+    const isVisible = (entry: Fields): boolean =>
+      owned
+        .get(entry[by])
+        ?.every(({ namespace }) => decide(grants, { rule, namespace }).isAllowed) ?? false
+    return { ...result, [field]: (result[field] as Fields[]).filter(isVisible) }
+  }
+}

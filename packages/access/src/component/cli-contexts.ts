@@ -1,0 +1,119 @@
+/** Implements the commands that save and choose logins on this machine. */
+import { mkdir, readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import {
+  ADDRESSES_MAX,
+  codeOf,
+  ConflictError,
+  type Login,
+  loginSchema,
+  readContext,
+  UsageError,
+  writeStateFile,
+} from '@mycelium/component'
+import {
+  checkArgument,
+  contextFolderOf,
+  contextsFolderOf,
+  CURRENT_CONTEXT_FILE,
+  currentContext,
+  findNode,
+  inOneLine,
+  type NodeOptions,
+  readToken,
+  renderTable,
+} from '@mycelium/component/cli'
+import { type Action, type Named, runCommand } from './client.ts'
+import { decodeToken } from './tokens.ts'
+
+export interface LoginOptions extends Partial<Named> {
+  readonly tokenFile?: string
+  readonly address?: readonly string[]
+}
+
+const currentFileOf = (options: NodeOptions): string =>
+  join(contextsFolderOf(options), CURRENT_CONTEXT_FILE)
+
+export const login: Action<LoginOptions> = async (options, context) => {
+  const { element } = loginSchema.unwrap().shape.addresses
+  const more = (options.address ?? []).map((address) => checkArgument(address, element))
+  const source = { what: 'token', flag: '--token-file', file: options.tokenFile }
+  const token = decodeToken((await readToken(source, context)).reveal())
+  const addresses = [...more, ...token.addresses].slice(0, ADDRESSES_MAX)
+  const name = options.name ?? token.network.match(/\w+/g)?.join('-') ?? 'remote'
+  const folder = contextFolderOf(options, name)
+  // A recursive mkdir returns nothing if the directory exists.
+  if ((await mkdir(folder, { recursive: true, mode: 0o700 })) === undefined) {
+    throw new ConflictError(
+      `there is a context ${name} already. To do: give --name, or mycelium context remove ${name}`,
+    )
+  }
+  const save = (secret: string): Promise<void> =>
+    writeStateFile(
+      join(folder, 'login.json'),
+      JSON.stringify({ ...token, addresses, secret } satisfies Login),
+    )
+  const { secret, ...holder } = await save(token.secret)
+    .then(() => runCommand('access.login', {}, { loginContext: name }, context))
+    .catch(async (error: unknown) => {
+      await rm(folder, { recursive: true })
+      throw error
+    })
+  if (secret !== undefined) await save(secret)
+  const [, lines] = await use({ name }, context)
+  const line = `You are ${holder.name} in ${token.network}: ${holder.grants.join(', ')}.`
+  return [{ ...holder, context: name }, [inOneLine(line), ...lines]]
+}
+
+export const logout: Action = async (options, context) => {
+  const { loginContext: name } = options
+  if (name === undefined) throw new UsageError('no context is in use: give --context')
+  await runCommand('access.logout', {}, options, context).catch((error: unknown) => {
+    // A key that is refused has been revoked already.
+    if (codeOf(error) !== 'ERR_NODE_FORBIDDEN') throw error
+  })
+  return await remove({ ...options, name }, context)
+}
+
+export const use: Action<Named> = async ({ name, ...options }, context) => {
+  await readContext(contextFolderOf(options, name))
+  await writeStateFile(currentFileOf(options), name)
+  // It rejects if several dev networks run, and these take precedence too.
+  const found = await findNode<NodeOptions>(options, context).catch(() => undefined)
+  const line =
+    found?.loginContext === name
+      ? `Commands now use the context ${name}.`
+      : `Commands here go to another node or context, unless you give --context ${name}.`
+  return [{ name }, [line]]
+}
+
+export const remove: Action<Named> = async ({ name, ...options }) => {
+  const folder = contextFolderOf(options, name)
+  if (!(await namesOf(options)).includes(name)) throw new UsageError(`there is no context ${name}`)
+  if ((await currentContext(options)) === name) await rm(currentFileOf(options))
+  await rm(folder, { recursive: true })
+  return [{ name }, [`The context ${name} is removed.`]]
+}
+
+export const list: Action = async (options, { typed }) => {
+  const current = await currentContext(options)
+  const reading = (await namesOf(options)).map(async (name) => {
+    const { network, addresses } = await readContext(contextFolderOf(options, name))
+    return { name, network, addresses, isCurrent: name === current }
+  })
+  const contexts = await Promise.all(reading)
+  const rows = contexts.map(({ name, network, isCurrent }) => [
+    isCurrent ? `${name} *` : name,
+    inOneLine(network),
+  ])
+  const none = [typed('There are no contexts. To add one: mycelium login')]
+  return [{ contexts }, rows.length === 0 ? none : renderTable(['CONTEXT', 'NETWORK'], rows)]
+}
+
+async function namesOf(options: NodeOptions): Promise<string[]> {
+  const names = await readdir(contextsFolderOf(options)).catch((error: unknown) => {
+    if (codeOf(error) !== 'ENOENT') throw error
+    return []
+  })
+  return names.filter((name) => !name.includes('.')).sort()
+}

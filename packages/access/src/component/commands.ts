@@ -1,0 +1,154 @@
+/** The input and output schemas of the commands for people, keys and namespaces. */
+import {
+  type CommandSpecs,
+  type Handlers,
+  namespaceName as name,
+  nothing,
+  wholeNumber,
+} from '@mycelium/component'
+import * as z from 'zod'
+import { GRANTS_MAX, KEY_SECONDS_DEFAULT, KEY_SECONDS_MAX } from '../constants.ts'
+
+const grants = z.lazy(() =>
+  z
+    .array(
+      z
+        .string()
+        .regex(
+          /^[a-z][a-z0-9-]{0,31}=(?:read|operate|admin)$/,
+          'must be NAMESPACE=ROLE or network=ROLE, with the role read, operate or admin',
+        ),
+    )
+    .min(1)
+    .max(GRANTS_MAX, `must be at most ${GRANTS_MAX}`),
+)
+const texts = z.lazy(() => z.array(z.string()))
+const named = z.lazy(() => z.object({ name }))
+const granted = z.lazy(() => z.object({ name, grants }))
+const holder = z.lazy(() => z.object({ name: z.string(), grants: texts }))
+/** `token` is for `mycelium login`, and `secret` for the header `Authorization: Bearer`. */
+const issued = z.lazy(() =>
+  z.object({ name: z.string(), token: z.string(), secret: z.string(), ca: z.string() }),
+)
+
+/** An absent field keeps its value, and `none` removes a limit. */
+const namespaceChange = z.lazy(() => {
+  const limit = z.union([wholeNumber(0, 2 ** 32 - 1), z.literal('none')]).optional()
+  return z.object({
+    name,
+    memoryMebibytes: limit,
+    diskMebibytes: limit,
+    projects: limit,
+    reachesLan: z.boolean().optional(),
+  })
+})
+
+const READ = { authority: 'read', where: 'daemon', input: nothing } as const
+const CHANGE = {
+  authority: 'admin',
+  where: 'daemon',
+  isAudited: true,
+  auditedFields: ['name', 'grants', 'memoryMebibytes', 'diskMebibytes', 'projects', 'reachesLan'],
+  // The first key waits for the full nodes to listen.
+  silenceMs: 30_000,
+  output: nothing,
+} as const
+const ADMIN = { ...CHANGE, access: { role: 'admin', on: 'network' } } as const
+/** The handlers of these commands limit them to what is the caller's own. */
+const ANYONE = { role: 'read', on: 'anywhere' } as const
+const SELF = { role: 'read', on: 'self' } as const
+
+export const ACCESS_COMMANDS = {
+  'person.add': {
+    ...ADMIN,
+    summary: 'Add a person, and print an invitation',
+    input: granted,
+    output: issued,
+  },
+  'person.invite': {
+    ...ADMIN,
+    summary: 'Print a new invitation, for another machine of a person',
+    input: named,
+    output: issued,
+  },
+  'person.set': { ...ADMIN, summary: "Replace a person's grants", input: granted },
+  'person.remove': { ...ADMIN, summary: 'Remove a person with all logins and keys', input: named },
+  'person.list': {
+    ...READ,
+    summary: 'List the people and their grants',
+    access: ADMIN.access,
+    output: z.lazy(() => z.object({ people: z.array(holder) })),
+  },
+  'key.create': {
+    ...CHANGE,
+    summary: 'Create an API key, and print its token',
+    access: ANYONE,
+    input: z.lazy(() =>
+      z.object({
+        name,
+        grants,
+        ttlSeconds: wholeNumber(1, KEY_SECONDS_MAX).default(KEY_SECONDS_DEFAULT),
+      }),
+    ),
+    output: issued,
+  },
+  'key.remove': {
+    ...CHANGE,
+    summary: 'Revoke an API key, a login or an invitation',
+    access: ANYONE,
+    input: z.lazy(() =>
+      z.object({ name: z.string().regex(/^[a-z0-9/.-]{1,65}$/, 'is not the name of a key') }),
+    ),
+  },
+  'key.list': {
+    ...READ,
+    summary: 'List API keys, logins and invitations',
+    access: ANYONE,
+    output: z.lazy(() => {
+      const key = holder.unwrap().extend({ kind: z.string(), expiresAtMs: z.int().optional() })
+      return z.object({ keys: z.array(key) })
+    }),
+  },
+  'namespace.create': { ...ADMIN, summary: 'Create a namespace', input: namespaceChange },
+  'namespace.set': {
+    ...ADMIN,
+    summary: "Change a namespace's quota, or its access to the LAN",
+    input: namespaceChange,
+  },
+  'namespace.remove': { ...ADMIN, summary: 'Remove an empty namespace', input: named },
+  'namespace.list': {
+    ...READ,
+    summary: 'List the namespaces with their quotas and usage',
+    access: ANYONE,
+    output: z.lazy(() => {
+      const usage = z.object({
+        memoryMebibytes: z.int(),
+        diskMebibytes: z.int(),
+        projects: z.int(),
+      })
+      const namespace = z.object({ name, usage, quota: usage.partial(), reachesLan: z.boolean() })
+      return z.object({ namespaces: z.array(namespace) })
+    }),
+  },
+  'access.login': {
+    ...CHANGE,
+    summary: 'Log in to a remote network with an invitation or a key',
+    access: SELF,
+    input: nothing,
+    /** `secret` replaces that of an invitation. */
+    output: z.lazy(() => holder.unwrap().extend({ secret: z.string().optional() })),
+  },
+  'access.logout': {
+    ...CHANGE,
+    summary: 'Revoke this login, and remove its context',
+    access: SELF,
+    input: nothing,
+  },
+  'access.whoami': { ...READ, summary: 'Show your name and grants', access: SELF, output: holder },
+} as const satisfies CommandSpecs
+
+export type Commands = typeof ACCESS_COMMANDS
+/** The handlers of the commands whose names begin with one word. */
+export type HandlersOf<Group extends string> = Handlers<
+  Pick<Commands, Extract<keyof Commands, `${Group}.${string}`>>
+>

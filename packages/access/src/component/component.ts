@@ -1,0 +1,16 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import { ACCOUNTS_KEY } from '../constants.ts'
+import { addAccess } from './cli.ts'
+import { ACCESS_COMMANDS } from './commands.ts'
+import { ACCESS_SHAPE } from './settings.ts'
+
+/** The component that keeps people, keys and namespaces, and serves commands over HTTPS. */
+export const accessComponent: Component = defineComponent({
+  name: 'access',
+  needs: ['state'],
+  records: ACCOUNTS_KEY,
+  settings: { shape: ACCESS_SHAPE, sharing: 'network' },
+  commands: ACCESS_COMMANDS,
+  cli: addAccess,
+  load: async () => (await import('./running.ts')).createAccess,
+})

@@ -1,0 +1,108 @@
+import { type ActorOptions, ConflictError, ForbiddenError, UsageError } from '@mycelium/component'
+import { type Accounts, callerNameOf, grantsOf, type Key, validKeys } from '../../core/accounts.ts'
+import { formatGrants, hasRole, NETWORK, parseGrants } from '../../core/grants.ts'
+import { keyOf } from '../authentication.ts'
+import { readAccounts } from '../caller.ts'
+import type { HandlersOf } from '../commands.ts'
+import type { Context } from '../context.ts'
+import { hashOf, newSecret } from '../tokens.ts'
+import { checkScopes, issue, type IssueDeps } from './issue.ts'
+
+/** Returns the handlers of the `key` commands. */
+export function keyHandlers(deps: IssueDeps): HandlersOf<'key'> {
+  const { store } = deps
+  return {
+    'key.create': async ({ name: given, grants, ttlSeconds }, options) => {
+      const makerIn = (now: Accounts): string | undefined =>
+        options.actor && checkMaker(now, ownKey(deps, now, options), grants)
+      const person = makerIn(await store.read(options))
+      await checkScopes(deps, grants, options)
+      const name = person === undefined ? given : `${person}/${given}`
+      const add = (now: Accounts, key: Pick<Key, 'hash'>): Partial<Accounts> => {
+        if (now.keys.some((one) => one.name === name))
+          throw new ConflictError(`there is a key ${name} already`)
+        return { keys: [...now.keys, { ...key, name, kind: 'api', person: makerIn(now), grants }] }
+      }
+      return await issue(deps, { name, ttlSeconds, add }, options)
+    },
+    'key.remove': async ({ name }, options) => {
+      await store.change((now) => {
+        if (!managedKeys(deps, now, options).some((key) => key.name === name))
+          throw new UsageError(`there is no key ${name}: see mycelium key list`)
+        return { keys: now.keys.filter((key) => key.name !== name) }
+      }, options)
+      return {}
+    },
+    'key.list': async (_, options) => {
+      const now = await store.read(options)
+      const keys = managedKeys(deps, now, options).map((key) => {
+        const { name, kind, expiresAtMs } = key
+        return { name, kind, expiresAtMs, grants: formatGrants(grantsOf(now, key)) }
+      })
+      return { keys }
+    },
+  }
+}
+
+/** Returns the handlers of the commands that concern the caller's own key. */
+export function loginHandlers(context: Context): HandlersOf<'access'> {
+  const { store } = context
+  const describe = (now: Accounts, key: Key) => ({
+    name: callerNameOf(key),
+    grants: formatGrants(grantsOf(now, key)),
+  })
+  const replace = (by: readonly Key[], options: ActorOptions): Promise<void> =>
+    store.change((now) => {
+      const own = ownKey(context, now, options)
+      return { keys: [...now.keys.filter((key) => key !== own), ...by] }
+    }, options)
+  return {
+    'access.login': async (_, options) => {
+      const now = await store.read(options)
+      const own = ownKey(context, now, options)
+      if (own.kind !== 'invitation') return describe(now, own)
+      const secret = newSecret()
+      const [hash, { person }] = [hashOf(secret), own]
+      const login: Key = {
+        name: `${person}/login.${hash.slice(0, 8)}`,
+        kind: 'login',
+        hash,
+        person,
+      }
+      await replace([login], options)
+      return { ...describe(now, login), secret }
+    },
+    'access.logout': async (_, options) => {
+      // An API key stays valid, because other machines may use it too.
+      if (ownKey(context, await store.read(options), options).kind !== 'api')
+        await replace([], options)
+      return {}
+    },
+    'access.whoami': async (_, options) => {
+      const now = (await readAccounts(context)) ?? store.cached
+      return describe(now, ownKey(context, now, options))
+    },
+  }
+}
+
+function ownKey(context: Context, now: Accounts, { actor }: ActorOptions): Key {
+  if (actor) return keyOf(context, now, actor.keyHash)
+  throw new UsageError('the local socket has no login, and may do everything: give --context')
+}
+
+/** Returns the person who makes a key. An API key makes none, since that one could outlive it. */
+function checkMaker(now: Accounts, maker: Key, grants: readonly string[]): string | undefined {
+  if (maker.kind !== 'login') throw new ForbiddenError('only people may create keys')
+  const held = grantsOf(now, maker)
+  const lacking = [...parseGrants(grants)].find(([scope, role]) => !hasRole(held, scope, role))
+  if (lacking === undefined) return maker.person
+  throw new ForbiddenError(`${maker.person} lacks ${lacking.join('=')}, and so cannot grant it`)
+}
+
+/** Returns the keys that a caller may see and revoke: all, those of its person, or itself. */
+function managedKeys(context: Context, now: Accounts, options: ActorOptions): Key[] {
+  const keys = validKeys(now, context.clock.unixMs())
+  const own = options.actor && ownKey(context, now, options)
+  if (own === undefined || hasRole(grantsOf(now, own), NETWORK, 'admin')) return keys
+  return own.kind === 'login' ? keys.filter(({ person }) => person === own.person) : [own]
+}

@@ -1,0 +1,3 @@
+/** People, keys and namespaces as a component of a node. */
+export { ACCESS_COMMANDS } from './commands.ts'
+export { accessComponent } from './component.ts'

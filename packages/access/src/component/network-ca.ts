@@ -1,0 +1,80 @@
+/** The network's CA for HTTPS. Only full nodes can decrypt its key. */
+import { createPrivateKey, generateKeyPairSync } from 'node:crypto'
+import { API_HOST_NAME } from '@mycelium/component'
+import { buildCertificate } from '@mycelium/identity/x509'
+import type { AbortOptions } from '@mycelium/interface'
+import { fullNodeHolders, openSharedKey, shareKey } from '@mycelium/spores/component'
+import { CA_KEY } from '../constants.ts'
+import type { Context } from './context.ts'
+import type { CaRecord } from './store.ts'
+
+const ISSUER = 'mycelium network authority'
+const PURPOSE = 'authority of the network for HTTPS'
+const KEY_FORM = { type: 'pkcs8', format: 'der' } as const
+/** The CA can vouch for no site on the Internet, even on a machine that trusts it. */
+const PERMITTED = [
+  'local',
+  'internal',
+  '10.0.0.0/8',
+  '127.0.0.0/8',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+]
+
+/** The keys use P-256, because many TLS clients reject Ed25519. */
+const newKeyPair = () => generateKeyPairSync('ec', { namedCurve: 'P-256' })
+
+/**
+ * Returns the CA, after sealing its key for the current full nodes if this node can. It creates a
+ * CA if there is none, or if all holders of its key have been revoked.
+ */
+export async function ensureCa(context: Context, options: AbortOptions): Promise<CaRecord> {
+  const decide = (now: CaRecord | undefined) => {
+    const holders = fullNodeHolders(context.membership, now?.copies ?? {})
+    if (!now || !holders.some((node) => node in now.copies)) return { value: createCa(holders) }
+    if (!needsSealing(context, now)) return { value: now, isUnchanged: true }
+    const copies = shareKey(openKey(context, now), { ...now, purpose: PURPOSE }, holders)
+    return { value: { ...now, copies } }
+  }
+  return (await context.store.ca.update(CA_KEY, decide, options)).value
+}
+
+/** Returns true if this node has the key, and the full nodes are no longer its holders. */
+export function needsSealing({ membership }: Context, { copies }: CaRecord): boolean {
+  return (
+    membership.node in copies &&
+    fullNodeHolders(membership, copies).join() !== Object.keys(copies).join()
+  )
+}
+
+/**
+ * Issues a key and a certificate for this node's listener, as PEM. They stay in memory.
+ * @throws {NotReadyError} if the CA's key has not been sealed for this node yet
+ */
+export function certifyServer(context: Context, ca: CaRecord): { key: string; cert: string } {
+  const issuerKey = createPrivateKey({ key: Buffer.from(openKey(context, ca)), ...KEY_FORM })
+  const { publicKey, privateKey } = newKeyPair()
+  const names = { subject: API_HOST_NAME, hosts: [API_HOST_NAME], issuer: ISSUER }
+  return {
+    cert: buildCertificate({ ...names, publicKey, issuerKey, usage: 'server' }),
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+  }
+}
+
+function createCa(holders: readonly string[]): CaRecord {
+  const { publicKey, privateKey: issuerKey } = newKeyPair()
+  const names = { subject: ISSUER, issuer: ISSUER, permitted: PERMITTED }
+  return {
+    version: 1,
+    certificate: buildCertificate({ ...names, publicKey, issuerKey, usage: 'authority' }),
+    copies: shareKey(issuerKey.export(KEY_FORM), { purpose: PURPOSE, copies: {} }, holders),
+  }
+}
+
+function openKey({ membership, seed }: Context, { copies }: CaRecord): Uint8Array {
+  return openSharedKey(
+    { purpose: PURPOSE, copies },
+    { self: membership.node, seed },
+    "the network's CA",
+  )
+}

@@ -1,0 +1,146 @@
+/** Keeps the listener open on full nodes while the network has people or keys. */
+import {
+  ADDRESSES_HEADER,
+  ADDRESSES_MAX,
+  type Authenticate,
+  type Fault,
+  isReachable,
+  NotReadyError,
+  type Offer,
+  ReconcileLoop,
+  STALE_HEADER,
+} from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { messageOf } from '@mycelium/interface/errors'
+import { announcedAddresses, listenHostOf } from '../core/addresses.ts'
+import { KeyAuthenticator } from './authentication.ts'
+import { type Context, isFullNode } from './context.ts'
+import { listen, type Listener } from './listener.ts'
+import { certifyServer, ensureCa, needsSealing } from './network-ca.ts'
+import { type CaRecord, isEmpty } from './store.ts'
+
+const SERVICE = 'mycelium-access'
+const POLL_INTERVAL_MS = 1_000
+/** How long a new token waits for the addresses of all reachable full nodes. */
+const ADDRESSES_MS_MAX = 5_000
+const LOOPBACK = ['/ip4/127.0.0.1']
+
+export class Reconciler implements AsyncDisposable {
+  readonly #context: Context
+  readonly #port: number
+  readonly #stopped = new AbortController()
+  readonly #ends = new AsyncDisposableStack()
+  readonly #loop: ReconcileLoop
+  readonly #keys: KeyAuthenticator
+  #open: { readonly listener: Listener; readonly ca: string } | undefined
+  /** The reason for which this node should listen but does not, if any. */
+  faults: readonly Fault[] = []
+
+  constructor(context: Context, port: number) {
+    this.#context = context
+    this.#port = port
+    this.#keys = new KeyAuthenticator(context)
+    const { signal } = this.#stopped
+    this.#loop = new ReconcileLoop(context, {
+      name: 'access',
+      intervalMs: POLL_INTERVAL_MS,
+      failureLevel: 'debug',
+      signal,
+    })
+  }
+
+  start(): void {
+    for (const mirror of this.#context.store.follow(() => this.#loop.wake())) this.#ends.use(mirror)
+    const running = this.#loop.run(() => this.#reconcile())
+    this.#ends.defer(() => running)
+  }
+
+  get offers(): readonly Offer[] {
+    return this.#open ? [{ service: SERVICE, details: { addresses: this.#ownAddresses() } }] : []
+  }
+
+  /** Returns the addresses for a token. Rejects with `ERR_NODE_NOT_READY` if no node listens. */
+  async untilListening(options: AbortOptions): Promise<string[]> {
+    const { membership, directory } = this.#context
+    const allListen = (): boolean =>
+      (membership.status().network?.authorities ?? []).every((node) =>
+        node === membership.node
+          ? this.#open !== undefined || this.faults.length > 0
+          : !isReachable(this.#context, node) ||
+            directory.offersOf(SERVICE).some((offer) => offer.node === node),
+      )
+    await this.#loop.until(allListen, { ...options, withinMs: ADDRESSES_MS_MAX })
+    const addresses = [...this.#ownAddresses(), ...this.#otherAddresses()].slice(0, ADDRESSES_MAX)
+    if (addresses.length > 0) return addresses
+    const [{ message, fix } = { message: 'no full node listens yet', fix: 'try again' }] =
+      this.faults
+    throw new NotReadyError(message, { fix })
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort(new NotReadyError('the node is stopping'))
+    await this.#ends.disposeAsync()
+    await this.#close()
+  }
+
+  async #reconcile(): Promise<void> {
+    const context = this.#context
+    const [ca] =
+      isFullNode(context) && !isEmpty(context.store.cached) ? context.store.ca.values : []
+    if (this.#open?.ca !== ca?.certificate) await this.#close()
+    const isDue = ca !== undefined && !this.#open && context.membership.node in ca.copies
+    this.faults = isDue ? await this.#listen(ca) : []
+    if (ca && needsSealing(context, ca)) await ensureCa(context, { signal: this.#stopped.signal })
+  }
+
+  async #listen(ca: CaRecord): Promise<Fault[]> {
+    const context = this.#context
+    try {
+      const listener = await listen({
+        ...certifyServer(context, ca),
+        host: listenHostOf(context.isDev ? LOOPBACK : context.listen),
+        port: this.#port,
+        route: (server) => context.serveCommands?.(server, this.#authenticate),
+      })
+      this.#open = { listener, ca: ca.certificate }
+      return []
+    } catch (error) {
+      const message = `remote commands are not served: ${messageOf(error)}`
+      return [{ name: 'access-port', message, fix: 'free that port, or set accessPort' }]
+    }
+  }
+
+  async #close(): Promise<void> {
+    const { listener } = this.#open ?? {}
+    this.#open = undefined
+    await listener?.[Symbol.asyncDispose]()
+  }
+
+  readonly #authenticate: Authenticate = async (request) => {
+    const caller = await this.#keys.authenticate(request)
+    const addresses = [...this.#otherAddresses(), ...this.#ownAddresses()].slice(0, ADDRESSES_MAX)
+    const headers = {
+      [ADDRESSES_HEADER]: addresses.join(),
+      ...(caller.isStale && { [STALE_HEADER]: 'yes' }),
+    }
+    return { caller, headers }
+  }
+
+  #ownAddresses(): string[] {
+    const { isDev, fabric } = this.#context
+    return this.#open
+      ? announcedAddresses(isDev ? LOOPBACK : fabric.addresses, this.#open.listener.port)
+      : []
+  }
+
+  /** Any member can make an offer, so only those of full nodes count. */
+  #otherAddresses(): string[] {
+    const { membership, directory } = this.#context
+    const { authorities = [] } = membership.status().network ?? {}
+    return directory
+      .offersOf(SERVICE)
+      .filter(({ node }) => node !== membership.node && authorities.includes(node))
+      .flatMap(({ details }) => details?.['addresses'] ?? [])
+  }
+}

@@ -1,0 +1,140 @@
+/** Reads and writes the records of people, keys and the CA, and looks up namespaces. */
+import { ConflictError } from '@mycelium/component'
+import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
+import { PROJECTS_PREFIX } from '@mycelium/compose/component'
+import type { AbortOptions, Clock } from '@mycelium/interface'
+import {
+  jsonCodec,
+  NamedStore,
+  SignedRecordStore,
+  type SignedRecordStoreDeps,
+} from '@mycelium/spores/component'
+import { type NamespaceRecord, namespaceStore, VMS_PREFIX } from '@mycelium/vms'
+import * as z from 'zod'
+import {
+  ACCOUNTS_BYTES_MAX,
+  ACCOUNTS_KEY,
+  CA_KEY,
+  KEYS_MAX,
+  KEYS_OF_PERSON_MAX,
+  PEOPLE_MAX,
+} from '../constants.ts'
+import { type Accounts, validKeys } from '../core/accounts.ts'
+
+const grants = z.array(z.string())
+/** The schemas are loose, so that an update preserves the fields of later versions. */
+const accountsSchema = z.looseObject({
+  version: z.literal(1),
+  people: z.array(z.looseObject({ name: z.string(), grants })),
+  keys: z.array(
+    z.looseObject({
+      name: z.string(),
+      kind: z.enum(['invitation', 'login', 'api']),
+      hash: z.string(),
+      person: z.string().optional(),
+      grants: grants.optional(),
+      expiresAtMs: z.int().optional(),
+    }),
+  ),
+})
+const NO_ACCOUNTS = { version: 1, people: [], keys: [] }
+
+const caSchema = z.looseObject({
+  version: z.literal(1),
+  /** The certificate, as PEM. */
+  certificate: z.string(),
+  /** The private key, sealed for each full node. */
+  copies: z.record(z.string(), z.string()),
+})
+export type CaRecord = z.output<typeof caSchema>
+
+/** What this component reads of the records of projects and VMs, whatever their version. */
+const owned = z.object({ name: z.string(), namespace: z.string().default(DEFAULT_NAMESPACE) })
+const sized = z.object({ bytes: z.int() }).optional()
+const counted = owned.extend({
+  memoryMebibytes: z.int(),
+  backups: z.int(),
+  disk: sized,
+  volume: sized,
+  reservedDiskBytes: z.int().optional(),
+  isUncounted: z.boolean().optional(),
+})
+
+export class AccessStore {
+  readonly ca: SignedRecordStore<CaRecord>
+  readonly namespaces: SignedRecordStore<NamespaceRecord>
+  readonly vms: NamedStore<z.output<typeof counted>>
+  readonly #projects: NamedStore<z.output<typeof owned>>
+  readonly #accounts: SignedRecordStore<Accounts>
+  readonly #clock: Clock
+
+  constructor(deps: SignedRecordStoreDeps) {
+    this.ca = new SignedRecordStore(deps, { codec: jsonCodec(caSchema) })
+    this.namespaces = namespaceStore(deps)
+    this.vms = new NamedStore(deps, VMS_PREFIX, counted)
+    this.#projects = new NamedStore(deps, PROJECTS_PREFIX, owned)
+    this.#accounts = new SignedRecordStore(deps, { codec: jsonCodec<Accounts>(accountsSchema) })
+    this.#clock = deps.clock
+  }
+
+  /** Keeps the last known records up to date, until the results are disposed of. */
+  follow(changed: () => void): AsyncDisposable[] {
+    return [
+      this.#accounts.follow({ key: ACCOUNTS_KEY }, changed),
+      this.ca.follow({ key: CA_KEY }, changed),
+    ]
+  }
+
+  /** The last known people and keys. */
+  get cached(): Accounts {
+    return this.#accounts.values[0] ?? NO_ACCOUNTS
+  }
+
+  /** Reads the people and keys as the leader has them. */
+  async read(options: AbortOptions): Promise<Accounts> {
+    return (await this.#accounts.read(ACCOUNTS_KEY, options))?.value ?? NO_ACCOUNTS
+  }
+
+  /** Changes people and keys atomically, and drops expired keys. `change` may throw to refuse. */
+  async change(change: (now: Accounts) => Partial<Accounts>, options: AbortOptions): Promise<void> {
+    const decide = (stored: Accounts = NO_ACCOUNTS) => {
+      const now = { ...stored, keys: validKeys(stored, this.#clock.unixMs()) }
+      const after = { ...now, ...change(now) }
+      checkLimits(after)
+      return { value: isEmpty(after) ? undefined : after }
+    }
+    await this.#accounts.update(ACCOUNTS_KEY, decide, options)
+  }
+
+  /**
+   * Returns the namespaces that have a project or VM of this name. There are two only if a VM has
+   * taken the name of a project without a guest.
+   */
+  async namespacesOf(name: string, options: AbortOptions): Promise<string[]> {
+    const found = await Promise.all([
+      this.#projects.find(name, options),
+      this.vms.find(name, options),
+    ])
+    return [...new Set(found.flatMap((one) => one?.namespace ?? []))]
+  }
+
+  /** Lists all projects and VMs. */
+  async listOwned(options: AbortOptions): Promise<z.output<typeof owned>[]> {
+    return (await Promise.all([this.#projects.list(options), this.vms.list(options)])).flat()
+  }
+}
+
+export const isEmpty = ({ people, keys }: Accounts): boolean => people.length + keys.length === 0
+
+function checkLimits({ people, keys }: Accounts): void {
+  if (people.length > PEOPLE_MAX)
+    throw new ConflictError(`a network has at most ${PEOPLE_MAX} people`)
+  if (keys.length > KEYS_MAX)
+    throw new ConflictError(`a network has at most ${KEYS_MAX} keys and logins`)
+  if (JSON.stringify({ people, keys }).length > ACCOUNTS_BYTES_MAX)
+    throw new ConflictError(`people and keys have at most ${ACCOUNTS_BYTES_MAX} bytes: remove some`)
+  for (const [person, own] of Map.groupBy(keys, (key) => key.person)) {
+    if (person !== undefined && own.length > KEYS_OF_PERSON_MAX)
+      throw new ConflictError(`${person} may have at most ${KEYS_OF_PERSON_MAX} keys and logins`)
+  }
+}

@@ -1,0 +1,20 @@
+/** The key of the record of all people and keys. It exists only while there is one of them. */
+export const ACCOUNTS_KEY = 'config/access/accounts'
+/** The key of the record of the network's CA. */
+export const CA_KEY = 'config/access/ca'
+
+/** The size limit of all people and keys as JSON, since a signed record has at most 64 KiB. */
+export const ACCOUNTS_BYTES_MAX = 64_000
+/** The numbers of people and keys that fit into that size with a few grants each. */
+export const PEOPLE_MAX = 64
+export const KEYS_MAX = 256
+/** The most grants of one person or key. */
+export const GRANTS_MAX = 16
+/** The most keys and logins of one person, so that nobody can use up those of the network. */
+export const KEYS_OF_PERSON_MAX = 16
+
+/** How long an invitation is valid. */
+export const INVITATION_SECONDS = 86_400
+/** The default and the longest lifetime of an API key: 90 days and ten years. */
+export const KEY_SECONDS_DEFAULT = 7_776_000
+export const KEY_SECONDS_MAX = 315_360_000

@@ -1,0 +1,51 @@
+/** The people and keys of a network, and what a key may do. */
+import type { UnixMs } from '@mycelium/interface'
+import { commonGrants, type Grants, parseGrants } from './grants.ts'
+
+export interface Person {
+  readonly name: string
+  readonly grants: readonly string[]
+}
+
+export interface Key {
+  /** The name of a person's key begins with that of the person, as in `ann/ci`. */
+  readonly name: string
+  /** An invitation can only be exchanged for a login, which has all the grants of its person. */
+  readonly kind: 'invitation' | 'login' | 'api'
+  /** The SHA-256 of its secret, in hexadecimal. */
+  readonly hash: string
+  /** It is absent for an API key that was made on the local socket. */
+  readonly person?: string | undefined
+  /** The most that an API key may do. */
+  readonly grants?: readonly string[] | undefined
+  readonly expiresAtMs?: number | undefined
+}
+
+export interface Accounts {
+  readonly people: readonly Person[]
+  readonly keys: readonly Key[]
+}
+
+export function validKeys({ keys }: Accounts, now: UnixMs): Key[] {
+  return keys.filter(({ expiresAtMs = Infinity }) => now < expiresAtMs)
+}
+
+/** Returns what a key may do, which is never more than its person may do now. */
+export function grantsOf({ people }: Accounts, { kind, person, grants = [] }: Key): Grants {
+  const ofPerson = parseGrants(people.find(({ name }) => name === person)?.grants ?? [])
+  switch (kind) {
+    case 'invitation':
+      return new Map()
+    case 'login':
+      return ofPerson
+    case 'api':
+      return person === undefined
+        ? parseGrants(grants)
+        : commonGrants(parseGrants(grants), ofPerson)
+  }
+}
+
+/** Returns how messages and the audit log name the holder of a key. */
+export function callerNameOf({ kind, name, person = name }: Key): string {
+  return kind === 'api' ? `key ${name}` : person
+}

@@ -1,0 +1,7 @@
+/**
+ * The decision whether a caller may run a command. It does no I/O.
+ *
+ * @packageDocumentation
+ */
+export { type AccessRequest, decide, type Decision } from './core/decide.ts'
+export type { Grants } from './core/grants.ts'

@@ -1,0 +1,100 @@
+/** Connects to one of the full nodes of a context. */
+import { channel } from 'node:diagnostics_channel'
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import type { IncomingMessage } from 'node:http'
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { connect, type TLSSocket } from 'node:tls'
+import { codeOf, NotReadyError } from '../errors.ts'
+import { writeStateFile } from '../state-file.ts'
+import { type Login, loginSchema, readContext } from './context-file.ts'
+import {
+  ADDRESSES_HEADER,
+  API_HOST_NAME,
+  REMOTE_PREFIX,
+  STALE_CHANNEL,
+  STALE_HEADER,
+} from './remote-target.ts'
+
+/** The head start of each address over the next (RFC 8305, section 5). */
+const ATTEMPT_DELAY_MS = 250
+/** The time limit of one connection attempt, with its handshake. */
+const CONNECT_MS_MAX = 10_000
+
+export interface RemoteConnection {
+  readonly socket: TLSSocket
+  /** The request headers, which hold the key. */
+  readonly headers: Readonly<Record<string, string>>
+  /** Remembers which addresses the next command should try first. It never rejects. */
+  learn(response: IncomingMessage): Promise<void>
+}
+
+/**
+ * Connects to the first node that proves to be of the network. Nothing has been sent by then, so a
+ * command never runs twice. Rejects with `ERR_NODE_NOT_READY` if there is no such node.
+ */
+export async function connectRemote(
+  target: string,
+  signal: AbortSignal | undefined,
+): Promise<RemoteConnection> {
+  const folder = target.slice(REMOTE_PREFIX.length)
+  const login = await readContext(folder)
+  // The learned addresses have a file of their own, so that no command rewrites the key.
+  const cache = join(folder, 'addresses')
+  const cached = await readFile(cache, 'utf8').catch(() => '')
+  const addresses = [...new Set([...addressesIn(cached), ...login.addresses])]
+  const { socket, address } = await connectFirst({ ...login, addresses }, signal)
+  return {
+    socket,
+    headers: { authorization: `Bearer ${login.secret}` },
+    learn: async ({ headers }) => {
+      if (headers[ADDRESSES_HEADER] === undefined) return
+      const told = addressesIn(String(headers[ADDRESSES_HEADER]))
+      const isStale = STALE_HEADER in headers
+      if (isStale) channel(STALE_CHANNEL).publish({})
+      // A node lists its own addresses last, so the next command avoids one that is cut off.
+      const next = [...new Set(isStale ? told : [address, ...told])].join()
+      if (next !== cached) await writeStateFile(cache, next).catch(() => {})
+    },
+  }
+}
+
+function addressesIn(text: string): string[] {
+  const { element } = loginSchema.unwrap().shape.addresses
+  return text.split(',').filter((one) => element.safeParse(one).success)
+}
+
+async function connectFirst(
+  { network, ca, addresses }: Login,
+  given: AbortSignal | undefined,
+): Promise<{ readonly socket: TLSSocket; readonly address: string }> {
+  const settled = new AbortController()
+  const attempts = addresses.map(async (address, index) => {
+    const signal = AbortSignal.any([settled.signal, ...(given ? [given] : [])])
+    await setTimeout(index * ATTEMPT_DELAY_MS, undefined, { signal })
+    const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? []
+    // The explicit option overrides NODE_TLS_REJECT_UNAUTHORIZED.
+    const trust = { ca, servername: API_HOST_NAME, rejectUnauthorized: true }
+    const socket = connect({ host, port: Number(port), ...trust })
+    socket.setTimeout(CONNECT_MS_MAX)
+    const late = (): void =>
+      void socket.destroy(Object.assign(new Error('no answer'), { code: 'ETIMEDOUT' }))
+    try {
+      await once(socket.once('timeout', late), 'secureConnect', { signal })
+      signal.throwIfAborted()
+      settled.abort()
+      return { socket: socket.off('timeout', late).setTimeout(0).setNoDelay(), address }
+    } catch (error) {
+      socket.on('error', () => {}).destroy()
+      throw error
+    }
+  })
+  return await Promise.any(attempts).catch(({ errors }: AggregateError) => {
+    given?.throwIfAborted()
+    const causes = addresses.map((address, index) => `${address}: ${codeOf(errors[index])}`)
+    throw new NotReadyError(`no node of ${network} answers (${causes.join(', ')})`, {
+      fix: 'check that a full node runs, and that this machine reaches its port',
+    })
+  })
+}

@@ -1,0 +1,48 @@
+/** The contract between the node, which executes commands, and a component that has users. */
+import type { IncomingMessage, Server } from 'node:http'
+import type { AbortOptions } from '@mycelium/interface'
+import type { AccessRule } from './core/access-rule.ts'
+
+/** The caller on whose behalf a command runs, once it has been admitted. */
+export interface Actor {
+  /** The name for the audit log. */
+  readonly name: string
+  /** Identifies the caller's key to the component that has authenticated it. */
+  readonly keyHash: string
+  /** The project or VM for which it was admitted. */
+  readonly target?: string | undefined
+  /** The namespace for which it was admitted. A handler must not act in another. */
+  readonly namespace?: string | undefined
+}
+
+export interface ActorOptions extends AbortOptions {
+  /** It is absent on the local socket. `context.call` logs it, and runs with the node's rights. */
+  readonly actor?: Actor | undefined
+}
+
+/** The permission to run one command. It is disposed of when the command ends. */
+export interface Admission extends Disposable {
+  readonly actor: Actor
+  /** Aborts when the caller loses the permission. */
+  readonly revoked: AbortSignal
+  /** Returns the result without the list entries that the caller may not see. */
+  filter(result: unknown): Promise<unknown>
+}
+
+/** An authenticated caller from the network. Both checks fail with `ERR_NODE_FORBIDDEN`. */
+export interface RemoteCaller {
+  readonly name: string
+  readonly address: string
+  /** Throws if the rule refuses this caller whatever the input is. */
+  screen(rule: AccessRule): void
+  admit(rule: AccessRule, input: Readonly<Record<string, unknown>>): Promise<Admission>
+}
+
+/** Returns the caller of a request and the headers of its response, or rejects. */
+export type Authenticate = (request: IncomingMessage) => Promise<{
+  readonly caller: RemoteCaller
+  readonly headers: Readonly<Record<string, string>>
+}>
+
+/** Adds the command routes of the admin socket to a server, whose owner closes its connections. */
+export type ServeCommands = (server: Server, authenticate: Authenticate) => void

@@ -1,0 +1,56 @@
+/**
+ * The least grant with which each built-in command runs from the network, if its target is in the
+ * namespace `shop`. `both` needs `admin` there and on the network, and `local` never runs.
+ *
+ * Before you move a command out of `local`, check that no input, result or error reaches further
+ * than its rule: paths and ports of the machine, a second object, or another namespace's data.
+ */
+const REVIEWED = {
+  anyone: `
+    access.login access.logout access.whoami key.create key.list key.remove namespace.list
+    house.list vm.list`,
+  'shop=read': `
+    project.list snapshot.list vm.reach`,
+  'shop=operate': `
+    project.logs project.restart project.start project.stop project.update project.volumes
+    snapshot.take vm.console vm.show vm.start vm.stop`,
+  'shop=admin': `
+    project.copy project.deploy project.exec project.failover project.files project.passwords
+    project.plan project.remove project.remove-files project.remove-volume snapshot.remove
+    snapshot.rollback vm.delete vm.protect vm.rules`,
+  'network=read': `
+    alerts.list events.list overview.show
+    component.list image.list links.list machines.show members.list nodes placement.capacity
+    placement.plan settings.rollout status upgrades.status volume.list volume.show`,
+  'network=operate': `
+    placement.move vm.failover vm.migrate`,
+  'network=admin': `
+    audit.show audit.verify house.range image.remove image.upload machines.cancel-reboots
+    machines.drain machines.reboot machines.resume namespace.create namespace.remove namespace.set
+    node.auto node.demote node.promote node.set person.add person.invite person.list person.remove
+    person.set revoke share.add share.list share.remove token.create token.list token.revoke`,
+  both: `
+    vm.create vm.plan`,
+  local: `
+    alerts.add alerts.remove alerts.test
+    approve backup.check backup.list backup.off backup.passphrase backup.pause backup.read
+    backup.remove backup.restore backup.run backup.show backup.test backup.to bench.net
+    code.create component.add component.remove config.show decisions.list decisions.refound
+    endpoint.close endpoint.list endpoint.open etcd.admit etcd.revoke etcd.status evidence.export
+    evidence.list house.publish house.unpublish identity.backup identity.restore identity.rotate
+    identity.show image.import init join kubernetes.admit kubernetes.disable kubernetes.enable
+    kubernetes.kubeconfig kubernetes.status kv.backup kv.compare kv.get kv.restore kv.txn kv.watch
+    lease.list leave log.level log.show members.change node.type place.add place.list place.remove
+    propose reject rejoin service.deregister service.find service.list service.register
+    settings.history settings.rollback settings.set settings.unset snapshot.clone task.run trust
+    upgrades.apply upgrades.finish upgrades.pause upgrades.resume upgrades.skip upgrades.undo
+    vm.change vm.verify volume.accept-loss volume.attach volume.change volume.create volume.delete
+    volume.detach volume.resize volume.scrub`,
+}
+
+export type Level = keyof typeof REVIEWED
+export const LEVELS = Object.keys(REVIEWED) as Level[]
+
+/** Returns the sorted names of the commands of these levels. */
+export const commandsOf = (levels: readonly Level[]): string[] =>
+  levels.flatMap((level) => REVIEWED[level].trim().split(/\s+/)).sort()

@@ -1,0 +1,98 @@
+/**
+ * Carries the files of an import from a remote caller to the node. When the node is ready, the
+ * caller sends `{ path }` and then the bytes of each file, and at last `{}`.
+ */
+import { createReadStream } from 'node:fs'
+import { readdir, stat, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { type Conversation, isRemote, type Paths, UsageError } from '@mycelium/component'
+import { converse } from '@mycelium/component/conversation'
+import { makeFolders } from '@mycelium/disk'
+import * as z from 'zod'
+import { PIPED_BYTES_MAX } from '../cli/incoming.ts'
+import { type CommandOptions, type CommandResult, execute } from '../commands.ts'
+import { incomingFolder } from '../folders.ts'
+
+/** The most files of one upload. An image has a few for each layer. */
+const FILES_MAX = 4_096
+
+/** No segment of a path begins with a dot, so it cannot leave its directory. */
+const header = z.object({
+  path: z
+    .string()
+    .max(1_024)
+    .regex(/^\w[\w.-]*(?:\/\w[\w.-]*)*$/)
+    .optional(),
+})
+
+/** Imports files of this machine's incoming directory, and sends them if the node is remote. */
+export async function importIncoming(
+  input: CommandOptions<'image.import'>,
+  { paths, signal }: { readonly paths: Paths; readonly signal: AbortSignal },
+): Promise<CommandResult<'image.import'>> {
+  if (!isRemote(paths.socket)) return await execute('image.import', input, { paths, signal })
+  const names = [input.file, input.initrdFile].filter((name) => name !== undefined)
+  const result = await converse(
+    paths.socket,
+    { name: 'image.upload', input },
+    {
+      signal,
+      onMessage: (_, caller) =>
+        caller.beside(sendFiles(caller, incomingFolder(paths.dataFolder), names)),
+    },
+  )
+  // SAFETY: the daemon's result follows the command's specification.
+  return result as CommandResult<'image.upload'>
+}
+
+async function sendFiles(
+  peer: Pick<Conversation, 'send'>,
+  folder: string,
+  names: readonly string[],
+): Promise<void> {
+  const paths = [...names]
+  for (const path of paths) {
+    const file = join(folder, path)
+    if ((await stat(file)).isDirectory()) {
+      const inner = (await readdir(file)).filter((name) => !name.startsWith('.'))
+      paths.push(...inner.map((name) => `${path}/${name}`))
+      continue
+    }
+    await peer.send({ path })
+    for await (const chunk of createReadStream(file) as AsyncIterable<Buffer>)
+      await peer.send(chunk)
+  }
+  await peer.send({})
+}
+
+/**
+ * Writes the files that a caller sends. Rejects with `ERR_NODE_USAGE` at a wrong path or a limit.
+ * @param roots - the local path for each name with which the caller's paths may begin
+ */
+export async function receiveFiles(
+  peer: Conversation,
+  roots: ReadonlyMap<string | undefined, string>,
+): Promise<void> {
+  await peer.send({})
+  let message = await peer.receive()
+  let bytes = 0
+  async function* content(): AsyncGenerator<Uint8Array> {
+    while ((message = await peer.receive()) instanceof Uint8Array) {
+      bytes += message.byteLength
+      if (bytes > PIPED_BYTES_MAX)
+        throw new UsageError(`an upload has at most ${PIPED_BYTES_MAX} bytes`)
+      yield message
+    }
+  }
+  for (let files = 1; ; files++) {
+    const { data } = header.safeParse(message)
+    if (data && data.path === undefined) return
+    const [first = '', ...rest] = data?.path?.split('/') ?? []
+    const root = roots.get(first)
+    if (root === undefined) throw new UsageError('a file of the upload has an invalid path')
+    if (files > FILES_MAX) throw new UsageError(`an upload has at most ${FILES_MAX} files`)
+    const path = join(root, ...rest)
+    await makeFolders(dirname(path))
+    await writeFile(path, content(), { flag: 'wx' })
+  }
+}

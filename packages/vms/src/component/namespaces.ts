@@ -1,0 +1,31 @@
+/** The records of namespaces, which hold the quotas of VMs and their access to the LAN. */
+import { UsageError } from '@mycelium/component'
+import {
+  jsonCodec,
+  SignedRecordStore,
+  type SignedRecordStoreDeps,
+} from '@mycelium/spores/component'
+import * as z from 'zod'
+
+const schema = z.lazy(() => {
+  const limit = z.int().min(0).optional()
+  return z.looseObject({
+    version: z.literal(1),
+    name: z.string(),
+    quota: z.looseObject({ memoryMebibytes: limit, diskMebibytes: limit, projects: limit }),
+    /** True if its guests may open connections to private addresses. */
+    reachesLan: z.boolean(),
+  })
+})
+
+export type NamespaceRecord = z.output<typeof schema>
+
+/** Returns the store of the records below `NAMESPACES_PREFIX`. */
+export function namespaceStore(deps: SignedRecordStoreDeps): SignedRecordStore<NamespaceRecord> {
+  return new SignedRecordStore(deps, { codec: jsonCodec(schema) })
+}
+
+/** @throws {UsageError} always */
+export function refuseUnknownNamespace(name: string): never {
+  throw new UsageError(`there is no namespace ${name}. To do: mycelium namespace create ${name}`)
+}
