@@ -13,7 +13,7 @@ const layers = [
   ['vms'],
   ['compose', 'kubernetes'],
   ['access', 'backup', 'management'],
-  ['drills', 'events'],
+  ['drills', 'events', 'traces'],
   ['node'],
 ]
 const folders = (names) => `^packages/(?:${names.join('|')})/`

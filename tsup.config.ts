@@ -36,6 +36,7 @@ const libraries = [
   'management',
   'drills',
   'events',
+  'traces',
 ].filter((name) => existsSync(`packages/${name}/src/index.ts`))
 
 /** Returns the source files of a package's entry points. */

@@ -76,6 +76,7 @@ export {
   type RenewalHook,
   type RenewalInit,
 } from './renewal.ts'
+export type { CommandTracer, TracedCommand } from './command-tracer.ts'
 export { diskFault, type DiskFaultKind, isDiskFault } from './disk-faults.ts'
 export { examine, type Examined } from './complaint.ts'
 export {

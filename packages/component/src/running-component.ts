@@ -1,5 +1,6 @@
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandSpecs, Handlers } from './command-spec.ts'
+import type { CommandTracer } from './command-tracer.ts'
 import type { Supplier } from './component-loader.ts'
 import type { Metric } from './core/metric.ts'
 import type { NodeNames } from './core/node-names.ts'
@@ -95,6 +96,8 @@ export interface RunningComponent<Specs extends CommandSpecs = CommandSpecs>
   readonly promotions?: Promotions
   /** Set only by the component that drains machines. */
   readonly maintenance?: Maintenance
+  /** Set only by the component that sends traces. */
+  readonly tracer?: CommandTracer
 }
 
 /** Whether a light node takes new work, and why. */

@@ -1,5 +1,6 @@
 import {
   type Check,
+  type CommandTracer,
   type Component,
   type ComponentStatus,
   type Discovery,
@@ -97,6 +98,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
 
   get maintenance(): Maintenance | undefined {
     return this.#slots.find(({ running }) => running?.maintenance)?.running?.maintenance
+  }
+
+  get tracer(): CommandTracer | undefined {
+    return this.#slots.find(({ running }) => running?.tracer)?.running?.tracer
   }
 
   get judge(): Judge | undefined {

@@ -23,6 +23,7 @@ import {
 } from '@mycelium/spores/component'
 import { volumesComponent } from '@mycelium/storage/component'
 import { tasksComponent } from '@mycelium/tasks/component'
+import { tracesComponent } from '@mycelium/traces/component'
 import { vmComponents } from '@mycelium/vms'
 
 /**
@@ -53,4 +54,5 @@ export const COMPONENTS: readonly Component[] = [
   ...managementComponents,
   drillsComponent,
   ...eventsComponents,
+  tracesComponent,
 ]

@@ -37,7 +37,7 @@ import { DaemonView, type Running, type ViewedNode } from './daemon-view.ts'
 import { discover } from './discover.ts'
 import { DiskWatch } from './disk-watch.ts'
 import { EventFeed } from './event-feed.ts'
-import { execute, executeForUser, screen } from './execute.ts'
+import { execute, screen } from './execute.ts'
 import { FaultExchange } from './fault-exchange.ts'
 import type { Executor } from './handlers.ts'
 import { JoinCodes } from './join-codes.ts'
@@ -171,7 +171,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     return {
       composition: this.init.effective.composition,
       network: this.network,
-      execute: (command, options) => executeForUser(this.executor, command, options),
+      execute: (command, options) => execute(this.executor, command, options),
       screen: (name, caller) => void screen(this.executor, name, caller),
       checks: () => this.view.checks(),
       metrics: () => this.view.metrics(),
@@ -184,6 +184,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     return {
       parts,
       history,
+      tracer: components.tracer,
       logger: this.#deps.logger,
       status: () => this.view.status(),
       effective: () => this.configuration.effective,

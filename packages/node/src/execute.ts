@@ -7,17 +7,20 @@ import {
   type HandlerOptions,
   type NodeCommands,
   type RemoteCaller,
+  type TracedCommand,
   UsageError,
 } from '@mycelium/component'
 import { messageOf } from '@mycelium/interface/errors'
 import { unlessAborted } from '@mycelium/interface/system'
-import { BUILT_IN, NODE, type NodeCommand, type OwnedCommand } from './composition.ts'
+import { BUILT_IN, NODE, type NodeCommand } from './composition.ts'
 import { type Executor, NODE_HANDLERS } from './handlers.ts'
 import { namedResult } from './named-result.ts'
 
 export interface ExecuteOptions extends HandlerOptions, ActorOptions {
   /** A caller from the network. Without one, the command has the node's rights. */
   readonly caller?: RemoteCaller | undefined
+  /** Set if a user has sent the command. Otherwise it is a step of a component's work. */
+  readonly request?: TracedCommand['request']
 }
 
 const eventOf = (name: string): string => `command:${name.replaceAll('.', '-')}`
@@ -40,24 +43,8 @@ export async function execute(
   const { actor, revoked } = admission
   const signal = AbortSignal.any([revoked, ...(options.signal ? [options.signal] : [])])
   const stream = options.conversation && { conversation: until(revoked, options.conversation) }
-  const running = runAudited(executor, command, { actor, signal, ...stream })
+  const running = runAudited(executor, command, { ...options, actor, signal, ...stream })
   return await admission.filter(await unlessAborted(running, revoked))
-}
-
-/** Executes a command that has come by a socket, rather than as a step of a component's work. */
-export async function executeForUser(
-  executor: Executor,
-  command: NodeCommand,
-  options: ExecuteOptions,
-): Promise<unknown> {
-  const { owner } = lookUp(executor, command.name)
-  const result = await execute(executor, command, options)
-  executor.history?.tell(owner.words, command.name, command.input)
-  return result
-}
-
-function lookUp(executor: Executor, name: string): OwnedCommand {
-  return (executor.composition?.() ?? executor.parts.effective.composition).command(name)
 }
 
 /**
@@ -103,11 +90,11 @@ function until(revoked: AbortSignal, conversation: Conversation): Conversation {
 async function runAudited(
   executor: Executor,
   command: NodeCommand,
-  options: HandlerOptions & ActorOptions,
+  { request, ...options }: Omit<ExecuteOptions, 'caller'>,
 ): Promise<unknown> {
   const { name, input } = command
-  const { audit } = executor.parts
-  const { spec, owner } = lookUp(executor, name)
+  const { audit, effective } = executor.parts
+  const { spec, owner } = (executor.composition?.() ?? effective.composition).command(name)
   const event = eventOf(name)
   if (spec.isStreamed && options.conversation === undefined) {
     throw new UsageError(`${name} is streamed: it takes CONNECT, not POST`)
@@ -121,12 +108,15 @@ async function runAudited(
   const entry = { event, ...(fields.length > 0 && { detail }) }
   // A stream may outlast the daemon, so its start is audited too.
   if (spec.isAudited && spec.isStreamed) audit.append({ ...entry, reason: 'begun' })
-  try {
-    // SAFETY: the handler and the input belong to the same command name.
-    const result = await (owner === NODE
+  // SAFETY: the handler and the input belong to the same command name.
+  const run = async (): Promise<unknown> =>
+    await (owner === NODE
       ? NODE_HANDLERS[name as keyof NodeCommands](executor, input as never)
       : executor.call(owner, command, options))
+  try {
+    const result = await (executor.tracer?.trace({ name, fields: detail, request }, run) ?? run())
     if (spec.isAudited) audit.append(entry)
+    if (request) executor.history?.tell(owner.words, name, input)
     return executor.names ? namedResult(spec.output, result, executor.names()) : result
   } catch (error) {
     const message = messageOf(error)

@@ -1,5 +1,6 @@
 /** The commands of the node itself: membership, audit, log, configuration. */
 import {
+  type CommandTracer,
   type Component,
   ConflictError,
   type InputOf,
@@ -46,6 +47,7 @@ export interface Executor {
   names?(): NodeNames
   /** Only a daemon has a history. */
   readonly history?: EventFeed
+  readonly tracer?: CommandTracer | undefined
   /** Lets components refresh their status. */
   refresh?(): Promise<void>
   /** Checks whether the connected members still answer. */

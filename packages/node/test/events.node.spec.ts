@@ -1,7 +1,7 @@
 /** Tests the verdict, the history and alerts on three real daemons. */
 import { execFileSync } from 'node:child_process'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import { startMailReceiver, startWebReceiver } from './alert-receivers.ts'
+import { startMailReceiver, startWebReceiver } from './receivers.ts'
 import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 import { KillableMachine } from './killable-machine.ts'

@@ -5,7 +5,7 @@ import type { FullStatus } from '@mycelium/drills/testing'
 import type { Clock } from '@mycelium/interface'
 import { expect, it, vi } from 'vitest'
 import { createLogger } from '../src/logger.ts'
-import { startWebReceiver } from './alert-receivers.ts'
+import { startWebReceiver } from './receivers.ts'
 import { must, Place } from './commands-kit.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 50 }

@@ -20,10 +20,10 @@ export class KillableMachine extends Machine {
     this.node = (JSON.parse(status) as NodeStatus).node
   }
 
-  /** Kills the daemon. */
-  override async stop(): Promise<void> {
+  /** Kills the daemon, or with `SIGTERM` lets it stop. */
+  override async stop(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     const daemon = this.#daemon
     this.#daemon = undefined
-    if (daemon?.kill('SIGKILL')) await once(daemon, 'exit')
+    if (daemon?.kill(signal)) await once(daemon, 'exit')
   }
 }

@@ -15,7 +15,7 @@ const RECORDER = new URL('programs/loaded.ts', import.meta.url).href
 
 const NEVER = [
   /^NativeModule (internal\/deps\/undici|http2$|https$)/,
-  /node_modules\/(yaml|ws|@peculiar)\//,
+  /node_modules\/(yaml|ws|@peculiar|@opentelemetry|nodemailer)\//,
   /\/(gateway|nbd|volume)\/src\//,
   /\/(tasks|endpoints)\/src\/(?!component\/|constants|errors)/,
   /\/images\/src\/(guest|import|store)\//,

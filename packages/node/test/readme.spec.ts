@@ -289,3 +289,11 @@ it('the docs say which commands need the daemon running, and which need it stopp
   // `recover` is no command of a node: it runs two of these.
   expect(named(offline).toSorted()).toEqual([...wanting('offline'), 'recover'])
 })
+
+it('the Grafana dashboard queries only metrics that the docs list', () => {
+  const file = new URL('../../../docs/reference/grafana-dashboard.json', import.meta.url)
+  const queried = readFileSync(file, 'utf8').match(/mycelium_\w+/g) ?? []
+  const listed = page('how-to/running-as-a-service') + page('how-to/volumes')
+  expect(queried).toContain('mycelium_ready')
+  expect(queried.filter((name) => !listed.includes(`\`${name}\``))).toEqual([])
+})

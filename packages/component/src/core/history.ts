@@ -17,6 +17,8 @@ export interface NewEvent {
   readonly occurrence?: string | undefined
   /** How long clients got no answer because of it. */
   readonly waitedMs?: number | undefined
+  /** The duration of each of its steps, in their order, for its trace. The history omits them. */
+  readonly stepsMs?: Readonly<Record<string, number>>
 }
 
 /** The events of this node. */

@@ -163,6 +163,10 @@ interface Reception extends Pick<ConversationInit, 'headers' | 'lingerMs'> {
 
 const commandIn = ({ url = '' }: IncomingMessage): string => url.replace(COMMAND_PATH, '')
 
+const traceOf = ({ headers }: IncomingMessage): ExecuteOptions['request'] => ({
+  traceparent: headers['traceparent'],
+})
+
 /** Authenticates a request before its input is read. It never rejects. */
 async function receiveRemote(request: IncomingMessage, deps: RemoteDeps): Promise<Reception> {
   const [found] = await Promise.allSettled([deps.authenticate(request)])
@@ -209,7 +213,7 @@ function takeConversations(
       admitted.add(socket.on('close', () => admitted.delete(socket)))
       return async (input, options) => {
         const command = checkedCommand(deps.composition, commandIn(request), input, deps.names?.())
-        return await deps.execute(command, { ...options, caller })
+        return await deps.execute(command, { ...options, caller, request: traceOf(request) })
       }
     }
     const { serveConversation } = await import('./conversation.ts')
@@ -406,7 +410,7 @@ async function runCommand(
     throw new UsageError('the body must be JSON', { cause })
   }
   const command = checkedCommand(composition, name, given, names?.())
-  return json(200, (await execute(command, options)) ?? {})
+  return json(200, (await execute(command, { ...options, request: traceOf(request) })) ?? {})
 }
 
 async function readBody(request: IncomingMessage): Promise<string> {

@@ -8,10 +8,14 @@ export const VMS_HISTORY: NonNullable<EventWords['history']> = {
     'vm.stop': 'stopped',
     'vm.delete': 'deleted',
   }),
-  'VM taken over': ({ vm = '', self, fencing, isNew }) => {
+  'VM taken over': ({ vm = '', self, fencing, isNew, missedAt, grantedAt, loadedAt }) => {
     if (isNew !== 'true') return undefined
     const message = `${self} took over ${vm}, with its memory.`
-    return { type: 'vm.takeover', subject: vm, occurrence: fencing, message }
+    const stepsMs = {
+      'get the lease': Number(grantedAt) - Number(missedAt),
+      'load the checkpoint': Number(loadedAt) - Number(grantedAt),
+    }
+    return { type: 'vm.takeover', subject: vm, occurrence: fencing, message, stepsMs }
   },
   'VM runs here': ({ vm = '', self, hasBooted }) =>
     hasBooted === 'true'

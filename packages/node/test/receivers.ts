@@ -1,4 +1,4 @@
-/** Servers on the loopback interface that receive alerts. */
+/** Servers on the loopback interface that receive alerts and traces. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
