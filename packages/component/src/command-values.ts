@@ -115,6 +115,8 @@ export const status = z.object({
         name: z.string(),
         message: z.string(),
         fix: z.string(),
+        /** What it concerns, if several warnings can have its name. */
+        subject: z.string().optional(),
         /** True if nothing is broken. */
         isAdvice: z.boolean().optional(),
         /** The member that reports this fault of its own machine. */

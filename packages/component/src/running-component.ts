@@ -127,6 +127,8 @@ export interface ComponentStatus {
     readonly message: string
     /** How to fix it. */
     readonly fix: string
+    /** What it concerns. Warnings of one name cause separate alerts only if this differs. */
+    readonly subject?: string
     /** True if nothing is broken. Such a warning changes no verdict and causes no alert. */
     readonly isAdvice?: boolean
   }[]

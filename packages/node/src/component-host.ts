@@ -25,6 +25,7 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { ComponentSlot, type SlotDeps } from './component-slot.ts'
 import type { NodeCommand } from './composition.ts'
 import { renderMetrics } from './core/metrics.ts'
+import { FailedChecks } from './failed-checks.ts'
 import { type JudgeSource, trustBy } from './trust.ts'
 
 /** How long an unused component keeps running. Commands tend to come in bursts. */
@@ -65,6 +66,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   #slots: ComponentSlot[] = []
   /** Resolves when the node listens. Commands wait for it. */
   readonly #begun = Promise.withResolvers<void>()
+  readonly #failedChecks = new FailedChecks()
   #isStopped = false
   #cancel = (): void => {}
 
@@ -204,8 +206,8 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     }
   }
 
-  checks(): readonly Check[] {
-    const checks = this.#local.flatMap((slot) => {
+  checks(slots: readonly ComponentSlot[] = this.#local): readonly Check[] {
+    const checks = slots.flatMap((slot) => {
       const { component, failure, hasRecords } = slot
       if (!failure || !hasRecords)
         return (
@@ -215,7 +217,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
         )
       return { name: component.name, ok: false, message: withRemedy(failure.error) }
     })
-    return [...checks, ...this.#local.flatMap(({ faults }) => [...faults.values()])]
+    return [...checks, ...slots.flatMap(({ faults }) => [...faults.values()])]
   }
 
   /**
@@ -232,6 +234,12 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
       const message = `the component ${component.name} failed to start: ${cause}`
       return { name: 'component-failed', message, fix }
     })
+  }
+
+  /** Returns a fault for each check that keeps failing. A lost majority is no machine's fault. */
+  faultsOfChecks(): readonly Fault[] {
+    const slots = this.#local.filter(({ running }) => running && !running.management)
+    return this.#failedChecks.faultsOf(this.checks(slots), this.#deps.clock.now())
   }
 
   metrics(): readonly Metric[] {

@@ -138,7 +138,9 @@ function groupOf(name: string): { readonly groupId?: number } {
 function ownFaults({ fault }: DiskWatch, components: ComponentHost): readonly Fault[] {
   const all = [...(fault ? [fault] : []), ...components.faults()]
   const ofDisk = all.find(isDiskFault)
-  return all.filter((one) => one === ofDisk || !isDiskFault(one))
+  const ofChecks = components.faultsOfChecks()
+  // A failed check is mostly the effect of another fault, if there is one.
+  return all.length === 0 ? ofChecks : all.filter((one) => one === ofDisk || !isDiskFault(one))
 }
 
 class RunningNode implements AsyncDisposable, ViewedNode {

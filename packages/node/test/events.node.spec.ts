@@ -126,12 +126,13 @@ it('the death of the sender gives one alert, and its return one message that it 
 })
 
 it('the history is whole on the machine that was off, and tells each thing once', async () => {
-  await until(
-    'events ANN',
-    /of ann started.*\n.* ann became unreachable.\n.* of ann started.*\n.* ann is reachable again.\n$/,
-    ann,
-  )
-  await until('events data --since 1h', /was created[^]* is healthy again.\n$/, ann)
+  await until('events ANN', 'ann is reachable again.', ann)
+  expect((await run('events ann', ann)).match(/ann started|ann became unreachable/g)).toEqual([
+    'ann started',
+    'ann became unreachable',
+    'ann started',
+  ])
+  await until('events data --since 1h', /was created[^]* is healthy again/, ann)
   expect(await run('events --before 2001-01-01')).toBe('There are no such events.\n')
   expect(await run('events -n 1')).toMatch(/^\d{4}-\d\d-\d\d [\d:]{8} .*\n$/)
 })

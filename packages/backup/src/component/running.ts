@@ -1,6 +1,7 @@
 import {
   type ActorOptions,
   type HandlerOptions,
+  type ComponentStatus,
   isReachable,
   NotReadyError,
   type RunningComponent,
@@ -50,6 +51,10 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
     const disks = fresh && deps.clock.now() < fresh.until ? fresh.disks : recorded
     return overviewOf({ target, items, disks }, deps.clock.unixMs())
   }
+  const refresh = async (): Promise<void> => {
+    if (store.cached.target === undefined) return
+    fresh = { disks: await listDisks(context, stopping), until: deps.clock.now() + FRESH_MS }
+  }
   return {
     start: () => {
       for (const following of store.follow()) ends.use(following)
@@ -57,16 +62,15 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
       ends.defer(() => reconciling)
     },
     handlers: handlersOf(context),
-    refresh: async () => {
-      if (store.cached.target === undefined) return
-      fresh = { disks: await listDisks(context, stopping), until: deps.clock.now() + FRESH_MS }
-    },
+    refresh,
+    // Backups are no service, but the verdict includes their warnings.
+    survey: () => refresh().then(() => []),
     status: () => {
       const { target, items, problems } = overview()
       if (target === undefined) return { fields: {} }
       const saved = items.filter((one) => one.saved && one.name !== NETWORK_KEY).length
       const backups = `${saved} of ${items.length - 1} saved to ${target.url}`
-      return { fields: { backups }, warnings: problems.filter(({ name }) => name !== DAMAGED) }
+      return { fields: { backups }, warnings: warningsOf(problems) }
     },
     // Every member shows the faults of all, so only one reports this.
     faults: () =>
@@ -120,6 +124,20 @@ function handlersOf(context: Context): RunningComponent<Commands>['handlers'] {
         readDisk(context, input, { ...job, conversation: options.conversation }),
       )(input, options),
   }
+}
+
+function warningsOf(
+  problems: BackupOverview['problems'],
+): NonNullable<ComponentStatus['warnings']> {
+  return problems
+    .filter(({ name }) => name !== DAMAGED)
+    .map((problem) => ({
+      ...problem,
+      // A message about one disk begins with its name.
+      subject: problem.message.replace(/ .*/s, ''),
+      // What is new waits for the next nightly run.
+      ...(problem.name === 'backup-none' && { isAdvice: true }),
+    }))
 }
 
 function isFirstFullNode(context: Context): boolean {

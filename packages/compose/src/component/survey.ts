@@ -31,15 +31,14 @@ async function surveyProject(
   const state = stateOf(record, vm, conditions)
   const ofGuest = vm && serviceStateOf(vm)
   if (vm && ofGuest === 'down') return report('down', vm.message)
+  const troubled = Object.entries(conditions ?? {}).filter(([, one]) => isTroubled(one))
+  if (vm?.state === 'running' && troubled.length > 0)
+    return report('degraded', troubled.map(([service, one]) => `${service} (${one})`).join(', '))
   if (vm === undefined || state === 'unfinished')
     return report('starting', 'its last change is not finished')
   if (state === 'stopped') return report(state, 'its data is kept')
   if (state === 'starting')
     return report(state, conditions ? 'its services are not ready' : 'its engine does not answer')
-  if (state === 'degraded') {
-    const troubled = Object.entries(conditions ?? {}).filter(([, one]) => isTroubled(one))
-    return report(state, troubled.map(([service, one]) => `${service} (${one})`).join(', '))
-  }
   if (ofGuest === 'unprotected') return report(ofGuest, vm.message)
   const survives = `survives a host failure ${SURVIVES[vm.survive ?? 'memory']}`
   return report('running', vm.isProtected ? survives : vm.message)

@@ -89,12 +89,22 @@ export function nextAlert(
     const incident = { sentAt: unixMs, title: due.message, keys }
     return { type: 'begun', incident, findings, open: [...open, incident] }
   }
-  const incident = open.find(({ keys }) => keys.every((key) => ages.hasEnded(key)))
+  // The trouble of a service is not over if it has become critical, or other trouble yet to be told.
+  const going = ages.present.filter(
+    ({ key, severity }) => severity === 'critical' || !told.has(key),
+  )
+  const troubled = new Set(going.map(({ key }) => withoutState(key)))
+  const isOver = (key: string): boolean => ages.hasEnded(key) && !troubled.has(withoutState(key))
+  const incident = open.find(({ keys }) => keys.every(isOver))
   if (incident) return { type: 'ended', incident, open: open.filter((one) => one !== incident) }
-  if (![...told].some((key) => ages.hasEnded(key))) return undefined
+  if (![...told].some(isOver)) return undefined
   const narrowed = (one: Incident): Incident => ({
     ...one,
-    keys: one.keys.filter((key) => !ages.hasEnded(key)),
+    keys: one.keys.filter((key) => !isOver(key)),
   })
   return { type: 'narrowed', open: open.map(narrowed) }
+}
+
+function withoutState(key: string): string {
+  return key.replace(/#.*/, '')
 }

@@ -30,6 +30,7 @@ export interface NetworkFacts {
     readonly message: string
     readonly fix: string
     readonly node?: string | undefined
+    readonly subject?: string | undefined
     readonly isAdvice?: boolean | undefined
   }[]
   /** The survey, or why there is none. */
@@ -38,7 +39,10 @@ export interface NetworkFacts {
 
 /** Something that the owner of a network should know, with its remedy. */
 export interface Finding {
-  /** It stays the same while the cause lasts, even if the message changes. */
+  /**
+   * It stays the same while the cause lasts, even if the message changes. The findings of one
+   * service differ only in the state that follows a `#`.
+   */
   readonly key: string
   /**
    * `critical`: something does not work. `warning`: something has failed or is at risk. `advice`:

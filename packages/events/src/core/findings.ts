@@ -57,9 +57,9 @@ function machineFindings(machine: MachineFacts): Finding[] {
 }
 
 function warningFinding(warning: NetworkFacts['warnings'][number]): Finding {
-  const { name, node, message, fix, isAdvice } = warning
+  const { name, node, subject, message, fix, isAdvice } = warning
   return {
-    key: node === undefined ? name : `${name}/${node}`,
+    key: [name, node, subject].filter((part) => part !== undefined).join('/'),
     severity: isAdvice ? 'advice' : 'warning',
     // Any other first word may be a name, whose case must stay.
     message: sentence(message.replace(/^(?:the|a|no|nothing|two|another) /, capitalized)),
@@ -87,7 +87,7 @@ function serviceFindings({ kind, name, state, message, details }: ServiceReport)
   const [cause = '', fix = `see ${details}`] = message.split('. To do: ')
   return [
     {
-      key: `${state}/${kind}/${name}`,
+      key: `${kind}/${name}#${state}`,
       severity,
       message: sentence(`The ${kind} ${name} ${words}: ${cause.replace(`${state}: `, '')}`),
       fix,

@@ -21,7 +21,7 @@ function play(checks: string): string[] {
   let open: readonly Incident[] = []
   return checks.split(' ').flatMap((check, now) => {
     if (check.includes('!')) ages = new FindingAges(DELAY)
-    const findings = (check.match(/\w/g) ?? []).map(findingOf)
+    const findings = (check.match(/\w(?:#\d)?/g) ?? []).map(findingOf)
     ages.observe({ findings, isComplete: !check.includes('?') }, now)
     const step = nextAlert(open, ages, now)
     open = step?.open ?? open
@@ -42,6 +42,7 @@ it.each([
   ['trouble that comes and goes', 'a - a - a - a - a - a - a - -', ['8 begun a', '14 ended a']],
   ['further trouble', 'a a a a a ab ab ab ab ab a a a', ['4 begun a', '9 begun b', '11 ended b']],
   ['a part that returns', 'ab ab ab ab ab b b ab ab ab ab ab', ['4 begun ab', '11 begun a']],
+  ['a change of state', 'a#1 a#1 a#1 a#1 a#1 a#2 a#2 a#2 a#2 -', ['4 begun a#1', '9 ended a#1']],
   ['checks that fail', 'a a a a a ? ? ? ? - - -', ['4 begun a', '11 ended a']],
   ['a new sender', 'a a a a a !a a a a a a ! - -', ['4 begun a', '13 ended a']],
 ])('%s', (_, checks, messages) => {

@@ -97,10 +97,10 @@ it('expects less protection during maintenance, but no outage and no second loss
   const off = { cat: { isReachable: false, drain: 'rebooting' }, dan: { isReachable: false } }
   const { findings } = overviewOf(factsOf({ ...NEEDED, ...off }, web('unprotected'), web('down')))
   expect(findings.map(({ key, isExpected = false }) => [key, isExpected])).toEqual([
-    ['down/VM/web', false],
+    ['VM/web#down', false],
     ['unreachable/cat', true],
     ['unreachable/dan', false],
-    ['unprotected/VM/web', true],
+    ['VM/web#unprotected', true],
     ['no-spare-vote', true],
   ])
 })
