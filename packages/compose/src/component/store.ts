@@ -20,7 +20,8 @@ export type PendingChange = z.output<typeof pendingSchema>
 
 /** The schema is loose, so that an update preserves the fields of later versions. */
 const schema = z.looseObject({
-  version: z.literal(1),
+  /** Version 2 has a `namespace`. An earlier release would find no guest for such a project. */
+  version: z.literal([1, 2]),
   name: z.string(),
   /** A random id that distinguishes projects of the same name. */
   id: z.string(),

@@ -1,6 +1,6 @@
-import { ConflictError, type InputOf, UsageError } from '@mycelium/component'
-import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
-import type { AbortOptions } from '@mycelium/interface'
+import { ConflictError, type InputOf, NotReadyError, UsageError } from '@mycelium/component'
+import { compareVersions, DEFAULT_NAMESPACE } from '@mycelium/component/core'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
 import {
   type NamespaceRecord,
   NAMESPACES_PREFIX,
@@ -26,6 +26,7 @@ export function namespaceHandlers(context: Context): HandlersOf<'namespace'> {
   return {
     'namespace.create': async (input, options) => {
       const { name } = input
+      checkReleases(context)
       const value = changed({ ...DEFAULT, name, reachesLan: false }, input)
       if (await store.namespaces.create(recordKeyOf(name), { value }, options)) return {}
       throw new ConflictError(`there is a namespace ${name} already`)
@@ -63,6 +64,16 @@ export function namespaceHandlers(context: Context): HandlersOf<'namespace'> {
       return { namespaces }
     },
   }
+}
+
+/** An earlier release cannot read the guests of a namespace, and would leave them out of backups. */
+function checkReleases({ members, directory, version }: Context): void {
+  const older = members().find(({ node, nodeType }) => {
+    const theirs = directory.node(node as NodeId)?.version ?? version
+    return nodeType !== 'hypha' && compareVersions(theirs, version) < 0
+  })
+  if (older === undefined) return
+  throw new NotReadyError(`${older.node} runs an earlier release`, { fix: 'update it first' })
 }
 
 function recordKeyOf(name: string): string {

@@ -6,13 +6,13 @@ import type { Input } from '../commands.ts'
 import type { Lan } from '../context.ts'
 import type { ProjectRecord } from '../store.ts'
 
-/** Returns the field that puts a new project's record into its namespace. */
+/** Returns the fields that put a new project's record into its namespace. */
 export function namespaceOfNew(
   input: Input<'project.deploy'>,
   { actor }: ActorOptions,
-): Pick<ProjectRecord, 'namespace'> {
+): Partial<Pick<ProjectRecord, 'version' | 'namespace'>> {
   const namespace = actor?.namespace ?? input.namespace ?? DEFAULT_NAMESPACE
-  return namespace === DEFAULT_NAMESPACE ? {} : { namespace }
+  return namespace === DEFAULT_NAMESPACE ? {} : { version: 2, namespace }
 }
 
 /** Returns the reasons for which the deploy must be refused. */

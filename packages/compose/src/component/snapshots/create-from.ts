@@ -31,7 +31,8 @@ export async function createFrom(
     await remove(context, { name, volumes: true }, call)
   if (await findVm(context, name, call))
     throw new ConflictError(`there is a project or VM ${name} already`)
-  const fresh = { ...createRecord(context, name), namespace, isFilling: true }
+  const inNamespace = namespace && ({ version: 2, namespace } as const)
+  const fresh = { ...createRecord(context, name), ...inNamespace, isFilling: true }
   const record = await records.create(fresh, call)
   if (record.id !== fresh.id) throw new ConflictError(`there is a project ${name} already`)
   const { belongsTo = '', bootFiles = {} } = newVmOf(record, {})

@@ -235,7 +235,8 @@ async function platformFor(
 ): Promise<PlatformPlan> {
   const { name, apartFrom, backups, memoryMebibytes, survive, cpus, accelerator } = input
   for (const other of apartFrom) await definitionOf(vms, other)
-  const known = await vms.findHosts({ name, apartFrom, rules: input.rules }, options)
+  const version = versionOf({ namespace: input.namespace })
+  const known = await vms.findHosts({ name, apartFrom, rules: input.rules, version }, options)
   if (known.length === 0) {
     throw new NotReadyError('no reachable node can host VMs', {
       fix: 'install QEMU on some: sudo apt-get install qemu-system-x86 passt',
