@@ -39,7 +39,7 @@ beforeAll(async () => {
   // Do not read the registry credentials of the user who runs the tests.
   vi.stubEnv('REGISTRY_AUTH_FILE', place.put('auth.json', '{}'))
   await must('init', '--name', 'garden', '--data-dir', place.path('a'))
-  await place.start('a', { vms: false })
+  await place.start('a', { vms: false, accessPort: 0 })
   await once(registry.listen(0, '127.0.0.1'), 'listening')
 })
 afterEach(() => {
@@ -104,4 +104,24 @@ it('pulls a container with credentials, which the node does not store', async ()
     .map((entry) => readFileSync(join(entry.parentPath, entry.name)))
   const all = Buffer.concat([...kept, json([first, second])])
   expect([PASSWORD, AUTH].filter((secret) => all.includes(secret))).toEqual([])
+})
+
+it('a remote caller pulls a container, and uploads its directory', async () => {
+  const token = await must(
+    'key',
+    'create',
+    'ci',
+    '--grant',
+    'network=admin',
+    '--data-dir',
+    place.path('a'),
+  )
+  await must('login', '--token-file', place.put('token', token))
+  vi.stubEnv('MYCELIUM_DATA_DIR', place.path('laptop'))
+  const image = `127.0.0.1:${(registry.address() as AddressInfo).port}/far`
+  const login = ['--user', 'ada', '--password-file', place.put('password', PASSWORD)]
+  expect(
+    await must('image', 'pull', image, '--plain-http', ...login, '--context', 'garden'),
+  ).toMatch(/^far /m)
+  expect(readdirSync(place.path('laptop/incoming'))).toEqual([])
 })

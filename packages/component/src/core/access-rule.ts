@@ -1,8 +1,8 @@
 /** The rules by which commands are opened to callers from the network. */
 
+export type Role = 'read' | 'operate' | 'admin'
 /** The roles, lowest first. Each includes those before it. */
-export const ROLES = ['read', 'operate', 'admin'] as const
-export type Role = (typeof ROLES)[number]
+export const ROLES: readonly Role[] = ['read', 'operate', 'admin']
 
 /** The namespace of everything that names none. It always exists, and has no quota. */
 export const DEFAULT_NAMESPACE = 'default'
