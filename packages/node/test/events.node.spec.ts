@@ -109,7 +109,7 @@ it('sends by ntfy and by mail, and never sends the password of mail in plaintext
   for (const name of ['ntfy', 'mail']) await run(`alert remove ${name}`)
 })
 
-it('the death of the sender gives one alert, and its return one message that it is over', async () => {
+it('the death of the sender gives one alert, and its return one more message', async () => {
   await until('alert list', /:\d+\n\n\w+ sends now/)
   const from = web.at(HOOK).length
   await ann.stop()

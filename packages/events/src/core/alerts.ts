@@ -89,7 +89,7 @@ export function nextAlert(
     const incident = { sentAt: unixMs, title: due.message, keys }
     return { type: 'begun', incident, findings, open: [...open, incident] }
   }
-  // The trouble of a service is not over if it has become critical, or other trouble yet to be told.
+  // A service's trouble is not over while it has a critical finding, or one that is still untold.
   const going = ages.present.filter(
     ({ key, severity }) => severity === 'critical' || !told.has(key),
   )

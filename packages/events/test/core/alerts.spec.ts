@@ -26,7 +26,8 @@ function play(checks: string): string[] {
     const step = nextAlert(open, ages, now)
     open = step?.open ?? open
     if (step === undefined || step.type === 'narrowed') return []
-    return `${now} ${step.type} ${step.type === 'begun' ? step.incident.keys.join('') : step.incident.title}`
+    const { keys, title } = step.incident
+    return `${now} ${step.type} ${step.type === 'begun' ? keys.join('') : title}`
   })
 }
 

@@ -1,4 +1,5 @@
 import {
+  type Check,
   ConflictError,
   type Departure,
   type DrainHooks,
@@ -57,6 +58,11 @@ class LazyManager implements AsyncDisposable {
 
   get isWanted(): boolean {
     return (this.#loading ?? this.failure) !== undefined
+  }
+
+  get checks(): readonly Check[] {
+    const message = this.manager ? this.manager.trouble : this.failure
+    return message === undefined ? [] : [{ name: 'volumes', ok: false, message }]
   }
 
   get faults(): readonly Fault[] {
@@ -211,10 +217,7 @@ export function createVolumes(
       fields: lazy.manager?.statusFields ?? {},
       warnings: lazy.manager?.brokenRules ?? [],
     }),
-    checks: () => {
-      const message = lazy.manager ? lazy.manager.trouble : lazy.failure
-      return message === undefined ? [] : [{ name: 'volumes', ok: false, message }]
-    },
+    checks: () => lazy.checks,
     [Symbol.asyncDispose]: () => lazy[Symbol.asyncDispose](),
   }
 }

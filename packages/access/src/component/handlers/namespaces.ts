@@ -66,7 +66,7 @@ export function namespaceHandlers(context: Context): HandlersOf<'namespace'> {
   }
 }
 
-/** An earlier release cannot read the guests of a namespace, and would leave them out of backups. */
+/** An earlier release cannot read the guests of a namespace, and would not back them up. */
 function checkReleases({ members, directory, version }: Context): void {
   const older = members().find(({ node, nodeType }) => {
     const theirs = directory.node(node as NodeId)?.version ?? version
