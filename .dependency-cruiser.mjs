@@ -103,7 +103,7 @@ export default {
       'library-without-node',
       'A library works without its optional peers: only src/component/ knows of a node.',
       {
-        path: '^packages/(?!(?:access|component|vms|drills|management|node)/)[^/]+/src/(?!component/)',
+        path: '^packages/(?!(?:access|component|vms|drills|events|management|node)/)[^/]+/src/(?!component/)',
       },
       { path: ['^packages/component/', '^packages/[^/]+/src/component/'] },
     ),
