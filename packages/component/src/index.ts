@@ -77,6 +77,7 @@ export {
   type RenewalInit,
 } from './renewal.ts'
 export type { CommandTracer, TracedCommand } from './command-tracer.ts'
+export { isFullNode } from './full-node.ts'
 export { diskFault, type DiskFaultKind, isDiskFault } from './disk-faults.ts'
 export { examine, type Examined } from './complaint.ts'
 export {

@@ -6,6 +6,3 @@ import type { AccessStore } from './store.ts'
 export interface Context extends NodeContext, PrimaryState {
   readonly store: AccessStore
 }
-
-export const isFullNode = ({ membership }: Context): boolean =>
-  membership.status().network?.isAuthority === true

@@ -4,6 +4,7 @@ import {
   ADDRESSES_MAX,
   type Authenticate,
   type Fault,
+  isFullNode,
   isReachable,
   NotReadyError,
   type Offer,
@@ -15,7 +16,7 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
 import { announcedAddresses, listenHostOf } from '../core/addresses.ts'
 import { KeyAuthenticator } from './authentication.ts'
-import { type Context, isFullNode } from './context.ts'
+import type { Context } from './context.ts'
 import { listen, type Listener } from './listener.ts'
 import { certifyServer, ensureCa, needsSealing } from './network-ca.ts'
 import { type CaRecord, isEmpty } from './store.ts'

@@ -2,6 +2,7 @@ import {
   type ActorOptions,
   type ConfigOf,
   type Handlers,
+  isFullNode,
   NEEDS_FULL_NODE,
   type NodeContext,
   NotReadyError,
@@ -9,7 +10,7 @@ import {
 } from '@mycelium/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 import type { Commands } from './commands.ts'
-import { type Context, isFullNode } from './context.ts'
+import type { Context } from './context.ts'
 import { keyHandlers, loginHandlers } from './handlers/keys.ts'
 import { namespaceHandlers } from './handlers/namespaces.ts'
 import { personHandlers } from './handlers/people.ts'

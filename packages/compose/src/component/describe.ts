@@ -35,7 +35,7 @@ export const SURVIVES = {
 
 const NO_STANDBY = 'It is protected again when that machine can run it, or when another one joins.'
 
-type Options = Pick<Call, 'signal'>
+type Options = Pick<Call, 'signal' | 'actor'>
 
 export async function describe(
   context: Context,
@@ -78,7 +78,7 @@ export async function describe(
       ...(published?.notes ?? []),
       ...(runs && record.lacksAddress ? [noAddressNote(lan)] : []),
     ],
-    message: vm ? guestStatusMessage(context, vm, isEmpty) : 'it has no guest',
+    message: vm ? guestStatusMessage(context, vm, isEmpty, options) : 'it has no guest',
   }
 }
 
@@ -89,7 +89,7 @@ export async function describe(
 export async function describeSettled(
   context: Context,
   record: ProjectRecord,
-  { signal, waitFor }: Call,
+  { signal, waitFor, actor }: Call,
 ): Promise<ProjectView> {
   const { clock, call } = context
   const until = clock.now() + SETTLE_MS_MAX
@@ -98,6 +98,7 @@ export async function describeSettled(
     signal.throwIfAborted()
     const view = await describe(context, record, await call('house.list', {}, { signal }), {
       signal,
+      actor,
     })
     const awaited = awaitedOf(context, view)
     // A crash shortly before the timeout gets its full quiet time.
@@ -189,13 +190,19 @@ async function askEngine(
 }
 
 /** @param isEmpty - true if no deploy has created a service yet */
-function guestStatusMessage(context: Context, vm: Vm, isEmpty: boolean): string {
+function guestStatusMessage(
+  context: Context,
+  vm: Vm,
+  isEmpty: boolean,
+  { actor }: Options,
+): string {
   const { state, node, backups, hosts, survive = 'memory', message } = vm
   if (vm.convertsTo) return message
   if (vm.startsAgain) return 'its guest reboots for a change'
   if (state === 'stopped') return 'its data is kept'
   if (state !== 'running') return `its guest: ${message}`
-  const where = `on ${node === context.fabric.nodeId ? 'this machine' : node}`
+  const isHere = node === context.fabric.nodeId && actor === undefined
+  const where = `on ${isHere ? 'this machine' : node}`
   if (isEmpty) return `its guest runs ${where}, and has no services`
   if (vm.isProtected) return `${where}; survives a host failure ${SURVIVES[survive]}`
   if (backups === 0) return `${where}, without a standby: it does not survive a host failure`

@@ -57,8 +57,8 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
       ends.defer(() => reconciling)
     },
     handlers: {
-      'project.list': (input, { signal = stopped.signal }) =>
-        deps.askState(() => list(context, input, signal)),
+      'project.list': (input, { signal = stopped.signal, actor }) =>
+        deps.askState(() => list(context, input, { signal, actor })),
       'project.plan': streamed(plan),
       'project.logs': streamed(logs),
       'project.exec': streamed(exec),

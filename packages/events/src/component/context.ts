@@ -21,7 +21,3 @@ export function machinesOf(members: readonly MemberStatus[]): MachineFacts[] {
 export function ownName({ members, membership }: Context): string {
   return members().find(({ isSelf }) => isSelf)?.name ?? membership.node
 }
-
-export function isFullNode({ membership }: Context): boolean {
-  return membership.status().network?.isAuthority === true
-}

@@ -1,3 +1,4 @@
+import type { Call } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { addUsage } from '../describe-usage.ts'
@@ -7,14 +8,14 @@ import { describe } from '../describe.ts'
 export async function list(
   context: Context,
   { name, withUsage }: Input<'project.list'>,
-  signal: AbortSignal,
+  { signal, actor }: Pick<Call, 'signal' | 'actor'>,
 ): Promise<Result<'project.list'>> {
   const { records, call } = context
   const all =
     name === undefined ? await records.list({ signal }) : [await records.get(name, { signal })]
   const lan = await call('house.list', {}, { signal })
   const projects = all.map(async (record) => {
-    const view = await describe(context, record, lan, { signal })
+    const view = await describe(context, record, lan, { signal, actor })
     return withUsage ? await addUsage(context, record, view, { signal }) : view
   })
   return { projects: await Promise.all(projects) }

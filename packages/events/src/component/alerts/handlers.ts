@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import {
   ConflictError,
   type Handlers,
+  isFullNode,
   NEEDS_FULL_NODE,
   NotReadyError,
   type ResultOf,
@@ -11,7 +12,6 @@ import { messageOf } from '@mycelium/interface/errors'
 import { MANAGER_LEASES } from '@mycelium/management/component'
 import { RECEIVERS_MAX } from '../../constants.ts'
 import { testMessage } from '../../core/alert-message.ts'
-import { isFullNode } from '../context.ts'
 import type { ALERT_COMMANDS, Target } from './commands.ts'
 import { checkTarget, deliver } from './deliver.ts'
 import { readOverview } from './describe.ts'

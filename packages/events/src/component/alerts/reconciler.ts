@@ -2,11 +2,11 @@
  * The background loop of alerts. One full node holds a lease, checks the network and sends. A full
  * node that finds no such sender, and cannot become it, reports that itself.
  */
-import { codeOf, type Fault, ReconcileLoop } from '@mycelium/component'
+import { codeOf, type Fault, isFullNode, ReconcileLoop } from '@mycelium/component'
 import { withTimeout } from '@mycelium/interface/system'
 import { MANAGER_LEASES, ManagerLease } from '@mycelium/management/component'
 import { NO_MAJORITY, noMajorityFinding } from '../../core/findings.ts'
-import { isFullNode, ownName } from '../context.ts'
+import { ownName } from '../context.ts'
 import { Announcer } from './announcer.ts'
 import { sendHeartbeat } from './deliver.ts'
 import { networkNameOf, readOverview } from './describe.ts'

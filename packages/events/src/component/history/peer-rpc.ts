@@ -1,5 +1,5 @@
 /** The requests with which members add to the history of a full node, and read it. */
-import { NotReadyError, UsageError, wholeNumber } from '@mycelium/component'
+import { isFullNode, NotReadyError, UsageError, wholeNumber } from '@mycelium/component'
 import type { MessageTransport, NodeId } from '@mycelium/interface'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import { jsonCodec } from '@mycelium/spores/component'
@@ -7,7 +7,7 @@ import * as z from 'zod'
 import { EVENTS_LISTED_MAX, EVENTS_PENDING_MAX } from '../../constants.ts'
 import { EventLimit } from '../../core/event-limit.ts'
 import type { NetworkEvent } from '../../core/merge-events.ts'
-import { type Context, isFullNode } from '../context.ts'
+import type { Context } from '../context.ts'
 import { eventRange, networkEvent } from './commands.ts'
 import type { EventStore } from './store.ts'
 

@@ -26,7 +26,3 @@ export function stateOf({
   if (isForGood) return 'for-good'
   return purpose === 'shutdown' ? purpose : 'maintenance'
 }
-
-export function isAuthority({ membership }: Pick<NodeContext, 'membership'>): boolean {
-  return membership.status().network?.isAuthority === true
-}

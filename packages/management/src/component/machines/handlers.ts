@@ -2,6 +2,7 @@
 import {
   ConflictError,
   type InputOf,
+  isFullNode,
   isReachable,
   NotReadyError,
   UsageError,
@@ -12,7 +13,7 @@ import { beginDrain, beginResume, unaccepted } from '../../core/drain-steps.ts'
 import { drainIn, type Reboot, type TurnRecord, withoutDrain } from '../../core/turn.ts'
 import { assess } from './assess.ts'
 import type { MACHINE_COMMANDS, Overview, Plan } from './commands.ts'
-import { type Context, isAuthority } from './context.ts'
+import type { Context } from './context.ts'
 import { describeLoss } from './describe.ts'
 import { ask } from './peer-rpc.ts'
 
@@ -133,7 +134,7 @@ export async function cancelReboots(
 
 /** Reads the record on a node that may change it. */
 async function open(context: Context, options: AbortOptions): Promise<TurnRecord> {
-  if (!isAuthority(context)) throw new NotAuthorityError()
+  if (!isFullNode(context)) throw new NotAuthorityError()
   return await context.askState(() => context.store.read(options))
 }
 

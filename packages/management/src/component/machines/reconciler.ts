@@ -1,12 +1,18 @@
 /** The manager of drains and reboots. */
-import { type Departure, isReachable, ReconcileLoop, withRemedy } from '@mycelium/component'
+import {
+  type Departure,
+  isFullNode,
+  isReachable,
+  ReconcileLoop,
+  withRemedy,
+} from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { type Finding, nextReboot, stepDrain, stepReboot } from '../../core/drain-steps.ts'
 import { type Drain, drainIn, type Reboot, type TurnRecord } from '../../core/turn.ts'
 import { ManagerLease } from '../manager-lease.ts'
 import { assess } from './assess.ts'
-import { type Context, isAuthority, REBOOT_SERVICE, stateOf } from './context.ts'
+import { type Context, REBOOT_SERVICE, stateOf } from './context.ts'
 import { describeDrain } from './describe.ts'
 import { ask } from './peer-rpc.ts'
 import { isSame } from './store.ts'
@@ -50,7 +56,7 @@ export class Manager {
 
   async #reconcile(stopped: AbortSignal): Promise<void> {
     const { store } = this.#context
-    if (!isAuthority(this.#context) || !this.#hasWork(store.cached))
+    if (!isFullNode(this.#context) || !this.#hasWork(store.cached))
       return await this.#lease.release()
     const options = { signal: await this.#lease.hold(stopped) }
     for (const { node } of store.cached.drains) await this.#advance(node, options)

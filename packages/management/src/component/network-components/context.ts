@@ -13,6 +13,3 @@ export interface Context extends NodeContext, PrimaryState, Links {
   /** Aborts when this component stops. */
   readonly stopped: AbortSignal
 }
-
-export const isFullNode = ({ membership }: Pick<Context, 'membership'>): boolean =>
-  membership.status().network?.isAuthority === true

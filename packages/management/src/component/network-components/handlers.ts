@@ -3,6 +3,7 @@ import {
   codeOf,
   ConflictError,
   type Handlers,
+  isFullNode,
   NEEDS_FULL_NODE,
   NotReadyError,
   type Supplier,
@@ -11,7 +12,7 @@ import {
 } from '@mycelium/component'
 import { unlessAborted } from '@mycelium/interface/system'
 import type { Commands } from './commands.ts'
-import { type Context, isFullNode } from './context.ts'
+import type { Context } from './context.ts'
 import type { Reconciler } from './reconciler.ts'
 import { additionsIn, type ComponentRecord } from './store.ts'
 

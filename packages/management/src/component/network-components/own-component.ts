@@ -1,10 +1,10 @@
 /** One component of the network on this node. */
-import { type Fault, type LoadedComponent, withRemedy } from '@mycelium/component'
+import { type Fault, isFullNode, type LoadedComponent, withRemedy } from '@mycelium/component'
 import { Serial } from '@mycelium/interface/serial'
 import { Mirror } from '@mycelium/spores'
 import { type ComponentStep, nextStep } from '../../core/component-steps.ts'
 import type { Listed } from './commands.ts'
-import { type Context, isFullNode } from './context.ts'
+import type { Context } from './context.ts'
 import { clearCrashes, countCrash, PROBATION_MS } from './crash-count.ts'
 import type { Addition } from './store.ts'
 import { fetchCopy, verifiedModule } from './verify.ts'

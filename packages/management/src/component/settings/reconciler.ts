@@ -1,5 +1,5 @@
 /** The manager of a rollout. */
-import { isAuthority } from '../machines/context.ts'
+import { isFullNode } from '@mycelium/component'
 import { ManagerLease } from '../manager-lease.ts'
 import { Roller } from '../roll/roller.ts'
 import { PURPOSE, type SettingsContext } from './context.ts'
@@ -27,7 +27,7 @@ export class RolloutManager implements AsyncDisposable {
 
   async reconcile(stopped: AbortSignal): Promise<void> {
     const { store } = this.#context
-    const cached = isAuthority(this.#context) ? store.rollout : undefined
+    const cached = isFullNode(this.#context) ? store.rollout : undefined
     const type = cached ? this.#roller.moveOf(cached).type : 'rest'
     this.isBusy = type !== 'rest' && cached?.wait === undefined
     if (type === 'rest' && cached?.wait === undefined) return await this.#lease.release()

@@ -3,6 +3,7 @@ import {
   ConflictError,
   type Conversation,
   type Handlers,
+  isFullNode,
   NEEDS_FULL_NODE,
   type Release,
   UsageError,
@@ -21,7 +22,6 @@ import {
 } from '../../core/upgrade.ts'
 import { requestApproval } from '../approval.ts'
 import { uploadIn } from '../archive-upload.ts'
-import { isAuthority } from '../machines/context.ts'
 import type { Changed, RollOptions, UPGRADE_COMMANDS } from './commands.ts'
 import type { UpgradesContext } from './context.ts'
 import { describeUpgrade } from './describe.ts'
@@ -74,7 +74,7 @@ function withOptions(now: Upgrade, given: RollOptions): Upgrade {
 }
 
 function checkAuthority(context: UpgradesContext): void {
-  if (!isAuthority(context))
+  if (!isFullNode(context))
     throw new ConflictError(`only full nodes manage upgrades. To do: ${NEEDS_FULL_NODE}`)
 }
 

@@ -1,9 +1,8 @@
 /** The manager of an upgrade. */
-import { isReachable } from '@mycelium/component'
+import { isFullNode, isReachable } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { RollMove, RollReport } from '../../core/roll.ts'
 import { finished, UNDO_MS, type Upgrade, withRoll } from '../../core/upgrade.ts'
-import { isAuthority } from '../machines/context.ts'
 import { turnOf } from '../machines/turns.ts'
 import { ManagerLease } from '../manager-lease.ts'
 import type { RollWait } from '../roll/record.ts'
@@ -42,7 +41,7 @@ export class UpgradeManager implements AsyncDisposable {
 
   async reconcile(stopped: AbortSignal): Promise<void> {
     const { store } = this.#context
-    const cached = isAuthority(this.#context) ? store.cached : undefined
+    const cached = isFullNode(this.#context) ? store.cached : undefined
     const type = cached ? this.#moveOf(cached).type : 'rest'
     this.isBusy = type !== 'rest' && type !== 'renew' && cached?.wait?.fix === undefined
     if (type === 'rest' && cached?.wait === undefined) return await this.#lease.release()

@@ -1,5 +1,5 @@
 /** Adds, removes and updates witness records in the shared state. */
-import { ConflictError, type InputOf, UsageError } from '@mycelium/component'
+import { ConflictError, type InputOf, isFullNode, UsageError } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import { type AbortOptions, KeyValueDeniedError, type NodeId } from '@mycelium/interface'
 import { openPlace, type PlaceLogin } from '@mycelium/places'
@@ -23,7 +23,7 @@ export async function addWitness(
 ): Promise<{ id: string; racers: NodeId[]; namesCount: number; keepersCount: number }> {
   const { url } = addressOf(input.url)
   const login = await loginOf(input)
-  if (!isAuthority(context)) throw new KeyValueDeniedError('only authorities add witnesses')
+  if (!isFullNode(context)) throw new KeyValueDeniedError('only authorities add witnesses')
   const id = idOf(url)
   if (context.keptPlaces.all.filter((one) => one.id !== id).length >= WITNESSES_MAX) {
     throw new ConflictError(`there are ${WITNESSES_MAX} witnesses already: remove one`)
@@ -64,7 +64,7 @@ export async function completeWitnesses(
   context: WitnessContext,
   options: AbortOptions,
 ): Promise<void> {
-  if (!isAuthority(context)) return
+  if (!isFullNode(context)) return
   for (const known of context.keptPlaces.all) {
     const news = { ...newLogins(context, known), ...(await newServes(context, known, options)) }
     if (Object.keys(news).length === 0) continue
@@ -125,10 +125,6 @@ function replicasIn({ membership }: WitnessContext, view: PrimaryStatus['view'])
     .sort((one, other) => one.rank - other.rank)
     .map(({ node }) => node)
   return [...new Set(nodes)].filter((node) => !membership.state?.isNodeRevoked(publicKeyOf(node)))
-}
-
-function isAuthority({ membership }: WitnessContext): boolean {
-  return membership.status().network?.isAuthority === true
 }
 
 async function loginOf({ url, user, password }: AddInput): Promise<PlaceLogin | undefined> {
