@@ -24,13 +24,13 @@ const FIXES: Readonly<Record<Problem['name'], string>> = {
 }
 
 /** Something that has a disk. Without `id`, any record of its key is taken to be about it. */
-export interface Listed {
+interface Listed {
   readonly key: string
   readonly id?: string
   readonly note?: string | undefined
 }
 
-export async function listDisks(context: Context, options: AbortOptions): Promise<Listed[]> {
+async function listDisks(context: Context, options: AbortOptions): Promise<Listed[]> {
   const disks = (await listSubjects(context, options)).filter(hasDisk)
   return disks.map((one) => ({ key: keyOf(one), id: idOf(one), note: scratchNotes(one)[0] }))
 }

@@ -12,14 +12,7 @@ import { openAccess } from './access.ts'
 import type { BackupOverview, Commands } from './commands.ts'
 import { NETWORK_KEY } from './constants.ts'
 import { type BackupDeps, checkFullNode, type Context, type Job } from './context.ts'
-import {
-  backupMetrics,
-  DAMAGED,
-  listDisks,
-  type Listed,
-  overviewOf,
-  readOverview,
-} from './describe.ts'
+import { backupMetrics, DAMAGED, overviewOf, readOverview } from './describe.ts'
 import { listBackups, readDisk, restore } from './handlers/restores.ts'
 import { checkNow, removeBackups, runNow, testNow } from './handlers/runs.ts'
 import { clone, list, remove, rollBack, take } from './handlers/snapshots.ts'
@@ -43,17 +36,17 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
     imagesOfBackups: new Map(),
   }
   const ends = new AsyncDisposableStack()
-  /** What `status` has just found to back up. At other times, the records stand in. */
-  let fresh: { readonly disks: readonly Listed[]; readonly until: number } | undefined
+  /** What `status` has just read. At other times, the cached records stand in, which may lag. */
+  let fresh: { readonly overview: BackupOverview; readonly until: number } | undefined
   const overview = (): BackupOverview => {
     const { target, items } = store.cached
-    const recorded = items.flatMap(({ key }) => (key === NETWORK_KEY ? [] : { key }))
-    const disks = fresh && deps.clock.now() < fresh.until ? fresh.disks : recorded
+    if (target && fresh && deps.clock.now() < fresh.until) return fresh.overview
+    const disks = items.flatMap(({ key }) => (key === NETWORK_KEY ? [] : { key }))
     return overviewOf({ target, items, disks }, deps.clock.unixMs())
   }
   const refresh = async (): Promise<void> => {
     if (store.cached.target === undefined) return
-    fresh = { disks: await listDisks(context, stopping), until: deps.clock.now() + FRESH_MS }
+    fresh = { overview: await readOverview(context, stopping), until: deps.clock.now() + FRESH_MS }
   }
   return {
     start: () => {
