@@ -60,6 +60,8 @@ export interface NodeContext extends OfflineContext {
   readonly hasDiskFault?: (node: NodeId) => boolean
   /** Returns the warnings of `status`, which include the faults of all connected members. */
   readonly warnings?: () => NonNullable<NodeStatus['warnings']>
+  /** Returns true once a member has refused this node because it is revoked. */
+  readonly isSelfRevoked?: () => boolean
   readonly history?: History
   /** The work of this node, across all components. */
   readonly workload?: Workload

@@ -49,10 +49,11 @@ export const COMPONENTS: readonly Component[] = [
   sharesComponent,
   projectsComponent,
   ...backupComponents,
-  accessComponent,
   kubernetesComponent,
   ...managementComponents,
   drillsComponent,
   ...eventsComponents,
   tracesComponent,
+  // The last one stops first, so remote callers move to another node before commands fail here.
+  accessComponent,
 ]

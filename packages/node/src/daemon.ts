@@ -291,6 +291,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       ...deps,
       logger: history.loggerFor(component.words),
       history,
+      isSelfRevoked: () => this.isRevoked,
       warnings: () => this.view.warnings(),
       signer: parts.signer,
       seed: parts.seed,

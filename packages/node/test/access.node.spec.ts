@@ -242,6 +242,8 @@ it('a key never has more than its maker has now', async () => {
   )
   await login('ci', await as('bob', 'key create ci --grant shop=operate --ttl 90d'))
   await expect(as('ci', 'key create more --grant shop=read')).rejects.toThrow('only people')
+  await as('bob', 'key create old --grant shop=read')
+  await as('bob', 'key remove old')
   await expect(as('ann', 'key remove bob/ci')).rejects.toThrow('there is no key')
   expect(await as('bob', 'key list')).toMatch(/GRANTS\nbob\/login.*\nbob\/ci .*\n$/)
   await local('person set bob --grant shop=read --grant network=admin')

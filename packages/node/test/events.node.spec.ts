@@ -19,7 +19,8 @@ const cat = new Machine(place, 'cat')
 const HOOK = '/hook/secret-path'
 const WELL = 'All is well. Any one machine may fail.'
 
-const words = (line: string): string[] => line.replaceAll('WEB', web.base).split(' ')
+const words = (line: string): string[] =>
+  line.replace('WEB', web.base).replace('TLS', web.base.replace(':', 's:')).split(' ')
 const type = (line: string, { at }: Machine = bob) => mycelium(...words(line), ...at)
 const run = (line: string, { at }: Machine = bob) => must(...words(line), ...at)
 const until = (line: string, text: string | RegExp, machine: Machine = bob) =>
@@ -51,7 +52,7 @@ afterAll(async () => {
 })
 
 it('a receiver gets a test message, and its URL and token are stored only sealed', async () => {
-  await until('status', /^verdict {2}All is well\. No machine may fail\.\n/, ann)
+  await until('status', /^verdict {2}All is well, but no machine may fail\.\n/, ann)
   expect(await run('alert list', ann)).toContain('Nobody is told')
   const url = place.put('url', `\uFEFF"${web.base}${HOOK}"\r\n`)
   const token = place.put('bearer', 'secret-token\r\n')
@@ -76,6 +77,7 @@ it.each([
   ['alert add ntfy localhost/topic', 'must begin with https://'],
   ['alert add ntfy http://me:word@localhost/topic', 'give it with --login-file'],
   ['alert add ntfy WEB/moved', 'was not added, because the test failed: it responded with 302'],
+  ['alert add ntfy TLS/a', 'does not begin with TLS'],
   ['alert add ntfy WEB/a --url-file b', 'either a URL or --url-file'],
   ['alert add ntfy WEB/a --to me@example.org', 'only mail takes'],
   ['alert add mail smtp://localhost', 'give --to'],
@@ -160,4 +162,10 @@ it('a node without a majority says so itself, and still has the history', async 
   ])
   await cat.start()
   await untilTold('no-majority', from, 'begun', 'ended')
+})
+
+it('a revoked node names that as the cause', async () => {
+  await ann.start()
+  await run('revoke cat')
+  await until('overview', /^\w+ has been removed from the network\. It is not known/, cat)
 })

@@ -98,7 +98,10 @@ export const remove: Action<Named> = async ({ name, ...options }) => {
 export const list: Action = async (options, { typed }) => {
   const current = await currentContext(options)
   const reading = (await namesOf(options)).map(async (name) => {
-    const { network, addresses } = await readContext(contextFolderOf(options, name))
+    const { network, addresses } = await readContext(contextFolderOf(options, name)).catch(() => ({
+      network: '(damaged)',
+      addresses: [],
+    }))
     return { name, network, addresses, isCurrent: name === current }
   })
   const contexts = await Promise.all(reading)

@@ -38,7 +38,7 @@ export async function readLogin(
   signal: AbortSignal,
 ): Promise<{ readonly user: string; readonly password: string }> {
   const init = { what: 'login (USER:PASSWORD)', flag: '--login-file', file }
-  const text = (await readPassword(init, { signal })).reveal()
+  const text = unquoted((await readPassword(init, { signal })).reveal())
   const [, user, password] = /^(.+?)(?::|\r?\n)(.+)$/.exec(text) ?? []
   if (user !== undefined && password !== undefined) return { user, password }
   throw new UsageError('the credentials must be USER:PASSWORD, or each on its own line')

@@ -30,16 +30,19 @@ export type Login = z.output<typeof loginSchema>
 /** Reads the context in a directory. Rejects with `ERR_NODE_USAGE` if it is absent or damaged. */
 export async function readContext(folder: string): Promise<Login> {
   const file = join(folder, 'login.json')
+  const name = basename(folder)
   const bytes = await readBounded({ file, what: 'the context', bytesMax: FILE_BYTES_MAX }).catch(
     (error: Error) => {
       if (codeOf(error.cause) !== 'ENOENT') throw error
-      throw new UsageError(`there is no context ${basename(folder)}: see mycelium context list`)
+      throw new UsageError(`there is no context ${name}: see mycelium context list`)
     },
   )
   try {
     return loginSchema.parse(JSON.parse(decodeText(bytes)))
   } catch {
     // The parser's message would quote the secret.
-    throw new UsageError(`${file} is damaged. To do: remove its directory, and log in again`)
+    throw new UsageError(
+      `${file} is damaged. To do: mycelium context remove ${name}, and log in again`,
+    )
   }
 }

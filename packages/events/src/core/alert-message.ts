@@ -31,8 +31,8 @@ export function alertMessage(
   step: Exclude<AlertStep, { readonly type: 'narrowed' }>,
   { network, verdict }: Occasion,
 ): AlertMessage {
-  const { sentAt, title } = step.incident
-  const common = { id: String(sentAt), network, state: step.type }
+  const { id, title } = step.incident
+  const common = { id, network, state: step.type }
   if (step.type === 'ended') {
     const text = `This trouble in ${network} is over: ${title}\n\nNow: ${verdict}`
     return messageOf({ ...common, title: `Resolved in ${network}: ${title}`, text })

@@ -7,8 +7,8 @@ export const EXPECTED_DELAYS = 15
 
 /** An alert that a receiver has got, and whose end it has not been told yet. */
 export interface Incident {
-  /** When it was sent, in ms since 1970. This also identifies it. */
-  readonly sentAt: number
+  /** The key of its first finding, so that a message that is sent again keeps its id. */
+  readonly id: string
   readonly title: string
   /** The keys of its findings that have not ended. */
   readonly keys: readonly string[]
@@ -76,17 +76,16 @@ export class FindingAges {
  * Returns the next step for a receiver that has these open incidents, if there is one. An alert
  * also covers the younger findings of its moment, because they mostly have the same cause.
  */
-export function nextAlert(
-  open: readonly Incident[],
-  ages: FindingAges,
-  unixMs: number,
-): AlertStep | undefined {
+export function nextAlert(open: readonly Incident[], ages: FindingAges): AlertStep | undefined {
   const told = new Set(open.flatMap(({ keys }) => keys))
   const findings = ages.present.filter(({ key }) => !told.has(key))
   const due = findings.find((one) => ages.isDue(one))
   if (due !== undefined) {
     const keys = [...new Set(findings.map(({ key }) => key))]
-    const incident = { sentAt: unixMs, title: due.message, keys }
+    let id = due.key
+    while (open.some((one) => one.id === id)) id += '+'
+    const more = findings.length > 1 ? ` (and ${findings.length - 1} more)` : ''
+    const incident = { id, title: due.message + more, keys }
     return { type: 'begun', incident, findings, open: [...open, incident] }
   }
   // A service's trouble is not over while it has a critical finding, or one that is still untold.

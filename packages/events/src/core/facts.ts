@@ -34,7 +34,7 @@ export interface NetworkFacts {
     readonly isAdvice?: boolean | undefined
   }[]
   /** The survey, or why there is none. */
-  readonly survey: Survey | 'no-majority' | { readonly failure: string }
+  readonly survey: Survey | 'no-majority' | 'revoked' | { readonly failure: string }
 }
 
 /** Something that the owner of a network should know, with its remedy. */

@@ -17,6 +17,7 @@ const SERVICE_FINDINGS: Partial<Record<ServiceState, readonly [Finding['severity
 
 /** Returns the findings, the gravest first. Among equals, causes come before their effects. */
 export function findingsOf(facts: NetworkFacts): Finding[] {
+  if (facts.survey === 'revoked') return surveyFindings(facts)
   const all = [
     ...facts.machines.flatMap(machineFindings),
     ...facts.warnings.map(warningFinding),
@@ -69,6 +70,12 @@ function warningFinding(warning: NetworkFacts['warnings'][number]): Finding {
 
 function surveyFindings({ survey, observer, machines }: NetworkFacts): Finding[] {
   if (survey === 'no-majority') return [noMajorityFinding(observer)]
+  if (survey === 'revoked') {
+    const message = `${observer} has been removed from the network.`
+    return [
+      { key: survey, severity: 'critical', message, fix: 'stop its daemon, and ask a member' },
+    ]
+  }
   if ('failure' in survey) {
     const [cause, fix = 'try again, or ask another node'] = survey.failure.split('. To do: ')
     const message = sentence(`${observer} cannot check the services: ${cause}`)
@@ -109,7 +116,7 @@ function riskFindings({ shortfalls }: Survey, machines: readonly MachineFacts[])
   }
   const names = needed.map(({ name }) => name).join(' or ')
   const fix = machines.every(({ isReachable, drain }) => isReachable && drain === undefined)
-    ? 'run three full nodes with working disks, or two and a witness: mycelium witness add'
+    ? 'fix the faults, if any; it takes three full nodes, or two and mycelium witness add'
     : 'bring the missing machines back'
   return [{ key, severity: 'warning', message: `The network stops if ${names} fails.`, fix }]
 }

@@ -29,13 +29,15 @@ export interface Overview {
 /** Returns the verdict on a network. It never calls a network well that it could not check. */
 export function overviewOf(facts: NetworkFacts): Overview {
   const survey =
-    facts.survey === 'no-majority' || 'failure' in facts.survey ? undefined : facts.survey
+    typeof facts.survey === 'string' || 'failure' in facts.survey ? undefined : facts.survey
   const findings = findingsOf(facts)
   const machines = facts.machines.map((one) => machineOverviewOf(one, survey))
   const { severity = 'advice' } = findings[0] ?? {}
   return {
     level: severity === 'advice' ? 'well' : severity,
-    verdict: [...stateSentences(findings), toleranceSentence(machines)].join(' '),
+    verdict: [...stateSentences(findings), toleranceSentence(machines)]
+      .join(' ')
+      .replace(/^All is well\. No /, 'All is well, but no '),
     isComplete: survey !== undefined,
     services: survey?.services ?? [],
     machines,
@@ -71,5 +73,7 @@ function toleranceSentence(machines: readonly MachineOverview[]): string {
   const machine = up.length < machines.length ? 'further machine' : 'machine'
   const needed = up.filter(({ mayFail }) => !mayFail).map(({ name }) => name)
   if (needed.length === up.length) return `No ${machine} may fail.`
+  const spare = up.filter(({ mayFail }) => mayFail).map(({ name }) => name)
+  if (spare.length < needed.length) return `Only ${spare.join(' or ')} may fail.`
   return `Any one ${machine} may fail${needed.length > 0 ? `, except ${needed.join(', ')}` : ''}.`
 }

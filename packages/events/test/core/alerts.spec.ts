@@ -23,11 +23,11 @@ function play(checks: string): string[] {
     if (check.includes('!')) ages = new FindingAges(DELAY)
     const findings = (check.match(/\w(?:#\d)?/g) ?? []).map(findingOf)
     ages.observe({ findings, isComplete: !check.includes('?') }, now)
-    const step = nextAlert(open, ages, now)
+    const step = nextAlert(open, ages)
     open = step?.open ?? open
     if (step === undefined || step.type === 'narrowed') return []
-    const { keys, title } = step.incident
-    return `${now} ${step.type} ${step.type === 'begun' ? keys.join('') : title}`
+    const { keys, id } = step.incident
+    return `${now} ${step.type} ${step.type === 'begun' ? keys.join('') : id}`
   })
 }
 
@@ -56,7 +56,7 @@ it('waits longer for what is expected, but not forever', () => {
 
 it('bounds a message, and keeps its title on one line', () => {
   const findings = Array.from({ length: 12 }, (_, index) => findingOf(`${index}`))
-  const incident = { sentAt: 7, title: `one\r\nBcc: two ${'x'.repeat(10_000)}`, keys: [] }
+  const incident = { id: 'a', title: `one\r\nBcc: two ${'x'.repeat(10_000)}`, keys: [] }
   const message = alertMessage(
     { type: 'begun', incident, findings, open: [] },
     { network: 'garden', verdict: '' },

@@ -40,7 +40,12 @@ it.each([
     'All is well. Any one machine may fail, except bob.',
     factsOf({ ...THREE, bob: { costs: STOPPED } }),
   ],
-  ['well', 'All is well. No machine may fail.', factsOf({ ann: { costs: BLOCKED } })],
+  ['well', 'All is well, but no machine may fail.', factsOf({ ann: { costs: BLOCKED } })],
+  [
+    'well',
+    'All is well. Only cat may fail.',
+    factsOf({ ann: { costs: STOPPED }, bob: { costs: STOPPED }, cat: {} }),
+  ],
   ['warning', 'The network stops if ann or bob fails. No machine may fail.', factsOf(NEEDED)],
   [
     'warning',
@@ -68,6 +73,7 @@ it.each([
 
 it.each([
   ['no-majority', 'critical'],
+  ['revoked', 'critical'],
   [{ failure: 'no answer' }, 'warning'],
 ] as const)('promises nothing without a survey: %o', (survey, level) => {
   const overview = overviewOf({ ...factsOf(THREE), survey })

@@ -50,7 +50,12 @@ it('a host without KVM reports reason and remedy, in its status and to other nod
   const reason = `${device} does not exist: no hardware virtualisation here`
   const fix = expect.stringMatching(/^enable virtualisation/) as string
   expect(hosting.status.warnings).toEqual([
-    { name: 'KVM', message: `VMs on this node are emulated, which is much slower: ${reason}`, fix },
+    {
+      name: 'KVM',
+      isAdvice: true,
+      message: `VMs on this node are emulated, which is much slower: ${reason}`,
+      fix,
+    },
   ])
   expect(abilitiesIn(hosting.offers[0]?.details)?.emulation).toEqual({ reason, fix })
 })

@@ -25,10 +25,14 @@ export function keyHandlers(deps: IssueDeps): HandlersOf<'key'> {
       }
       return await issue(deps, { name, ttlSeconds, add }, options)
     },
-    'key.remove': async ({ name }, options) => {
+    'key.remove': async ({ name: given }, options) => {
       await store.change((now) => {
-        if (!managedKeys(deps, now, options).some((key) => key.name === name))
-          throw new UsageError(`there is no key ${name}: see mycelium key list`)
+        const names = managedKeys(deps, now, options).map((key) => key.name)
+        // A person may name a key as in `key create`, without the prefix.
+        const person = options.actor && ownKey(deps, now, options).person
+        const name = [given, `${person ?? ''}/${given}`].find((one) => names.includes(one))
+        if (name === undefined)
+          throw new UsageError(`there is no key ${given}: see mycelium key list`)
         return { keys: now.keys.filter((key) => key.name !== name) }
       }, options)
       return {}

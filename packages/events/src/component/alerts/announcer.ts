@@ -1,3 +1,4 @@
+import { LABEL_CHARS_MAX } from '../../constants.ts'
 import { alertMessage, type Occasion } from '../../core/alert-message.ts'
 import { FindingAges, type Incident, nextAlert } from '../../core/alerts.ts'
 import type { Overview } from '../../core/overview.ts'
@@ -38,15 +39,17 @@ export class Announcer {
     const { clock, receivers, history } = this.#context
     this.#ages.observe(now, clock.now())
     for (const receiver of receivers.all.filter(({ kind }) => kind !== 'heartbeat')) {
-      const { id, name } = receiver
-      const step = nextAlert(this.open.get(id) ?? [], this.#ages, Math.round(clock.unixMs()))
+      const { id } = receiver
+      const step = nextAlert(this.open.get(id) ?? [], this.#ages)
       if (step === undefined) continue
       this.deliveries.start(receiver, async (target) => {
         if (step.type !== 'narrowed') {
           const sent = alertMessage(step, now)
           await deliver(target, sent, signal)
-          const message = `The receiver ${name} was sent "${sent.title}"`
-          history?.record({ type: `alert.${step.type}`, subject: name, message })
+          // The messages to all receivers are one event.
+          const occurrence = sent.id.slice(-LABEL_CHARS_MAX)
+          const message = `An alert was sent: "${sent.title}"`
+          history?.record({ type: `alert.${step.type}`, subject: 'alerts', occurrence, message })
         }
         this.open.set(id, step.open)
         this.#changed?.()

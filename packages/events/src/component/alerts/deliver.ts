@@ -15,6 +15,15 @@ const NTFY_BYTES_MAX = 4_000
 /** The priorities of ntfy, where 3 is the default and 5 the highest. */
 const NTFY_PRIORITIES = { critical: '5', warning: '4', none: '3' } as const
 
+/** The usual mistakes with TLS, by the codes and messages of Node and OpenSSL. */
+const TLS_FAILURES: readonly (readonly [RegExp, string])[] = [
+  [
+    /self.signed|unable.to.(?:get|verify).*(?:cert|signature)/i,
+    "its certificate is not trusted: put the path of its CA in the daemon's NODE_EXTRA_CA_CERTS",
+  ],
+  [/EPROTO\b|wrong version number/, 'that port does not begin with TLS: check the scheme and port'],
+]
+
 /**
  * Checks that the parts of a target fit its kind, and returns its host.
  * @throws {UsageError} with a message that never repeats the URL
@@ -71,7 +80,9 @@ function inTime(stopped: AbortSignal, work: (signal: AbortSignal) => Promise<voi
   return within(DELIVERY_MS_MAX, stopped, (signal) =>
     work(signal).catch((error: unknown) => {
       stopped.throwIfAborted()
-      throw signal.aborted ? new Error(`it gave no answer in ${DELIVERY_MS_MAX / 1e3} s`) : error
+      if (signal.aborted) throw new Error(`it gave no answer in ${DELIVERY_MS_MAX / 1e3} s`)
+      const [, cause] = TLS_FAILURES.find(([pattern]) => pattern.test(String(error))) ?? []
+      throw cause === undefined ? error : new Error(cause)
     }),
   )
 }

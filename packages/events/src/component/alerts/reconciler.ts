@@ -59,15 +59,13 @@ export class Reconciler {
   async #pass(): Promise<void> {
     const context = this.#context
     const canSend = context.receivers.all.some(({ sealed }) => context.membership.node in sealed)
-    if (!isFullNode(context) || !canSend) return await this.#resign()
+    if (!isFullNode(context) || !canSend || context.isSelfRevoked?.()) return await this.#resign()
     const hasSender = (await this.#contend()) && (!this.#term || (await this.#send(this.#term)))
     const name = ownName(context)
     const findings = hasSender ? [] : [noMajorityFinding(name)]
     const occasion = { network: networkNameOf(context), verdict: `${name} reaches a majority.` }
     this.#own.announce({ ...occasion, findings, isComplete: true }, this.#stopped)
-    if (!hasSender) return
-    if (this.#term) await this.#save(this.#term.announcer)
-    await this.#inTime((signal) => shareTargets(context, signal))
+    if (hasSender) await this.#inTime((signal) => shareTargets(context, signal))
   }
 
   /** Takes the lease if it is free. Returns true if any node holds it. */
@@ -93,7 +91,9 @@ export class Reconciler {
   /** Checks the network and sends what is due. Returns false if this node has no majority. */
   async #send({ announcer, signal }: Term): Promise<boolean> {
     const { receivers } = this.#context
-    const overview = await readOverview(this.#context, signal)
+    // A save that fails is repeated in the next pass.
+    const saved = this.#save(announcer).catch(() => {})
+    const [overview] = await Promise.all([readOverview(this.#context, signal), saved])
     if (overview.findings.some(({ key }) => key === NO_MAJORITY)) return false
     announcer.announce(overview, signal)
     for (const receiver of receivers.all.filter(({ kind }) => kind === 'heartbeat'))

@@ -12,7 +12,7 @@ import type { Context } from '../context.ts'
 import { target, type Target } from './commands.ts'
 
 const incident = z.object({
-  sentAt: z.int(),
+  id: z.string(),
   title: z.string(),
   keys: z.array(z.string()).readonly(),
 })

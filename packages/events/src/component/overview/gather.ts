@@ -40,7 +40,7 @@ export async function gatherFacts(context: Context, stopped: AbortSignal): Promi
       ...named(one),
       fix: withNodeNames(one.fix, names),
     })),
-    survey,
+    survey: context.isSelfRevoked?.() ? 'revoked' : survey,
   }
 }
 
