@@ -111,6 +111,8 @@ export {
 } from './constants.ts'
 export type { AccessRule, AccessTarget, Role } from './core/access-rule.ts'
 export type { EventFields, EventWords } from './core/event-words.ts'
+export type { History, NewEvent } from './core/history.ts'
+export type { ServiceReport, ServiceState } from './core/survey.ts'
 export type { Metric } from './core/metric.ts'
 export type { NodeNames } from './core/node-names.ts'
 export type { NodeLabels } from './core/placement-rules.ts'
