@@ -1,4 +1,5 @@
 import type { BulkChannel, BulkPriority } from '@mycelium/interface'
+import { DATA_BYTES_MAX } from './constants.ts'
 import type { MuxFrame } from './core/mux-types.ts'
 import {
   BUNDLE_BYTES_MAX,
@@ -15,8 +16,13 @@ const SMALL_BYTES_MAX: number = 16 * 1024
 /** The most frames per bundle. More would make the two ends alternate instead of overlap. */
 const SHARING_FRAMES_MAX = 4
 
-/** Makes the channel send frames without copying. Nothing waits for it: see `MuxStream`. */
-const onReleased = (): void => {}
+export interface FrameCarrierInit {
+  readonly isOpener: boolean
+  /** Called when the channel rejects a message. */
+  readonly onFailed: (error: unknown) => void
+  /** Called once for each part of a sent frame, when its memory is no longer read. */
+  readonly onReleased: ((part: Uint8Array) => void) | undefined
+}
 
 /**
  * Sends and receives frames as channel messages. Small frames from the same event loop iteration
@@ -26,6 +32,7 @@ export class FrameCarrier {
   readonly #channel: BulkChannel
   readonly #isOpener: boolean
   readonly #onFailed: (error: unknown) => void
+  readonly #onReleased: FrameCarrierInit['onReleased']
   readonly #bundleBytesMax: number
   /** The opener greets after its first `open`. The acceptor greets only in reply. */
   #isGreetingOwed: boolean
@@ -36,11 +43,11 @@ export class FrameCarrier {
   /** Settles when the channel has accepted the last `bulk` message. */
   #taken: Promise<void> = Promise.resolve()
 
-  /** @param onFailed - called when the channel rejects a message */
-  constructor(channel: BulkChannel, isOpener: boolean, onFailed: (error: unknown) => void) {
+  constructor(channel: BulkChannel, { isOpener, onFailed, onReleased }: FrameCarrierInit) {
     this.#channel = channel
     this.#isOpener = isOpener
     this.#onFailed = onFailed
+    this.#onReleased = onReleased
     this.#isGreetingOwed = isOpener
     this.#bundleBytesMax = Math.min(BUNDLE_BYTES_MAX, channel.messageBytesMax)
   }
@@ -52,8 +59,10 @@ export class FrameCarrier {
     const bytes = bundledBytes(parts)
     const isSmall = bytes <= Math.min(SMALL_BYTES_MAX, this.#bundleBytesMax)
     if (!isSmall || this.#bundleBytes + bytes > this.#bundleBytesMax) this.#flush()
+    // More data usually follows a full frame, and can share its system call.
+    const mayWait = bytes > DATA_BYTES_MAX
     if (isSmall) this.#add(parts, bytes)
-    else this.#taken = this.#sendMessage(parts, priority)
+    else this.#taken = this.#sendMessage(parts, priority, mayWait)
     if (!this.#isGreetingOwed) return this.#taken
     this.#isGreetingOwed = false
     return this.send(GREETING, priority)
@@ -88,12 +97,18 @@ export class FrameCarrier {
     this.#bundle = []
     this.#bundleBytes = 0
     const messages = this.#mayBundle && frames.length > 1 ? [[encodeBundle(frames)]] : frames
+    if (messages !== frames) for (const parts of frames) this.#release(parts)
     for (const parts of messages) {
       this.#taken = this.#sendMessage(parts, 'bulk', parts !== messages.at(-1))
     }
   }
 
   #sendMessage(parts: Uint8Array[], priority: BulkPriority, mayWait = false): Promise<void> {
+    const onReleased = (): void => this.#release(parts)
     return this.#channel.send(parts, { priority, onReleased, mayWait }).catch(this.#onFailed)
+  }
+
+  #release(parts: readonly Uint8Array[]): void {
+    for (const part of parts) this.#onReleased?.(part)
   }
 }

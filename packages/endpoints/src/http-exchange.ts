@@ -40,7 +40,10 @@ export async function exchange(init: ExchangeInit): Promise<boolean> {
     try {
       const parts = reader.read(bytes)
       const last = reader.isWhole && bytes.length <= SHORT_BYTES_MAX ? parts.pop() : undefined
-      for (const part of parts) if (!response.write(part)) stream.pause()
+      for (const part of parts) {
+        const onWritten = part === parts.at(-1) ? stream.recycler(bytes) : undefined
+        if (!response.write(part, onWritten)) stream.pause()
+      }
       if (reader.isWhole) finish(last)
     } catch (error) {
       stream.destroy(error as Error)

@@ -17,6 +17,7 @@ import { EndpointClosedError } from './errors.ts'
 import { joinStreams } from './join-streams.ts'
 import { MuxConnection } from './mux-connection.ts'
 import type { MuxStream } from './mux-stream.ts'
+import { ReadBuffers } from './read-buffers.ts'
 
 /** Where a service listens on this machine. */
 export type ServiceTarget =
@@ -96,6 +97,7 @@ class ChannelInstances implements InstanceServer {
   readonly #channelsMax: number
   readonly #connectMs: number
   readonly #connections = new Set<MuxConnection>()
+  readonly #buffers = new ReadBuffers()
   readonly #stopping = new AbortController()
   #accepting: Promise<void> | undefined
 
@@ -170,6 +172,7 @@ class ChannelInstances implements InstanceServer {
       role: 'acceptor',
       streamsMax: 2 * STREAMS_MAX,
       onStream: (stream) => this.#serve(connection, stream, service),
+      onReleased: (part) => this.#buffers.release(part),
     })
     this.#connections.add(connection)
     void connection.ended.then(() => this.#connections.delete(connection))
@@ -183,7 +186,8 @@ class ChannelInstances implements InstanceServer {
     const target = this.#targetOf(service)
     if (target === undefined) return refuse('unknown-service')
     if (!this.#mayUse(connection.channel.remote, service)) return refuse('not-allowed')
-    const socket = connect({ ...target, allowHalfOpen: true, noDelay: true })
+    const onread = this.#buffers.into(stream)
+    const socket = connect({ ...target, allowHalfOpen: true, noDelay: true, onread })
     const fail = (error: Error): void => {
       if (stream.destroyed) return // the opener has gone
       this.#log('endpoint-service-unreachable', { service, error })

@@ -1,5 +1,6 @@
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { MuxStream } from './mux-stream.ts'
 
 /**
  * Pipes two streams into each other, with half-close and back-pressure. If one closes abnormally,
@@ -16,7 +17,7 @@ export function joinStreams(near: Duplex, far: Duplex): void {
     }
     if (from.closed) onClose()
     else from.once('close', onClose)
-    from.pipe(to, { end: false })
+    forward(from, to)
     const onEnd = (): void => {
       checkEnd(from, (isRefusing) => {
         to.end()
@@ -28,6 +29,16 @@ export function joinStreams(near: Duplex, far: Duplex): void {
     if (from.readableEnded) onEnd()
     else from.once('end', onEnd)
   }
+}
+
+/** Works like `pipe`, but recycles chunks, and also resumes a socket that its `onread` paused. */
+function forward(from: Duplex, to: Duplex): void {
+  from.on('data', (chunk: Buffer) => {
+    if (!to.writable) return
+    if (!to.write(chunk, from instanceof MuxStream ? from.recycler(chunk) : undefined)) from.pause()
+  })
+  to.on('drain', () => from.resume())
+  from.resume()
 }
 
 /**

@@ -12,6 +12,8 @@ export interface MuxConnectionInit {
   readonly streamsMax: number
   /** The peer has opened a stream: {@link MuxConnection.accept} or destroy it. */
   readonly onStream?: (stream: MuxStream) => void
+  /** Called with each part of written data that the channel no longer reads. */
+  readonly onReleased?: (part: Uint8Array) => void
 }
 
 interface Entry {
@@ -26,7 +28,7 @@ const PRIORITIES = ['control', 'bulk'] as const
 
 /** The I/O shell of the multiplexer. It provides streams over a channel until the channel ends. */
 export class MuxConnection implements StreamHost {
-  readonly channel: BulkChannel
+  readonly channel: BulkChannel & { recycle?(bytes: Uint8Array): void }
   /** Settles, never rejects, when the channel has ended and all streams are destroyed. */
   readonly ended: Promise<void>
   readonly #mux: StreamMux
@@ -44,7 +46,11 @@ export class MuxConnection implements StreamHost {
     const dataBytesMax = Math.min(DATA_BYTES_MAX, channel.messageBytesMax - FRAME_HEADER_BYTES)
     this.#mux = new StreamMux({ ...init, dataBytesMax })
     const isOpener = init.role === 'opener'
-    this.#carrier = new FrameCarrier(channel, isOpener, (error) => this.#fail(error))
+    this.#carrier = new FrameCarrier(channel, {
+      isOpener,
+      onFailed: (error) => this.#fail(error),
+      onReleased: init.onReleased,
+    })
     if (isOpener) {
       // The first stream ID is reserved for the greeting.
       this.#mux.open()
@@ -120,6 +126,10 @@ export class MuxConnection implements StreamHost {
 
   consumed(id: number, bytes: number): void {
     this.#step({ type: 'consumed', id, bytes })
+  }
+
+  recycle(chunk: Uint8Array): void {
+    this.channel.recycle?.(chunk)
   }
 
   release(id: number, code: ResetCode): void {

@@ -1,20 +1,23 @@
 import { Duplex } from 'node:stream'
 import type { ResetCode } from './core/mux-types.ts'
 
+/** The smallest chunk whose memory is worth a write callback. */
+const RECYCLED_BYTES_MIN: number = 16 * 1024
+
 /** What carries the bytes of a {@link MuxStream}. */
 export interface StreamHost {
   write(id: number, parts: readonly Uint8Array[], onDrained: () => void): void
   end(id: number, onDrained: () => void): void
   consumed(id: number, bytes: number): void
+  recycle(chunk: Uint8Array): void
   release(id: number, code: ResetCode): void
 }
 
 /**
  * One multiplexed stream as a Node Duplex, with half-close.
  *
- * Written buffers must never be modified, even after their callback, because the channel reads them
- * in place and may retransmit them. Copying cost a third of the serving end's CPU time. Sockets and
- * parsers allocate each chunk separately, so they meet this rule.
+ * Written buffers must not be modified, even after their callback, until the connection reports
+ * them as released. The channel reads them in place and may retransmit them.
  */
 export class MuxStream extends Duplex {
   readonly #host: StreamHost
@@ -41,6 +44,18 @@ export class MuxStream extends Duplex {
   /** The number of received bytes that have not been read. */
   get unreadBytes(): number {
     return this.#chunks.reduce((sum, { byteLength }) => sum + byteLength, this.readableLength)
+  }
+
+  /**
+   * Returns the callback for the last write that uses a chunk of this stream. It gives the chunk's
+   * memory back to the channel, so nothing may read it afterwards.
+   */
+  recycler(chunk: Uint8Array): ((error?: Error | null) => void) | undefined {
+    if (chunk.byteLength < RECYCLED_BYTES_MIN) return undefined
+    return (error) => {
+      // A write can fail while an earlier one still reads the same chunk.
+      if (error === undefined || error === null) this.#host.recycle(chunk)
+    }
   }
 
   /** Delivers received data. Only the host calls this. */

@@ -111,7 +111,7 @@ export function decodeFrames(bytes: Uint8Array): MuxFrame[] {
   const frames: MuxFrame[] = []
   for (let at = 1; at < bytes.byteLength;) {
     const start = at + LENGTH_BYTES
-    at = start + (bytes[at] ?? 0) + (bytes[at + 1] ?? 0) * 256
+    at = start + readNumber(bytes, at, LENGTH_BYTES)
     if (at > bytes.byteLength) throw new StreamFrameError('a bundle that is cut off')
     frames.push(decodeFrame(new Uint8Array(bytes.subarray(start, at))))
   }
@@ -127,11 +127,10 @@ export function decodeFrame(bytes: Uint8Array): MuxFrame {
   if (bytes.byteLength < FRAME_HEADER_BYTES) {
     throw new StreamFrameError(`${bytes.byteLength} bytes are too few for a header`)
   }
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  const type = TYPE_NAMES.get(view.getUint8(0))
-  const flags = view.getUint8(1)
-  const id = view.getUint16(2, true) + view.getUint32(4, true) * 2 ** 16
-  if (type === undefined) throw new StreamFrameError(`unknown type ${view.getUint8(0)}`)
+  const type = TYPE_NAMES.get(readNumber(bytes, 0, 1))
+  const flags = readNumber(bytes, 1, 1)
+  const id = readNumber(bytes, 2, 6)
+  if (type === undefined) throw new StreamFrameError(`unknown type ${bytes[0]}`)
   if (id === 0) throw new StreamFrameError('stream 0')
   if (flags > (type === 'data' ? STARVED : 0)) throw new StreamFrameError(`flags ${flags}`)
   const bodyBytes = bytes.byteLength - FRAME_HEADER_BYTES
@@ -142,12 +141,12 @@ export function decodeFrame(bytes: Uint8Array): MuxFrame {
     case 'data':
       return { type, id, isStarved: flags === STARVED, parts: [bytes.subarray(FRAME_HEADER_BYTES)] }
     case 'reset': {
-      const code = RESET_CODES[view.getUint8(FRAME_HEADER_BYTES)]
+      const code = RESET_CODES[readNumber(bytes, FRAME_HEADER_BYTES, 1)]
       if (code === undefined) throw new StreamFrameError('unknown code of a reset')
       return { type, id, code }
     }
     case 'credit': {
-      const credit = view.getUint32(FRAME_HEADER_BYTES, true)
+      const credit = readNumber(bytes, FRAME_HEADER_BYTES, 4)
       if (credit < 1 || credit > WINDOW_BYTES_MAX) throw new StreamFrameError(`credit ${credit}`)
       return { type, id, bytes: credit }
     }
@@ -156,4 +155,11 @@ export function decodeFrame(bytes: Uint8Array): MuxFrame {
     case 'end':
       return { type, id }
   }
+}
+
+/** Reads a little-endian number, without the cost of a `DataView`. Missing bytes count as 0. */
+function readNumber(bytes: Uint8Array, at: number, size: number): number {
+  let value = 0
+  for (let index = at + size - 1; index >= at; index--) value = value * 256 + (bytes[index] ?? 0)
+  return value
 }

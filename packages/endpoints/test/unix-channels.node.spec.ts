@@ -31,7 +31,7 @@ function echoTexts(request: IncomingMessage, socket: Socket): void {
   })
 }
 
-async function connectedByCable(): Promise<{
+async function connectedByCable(protocol: 'http' | 'tcp' = 'http'): Promise<{
   readonly cable: Cable
   readonly port: number
   readonly stack: AsyncDisposableStack
@@ -58,7 +58,7 @@ async function connectedByCable(): Promise<{
     {
       service: SERVICE,
       listen: { host: HOST, port: 0 },
-      protocol: 'http',
+      protocol,
       instances: [{ node: SERVER }],
       policy: { type: 'drain', timeoutMs: 1_000_000 }, // This allows for a busy machine.
     },
@@ -68,12 +68,25 @@ async function connectedByCable(): Promise<{
   return { cable, port: portOf(endpoint), stack }
 }
 
+async function download(port: number): Promise<IncomingMessage> {
+  return await new Promise((resolve, reject) => {
+    request({ host: HOST, port }, resolve).once('error', reject).end()
+  })
+}
+
+it.each(['http', 'tcp'] as const)('%s: memory is not reused under a slow client', async (how) => {
+  const { port, stack } = await connectedByCable(how)
+  await using _ = stack
+  const slow = await download(port)
+  for (const answer of [await download(port), slow]) {
+    expect(Buffer.concat(await answer.toArray()).equals(DOWNLOAD)).toBe(true)
+  }
+})
+
 it('a download resumes after its only link is cut', async () => {
   const { cable, port, stack } = await connectedByCable()
   await using _ = stack
-  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-    request({ host: HOST, port }, resolve).once('error', reject).end()
-  })
+  const answer = await download(port)
   const hash = createHash('sha256')
   let bytes = 0
   let cuts = 0

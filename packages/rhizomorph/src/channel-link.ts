@@ -1,6 +1,7 @@
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { messageOf } from '@mycelium/interface/errors'
+import { InPlaceSocket } from './in-place-socket.ts'
 import { NativeSocket } from './native-socket.ts'
 import { ChannelDecoder, type WireFrame } from './channel-wire.ts'
 
@@ -67,8 +68,11 @@ export class ChannelLink {
       this.#lose('the peer closed the connection')
       duplex.destroy()
     })
-    if (duplex instanceof NativeSocket) duplex.readInPlace((bytes) => this.#read(bytes))
-    else duplex.on('data', (chunk: Uint8Array) => this.#read(chunk))
+    if (duplex instanceof NativeSocket || duplex instanceof InPlaceSocket) {
+      duplex.readInPlace((bytes) => this.#read(bytes))
+    } else {
+      duplex.on('data', (chunk: Uint8Array) => this.#read(chunk, duplex instanceof Socket))
+    }
     if (duplex.destroyed) queueMicrotask(() => this.#lose(why))
   }
 
@@ -138,7 +142,7 @@ export class ChannelLink {
     this.#duplex.destroy()
   }
 
-  #read(chunk: Uint8Array): void {
+  #read(chunk: Uint8Array, isOurs = false): void {
     if (this.#gone) return
     try {
       this.#decoder.push(chunk, (frame) => {
@@ -147,7 +151,7 @@ export class ChannelLink {
       if (!this.#gone) this.#listener.read()
       // A socket allocates 64 KiB for each chunk, so we can free it. Other streams may pass on
       // buffers that belong to their writer.
-      if (this.#duplex instanceof Socket) freeBuffer(chunk)
+      if (isOurs) freeBuffer(chunk)
     } catch (error) {
       this.#lose(messageOf(error))
       this.#duplex.destroy()

@@ -173,7 +173,8 @@ function encodeData(frame: DataFrame): Uint8Array[] {
 }
 
 function head(type: FrameType, length: number): Buffer {
-  const bytes = Buffer.alloc(FRAME_HEADER_BYTES + length)
+  // Node's buffer pool spares each acknowledgement an allocation outside the heap.
+  const bytes = Buffer.allocUnsafe(FRAME_HEADER_BYTES + length).fill(0)
   writeHead(bytes, type, length)
   return bytes
 }

@@ -400,6 +400,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
       this.#timer?.cancel()
       const cancel = this.#deps.clock.schedule(at, () => {
         this.#timer = undefined
+        this.#pool.trim(this.#deps.clock.now())
         setImmediate(() => this.#step({ type: 'tick' }))
       })
       this.#timer = { at, cancel }

@@ -1,5 +1,9 @@
+import type { MonotonicMs } from '@mycelium/interface'
+
 /** A message may reuse a buffer up to this many times its size: less searching, more waste. */
 const SLACK = 2
+/** How long a pool may be unused before it is emptied, so that an idle channel holds no memory. */
+export const UNUSED_MS_MAX = 5_000
 
 /** A pool of receive buffers. Allocating one per message would keep the garbage collector busy. */
 export class MessagePool {
@@ -9,6 +13,8 @@ export class MessagePool {
   #freeBytes = 0
   /** The buffers in use. Only these are taken back, and each only once. */
   readonly #lent = new WeakSet<ArrayBufferLike>()
+  /** The time of the first {@link trim} since a buffer was last taken. */
+  #unusedSince: MonotonicMs | undefined
 
   /** Creates a pool that keeps at most `bytesMax` free bytes. */
   constructor(bytesMax: number) {
@@ -21,6 +27,7 @@ export class MessagePool {
 
   /** Returns a buffer of `bytes` bytes for exclusive use. It is not zeroed. */
   take(bytes: number): Uint8Array {
+    this.#unusedSince = undefined
     const index = this.#free.findLastIndex(
       ({ byteLength }) => byteLength >= bytes && byteLength <= SLACK * bytes,
     )
@@ -30,6 +37,14 @@ export class MessagePool {
     const whole = index < 0 || taken === undefined ? Buffer.allocUnsafeSlow(bytes) : taken
     this.#lent.add(whole.buffer)
     return whole.subarray(0, bytes)
+  }
+
+  /** Discards the free buffers if none was taken for a while. Call it regularly. */
+  trim(now: MonotonicMs): void {
+    this.#unusedSince ??= now
+    if (now - this.#unusedSince < UNUSED_MS_MAX) return
+    this.#free.length = 0
+    this.#freeBytes = 0
   }
 
   /**

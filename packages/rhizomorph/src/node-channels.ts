@@ -4,6 +4,7 @@ import {
   type BulkChannelProvider,
   BulkRefusedError,
   BulkUnreachableError,
+  checkRealRange,
   type Clock,
   type Defaulted,
   type Logger,
@@ -79,6 +80,12 @@ export interface NodeChannelsInit extends ChannelInit {
    * @default 4
    */
   readonly linksMax?: number
+  /**
+   * The least number of direct links per channel, up to `linksMax`. If there are fewer paths, they
+   * get several connections each, which a bonded interface can spread over its cables.
+   * @default 1
+   */
+  readonly linksMin?: number
   /**
    * Returns the current source addresses, from which links go to each address of a peer. The
    * routing table decides the interface. If empty, the system chooses the address.
@@ -161,15 +168,12 @@ class IntroducedChannels implements NodeChannels {
   #stopping: Promise<void> | undefined
 
   constructor(deps: NodeChannelsDeps, init: NodeChannelsInit) {
-    const { linksMax = LINKS_DEFAULT } = init
-    if (!(linksMax >= 1 && linksMax <= 16)) {
-      throw new RangeError(`linksMax must be 1..16, got ${linksMax}`)
-    }
     const {
       credentials: _,
       listen: __,
       reachable: ___,
-      linksMax: ____,
+      linksMax = LINKS_DEFAULT,
+      linksMin = 1,
       localAddresses: _____,
       relays: ______,
       isRelay: _______,
@@ -177,6 +181,8 @@ class IntroducedChannels implements NodeChannels {
       webSockets: ________,
       ...rest
     } = init
+    checkRealRange('linksMax', linksMax, [1, 16])
+    checkRealRange('linksMin', linksMin, [1, linksMax])
     this.#deps = deps
     this.#init = init
     this.#credentials = init.credentials
@@ -377,24 +383,23 @@ class IntroducedChannels implements NodeChannels {
   }
 
   #diallerFor(
-    init: Omit<SessionDiallerInit, 'local' | 'linksMax' | 'localAddresses'>,
+    init: Omit<SessionDiallerInit, 'local' | 'linksMin' | 'linksMax' | 'localAddresses'>,
   ): SessionDialler {
-    const { random } = this.#deps
     const deps = {
-      random,
+      random: this.#deps.random,
       tls: this.#tls,
       attempts: this.#attempts,
       peerOf: (socket: LinkSocket) => this.#peerOf(socket),
       askRelay: async (relay: NodeId, id: Uint8Array, options: AbortOptions) =>
         await this.#ask(relay, { op: 'relay', id, to: init.remote }, options),
     }
-    const { linksMax = LINKS_DEFAULT, localAddresses = () => [] } = this.#init
-    return new SessionDialler(deps, { ...init, local: this.#local, linksMax, localAddresses })
+    const { linksMin = 1, linksMax = LINKS_DEFAULT, localAddresses = () => [] } = this.#init
+    const local = this.#local
+    return new SessionDialler(deps, { ...init, local, linksMin, linksMax, localAddresses })
   }
 
   #relaysTo(remote: NodeId): readonly NodeId[] {
-    const relays = this.#init.relays?.(remote) ?? []
-    return relays.filter((relay) => relay !== remote && relay !== this.#local)
+    return this.#init.relays?.(remote).filter((one) => one !== remote && one !== this.#local) ?? []
   }
 
   /** Logs its links, and asks the peer for its addresses again when one is lost. */

@@ -41,6 +41,7 @@ export interface SessionDiallerInit {
   readonly token: Uint8Array
   /** The maximum number of direct links. Relayed links are additional. */
   readonly linksMax: number
+  readonly linksMin?: number
   /** Returns the source addresses for links. If empty, the system chooses. */
   readonly localAddresses: () => readonly string[]
   /** If set, only the path with this name is used. */
@@ -103,7 +104,19 @@ export class SessionDialler {
       .slice(0, linksMax)
       .map((address) => this.#webSocketPath(address))
     const others = [...fallback, ...relays.map((relay) => this.#relayedPath(relay))]
-    return [...direct, ...others.filter(isWanted)].slice(0, LINKS_MAX)
+    const more = [...others, ...this.#repeated(direct)]
+    return [...direct, ...more.filter(isWanted)].slice(0, LINKS_MAX)
+  }
+
+  /** Returns further connections over the paths that have not failed, up to `linksMin` in all. */
+  #repeated(direct: readonly ChannelPath[]): readonly ChannelPath[] {
+    const { linksMin = 1 } = this.#init
+    const usable = direct.filter(({ key }) => !this.#deps.attempts.hasFailed(key))
+    return Array.from({ length: linksMin }, (_, turn) =>
+      usable.map((path) => ({ ...path, key: `${path.key} #${turn + 1}` })),
+    )
+      .flat()
+      .slice(usable.length, linksMin)
   }
 
   /**

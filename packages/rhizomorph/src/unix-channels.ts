@@ -1,5 +1,5 @@
 import { chmod, lstat, mkdir, unlink } from 'node:fs/promises'
-import { createServer, connect, type Server, type Socket } from 'node:net'
+import { createServer, type Server, Socket } from 'node:net'
 import { join, resolve } from 'node:path'
 import type {
   AbortOptions,
@@ -16,6 +16,7 @@ import { type ChannelConfig, type ChannelInit, resolveChannelConfig } from './ch
 import { openChannel } from './channel-opener.ts'
 import type { DuplexChannel } from './duplex-channel.ts'
 import { SocketFolderError } from './errors.ts'
+import { InPlaceSocket, READ_BYTES } from './in-place-socket.ts'
 import type { LinkedChannel } from './linked-channel.ts'
 
 /** Linux's `sun_path` has 108 bytes including the final zero. Longer paths are cut silently. */
@@ -65,6 +66,7 @@ class SocketFolder implements UnixChannels {
   readonly #config: ChannelConfig
   readonly #acceptor: ChannelAcceptor
   readonly #opened = new Set<DuplexChannel>()
+  readonly #readBuffer = Buffer.allocUnsafeSlow(READ_BYTES)
   #server: Server | undefined
   #stopping: Promise<void> | undefined
 
@@ -125,7 +127,9 @@ class SocketFolder implements UnixChannels {
 
   async open(remote: NodeId, purpose: string, options: AbortOptions = {}): Promise<LinkedChannel> {
     const key = this.socketPath(remote)
-    const path = { key, connect: async ({ signal }: Signal) => await connectTo(key, signal) }
+    const connect = async ({ signal }: Signal): Promise<Socket> =>
+      await connectTo(new InPlaceSocket(this.#readBuffer), key, signal)
+    const path = { key, connect }
     const init = { local: this.#local, remote, purpose, paths: [path] }
     const rest = { config: this.#config, opened: this.#opened }
     return await openChannel(this.#deps, { ...init, ...rest }, options)
@@ -155,7 +159,7 @@ async function checkFolder(folder: string): Promise<void> {
 /** Removes the socket of a process that died; refuses if one still answers. */
 async function removeStale(path: string, folder: string): Promise<void> {
   try {
-    const socket = await connectTo(path, AbortSignal.timeout(1_000))
+    const socket = await connectTo(new Socket(), path, AbortSignal.timeout(1_000))
     socket.destroy()
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
@@ -183,9 +187,9 @@ async function closeServer(server: Server): Promise<void> {
   })
 }
 
-async function connectTo(path: string, signal: AbortSignal): Promise<Socket> {
+async function connectTo(socket: Socket, path: string, signal: AbortSignal): Promise<Socket> {
   return await new Promise<Socket>((resolve, reject) => {
-    const socket = connect({ path })
+    socket.connect({ path })
     const abort = (): void => {
       socket.destroy()
       reject(signal.reason as Error)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { MessagePool } from '../src/message-pool.ts'
+import { MessagePool, UNUSED_MS_MAX } from '../src/message-pool.ts'
 
 describe('message pool', () => {
   it('reuses buffers for messages of about the same length', () => {
@@ -34,6 +34,17 @@ describe('message pool', () => {
     structuredClone(moved.buffer, { transfer: [moved.buffer as ArrayBuffer] })
     pool.give(moved)
     expect(pool.freeBytes).toBe(100)
+  })
+
+  it('is emptied only after a time without use', () => {
+    const pool = new MessagePool(1_000)
+    pool.trim(0)
+    pool.give(pool.take(100))
+    pool.trim(UNUSED_MS_MAX)
+    pool.trim(2 * UNUSED_MS_MAX - 1)
+    expect(pool.freeBytes).toBe(100)
+    pool.trim(2 * UNUSED_MS_MAX)
+    expect(pool.freeBytes).toBe(0)
   })
 
   it('keeps no more than its limit, preferring the most recently returned buffers', () => {

@@ -51,6 +51,12 @@ describe('createNodeChannels', () => {
     await exchange(far, near)
   })
 
+  it('opens several links over one path to reach linksMin', async () => {
+    const { near, far } = await open(await createNet(2, { linksMin: 5, linksMax: 5 }))
+    await until(() => near.links().length === 5)
+    await exchange(near, far)
+  })
+
   it('opens a link from each local address', async () => {
     const localAddresses = ['127.0.0.201', '127.0.0.202']
     const world = await createNet(0, { localAddresses: () => localAddresses })
@@ -206,6 +212,7 @@ describe('createNodeChannels', () => {
 
   it('refuses invalid limits', () => {
     expect(() => new MemberNet([{ linksMax: 17 }])).toThrow(RangeError)
+    expect(() => new MemberNet([{ linksMin: 5 }])).toThrow(RangeError)
     expect(() => new MemberNet([{ linksMax: 0 }])).toThrow(RangeError)
     expect(() => certifyNodeKey('node', new Uint8Array(31))).toThrow(RangeError)
     expect(() => certifyNodeKey('', new Uint8Array(32))).toThrow(RangeError)

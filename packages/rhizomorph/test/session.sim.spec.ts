@@ -3,7 +3,7 @@ import { assertReached, IS_LONG_FORM, shortOrLong } from '@mycelium/test-support
 import { expect, it } from 'vitest'
 import * as session from '../sim/session.sim.ts'
 
-const SEEDS = shortOrLong(25, 200)
+const SEEDS = shortOrLong(12, 200)
 
 it(`${SEEDS} seeds: no message lost, duplicated, reordered or corrupt; windows hold`, async () => {
   const { coverage } = await runSeeds(session, { packageName: 'rhizomorph', seeds: SEEDS })

@@ -93,7 +93,7 @@ export class StreamMux {
       case 'consumed':
         stream.receive.consume(input.bytes)
         this.#grant(input.id, stream)
-        break
+        return []
       case 'release':
         this.#release(input.id, stream, input.code)
         break
@@ -161,7 +161,7 @@ export class StreamMux {
       const stream = this.#streams.get(id)
       const send = stream === undefined ? undefined : this.#nextOf(id, stream)
       if (send === undefined) continue
-      if (this.#streams.has(id)) this.#turns.add(id) // move it to the back of the queue
+      if (this.#streams.get(id)?.send.hasNext) this.#turns.add(id) // at the back of the queue
       return send
     }
     return undefined
