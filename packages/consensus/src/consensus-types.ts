@@ -38,7 +38,7 @@ export interface ConsensusInit {
   /**
    * The base view timeout. A view lasts this x (1 + view / 4), at most 30 s. If it is below three
    * message delays plus the time to check a batch, views are wasted. Each height with a silent
-   * leader costs one timeout.
+   * leader costs one timeout. Under load, approvals are delayed by up to a twentieth of it.
    *
    * @default 1000
    */

@@ -76,8 +76,9 @@ export const NODE: Codec<NodeId> = plain(
 )
 
 const DIGEST = bytes(32)
-const codeOf = (digit: number): number => digit + (digit < 10 ? 48 : 87)
-const digitOf = (code: number): number => code - (code < 97 ? 48 : 87)
+/** These convert hexadecimal digits without a branch, which is slow on random data. */
+const codeOf = (digit: number): number => '0123456789abcdef'.charCodeAt(digit)
+const digitOf = (code: number): number => (code & 15) + 9 * (code >> 6)
 
 export const HASH: Codec<Hash> = {
   write(hash) {
@@ -88,8 +89,12 @@ export const HASH: Codec<Hash> = {
     return digest
   },
   read(cbor) {
-    const codes: number[] = []
-    for (const byte of DIGEST.read(cbor)) codes.push(codeOf(byte >> 4), codeOf(byte & 15))
+    const digest = DIGEST.read(cbor)
+    const codes = new Array<number>(2 * digest.length)
+    for (let at = 0; at < digest.length; at++) {
+      codes[2 * at] = codeOf(digest[at]! >> 4)
+      codes[2 * at + 1] = codeOf(digest[at]! & 15)
+    }
     return String.fromCharCode(...codes)
   },
 }

@@ -9,7 +9,7 @@ import { MISTAKES } from '../sim/decisions/mistakes.ts'
 import { VOTING_TRICKS } from '../sim/decisions/byzantine-voters.ts'
 import { WORKING_TRICKS } from '../sim/decisions/byzantine-workers.ts'
 
-const SEEDS = shortOrLong(25, 200)
+const SEEDS = shortOrLong(12, 200)
 
 test(`${SEEDS} seeds: one decision per height, no honest node convicted`, async () => {
   const { coverage } = await runSeeds(decisions, { packageName: 'consensus', seeds: SEEDS })

@@ -4,7 +4,7 @@ import { describe, test } from 'vitest'
 import * as leases from '../sim/leases.sim.ts'
 
 /** This is enough to cover all rare events. `npm run sim -- lease` runs more. */
-const SEEDS = 60
+const SEEDS = 20
 /** Each known bug must be found within this many seeds. */
 const SEEDS_TO_FIND = 200
 

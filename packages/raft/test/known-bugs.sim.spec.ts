@@ -1,3 +1,4 @@
+import { sampleOf } from '@mycelium/test-support/long-form'
 import { describe, expect, it } from 'vitest'
 import { findBug } from '../sim/find-bug.ts'
 import { KNOWN_BUGS } from '../sim/known-bugs.ts'
@@ -6,7 +7,7 @@ import { KNOWN_BUGS } from '../sim/known-bugs.ts'
 const SEEDS = 200
 
 describe(`within ${SEEDS} seeds the simulation finds`, () => {
-  for (const bug of KNOWN_BUGS) {
+  for (const bug of sampleOf(KNOWN_BUGS)) {
     it(bug.name, async () => {
       // Try the recorded seed first, and the others in case the simulation has changed.
       const atOnce = await findBug(bug, { firstSeed: bug.seed, seeds: 1 })

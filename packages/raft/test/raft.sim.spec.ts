@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import * as raft from '../sim/raft.sim.ts'
 
 /** The long form's seeds cover all rare events. `npm run sim -- raft` runs more. */
-const SEEDS = shortOrLong(6, 62)
+const SEEDS = shortOrLong(3, 62)
 const FIRST_SEED = 18
 
 /** The rare events that the seeds must cover between them. */

@@ -74,4 +74,10 @@ export interface PrimaryInit {
    * @default 10
    */
   readonly electionTicks?: number
+  /**
+   * How many watches wait for changes at other nodes at once. Further ones poll. It must be well
+   * below the number of concurrent requests that the transport `primary` accepts from one peer.
+   * @default 24
+   */
+  readonly pollsMax?: number
 }

@@ -103,7 +103,7 @@ class NodePrimary implements Primary {
         local: { ask: (requests, { signal }) => this.#ask(requests, signal) },
         usesLocal: () => this.#folder !== undefined,
       },
-      {},
+      init.pollsMax === undefined ? {} : { pollsMax: init.pollsMax },
     )
     this.#spaces = new KeySpaces({
       clock,

@@ -1,5 +1,5 @@
 /** Checks that the simulations find each known bug. */
-import { shortOrLong } from '@mycelium/test-support/long-form'
+import { sampleOf, shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, expect, it } from 'vitest'
 import { AUTHORITY_BUGS } from '../sim/authority/known-bugs.ts'
 import { DISCOVERY_BUGS } from '../sim/discovery/known-bugs.ts'
@@ -22,7 +22,7 @@ const DISCOVERY_SAMPLE = shortOrLong(
 const SAMPLES = [...GOSSIP_SAMPLE, ...TIER_SAMPLE, ...DISCOVERY_SAMPLE]
 
 describe(`within ${SEEDS} seeds the simulation finds`, () => {
-  for (const bug of [...KNOWN_BUGS, ...PAIR_BUGS, ...SEED_BUGS, ...SAMPLES]) {
+  for (const bug of [...sampleOf([...KNOWN_BUGS, ...PAIR_BUGS, ...SEED_BUGS]), ...SAMPLES]) {
     it(bug.name, async () => {
       const atOnce = await findBug(bug, { firstSeed: bug.seed, seeds: 1 })
       const found = atOnce.seed ?? (await findBug(bug, { seeds: SEEDS })).seed

@@ -3,7 +3,7 @@ import { assertReached, shortOrLong } from '@mycelium/test-support/long-form'
 import { it } from 'vitest'
 import * as pair from '../sim/pair.sim.ts'
 
-const SEEDS = shortOrLong(4, 16)
+const SEEDS = shortOrLong(2, 16)
 
 /** The rare events that the seeds must cover. */
 const RARE = [

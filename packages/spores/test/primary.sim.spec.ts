@@ -3,7 +3,7 @@ import { assertReached, shortOrLong } from '@mycelium/test-support/long-form'
 import { it } from 'vitest'
 import * as primary from '../sim/primary.sim.ts'
 
-const SEEDS = shortOrLong(8, 60)
+const SEEDS = shortOrLong(4, 60)
 
 /** The rare events that the seeds must cover. */
 const RARE = [

@@ -33,7 +33,7 @@ export const MISTAKES: readonly Mistake[] = [
     wrong:
       'effects.map((it) => it.message && this.#send(it.to, it.message))\nconst snapshot = this',
     foundAs: 'S5',
-    firstSeed: 38,
+    firstSeed: 19,
   },
   {
     name: 'a proposal without proof',
@@ -41,7 +41,6 @@ export const MISTAKES: readonly Mistake[] = [
     right: ' || !this.#proves(proof, vote.view)',
     wrong: ' || (vote.view > this.view && !this.#proves(proof, vote.view))',
     foundAs: 'S1',
-    firstSeed: 233,
   },
   {
     name: 'a proposal against its proof',
@@ -128,6 +127,6 @@ export const MISTAKES: readonly Mistake[] = [
     right: 'height < (oldest?.[1] ?? moment.height)',
     wrong: 'false',
     foundAs: 'entries',
-    firstSeed: 328,
+    firstSeed: 347,
   },
 ]

@@ -19,6 +19,7 @@ import type { Item } from './claim.ts'
 import { send, type Context, type DropReason } from './effects.ts'
 import type { Ledger } from './ledger.ts'
 import { APPROVAL, type Approval, type Offer, type Opinion } from './messages.ts'
+import { OpinionDelay } from './opinion-delay.ts'
 import { Accounts, FOLLOWERS, inTurns, Parcel } from './quotas.ts'
 import { sign, unlessRefused } from './signed.ts'
 
@@ -37,22 +38,32 @@ export interface Waiting {
 }
 
 export class Pool {
-  deadline: MonotonicMs | undefined
   readonly waiting: Map<Hash, Waiting> = new Map()
   readonly #context: Context
   readonly #ledger: Ledger
   readonly #approvals: Approvals
+  readonly #delay: OpinionDelay
   readonly #accounts = new Accounts()
   /** The entries that need no more approvals, oldest first. */
   readonly #ready = new Set<Waiting>()
-  /** The entries to offer, and below those to answer, at the end of the turn. */
+  /** The entries to offer at the end of the turn. */
   readonly #toOffer = new Set<Waiting>()
+  /** The entries to answer once the delay allows it. */
   readonly #toAnswer = new Set<Waiting>()
+  /** The entries of the last height. Opinions on them are late, and need not be kept. */
+  #lastDecided: ReadonlySet<Hash> = new Set()
+  #tickAt: MonotonicMs | undefined
 
   constructor(context: Context, ledger: Ledger) {
     this.#context = context
     this.#ledger = ledger
     this.#approvals = new Approvals(context.crypto, ledger)
+    this.#delay = new OpinionDelay(context)
+  }
+
+  /** When `act` is due without an input, or `Infinity` for never. */
+  get deadline(): MonotonicMs {
+    return Math.min(this.#tickAt ?? Infinity, this.#delay.deadline ?? Infinity)
   }
 
   /** Returns the verified item for a leaf, or undefined if the entry is invalid. */
@@ -112,6 +123,8 @@ export class Pool {
     if (waiting?.opinion !== 'asked') return
     waiting.opinion = isApproved ? 'approve' : 'reject'
     this.#toAnswer.add(waiting)
+    const { entry } = waiting.item
+    if (entry.type === 'change') this.#delay.arrived(entry.proposer)
   }
 
   /** Returns a test for whether an entry has enough approvals, in the pool or among these. */
@@ -165,8 +178,13 @@ export class Pool {
   settle(decided: readonly Leaf[], hasNewMembers: boolean): void {
     for (const { id } of decided) {
       const waiting = this.waiting.get(id)
-      if (waiting !== undefined) this.#remove(waiting)
+      if (waiting === undefined) continue
+      this.#remove(waiting)
+      this.#toAnswer.delete(waiting)
     }
+    if (this.#toAnswer.size === 0) this.#delay.end()
+    this.#lastDecided = new Set(decided.map(({ id }) => id))
+    this.#delay.expectAfter(decided)
     if (hasNewMembers) this.#recount()
     this.#sweep()
   }
@@ -174,15 +192,16 @@ export class Pool {
   /** Ends a turn. */
   act(): void {
     const { now, viewMs } = this.#context
-    if (now.monotonicMs >= (this.deadline ?? Infinity)) this.#tick()
+    if (now.monotonicMs >= (this.#tickAt ?? Infinity)) this.#tick()
     if (this.#toOffer.size > 0) this.#offer(this.#others, this.#toOffer)
-    if (this.#toAnswer.size > 0) {
+    if (this.#toAnswer.size > 0 && !this.#delay.holds(this.#ready.size > 0)) {
       this.#answer('approve')
       this.#answer('reject')
+      this.#toAnswer.clear()
+      this.#delay.end()
     }
     this.#toOffer.clear()
-    this.#toAnswer.clear()
-    this.deadline = this.waiting.size > 0 ? (this.deadline ?? now.monotonicMs + viewMs) : undefined
+    this.#tickAt = this.waiting.size > 0 ? (this.#tickAt ?? now.monotonicMs + viewMs) : undefined
   }
 
   get #time(): UnixMs {
@@ -230,12 +249,12 @@ export class Pool {
     this.#context.effects.push({ type: 'consider', id, entry })
   }
 
-  /** Counts an opinion. Returns false if it names a change that is not in the pool. */
+  /** Counts an opinion. Returns false if it names a change that may still arrive. */
   #hear(from: NodeId, opinion: Opinion): boolean {
     let isAllKnown = true
     for (const id of opinion.type === 'approve' ? opinion.approval.body.ids : opinion.ids) {
       const waiting = this.waiting.get(id)
-      if (waiting === undefined) isAllKnown = false
+      if (waiting === undefined) isAllKnown &&= this.#lastDecided.has(id)
       else if (opinion.type === 'approve') this.#approve(waiting, opinion.approval)
       else this.#reject(waiting, from)
     }
@@ -282,7 +301,7 @@ export class Pool {
   }
 
   #tick(): void {
-    this.deadline = undefined
+    this.#tickAt = undefined
     this.#sweep()
     for (const waiting of this.waiting.values()) {
       if (waiting.ticks === undefined) continue

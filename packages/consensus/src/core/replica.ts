@@ -104,12 +104,7 @@ export class Replica {
   /** Returns when `endTurn` is due without an input, or `Infinity` for never. */
   nextDeadline(): MonotonicMs {
     const [round, pool, catchUp] = [this.round.deadline, this.pool.deadline, this.#catchUp.deadline]
-    return Math.min(
-      round ?? Infinity,
-      pool ?? Infinity,
-      catchUp ?? Infinity,
-      this.#greetings.deadline,
-    )
+    return Math.min(round ?? Infinity, pool, catchUp ?? Infinity, this.#greetings.deadline)
   }
 
   #receive(from: NodeId, message: Message): void {

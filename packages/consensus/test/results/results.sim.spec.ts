@@ -2,20 +2,23 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { runSeeds } from '@mycelium/simulator'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { expect, it } from 'vitest'
 import * as results from '../../sim/results.sim.ts'
 import { TRICKS } from '../../sim/results/byzantine-peer.ts'
 import { MISTAKES } from '../../sim/results/mistakes.ts'
 
-it('200 seeds: no wrong or copied result is accepted, no honest node convicted', async () => {
-  const { coverage } = await runSeeds(results, { packageName: 'consensus', seeds: 200 })
+const SEEDS = shortOrLong(70, 200)
+
+it(`${SEEDS} seeds: no wrong or copied result is accepted, no honest node convicted`, async () => {
+  const { coverage } = await runSeeds(results, { packageName: 'consensus', seeds: SEEDS })
   const kinds = ['commitments', 'seals', 'opening', 'result']
   for (const event of [
     ...TRICKS.map((trick) => `liar: ${trick}`),
     ...kinds.flatMap((kind) => [`evidence: ${kind}`, `forgery refused: ${kind}`]),
     ...['guess failed', 'no-result', 'process crashed', 'clock leapt', 'message lost'],
   ]) {
-    expect(coverage[event] ?? 0, event).toBeGreaterThan(5)
+    expect(coverage[event] ?? 0, event).toBeGreaterThan(shortOrLong(0, 5))
   }
 })
 

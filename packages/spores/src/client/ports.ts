@@ -72,7 +72,8 @@ export interface PrimaryClientInit {
   /**
    * The maximum number of watches that long-poll at once; further ones take turns. More delivers
    * changes sooner to a client with many watches. Fewer leaves other calls more of the concurrent
-   * requests that a replica accepts from one peer (32 by default).
+   * requests that a replica accepts from one peer (32 by default). Watches at the client's own
+   * replica do not count.
    *
    * @default 24
    */

@@ -3,6 +3,7 @@ import {
   type KeyRange,
   KeyValueUnavailableError,
   type MonotonicMs,
+  type NodeId,
   type Random,
   type Revision,
 } from '@mycelium/interface'
@@ -70,12 +71,17 @@ export class WatchPoller implements WatchPorts {
   }
 
   async wait(from: Revision, signal: AbortSignal): Promise<Changes> {
+    const { self } = this.#caller
+    const node = this.#choice.pick(this.#caller.members(), self)
+    if (node === undefined) throw new KeyValueUnavailableError('no member is connected')
+    // A poll at this node's own replica uses none of the requests that a peer accepts.
+    if (node === self) return await this.#poll(node, from, signal)
     if (!this.#slots.take()) {
       await this.#slots.untilNextPoll(signal)
       return await this.look(from, signal)
     }
     try {
-      return await this.#poll(from, signal)
+      return await this.#poll(node, from, signal)
     } finally {
       this.#slots.giveBack()
     }
@@ -86,10 +92,8 @@ export class WatchPoller implements WatchPorts {
     await sleepUntil(clock, this.#pause.after(clock.now()), signal)
   }
 
-  async #poll(from: Revision, signal: AbortSignal): Promise<Changes> {
+  async #poll(node: NodeId, from: Revision, signal: AbortSignal): Promise<Changes> {
     const { clock } = this.#caller
-    const node = this.#choice.pick(this.#caller.members(), this.#caller.self)
-    if (node === undefined) throw new KeyValueUnavailableError('no member is connected')
     const ended = new AbortController()
     const abort = (): void => ended.abort(signal.reason)
     signal.addEventListener('abort', abort)

@@ -17,6 +17,9 @@ import { primaryFolder } from './primary-folder.ts'
 import { RevokedRemoval } from './revoked-removal.ts'
 import type { StateConfig } from './settings.ts'
 
+/** A daemon has about 30 watches. Replicas of all releases accept 1,024 requests from a peer. */
+const POLLS_MAX = 128
+
 /** A node's context, with what the shared state uses of the component `links`. */
 export interface StateContext extends NodeContext {
   readonly links: { readonly watchMachine: WatchMachine }
@@ -72,6 +75,7 @@ export class StateManager implements AsyncDisposable {
           folder: primaryFolder(paths.dataFolder),
         }),
         replacesDamagedLog: true,
+        pollsMax: POLLS_MAX,
         votersMax: config.voters,
         replaceAfterMs: config.replaceVoterSeconds * 1_000,
       },

@@ -466,7 +466,13 @@ export class PrimaryServer {
     this.#leases?.tick(now)
     this.#endLeases(now)
     this.#spaces?.tick(now)
-    for (const late of this.#pollers.takeLate(now)) this.#answerPoll(late)
+    this.flush()
+    // No revision so far has touched the range of a poll that still waits, so none is searched.
+    const next = this.#revision + 1n
+    for (const late of this.#pollers.takeLate(now)) {
+      const maySkip = late.from < next && late.from >= this.#state.compactRevision
+      this.#answerPoll(maySkip ? { ...late, from: next } : late)
+    }
   }
 
   #answerPoll({ key, range, from }: ReturnType<Pollers['takeDue']>[number]): void {

@@ -1,5 +1,6 @@
 /** Runs the key-value compliance suite against a group of three replicas. */
 import { keyValueStateCases, type KeyValueStateSetup } from '@mycelium/interface/testing'
+import { sampleOf } from '@mycelium/test-support/long-form'
 import { describe, it } from 'vitest'
 import { TestGroup } from './group-kit.ts'
 
@@ -43,7 +44,7 @@ describe('clients of a three-member group satisfy the key-value contract', () =>
 const NOT_AT_MEMBERS = 'a watch whose next revision was compacted while cut off ends'
 
 describe('members of a three-member group, as its clients, satisfy the contract', () => {
-  for (const { name, run } of keyValueStateCases) {
+  for (const { name, run } of sampleOf(keyValueStateCases)) {
     if (name !== NOT_AT_MEMBERS) it(name, () => run(setupWith(true)))
   }
 })

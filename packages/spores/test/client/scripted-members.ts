@@ -6,10 +6,10 @@ import type { PrimaryClient, PrimaryClientInit } from '../../src/client/ports.ts
 import { MESSAGE_BYTES_MAX } from '../../src/constants.ts'
 import { fitAnswers } from '../../src/core/fit-answers.ts'
 import type { PrimaryAnswer, PrimaryFailure, PrimaryRequest } from '../../src/core/model.ts'
-import { decodeRequests, encodeAnswers } from '../../src/wire.ts'
+import { decodeAnswers, decodeRequests, encodeRequests, encodeAnswers } from '../../src/wire.ts'
 
 export const [A, B, C] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]
-const SELF = 'self' as NodeId
+export const SELF = 'self' as NodeId
 
 /** One message that a member received. */
 export interface Heard {
@@ -38,13 +38,15 @@ export class ScriptedMembers implements AsyncDisposable {
   /** Overrides the members' default responses. */
   script: Script | undefined
   readonly heard: Heard[] = []
+  readonly #names: readonly NodeId[]
   #lastSession = 99
   #revision = 0n
 
   constructor(init: PrimaryClientInit = {}, names: readonly NodeId[] = [A, B, C]) {
     const { clock } = this
+    this.#names = names
     const limits = { messageBytesMax: MESSAGE_BYTES_MAX, queueBytesMax: 64 * MESSAGE_BYTES_MAX }
-    this.network = createMemoryTransports({ clock }, [...names, SELF], limits)
+    this.network = createMemoryTransports({ clock }, [...new Set([...names, SELF])], limits)
     for (const transport of this.network.transports) {
       if (transport.self === SELF) continue
       transport.handle((_from, message, { signal }) =>
@@ -54,7 +56,13 @@ export class ScriptedMembers implements AsyncDisposable {
     const transport = this.network.transports.at(-1)
     if (transport === undefined) throw new Error('no transport')
     const random = createSeededRandom(1)
-    this.client = createPrimaryClient({ clock, random, transport, nodes: () => names }, init)
+    const ask = async (requests: readonly PrimaryRequest[], { signal }: { signal: AbortSignal }) =>
+      decodeAnswers(await this.#handle(SELF, encodeRequests(requests), signal))
+    const own = names.includes(SELF) && { local: { ask } }
+    this.client = createPrimaryClient(
+      { clock, random, transport, nodes: () => names, ...own },
+      init,
+    )
   }
 
   /** Returns the received requests of a type, in order. */
@@ -134,14 +142,13 @@ export class ScriptedMembers implements AsyncDisposable {
 
   #view(by: NodeId): PrimaryAnswer {
     const { leader } = this
-    const names = this.network.transports.map(({ self }) => self).filter((name) => name !== SELF)
     return {
       type: 'members',
       view: {
         group: 'g',
         term: 1,
         ...(leader !== undefined && { leader }),
-        members: names.map((node) => {
+        members: this.#names.map((node) => {
           return { raftId: `${node}/1`, node, role: node === leader ? 'leader' : 'voter' }
         }),
         votersWanted: by === leader ? 3 : 0,

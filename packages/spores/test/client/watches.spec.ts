@@ -2,7 +2,7 @@ import type { NodeId, WatchBatch } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'
 import { POLL_EVERY_MS, POLL_GRACE_MS, POLL_WAIT_MS } from '../../src/constants.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../../src/core/model.ts'
-import { A, B, C, failed, ScriptedMembers } from './scripted-members.ts'
+import { A, B, C, failed, ScriptedMembers, SELF } from './scripted-members.ts'
 
 type Poll = Extract<PrimaryRequest, { type: 'poll' }>
 
@@ -199,6 +199,16 @@ describe('watches beyond the long-poll limit', () => {
     }
     const found = await members.drive(Promise.all(reads))
     for (const { value } of found) expect(value).toMatchObject({ revision: 2n })
+    await Promise.all(watches.map((watch) => watch.return?.()))
+  })
+
+  it("long-poll all the same at the client's own replica", async () => {
+    await using members = new ScriptedMembers({ pollsMax: 2 }, [A, B, SELF])
+    const replica = new PollReplica(members)
+    const watches = Array.from({ length: 10 }, () => iteratorOf(members))
+    await members.drive(Promise.all(watches.map((watch) => watch.next())))
+    await members.elapse(1)
+    expect(replica.held.map(({ by }) => by)).toEqual(watches.map(() => SELF))
     await Promise.all(watches.map((watch) => watch.return?.()))
   })
 

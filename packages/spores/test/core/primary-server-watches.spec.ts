@@ -60,6 +60,14 @@ describe('a poll', () => {
     expect(seen(scene.answer(key))).toEqual([[], 3n])
   })
 
+  it('gets a change that is applied in the turn in which it times out', () => {
+    const scene = after(1)
+    const key = scene.ask(poll(2n, 1_000))
+    change(scene, 'a')
+    scene.tick(1_000)
+    expect(seen(scene.answer(key))).toEqual([['2: a'], 3n])
+  })
+
   it('waits for a future revision, however far ahead, and is not woken sooner', () => {
     const scene = after(1)
     const key = scene.ask(poll(4n, 1_000))
