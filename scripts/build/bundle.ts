@@ -52,6 +52,13 @@ const polyfillInPlace: Plugin = {
   },
 }
 
+/** Leaves out the optional addons of ssh2, so that the bundle never looks for them on a machine. */
+const withoutSshAddons: Plugin = {
+  name: 'without-ssh-addons',
+  resolveId: { filter: { id: /^cpu-features$|\/sshcrypto\.node$/ }, handler: () => '\0no-addon' },
+  load: { filter: { id: /no-addon$/ }, handler: () => 'module.exports = undefined' },
+}
+
 const common: BuildOptions = {
   cwd: root,
   platform: 'node',
@@ -80,7 +87,7 @@ async function split(slices: readonly Slice[]): Promise<readonly OutputChunk[]> 
     ...common,
     input: join(sources, 'cli.ts'),
     preserveEntrySignatures: 'allow-extension',
-    plugins: [polyfillInPlace],
+    plugins: [polyfillInPlace, withoutSshAddons],
     external: ['bufferutil', 'utf-8-validate'],
     transform: { target, define: { 'import.meta.url': URL_NAME, 'process.dlopen': DLOPEN_NAME } },
     output: {

@@ -14,7 +14,7 @@ interface Notice {
   readonly text: string
 }
 
-/** Returns the first comment of a C header, which is where xxHash keeps its licence. */
+/** Returns the first comment of a source file, where some libraries keep their licence. */
 function firstComment(file: string): string {
   const comment = /^\/\*(.*?)\*\//s.exec(readFileSync(file, 'utf8'))?.[1]
   if (comment === undefined) throw new Error(`${file} does not begin with a comment`)
@@ -40,6 +40,7 @@ const programs = {
   load: ['mycelium-load', 'gcc -std=gnu17 -static guest/load.c'],
   reserve: ['mycelium-reserve', 'gcc -std=gnu17 -static guest/reserve.c'],
   cni: ['mycelium-cni', 'gcc -std=gnu17 -static shim/shim.c shim/conntrack.c'],
+  fuse: ['mycelium-fuse', 'gcc -std=gnu17 -static fuse/fuse.c'],
 } as const
 
 /** Returns the notice for statically linked glibc, whose licence also requires a way to relink. */
@@ -71,6 +72,17 @@ function licencesIn(folder: string): string {
   return files.map((file) => readFileSync(join(folder, file), 'utf8').trim()).join('\n\n')
 }
 
+/** Returns noVNC's notices. Its licence, the MPL 2.0, also requires a way to get its source. */
+function noVncIn(folder: string): string {
+  const read = (file: string): string => readFileSync(join(folder, file), 'utf8').trim()
+  const { version } = JSON.parse(read('package.json')) as { readonly version: string }
+  return [
+    `It is bundled without changes. \`npm pack @novnc/novnc@${version}\` fetches its source.`,
+    ...['LICENSE.txt', 'AUTHORS', 'docs/LICENSE.MPL-2.0', 'vendor/pako/LICENSE'].map(read),
+    firstComment(join(folder, 'core/crypto/des.js')),
+  ].join('\n\n')
+}
+
 /** Returns the licence that a manifest names, for packages without a licence file. */
 function statedIn(manifest: string): string {
   const { license, homepage } = JSON.parse(readFileSync(manifest, 'utf8')) as {
@@ -92,7 +104,10 @@ function bundled(folder: string): readonly Notice[] {
       /node_modules\/\.pnpm\/[^/]+\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(source) ?? []
     if (path !== undefined && name !== undefined) found.set(name, join(root, path))
   }
-  return [...found].sort().map(([name, path]) => ({ name, text: licencesIn(path) }))
+  return [...found].sort().map(([name, path]) => ({
+    name,
+    text: name === '@novnc/novnc' ? noVncIn(path) : licencesIn(path),
+  }))
 }
 
 function write(name: string, notices: readonly Notice[]): void {
@@ -106,15 +121,16 @@ function write(name: string, notices: readonly Notice[]): void {
 write('ram', compiled)
 write('rhizomorph', [nodeAddonApi])
 write('gateway', [nodeAddonApi])
-write('storage', [nodeAddonApi])
+write('storage', [nodeAddonApi, cLibraryIn('fuse')])
 write('endophyte', [cLibraryIn('guard')])
 write('images', [cLibraryIn('init', 'load', 'reserve')])
 write('cni', [cLibraryIn('cni')])
+write('ssh', bundled('packages/ssh/dist'))
 const ofPage = bundled('packages/page/build')
 write('page', ofPage)
 write('node', [
   ...compiled,
-  cLibraryIn('guard', 'init', 'load', 'reserve', 'cni'),
+  cLibraryIn('guard', 'init', 'load', 'reserve', 'cni', 'fuse'),
   ...bundled('packages/node/dist/parts'),
   ...ofPage,
 ])

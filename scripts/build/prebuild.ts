@@ -76,19 +76,27 @@ const ARTIFACTS: readonly Artifact[] = [
   staticProgram('load', 'packages/images', 'guest/load.c'),
   staticProgram('reserve', 'packages/images', 'guest/reserve.c'),
   staticProgram('cni', 'packages/cni', 'shim/{shim,conntrack}.c'),
-  {
-    isProgram: false,
-    file: (arch) => `packages/ram/prebuilds/linux-${arch}/uffd_shim.so`,
-    sources: (arch) => compiledFrom(`shim-${arch}`, 'native/src/shim/*.c'),
-    build: async ({ arch, prefix }, output) => {
-      const flags = ['-std=gnu11', '-shared', '-fvisibility=hidden']
-      await compile(`shim-${arch}`, `${prefix}gcc`, 'native/src/shim/*.c', flags, output)
-    },
-  },
+  staticProgram('fuse', 'packages/storage', 'fuse/fuse.c'),
+  preloaded('uffd_shim', 'packages/ram', 'shim'),
+  preloaded('device_memory', 'packages/endophyte', 'devices'),
   addon('links', 'packages/rhizomorph', 'native/src/links/*.cc', WITH_OPENSSL),
   addon('storage', 'packages/storage', 'native/src/storage/*.cc', WITH_OPENSSL),
   addon('tap', 'packages/gateway', 'native/src/tap/*.cc', []),
 ]
+
+/** Describes a library that QEMU loads by LD_PRELOAD, from a directory of `native/src`. */
+function preloaded(name: string, folder: string, source: string): Artifact {
+  const files = `native/src/${source}/*.c`
+  return {
+    isProgram: false,
+    file: (arch) => `${folder}/prebuilds/linux-${arch}/${name}.so`,
+    sources: (arch) => compiledFrom(`${source}-${arch}`, files),
+    build: async ({ arch, prefix }, output) => {
+      const flags = ['-std=gnu11', '-shared', '-fvisibility=hidden']
+      await compile(`${source}-${arch}`, `${prefix}gcc`, files, flags, output)
+    },
+  }
+}
 
 function addon(name: string, folder: string, sources: string, more: readonly string[]): Artifact {
   return {
@@ -269,10 +277,10 @@ function report(file: string): void {
  * self-contained.
  */
 function copyToBundle(): void {
-  const loaded =
-    'packages/{{ram,rhizomorph,gateway,storage}/prebuilds,images/guest,cni/shim}/**/*.*'
-  const programs = 'packages/{endophyte,images,cni}/prebuilds/*/*'
-  for (const file of globSync([loaded, programs], { cwd: root })) {
+  const loaded = 'packages/{ram,rhizomorph,gateway,storage}/prebuilds/**/*.*'
+  const sources = 'packages/{images/guest,cni/shim,storage/fuse}/**/*.*'
+  const programs = 'packages/{endophyte,images,cni,storage}/prebuilds/*/*'
+  for (const file of globSync([loaded, sources, programs], { cwd: root })) {
     if (file.endsWith('.new') || !statSync(join(root, file)).isFile()) continue
     copy(file, file.replace(/^packages\/[^/]+\//, 'packages/node/'))
   }

@@ -13,7 +13,7 @@ import { root } from '../../test-support/system.ts'
 const SOURCES = [
   'native/package.json',
   'native/src/**/*.{c,cc,h}',
-  'packages/{images/guest,cni/shim}/*.c',
+  'packages/{images/guest,cni/shim,storage/fuse}/*.c',
   'native/sources.ts',
   'scripts/build/prebuild.ts',
 ]

@@ -20,7 +20,7 @@ function reasonToSkip(): string | undefined {
 const reason = reasonToSkip()
 if (reason === undefined) {
   const files = globSync(
-    ['native/{src,test}/**/*.{c,cc,h}', 'packages/{images/guest,cni/shim}/*.{c,h}'],
+    ['native/{src,test}/**/*.{c,cc,h}', 'packages/{images/guest,cni/shim,storage/fuse}/*.{c,h}'],
     {
       cwd: root,
     },

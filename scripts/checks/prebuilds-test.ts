@@ -42,10 +42,10 @@ function listTarball(name: string): readonly string[] {
 const expected: Readonly<Record<string, readonly string[]>> = {
   ram: ['ram.node', 'uffd_shim.so'],
   rhizomorph: ['links.node'],
-  endophyte: ['mycelium-guard'],
+  endophyte: ['device_memory.so', 'mycelium-guard'],
   images: ['mycelium-init', 'mycelium-load', 'mycelium-reserve'],
   gateway: ['tap.node'],
-  storage: ['storage.node'],
+  storage: ['storage.node', 'mycelium-fuse'],
   cni: ['mycelium-cni'],
   node: [
     'ram.node',
@@ -53,11 +53,13 @@ const expected: Readonly<Record<string, readonly string[]>> = {
     'tap.node',
     'storage.node',
     'uffd_shim.so',
+    'device_memory.so',
     'mycelium-guard',
     'mycelium-init',
     'mycelium-load',
     'mycelium-reserve',
     'mycelium-cni',
+    'mycelium-fuse',
   ],
 }
 const {

@@ -1,5 +1,7 @@
 #include "storage/loan.h"
 
+#include <fcntl.h>
+
 #include <stdexcept>
 
 #include "storage/block_sum.h"
@@ -11,6 +13,8 @@ namespace {
 constexpr uint64_t kPageBytes = kPageBlocks * kBlockBytes;
 // The maximum number of concurrent I/Os. Each new one is checked for overlap with all of them.
 constexpr size_t kRunningMax = 64;
+// The length from which a run of writes is sent to the disk. Shorter runs take more CPU time.
+constexpr uint64_t kWriteBackBytes = 2 << 20;
 
 }  // namespace
 
@@ -101,6 +105,7 @@ void Loan::Start(std::list<Job>::iterator job) {
   const auto ended = [this, self = shared_from_this(), job, is_read](int result) {
     if (!Settle(*job, result)) Close();
     job->done(!is_closed_, is_read && !is_closed_ ? job->bytes : Bytes{});
+    if (!is_read && !is_closed_) WriteBack(*job);
     running_.erase(job);
     Wake();
   };
@@ -123,6 +128,24 @@ bool Loan::Settle(const Job& job, int result) {
     if (found != (sum == kHoleSum ? kZeroSum : sum)) return false;
   }
   return count == job.length;
+}
+
+// Starts the writeback of sequential writes, so that the next flush has less to wait for. This
+// makes nothing durable. It does not wait for the disk, so errors are left for that flush to
+// report.
+void Loan::WriteBack(const Job& job) {
+  if (job.offset != run_end_) run_start_ = job.offset;
+  run_end_ = job.offset + job.length;
+  if (run_end_ - run_start_ < kWriteBackBytes || std::exchange(is_writing_back_, true)) return;
+  const auto ended = [this, self = shared_from_this()](int) {
+    is_writing_back_ = false;
+    Wake();
+  };
+  io_uring_sqe& entry = loop_.ring.Add(IORING_OP_SYNC_FILE_RANGE, image_.get(), ended);
+  entry.off = run_start_;
+  entry.len = static_cast<uint32_t>(run_end_ - run_start_);
+  entry.sync_range_flags = SYNC_FILE_RANGE_WRITE;
+  run_start_ = run_end_;
 }
 
 void Loan::Flush() {

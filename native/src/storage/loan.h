@@ -40,7 +40,9 @@ class Loan : public Actor, public Keeper {
   void Close() override;
 
   // True once the kernel has finished with the image, so the checksum pages are final.
-  bool is_over() const { return is_closed_ && running_.empty() && !is_flushing_; }
+  bool is_over() const {
+    return is_closed_ && running_.empty() && !is_flushing_ && !is_writing_back_;
+  }
   bool has_flush_failed() const { return has_flush_failed_; }
   const std::unordered_map<uint32_t, Page>& pages() const { return pages_; }
 
@@ -55,6 +57,7 @@ class Loan : public Actor, public Keeper {
   bool MustWait(const Order& order) const;
   void Start(std::list<Job>::iterator job);
   bool Settle(const Job& job, int result);
+  void WriteBack(const Job& job);
   void Flush();
 
   const UniqueFd image_;
@@ -71,6 +74,10 @@ class Loan : public Actor, public Keeper {
   // The flushes whose preceding requests have all been started.
   std::list<Job> flushes_;
   uint64_t last_ = 0;
+  // The latest run of adjacent writes whose writeback has not been started.
+  uint64_t run_start_ = 0;
+  uint64_t run_end_ = 0;
+  bool is_writing_back_ = false;
   bool is_flushing_ = false;
   bool has_flush_failed_ = false;
   bool is_closed_ = false;

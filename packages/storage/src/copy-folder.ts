@@ -55,7 +55,7 @@ const VERSION = 1
  * blocks pass for new, and a checksum could not tell such damage from a crash during an update.
  */
 const MARKS_FILES = ['marks', 'marks.2']
-const HEADER_FILE = 'copy.json'
+export const HEADER_FILE = 'copy.json'
 /** The name that `@mycelium/volume` gives the file of blocks. */
 export const IMAGE_FILE = 'image'
 /** The name that `@mycelium/volume` gives the directory of snapshots. */

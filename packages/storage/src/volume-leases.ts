@@ -11,6 +11,9 @@ import { decodeRecord, type VolumeRecord } from './core/record.ts'
 import { StorageNotFoundError } from './errors.ts'
 import type { AcquireOptions } from './volume-engine.ts'
 
+/** The name of a volume's lease is this prefix and the volume's id. */
+export const LEASE_NAME_PREFIX = 'volume/'
+
 /**
  * The limit on attempts to acquire a lease. Each failed attempt is a record update by a live
  * holder, and a standby takes years to see this many.
@@ -22,7 +25,7 @@ const TRIES_MAX = 1_000_000
  * @throws {RangeError}
  */
 export function leaseNameOf(id: string): string {
-  if (typeof id === 'string' && /^[\w-]{1,64}$/.test(id)) return `volume/${id}`
+  if (typeof id === 'string' && /^[\w-]{1,64}$/.test(id)) return LEASE_NAME_PREFIX + id
   throw new RangeError(`id must be 1 to 64 letters, digits, _ and -, got ${JSON.stringify(id)}`)
 }
 

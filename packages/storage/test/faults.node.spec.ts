@@ -17,7 +17,9 @@ describe.skipIf(why !== undefined)(
   `real faults${why ? ` (${why})` : ''}`,
   { timeout: 400_000 },
   () => {
-    test('fio, ext4 and SQLite lose nothing', async () => {
+    const workloads = shortOrLong<RigInit['workloads']>(['sqlite'], WORKLOADS)
+
+    test(`nothing is lost under ${workloads.join(', ')}`, async () => {
       const more = [
         'snapshot-all-rebooted',
         'owner-flipped',
@@ -25,8 +27,8 @@ describe.skipIf(why !== undefined)(
         'snapshot-dropped',
       ]
       const faults = ['copies-rebooted-unflushed', ...shortOrLong([], more)]
-      const lines = await tried({ faults, cutsMax: shortOrLong(1, 2) })
-      expect(lines.match(/^ok /gm), lines).toHaveLength(faults.length + WORKLOADS.length)
+      const lines = await tried({ faults, workloads, cutsMax: shortOrLong(1, 2) })
+      expect(lines.match(/^ok /gm), lines).toHaveLength(faults.length + workloads.length)
     })
 
     // In CI, the other system tests run this path, without power cuts.

@@ -6,7 +6,7 @@ import { readFileSync, watch } from 'node:fs'
 import { promisify } from 'node:util'
 import type { NodeId } from '@mycelium/interface'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { shortOrLong } from '@mycelium/test-support/long-form'
+import { ONLY_LONG, shortOrLong } from '@mycelium/test-support/long-form'
 import { missingTools } from '@mycelium/test-support/system'
 import { A, B, C, ID, MIB, Network } from './storage-kit.ts'
 
@@ -117,22 +117,26 @@ describe.skipIf(missing !== undefined)(`three processes${missing ? ` (${missing}
     },
   )
 
-  test('an owner that was frozen past its lease expiry corrupts nothing', async () => {
-    const old = await attach(A, SHORT_TTL_MS)
-    expect(await fio(old.uri, 1)).toBe('ok')
-    await network.until(ALL)
-    const cut = fio(old.uri, 2, '--offset=8m', '--loops=100000')
-    await written(B)
-    nodes.get(A)!.kill('SIGSTOP')
-    const { uri } = await attach(B)
-    expect(await fio(uri, 1, '--verify_only')).toBe('ok')
-    expect(await fio(uri, 3, '--offset=8m')).toBe('ok')
-    nodes.get(A)!.kill('SIGCONT')
-    expect(await cut).not.toBe('ok')
-    await expectEqualCopies()
-    expect(await fio(uri, 3, '--offset=8m', '--verify_only')).toBe('ok')
-    expect(await fio(uri, 2, '--offset=8m', '--verify_only')).toMatch(/bad pattern/)
-  })
+  // In CI, volume-drill.e2e freezes an owner.
+  test.skipIf(ONLY_LONG)(
+    `an owner frozen past its lease corrupts nothing${ONLY_LONG}`,
+    async () => {
+      const old = await attach(A, SHORT_TTL_MS)
+      expect(await fio(old.uri, 1)).toBe('ok')
+      await network.until(ALL)
+      const cut = fio(old.uri, 2, '--offset=8m', '--loops=100000')
+      await written(B)
+      nodes.get(A)!.kill('SIGSTOP')
+      const { uri } = await attach(B)
+      expect(await fio(uri, 1, '--verify_only')).toBe('ok')
+      expect(await fio(uri, 3, '--offset=8m')).toBe('ok')
+      nodes.get(A)!.kill('SIGCONT')
+      expect(await cut).not.toBe('ok')
+      await expectEqualCopies()
+      expect(await fio(uri, 3, '--offset=8m', '--verify_only')).toBe('ok')
+      expect(await fio(uri, 2, '--offset=8m', '--verify_only')).toMatch(/bad pattern/)
+    },
+  )
 
   test('QEMU survives a crash of the owner and keeps its unflushed writes', async () => {
     const { blockdev } = await attach(A, SHORT_TTL_MS)

@@ -1,7 +1,7 @@
 /** The node component of this package. It needs the optional peer dependencies. */
 export { VOLUME_COMMANDS, type VolumeView } from './commands.ts'
 export { volumesComponent } from './component.ts'
-export { VOLUMES_PREFIX } from './paths.ts'
+export { VOLUMES_PREFIX, ZONE_SERVICE } from './paths.ts'
 export { parseSize, renderSize } from './sizes.ts'
 export {
   keptSnapshots,

@@ -1,15 +1,17 @@
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Clock } from '@mycelium/interface'
+import type { Clock, UnixMs } from '@mycelium/interface'
 import { unlessAborted, within } from '@mycelium/interface/system'
-import { IMAGE_FILE, inspectCopy } from '../copy-folder.ts'
+import { HEADER_FILE, IMAGE_FILE, inspectCopy } from '../copy-folder.ts'
 import { isCopyName } from '../data-path.ts'
 import type { PeerResponse } from './peer-rpc.ts'
 import { HUNG_MS } from './faults.ts'
 import { copiesFolderOf, listCopies } from './paths.ts'
 
-/** The pause between two scans. A scan makes seven system calls for each replica. */
+/** The pause between two scans. A scan makes three system calls for an unchanged replica. */
 const SCAN_INTERVAL_MS = 2_500
+/** The coarsest resolution of file times. A file that is younger may change and keep its time. */
+const FILE_TIME_MS = 2_000
 /** The unit of `blocks` in stat(2). */
 const STAT_BLOCK_BYTES = 512
 
@@ -20,6 +22,28 @@ export async function describeCopy(folder: string, name: string): Promise<PeerRe
     disk: found?.isComplete ? found.disk : undefined,
     promised: String(found?.promised ?? 0n),
   }
+}
+
+/**
+ * Returns a text that changes when a replica gains or loses a file, its header is written, or its
+ * image is resized. Returns undefined if that cannot be known.
+ */
+async function stampOf(path: string, now: UnixMs): Promise<string | undefined> {
+  try {
+    const { ctimeMs: listedAt } = await stat(path)
+    const { ctimeMs: writtenAt, dev, ino } = await stat(`${path}/${HEADER_FILE}`)
+    const { size } = await stat(`${path}/${IMAGE_FILE}`)
+    if (now - Math.max(listedAt, writtenAt) < FILE_TIME_MS) return undefined
+    return [listedAt, writtenAt, dev, ino, size].join()
+  } catch {
+    return undefined // The inspection finds out what is wrong.
+  }
+}
+
+/** What a scan found of one replica. */
+interface Scanned {
+  readonly stamp: string | undefined
+  readonly disk: string | undefined
 }
 
 interface LocalReplicasDeps {
@@ -37,6 +61,7 @@ export class LocalReplicas {
   #queue: Promise<unknown> = Promise.resolve()
   #readingSince: number | undefined
   #scanAt = -Infinity
+  #scanned = new Map<string, Scanned>()
   #disks: Promise<string[]> | undefined
   /** The ids of the volumes of which the last scan found a replica, complete or not. */
   volumes: ReadonlySet<string> = new Set()
@@ -81,20 +106,27 @@ export class LocalReplicas {
   }
 
   async #scan(): Promise<string[]> {
-    const disks: string[] = []
+    const scanned = new Map<string, Scanned>()
     const unreadable = new Map<string, string>()
     const names = await this.#names()
     this.volumes = new Set(names.flatMap((name) => name.split('.', 1)))
     for (const name of names) {
       const found = await this.#read(() =>
-        describeCopy(this.#deps.folder, name).catch(
-          (error: Error) => void unreadable.set(name, error.message),
-        ),
+        this.#scanOne(name).catch((error: Error) => void unreadable.set(name, error.message)),
       )
-      if (found?.disk !== undefined) disks.push(found.disk)
+      if (found) scanned.set(name, found)
     }
     this.unreadable = unreadable
-    return disks
+    this.#scanned = scanned
+    return [...scanned.values()].flatMap(({ disk }) => disk ?? [])
+  }
+
+  async #scanOne(name: string): Promise<Scanned> {
+    const { folder, clock } = this.#deps
+    const stamp = await stampOf(join(copiesFolderOf(folder), name), clock.unixMs())
+    const last = this.#scanned.get(name)
+    if (stamp !== undefined && stamp === last?.stamp) return last
+    return { stamp, disk: (await describeCopy(folder, name)).disk }
   }
 
   async #read<Result>(work: () => Promise<Result>): Promise<Result> {

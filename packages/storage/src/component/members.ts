@@ -101,6 +101,20 @@ export class Members {
     return this.serving.filter((node) => authorities.has(node))
   }
 
+  /** A text that changes with anything about the nodes on which the plan for a volume depends. */
+  get fingerprint(): string {
+    const { directory, trust, membership } = this.#deps
+    const offers = directory.offersOf(SERVICE)
+    const ids = offers.map(({ node }) => node)
+    const { authorities, facts } = membership.status().network ?? {}
+    return JSON.stringify([
+      this.describe(ids),
+      offers.map(({ node, details }) => [details, this.drainOf(node), trust.standingOf(node).rank]),
+      [...this.labels],
+      { authorities, facts, isMeshPartial: this.isMeshPartial },
+    ])
+  }
+
   get labels(): NodeLabels {
     return this.#deps.labels?.() ?? new Map()
   }

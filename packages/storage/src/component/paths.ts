@@ -17,3 +17,6 @@ export const copiesFolderOf = (folder: string): string => join(folder, 'copies')
 
 export const listCopies = (folder: string): Promise<string[]> =>
   readdir(copiesFolderOf(folder)).catch(() => [])
+
+/** The service by which a node announces its zone, even while its engine does not run. */
+export const ZONE_SERVICE = 'mycelium-zone'

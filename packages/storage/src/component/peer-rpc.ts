@@ -1,4 +1,4 @@
-/** The RPC between nodes about volumes: one JSON request and one response on each channel. */
+/** The RPC between nodes about volumes: JSON requests on channels, one at a time on each. */
 import { nodeId } from '@mycelium/component'
 import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
 import { within } from '@mycelium/interface/system'
@@ -20,6 +20,8 @@ const REFUSAL_LENGTH_MAX = 512
 const SERVED_MAX = 1_024
 /** The timeout for reaching a node, and for requests that it answers from memory. */
 const ANSWER_MS = 3_000
+/** How long a channel stays open for the next check, which is due every few seconds. */
+const KEEP_MS = 10_000
 
 const errand = z.discriminatedUnion('type', [
   z.object({ type: z.literal('move'), nodes: z.array(nodeId).max(COPIES_MAX).readonly() }),
@@ -83,8 +85,21 @@ interface PeerRpcDeps {
   answer(from: NodeId, request: PeerRequest, signal: AbortSignal): Promise<PeerResponse>
 }
 
+/** Checks of replicas are frequent and safe to repeat, so they reuse a channel. */
+const isCheck = ({ type }: PeerRequest): boolean => type === 'inventory' || type === 'copy'
+
+interface Connection {
+  readonly channel: BulkChannel
+  readonly messages: ReturnType<BulkChannel['receive']>
+}
+
 export class PeerRpc {
   readonly #deps: PeerRpcDeps
+  /**
+   * The unused channel of the last check of each node. A new one costs a TLS handshake, and
+   * buffers so large that a few of them cause a full garbage collection.
+   */
+  readonly #kept = new Map<NodeId, Connection & { readonly expiry: NodeJS.Timeout }>()
 
   constructor(deps: PeerRpcDeps) {
     this.#deps = deps
@@ -120,39 +135,71 @@ export class PeerRpc {
           )
       }
     } finally {
+      for (const node of this.#kept.keys()) this.#dropKept(node)
       for (const channel of served.keys()) channel.abort(new Error('the node stops'))
       await Promise.all(served.values())
     }
   }
 
   async #call(node: NodeId, asked: PeerRequest, signal: AbortSignal): Promise<unknown> {
+    if (this.#kept.get(node)?.channel.state !== 'open') this.#dropKept(node)
+    const kept = isCheck(asked) ? this.#takeKept(node) : undefined
+    try {
+      if (kept) return await this.#exchange(kept, asked, signal)
+    } catch {
+      // The node has restarted, or runs a release that serves one request on each channel.
+      signal.throwIfAborted()
+    }
     const channel = await within(ANSWER_MS, signal, (until) =>
       this.#deps.channels.open(node, PURPOSE, { signal: until }),
     )
+    return await this.#exchange({ channel, messages: channel.receive() }, asked, signal)
+  }
+
+  async #exchange(over: Connection, asked: PeerRequest, signal: AbortSignal): Promise<unknown> {
+    const { channel, messages } = over
+    const node = channel.remote
     const end = (): void => channel.abort(new Error(`${node} is no longer waited for`))
     signal.addEventListener('abort', end)
     try {
       await channel.send(encodeJson(asked), { signal })
-      return await next(channel.receive())
+      const answer = await next(messages)
+      if (isCheck(asked) && !this.#kept.has(node)) {
+        const expiry = setTimeout(() => this.#dropKept(node), KEEP_MS).unref()
+        this.#kept.set(node, { channel, messages, expiry })
+      }
+      return answer
     } finally {
       signal.removeEventListener('abort', end)
-      end()
+      if (this.#kept.get(node)?.channel !== channel) end()
     }
   }
 
-  /** Serves one request. The caller closes the channel, with or without the response. */
+  #takeKept(node: NodeId): Connection | undefined {
+    const kept = this.#kept.get(node)
+    this.#kept.delete(node)
+    clearTimeout(kept?.expiry)
+    return kept
+  }
+
+  #dropKept(node: NodeId): void {
+    this.#takeKept(node)?.channel.abort(new Error('the channel is no longer needed'))
+  }
+
+  /** Serves requests until the caller closes the channel, with or without the last response. */
   async #reply(channel: BulkChannel): Promise<void> {
-    const gone = new AbortController()
     try {
       const messages = channel.receive()
-      const asked = request.parse(await next(messages))
-      const ended = Promise.allSettled([messages.next()]).then(() => gone.abort())
-      const answer = await this.#deps
-        .answer(channel.remote, asked, gone.signal)
-        .catch((error: Error) => ({ refusal: error.message.slice(0, REFUSAL_LENGTH_MAX) }))
-      await channel.send(encodeJson(answer))
-      await ended
-      channel.abort(new Error('the request is complete'))
+      for (let coming = next(messages); ;) {
+        const asked = request.parse(await coming)
+        const gone = new AbortController()
+        coming = next(messages)
+        coming.catch(() => gone.abort())
+        const answer = await this.#deps
+          .answer(channel.remote, asked, gone.signal)
+          .catch((error: Error) => ({ refusal: error.message.slice(0, REFUSAL_LENGTH_MAX) }))
+        await channel.send(encodeJson(answer))
+      }
     } catch (error) {
       channel.abort(error as Error)
     }

@@ -2,10 +2,8 @@
 import type { Offer, SharedState } from '@mycelium/component'
 import type { Placer } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
+import { ZONE_SERVICE } from './paths.ts'
 import type { VolumeManager } from './volume-manager.ts'
-
-/** The service by which a node announces its zone, even while its engine does not run. */
-const ZONE_SERVICE = 'mycelium-zone'
 
 export function zoneOffers(zone: string): readonly Offer[] {
   return zone === '' ? [] : [{ service: ZONE_SERVICE, details: { zone: [zone] } }]

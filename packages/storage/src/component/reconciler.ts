@@ -29,11 +29,13 @@ export const VOLUME_LOOP = { name: 'volumes', intervalMs: 1_000, failureLevel: '
  * volume, whose user returns automatically.
  */
 const REST_MS = { plain: 1_000, owned: 10_000 }
-/**
- * How long node statistics and a healthy record are cached. Also the delay before a failed job is
- * retried.
- */
+/** How long node statistics are cached. Also the delay before a failed job is retried. */
 const AGAIN_MS = 5_000
+/**
+ * The interval of passes over a healthy volume that needs no work. Changes wake the loop, so this
+ * only finds a scrub that is due, and makes up for a watch that lags.
+ */
+export const IDLE_MS = 60_000
 /** How often a node reads the record of a volume that it does not monitor. */
 export const UNMONITORED_MS = 30_000
 /** How many full nodes without a replica monitor a volume, so that one can always maintain it. */
@@ -61,6 +63,11 @@ export class Reconciler {
   readonly #end = new AbortController()
   readonly #outages = new Outages()
   readonly #running: Promise<unknown>
+  readonly #loop: ReconcileLoop
+  /** True if the last pass found the volume healthy, and nothing to do or to wait for. */
+  #isIdle = false
+  /** True if the lease may have changed since the last read began. */
+  #isOutdated = true
   #leaseState: LeaseState | undefined
   #readAt = -Infinity
   #changedAt = 0
@@ -83,10 +90,26 @@ export class Reconciler {
     this.volume = volume
     const { signal } = this.#end
     const init = { ...VOLUME_LOOP, signal }
+    const { intervalMs: everyMs } = init
+    const intervalMs = (): number => (this.#isIdle && !this.#isOutdated ? IDLE_MS : everyMs)
+    this.#loop = new ReconcileLoop(deps, { ...init, intervalMs, retryMs: everyMs })
+    // The checks of all volumes fall on the same instants, so that the process wakes up once.
+    const inStep = { ...init, intervalMs: () => everyMs - (deps.clock.now() % everyMs) }
     this.#running = Promise.all([
-      new ReconcileLoop(deps, init).run(() => this.#reconcile(signal)),
-      new ReconcileLoop(deps, init).run(() => this.#checkReplicas(signal)),
+      this.#loop.run(() => this.#reconcile(signal)),
+      new ReconcileLoop(deps, inStep).run(() => this.#checkReplicas(signal)),
     ])
+  }
+
+  /** Has the lease read and the work planned again, because something may have changed. */
+  wake(): void {
+    this.#isOutdated = true
+    if (this.#isIdle) this.#loop.wake()
+  }
+
+  /** True if the last known record gives this node a replica. */
+  get hasReplica(): boolean {
+    return copyOn(this.#leaseState?.record, this.#deps.self) !== undefined
   }
 
   /** The volume's status, from cached data only. */
@@ -112,6 +135,7 @@ export class Reconciler {
   /** What is wrong with the replica on this node. */
   get ownTrouble(): ReplicaTrouble | undefined {
     const { self, clock } = this.#deps
+    if (!this.hasReplica) return undefined
     const copies = this.#checked?.copies ?? []
     const own = copies.find(({ node }) => node === self)
     if (own?.finding === 'missing')
@@ -160,11 +184,13 @@ export class Reconciler {
   }
 
   async #checkReplicas(signal: AbortSignal): Promise<void> {
-    const { self, engine, replicas } = this.#deps
+    const { self, engine, replicas, openVolumes } = this.#deps
     const { recorded } = this
     if (recorded === undefined) return
     await replicas.poll(recorded, signal)
     const { copies } = replicas.checked(recorded)
+    const isWaiting = openVolumes.useOf(recorded.id).waitsFor !== undefined
+    if (isWaiting || copies.some(({ finding }) => finding !== 'present')) this.wake()
     const own = copies.find(({ node }) => node === self)
     if (own?.finding !== 'missing') return
     this.noteMissing(own.disk)
@@ -177,9 +203,10 @@ export class Reconciler {
       await unlessAborted(engine.discardBrokenCopy(recorded.id, { signal }), signal)
   }
 
-  /** Reads the lease. It polls, because lease watches are scarce and VMs need them. */
   async #read(signal: AbortSignal): Promise<void> {
     const { clock, holders } = this.#deps
+    this.#isOutdated = false
+    this.#readAt = -Infinity
     const leaseState = await holders.leaseState(this.volume.id, signal)
     this.#readAt = clock.now()
     if (leaseState.version !== this.#leaseState?.version) this.#changedAt = this.#readAt
@@ -189,15 +216,18 @@ export class Reconciler {
 
   async #reconcile(signal: AbortSignal): Promise<void> {
     const { self, clock, members } = this.#deps
+    this.#isIdle = false
     if (!this.#isMonitoring) return await this.#follow(signal)
     const isAtRest =
       this.#job === undefined &&
+      !this.#isOutdated &&
       this.view?.state === 'healthy' &&
       clock.now() - this.#readAt < AGAIN_MS
     if (!isAtRest) await this.#read(signal)
     const record = this.#checked
     if (record === undefined) return
     this.#logStateChange()
+    const isHealthy = this.view?.state === 'healthy'
     const limitMs = this.#config.volumeReplaceSeconds * 1_000
     const answers = (node: NodeId): boolean =>
       record.copies.every((copy) => copy.node !== node || isAnswering(copy))
@@ -221,6 +251,9 @@ export class Reconciler {
     if (maintenance && isAtRest) this.#readAt = -Infinity
     else if (maintenance && this.#job === undefined && this.#isRested()) this.#begin(maintenance)
     if (isAuthority) await this.#shareKey(signal)
+    // Nothing announces that a node has room again, so a search for one goes on.
+    const isSearching = clock.now() - (this.#measured?.at ?? -Infinity) < IDLE_MS
+    this.#isIdle = isHealthy && !maintenance && !this.#job && !isSearching
   }
 
   /** Runs a pass on a node that does not monitor the volume. */

@@ -12,9 +12,11 @@ import { brokenRules } from '@mycelium/component/core'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
+import { LEASES_PREFIX, Mirror } from '@mycelium/spores'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { createEmbeddedEngine, type EmbeddedEngine } from '../embedded-engine.ts'
 import { StorageClosedError } from '../errors.ts'
+import { LEASE_NAME_PREFIX } from '../volume-leases.ts'
 import { type PeerResponse, PeerRpc, type PeerRequest } from './peer-rpc.ts'
 import type { VolumeView } from './commands.ts'
 import { replicaWaits, volumeDuties } from './drain.ts'
@@ -58,6 +60,8 @@ export class VolumeManager implements AsyncDisposable {
   readonly #missedEarly = new Map<string, string>()
   readonly #stop = new AbortController()
   readonly #running: Promise<unknown>
+  readonly #leaseChanges: Mirror
+  #fingerprint = ''
 
   static async start(context: VolumeManagerDeps, config: VolumesConfig): Promise<VolumeManager> {
     const { fabric, folder, links } = context
@@ -116,8 +120,12 @@ export class VolumeManager implements AsyncDisposable {
       this.#reconcilers.get(id)?.noteMissing(disk)
       if (!this.#reconcilers.has(id)) this.#missedEarly.set(id, disk)
     })
-    const isKept = (id: string): boolean =>
-      this.#reconcilers.get(id)?.view?.copies.some(({ node }) => node === self) ?? false
+    const prefix = LEASES_PREFIX + LEASE_NAME_PREFIX
+    this.#leaseChanges = new Mirror(context, {
+      prefix,
+      changed: (key) => this.#reconcilers.get(key.slice(prefix.length))?.wake(),
+    })
+    const isKept = (id: string): boolean => this.#reconcilers.get(id)?.hasReplica ?? false
     const passes = [
       () => rpc.serve(signal),
       () => guarded.review(),
@@ -155,7 +163,9 @@ export class VolumeManager implements AsyncDisposable {
 
   /** The problem that blocks this node's volumes until an operator acts, if there is one. */
   get trouble(): string | undefined {
-    const full = this.views.find(({ waitsFor }) => waitsFor === 'full')
+    const isFull = ({ volume }: Reconciler): boolean =>
+      this.#deps.openVolumes.useOf(volume.id).waitsFor === 'full'
+    const full = [...this.#reconcilers.values()].find(isFull)?.view
     return full && `${full.name}: ${full.message}`
   }
 
@@ -218,6 +228,7 @@ export class VolumeManager implements AsyncDisposable {
     const { openVolumes, engine, definitions } = this.#deps
     this.#stop.abort(new StorageClosedError())
     await this.#running
+    await this.#leaseChanges.stop()
     await Promise.all([...this.#reconcilers.values()].map((reconciler) => reconciler.stop()))
     await openVolumes[Symbol.asyncDispose]()
     await this.#snapshotKeeper.idle()
@@ -227,18 +238,22 @@ export class VolumeManager implements AsyncDisposable {
 
   async #follow(config: VolumesConfig): Promise<void> {
     const { all } = this.#deps.definitions
+    const before = this.#fingerprint
+    this.#fingerprint = this.#deps.members.fingerprint
     for (const volume of all) {
       const reconciler =
         this.#reconcilers.get(volume.id) ?? new Reconciler(this.#deps, config, volume)
       this.#reconcilers.set(volume.id, reconciler)
+      if (reconciler.volume !== volume || this.#fingerprint !== before) reconciler.wake()
       reconciler.volume = volume
       reconciler.hasLocalFiles = this.#local.volumes.has(volume.id)
       const missed = this.#missedEarly.get(volume.id)
       if (missed !== undefined) reconciler.noteMissing(missed)
       this.#missedEarly.delete(volume.id)
     }
+    const ids = new Set(all.map(({ id }) => id))
     for (const [id, reconciler] of this.#reconcilers) {
-      if (all.some((volume) => volume.id === id)) continue
+      if (ids.has(id)) continue
       this.#reconcilers.delete(id)
       await reconciler.stop()
     }

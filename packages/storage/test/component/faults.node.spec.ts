@@ -1,14 +1,15 @@
 /** Tests how the disk probe detects and reports disk faults. */
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createVirtualClock } from '@mycelium/simulator'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { DiskProbe } from '../../src/component/disk-probe.ts'
 import { HUNG_MS, replicaFaults } from '../../src/component/faults.ts'
 import { LocalReplicas } from '../../src/component/local-replicas.ts'
+import { copiesFolderOf } from '../../src/component/paths.ts'
 
 function makeFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'probe-'))
@@ -44,6 +45,28 @@ test('no further read starts while one hangs', async () => {
   clock.advanceSync(HUNG_MS)
   await expect(local.describe('name')).rejects.toThrow('does not answer')
   expect([await scanning, local.isHung]).toEqual([{ disks: [] }, false])
+})
+
+test.for([
+  ['a lost file', (copy: string) => rmSync(join(copy, 'marks'))],
+  ['an overwritten header', (copy: string) => writeFileSync(join(copy, 'copy.json'), '')],
+  ['a truncated image', (copy: string) => writeFileSync(join(copy, 'image'), '')],
+] as const)('a scan finds %s in a replica that was long unchanged', async ([, damage]) => {
+  const [clock, folder] = [createVirtualClock(), makeFolder()]
+  const copy = join(copiesFolderOf(folder), `web.${'0'.repeat(32)}`)
+  mkdirSync(copy, { recursive: true })
+  const header = JSON.stringify({ version: 1, disk: 'd', promised: '0', failedBoot: '' })
+  for (const name of ['copy.json', 'image', 'sums', 'marks', 'marks.2'])
+    writeFileSync(join(copy, name), header, { mode: 0o600 })
+  const writtenAt = Date.now()
+  clock.advanceSync(Math.max(0, writtenAt + HUNG_MS - clock.unixMs()))
+  const local = new LocalReplicas({ clock, folder, stopped: AbortSignal.any([]) })
+  expect(await local.inventory()).toEqual({ disks: ['d'] })
+  // The damage must get a later file time, which advances with the kernel's tick.
+  await vi.waitUntil(() => Date.now() > writtenAt + 20, { interval: 10, timeout: 60_000 })
+  damage(copy)
+  clock.advanceSync(HUNG_MS)
+  expect(await local.inventory()).toEqual({ disks: [] })
 })
 
 test('many missing replicas are reported as one fault', () => {

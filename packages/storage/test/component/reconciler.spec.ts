@@ -7,7 +7,7 @@ import type { VolumeDefinition } from '../../src/component/definition.ts'
 import type { HandlersDeps } from '../../src/component/deps.ts'
 import { ReplicaChecks, SILENT_MS } from '../../src/component/replica-checks.ts'
 import { VOLUMES_SHAPE } from '../../src/component/settings.ts'
-import { REFILLED_MS, Reconciler, UNMONITORED_MS } from '../../src/component/reconciler.ts'
+import { IDLE_MS, REFILLED_MS, Reconciler, UNMONITORED_MS } from '../../src/component/reconciler.ts'
 import type { CopyState, VolumeRecord } from '../../src/core/record.ts'
 
 const NODES = [...'abc'] as NodeId[]
@@ -140,6 +140,17 @@ test('leaves a healthy volume alone, and asks only for inventories', async () =>
   expect(await scene.after(2 * REPLACE_MS)).toEqual([])
   expect([scene.state, scene.warned]).toEqual(['healthy: 2 replicas in sync', []])
   expect(new Set(scene.asked)).toEqual(new Set(['a inventory', 'b inventory']))
+})
+
+test('rarely reads the lease of a healthy volume, but at once when it is woken', async () => {
+  await using scene = new Scene('a b')
+  await scene.after(10_000)
+  scene.reads = 0
+  await scene.after(2 * IDLE_MS)
+  expect(scene.reads).toBe(2)
+  scene.record = recordOf('a b:stale')
+  scene.reconciler.wake()
+  expect(await scene.after(1)).toEqual(['ab'])
 })
 
 test('in a large network, a node without a part in the volume asks no replica', async () => {

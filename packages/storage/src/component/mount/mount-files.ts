@@ -37,7 +37,7 @@ export const filesIn = (folder: string) => ({
   socket: join(folder, 'relay', 'nbd'),
   /** This file exists once the relay has given up. */
   failed: join(folder, 'failed'),
-  /** The mount point of `nbdfuse`. `disk` is the volume inside it. */
+  /** The mount point of the FUSE server. `disk` is the volume inside it. */
   fuse: join(folder, 'fuse'),
   disk: join(folder, 'fuse', 'disk'),
   /** This file names the kernel's nbd device and the process that connected it. */

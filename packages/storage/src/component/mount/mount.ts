@@ -1,7 +1,8 @@
 /**
  * Mounts and unmounts volumes. The command does this, because under its systemd unit the daemon has
  * no privileges and its mounts would be invisible to others. The layers, from the bottom: the
- * daemon's socket, the relay, a device or file, and a file system.
+ * daemon's socket, the relay, a device or file, and a file system. The file of a loop device uses
+ * the relay only while the daemon's socket fails.
  */
 import { constants, existsSync } from 'node:fs'
 import { access, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
@@ -15,6 +16,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import { lockFolder, openPrivateFolder } from '@mycelium/disk'
+import { FUSE_PROGRAM } from '../../fuse-program.ts'
 import { execute, type VOLUME_COMMANDS } from '../commands.ts'
 import { renderSize } from '../sizes.ts'
 import { FILE_SYSTEM_BYTES_MIN, type Preparation, prepareFileSystem } from './file-system.ts'
@@ -70,7 +72,7 @@ export async function mount(init: MountInit): Promise<Mounted> {
     )
     await startRelay(init, files, attached)
     if (as === 'socket') return { way, at: `nbd+unix:///${name}?socket=${encodeURI(files.socket)}` }
-    const disk = await makeDisk(init, files, way)
+    const disk = await makeDisk(init, files, { ...attached, way })
     if (as === 'device') return { way, at: disk }
     return await mountFolder(init, files, { ...attached, ...as, disk, way })
   } catch (error) {
@@ -149,11 +151,15 @@ async function chooseWay(as: MountInit['as']): Promise<Way> {
   if (as === 'device' && !hasLoop)
     throw new NotReadyError('a block device needs root and /dev/loop-control', { fix })
   if (!(await mayUse('/dev/fuse'))) throw new NotReadyError('/dev/fuse cannot be used', { fix })
-  requireProgram('nbdfuse')
+  const way = hasLoop ? 'loop' : 'fuse2fs'
+  if (needsNbdfuse(way)) requireProgram('nbdfuse')
   requireProgram(hasLoop ? 'losetup' : 'fuse2fs')
   if (!isRoot()) requireProgram('fusermount3')
-  return hasLoop ? 'loop' : 'fuse2fs'
+  return way
 }
+
+/** Our own FUSE server needs root, and is not built for every architecture. */
+const needsNbdfuse = (way: Way): boolean => way !== 'loop' || !existsSync(FUSE_PROGRAM)
 
 async function checkEmpty(folder: string): Promise<void> {
   if (!existsSync(folder)) return
@@ -190,10 +196,14 @@ async function startRelay(
 }
 
 /**
- * Exposes the relay's socket as a disk.
+ * Exposes the volume as a disk.
  * @returns the path of a device, or of a file for `fuse2fs`
  */
-async function makeDisk({ name, signal }: Named, files: MountFiles, way: Way): Promise<string> {
+async function makeDisk(
+  { name, signal }: Named,
+  files: MountFiles,
+  { way, socket }: Attached & { way: Way },
+): Promise<string> {
   const device = way === 'nbd' ? freeNbdDevice() : undefined
   if (device !== undefined) {
     await run('nbd-client', ['-unix', files.socket, `/dev/${device}`, '-name', name])
@@ -201,9 +211,13 @@ async function makeDisk({ name, signal }: Named, files: MountFiles, way: Way): P
     return `/dev/${device}`
   }
   await mkdir(files.fuse)
-  const words = [requireProgram('nbdfuse'), files.disk, '--unix', files.socket]
+  const words = needsNbdfuse(way)
+    ? [requireProgram('nbdfuse'), files.disk, '--unix', files.socket]
+    : [FUSE_PROGRAM, files.fuse, files.socket, socket]
   await leaveRunning(words, { ...files, signal, isReady: () => existsSync(files.disk) })
-  return way === 'fuse2fs' ? files.disk : await run('losetup', ['--find', '--show', files.disk])
+  if (way === 'fuse2fs') return files.disk
+  // Without direct I/O, a loop device passes on one request at a time, and data is cached twice.
+  return await run('losetup', ['--find', '--show', '--direct-io=on', files.disk])
 }
 
 async function mountFolder(

@@ -58,7 +58,7 @@ export class NbdLine {
     if (this.#socket.destroyed) return undefined
     const { command, offset, length, flags = 0, bytes } = request
     const cookie = (this.#lastCookie = (this.#lastCookie + 1) >>> 0)
-    const head = Buffer.alloc(REQUEST_BYTES)
+    const head = Buffer.allocUnsafe(REQUEST_BYTES).fill(0)
     head.writeUInt32BE(REQUEST_MAGIC)
     head.writeUInt16BE(flags, 4)
     head.writeUInt16BE(COMMANDS[command], 6)
@@ -67,10 +67,13 @@ export class NbdLine {
     head.writeUInt32BE(length, 24)
     const asked = { request, ...Promise.withResolvers<number | undefined>() }
     this.#asked.set(cookie, asked)
-    this.#socket.cork()
+    // Requests that arrived together leave in one system call.
+    if (this.#socket.writableCorked === 0) {
+      this.#socket.cork()
+      process.nextTick(() => this.#socket.uncork())
+    }
     this.#socket.write(head)
     if (command === 'write' && bytes) this.#socket.write(bytes)
-    this.#socket.uncork()
     return await asked.promise
   }
 

@@ -1,0 +1,40 @@
+import type { BulkChannel, BulkChannelProvider } from '@mycelium/interface'
+import { expect, onTestFinished, test } from 'vitest'
+import { PeerRpc } from '../../src/component/peer-rpc.ts'
+import { encodeJson } from '../../src/core/record.ts'
+import { A, B, Network } from '../storage-kit.ts'
+
+const INVENTORY = { disks: ['d'] }
+const answer = () => Promise.resolve(INVENTORY)
+
+/** Serves as the releases do, which end a channel at its second message. */
+async function serveOnce(channels: BulkChannelProvider, signal: AbortSignal): Promise<void> {
+  const reply = async (channel: BulkChannel): Promise<void> => {
+    const messages = channel.receive()
+    await messages.next()
+    await channel.send(encodeJson(INVENTORY))
+    await Promise.allSettled([messages.next()])
+    channel.abort(new Error('the request is complete'))
+  }
+  for await (const channel of channels.accept('volumes/1', { signal })) void reply(channel)
+}
+
+test.for([
+  ['a current node take one channel', false, 1],
+  ['an older node take a channel each', true, 3],
+] as const)('the inventories of %s', async ([, isOlder, expected], { signal }) => {
+  const network = await Network.of([A, B])
+  onTestFinished(() => network[Symbol.asyncDispose]())
+  const [own, other] = [network.nodes.get(A)!.channels, network.nodes.get(B)!.channels]
+  if (isOlder) void serveOnce(other, signal)
+  else void new PeerRpc({ self: B, channels: other, answer }).serve(signal)
+  let opened = 0
+  const channels: BulkChannelProvider = {
+    accept: (...given) => own.accept(...given),
+    open: (...given) => own.open(...given).finally(() => opened++),
+  }
+  const rpc = new PeerRpc({ self: A, channels, answer })
+  for (let round = 0; round < 3; round++)
+    expect(await rpc.ask(B, { type: 'inventory' }, signal)).toEqual(INVENTORY)
+  expect(opened).toBe(expected)
+})
