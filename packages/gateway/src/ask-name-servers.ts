@@ -56,7 +56,8 @@ async function queryOverUdp(
     if (isAnswerTo(question, message)) resolve(message)
   })
   // A connected socket gets an error if nothing listens on the server's port.
-  socket.connect(port, address, () => socket.send(question))
+  // A callback of `connect` would also run after a failure, where `send` throws.
+  socket.on('connect', () => socket.send(question)).connect(port, address)
   try {
     return await promise
   } finally {

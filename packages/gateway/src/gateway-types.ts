@@ -2,6 +2,7 @@ import type { BulkChannelProvider, Clock, Logger, Startable } from '@mycelium/in
 import type { Firewall } from './core/firewall.ts'
 import type { GatewayPortStats } from './core/gateway-port.ts'
 import type { RateLimit } from './core/token-bucket.ts'
+import type { VlanSwitch } from './core/vlan-switch.ts'
 import type { Segment } from './tap.ts'
 
 /** A VM that a gateway serves. */
@@ -40,6 +41,11 @@ export interface GatewayDeps {
    * @default no firewalls
    */
   readonly firewallOf?: (vm: string) => Firewall | undefined
+  /**
+   * The private networks between the VMs. Their frames pass no firewall, and never reach `segment`.
+   * @default none
+   */
+  readonly vlans?: VlanSwitch
   /** Called when a guest has rebooted and has therefore lost its connections. */
   readonly booted?: (vm: string) => void
   /** Called when the output of a protected guest flows again after a takeover or a move. */

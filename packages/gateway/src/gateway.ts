@@ -1,7 +1,8 @@
 import type { BulkChannel } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { VMS_MAX } from './constants.ts'
-import { type FrameBatch, validFrames, selectFrames } from './core/frame-batch.ts'
+import { batchOf, type FrameBatch, validFrames, selectFrames } from './core/frame-batch.ts'
+import { isTagged } from './core/vlan-switch.ts'
 import { NoPortError } from './errors.ts'
 import type {
   Gateway,
@@ -100,7 +101,9 @@ export class SegmentGateway implements Gateway {
     const firewall = () => this.#deps.firewallOf?.(init.vm)
     const booted = () => this.#deps.booted?.(init.vm)
     const resumed = (takeover: GatewayTakeover) => this.#deps.resumed?.(init.vm, takeover)
-    const served = new ServedVm({ clock: this.#deps.clock, pass, firewall, booted, resumed }, init)
+    const { clock, vlans } = this.#deps
+    const isPrivate = (frame: Uint8Array) => vlans?.receiverOf(init.vm, frame) !== undefined
+    const served = new ServedVm({ clock, pass, firewall, isPrivate, booted, resumed }, init)
     return { init, served, unplugged: new AbortController(), serving: Promise.resolve() }
   }
 
@@ -144,10 +147,19 @@ export class SegmentGateway implements Gateway {
    * Forwards a guest's frames. A frame for another VM of this gateway never leaves on the segment.
    */
   #fromGuest(from: string, frames: FrameBatch): void {
-    const { carries = () => true, segment } = this.#deps
+    const { carries = () => true, segment, vlans } = this.#deps
     const others = [...this.#vms.values()].filter(({ init }) => init.vm !== from)
     for (const { init, served } of others) if (carries(from, init.vm)) served.arrive(frames)
-    const out = selectFrames(frames, (frame) => !others.some(({ served }) => served.isOwn(frame)))
+    const tagged: Uint8Array[] = []
+    const out = selectFrames(frames, (frame) => {
+      if (!isTagged(frame)) return !others.some(({ served }) => served.isOwn(frame))
+      tagged.push(frame)
+      return false
+    })
+    for (const [to, own] of Map.groupBy(tagged, (frame) => vlans?.receiverOf(from, frame))) {
+      if (to === undefined || !carries(from, to)) continue
+      this.#vms.get(to)?.served.deliver({ bytes: batchOf(own), count: own.length })
+    }
     if (out) segment.send(out.bytes)
   }
 

@@ -16,7 +16,9 @@ export { openTap, type Segment, type Tap, type TapInit } from './tap.ts'
 export { batchOf, type FrameBatch, framesIn, readBatch, selectFrames } from './core/frame-batch.ts'
 export { seal as sealFrame } from './core/packet.ts'
 export type { GatewayPortStats } from './core/gateway-port.ts'
+export { answerGuest, type GuestNetwork } from './core/guest-services.ts'
 export type { RateLimit } from './core/token-bucket.ts'
+export { type Vlan, type VlanMember, VlanSwitch } from './core/vlan-switch.ts'
 export { hasPasst, openPasst } from './passt.ts'
 export {
   type AdmittedSocket,
@@ -40,7 +42,18 @@ export type { HouseLink } from './core/neighbours.ts'
 export type { PublishedPort } from './core/nat.ts'
 export type { OutgoingRoute } from './core/outgoing-routes.ts'
 export { type Door, type DoorInit, whyNoDoor } from './virtual-ip.ts'
-export { type DoorSegment, withDoors } from './virtual-ip-segment.ts'
+export { type DoorSegment, type SplicingSegment, withDoors } from './virtual-ip-segment.ts'
+export type { Splicing, SplicingInit } from './splicing.ts'
+export type { SpliceStats } from './core/splice.ts'
+export { HELLO_MS } from './core/splice-handshakes.ts'
+export { localTest, type SplicedAddress, type SplicedGuest } from './core/splice-routes.ts'
+export { SPLICE_BYTES, SPLICES_MAX } from './core/splice-table.ts'
+export {
+  HELLO_PIECES_MAX,
+  readServerName,
+  type Scheme,
+  type ServerName,
+} from './core/server-name.ts'
 export { type HairpinSegment, withHairpin } from './hairpin-segment.ts'
 export { DHCP_UNANSWERED_MS, type DhcpLease, endOfDhcpLease } from './core/dhcp-client.ts'
 export {
@@ -55,6 +68,9 @@ export {
   openListeningVirtualIp,
   whyNoListeningVirtualIp,
 } from './listening-virtual-ip.ts'
+export { openRawVirtualIp, type RawVirtualIp, type RawVirtualIpInit } from './raw-virtual-ip.ts'
+export type { TunnelTarget } from './core/tunnel-filter.ts'
+export { type Tunnel, type TunnelInit, type TunnelSegment, withTunnel } from './tunnel-segment.ts'
 export { PASST_GID, VMS_MAX } from './constants.ts'
 export { type NameServiceInit, withNames } from './name-service.ts'
 export { type StandInSegment, withStandIn } from './proxy-arp.ts'

@@ -4,34 +4,19 @@ import { pause, withClock } from '@mycelium/interface/system'
 import { loadAddon, type NativeTap, type TapAddon } from './addon.ts'
 import type { ClaimState } from './core/address-claim.ts'
 import { parseMac } from './core/ethernet.ts'
-import { framesIn } from './core/frame-batch.ts'
-import { answerTo } from './core/icmp.ts'
+import { batchOf, framesIn } from './core/frame-batch.ts'
 import type { HouseLink } from './core/neighbours.ts'
-import { readPacket, UDP } from './core/packet.ts'
-import { TcpConnections } from './core/tcp-prompts.ts'
+import { readPacket, TCP } from './core/packet.ts'
+import { openRawVirtualIp, type RawVirtualIp } from './raw-virtual-ip.ts'
 import { MTU_DEFAULT } from './tap.ts'
-import {
-  CardVirtualIp,
-  type Door,
-  type DoorInit,
-  type VirtualIpDeps,
-  whyNoDoor,
-} from './virtual-ip.ts'
+import { type Door, type DoorInit, whyNoDoor } from './virtual-ip.ts'
 
 /** The most open connections per port. Further ones are closed, to save descriptors. */
 const CONNECTIONS_MAX = 1_024
 /** How long the last segments of closed connections get to pass the interface's reader thread. */
 const FLUSH_MS = 50
-
-/** The kernel has the virtual IP itself, so its packets need no translation. */
-const NO_NAT: VirtualIpDeps['nat'] = {
-  fromLan: (packet) => {
-    if (packet.protocol !== UDP) return { toGuest: packet.frame }
-    const answer = answerTo(packet)
-    return answer ? { answer } : {}
-  },
-  fromGuest: () => undefined,
-}
+/** The type of ICMP message that reports, among other errors, a smaller MTU. */
+const UNREACHABLE = 3
 
 /** The settings of a virtual IP that leads to sockets of this process. */
 export interface ListeningVirtualIpInit extends DoorInit {
@@ -43,6 +28,8 @@ export interface ListeningVirtualIpInit extends DoorInit {
 
 /** A virtual IP that leads to sockets of this process. Its connections end when it is closed. */
 export interface ListeningVirtualIp extends Door {
+  /** Replaces the TCP ports, and keeps the connections of those that stay. A failure closes it. */
+  setPorts(ports: readonly number[]): void
   /** Takes no more packets, and tells the clients that their connections end. Then call `close`. */
   hangUp(): Promise<void>
 }
@@ -82,23 +69,24 @@ function openIsolated(
 
 class IsolatedVirtualIp implements ListeningVirtualIp {
   readonly #clock: Clock
-  readonly #card: CardVirtualIp
+  readonly #card: RawVirtualIp
   readonly #tap: NativeTap
-  readonly #servers: Server[]
+  readonly #init: ListeningVirtualIpInit
+  /** A namespace cannot be entered again, so each port that is added later has its own. */
+  readonly #laterTaps = new Map<number, NativeTap>()
+  readonly #servers = new Map<number, Server>()
   readonly #sockets = new Set<Socket>()
   #hasHungUp = false
 
   constructor(clock: Clock, init: ListeningVirtualIpInit) {
     this.#clock = clock
+    this.#init = init
     const deliver = (frames: Uint8Array): void => {
-      if (!this.#hasHungUp) this.#tap.send(frames)
+      if (!this.#hasHungUp) this.#deliver(frames)
     }
-    const connections = new TcpConnections()
-    this.#card = new CardVirtualIp({ clock, nat: NO_NAT, connections, deliver }, init)
+    this.#card = openRawVirtualIp({ clock }, { ...init, deliver })
     try {
-      const tap = openIsolated(init, (frames) => (frames ? this.#send(frames) : this.close()))
-      this.#tap = tap
-      this.#servers = tap.listeners.map((fd) => this.#listen(fd, init))
+      this.#tap = this.#open(init.ports)
     } catch (error) {
       this.#card.close()
       throw error
@@ -113,6 +101,24 @@ class IsolatedVirtualIp implements ListeningVirtualIp {
     return this.#card.isClosed
   }
 
+  setPorts(ports: readonly number[]): void {
+    if (this.isClosed) return
+    for (const [port, server] of this.#servers) {
+      if (ports.includes(port)) continue
+      server.close()
+      this.#servers.delete(port)
+    }
+    try {
+      for (const port of ports.filter((one) => !this.#servers.has(one))) {
+        this.#laterTaps.get(port)?.close()
+        this.#laterTaps.set(port, this.#open([port]))
+      }
+    } catch (error) {
+      this.close()
+      throw error
+    }
+  }
+
   async hangUp(): Promise<void> {
     this.#hasHungUp = true
     for (const socket of this.#sockets) socket.destroy()
@@ -121,9 +127,32 @@ class IsolatedVirtualIp implements ListeningVirtualIp {
 
   close(): void {
     this.#card.close()
-    for (const server of this.#servers.splice(0)) server.close()
+    for (const server of this.#servers.values()) server.close()
+    this.#servers.clear()
     for (const socket of this.#sockets) socket.destroy()
-    this.#tap.close()
+    for (const tap of [this.#tap, ...this.#laterTaps.values()]) tap.close()
+  }
+
+  #open(ports: readonly number[]): NativeTap {
+    const init = { ...this.#init, ports }
+    const tap = openIsolated(init, (frames) => (frames ? this.#card.send(frames) : this.close()))
+    tap.listeners.forEach((fd, at) => this.#servers.set(ports[at] ?? 0, this.#listen(fd, init)))
+    return tap
+  }
+
+  #deliver(frames: Uint8Array): void {
+    if (this.#laterTaps.size === 0) return void this.#tap.send(frames)
+    for (const frame of framesIn(frames))
+      for (const tap of this.#tapsFor(frame)) tap.send(batchOf([frame]))
+  }
+
+  /** Later fragments and ICMP errors name no port, and other namespaces ignore them. */
+  #tapsFor(frame: Uint8Array): readonly NativeTap[] {
+    const packet = readPacket(frame)
+    if (packet?.protocol === TCP && packet.part !== 'later')
+      return [this.#laterTaps.get(packet.to.port) ?? this.#tap]
+    const isForAll = packet && (packet.protocol === TCP || frame[packet.bodyAt] === UNREACHABLE)
+    return [this.#tap, ...(isForAll ? this.#laterTaps.values() : [])]
   }
 
   #listen(fd: number, { accept }: ListeningVirtualIpInit): Server {
@@ -135,12 +164,5 @@ class IsolatedVirtualIp implements ListeningVirtualIp {
     })
     server.maxConnections = CONNECTIONS_MAX
     return server.on('error', () => this.close()).listen({ fd })
-  }
-
-  #send(frames: Uint8Array): void {
-    for (const frame of this.#card.isHeld ? framesIn(frames) : []) {
-      const packet = readPacket(frame)
-      if (packet) this.#card.send(packet.to.address, frame)
-    }
   }
 }

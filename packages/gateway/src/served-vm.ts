@@ -12,6 +12,7 @@ import {
 import { type GuestAddresses, isFromGuest } from './core/source-guard.ts'
 import { TakeoverTimer } from './core/takeover-timer.ts'
 import { TokenBucket } from './core/token-bucket.ts'
+import { isTagged } from './core/vlan-switch.ts'
 import { FrameSender } from './frame-sender.ts'
 import type { GatewayTakeover, GatewayVm, GatewayVmStats } from './gateway-types.ts'
 import { decodeHostMessage, encodeGatewayMessage } from './wire.ts'
@@ -21,6 +22,8 @@ export interface ServedVmDeps {
   /** Forwards frames to the outside. */
   pass(frames: FrameBatch): void
   firewall(): Firewall | undefined
+  /** Returns true if a private network of this VM carries the frame. */
+  isPrivate(frame: Uint8Array): boolean
   booted(): void
   resumed(takeover: GatewayTakeover): void
 }
@@ -97,9 +100,17 @@ export class ServedVm {
     }
     const own = selectFrames(
       frames,
-      (frame) => (isTo(frame, mac) || isGroup(frame)) && (firewall?.passes(frame, refuse) ?? true),
+      (frame) =>
+        (isTo(frame, mac) || isGroup(frame)) &&
+        !isTagged(frame) &&
+        (firewall?.passes(frame, refuse) ?? true),
     )
-    if (own) this.#step({ type: 'arrived', frames: own })
+    if (own) this.deliver(own)
+  }
+
+  /** Gives the guest frames that have been checked. */
+  deliver(frames: FrameBatch): void {
+    this.#step({ type: 'arrived', frames })
   }
 
   /** Returns true if the frame is unicast to this VM. */
@@ -124,7 +135,8 @@ export class ServedVm {
   }
 
   #mayPass(frame: Uint8Array, now: MonotonicMs): boolean {
-    if (!isFromGuest(frame, this.#guest)) {
+    const isPrivate = this.#deps.isPrivate(frame)
+    if (!isPrivate && !isFromGuest(frame, this.#guest)) {
       this.#foreign++
       return false
     }
@@ -132,6 +144,7 @@ export class ServedVm {
       this.#limited++
       return false
     }
+    if (isPrivate) return true
     const firewall = this.#deps.firewall()
     if (firewall?.maySend(frame) === false) return false
     firewall?.sent(frame)

@@ -1,11 +1,13 @@
-import type { Clock } from '@mycelium/interface'
+import type { Clock, MonotonicMs } from '@mycelium/interface'
 import { withClock } from '@mycelium/interface/system'
 import { framesIn, validFrames, selectFrames } from './core/frame-batch.ts'
 import { addressOf, readPacket } from './core/packet.ts'
 import { type PublishedPort, Nat } from './core/nat.ts'
 import type { OutgoingRoute } from './core/outgoing-routes.ts'
+import { localTest } from './core/splice-routes.ts'
 import { TcpConnections } from './core/tcp-prompts.ts'
-import { CardVirtualIp, type Door, type DoorInit } from './virtual-ip.ts'
+import { SegmentSplicing, type Splicing } from './splicing.ts'
+import { CardVirtualIp, type Door, type DoorInit, type VirtualIpDeps } from './virtual-ip.ts'
 import type { Segment } from './tap.ts'
 
 /** A segment whose guests are reachable at virtual IPs ("doors") on this machine's LAN. */
@@ -25,16 +27,25 @@ export interface DoorSegment extends Segment {
   open(init: DoorInit): Door
 }
 
+/** A segment with virtual IPs, one of which can lead to many guests by name. */
+export interface SplicingSegment extends DoorSegment {
+  readonly splicing: Splicing
+}
+
 /**
  * Adds virtual IPs ("doors") to a segment.
  * @param segment - the result takes ownership of it
  * @param deps - `clock` must be the clock of the leases
  */
-export function withDoors(segment: Segment, deps: { readonly clock?: Clock } = {}): DoorSegment {
+export function withDoors(
+  segment: Segment,
+  deps: { readonly clock?: Clock } = {},
+): SplicingSegment {
   return new NatSegment(segment, withClock(deps).clock)
 }
 
-class NatSegment implements DoorSegment {
+class NatSegment implements SplicingSegment {
+  readonly splicing: SegmentSplicing
   readonly #segment: Segment
   readonly #clock: Clock
   readonly #nat = new Nat()
@@ -45,6 +56,11 @@ class NatSegment implements DoorSegment {
   constructor(segment: Segment, clock: Clock) {
     this.#segment = segment
     this.#clock = clock
+    this.splicing = new SegmentSplicing({
+      clock,
+      virtualIpAt: (address) => this.#virtualIps.get(address),
+      deliver: (frames) => this.#deliver(frames),
+    })
   }
 
   publish(ports: readonly PublishedPort[], outgoing?: readonly OutgoingRoute[]): void {
@@ -57,16 +73,28 @@ class NatSegment implements DoorSegment {
     for (const [other, { isClosed }] of this.#virtualIps)
       if (isClosed) this.#virtualIps.delete(other)
     const deliver = (frames: Uint8Array): void => this.#deliver(frames)
-    const deps = { clock: this.#clock, nat: this.#nat, connections: this.#connections, deliver }
+    const link = { mtu: init.link.mtu ?? Infinity, isLocal: localTest(init.link.address) }
+    const deps: VirtualIpDeps = {
+      clock: this.#clock,
+      nat: {
+        fromLan: (packet) => this.#nat.fromLan(packet),
+        fromGuest: (packet, isHeld) =>
+          this.splicing.translate(packet, isHeld) ?? this.#nat.fromGuest(packet, isHeld),
+      },
+      splice: (packet, now) => this.splicing.fromLan(packet, link, now),
+      connections: this.#connections,
+      deliver,
+    }
     const virtualIp = new CardVirtualIp(deps, init)
     this.#virtualIps.set(address, virtualIp)
     return virtualIp
   }
 
   send(frames: Uint8Array): void {
-    if (this.#nat.isEmpty) return this.#segment.send(frames)
+    if (this.#nat.isEmpty && this.splicing.isEmpty) return this.#segment.send(frames)
+    const now = this.#clock.now()
     const batch = validFrames(frames)
-    const others = batch && selectFrames(batch, (frame) => !this.#takes(frame))
+    const others = batch && selectFrames(batch, (frame) => !this.#takes(frame, now))
     if (others) this.#segment.send(others.bytes)
   }
 
@@ -82,14 +110,16 @@ class NatSegment implements DoorSegment {
   }
 
   close(): void {
+    this.splicing.route(undefined)
     for (const virtualIp of this.#virtualIps.values()) virtualIp.close()
     this.#segment.close()
   }
 
-  #takes(sent: Uint8Array): boolean {
+  #takes(sent: Uint8Array, now: MonotonicMs): boolean {
     const packet = readPacket(sent)
     const isHeld = (address: number): boolean => this.#virtualIps.get(address)?.isHeld === true
-    const outgoing = packet && this.#nat.fromGuest(packet, isHeld)
+    const outgoing =
+      packet && (this.splicing.fromGuest(packet, now) ? [] : this.#nat.fromGuest(packet, isHeld))
     if (packet === undefined || outgoing === undefined) return false
     this.#connections.note(packet)
     for (const { from, to, frame } of outgoing) this.#virtualIps.get(from)?.send(to, frame)

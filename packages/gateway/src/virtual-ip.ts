@@ -12,7 +12,7 @@ import { batchOf, framesIn } from './core/frame-batch.ts'
 import { tooLong } from './core/icmp.ts'
 import { type HouseLink, Neighbours } from './core/neighbours.ts'
 import { finishedFrames } from './core/offload.ts'
-import { addressOf, IP_AT, readPacket } from './core/packet.ts'
+import { addressOf, IP_AT, type Packet, readPacket } from './core/packet.ts'
 import type { Nat } from './core/nat.ts'
 import { type TcpConnections, TcpPrompts } from './core/tcp-prompts.ts'
 
@@ -73,6 +73,8 @@ export interface Door {
 export interface VirtualIpDeps {
   readonly clock: Clock
   readonly nat: Pick<Nat, 'fromLan' | 'fromGuest'>
+  /** Sees each packet before the NAT. If it takes one, it returns the frames for guests. */
+  readonly splice?: (packet: Packet, now: MonotonicMs) => readonly Uint8Array[] | undefined
   readonly connections: TcpConnections
   /** Receives length-prefixed frames for guests. */
   deliver(frames: Uint8Array): void
@@ -135,7 +137,10 @@ export class CardVirtualIp implements Door {
   }
 
   get isHeld(): boolean {
-    const now = this.#deps.clock.now()
+    return this.isHeldAt(this.#deps.clock.now())
+  }
+
+  isHeldAt(now: MonotonicMs): boolean {
     return this.state.is === 'held' && this.#isOpen(now) && standingOf(this.#init, now) !== 'silent'
   }
 
@@ -164,7 +169,8 @@ export class CardVirtualIp implements Door {
     const fragments = fragmentsOf(packet, this.#mtu)
     if (fragments) return fragments
     const error = readPacket(tooLong(packet, this.#mtu))
-    const toGuest = error && this.#deps.nat.fromLan(error).toGuest
+    const { clock, nat, splice } = this.#deps
+    const toGuest = error && (splice?.(error, clock.now())?.[0] ?? nat.fromLan(error).toGuest)
     if (toGuest) this.#deps.deliver(batchOf([toGuest]))
     return []
   }
@@ -210,9 +216,9 @@ export class CardVirtualIp implements Door {
 
   /**
    * Handles a frame from the LAN.
-   * @returns the frame for a guest, if any
+   * @returns the frames for guests, if any
    */
-  #take(frame: Uint8Array): Uint8Array | undefined {
+  #take(frame: Uint8Array): Uint8Array | readonly Uint8Array[] | undefined {
     const now = this.#deps.clock.now()
     const arp = readArp(frame)
     if (arp) {
@@ -226,6 +232,8 @@ export class CardVirtualIp implements Door {
     const [{ address }, mac] = [packet.from, frame.subarray(6, 12)]
     if (!isUnicast(address) || isGroup(mac)) return undefined
     this.#put(this.#neighbours.learn(address, mac, now))
+    const spliced = this.#deps.splice?.(packet, now)
+    if (spliced) return spliced
     const { toGuest, answer } = this.#deps.nat.fromLan(packet)
     // A DHCP reply is for the client of this address, so its port is not unreachable.
     const isDhcp = packet.from.port === DHCP_SERVER_PORT && packet.to.port === DHCP_CLIENT_PORT

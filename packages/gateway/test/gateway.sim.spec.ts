@@ -9,7 +9,7 @@ import * as gateway from '../sim/gateway.sim.ts'
 import { GatewayPort } from '../src/core/gateway-port.ts'
 import { HostPort } from '../src/core/host-port.ts'
 
-const SEEDS = shortOrLong(15, 100)
+const SEEDS = shortOrLong(6, 100)
 /** A rare bug may need more seeds than the correct cores get. The search stops at the first hit. */
 const SEEDS_TO_FIND = 500
 

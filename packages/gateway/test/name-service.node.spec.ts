@@ -116,7 +116,7 @@ test('a gateway answers only DNS queries addressed to it', async () => {
     send('10.77.0.3')
     await expect.poll(() => heard.length).toBe(1)
     const { payload = [] } = readDatagram((heard.shift() ?? new Uint8Array()).subarray(4)) ?? {}
-    expect([...payload]).toEqual([7, 8, flags >> 8, flags & 0xff, 0, 0, 0, 0, 0, 0, 0, 0])
+    expect([...payload]).toEqual([7, 8, flags >> 8, flags & 0xff, ...QUESTION.subarray(4)])
   }
   expect(outside.batches).toEqual(others)
 })
@@ -134,4 +134,11 @@ test('drops queries above its limit', async () => {
   await expect.poll(() => heard.length).toBe(QUESTIONS_MAX)
   send(ADDRESS)
   expect(asked).toHaveLength(QUESTIONS_MAX + 1)
+})
+
+test('tries the next server if the kernel refuses to connect to one', async () => {
+  const server = await startServer((question) => [answerTo(question, 40)])
+  // The broadcast address of the loopback interface fails as an address without a route does.
+  const refused = { ...server, address: '127.255.255.255' }
+  expect(await askNameServers(QUESTION, [refused, server])).toHaveLength(40)
 })

@@ -13,6 +13,9 @@ import {
 } from '../src/constants.ts'
 import { LEASE_SECONDS_MIN } from '../src/core/dhcp-client.ts'
 import { ORIGINS_MAX } from '../src/core/gateway-port.ts'
+import { HELLO_BYTES_MAX, HELLO_PIECES_MAX } from '../src/core/server-name.ts'
+import { HANDSHAKES_MAX, HELLO_MS } from '../src/core/splice-handshakes.ts'
+import { CLOSED_MS, OPEN_MS, SPLICES_MAX } from '../src/core/splice-table.ts'
 import { PROMPTED_MAX } from '../src/core/tcp-prompts.ts'
 import * as errors from '../src/errors.ts'
 import * as api from '../src/index.ts'
@@ -36,6 +39,10 @@ it('the limits in the README match the constants', () => {
     `${UNDERWAY_BYTES_MAX / mebibyte} MiB; the excess is dropped`,
     `${AGREEMENT_MS_MAX} ms, then the guest runs without them`,
     `the ${PROMPTED_MAX} that were active last`,
+    expect.stringContaining(`${SPLICES_MAX.toLocaleString('en')}; then`),
+    expect.stringMatching(`^${OPEN_MS / 3_600_000} hours .* ${CLOSED_MS / 1_000} s `),
+    `${HANDSHAKES_MAX.toLocaleString('en')}; the oldest is dropped`,
+    `${HELLO_BYTES_MAX / 1_024} KiB in ${HELLO_PIECES_MAX} segments, within ${HELLO_MS / 1_000} s`,
     `at least ${LEASE_SECONDS_MIN} s, in the subnet of \`link\`; others are ignored`,
     `${QUEUED_BYTES_MAX / mebibyte} MiB, and without root at most \`net.core.wmem_max\`; ` +
       'passt drops the excess',

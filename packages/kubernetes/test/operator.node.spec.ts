@@ -346,6 +346,10 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     await says('refused', 'Refused', 'there is no gateway')
     await client.apply(vmOf('cache', '1Gi'))
     await says('cache', 'Refused', 'cache has memory 512 MiB, not 1024 MiB')
+    const annotations = { 'mycelium.network/replace': 'true' }
+    await client.patch(pathOf(vmOf('cache')), { metadata: { annotations } })
+    await says('cache', 'Available', 'the VM cache is running')
+    expect(vms.rows.get('cache')).toMatchObject({ memoryMebibytes: 1_024 })
 
     const finalizers = ['mycelium.network/vm']
     await client.patch(pathOf(vmOf('taken')), { metadata: { finalizers } })

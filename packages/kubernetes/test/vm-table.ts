@@ -18,13 +18,15 @@ export class VmTable {
       case 'vm.list':
         return { vms: [...this.rows.values()] }
       case 'vm.plan':
-        return { lacks: name === 'large' ? ['no node has the memory'] : [] }
+        return { unmet: [], lacks: name === 'large' ? ['no node has the memory'] : [] }
       case 'vm.create': {
         if (name === 'refused') throw new NotReadyError('there is no gateway')
         const vm = { ...input, state: 'running', address: '10.77.0.2' }
         this.rows.set(name, vm)
         return { vm }
       }
+      case 'vm.change':
+        return { vm: Object.assign(this.rows.get(name) ?? {}, input) }
       case 'vm.stop':
         this.rows.set(name, { ...this.rows.get(name), name, state: 'stopped' })
         return {}

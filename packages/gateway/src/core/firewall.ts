@@ -15,19 +15,18 @@ import {
   viewOf,
 } from './packet.ts'
 import { Recent } from './recent.ts'
+import { ACK, SYN } from './tcp-segment.ts'
 
 const ARP = 0x0806
 const RARP = 0x8035
 const DNS_PORT = 53
 /** The ICMP types that answer a packet: echo reply and destination unreachable. */
-const ICMP_ANSWERS: readonly unknown[] = [0, 3]
-const SYN = 0x02
-const ACK = 0x10
+export const ICMP_ANSWERS: readonly unknown[] = [0, 3]
 /** How many outbound UDP flows are remembered. A full table takes about 1 MB. */
 const FLOWS_KEPT = 8_192
 
 /** The addresses that are not on the Internet (RFC 6890), with multicast and broadcast. */
-const PRIVATE_SUBNETS = [
+export const PRIVATE_SUBNETS: readonly string[] = [
   '0.0.0.0/8',
   '10.0.0.0/8',
   '100.64.0.0/10',
@@ -64,6 +63,8 @@ export interface OpenPort {
 export interface AdmittedSocket {
   readonly own: number
   readonly guest: number
+  /** The address that has the port `own`. @default the gateway's */
+  readonly address?: string
   /** @default 'tcp' */
   readonly protocol?: OpenPort['protocol']
 }
@@ -80,7 +81,7 @@ export function isOpening({ protocol, part, frame, bodyAt }: Packet): boolean {
   return protocol === TCP && part !== 'later' && (flags & (SYN | ACK)) === SYN
 }
 
-function numberOf(protocol: OpenPort['protocol']): number {
+export function numberOf(protocol: OpenPort['protocol']): number {
   return protocol === 'tcp' ? TCP : UDP
 }
 
@@ -123,8 +124,9 @@ export class Firewall {
    * Allows one port of the gateway to reach one port of the guest.
    * @returns a function that removes the rule
    */
-  admit({ own, guest, protocol = 'tcp' }: AdmittedSocket): () => void {
-    const flow = `${numberOf(protocol)} ${flowOf(guest, { address: this.#gateway, port: own })}`
+  admit({ own, guest, address, protocol = 'tcp' }: AdmittedSocket): () => void {
+    const from = address === undefined ? this.#gateway : addressOf(address)
+    const flow = `${numberOf(protocol)} ${flowOf(guest, { address: from, port: own })}`
     this.#admitted.add(flow)
     return () => void this.#admitted.delete(flow)
   }

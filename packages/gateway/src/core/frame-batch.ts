@@ -107,7 +107,8 @@ export function batchOf(frames: readonly Uint8Array[]): Uint8Array {
   )
 }
 
-function join(runs: readonly Uint8Array[]): Uint8Array {
+/** Concatenates arrays. A single one is returned without a copy. */
+export function join(runs: readonly Uint8Array[]): Uint8Array {
   const [first, ...others] = runs
   if (first !== undefined && others.length === 0) return first
   const joined = new Uint8Array(runs.reduce((sum, { length }) => sum + length, 0))

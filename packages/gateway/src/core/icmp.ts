@@ -9,17 +9,23 @@ import {
   seal,
   viewOf,
 } from './packet.ts'
+import { SEQUENCE_AT } from './tcp-segment.ts'
 
 const ECHO_REPLY = 0
 const UNREACHABLE = 3
 const NO_SUCH_HOST = 1
 const NO_SUCH_PORT = 3
 const FRAGMENTATION_NEEDED = 4
-const ECHO = 8
+export const ECHO = 8
 const HEADER_BYTES = 8
 /** How much of the original packet's payload an error quotes. */
 const QUOTED_BYTES = 8
 const HOPS = 64
+
+interface Quoted extends Pick<Packet, 'protocol' | 'from' | 'to'> {
+  /** The sequence number, if the protocol is TCP. */
+  readonly sequence: number
+}
 
 /**
  * Returns the reply to a packet that no guest receives: an echo reply or "port unreachable". The
@@ -61,34 +67,35 @@ function replyTo({ from, to }: Packet, head: readonly number[], rest: Uint8Array
 }
 
 /**
- * Returns the protocol and source of the packet that a "destination unreachable" error quotes, or
+ * Returns the protocol and ends of the packet that a "destination unreachable" error quotes, or
  * undefined for other packets. Guests need these errors for path MTU discovery.
  */
-export function undelivered({
-  frame,
-  part,
-  bodyAt,
-}: Packet): Pick<Packet, 'protocol' | 'from'> | undefined {
+export function undelivered({ frame, part, bodyAt }: Packet): Quoted | undefined {
   const at = bodyAt + HEADER_BYTES
   const isWhole = part === 'whole' && frame.length >= at + IP_BYTES_MIN + QUOTED_BYTES
   if (!isWhole || frame[bodyAt] !== UNREACHABLE || frame[at] !== 0x45) return undefined
   if (checksumOf(frame.subarray(bodyAt)) !== 0) return undefined
   const view = viewOf(frame)
   const from = { address: view.getUint32(at + 12), port: view.getUint16(at + IP_BYTES_MIN) }
-  return { protocol: view.getUint8(at + 9), from }
+  const to = { address: view.getUint32(at + 16), port: view.getUint16(at + IP_BYTES_MIN + 2) }
+  const sequence = view.getUint32(at + IP_BYTES_MIN + SEQUENCE_AT)
+  return { protocol: view.getUint8(at + 9), from, to, sequence }
 }
 
 /**
  * Returns a copy of the error that {@link undelivered} parsed, rewritten for the packet's real
  * sender (RFC 5508, 4.2).
+ * @param offset - is added to the quoted TCP sequence number
  */
-export function undeliveredFor(packet: Packet, { address, port }: End): Uint8Array {
+export function undeliveredFor(packet: Packet, { address, port }: End, offset = 0): Uint8Array {
   const frame = new Uint8Array(packet.frame)
   const view = viewOf(frame)
   const at = packet.bodyAt + HEADER_BYTES
   view.setUint32(IP_AT + 16, address)
   view.setUint32(at + 12, address)
   view.setUint16(at + IP_BYTES_MIN, port)
+  const sequenceAt = at + IP_BYTES_MIN + SEQUENCE_AT
+  view.setUint32(sequenceAt, view.getUint32(sequenceAt) + offset)
   view.setUint16(at + 10, 0)
   view.setUint16(at + 10, checksumOf(frame.subarray(at, at + IP_BYTES_MIN)))
   return seal(frame)

@@ -20,12 +20,12 @@ import {
   withEnd,
 } from './packet.ts'
 import { Recent } from './recent.ts'
+import { RESET } from './tcp-segment.ts'
 
 /** How many flows are remembered. A table that a port scan has filled takes a few MB. */
 const FLOWS_KEPT = 16_384
 /** How many fragmented packets are remembered. Fragments of one packet arrive close together. */
 const FRAGMENTED_KEPT = 256
-const RESET = 0x04
 
 /** A port of a virtual IP, and the guest port that it is forwarded to. */
 export interface PublishedPort {

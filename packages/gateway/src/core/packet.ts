@@ -87,7 +87,8 @@ export function readPacket(frame: Uint8Array): Packet | undefined {
   }
 }
 
-function fold(sum: number): number {
+/** Reduces a sum to 16 bits in one's complement arithmetic. */
+export function fold(sum: number): number {
   return sum === 0 ? 0 : ((sum - 1) % 0xffff) + 1
 }
 

@@ -17,6 +17,11 @@ export class Recent<Key, Value> {
     return [...new Map([...this.#old, ...this.#young]).values()]
   }
 
+  delete(key: Key): void {
+    this.#young.delete(key)
+    this.#old.delete(key)
+  }
+
   set(key: Key, value: Value): void {
     if (this.#young.set(key, value).size < this.#count) return
     this.#old = this.#young

@@ -10,17 +10,9 @@
 import type { MonotonicMs } from '@mycelium/interface'
 import { hostUnreachable } from './icmp.ts'
 import type { Nat, Outgoing } from './nat.ts'
-import {
-  IP_AT,
-  IP_BYTES_MIN,
-  type Packet,
-  readPacket,
-  seal,
-  TCP,
-  TCP_FLAGS_AT,
-  viewOf,
-} from './packet.ts'
+import { type Packet, readPacket, seal, TCP, TCP_FLAGS_AT, viewOf } from './packet.ts'
 import { Recent } from './recent.ts'
+import { ACK, ACK_AT, FIN, HEADER_WORDS_AT, RESET, segmentFrame, SYN } from './tcp-segment.ts'
 
 /** How many connections are remembered, each with one frame. At most twice as many take 7 MB. */
 export const CONNECTIONS_KEPT = 2_048
@@ -35,12 +27,6 @@ const REPEATED_BYTES_MAX = 1_514
 const ROUNDS = ['segment', 'error', 'error', 'error', 'error', 'error', 'segment'] as const
 /** The pause between rounds. The first one lets ARP find the clients. */
 const ROUND_MS = 10
-
-const TCP_BYTES_MIN = 20
-const SEQUENCE_AT = 4
-const ACK_AT = 8
-const HEADER_WORDS_AT = 12
-const [FIN, SYN, RESET, ACK] = [0x01, 0x02, 0x04, 0x10]
 
 interface Connection {
   /** The guest's last acknowledgement number, if it has sent one since the last SYN. */
@@ -140,16 +126,9 @@ export class TcpPrompts {
 function errorFor(sent: Outgoing): Outgoing[] {
   const packet = readPacket(sent.frame)
   if (packet === undefined) return []
-  const bodyAt = IP_AT + IP_BYTES_MIN
-  const frame = new Uint8Array(bodyAt + TCP_BYTES_MIN)
-  const view = viewOf(frame)
-  frame.set([0x08, 0, 0x45], IP_AT - 2)
-  frame.set([1, TCP], IP_AT + 8)
-  for (const [side, { address, port }] of [packet.to, packet.from].entries()) {
-    view.setUint32(IP_AT + 12 + 4 * side, address)
-    view.setUint16(bodyAt + 2 * side, port)
-  }
-  view.setUint32(bodyAt + SEQUENCE_AT, viewOf(packet.frame).getUint32(packet.bodyAt + ACK_AT))
-  const lost = readPacket(seal(frame))
+  const sequence = viewOf(packet.frame).getUint32(packet.bodyAt + ACK_AT)
+  const lost = readPacket(
+    segmentFrame({ from: packet.to, to: packet.from }, { flags: ACK, sequence }),
+  )
   return lost ? [{ ...sent, frame: hostUnreachable(lost) }] : []
 }

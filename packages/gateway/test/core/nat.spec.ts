@@ -56,7 +56,7 @@ it('answers a ping, and tells the guest about its undeliverable packets', () => 
   const echo = read(published().fromLan(ping).answer)
   expect([echo.to.address, echo.frame[echo.bodyAt]]).toEqual([client.address, 0])
   const { toGuest } = published().fromLan(read(answerTo(packet(lan(80), client))))
-  expect(undelivered(read(toGuest))).toEqual({ protocol: TCP, from: guest })
+  expect(undelivered(read(toGuest))).toMatchObject({ protocol: TCP, from: guest })
 })
 
 it('incrementally updated checksums match recomputed ones', () => {

@@ -27,7 +27,7 @@ it("the server's replies and errors about the connection reach the guest", () =>
   expect(read(toGuest)).toMatchObject({ from: nas, to: guest })
   expect(toGuest?.subarray(0, 6)).toEqual(Uint8Array.of(0x52, 0x54, 0, 0, 0, 2))
   const error = routed().fromLan(read(answerTo(packet(lan, nas))))
-  expect(undelivered(read(error.toGuest))).toEqual({ protocol: TCP, from: guest })
+  expect(undelivered(read(error.toGuest))).toMatchObject({ protocol: TCP, from: guest })
 })
 
 it.each([

@@ -4,7 +4,7 @@
 import { codeOf, type NodeContext, type OptionsOf, type ResultOf } from '@mycelium/component'
 import { messageOf } from '@mycelium/interface/errors'
 import type { VM_COMMANDS } from '@mycelium/vms'
-import { differencesOf, planDeployment } from '@mycelium/vms/cli'
+import { type CallVms, planDeployment, replaceVm, reviewManifest } from '@mycelium/vms/cli'
 import { GROUP } from '../constants.ts'
 import type { WithConditions, Verdict } from '../core/conditions.ts'
 import { keyOf, pathOf } from '../core/objects.ts'
@@ -12,6 +12,9 @@ import { type OperatorDeps, Reconciler, writeCondition } from '../operator/recon
 
 /** Keeps the object until its VM is gone. */
 const FINALIZER = `${GROUP}/vm`
+/** The annotation that lets a changed object change its VM, which may reboot it. */
+const REPLACE = `${GROUP}/replace`
+const ISOLATION = `${GROUP}/isolation-level`
 /** The polling interval, since Kubernetes has no events for VMs, images or free memory. */
 const AGAIN_MS = 10_000
 /** Errors that a user can fix, and that are therefore reported in the object's status. */
@@ -71,27 +74,32 @@ class Endophyte {
   async #ensureVm(found: Vm | undefined): Promise<Verdict> {
     const { apiVersion, kind, spec } = this.#object
     const name = this.#name
-    const { vm: wanted, warnings } = planDeployment({ apiVersion, kind, metadata: { name }, spec })
-    const verdict = (reason: string, ...lines: readonly string[]): Verdict => {
-      return { reason, message: [...lines, ...warnings].join('; ') }
-    }
+    const { annotations = {} } = this.#object.metadata
+    const metadata = { name, annotations: { [ISOLATION]: annotations[ISOLATION] } }
+    const { vm: asked, warnings } = planDeployment({ apiVersion, kind, metadata, spec })
     if (found && found.belongsTo !== this.#belongsTo) {
-      return verdict('Refused', `there is another VM with the name ${name}`)
+      return { reason: 'Refused', message: `there is another VM with the name ${name}` }
     }
-    if (!found) {
-      const { lacks } = await this.#call('vm.plan', wanted)
-      if (lacks.length > 0) return verdict('Unschedulable', ...lacks)
+    const call: CallVms = (command, input) => this.#call(command, input)
+    const review = await reviewManifest(call, asked, found)
+    const { plan, changes, differences } = review
+    const verdict = (reason: string, ...lines: readonly string[]): Verdict => {
+      return { reason, message: [...lines, ...warnings, ...review.warnings].join('; ') }
     }
+    if (!found && plan.lacks.length > 0) return verdict('Unschedulable', ...plan.lacks)
     // This also restores a finalizer that `kubectl replace` has removed.
     await this.#setFinalizer(true)
-    const vm =
-      found ?? (await this.#call('vm.create', { ...wanted, belongsTo: this.#belongsTo })).vm
-    const changes = differencesOf(vm, wanted).join(', ')
-    if (changes !== '')
-      return verdict('Refused', `an existing VM cannot be changed: ${name} has ${changes}`)
+    const input = { ...asked, fits: true, belongsTo: this.#belongsTo }
+    const vm = found ?? (await this.#call('vm.create', input)).vm
+    if (changes.length > 0 && annotations[REPLACE] === 'true') {
+      await replaceVm(call, vm, review)
+      return verdict('Progressing', `the VM ${name} was changed`)
+    }
+    const kept = differences ? [`${name} has ${differences}. To do: annotate ${REPLACE}=true`] : []
+    if (changes.some(({ isConflict }) => isConflict)) return verdict('Refused', ...kept)
     const where = vm.address === undefined ? '' : ` at ${vm.address}`
     const reason = vm.state === 'running' ? 'Available' : 'Progressing'
-    return verdict(reason, `the VM ${name} is ${vm.state}${where}`)
+    return verdict(reason, `the VM ${name} is ${vm.state}${where}`, ...kept)
   }
 
   async #setFinalizer(isWanted: boolean): Promise<void> {

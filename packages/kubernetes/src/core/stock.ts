@@ -1,5 +1,6 @@
 /** Configures the upstream binaries, which run separately what K3s bundles. */
 import { API_PORT, POD_RANGE, SERVICE_RANGE } from '../constants.ts'
+import { zoneDirectivesOf } from './guest-zone.ts'
 import { addressOf, type Machine, type Role } from './roster.ts'
 import {
   API_URL,
@@ -190,7 +191,7 @@ function planRuntime(plan: Plan, { machine, folder, keys, canLowerOomScore }: St
 }
 
 /** Adds kube-proxy and CoreDNS. Each machine serves DNS for its own pods. */
-function planServices(plan: Plan, { machine, keys }: StockInit): void {
+function planServices(plan: Plan, { machine, folder, keys }: StockInit): void {
   plan.run('kube-proxy', {
     config: plan.file('proxy.yaml', {
       apiVersion: 'kubeproxy.config.k8s.io/v1alpha1',
@@ -213,6 +214,7 @@ function planServices(plan: Plan, { machine, keys }: StockInit): void {
     `    kubeconfig ${JSON.stringify(plan.kubeconfig('dns', keys.dns))} mycelium`,
     '    fallthrough in-addr.arpa',
     '  }',
+    ...zoneDirectivesOf(folder),
     '  forward . /etc/resolv.conf',
     '}',
   ]

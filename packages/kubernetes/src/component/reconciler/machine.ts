@@ -19,6 +19,7 @@ import { bareCluster, feedMachines, feedNetwork, publishSpores } from '../watche
 import { Server } from '../server.ts'
 import type { NodeRoleDeps } from '../node-role.ts'
 import { SupervisorLink } from '../supervisor-link.ts'
+import { publishGuestZone } from './guest-zone.ts'
 
 /**
  * The TTL of the machine's lease. If it is longer, the pods of a failed machine move later. If it
@@ -251,6 +252,8 @@ export class RunningMachine {
         if (!signal.aborted) this.state = 'running'
       }),
     ]
+    // K3s has one CoreDNS configuration for the cluster, which the operator writes.
+    if (this.#deps.machine.binaries) tasks.push(publishGuestZone(this.#deps, client, signal))
     const note = (error: unknown): void => {
       if (!signal.aborted) this.#failure = messageOf(error)
     }

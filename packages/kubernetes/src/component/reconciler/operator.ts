@@ -21,6 +21,7 @@ import { followLogged } from '../../operator/reconciler.ts'
 import { coalesce } from '../coalesce.ts'
 import { reconcileEndophytes } from '../endophytes.ts'
 import type { NodeRoleDeps } from '../node-role.ts'
+import { publishGuestZone } from './guest-zone.ts'
 
 const LEASE = 'kubernetes/operator'
 /** This is shorter than a machine's lease, so that a new operator exists when that one expires. */
@@ -67,7 +68,9 @@ async function operateUnderLease(
     tendEndomycetes({ client, logger }, { signal }),
     reconcileEndophytes({ client, logger, call: context.call }, signal),
     provision(deps, client, signal),
-    ...(machine.binaries === undefined ? [spreadClusterDns({ client, logger }, signal)] : []),
+    ...(machine.binaries === undefined
+      ? [spreadClusterDns({ client, logger }, signal), publishGuestZone(deps, client, signal)]
+      : []),
   ])
   if (lease.lost.aborted) return
   // If the release fails, the lease expires.

@@ -1,0 +1,55 @@
+import type { Clock } from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
+import { framesIn } from './core/frame-batch.ts'
+import { answerTo } from './core/icmp.ts'
+import { addressOf, readPacket, UDP } from './core/packet.ts'
+import { TcpConnections } from './core/tcp-prompts.ts'
+import { CardVirtualIp, type Door, type DoorInit, type VirtualIpDeps } from './virtual-ip.ts'
+
+/** The settings of a virtual IP whose packets are not translated. */
+export interface RawVirtualIpInit extends DoorInit {
+  /** The only UDP port that is delivered. @default none */
+  readonly udpPort?: number
+  /** Gets the length-prefixed frames for the address. */
+  readonly deliver: (frames: Uint8Array) => void
+}
+
+/** A virtual IP for a network stack that has the address itself, as in a network namespace. */
+export interface RawVirtualIp extends Door {
+  /** Sends those of the length-prefixed frames that come from the address, while it is held. */
+  send(frames: Uint8Array): void
+}
+
+/** Opens a virtual IP. Throws the system's error in the cases that `whyNoVirtualIp` reports. */
+export function openRawVirtualIp(
+  deps: { readonly clock?: Clock },
+  { udpPort, deliver, ...init }: RawVirtualIpInit,
+): RawVirtualIp {
+  const nat: VirtualIpDeps['nat'] = {
+    fromLan: (packet) => {
+      const { protocol, part, to, frame } = packet
+      const isOpen = to.port === udpPort || (udpPort !== undefined && part === 'later')
+      if (protocol !== UDP || isOpen) return { toGuest: frame }
+      const answer = answerTo(packet)
+      return answer ? { answer } : {}
+    },
+    fromGuest: () => undefined,
+  }
+  const [{ clock }, own] = [withClock(deps), addressOf(init.address)]
+  const card = new CardVirtualIp({ clock, nat, connections: new TcpConnections(), deliver }, init)
+  return {
+    get state() {
+      return card.state
+    },
+    get isClosed() {
+      return card.isClosed
+    },
+    send: (frames) => {
+      for (const frame of card.isHeld ? framesIn(frames) : []) {
+        const packet = readPacket(frame)
+        if (packet?.from.address === own) card.send(packet.to.address, frame)
+      }
+    },
+    close: () => card.close(),
+  }
+}

@@ -1,0 +1,3 @@
+/** Names and private networks as a node component. */
+export { NETWORK_COMMANDS, type NetworkView } from './commands.ts'
+export { networksComponent } from './component.ts'
