@@ -5,8 +5,15 @@
  */
 export { hostArchitecture } from './architecture.ts'
 export { type ComposeGuest, prepareComposeGuest } from './compose/compose-guest.ts'
+export {
+  type DebianProgram,
+  prepareDebianPackage,
+  prepareDebianProgram,
+  prepareWireGuardProgram,
+} from './compose/debian-program.ts'
 export { prepareComposeProgram } from './compose/compose-program.ts'
 export { type ComposeGuestInit, prepareComposeTree } from './compose/compose-tree.ts'
+export { prepareAcmeScripts, prepareProxyArchive } from './compose/https-programs.ts'
 export { type ContainerArchiveInit, prepareContainerArchive } from './compose/sample-archives.ts'
 export { ENGINE_PORT, engineFingerprint } from './core/compose-guest.ts'
 export type { GuestArchitecture } from './core/architecture.ts'
@@ -42,6 +49,7 @@ export {
   StoreFullError,
   StoreLockedError,
 } from './errors.ts'
+export { type FirmwareFiles, prepareFirmware } from './guest/firmware.ts'
 export { prepareGuestImage } from './guest/load-guest.ts'
 export type { GuestImage, GuestImageInit } from './guest/build-context.ts'
 export { preparePostgresGuest } from './guest/postgres-guest.ts'
@@ -56,6 +64,13 @@ export type {
   KernelFiles,
   KernelSource,
 } from './import/source.ts'
+export type { ApplianceSize } from './core/ovf.ts'
+export { isDiskFile, listDiskExtents } from './import/disk-files.ts'
+export type { OwnLoaderSource } from './import/own-loader.ts'
+export { copySparse, readSparse, type SparseChunks, writeSparse } from './import/sparse.ts'
+export { type DiskFindings, measure as measureFile } from './import/workspace.ts'
+export type { StoredFile } from './core/store-manifest.ts'
+export { downloadFile, type DownloadInit } from './pull/download.ts'
 export { type PulledImage, pullImage, type PullInit } from './pull/pull.ts'
 export type { RegistryLogin } from './pull/repository.ts'
 export {
@@ -65,3 +80,4 @@ export {
   type ImageStoreInit,
   openImageStore,
 } from './store/store.ts'
+export { type OwnLoader, ownLoaderArguments, ownLoaderOf } from './core/own-loader.ts'

@@ -5,8 +5,12 @@ import { DEPTH_MAX, TREE_ENTRIES_MAX } from '../src/core/file-tree.ts'
 import { DOCUMENT_BYTES_MAX, LAYERS_MAX } from '../src/core/oci.ts'
 import { IMAGES_MAX } from '../src/core/store-manifest.ts'
 import { UNPACK_FREE_BYTES, UNPACK_RATIO_MAX } from '../src/core/unpack-budget.ts'
+import { EXTENTS_MAX } from '../src/core/vmdk.ts'
 import { CONVERT_MEMORY_BYTES, CONVERT_SECONDS } from '../src/import/confined.ts'
+import { MEMBERS_MAX, OVF_BYTES_MAX } from '../src/import/disk-archive.ts'
 import { DOCUMENTS_MAX } from '../src/import/image-search.ts'
+import { WRAPPINGS_MAX } from '../src/import/own-loader.ts'
+import { DISK_BYTES_MAX } from '../src/import/workspace.ts'
 import * as images from '../src/index.ts'
 import { REDIRECTS_MAX } from '../src/pull/http.ts'
 import { SILENCE_MS_DEFAULT, TRIES_MAX } from '../src/pull/pull.ts'
@@ -63,5 +67,8 @@ it('the limits in the README match the constants', () => {
     `${TRIES_MAX} tries, each with ${REDIRECTS_MAX} redirects ` +
       `and ${SILENCE_MS_DEFAULT / 1_000} s of silence`,
     `${CONVERT_MEMORY_BYTES / 2 ** 30} GiB of memory, ${CONVERT_SECONDS} s of CPU time`,
+    `${grouped(DISK_BYTES_MAX / 2 ** 30)} GiB, in ${EXTENTS_MAX} extents`,
+    `${WRAPPINGS_MAX} deep, ${grouped(MEMBERS_MAX)} entries, ` +
+      `an OVF of ${OVF_BYTES_MAX / 2 ** 20} MiB`,
   ])
 })

@@ -1,7 +1,7 @@
 /** Lists the devices that a guest sees on its disk, and explains a missing root file system. */
-import { findMark, type Mark } from './marks.ts'
+import { findMark, ISO_MARK, type Mark } from './marks.ts'
 import { type ReadDisk, readPartitions, viewOf } from './partitions.ts'
-import { Refusal } from './refusal.ts'
+import { BY_OWN_LOADER, Refusal } from './refusal.ts'
 
 export const WHOLE_DISK = '/dev/vda'
 /** The maximum number of partitions listed in one error message. */
@@ -37,7 +37,7 @@ const CONTENTS: readonly Mark[] = [
   ['NTFS', 3, 'NTFS    '],
   ['FAT', 54, 'FAT1'],
   ['FAT', 82, 'FAT32'],
-  ['ISO 9660', 0x8001, 'CD001'],
+  ISO_MARK,
 ]
 
 /** @returns the whole disk, then its partitions */
@@ -77,5 +77,7 @@ export function noRootOn(root: string, devices: readonly Device[]): Refusal {
     .filter(({ content }) => content === 'ext4')
     .toSorted((one, other) => other.bytes - one.bytes)
   if (best) return new Refusal(`${fault}; ${layout}`, { hint: { rootDevice: best.path } })
-  return new Refusal(`${fault}; ${layout}; a system boots from ext4 with /sbin/init`)
+  return new Refusal(
+    `${fault}; ${layout}; a system boots from ext4 with /sbin/init; ${BY_OWN_LOADER}`,
+  )
 }

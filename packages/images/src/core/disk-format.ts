@@ -1,6 +1,8 @@
 /** Detects and validates the format of a disk image from its first bytes. */
-import { findMark, isTar, type Mark } from './marks.ts'
-import { quoted, Refusal } from './refusal.ts'
+import { findMark, ISO_MARK, isTar, isZip, type Mark, textOf } from './marks.ts'
+import { SECTOR_BYTES, viewOf } from './partitions.ts'
+import { BY_OWN_LOADER, quoted, Refusal } from './refusal.ts'
+import { checkWholeVmdk, isDescriptor } from './vmdk.ts'
 
 /**
  * The number of bytes that these checks need: one qcow2 cluster, which must contain the header and
@@ -28,8 +30,69 @@ const RAW_MARKS: readonly Mark[] = [
   ['raw', 1_080, '\x53\xef'],
 ]
 
-const CONVERSION = 'convert it by qemu-img convert -O qcow2'
-export const DISK_IN_ARCHIVE: string = `take the disk out by tar -xf; if a vmdk, ${CONVERSION}`
+/** The formats that `qemu-img` is given to read. */
+const CONVERTED = ['qcow2', 'vmdk', 'vhdx', 'vhd', 'vdi'] as const
+export type ConvertedFormat = (typeof CONVERTED)[number]
+
+/** The names under which archives hold disks and appliances. */
+export const DISK_NAME: RegExp =
+  /\.(?:img|iso|ov[af]|qcow2|raw|vdi|vhdx?|vmdk)(?:\.(?:gz|xz|bz2|zst))?$/i
+const VHD_TYPE = { at: 60, fixed: 2, dynamic: 3 } as const
+const VDI_FIELD = { dataAt: 0x1_58, blockBytes: 0x1_78, usedBlocks: 0x1_84 } as const
+
+/** Returns the format of a disk, or undefined if nothing shows that the file is one. */
+export function diskFormatOf(head: Uint8Array): string | undefined {
+  if (isDescriptor(head)) return 'vmdk'
+  return findMark(head, [...MARKS, ...RAW_MARKS]) ?? (findMark(head, [ISO_MARK]) && 'raw')
+}
+
+/** Whether a file is a web page or an OVF, both of which people take for the disk itself. */
+export function isMarkup(head: Uint8Array): boolean {
+  return /^\s*<(?:\?xml|!doctype|html|(?:ovf:)?Envelope)/i.test(
+    textOf(head.subarray(0, SECTOR_BYTES)),
+  )
+}
+
+/**
+ * Returns the format of a disk that is one file. {@link readQcow2Bytes} checks qcow2, and QEMU
+ * itself refuses a VHDX or VDI that has a parent.
+ *
+ * @throws {Refusal} if it is unsupported, needs another file, or is truncated where QEMU misses it
+ */
+export function checkedFormatOf(head: Uint8Array, fileBytes: number): ConvertedFormat | 'raw' {
+  if (isMarkup(head)) {
+    if (!textOf(head).includes('Envelope')) throw new Refusal('it is a web page, not a disk')
+    throw new Refusal(
+      'it is an OVF without its disk: import the result of tar -cf vm.ova *.ovf *.vmdk',
+    )
+  }
+  if (fileBytes < SECTOR_BYTES) throw new Refusal(`it has only ${fileBytes} bytes`)
+  const found = findMark(head, MARKS)
+  if (found === undefined) return 'raw'
+  const format = CONVERTED.find((one) => one === found)
+  if (!format)
+    throw new Refusal(
+      `its format is ${found}: convert it by qemu-img convert -O qcow2 FILE disk.qcow2`,
+    )
+  const view = viewOf(head)
+  if (format === 'vmdk') checkWholeVmdk(head)
+  if (format === 'vhd' && view.getUint32(VHD_TYPE.at) !== VHD_TYPE.dynamic) {
+    throw new Refusal('it is a snapshot that needs its parent disk: merge them first')
+  }
+  if (format === 'vdi') {
+    const field = (name: keyof typeof VDI_FIELD): number => view.getUint32(VDI_FIELD[name], true)
+    if (field('dataAt') + field('usedBlocks') * field('blockBytes') > fileBytes)
+      throw new Refusal('it is truncated')
+  }
+  return format
+}
+
+/** Whether the last sector of a file makes it a VHD of fixed size. */
+export function isVhdFooter(sector: Uint8Array): boolean {
+  return (
+    findMark(sector, MARKS) === 'vhd' && viewOf(sector).getUint32(VHD_TYPE.at) === VHD_TYPE.fixed
+  )
+}
 
 /**
  * Checks that a disk is raw, regardless of its name. A program that probes the format would follow
@@ -48,20 +111,23 @@ export function checkRawDisk(head: Uint8Array): void {
  * @throws {Refusal} if it is a disk image, naming its format
  */
 export function checkNoDisk(head: Uint8Array, wanted: string): void {
-  const format = findMark(head, [...MARKS, ...RAW_MARKS])
+  const format = diskFormatOf(head)
   if (format !== undefined) throw wrongFormat(wanted, format)
 }
 
 function wrongFormat(wanted: string, format: string): Refusal {
   const reason = `it is not a ${wanted}: its format is ${format}`
   if (format === 'raw' || format === 'qcow2') return new Refusal(reason, { hint: { format } })
-  return new Refusal(`${reason}: ${CONVERSION}`)
+  return new Refusal(`${reason}: ${BY_OWN_LOADER}`)
 }
 
-/** @throws {Refusal} if the file is a tar archive, like an .ova or some cloud images */
+/** @throws {Refusal} if the file is an archive, like an .ova or some cloud images */
 export function checkNoArchive(head: Uint8Array): void {
+  if (isZip(head)) throw new Refusal(`it is a zip archive: unpack it first, or, ${BY_OWN_LOADER}`)
   if (!isTar(head)) return
-  throw new Refusal(`it is a tar archive, as an .ova is: ${DISK_IN_ARCHIVE}`)
+  throw new Refusal(
+    `it is a tar archive, as an .ova is: take the disk out by tar -xf, or, ${BY_OWN_LOADER}`,
+  )
 }
 
 const INCOMPATIBLE_DATA_FILE = 4n

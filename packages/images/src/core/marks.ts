@@ -4,8 +4,10 @@ import { Refusal } from './refusal.ts'
 /** A format's magic number: its offset, and its bytes as one character each. */
 export type Mark<Name extends string = string> = readonly [name: Name, at: number, bytes: string]
 
-/** A supported compression format. */
-export type Packing = 'gzip' | 'zstd' | 'xz' | 'bzip2'
+/** A supported compression format. `deflate` occurs only inside a zip archive. */
+export type Packing = 'gzip' | 'zstd' | 'xz' | 'bzip2' | 'deflate'
+
+export const ISO_MARK: Mark = ['ISO 9660', 0x8001, 'CD001']
 
 const PACKINGS: readonly Mark<Packing>[] = [
   ['gzip', 0, '\x1f\x8b\x08'],
@@ -38,6 +40,20 @@ export function findMark<Name extends string>(
 
 export function isTar(head: Uint8Array): boolean {
   return findMark(head, [['tar', 257, 'ustar']]) !== undefined
+}
+
+export function isZip(head: Uint8Array): boolean {
+  return findMark(head, OTHER_PACKINGS) === 'zip'
+}
+
+const ENCODINGS: readonly Mark<'utf-16le' | 'utf-16be'>[] = [
+  ['utf-16le', 0, '\xff\xfe'],
+  ['utf-16be', 0, '\xfe\xff'],
+]
+
+/** Decodes UTF-8, or the encoding that a byte order mark names. */
+export function textOf(content: Uint8Array): string {
+  return new TextDecoder(findMark(content, ENCODINGS)).decode(content)
 }
 
 /**

@@ -6,6 +6,8 @@ export type ReadDisk = (at: number, bytes: number) => Uint8Array
 
 export interface Partition {
   readonly number: number
+  /** The type in an MBR, or the first 32 bits of the type's GUID in a GPT. */
+  readonly type: number
   /** The offset in bytes. */
   readonly start: number
   readonly bytes: number
@@ -14,15 +16,11 @@ export interface Partition {
 /** The most partitions that Linux supports on one disk. */
 const PARTITIONS_MAX = 255
 /** The sector size of a guest's disk. */
-const SECTOR_BYTES = 512
+export const SECTOR_BYTES = 512
 const GPT_ENTRY_BYTES = 128
 const TYPE_GPT = 0xee
 const TYPES_EXTENDED: readonly number[] = [0x05, 0x0f, 0x85]
 const FIRST_LOGICAL = 5
-
-interface MbrEntry extends Partition {
-  readonly type: number
-}
 
 export function readPartitions(read: ReadDisk): readonly Partition[] {
   const entries = readMbr(read, 0)
@@ -36,11 +34,11 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
-function isExtended({ type }: MbrEntry): boolean {
+function isExtended({ type }: Partition): boolean {
   return TYPES_EXTENDED.includes(type)
 }
 
-function readMbr(read: ReadDisk, start: number): readonly MbrEntry[] {
+function readMbr(read: ReadDisk, start: number): readonly Partition[] {
   const view = viewOf(read(start, SECTOR_BYTES))
   const offsets = [446, 462, 478, 494]
   // FAT and NTFS boot sectors have the same signature, but code in place of the boot flags.
@@ -66,8 +64,8 @@ function readLogical(read: ReadDisk, first: number): readonly Partition[] {
   for (let at = first; !seen.has(at) && seen.size < PARTITIONS_MAX;) {
     seen.add(at)
     const entries = readMbr(read, at)
-    for (const { start, bytes } of entries.filter((one) => !isExtended(one))) {
-      found.push({ number: FIRST_LOGICAL + found.length, start: at + start, bytes })
+    for (const { type, start, bytes } of entries.filter((one) => !isExtended(one))) {
+      found.push({ number: FIRST_LOGICAL + found.length, type, start: at + start, bytes })
     }
     at = first + (entries.find(isExtended)?.start ?? 0)
   }
@@ -87,6 +85,7 @@ function readGpt(read: ReadDisk): readonly Partition[] {
     const start = offsetIn(entry, 32)
     const bytes = offsetIn(entry, 40) + SECTOR_BYTES - start
     const hasType = entry.subarray(0, 16).some((byte) => byte !== 0)
-    return hasType && bytes > 0 ? [{ number: index + 1, start, bytes }] : []
+    const type = viewOf(entry).getUint32(0, true)
+    return hasType && bytes > 0 ? [{ number: index + 1, type, start, bytes }] : []
   })
 }

@@ -1,6 +1,9 @@
 /** An option with which a refused import is worth retrying. */
 export type ImportHint = { readonly format: 'raw' | 'qcow2' } | { readonly rootDevice: string }
 
+/** The advice for a disk that our kernel cannot boot. */
+export const BY_OWN_LOADER = 'to boot it by its own loader, give --boot auto instead of --format'
+
 /** Thrown for broken or hostile input. The caller adds the input's name. */
 export class Refusal extends Error {
   override get name(): 'Refusal' {

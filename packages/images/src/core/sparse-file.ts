@@ -30,6 +30,14 @@ export class SparseFile {
     this.#fileBytes = fileBytes
   }
 
+  /** Adds offsets and lengths in pairs, for GNU's older format, whose map is in the headers. */
+  addToMap(numbers: readonly number[]): void {
+    this.#mapBytes += BLOCK_BYTES
+    if (this.#mapBytes > SPARSE_MAP_BYTES_MAX) throw new Refusal(DAMAGED)
+    this.#numbers[0] = (this.#numbers[0] ?? 0) + numbers.length / 2
+    this.#numbers.push(...numbers)
+  }
+
   /** @throws {Refusal} */
   *push(chunk: Uint8Array): Generator<FilePiece> {
     for (let rest = this.#readMap(chunk); rest.length > 0;) {

@@ -1,4 +1,4 @@
-/** Reads tar archives: ustar and pax (POSIX.1-2017, pax), and GNU's long names (tar(5)). */
+/** Reads tar archives: ustar and pax (POSIX.1-2017, pax), and GNU's extensions (tar(5)). */
 import { decodePath } from './file-name.ts'
 import { quoted, Refusal } from './refusal.ts'
 import { type FilePiece, SparseFile } from './sparse-file.ts'
@@ -47,6 +47,7 @@ const TYPES: Readonly<Record<string, TarEntry['type']>> = {
   '\0': 'file',
   '0': 'file',
   '7': 'file',
+  S: 'file',
   '1': 'hardlink',
   '2': 'symlink',
   '3': 'character-device',
@@ -84,6 +85,8 @@ export class TarReader {
   #record: { readonly flag: string; readonly content: Uint8Array; bytes: number } | undefined
   #overrides: Overrides = {}
   #sparse: SparseFile | undefined
+  /** True if the next block continues the map of a sparse file in GNU's older format. */
+  #isInMap = false
   #contentAt = 0
   #isEnded = false
 
@@ -117,7 +120,7 @@ export class TarReader {
       return taken
     }
     while (rest.length > 0 && !this.#isEnded) {
-      if (this.#contentBytes > 0) {
+      if (this.#contentBytes > 0 && !this.#isInMap) {
         const at = this.#position - this.#contentAt
         const bytes = take(this.#contentBytes)
         this.#contentBytes -= bytes.length
@@ -126,7 +129,7 @@ export class TarReader {
           const pieces = this.#sparse?.push(bytes) ?? [{ at, bytes }]
           for (const piece of pieces) yield { type: 'content', ...piece }
         }
-      } else if (this.#paddingBytes > 0) {
+      } else if (this.#paddingBytes > 0 && !this.#isInMap) {
         this.#paddingBytes -= take(this.#paddingBytes).length
       } else {
         const bytes = take(BLOCK_BYTES - this.#blockBytes)
@@ -134,6 +137,10 @@ export class TarReader {
         this.#blockBytes += bytes.length
         if (this.#blockBytes < BLOCK_BYTES) return
         this.#blockBytes = 0
+        if (this.#isInMap) {
+          this.#readMap(0, 21)
+          continue
+        }
         const mtime = this.#overrides.mtime ?? readTime(this.#block)
         const entry = this.#readHeader()
         if (entry) yield { type: 'entry', entry, contentAt: this.#position, mtime }
@@ -156,13 +163,22 @@ export class TarReader {
       if (header.bytes === 0) this.#record = undefined
       return undefined
     }
+    if (flag === 'S') this.#overrides.sparseBytes = readNumber(this.#block.subarray(483, 495))
     const { mtime: _, sparsePath, sparseBytes, ...entry } = { ...header, ...this.#overrides }
     this.#overrides = {}
     const bytes = entry.type === 'file' || entry.type === 'other' ? entry.bytes : 0
     this.#expect(bytes)
     this.#sparse = sparseBytes === undefined ? undefined : new SparseFile(sparseBytes)
+    if (flag === 'S') this.#readMap(386, 4)
     if (sparseBytes === undefined) return { ...entry, bytes }
     return { ...entry, path: sparsePath ?? entry.path, bytes: sparseBytes, storedBytes: bytes }
+  }
+
+  /** Reads pairs of numbers of 12 bytes each, and the flag after them that announces more. */
+  #readMap(start: number, pairs: number): void {
+    const offsets = Array.from({ length: 2 * pairs }, (_unused, index) => start + 12 * index)
+    this.#sparse?.addToMap(offsets.map((at) => readNumber(this.#block.subarray(at, at + 12))))
+    this.#isInMap = this.#block[start + 24 * pairs] !== 0
   }
 
   #expect(bytes: number): void {

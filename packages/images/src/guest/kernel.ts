@@ -78,7 +78,7 @@ function moduleName(path: string): string {
   return basename(path).replace(/\.ko(\.\w+)?$/, '')
 }
 
-async function copyReadable(from: string, to: string): Promise<void> {
+export async function copyReadable(from: string, to: string): Promise<void> {
   await copyFile(from, to)
   await chmod(to, 0o644)
 }

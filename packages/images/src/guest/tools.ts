@@ -14,6 +14,8 @@ export interface ToolResult {
 
 export interface ToolOptions extends AbortOptions {
   readonly cwd?: string
+  /** @default 4 MiB */
+  readonly outputBytesMax?: number
   /**
    * The time after which the tool is killed.
    * @default never
@@ -38,7 +40,7 @@ export async function runTool(
     ...(signal && { signal }),
     ...(cwd !== undefined && { cwd }),
     ...(timeoutMs !== undefined && { timeout: timeoutMs, killSignal: 'SIGKILL' as const }),
-    maxBuffer: TOOL_OUTPUT_BYTES_MAX,
+    maxBuffer: options.outputBytesMax ?? TOOL_OUTPUT_BYTES_MAX,
     env: { ...process.env, ...(searchPath !== undefined && { PATH: searchPath }), LC_ALL: 'C' },
   }
   return await new Promise((resolve, reject) => {

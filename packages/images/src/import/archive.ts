@@ -6,7 +6,7 @@ import { findMark, isTar } from '../core/marks.ts'
 import { LAYERS_MAX } from '../core/oci.ts'
 import { quoted, Refusal } from '../core/refusal.ts'
 import { TarReader } from '../core/tar.ts'
-import { UNPACK_RATIO_MAX } from '../core/unpack-budget.ts'
+import { UNPACK_FREE_BYTES, UNPACK_RATIO_MAX, UnpackBudget } from '../core/unpack-budget.ts'
 import { ImageRefusedError } from '../errors.ts'
 import { type FilePart, readHead, readPart } from './file-part.ts'
 import { unpackFile } from './unpack.ts'
@@ -39,7 +39,11 @@ export async function openArchive(path: string, workspace: Workspace): Promise<A
   if (!found.isFile()) throw new Refusal('it is not a file')
   if (found.size === 0) throw new Refusal('it is empty')
   const to = join(workspace.folder, 'archive')
-  const plain = await unpackFile({ from: path, to, ratioMax: UNPACK_RATIO_MAX }, workspace)
+  const limits = { ratioMax: UNPACK_RATIO_MAX, freeBytes: UNPACK_FREE_BYTES }
+  const budget = new UnpackBudget({ ...limits, bytesMax: workspace.freeBytes })
+  budget.read(found.size)
+  const count = (bytes: number): void => budget.unpack(bytes)
+  const plain = await unpackFile({ from: path, to, count }, workspace)
   const head = await readHead(plain)
   if (!isTar(head)) checkNoDisk(head, 'container')
   if (findMark(head, [['UTF-16', 0, '\xff\xfe']])) {

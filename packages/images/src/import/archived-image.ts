@@ -1,7 +1,7 @@
 /** Finds the configuration and layers of the image in an archive. */
 import { buffer } from 'node:stream/consumers'
 import type { GuestArchitecture } from '../core/architecture.ts'
-import { DISK_IN_ARCHIVE } from '../core/disk-format.ts'
+import { DISK_NAME } from '../core/disk-format.ts'
 import {
   type Descriptor,
   DOCUMENT_BYTES_MAX,
@@ -9,7 +9,7 @@ import {
   readIndex,
   readPlatform,
 } from '../core/oci.ts'
-import { listed, quoted, Refusal } from '../core/refusal.ts'
+import { BY_OWN_LOADER, listed, quoted, Refusal } from '../core/refusal.ts'
 import { type Archive, archivedName, NO_IMAGE } from './archive.ts'
 import { type FilePart, readPart, sha256Of } from './file-part.ts'
 import { DOCUMENTS_MAX, type FoundImage, ImageSearch } from './image-search.ts'
@@ -36,9 +36,9 @@ export async function findImage(
   architecture: GuestArchitecture,
 ): Promise<ArchivedImage> {
   if (!archive.has('manifest.json') && !archive.has('index.json')) {
-    const disk = [...archive.keys()].find((name) => /^[^/]+\.(?:vmdk|img|raw|qcow2)$/i.test(name))
+    const disk = [...archive.keys()].find((name) => !name.includes('/') && DISK_NAME.test(name))
     if (disk === undefined) throw new Refusal(`"manifest.json" is not in it: ${NO_IMAGE}`)
-    throw new Refusal(`it holds no container, but the disk ${quoted(disk)}: ${DISK_IN_ARCHIVE}`)
+    throw new Refusal(`it holds no container, but the disk ${quoted(disk)}: ${BY_OWN_LOADER}`)
   }
   const search = new ImageSearch(architecture, (one) => buffer(readPart(blobOf(archive, one))))
   let found = archive.has('manifest.json') ? await byManifest(archive, search) : []

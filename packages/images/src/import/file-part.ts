@@ -1,10 +1,12 @@
 import { createHash } from 'node:crypto'
+import { readSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { readAll } from '@mycelium/disk'
 import { DISK_HEAD_BYTES } from '../core/disk-format.ts'
+import type { ReadDisk } from '../core/partitions.ts'
 import { Refusal } from '../core/refusal.ts'
 
-const CHUNK_BYTES = 1_048_576
+export const CHUNK_BYTES = 1_048_576
 
 export type Chunks = AsyncIterable<Uint8Array>
 
@@ -19,10 +21,13 @@ export interface FilePart {
  * Yields a range in chunks.
  * @throws {Refusal} if the file is too short
  */
-export async function* readPart({ path, start, bytes }: FilePart): AsyncGenerator<Uint8Array> {
+export async function* readPart(
+  { path, start, bytes }: FilePart,
+  chunkBytes: number = CHUNK_BYTES,
+): AsyncGenerator<Uint8Array> {
   await using file = await open(path)
-  for (let at = 0; at < bytes; at += CHUNK_BYTES) {
-    const chunk = Buffer.alloc(Math.min(CHUNK_BYTES, bytes - at))
+  for (let at = 0; at < bytes; at += chunkBytes) {
+    const chunk = Buffer.alloc(Math.min(chunkBytes, bytes - at))
     if ((await readAll(file, chunk, start + at)) < chunk.length)
       throw new Refusal('it is truncated')
     yield chunk
@@ -38,6 +43,20 @@ export async function readHead(
   await using file = await open(path)
   const head = Buffer.alloc(Math.min(bytes, DISK_HEAD_BYTES))
   return head.subarray(0, await readAll(file, head, start))
+}
+
+/** Lets a function read small ranges of a file, and returns its result. */
+export async function examineFile<Result>(
+  path: string,
+  examine: (read: ReadDisk, fileBytes: number) => Result,
+): Promise<Result> {
+  await using file = await open(path)
+  const { size } = await file.stat()
+  return examine((at, bytes) => {
+    const content = Buffer.alloc(bytes)
+    if (at < size) readSync(file.fd, content, 0, bytes, at)
+    return content
+  }, size)
 }
 
 /** Returns the SHA-256 in hexadecimal. */

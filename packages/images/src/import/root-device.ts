@@ -1,9 +1,9 @@
-import { readSync } from 'node:fs'
-import { chmod, open } from 'node:fs/promises'
+import { chmod } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import { type Device, DEVICES_LISTED_MAX, noRootOn, readDevices } from '../core/disk-devices.ts'
 import { runTool } from '../guest/tools.ts'
 import { confined } from './confined.ts'
+import { examineFile } from './file-part.ts'
 import { systemSearchPath, type Workspace } from './workspace.ts'
 
 /** The time limit for looking up one name, which normally takes milliseconds. */
@@ -18,7 +18,7 @@ export async function checkRootDevice(
   { diskPath, rootDevice }: { readonly diskPath: string; readonly rootDevice: string },
   workspace: Workspace,
 ): Promise<void> {
-  const devices = await devicesOf(diskPath)
+  const devices = await examineFile(diskPath, readDevices)
   // The user `nobody` starts in this directory. Its parents stay inaccessible.
   await chmod(dirname(diskPath), 0o711)
   await chmod(diskPath, 0o444)
@@ -30,16 +30,6 @@ export async function checkRootDevice(
   }
   if (examined.some(({ path, content }) => path === rootDevice && content === 'ext4')) return
   throw noRootOn(rootDevice, examined)
-}
-
-async function devicesOf(path: string): Promise<readonly Device[]> {
-  await using file = await open(path)
-  const { size } = await file.stat()
-  return readDevices((at, bytes) => {
-    const content = Buffer.alloc(bytes)
-    if (at < size) readSync(file.fd, content, 0, bytes, at)
-    return content
-  }, size)
 }
 
 /** True only if /sbin/init is surely absent. debugfs may be missing or too old for the disk. */

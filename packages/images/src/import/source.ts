@@ -7,6 +7,7 @@ import { prepareKernel } from '../guest/kernel.ts'
 import { staticProgram } from '../static-programs.ts'
 import { readContainer } from './container.ts'
 import { type DiskFormat, importDisk } from './disk.ts'
+import type { OwnLoaderSource } from './own-loader.ts'
 import { packDisk, packGuest } from './pack.ts'
 import { checkRootDevice } from './root-device.ts'
 import { type ImportedImage, type Workspace } from './workspace.ts'
@@ -25,7 +26,7 @@ export interface KernelSource extends Omit<KernelFiles, 'kernelArguments'> {
   readonly kernelArguments?: string
 }
 
-/** A disk image. Its format is never guessed, because a guest may have written a forged header. */
+/** A disk image of a stated format, which boots a kernel from outside it. */
 export interface DiskSource {
   readonly format: DiskFormat
   /**
@@ -58,13 +59,14 @@ export interface ContainerSource {
   readonly disk?: { readonly spareBytes: number }
 }
 
-export type ImageSource = KernelSource | DiskSource | ContainerSource
+export type ImageSource = KernelSource | DiskSource | ContainerSource | OwnLoaderSource
 
 /** Returns the path to name in errors about a source. */
 export function sourcePath(source: ImageSource): string {
   switch (source.format) {
     case 'kernel':
       return resolve(source.kernelPath)
+    case 'disk':
     case 'raw':
     case 'qcow2':
       return resolve(source.diskPath)
@@ -89,6 +91,11 @@ export async function importSource(
       return await importSystem(source, workspace)
     case 'container':
       return await importContainer(source, workspace)
+    case 'disk': {
+      const { importOwnLoader } = await import('./own-loader.ts')
+      const image = await importOwnLoader(source, workspace)
+      return { ...image, ...(await copyKernel(image, workspace)) }
+    }
   }
 }
 

@@ -1,23 +1,20 @@
 /** Decompresses gzip, zstd, xz and bzip2 files and layers. */
 import { spawn } from 'node:child_process'
-import { open, stat } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import type { Transform, Writable } from 'node:stream'
-import { constants, createGunzip, createZstdDecompress } from 'node:zlib'
+import { constants, createGunzip, createInflateRaw, createZstdDecompress } from 'node:zlib'
 import { pipeline } from 'node:stream/promises'
-import { writeAll } from '@mycelium/disk'
 import { type Packing, packingOf } from '../core/marks.ts'
 import { Refusal } from '../core/refusal.ts'
-import { UNPACK_FREE_BYTES, UnpackBudget } from '../core/unpack-budget.ts'
 import { ZstdFrames } from '../core/zstd-frames.ts'
 import { confined, CONVERT_MEMORY_BYTES } from './confined.ts'
 import { type Chunks, readHead, readPart } from './file-part.ts'
+import { PIECE_BYTES, writeSparse } from './sparse.ts'
 import { EXIT_NO_PROGRAM, notInstalled, type Workspace } from './workspace.ts'
 
 /** The Debian packages of the decompressors that Node has no library for. */
 const PACKAGES = { xz: 'xz-utils', bzip2: 'bzip2' } as const
 const COMPLAINT_LENGTH_MAX = 1_024
-/** The size of output chunks, and so the granularity of the holes that zeros leave in a file. */
-const PIECE_BYTES = 65_536
 
 type Unpacking = Partial<Pick<Workspace, 'build' | 'signal'>>
 
@@ -26,30 +23,27 @@ class PackingRefusal extends Refusal {}
 
 /**
  * Decompresses a file.
- * @param ratioMax - the maximum ratio of output to input
+ * @param count - limits the output, as for {@link writeSparse}
  * @returns `to`, or `from` if the file is not compressed
  * @throws {Refusal} if it is damaged or expands too much
  */
 export async function unpackFile(
-  { from, to, ratioMax }: { readonly from: string; readonly to: string; readonly ratioMax: number },
+  {
+    from,
+    to,
+    count,
+  }: {
+    readonly from: string
+    readonly to: string
+    readonly count: Parameters<typeof writeSparse>[2]
+  },
   workspace: Workspace,
 ): Promise<string> {
   const packing = packingOf(await readHead(from))
   if (packing === undefined) return from
   const { size: bytes } = await stat(from)
-  const limits = { bytesMax: workspace.freeBytes, ratioMax, freeBytes: UNPACK_FREE_BYTES }
-  const budget = new UnpackBudget(limits)
-  budget.read(bytes)
-  await using file = await open(to, 'wx', 0o600)
-  const zeros = Buffer.alloc(PIECE_BYTES)
   const packed = readPart({ path: from, start: 0, bytes })
-  let at = 0
-  for await (const chunk of unpacked(packed, { packing, what: 'it' }, workspace)) {
-    budget.unpack(chunk.length)
-    if (!zeros.subarray(0, chunk.length).equals(chunk)) await writeAll(file, chunk, at)
-    at += chunk.length
-  }
-  await file.truncate(at)
+  await writeSparse(to, unpacked(packed, { packing, what: 'it' }, workspace), count)
   return to
 }
 
@@ -85,6 +79,8 @@ function decode(chunks: Chunks, packing: Packing | undefined, workspace: Unpacki
       return chunks
     case 'gzip':
       return byLibrary(chunks, createGunzip({ chunkSize: PIECE_BYTES }))
+    case 'deflate':
+      return byLibrary(chunks, createInflateRaw({ chunkSize: PIECE_BYTES }))
     case 'zstd': {
       const params = { [constants.ZSTD_d_windowLogMax]: Math.log2(CONVERT_MEMORY_BYTES) }
       const decoder = createZstdDecompress({ chunkSize: PIECE_BYTES, params })

@@ -14,6 +14,7 @@ import {
 } from '@mycelium/disk'
 import type { AbortOptions } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
+import { type OwnLoader, ownLoaderOf } from '../core/own-loader.ts'
 import { Refusal } from '../core/refusal.ts'
 import {
   filesOf,
@@ -37,7 +38,8 @@ import {
 } from '../errors.ts'
 import { openBuildContext, type GuestImageInit } from '../guest/build-context.ts'
 import { importSource, type ImageSource, sourcePath } from '../import/source.ts'
-import { type ImportedImage, measure } from '../import/workspace.ts'
+import { storedBytesOf } from '../import/sparse.ts'
+import { type DiskFindings, type ImportedImage, measure } from '../import/workspace.ts'
 
 /** The files that a VM boots from. Never write to them, because other images may share them. */
 export interface BootImage {
@@ -56,6 +58,10 @@ export interface ImageInfo {
   /** The total size of its files, some of which other images may share. */
   readonly bytes: number
   readonly hasDisk: boolean
+  /** Absent if the image has a kernel. */
+  readonly ownLoader?: OwnLoader
+  /** Present only in the result of an import of the format `disk`. */
+  readonly findings?: DiskFindings
   /** Milliseconds since 1970. */
   readonly importedAt: number
 }
@@ -64,7 +70,7 @@ export interface ImageStoreInit {
   /** A directory that only this user can access. It is created if it is missing. */
   readonly folder: string
   /**
-   * The maximum total size of all images, counting disks at their full size. An import needs as
+   * The maximum total size of all images, without the holes of their disks. An import needs as
    * much again while it runs.
    *
    * @default 64 GiB
@@ -169,9 +175,10 @@ class FolderStore implements ImageStore {
       await this.#makeFolders()
       const folder = await mkdtemp(join(this.#parts.folder, WORK, 'import-'))
       try {
-        const image = await this.#store(await this.#import(source, folder, options))
+        const { findings, ...files } = await this.#import(source, folder, options)
+        const image = await this.#store(files, options)
         await this.#write(new Map([...this.#images, [name, image]]))
-        return describe(name, image)
+        return { ...describe(name, image), ...(findings && { findings }) }
       } finally {
         await rm(folder, { recursive: true, force: true })
         await this.sweep()
@@ -260,9 +267,14 @@ class FolderStore implements ImageStore {
     return await this.#serial.run(change)
   }
 
-  get #freeBytes(): number {
-    const files = [...filesOf(this.#images).values()]
-    return this.#parts.quotaBytes - files.reduce((sum, { bytes }) => sum + bytes, 0)
+  async #freeBytes(): Promise<number> {
+    const disks = new Set([...this.#images.values()].map(({ disk }) => disk?.digest))
+    let free = this.#parts.quotaBytes
+    for (const { digest, bytes } of filesOf(this.#images).values()) {
+      // A missing disk takes no space.
+      free -= disks.has(digest) ? await storedBytesOf(this.#pathOf(digest)).catch(() => 0) : bytes
+    }
+    return free
   }
 
   async #import(
@@ -272,8 +284,9 @@ class FolderStore implements ImageStore {
   ): Promise<ImportedImage> {
     const options = signal && { signal }
     await using build = await openBuildContext({ ...this.#parts.guest, ...options })
+    const freeBytes = await this.#freeBytes()
     try {
-      return await importSource(source, { folder, freeBytes: this.#freeBytes, build, ...options })
+      return await importSource(source, { folder, freeBytes, build, ...options })
     } catch (cause) {
       signal?.throwIfAborted()
       if (!(cause instanceof Refusal)) throw cause
@@ -281,16 +294,20 @@ class FolderStore implements ImageStore {
     }
   }
 
-  async #store({ kernelArguments, ...paths }: ImportedImage): Promise<StoredImage> {
+  async #store(
+    { kernelArguments, ...paths }: ImportedImage,
+    options: AbortOptions,
+  ): Promise<StoredImage> {
     const kernel = await measure(paths.kernelPath)
     const initrd = await measure(paths.initrdPath)
-    const disk = paths.diskPath === undefined ? undefined : await measure(paths.diskPath)
+    const disk = paths.diskPath === undefined ? undefined : await measure(paths.diskPath, options)
+    const diskBytes = paths.diskPath === undefined ? 0 : await storedBytesOf(paths.diskPath)
     const known = filesOf(this.#images)
     const image = { kernel, initrd, ...(disk && { disk }), kernelArguments, importedAt: Date.now() }
     const added = [...filesOf(new Map([['', image]])).values()]
       .filter(({ digest }) => !known.has(digest))
-      .reduce((sum, { bytes }) => sum + bytes, 0)
-    const freeBytes = this.#freeBytes
+      .reduce((sum, file) => sum + (file === disk ? diskBytes : file.bytes), 0)
+    const freeBytes = await this.#freeBytes()
     if (added > freeBytes) throw new StoreFullError({ neededBytes: added, freeBytes })
     await this.#keep(paths.kernelPath, kernel)
     await this.#keep(paths.initrdPath, initrd)
@@ -327,11 +344,13 @@ class FolderStore implements ImageStore {
 
 function describe(name: string, image: StoredImage): ImageInfo {
   const files = [...filesOf(new Map([[name, image]])).values()]
+  const ownLoader = ownLoaderOf(image)
   return {
     name,
     digest: digestOf(image),
     bytes: files.reduce((sum, { bytes }) => sum + bytes, 0),
     hasDisk: image.disk !== undefined,
+    ...(ownLoader && { ownLoader }),
     importedAt: image.importedAt,
   }
 }

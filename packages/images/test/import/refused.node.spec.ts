@@ -164,7 +164,7 @@ testDisks(`disks that are not what they should be${noQemuImg}`, async () => {
   const sha256 = 'a'.repeat(64)
   await refuse({ format: 'qcow2', diskPath, sha256 }, /its SHA-256 is [0-9a-f]{64}/)
   await truncate(diskPath, size / 2)
-  await refuse({ format: 'qcow2', diskPath }, /ERROR|corrupt/)
+  await refuse({ format: 'qcow2', diskPath }, /truncated or damaged: download/)
   await writeFile(diskPath, 'text')
   await refuse({ format: 'qcow2', diskPath }, /not a qcow2 image/)
   await refuse({ format: 'raw', diskPath: '/dev/null' }, /it is not a file/)
@@ -172,16 +172,17 @@ testDisks(`disks that are not what they should be${noQemuImg}`, async () => {
 
 testDisks(`more than the store may take, however little it takes now${noQemuImg}`, async () => {
   const diskPath = join(home, 'large')
-  await writeFile(diskPath, '')
-  await truncate(diskPath, QUOTA_BYTES + 1)
-  const tooMuch = { code: 'ERR_IMAGES_FULL', neededBytes: QUOTA_BYTES + 1, freeBytes: QUOTA_BYTES }
-  await expect(store.importImage('a', { format: 'raw', diskPath })).rejects.toMatchObject(tooMuch)
-  await rm(diskPath)
-  qemuImg('create', '-f', 'qcow2', 'large', '1T')
-  await expect(store.importImage('a', { format: 'qcow2', diskPath })).rejects.toMatchObject({
+  await writeFile(join(home, 'full'), Buffer.alloc(2 ** 21, 'x'))
+  qemuImg('convert', '-c', '-O', 'qcow2', 'full', 'large')
+  await using small = await openImageStore({ folder: join(home, 'tiny'), quotaBytes: 2 ** 20 })
+  await expect(small.importImage('a', { format: 'qcow2', diskPath })).rejects.toMatchObject({
     code: 'ERR_IMAGES_FULL',
-    neededBytes: 2 ** 40,
+    freeBytes: 2 ** 20,
   })
+  await truncate(diskPath, 2 ** 40 + 1)
+  await refuse({ format: 'raw', diskPath }, /larger than 1024 GiB/)
+  qemuImg('create', '-f', 'qcow2', 'large', '1025G')
+  await refuse({ format: 'qcow2', diskPath }, /larger than 1024 GiB/)
 })
 
 testDisks(`what reads a disk is nobody, and may not take much${noQemuImg}`, async () => {

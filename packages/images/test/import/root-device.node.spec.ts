@@ -92,7 +92,7 @@ describe.skipIf(noTools !== '')(`a disk${noTools}`, () => {
     await expect(imported(gzipSync(tar([{ path: 'disk.raw', content }])))).rejects.toThrow(
       'tar -xf',
     )
-    await expect(imported(gzipSync('KDMV'))).rejects.toThrow(/vmdk: convert it by qemu-img/)
+    await expect(imported(gzipSync('KDMV'))).rejects.toThrow(/vmdk: .* --boot auto/)
   })
 
   test('is decompressed, and stored as a sparse file', async () => {
