@@ -2,7 +2,9 @@
 import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { build } from 'rolldown'
-import { prepareGuestImage } from '../../packages/images/src/index.ts'
+import type { GuestFiles } from '../../packages/endophyte/src/index.ts'
+import { prepareFirmware, prepareGuestImage } from '../../packages/images/src/index.ts'
+import { makeCountingSystem } from '../../test-support/counting-system.ts'
 import { root, runTool } from '../../test-support/system.ts'
 import type { Plan } from './systems.ts'
 
@@ -27,11 +29,15 @@ export async function makePayload(plan: Plan, directory: string): Promise<string
     cpSync(join(root, 'packages/node', name), join(files, 'mycelium', name), { recursive: true })
   }
   writeFileSync(join(files, 'plan.json'), JSON.stringify(plan))
-  await copyGuestCache(join(files, 'cache/mycelium'))
+  copyToCache(await prepareGuestImage(), files)
   await bundleTest(join(files, 'mycelium/dist/kvm-test.js'))
   compileStatic('qemu-without-vme.c', join(files, 'qemu-without-vme'))
   assemblePageToucher(files)
-  makeBlockServerDisk(join(directory, 'block-server'), join(files, 'block-server.disk'))
+  makeBlockServerDisk(join(directory, 'block-server'), join(files, 'block-server.raw'))
+  for (const firmware of plan.parts.includes('loader') ? (['bios', 'uefi'] as const) : []) {
+    makeCountingSystem(files, firmware)
+    copyToCache(await prepareFirmware(firmware), files)
+  }
   const disk = join(directory, 'payload.disk')
   runTool('mkfs.ext4', ['-q', '-d', files, disk, '1G'])
   return disk
@@ -45,11 +51,10 @@ export function assemblePageToucher(directory: string): string {
   return kernel
 }
 
-/** The machine has no network, so it gets the guests' kernel and the test guest from this host. */
-async function copyGuestCache(cache: string): Promise<void> {
-  const { kernelPath, initrdPath } = await prepareGuestImage()
+/** The machine has no network, so it gets the files that guests boot from this host. */
+function copyToCache({ kernelPath, initrdPath }: GuestFiles, files: string): void {
   for (const entry of [dirname(kernelPath), dirname(initrdPath)]) {
-    cpSync(entry, join(cache, basename(entry)), { recursive: true })
+    cpSync(entry, join(files, 'cache/mycelium', basename(entry)), { recursive: true })
   }
 }
 

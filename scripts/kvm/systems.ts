@@ -40,9 +40,10 @@ export type SystemName = keyof typeof SYSTEMS
  * - `start`: as root a guest boots under KVM, with the right tiers and count of faults
  * - `scans`: the cost of a scan for each tier
  * - `drill`: `mycelium drill memory`, which also compares the memory after a state is loaded
+ * - `loader`: systems with their own loader are taken over, and keep KVM's clock
  * - `root`, `user`: a network of daemons of that user takes a guest over and moves it
  */
-export const PARTS = ['start', 'scans', 'drill', 'root', 'user'] as const
+export const PARTS = ['start', 'scans', 'drill', 'loader', 'root', 'user'] as const
 export type Part = (typeof PARTS)[number]
 
 /** The file in the nested machine that says what it is to do. */

@@ -16,18 +16,13 @@
 
 #include "connect.h"
 #include "dirty_log.h"
+#include "qemu_symbols.h"
 
 /* The id of the memory backend that holds the guest's RAM. */
 #define RAM_ID "mem"
 #define DISPLAY_CLIENT 0 /* DIRTY_MEMORY_VGA */
 #define PAGE_BYTES 4096
 #define BYTES_PER_WORD (64 * PAGE_BYTES)
-
-/* QEMU's Notifier. */
-struct notifier {
-  void (*notify)(struct notifier *self, void *data);
-  void *links[2];
-};
 
 /* QEMU's DirtyBitmapSnapshot. Its range is rounded outwards to whole words. */
 struct snapshot {
@@ -36,10 +31,6 @@ struct snapshot {
   uint64_t words[];
 };
 
-/* Declares a weak symbol of QEMU, which is null if the program does not export it. */
-#define OF_QEMU extern __attribute__((weak, visibility("default")))
-
-OF_QEMU void qemu_add_machine_init_done_notifier(struct notifier *notifier);
 OF_QEMU void qemu_set_fd_handler(int fd, void (*readable)(void *), void (*writable)(void *),
                                  void *data);
 OF_QEMU void *qemu_ram_block_by_name(const char *name);

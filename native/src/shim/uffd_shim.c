@@ -65,6 +65,13 @@ static int open_by_device(void) {
   return uffd;
 }
 
+/* Removes the first entry of LD_PRELOAD, which is this library. */
+static void leave_preload(void) {
+  const char *all = getenv("LD_PRELOAD");
+  const char *others = all == NULL ? NULL : strchr(all, ':');
+  if (others == NULL || setenv("LD_PRELOAD", others + 1, 1) != 0) unsetenv("LD_PRELOAD");
+}
+
 __attribute__((constructor)) static void mycelium_uffd_shim(void) {
   const char *path = getenv("MYCELIUM_UFFD_SOCKET");
   if (path == NULL) return;
@@ -84,6 +91,6 @@ __attribute__((constructor)) static void mycelium_uffd_shim(void) {
     close(socket_fd);
   }
   if (uffd >= 0) close(uffd);
-  unsetenv("LD_PRELOAD");
+  leave_preload();
   unsetenv("MYCELIUM_UFFD_SOCKET");
 }

@@ -214,16 +214,7 @@ export class ActiveVm {
       },
       { signal },
     )
-    machine.addEventListener(
-      'shutdown',
-      () => {
-        this.#commit.hasEndedByItself = true
-        if (!machine.disk) return this.#shutDown(false)
-        this.#epochs.shutDown()
-        void machine.disk.settle(this.#deps.clock, signal, (isHeld) => this.#shutDown(isHeld))
-      },
-      { signal },
-    )
+    machine.addEventListener('shutdown', () => this.#poweredOff(), { signal })
     machine.addEventListener(
       'exited',
       ({ detail }) => {
@@ -280,6 +271,10 @@ export class ActiveVm {
     this.#epochs.isHashing = isOn
   }
 
+  whenCommitted(release: () => void): void {
+    this.#commit.whenCommitted(release)
+  }
+
   /** The nodes that could take over now. */
   get inSync(): readonly NodeId[] {
     return this.#commit.inSync
@@ -304,16 +299,26 @@ export class ActiveVm {
 
   /** Ends the VM permanently. If it has a disk, tries to send a final checkpoint first. */
   async shutDown(): Promise<void> {
-    this.#isShuttingDown = true
-    if (this.#disk === undefined) this.#shutDown(false)
-    else {
-      // A hung QEMU yields no final checkpoint. `#faulted` handles that case.
-      this.#epochs.leave().then(
-        () => this.#shutDown(true),
-        () => this.#shutDown(false), // no standby has the final checkpoint
-      )
-    }
+    this.#beginShutdown(this.#disk !== undefined)
     await this.ended
+  }
+
+  /** A final checkpoint gives the standbys the guest's last writes, so that it can boot there. */
+  #poweredOff(): void {
+    this.#commit.hasEndedByItself = true
+    this.#epochs.poweredOff()
+    this.#beginShutdown(this.#disk !== undefined && this.#isProtected)
+  }
+
+  #beginShutdown(hasFinalCheckpoint: boolean): void {
+    if (this.#isShuttingDown) return
+    this.#isShuttingDown = true
+    if (!hasFinalCheckpoint) return this.#shutDown(false)
+    // A hung QEMU yields no final checkpoint. `#faulted` handles that case.
+    this.#epochs.leave().then(
+      () => this.#shutDown(true),
+      () => this.#shutDown(false), // no standby has the final checkpoint
+    )
   }
 
   /**
@@ -380,8 +385,7 @@ export class ActiveVm {
   /** Handles the loss of the lease. Under one that lasts, the successor may fail before it runs. */
   #deposed(): void {
     const { lease, clock } = this.#deps
-    const isEnding = this.#isShuttingDown || this.#commit.hasEndedByItself
-    if (lease.lasts !== true || isEnding || this.#stopping.signal.aborted) {
+    if (lease.lasts !== true || this.#isShuttingDown || this.#stopping.signal.aborted) {
       return this.#finish(this.#leaseLost())
     }
     this.#isDeposed = true

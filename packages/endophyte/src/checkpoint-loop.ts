@@ -64,6 +64,7 @@ export class CheckpointLoop {
   /** The time between the starts of the last two checkpoints. */
   #epochMs: number | undefined
   #isPausedByOther = false
+  #isOff = false
   #isShutDown = false
   /** The pending request for a final checkpoint, after which the guest stays paused. */
   #leaving: Leaving | undefined
@@ -86,7 +87,7 @@ export class CheckpointLoop {
         return mayGoOn && !this.#isLast
       },
       paused: () => {
-        if (!this.#isShutDown) this.pausedByOther()
+        if (!this.#isOff && !this.#isShutDown) this.pausedByOther()
       },
       torn: () => {
         lines.say('the guest was resumed externally during a checkpoint, which is discarded')
@@ -156,7 +157,12 @@ export class CheckpointLoop {
     this.wake()
   }
 
-  /** Reports that the guest has shut down, so there is nothing more to capture. */
+  /** Reports that the guest has powered off. It can still be captured, but not resumed. */
+  poweredOff(): void {
+    this.#isOff = true
+  }
+
+  /** Reports that the VM has ended, so there is nothing more to capture. */
   shutDown(): void {
     this.#isShutDown = true
   }

@@ -1,10 +1,7 @@
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import type { Checkpoint, EpochAttachment, RamPrimary } from '@mycelium/ram'
-import {
-  type DeviceState,
-  encodeDeviceState,
-  encodeStateDifference,
-} from './core/state-difference.ts'
+import { encodeFullState, encodeStateChanges } from './core/state-attachment.ts'
+import type { DeviceState } from './core/state-difference.ts'
 import { QemuPausedError } from './errors.ts'
 import type { EpochReport } from './host-types.ts'
 import type { Machine } from './machine.ts'
@@ -55,7 +52,7 @@ export interface TakenCheckpoint {
 export class CheckpointTaker {
   readonly #deps: CheckpointTakerDeps
   #head: Uint8Array | undefined
-  #lastState: Uint8Array | undefined
+  #lastState: DeviceState | undefined
   /** The number of pages in the last checkpoint. */
   #pages = 0
   #startedAt: MonotonicMs = -Infinity
@@ -70,8 +67,7 @@ export class CheckpointTaker {
 
   /** The device state of the last checkpoint. */
   get state(): DeviceState | undefined {
-    const [head, tail] = [this.#head, this.#lastState]
-    return head && tail && { head, tail }
+    return this.#lastState
   }
 
   /** Reports that the guest was resumed externally. */
@@ -116,6 +112,7 @@ export class CheckpointTaker {
       return undefined
     }
     const stoppedAt = clock.now()
+    machine.deviceMemory?.capture()
     if (scansOnce) await state
     await capture.capture()
     const tail = await state
@@ -157,7 +154,9 @@ export class CheckpointTaker {
   async saveState(): Promise<DeviceState> {
     const { machine } = this.#deps
     const head = this.#head ?? (await machine.saveHead())
-    return { head, tail: await machine.stopAndSaveState().state }
+    const tail = await machine.stopAndSaveState().state
+    machine.deviceMemory?.capture()
+    return { head, tail, memory: machine.deviceMemory?.pack() }
   }
 
   async continue(): Promise<void> {
@@ -170,11 +169,12 @@ export class CheckpointTaker {
 
   #attachment(head: Uint8Array, tail: Uint8Array, primary: RamPrimary): EpochAttachment {
     const last = this.#lastState
-    this.#lastState = tail
-    const difference = last && encodeStateDifference(last, tail)
+    const state = { head, tail, memory: this.#deps.machine.deviceMemory?.pack() }
+    this.#lastState = state
+    const difference = last && encodeStateChanges(last, state)
     // Only a joining standby needs the full state (256 KiB). It was attached before the capture.
     const isWanted = primary.backups().some(({ phase }) => phase !== 'in-sync')
-    const full = isWanted || !difference ? encodeDeviceState({ head, tail }) : NOTHING
+    const full = isWanted || !difference ? encodeFullState(state) : NOTHING
     return { full, ...(difference && { difference }) }
   }
 

@@ -65,3 +65,6 @@ export const GUARD_LEAD_MS = 5
  * keeps the guest protected on slower machines. A shorter one costs less if a standby has failed.
  */
 export const KEPT_STANDBY_MS_MAX = 3_000
+
+/** The interval at which the power button is pressed again, since a booting guest ignores it. */
+export const POWER_BUTTON_MS = 2_000

@@ -4,15 +4,20 @@ import { TypedTarget } from '@mycelium/interface/events'
 import type { HeldLease } from '@mycelium/lease'
 import { createRegion, type Region } from '@mycelium/ram'
 import { cpuModelOf } from './core/qemu-probe.ts'
+import { deviceMemorySizes, SEPARATE_BLOCKS } from './core/firmware.ts'
+import { withoutBlocks } from './core/head-pages.ts'
 import { joinStream } from './core/migration-stream.ts'
 import type {
+  BootDevices,
   DiskInit,
   GuestHardware,
   LocalDisk,
+  MemoryDisk,
   NetworkCardInit,
   QemuAccelerator,
   QemuRole,
 } from './core/qemu-command.ts'
+import { DeviceMemory } from './device-memory.ts'
 import { GuestDisk } from './disk/guest-disk.ts'
 import {
   createDeadlineRegion,
@@ -20,6 +25,7 @@ import {
   type GuardedProcess,
   spawnGuarded,
 } from './guard.ts'
+import { withFlashFilter } from './disk/flash-filter.ts'
 import { PinnedFile } from './pinned-file.ts'
 import type { Heirs, UnreplicatedMachine, Machine, MachineEvents, StoppedState } from './machine.ts'
 import { Preload } from './preload.ts'
@@ -39,7 +45,7 @@ export interface GuestFiles {
 }
 
 /** The description of a guest's machine. Except for paths, it is the same on all hosts of a VM. */
-export interface GuardedMachineInit {
+export interface GuardedMachineInit extends BootDevices {
   readonly qemu: QemuProbe
   /**
    * The virtual hardware.
@@ -64,7 +70,7 @@ export interface GuardedMachineInit {
    * Further disks that follow `disk`, in order.
    * @default []
    */
-  readonly localDisks?: readonly LocalDisk[]
+  readonly localDisks?: readonly (LocalDisk | MemoryDisk)[]
   /** Further arguments of QEMU, in order. @default [] */
   readonly deviceArguments?: readonly string[]
 }
@@ -101,6 +107,10 @@ export class GuardedMachines implements Disposable {
     this.#init = init
   }
 
+  get firmware(): GuardedMachineInit['firmware'] {
+    return this.#init.firmware
+  }
+
   /**
    * Like {@link createGuardedMachine}.
    * @throws the system's error if a file cannot be read
@@ -127,7 +137,9 @@ export class GuardedMachines implements Disposable {
     return {
       ...this.#init,
       guest: { kernelPath: keep(guest.kernelPath), initrdPath: keep(guest.initrdPath) },
-      localDisks: localDisks.map((disk) => ({ ...disk, path: keep(disk.path) })),
+      localDisks: localDisks.map((disk) =>
+        'path' in disk ? { ...disk, path: keep(disk.path) } : disk,
+      ),
     }
   }
 
@@ -142,6 +154,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   readonly accelerator: string
   readonly machineType: string
   readonly disk: GuestDisk | undefined
+  readonly deviceMemory: DeviceMemory | undefined
   /** The memory, shared with the guard, that holds QEMU's deadline. */
   readonly #page: Region
   readonly #qemu: Qemu
@@ -175,6 +188,8 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     this.disk = disk
     const user = qemuUser(accelerator)
     const isTracked = role !== 'try' && !exported
+    const { firmware, diskBus } = init
+    if (firmware && isTracked) this.deviceMemory = new DeviceMemory(deviceMemorySizes(firmware))
     this.#qemu = createQemu(
       { spawner: this.#createSpawner(() => (isTracked ? Preload.open(qemu.version) : undefined)) },
       {
@@ -184,14 +199,16 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
         kernelPath: guest.kernelPath,
         initrdPath: guest.initrdPath,
         ...(user && { user }),
-        ...(disk && { serveDisk: (socket) => disk.serve(socket) }),
+        ...(disk && {
+          serveDisk: (socket) => disk.serve(withFlashFilter(socket, firmware)),
+        }),
         ...(exported && { diskSocketFd: exported.socketFd }),
         machine: {
           ...hardware,
           accelerator,
           memoryBytes,
           vcpus: init.vcpus ?? 1,
-          kernelArguments,
+          ...{ kernelArguments, firmware, diskBus },
           ...(init.networkCard && { networkCard: init.networkCard }),
           hasDisk: init.disk !== undefined,
           ...(exported && { diskExport: exported.exportName, isMemoryPrivate: true }),
@@ -221,6 +238,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     sweepVcpuQuotas()
     await this.disk?.open()
     await this.#qemu.start()
+    this.deviceMemory?.checkMapped()
     if (!this.#isStopped) this.#watch = new VcpuWatch(this.pid, this.vcpuThreads)
   }
 
@@ -290,6 +308,8 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     return await this.#hangCheck.isHung(this.#isDiskExported || this.disk?.isBusy === true)
   }
 
+  readonly openScreen: Qemu['openScreen'] = (whenCommitted) => this.#qemu.openScreen(whenCommitted)
+
   async pressPowerButton(): Promise<void> {
     await this.#qemu.qmp.execute('system_powerdown')
   }
@@ -306,11 +326,16 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   saveHead(): Promise<Uint8Array> {
     const saved = this.#qemu.saveHead()
     this.disk?.stopping(saved)
-    return saved
+    return this.deviceMemory ? saved.then((head) => withoutBlocks(head, SEPARATE_BLOCKS)) : saved
   }
 
-  load(head: Uint8Array, state: Uint8Array): Promise<void> {
-    return this.#qemu.load(joinStream(head, state))
+  async load(
+    head: Uint8Array,
+    state: Uint8Array,
+    memory: readonly Uint8Array[] = [],
+  ): Promise<void> {
+    this.deviceMemory?.restore(memory)
+    await this.#qemu.load(joinStream(head, state))
   }
 
   async stop(): Promise<void> {
@@ -336,6 +361,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     await this.stop()
     await this.disk?.close()
     this.#page.close()
+    this.deviceMemory?.[Symbol.dispose]()
     return this.region
   }
 
@@ -360,7 +386,6 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
       })
     }
     this.#qemu.addEventListener('shutdown', ({ detail }) => {
-      this.disk?.stopping(new Promise(() => {})) // no capture will follow
       this.emit('shutdown', { cause: detail.reason })
     })
     this.#qemu.addEventListener('exited', ({ detail }) => {
@@ -376,17 +401,19 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
         const { fd, buffer } = this.#page
         const preload = openPreload()
         this.#preload = preload
-        const first = descriptors.length
+        const inherited = descriptors.map((one) => (one === 'socket' ? 'pipe' : one))
+        const env = { ...process.env }
+        for (const library of [preload, this.deviceMemory]) {
+          Object.assign(env, library?.environment(inherited.length, env))
+          inherited.push(...(library?.descriptors ?? []))
+        }
         const guarded = await spawnGuarded({
           command,
           args,
           page: { fd, buffer: buffer.buffer as ArrayBuffer },
           cwd: '/',
-          stdio: [
-            ...descriptors.map((one) => (one === 'socket' ? 'pipe' : one)),
-            ...(preload?.descriptors ?? []),
-          ],
-          ...(preload && { env: { ...process.env, ...preload.environment(first) } }),
+          stdio: inherited,
+          env,
           ...(user && { user }),
           ...(this.#releasePath !== undefined && { releasePath: this.#releasePath }),
         })

@@ -1,4 +1,5 @@
 /** The public types of a host that runs a VM with memory replication. */
+import type { Duplex } from 'node:stream'
 import type {
   AbortOptions,
   BulkChannel,
@@ -295,6 +296,11 @@ export interface EndophyteHost extends AsyncDisposable, TypedEvents<EndophyteEve
   shutDown(): Promise<void>
   /** Asks the guest to shut down, if it runs here. A guest that is still booting may miss this. */
   pressPowerButton(): void
+  /**
+   * Opens a VNC connection without a password to a guest with firmware, or returns undefined if the
+   * guest does not run here. The picture is held until it is committed, like all other output.
+   */
+  openScreen(): Promise<Duplex> | undefined
   /**
    * Migrates the running guest to an in-sync standby. Resolves when it runs there and this host has
    * ended. After any failure the guest continues, here or on another in-sync standby. If it

@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream'
 import type { FencingEpoch, NodeId } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
@@ -196,9 +197,13 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     if (this.#backup) this.#backup.isLeaseRequired = isOn
   }
 
+  openScreen(): Promise<Duplex> | undefined {
+    const active = this.#active
+    return active && this.#machine?.openScreen?.((release) => active.whenCommitted(release))
+  }
+
   pressPowerButton(): void {
     if (this.#active === undefined) return
-    this.#machine?.disk?.shuttingDown()
     this.#machine?.pressPowerButton().catch(() => {}) // the guest has ended
   }
 
@@ -255,7 +260,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
       this.#emitMachine(machine)
       machine.bind(lease)
       await Promise.all([
-        machine.load(state.head, state.tail),
+        machine.load(state.head, state.tail, state.memory),
         port?.activate({ fencing: lease.epoch, from }, { signal }),
       ])
     })

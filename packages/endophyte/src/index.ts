@@ -35,7 +35,7 @@ export {
   openIdleDisk,
 } from './disk/disk-snapshots.ts'
 export { receiveDisk, sendDisk } from './disk/disk-transfer.ts'
-export { writeImage } from './disk/write-image.ts'
+export { writeDiskContent, writeImage } from './disk/write-image.ts'
 export { createDeadlineRegion, spawnGuarded } from './guard.ts'
 export type {
   DeadlinePage,
@@ -45,10 +45,13 @@ export type {
   SocketPlace,
 } from './guard.ts'
 export type {
+  BootDevices,
+  DiskContent,
   DiskInit,
   GicVersion,
   GuestHardware,
   LocalDisk,
+  MemoryDisk,
   NetworkCardInit,
   QemuAccelerator,
   QemuArchitecture,
@@ -104,6 +107,9 @@ export {
   type AcceleratorProbeInit,
   probeAccelerator,
 } from './probe-accelerator.ts'
+export { type Firmware, UEFI_AREA_BYTES } from './core/firmware.ts'
+export { POWER_BUTTON_MS } from './constants.ts'
+export type { InputEvent } from './core/input-releases.ts'
 export { probeQemu, type QemuProbe, type QemuProbeInit } from './qemu/probe.ts'
 export { probeTiers, type TierProbe, type TierProbeInit } from './probe-tiers.ts'
 export {

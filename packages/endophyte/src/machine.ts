@@ -5,8 +5,10 @@
 import type { EventSource } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
 import type { RamPrimaryInit, Region } from '@mycelium/ram'
+import type { DeviceMemory } from './device-memory.ts'
 import type { GuestDisk } from './disk/guest-disk.ts'
 import type { SocketPlace } from './guard.ts'
+import type { Qemu } from './qemu/qemu-types.ts'
 
 export interface MachineEvents {
   /** Lines of the guest's serial console, without line endings. */
@@ -59,6 +61,10 @@ export interface Machine extends EventSource<MachineEvents>, Throttleable, Async
   readonly machineType: string | undefined
   /** Its disk, if it has one. */
   readonly disk: GuestDisk | undefined
+  /** The memory outside RAM that the guest writes, if it has any that is replicated. */
+  readonly deviceMemory?: DeviceMemory | undefined
+  /** Connects to its screen, if it has one. */
+  readonly openScreen?: Qemu['openScreen']
   /** Starts QEMU, paused, and its guard. */
   start(): Promise<void>
   /**
@@ -70,7 +76,8 @@ export interface Machine extends EventSource<MachineEvents>, Throttleable, Async
   setHeirs(heirs: Heirs): void
   /**
    * Pauses the guest and saves its device state in one request, since each round trip to QEMU
-   * lengthens the pause. Rejects with `ERR_ENDOPHYTE_PAUSED` if it was paused externally.
+   * lengthens the pause. Rejects with `ERR_ENDOPHYTE_PAUSED` if it was paused externally, but not
+   * if it has powered off.
    */
   stopAndSaveState(): StoppedState
   cont(): Promise<void>
@@ -89,8 +96,8 @@ export interface Machine extends EventSource<MachineEvents>, Throttleable, Async
    * guest briefly.
    */
   saveHead(): Promise<Uint8Array>
-  /** Loads head and device state into a waiting QEMU. The guest stays paused. */
-  load(head: Uint8Array, state: Uint8Array): Promise<void>
+  /** Loads head, device state and device memory into a waiting QEMU. The guest stays paused. */
+  load(head: Uint8Array, state: Uint8Array, memory?: readonly Uint8Array[]): Promise<void>
   /** Kills QEMU and waits until it is gone. Idempotent. */
   stop(): Promise<void>
   /** Disposes of the machine, but hands its unchanged RAM to the caller. */

@@ -64,6 +64,8 @@ export class OutputCommit {
   #isLeaseRequired = false
   /** The callbacks of the channels that wait for their confirmation, by number. */
   readonly #unconfirmed = new Map<number, () => void>()
+  /** The screen's output that waits for its checkpoint, in order. Each viewer bounds its own. */
+  readonly #uncommitted: { readonly epoch: number; readonly release: () => void }[] = []
   #lastChannel = 0
   /** True if output must wait for the standbys, unless best-effort mode overrides that. */
   #isHeld = true
@@ -220,6 +222,15 @@ export class OutputCommit {
     this.#deps.waiting()
   }
 
+  /** Calls `release` when output that the guest has produced until now may be shown. */
+  whenCommitted(release: () => void): void {
+    this.leaseTimer.check()
+    if (this.#isOpen) return release()
+    this.#uncommitted.push({ epoch: this.openEpoch, release })
+    this.#hasSent = true
+    this.#deps.waiting()
+  }
+
   /** Assigns the buffered output to the checkpoint being captured. The guest must be paused. */
   capture(): CapturedLines {
     this.#captures++
@@ -267,6 +278,7 @@ export class OutputCommit {
       this.#hasSent = false
       this.#show(this.#output.open())
       this.#deps.port?.open()
+      this.#releaseUpTo(Infinity)
     })
   }
 
@@ -283,6 +295,11 @@ export class OutputCommit {
     })
     deferred.catch(() => {}) // see `unsettled`
     this.#deferred = deferred
+  }
+
+  #releaseUpTo(committed: number): void {
+    const count = this.#uncommitted.findLastIndex(({ epoch }) => epoch <= committed) + 1
+    for (const { release } of this.#uncommitted.splice(0, count)) release()
   }
 
   #show(lines: readonly string[]): void {
@@ -303,6 +320,7 @@ export class OutputCommit {
         this.#whenSettled(() => {
           this.#show(this.#output.release(effect.epoch))
           this.#deps.port?.release(effect.epoch)
+          this.#releaseUpTo(effect.epoch)
         })
         break
       case 'open':

@@ -5,20 +5,20 @@ import { closeSync, openSync } from 'node:fs'
  * process keeps running while updates replace programs and images are removed.
  */
 export class PinnedFile implements Disposable {
-  readonly #fd: number
+  readonly fd: number
 
   /** @throws the system's error */
   constructor(path: string) {
-    this.#fd = openSync(path, 'r')
+    this.fd = openSync(path, 'r')
   }
 
   /** A path through which this process and its children can open or execute the file. */
   get path(): string {
-    return `/proc/${process.pid}/fd/${this.#fd}`
+    return `/proc/${process.pid}/fd/${this.fd}`
   }
 
   [Symbol.dispose](): void {
-    closeSync(this.#fd)
+    closeSync(this.fd)
   }
 }
 

@@ -1,6 +1,7 @@
 import { closeSync, constants, openSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { shimPath } from '@mycelium/ram'
+import { pathOf } from './core/qemu-descriptors.ts'
 import type { QemuVersion } from './core/qemu-probe.ts'
 import { pinOnFirstUse } from './pinned-file.ts'
 import { NamelessSocket } from './qemu/nameless-socket.ts'
@@ -60,7 +61,7 @@ export class Preload {
   /** QEMU's environment, if its numbers for {@link descriptors} begin with `first`. */
   environment(first: number): NodeJS.ProcessEnv {
     const number = (fd: number): number => first + this.descriptors.indexOf(fd)
-    const path = (fd: number): string => `/proc/self/fd/${number(fd)}`
+    const path = (fd: number): string => pathOf(number(fd))
     const others = process.env['LD_PRELOAD']
     return {
       LD_PRELOAD: [path(this.#library), ...(others ? [others] : [])].join(':'),

@@ -64,7 +64,7 @@ export async function promote(
   const primary = standbys.length > 0 ? await startPrimary(deps, config, start) : undefined
   try {
     await Promise.all([
-      machine.load(state.head, state.tail),
+      machine.load(state.head, state.tail, state.memory),
       port?.activate({ fencing, from }, { signal }),
     ])
     const loadedAt = clock.now()

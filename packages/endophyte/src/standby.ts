@@ -13,11 +13,8 @@ import { type AppliedEpoch, createBackup, formatName, type RamBackup } from '@my
 import { awaitChange } from './await-change.ts'
 import { RECONNECT_MS } from './constants.ts'
 import { machineTypeIn } from './core/migration-stream.ts'
-import {
-  applyStateDifference,
-  decodeDeviceState,
-  type DeviceState,
-} from './core/state-difference.ts'
+import { applyStateChanges, decodeFullState } from './core/state-attachment.ts'
+import type { DeviceState } from './core/state-difference.ts'
 import { maySeize, standbysKept } from './core/succession.ts'
 import { decodeVmRecord, type VmRecord } from './core/vm-record.ts'
 import type { DiskReplica } from './disk/disk-replica.ts'
@@ -240,16 +237,14 @@ export class StandbyVm {
   }
 
   async #applied({ version, attachment, mismatchPages }: AppliedEpoch): Promise<void> {
+    const hasMemory = this.#deps.machine.deviceMemory !== undefined
     switch (attachment.kind) {
       case 'full':
-        this.#state = this.#checkMachine(decodeDeviceState(attachment.bytes))
+        this.#state = this.#checkMachine(decodeFullState(attachment.bytes, hasMemory))
         break
       case 'difference':
         if (this.#state === undefined) throw new StateError('device state: no base')
-        this.#state = {
-          head: this.#state.head,
-          tail: applyStateDifference(this.#state.tail, attachment.bytes),
-        }
+        this.#state = applyStateChanges(this.#state, attachment.bytes)
         break
       case 'none':
         throw new StateError('a checkpoint came without device state')

@@ -1,5 +1,5 @@
 /** A guest's acknowledged disk writes survive the failure of its hosts. */
-import { shortOrLong } from '@mycelium/test-support/long-form'
+import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { describe, expect, test } from 'vitest'
 import { makeNetworkKit, type NetworkHost, whyNoDatabase } from './network/network-kit.ts'
 
@@ -8,7 +8,10 @@ const INTERVAL_MS = 50
 const BUSY_MS_MAX = 300_000
 const why = whyNoDatabase()
 
-describe.skipIf(why !== '')(`the database of a guest${why && ` (not tried: ${why})`}`, () => {
+// In CI, backups.e2e restores a disk after its failover, and demo.e2e checks PostgreSQL's rows.
+const NOT_TRIED = ONLY_LONG || (why && ` (not tried: ${why})`)
+
+describe.skipIf(NOT_TRIED)(`the database of a guest${NOT_TRIED}`, () => {
   test(
     'loses nothing when its hosts are killed, one by one and all at once',
     async () => {
@@ -24,7 +27,7 @@ describe.skipIf(why !== '')(`the database of a guest${why && ` (not tried: ${why
         return backup
       }
       // A host that was killed returns with a nearly current disk.
-      for (const id of shortOrLong(['second'], ['second', 'first', 'second'])) {
+      for (const id of ['second', 'first', 'second']) {
         const backup = await protect(id)
         await active.kill()
         expect(await client.resume(10)).toMatchObject({ problems: [] })

@@ -19,6 +19,7 @@ import {
   createEndophyteHost,
   type EndophyteEvents,
   type EndophyteHost,
+  type EndophyteHostDeps,
   probeQemu,
   type QemuProbe,
   type VmConfig,
@@ -46,6 +47,8 @@ export interface GuestHostsInit {
   readonly qemuOf?: (id: string) => QemuProbe
   /** Awaited before each replication message. */
   readonly delay?: (bytes: number) => Promise<void> | undefined
+  /** Returns what each host's machine has in place of the usual guest. */
+  readonly machineOf?: (id: string) => Partial<EndophyteHostDeps['machine']>
   /** Extra QEMU device arguments, by host. */
   readonly devices?: Readonly<Record<string, readonly string[]>>
 }
@@ -76,6 +79,7 @@ export async function makeGuestHosts(init: GuestHostsInit): Promise<readonly Gue
     const channels = delayChannels(unix, delay)
     const leases = cleanup.use(createLeaseClient({ clock }, { self, socketPath }))
     const own = { ...machine, qemu: qemuOf(self), deviceArguments: devices[self] ?? [] }
+    Object.defineProperties(own, Object.getOwnPropertyDescriptors(init.machineOf?.(self) ?? {}))
     const host = cleanup.use(
       createEndophyteHost(
         { clock, channels, leases, machine: own },
@@ -83,7 +87,15 @@ export async function makeGuestHosts(init: GuestHostsInit): Promise<readonly Gue
       ),
     )
     const told: GuestHost['told'] = {}
-    const names = ['machine', 'in-sync', 'pacing', 'console', 'takeover', 'moved'] as const
+    const names = [
+      'machine',
+      'in-sync',
+      'pacing',
+      'console',
+      'output',
+      'takeover',
+      'moved',
+    ] as const
     for (const name of names) {
       host.addEventListener(name, ({ detail }) => Object.assign(told, { [name]: detail }))
     }

@@ -63,7 +63,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   #ending: 'flushes' | 'flushed' | undefined
   /** The pending disk requests. */
   readonly #asked = new Set<Promise<void>>()
-  #phase: 'new' | 'paused' | 'running' | 'paused by other' | 'gone' = 'new'
+  #phase: 'new' | 'paused' | 'running' | 'paused by other' | 'off' | 'gone' = 'new'
   #timer: NodeJS.Timeout | undefined
 
   /** @param disk - the guest mirrors each page that it writes to this disk */
@@ -140,7 +140,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
     }
     this.#check()
     if (this.#phase === 'paused by other') throw new QemuPausedError()
-    this.#phase = 'paused'
+    if (this.#phase !== 'off') this.#phase = 'paused'
     await Promise.all(this.#asked)
     await this.disk?.volume.flush()
   }
@@ -148,7 +148,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   async cont(): Promise<void> {
     await Promise.resolve()
     this.#check()
-    if (this.#phase === 'paused by other') throw new QemuPausedError()
+    if (this.#phase === 'paused by other' || this.#phase === 'off') throw new QemuPausedError()
     this.#phase = 'running'
     this.#timer ??= setInterval(() => this.#tick(), TICK_MS)
     for (let tick = 0; tick < this.ticksOnResume; tick++) this.#tick()
@@ -257,7 +257,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
 
   shutDown(): void {
     this.print('last words')
-    this.#phase = 'paused by other'
+    this.#phase = 'off'
     this.emit('shutdown', { cause: 'guest-shutdown' })
   }
 

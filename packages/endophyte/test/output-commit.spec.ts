@@ -6,6 +6,30 @@ import { encodeVmRecord } from '../src/core/vm-record.ts'
 import { OutputCommit } from '../src/output-commit.ts'
 import { StatusLines } from '../src/status-lines.ts'
 
+function createCommit(
+  lease: Partial<HeldLease>,
+  shown: string[],
+  unsettled: () => Promise<void> | undefined,
+): OutputCommit {
+  return new OutputCommit(
+    {
+      lease: lease as HeldLease,
+      clock: createBoottimeClock(),
+      unprotected: 'continue',
+      lines: new StatusLines(() => {}),
+      signal: new AbortController().signal,
+      emit: (name, detail) => {
+        if (name === 'output' && 'lines' in detail) shown.push(...detail.lines)
+      },
+      waiting: () => {},
+      unsettled,
+      blocked: () => {},
+      stopped: () => {},
+    },
+    encodeVmRecord({ state: 'running', inSync: ['b' as NodeId] }),
+  )
+}
+
 test('a departed standby stays in the record until flushed data is durable locally', async () => {
   const settled = Promise.withResolvers<void>()
   const updated = Promise.withResolvers<void>()
@@ -17,23 +41,7 @@ test('a departed standby stays in the record until flushed data is durable local
     },
   }
   const shown: string[] = []
-  const commit = new OutputCommit(
-    {
-      lease: lease as HeldLease,
-      clock: createBoottimeClock(),
-      unprotected: 'continue',
-      lines: new StatusLines(() => {}),
-      signal: new AbortController().signal,
-      emit: (name, detail) => {
-        if (name === 'output' && 'lines' in detail) shown.push(...detail.lines)
-      },
-      waiting: () => {},
-      unsettled: () => settled.promise,
-      blocked: () => {},
-      stopped: () => {},
-    },
-    encodeVmRecord({ state: 'running', inSync: ['b' as NodeId] }),
-  )
+  const commit = createCommit(lease, shown, () => settled.promise)
   commit.print(['committed'])
   commit.protect({ type: 'begin' })
   await new Promise((resolve) => setImmediate(resolve))
@@ -42,4 +50,19 @@ test('a departed standby stays in the record until flushed data is durable local
   await updated.promise
   await new Promise((resolve) => setImmediate(resolve))
   expect([updates, shown]).toEqual([1, ['committed']])
+})
+
+test('the screen waits for the next checkpoint, and asks for it', () => {
+  const shown: string[] = []
+  const commit = createCommit({ update: async () => {} }, [], () => undefined)
+  commit.whenCommitted(() => shown.push('first'))
+  expect(commit.isWaiting).toBe(true)
+  commit.sealed(commit.capture(), 1)
+  commit.whenCommitted(() => shown.push('second'))
+  expect(shown).toEqual([])
+  commit.protect({ type: 'acknowledged', epoch: 1, by: ['b' as NodeId] })
+  expect(shown).toEqual(['first'])
+  commit.isBestEffort = true
+  commit.whenCommitted(() => shown.push('third'))
+  expect(shown).toEqual(['first', 'second', 'third'])
 })

@@ -86,13 +86,14 @@ describe('a guest with a disk', () => {
     })
   })
 
-  test('that shut down restarts only on its last host', async () => {
+  test('that shut down as its standby died restarts only on its last host', async () => {
     const world = await makeDiskWorld()
     const { active, backup } = await world.pair()
+    await die(backup)
     active.machine.shutDown()
-    await Promise.all([active.over(), backup.over()])
+    await active.over()
     const { count } = active.machine
-    await Promise.all([active, backup].map(die))
+    await die(active)
     const other = await world.node('b')
     await expect(other.host.startActive()).rejects.toMatchObject({
       code: 'ERR_ENDOPHYTE_NOT_IN_SYNC',
@@ -101,13 +102,14 @@ describe('a guest with a disk', () => {
     expect(await next.machine.readDisk(count % PAGES)).toBeGreaterThanOrEqual(count)
   })
 
-  test.each(['shutDown', 'pressPowerButton'] as const)(
+  test.each(['shutDown', 'pressPowerButton', 'a power-off without a flush'] as const)(
     'after %s restarts on a standby, with all its writes',
     async (end) => {
       const world = await makeDiskWorld()
       const { active, backup } = await world.pair()
       await active.shows(5)
-      await active.host[end]()
+      if (end === 'a power-off without a flush') active.machine.shutDown()
+      else await active.host[end]()
       await Promise.all([active.over(), backup.over()])
       const { count } = active.machine
       await Promise.all([active, backup].map(die))

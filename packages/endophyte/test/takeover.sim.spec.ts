@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import * as takeover from '../sim/takeover.sim.ts'
 import { BUGS_BEYOND_THE_MODEL, BUGS_OF_THE_MODEL } from './takeover-bugs.ts'
 
-const SEEDS = shortOrLong(1_000, 10_000)
+const SEEDS = shortOrLong(400, 10_000)
 /** The search for a bug stops at the first seed that finds it. */
 const SEEDS_TO_FIND = 30_000
 

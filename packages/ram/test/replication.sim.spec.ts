@@ -1,10 +1,11 @@
 /** Runs the replication simulation, and checks that it covers the rare events. */
 import { runSeeds } from '@mycelium/simulator'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { expect, it } from 'vitest'
 import * as replication from '../sim/replication.sim.ts'
 
 /** These seeds cover all rare events. `npm run sim -- ram` runs more. */
-const SEEDS = 60
+const SEEDS = shortOrLong(25, 60)
 
 /** The rare events that the seeds must cover. */
 const RARE = [

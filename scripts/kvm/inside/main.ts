@@ -22,6 +22,7 @@ const PARTS: Readonly<Record<Part, () => Promise<unknown>>> = {
       for (const line of await describeScanCosts('kvm', PAGE_TOUCHER)) console.log(line)
     }),
   drill: async () => (await import('./drill.ts')).tryDrill(system),
+  loader: async () => (await import('./own-loader.ts')).tryOwnLoader(),
   root: async () => (await import('./takeover.ts')).tryTakeover('root', system),
   user: async () => (await import('./takeover.ts')).tryTakeover('user', system),
 }

@@ -1,10 +1,11 @@
+import type { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { errorOf, messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { HeldLease } from '@mycelium/lease'
-import { GUARD_LEAD_MS, UPDATE_RETRY_MS } from '../constants.ts'
+import { GUARD_LEAD_MS, POWER_BUTTON_MS, UPDATE_RETRY_MS } from '../constants.ts'
 import {
   encodeVmRecord,
   LAST_LINES_MAX,
@@ -46,6 +47,8 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   #lastLines: readonly string[] = []
   /** The final fields of the lease record, set on an orderly shutdown or handover. */
   #finalRecord: Partial<VmRecord> | undefined
+  /** Set while the guest shuts down for a handover. It is aborted once the guest is off. */
+  #handingOver: AbortController | undefined
   #recorded: Promise<void> = Promise.resolve()
 
   constructor(deps: BootingHostDeps, config: BootingConfig, machines: GuardedMachines) {
@@ -73,6 +76,10 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     this.#machine?.setHeirs(heirs)
   }
 
+  openScreen(): Promise<Duplex> | undefined {
+    return this.#machine?.openScreen?.()
+  }
+
   pressPowerButton(): void {
     this.#machine?.pressPowerButton().catch(() => {}) // not running yet, or ended
   }
@@ -85,6 +92,20 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   async handOver(to: NodeId): Promise<void> {
     if (this.#lease === undefined || this.#finalRecord || !this.#standbys.includes(to)) {
       throw new NotMovedError(`${to} is not a standby of ${this.#config.vm}`)
+    }
+    if (this.#handingOver) throw new NotMovedError('the guest shuts down for another move')
+    this.#handingOver = new AbortController()
+    const { clock } = this.#deps
+    const signal = AbortSignal.any([this.#handingOver.signal, this.#ending.signal])
+    const until = clock.now() + (this.#config.shutdownMs ?? 0)
+    while (!signal.aborted && clock.now() < until) {
+      this.pressPowerButton()
+      await sleep(clock, POWER_BUTTON_MS, signal)
+    }
+    // A guest that has ignored the button must not lose its power for a target that is gone.
+    if (!signal.aborted && !this.#standbys.includes(to)) {
+      this.#handingOver = undefined
+      throw new NotMovedError(`${to} is no longer a standby of ${this.#config.vm}`)
     }
     await this.#leave({ successor: to }, `the guest boots on ${to}`)
   }
@@ -126,7 +147,7 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     lease.lost.addEventListener('abort', () => this.#loseLease(), { signal })
     this.emit('lease', { epoch: fencing, at: clock.now() })
     this.#lines.say('waits for its disk')
-    const proxy = parts.use(new DiskProxy())
+    const proxy = parts.use(new DiskProxy(this.#machines.firmware))
     const activated = port?.activate({ fencing }, { signal })
     activated?.catch(() => {}) // awaited below
     const disk = await attachDisk({ signal, ...(away && { away }) })
@@ -208,6 +229,7 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   }
 
   async #poweredOff(): Promise<void> {
+    if (this.#handingOver) return this.#handingOver.abort()
     // The shutdown event and the console use different sockets. Two turns drain the console.
     for (let turn = 0; turn < 2; turn++) await nextTurn()
     const lastLines = lastLinesOf(this.#lastLines)

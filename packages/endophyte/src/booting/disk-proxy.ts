@@ -1,4 +1,7 @@
-import { connect, type Socket } from 'node:net'
+import { connect } from 'node:net'
+import type { Duplex } from 'node:stream'
+import type { Firmware } from '../core/firmware.ts'
+import { withFlashFilter } from '../disk/flash-filter.ts'
 import { NamelessSocket } from '../qemu/nameless-socket.ts'
 
 /**
@@ -7,11 +10,15 @@ import { NamelessSocket } from '../qemu/nameless-socket.ts'
  * QEMU's own retry could be up to 16 s late.
  */
 export class DiskProxy implements Disposable {
-  readonly #socket = new NamelessSocket((client) => this.#take(client))
+  readonly #socket: NamelessSocket
   #path: string | undefined
   /** QEMU's connection. It has only one at a time. */
-  #client: Socket | undefined
-  #server: Socket | undefined
+  #client: Duplex | undefined
+  #server: Duplex | undefined
+
+  constructor(firmware: Firmware | undefined) {
+    this.#socket = new NamelessSocket((client) => this.#take(withFlashFilter(client, firmware)))
+  }
 
   /** The descriptor of the socket to which QEMU connects. */
   get fd(): number {
@@ -34,7 +41,7 @@ export class DiskProxy implements Disposable {
     this.#socket[Symbol.dispose]()
   }
 
-  #take(client: Socket): void {
+  #take(client: Duplex): void {
     this.#drop()
     this.#client = this.#watch(client)
     this.#join()
@@ -46,7 +53,7 @@ export class DiskProxy implements Disposable {
     this.#client.pipe(this.#server).pipe(this.#client)
   }
 
-  #watch(socket: Socket): Socket {
+  #watch(socket: Duplex): Duplex {
     socket.on('error', () => {}) // 'close' follows
     return socket.once('close', () => {
       if (socket === this.#client || socket === this.#server) this.#drop()

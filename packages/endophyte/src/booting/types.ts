@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream'
 import type { AbortOptions, NodeId, TypedEvents } from '@mycelium/interface'
 import type { BootOrder } from '../core/boot-turn.ts'
 import type { EndophyteEvents, EndophyteHostDeps, VmConfig } from '../host-types.ts'
@@ -32,7 +33,14 @@ export interface BootingHostDeps extends Omit<EndophyteHostDeps, 'channels'> {
   readonly attachDisk: (request: DiskRequest) => Promise<AttachedDisk>
 }
 
-export type BootingConfig = BootOrder & Pick<VmConfig, 'vm' | 'ttlMs'>
+export type BootingConfig = BootOrder &
+  Pick<VmConfig, 'vm' | 'ttlMs'> & {
+    /**
+     * How long `handOver` lets the guest shut down before it is powered off.
+     * @default 0
+     */
+    readonly shutdownMs?: number
+  }
 
 /**
  * One host of a VM with cold failover: all hosts can reach the disk, memory is not replicated, and
@@ -53,6 +61,8 @@ export interface BootingHost extends AsyncDisposable, TypedEvents<EndophyteEvent
   setHeirs(heirs: Heirs): void
   /** See `EndophyteHost.pressPowerButton`. */
   pressPowerButton(): void
+  /** Like `EndophyteHost.openScreen`, but nothing is held. */
+  openScreen(): Promise<Duplex> | undefined
   /** Powers the guest off permanently: no host boots it again. On a standby this equals `stop`. */
   shutDown(): Promise<void>
   /** Powers the guest off and lets a standby boot it. May reject with `ERR_ENDOPHYTE_NOT_MOVED`. */

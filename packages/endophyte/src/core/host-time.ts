@@ -3,6 +3,7 @@
  * requests the time from its host with Ethernet frames addressed to itself. The client is
  * guest/clock.c in `@mycelium/images`.
  */
+import { takeFrames } from './frame-stream.ts'
 
 /** The EtherType that IEEE 802 reserves for local experiments. */
 const TYPE_TIME = 0x88b5
@@ -29,20 +30,13 @@ export interface SortedFrames {
  */
 export function takeTimeRequests(frames: Uint8Array): SortedFrames {
   const view = new DataView(frames.buffer, frames.byteOffset, frames.byteLength)
-  const others: Uint8Array[] = []
   let question: Uint8Array | undefined
-  let start = 0
-  for (let at = 0; at < frames.length;) {
-    const end = at + LENGTH_BYTES + view.getUint32(at)
-    if (isTimeRequest(view, at + LENGTH_BYTES, end)) {
-      if (start < at) others.push(frames.subarray(start, at))
-      start = end
-      // `slice` would not copy a Buffer.
-      question = new Uint8Array(frames.subarray(at, end))
-    }
-    at = end
-  }
-  if (start < frames.length) others.push(frames.subarray(start))
+  const others = takeFrames(frames, (start, end) => {
+    if (!isTimeRequest(view, start, end)) return false
+    // `slice` would not copy a Buffer.
+    question = new Uint8Array(frames.subarray(start - LENGTH_BYTES, end))
+    return true
+  })
   return { ...(question && { question }), others }
 }
 

@@ -25,8 +25,8 @@ const CONFIGURATION = 0x07
 /** The limit on a machine type's name. Real names have about 20 characters. */
 const NAME_BYTES_MAX = 255
 const SUBSECTION = 0x05
-const SECTION_FOOTER = 0x7e
-const FOOTER_BYTES = 5
+export const SECTION_FOOTER = 0x7e
+export const FOOTER_BYTES = 5
 const END = 0x00
 const SLASH = 0x2f
 const decoder = new TextDecoder()
@@ -174,7 +174,8 @@ function checkHeader(stream: Uint8Array, name: string): void {
   }
 }
 
-function indexOf(stream: Uint8Array, wanted: Uint8Array, from: number): number {
+/** Returns the first place of `wanted` at or after `from`, or -1. */
+export function indexOf(stream: Uint8Array, wanted: Uint8Array, from: number): number {
   const first = wanted[0] ?? 0
   for (let at = stream.indexOf(first, from); at >= 0; at = stream.indexOf(first, at + 1)) {
     if (wanted.every((byte, index) => stream[at + index] === byte)) return at

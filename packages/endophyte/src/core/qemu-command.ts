@@ -2,6 +2,8 @@
  * Builds QEMU's command line. The active host and the standbys need identical machines, down to
  * every address, so both come from one description and differ only in `-incoming defer`.
  */
+import { type Firmware, firmwareArguments, guestDiskNode } from './firmware.ts'
+import { DESCRIPTOR, DESCRIPTOR_COUNT, pathOf } from './qemu-descriptors.ts'
 
 export type QemuArchitecture = 'x86_64' | 'aarch64'
 export type QemuAccelerator = 'kvm' | 'tcg'
@@ -40,8 +42,22 @@ export interface GuestHardware {
   readonly gicVersion?: GicVersion
 }
 
+/** How a machine boots, and the kind of its disk. */
+export interface BootDevices {
+  /**
+   * The firmware that boots the disk by its own loader, on x86-64. The machine then has a screen.
+   * The firmware's file is given in place of the kernel, and for `bios` the video BIOS in place of
+   * the initrd. `uefi` needs a disk.
+   *
+   * @default none: QEMU starts the kernel
+   */
+  readonly firmware?: Firmware | undefined
+  /** @default 'virtio' */
+  readonly diskBus?: 'virtio' | 'sata' | undefined
+}
+
 /** The machine as the guest sees it. It is the same on all hosts of a VM. */
-export interface QemuMachine extends GuestHardware {
+export interface QemuMachine extends GuestHardware, BootDevices {
   readonly accelerator: QemuAccelerator
   /** The size of the RAM, a multiple of {@link MEMORY_BYTES_STEP}. */
   readonly memoryBytes: number
@@ -65,20 +81,39 @@ export interface QemuMachine extends GuestHardware {
   readonly hasDisk?: boolean
   /** The alternative to `hasDisk`: an export of the NBD server behind the disk descriptor. */
   readonly diskExport?: string
-  /** Further disks in order, as raw files from descriptor {@link DESCRIPTOR_COUNT} on. */
-  readonly localDisks?: readonly LocalDisk[]
+  /** Further disks in order, as raw files from descriptor `DESCRIPTOR_COUNT` on. */
+  readonly localDisks?: readonly (LocalDisk | MemoryDisk)[]
   /** Further arguments for QEMU, in order. Device addresses must be fixed. */
   readonly deviceArguments: readonly string[]
 }
 
-/** A virtio network card. QEMU exchanges its frames over an inherited socket. */
+/** A network card. QEMU exchanges its frames over an inherited socket. */
 export interface NetworkCardInit {
   /** The MAC address, such as `52:54:00:12:34:56`. */
   readonly mac: string
+  /** @default 'virtio' */
+  readonly model?: 'virtio' | 'e1000' | undefined
+  /**
+   * Sees each frame of the guest, without its length prefix. If it returns a length-prefixed reply,
+   * the guest gets that at once, and its frame goes no further. It must keep no state, since a
+   * takeover may undo the frame.
+   */
+  readonly answer?: ((frame: Uint8Array) => Uint8Array | undefined) | undefined
+}
+
+/** The initial content of a disk. */
+export interface DiskContent {
+  /**
+   * A raw image of what the guest sees.
+   * @default zeroes
+   */
+  readonly imagePath?: string
+  /** With `uefi`, its initial variables. They take the first MiB, which the guest does not see. */
+  readonly variablesPath?: string
 }
 
 /** A replicated virtio disk, /dev/vda in the guest. Each host keeps its copy in a directory. */
-export interface DiskInit {
+export interface DiskInit extends DiskContent {
   /** The disk's own directory on this host. It is created with mode 0700 if it is missing. */
   readonly folder: string
   /** The size, a multiple of 4,096. It must be the same on all hosts. */
@@ -89,11 +124,6 @@ export interface DiskInit {
    * @default []
    */
   readonly earlierSizes?: readonly number[]
-  /**
-   * A raw image with the initial content of the disk.
-   * @default zeroes
-   */
-  readonly imagePath?: string
 }
 
 /**
@@ -105,6 +135,16 @@ export interface LocalDisk {
   readonly path: string
   /** @default false */
   readonly isWritable?: boolean
+  /**
+   * Whether it is a CD in a SATA drive, from which the firmware boots if the disk has no system.
+   * @default false
+   */
+  readonly isCdrom?: boolean
+}
+
+/** A small read-only disk that is in no file. Its content must be the same on all hosts. */
+export interface MemoryDisk extends Pick<LocalDisk, 'isCdrom'> {
+  readonly content: Uint8Array
 }
 
 /** The granularity of `-m`. With whole MiB QEMU never rounds up, so RAM matches its file. */
@@ -120,28 +160,6 @@ export const KERNEL_ARGUMENTS_BYTES_MAX = 2_047
 
 /** How long QEMU waits for an unreachable NBD server: a year. */
 const RECONNECT_SECONDS = 365 * 86_400
-
-/** QEMU's descriptor numbers. They appear in its arguments, so they are the same on all hosts. */
-export const DESCRIPTOR = {
-  qmp: 3,
-  console: 4,
-  incoming: 5,
-  memory: 6,
-  state: 7,
-  kernel: 8,
-  initrd: 9,
-  network: 10,
-  disk: 11,
-  outgoing: 12,
-} as const
-export const DESCRIPTOR_COUNT = 13
-
-/** The path of the unnamed file to which QEMU writes the device state. */
-export const STATE_PATH: string = path(DESCRIPTOR.state)
-/** Where a waiting QEMU reads its state. */
-export const INCOMING_URI: string = `fd:${DESCRIPTOR.incoming}`
-/** The socket to which QEMU migrates. QEMU 7.2 accepts no descriptor number for this. */
-export const OUTGOING_URI: string = `unix:${path(DESCRIPTOR.outgoing)}`
 
 /**
  * QEMU's seccomp restrictions. `resourcecontrol=deny` forbids scheduling and affinity changes, so
@@ -191,13 +209,8 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     machine.isMemoryPrivate === true
       ? `memory-backend-ram,id=mem,size=${mebibytes}`
       : `memory-backend-file,id=mem,size=${mebibytes},share=${share},` +
-        `mem-path=${path(DESCRIPTOR.memory)}`,
-    '-kernel',
-    path(DESCRIPTOR.kernel),
-    '-initrd',
-    path(DESCRIPTOR.initrd),
-    '-append',
-    machine.kernelArguments,
+        `mem-path=${pathOf(DESCRIPTOR.memory)}`,
+    ...(machine.firmware ? [] : kernelArgumentsOf(machine)),
     '-chardev',
     `socket,id=qmp,fd=${DESCRIPTOR.qmp}`,
     '-mon',
@@ -207,8 +220,9 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     '-serial',
     'chardev:console',
     ...networkArguments(machine.networkCard),
-    ...(machine.hasDisk === true ? diskArguments(role) : []),
-    ...(machine.diskExport === undefined ? [] : exportArguments(machine.diskExport)),
+    ...(machine.hasDisk === true ? diskArguments(machine, role) : []),
+    ...(machine.diskExport === undefined ? [] : exportArguments(machine)),
+    ...(machine.firmware ? firmwareArguments(machine.firmware) : []),
     ...(machine.localDisks ?? []).flatMap(localDiskArguments),
     ...machine.deviceArguments,
     // QEMU must outlive a guest that shuts down, because its exit would trigger a takeover.
@@ -217,6 +231,11 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     '-S',
     ...(role === 'run' ? [] : ['-incoming', 'defer']),
   ]
+}
+
+function kernelArgumentsOf({ kernelArguments }: QemuMachine): readonly string[] {
+  const [kernel, initrd] = [pathOf(DESCRIPTOR.kernel), pathOf(DESCRIPTOR.initrd)]
+  return ['-kernel', kernel, '-initrd', initrd, '-append', kernelArguments]
 }
 
 function describeCpu({ architecture, cpuModel, cpuMaker, cpuFeatures = [] }: QemuMachine): string {
@@ -233,53 +252,56 @@ function describeCpu({ architecture, cpuModel, cpuMaker, cpuFeatures = [] }: Qem
  */
 function networkArguments(card: NetworkCardInit | undefined): readonly string[] {
   if (card === undefined) return []
+  const device = card.model === 'e1000' ? 'e1000' : 'virtio-net-pci'
   return [
     '-netdev',
     `stream,id=network,addr.type=fd,addr.str=${DESCRIPTOR.network}`,
     '-device',
-    `virtio-net-pci,netdev=network,mac=${card.mac},romfile=`,
+    `${device},netdev=network,mac=${card.mac},romfile=`,
   ]
 }
 
+function diskDevice({ firmware, diskBus }: BootDevices): string {
+  const device = diskBus === 'sata' ? 'ide-hd,bus=ide.0' : 'virtio-blk-pci'
+  // share-rw: the flash with UEFI's variables writes to another part of the same node.
+  return `${device},drive=${guestDiskNode(firmware)}${firmware ? ',bootindex=0,share-rw=on' : ''}`
+}
+
 /** QEMU caches nothing, and passes the guest's discards on. */
-function diskArguments(role: QemuRole): readonly string[] {
+function diskArguments(machine: QemuMachine, role: QemuRole): readonly string[] {
   const node = 'node-name=disk,discard=unmap,cache.direct=on'
   const disk =
     role === 'try'
       ? `driver=null-co,${node},read-zeroes=on`
       : `driver=nbd,${node},server.type=fd,server.str=${DESCRIPTOR.disk}`
-  return ['-blockdev', disk, '-device', 'virtio-blk-pci,drive=disk']
+  return ['-blockdev', disk, '-device', diskDevice(machine)]
 }
 
 /** The guest never sees an error: it waits for an unreachable server, and an error halts it. */
-function exportArguments(name: string): readonly string[] {
+function exportArguments(machine: QemuMachine): readonly string[] {
   const blockdev = {
     driver: 'nbd',
     'node-name': 'disk',
     discard: 'unmap',
-    server: { type: 'unix', path: path(DESCRIPTOR.disk) },
-    export: name,
+    server: { type: 'unix', path: pathOf(DESCRIPTOR.disk) },
+    export: machine.diskExport,
     'reconnect-delay': RECONNECT_SECONDS,
   }
-  const device = 'virtio-blk-pci,drive=disk,werror=stop,rerror=stop'
+  const device = `${diskDevice(machine)},werror=stop,rerror=stop`
   return ['-blockdev', JSON.stringify(blockdev), '-device', device]
 }
 
 /** Locking is off because several QEMUs read one file. A full host disk halts the guest. */
-function localDiskArguments({ isWritable }: LocalDisk, index: number): readonly string[] {
-  const file = `driver=file,node-name=local${index},filename=${path(DESCRIPTOR_COUNT + index)}`
+function localDiskArguments(
+  { isWritable, isCdrom }: Omit<LocalDisk, 'path'>,
+  index: number,
+): readonly string[] {
+  const file = `driver=file,node-name=local${index},filename=${pathOf(DESCRIPTOR_COUNT + index)}`
+  const device = isCdrom ? `ide-cd,bus=ide.${index + 1},bootindex=${index + 1}` : 'virtio-blk-pci'
   return [
     ...['-blockdev', `${file},locking=off,${isWritable ? 'discard=unmap' : 'read-only=on'}`],
-    ...['-device', `virtio-blk-pci,drive=local${index}`],
+    ...['-device', `${device},drive=local${index}`],
   ]
-}
-
-/**
- * Returns the path of a descriptor. QEMU reopens the file through it, so only the file's own
- * permissions matter, not those of its directories.
- */
-function path(descriptor: number): string {
-  return `/proc/self/fd/${descriptor}`
 }
 
 function checkMachine(machine: QemuMachine): void {
@@ -297,6 +319,9 @@ function checkMachine(machine: QemuMachine): void {
   }
   if (!Number.isSafeInteger(vcpus) || vcpus < 1 || vcpus > VCPUS_MAX) {
     throw new RangeError(`vcpus must be 1 to ${VCPUS_MAX}, got ${vcpus}`)
+  }
+  if (machine.firmware && machine.architecture !== 'x86_64') {
+    throw new RangeError(`firmware needs the architecture x86_64, got ${machine.architecture}`)
   }
   const { cpuMaker = cpuModel, cpuFeatures = [], gicVersion = 2 } = machine
   if (![2, 3].includes(gicVersion)) {

@@ -82,6 +82,8 @@ export function applyStateDifference(base: Uint8Array, difference: Uint8Array): 
 export interface DeviceState {
   readonly head: Uint8Array
   readonly tail: Uint8Array
+  /** The chunks of its device memory, if it has any (device-memory.ts). */
+  readonly memory?: readonly Uint8Array[] | undefined
 }
 
 /** Encodes a state as the u32 length of the head, the head, and the tail. */

@@ -1,17 +1,16 @@
 import type { Duplex } from 'node:stream'
-import type { BlockVolume, Clock, FencingEpoch } from '@mycelium/interface'
+import type { BlockVolume, FencingEpoch } from '@mycelium/interface'
 import { createNbdServer, type NbdServer } from '@mycelium/nbd'
 import { DiskHistory, DiskMap, REGION_BYTES } from '@mycelium/storage/core'
 import type { DiskState } from '../core/disk-state.ts'
 import type { DiskInit } from '../core/qemu-command.ts'
 import { DiskError } from '../errors.ts'
-import { sleep } from '../sleep.ts'
 import { DiskFolder } from './disk-folder.ts'
 import { DiskReplica } from './disk-replica.ts'
 import type { DiskSnapshots } from './disk-snapshots.ts'
 import { DiskSource } from './disk-source.ts'
 import { type DiskUser, ServedDisk } from './served-disk.ts'
-import { writeImage } from './write-image.ts'
+import { writeDiskContent } from './write-image.ts'
 
 /** The part of output commit that the disk uses. */
 export interface DiskCommit {
@@ -28,8 +27,6 @@ export interface DiskCommit {
  * more. Lower values make a guest that rewrites the same regions wait for the bitmap more often.
  */
 const MARKED_EPOCHS = 64
-/** How long to poll for the standbys to get the last writes of a guest that has powered off. */
-const LAST_EPOCH = { pauseMs: 20, triesMax: 250 } as const
 
 /** The disk of a VM on this host, in either role. */
 export class GuestDisk {
@@ -39,8 +36,6 @@ export class GuestDisk {
   #folder: DiskFolder | undefined
   #served: ServedDisk | undefined
   #server: NbdServer | undefined
-  /** Returns whether the standbys have all writes, or undefined if output is not buffered. */
-  #isReleased: () => boolean | undefined = () => undefined
   /** The write of the state that marks the disk as used. It never rejects. */
   #marking: Promise<void> | undefined
   #closing: Promise<void> | undefined
@@ -79,9 +74,8 @@ export class GuestDisk {
   /** Initialises the disk of a guest that has never run. Does nothing if the disk has content. */
   async make(): Promise<void> {
     const folder = this.#opened(this.#folder)
-    const { imagePath } = this.#init
     if (folder.state.kind !== 'incomplete') return
-    if (imagePath !== undefined) await writeImage(imagePath, folder.volume)
+    await writeDiskContent(this.#init, folder.volume)
     await folder.endFilling(0n, 0)
   }
 
@@ -119,24 +113,6 @@ export class GuestDisk {
     stopped.then(end, end)
   }
 
-  /** Reports that the guest was asked to shut down. The standbys must get all that it flushes. */
-  shuttingDown(): void {
-    this.#opened(this.#served).isShuttingDown = true
-  }
-
-  /**
-   * Reports, after the guest has powered off, whether the standbys have all of its writes. It waits
-   * for them only if the shutdown was requested.
-   */
-  async settle(clock: Clock, signal: AbortSignal, tell: (isHeld: boolean) => void): Promise<void> {
-    if (this.#served?.isShuttingDown !== true) return tell(false)
-    for (let tries = 0; tries < LAST_EPOCH.triesMax && this.#isReleased() === false; tries++) {
-      await sleep(clock, LAST_EPOCH.pauseMs, signal)
-      if (signal.aborted) return
-    }
-    tell(this.#isReleased() === true)
-  }
-
   /** Starts the standby role, in which this disk is a replica. */
   follow(isMemoryWhole: () => boolean): DiskReplica {
     return new DiskReplica(this.#opened(this.#folder), isMemoryWhole)
@@ -167,8 +143,6 @@ export class GuestDisk {
       failed,
       broken,
     }
-    this.#isReleased = () =>
-      commit.isHeld ? current.after(commit.releasedEpoch)?.count === 0 : undefined
     const ready = folder.use(fencing)
     this.#marking = ready.catch(broken)
     served.use(ready.then(() => user))

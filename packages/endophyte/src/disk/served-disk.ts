@@ -39,8 +39,6 @@ export class ServedDisk implements BlockVolume {
   readonly listeners: Set<DiskListener> = new Set()
   /** True while writes are recorded for captures. */
   isLogging = false
-  /** True while a flush must wait for a capture, since none is possible after power-off. */
-  isShuttingDown = false
   readonly #volume: BlockVolume
   readonly #underWay = new Set<Promise<void>>()
   readonly #user = Promise.withResolvers<DiskUser>()
@@ -168,7 +166,7 @@ export class ServedDisk implements BlockVolume {
     { signal, ...rest }: WriteOptions = {},
   ): Promise<void> {
     // Copy the data, because the caller may reuse its array afterwards.
-    const bytes = source instanceof Uint8Array ? source.slice() : Buffer.concat([...source])
+    const bytes = source instanceof Uint8Array ? new Uint8Array(source) : Buffer.concat([...source])
     await this.#change({ offset, length: bytes.length, bytes }, signal, () =>
       this.#volume.write(offset, bytes, rest),
     )
@@ -191,10 +189,6 @@ export class ServedDisk implements BlockVolume {
 
   async flush(): Promise<void> {
     const user = await this.#user.promise
-    if (this.isShuttingDown && this.#writes.length > 0 && !this.#isStopping) {
-      user.full()
-      await this.#room.promise
-    }
     const flushed = this.#attempt(() => this.#volume.flush())
     if (!user.isCovered()) return await flushed
     // If the guest is being paused, acknowledge early to shorten the pause. No client can notice,

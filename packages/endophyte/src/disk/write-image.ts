@@ -1,5 +1,8 @@
-import { open } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
+import { readSparse } from '@mycelium/images'
 import type { AbortOptions, BlockVolume } from '@mycelium/interface'
+import { UEFI_AREA_BYTES } from '../core/firmware.ts'
+import type { DiskContent } from '../core/qemu-command.ts'
 import { DiskError } from '../errors.ts'
 
 /** The size of one copy step. A run of zeroes this long takes no space in a volume. */
@@ -14,22 +17,36 @@ export async function writeImage(
   volume: BlockVolume,
   options: AbortOptions = {},
 ): Promise<void> {
-  await using image = await open(path, 'r')
-  const { size } = await image.stat()
-  if (size > volume.sizeBytes) throw new DiskError(`${path} has ${size} bytes, more than the disk`)
-  const [buffer, zeroes] = [Buffer.alloc(COPY_BYTES), Buffer.alloc(COPY_BYTES)]
-  let done = 0
-  for (let offset = 0; offset < size; offset += COPY_BYTES) {
-    options.signal?.throwIfAborted()
-    buffer.fill(0)
-    await image.read(buffer, 0, COPY_BYTES, offset)
-    const end = Math.min(offset + COPY_BYTES, volume.sizeBytes)
-    const isEmpty = buffer.equals(zeroes)
-    // Consecutive zeroes are merged into one request.
-    if (isEmpty && end < size) continue
-    const data = isEmpty ? end : offset
-    if (data > done) await volume.writeZeroes(done, data - done, options)
-    if (!isEmpty) await volume.write(offset, buffer.subarray(0, end - offset), options)
-    done = end
+  await writeAt(0, path, volume, options)
+}
+
+/** Like {@link writeImage}, for all that a new disk begins with. */
+export async function writeDiskContent(
+  { imagePath, variablesPath }: DiskContent,
+  volume: BlockVolume,
+  options: AbortOptions = {},
+): Promise<void> {
+  if (variablesPath) await writeAt(0, variablesPath, volume, options)
+  if (imagePath) await writeAt(variablesPath ? UEFI_AREA_BYTES : 0, imagePath, volume, options)
+}
+
+async function writeAt(
+  start: number,
+  path: string,
+  volume: BlockVolume,
+  options: AbortOptions,
+): Promise<void> {
+  const { size } = await stat(path)
+  if (start + size > volume.sizeBytes)
+    throw new DiskError(`${path} has ${size} bytes, more than the disk`)
+  let offset = start
+  for await (const chunk of readSparse(path, { ...options, chunkBytes: COPY_BYTES })) {
+    const isEmpty = typeof chunk === 'number'
+    // The image may end inside a block of the volume, so its last step is filled with zeroes.
+    const steps = isEmpty ? Math.ceil(chunk / COPY_BYTES) : 1
+    const bytes = Math.min(steps * COPY_BYTES, volume.sizeBytes - offset)
+    if (isEmpty) await volume.writeZeroes(offset, bytes, options)
+    else await volume.write(offset, Buffer.concat([chunk], bytes), options)
+    offset += bytes
   }
 }

@@ -3,9 +3,9 @@ import { createServer, type Server, type Socket } from 'node:net'
 import { join } from 'node:path'
 
 /** open(2): a descriptor that only names the file. Equal on x86-64 and arm64; Node has no name. */
-const O_PATH = 0o10_000_000
+export const O_PATH = 0o10_000_000
 /** This directory exists as long as the machine runs, unlike those for temporary files. */
-const FOLDER = '/dev/shm'
+export const FOLDER = '/dev/shm'
 
 /**
  * An unlinked Unix socket, which no crash can leave behind. Only a process that inherits the

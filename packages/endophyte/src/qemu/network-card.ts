@@ -1,7 +1,8 @@
 import type { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { FrameStream } from '../core/frame-stream.ts'
+import { FrameStream, padFrames, takeFrames } from '../core/frame-stream.ts'
 import { answerTime, takeTimeRequests } from '../core/host-time.ts'
+import type { NetworkCardInit } from '../core/qemu-command.ts'
 
 /**
  * The limit on frames queued for QEMU. A guest that is slower than its network loses frames, like
@@ -16,8 +17,8 @@ export const CARD_BYTES_MAX: number = 4 * 1024 * 1024
  */
 const CLOCK_DRIFT_MS_MAX = 25
 
-export interface NetworkCardEvents {
-  /** Called with whole, length-prefixed frames, except for time requests. */
+export interface NetworkCardEvents extends Pick<NetworkCardInit, 'answer' | 'model'> {
+  /** Called with whole, length-prefixed frames, except for those that this host answers. */
   readonly onFrames: (frames: Uint8Array) => void
   /** Called when the card stops working. */
   readonly onBroken: (error: Error) => void
@@ -26,19 +27,23 @@ export interface NetworkCardEvents {
 /** The host's end of the guest's network card. */
 export class NetworkCard {
   readonly #socket: Duplex
+  /** A driver for a real card may drop short frames, and newer QEMUs do not pad them. */
+  readonly #isPadding: boolean
   /** The guest's latest time request. */
   #question: Uint8Array | undefined
   #driftMs = 0
 
-  constructor(socket: Duplex, { onFrames, onBroken }: NetworkCardEvents) {
+  constructor(socket: Duplex, { onFrames, onBroken, answer, model }: NetworkCardEvents) {
     this.#socket = socket
+    this.#isPadding = model === 'e1000'
     const stream = new FrameStream()
     socket.on('data', (bytes: Uint8Array) => {
       try {
         const frames = stream.push(bytes)
         if (!frames) return
         const { question, others } = takeTimeRequests(frames)
-        for (const other of others) onFrames(other)
+        const unanswered = answer ? others.flatMap((run) => this.#answer(run, answer)) : others
+        for (const run of unanswered) onFrames(run)
         if (!question) return
         this.#question = question
         this.#tell(question)
@@ -52,13 +57,25 @@ export class NetworkCard {
   /** Delivers frames to the guest. The caller must not change the array afterwards. */
   deliver(frames: Uint8Array): void {
     if (this.#socket.writableLength + frames.length > CARD_BYTES_MAX) return
-    if (this.#socket.writable) this.#socket.write(frames)
+    if (this.#socket.writable) this.#socket.write(this.#isPadding ? padFrames(frames) : frames)
   }
 
   /** Reports a pause, before the guest resumes. Only a guest that has asked is sent the time. */
   wasPaused(ms: number): void {
     this.#driftMs += ms
     if (this.#question && this.#driftMs >= CLOCK_DRIFT_MS_MAX) this.#tell(this.#question)
+  }
+
+  /** Delivers the replies to some frames, and returns the other frames. */
+  #answer(
+    frames: Uint8Array,
+    answer: NonNullable<NetworkCardInit['answer']>,
+  ): readonly Uint8Array[] {
+    return takeFrames(frames, (start, end) => {
+      const reply = answer(frames.subarray(start, end))
+      if (reply) this.deliver(reply)
+      return reply !== undefined
+    })
   }
 
   #tell(question: Uint8Array): void {

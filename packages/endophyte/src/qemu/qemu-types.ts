@@ -4,6 +4,7 @@ import type { AbortOptions, TypedEvents } from '@mycelium/interface'
 import type { QemuMachine, QemuRole } from '../core/qemu-command.ts'
 import type { QmpClient } from '../qmp/client.ts'
 import type { QmpGuestCause } from '../qmp/commands.ts'
+import type { WhenCommitted } from './screen.ts'
 import type { QemuExit, QemuSpawner, QemuUser } from './spawner.ts'
 
 export interface QemuDeps {
@@ -126,6 +127,13 @@ export interface Qemu extends TypedEvents<QemuEvents>, AsyncDisposable {
    * is full. The caller must not change the array afterwards.
    */
   deliver(frames: Uint8Array): void
+  /**
+   * Connects to the VNC server of a machine with firmware, which needs no password. Input waits
+   * while this driver has paused the guest. Rejects with a `RangeError` at the ninth connection.
+   *
+   * @param whenCommitted - holds the server's output. By default it passes at once.
+   */
+  openScreen(whenCommitted?: WhenCommitted): Promise<Duplex>
   /** Types on the guest's console. Returns false if the guest is not reading, so stop typing. */
   type(text: string): boolean
   /** Kills QEMU at once, since it holds no lasting data. Resolves when it is gone. Idempotent. */

@@ -8,13 +8,8 @@ import { messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { ConsoleLines } from '../core/console-lines.ts'
 import { cutHead, STATE_BYTES_MAX } from '../core/migration-stream.ts'
-import {
-  buildQemuArguments,
-  DESCRIPTOR,
-  DESCRIPTOR_COUNT,
-  INCOMING_URI,
-  STATE_PATH,
-} from '../core/qemu-command.ts'
+import { buildQemuArguments } from '../core/qemu-command.ts'
+import { DESCRIPTOR, DESCRIPTOR_COUNT, INCOMING_URI, STATE_PATH } from '../core/qemu-descriptors.ts'
 import {
   MachineStateError,
   QemuClosedError,
@@ -27,6 +22,7 @@ import { migrationEnd, MigrationSocket } from './migration.ts'
 import { openNamelessFile } from './nameless-file.ts'
 import { NetworkCard } from './network-card.ts'
 import type { Qemu, QemuDeps, QemuEvents, QemuInit, SavedState } from './qemu-types.ts'
+import { Screen, type WhenCommitted } from './screen.ts'
 import type { QemuDescriptor, QemuExit, QemuProcess } from './spawner.ts'
 
 /** How much of the end of QEMU's output is kept for error messages. */
@@ -51,11 +47,14 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   #state: FileHandle | undefined
   #outgoing: MigrationSocket | undefined
   #card: NetworkCard | undefined
+  #screen: Screen | undefined
   #vcpuThreads: readonly number[] = []
   #output = ''
   /** Whether the next STOP or RESUME event results from this driver's own command. */
   #expects: { stop: boolean; resume: boolean } = { stop: false, resume: false }
   #paused: 'no' | 'by-us' | 'by-other' = 'by-us'
+  /** True once the guest has powered off. Its state can still be saved. */
+  #isOff = false
   #stoppedAt = -Infinity
   #loaded = false
   #outputEnded: Promise<unknown> = Promise.resolve()
@@ -110,7 +109,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
 
   stopAndSaveState(): SavedState {
     const { qmp } = this
-    if (this.#paused === 'by-other') {
+    if (this.#paused === 'by-other' && !this.#isOff) {
       const refused = Promise.reject<never>(new QemuPausedError())
       refused.catch(() => {})
       return { stopped: refused, state: refused }
@@ -152,7 +151,9 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   async saveHead(options: AbortOptions = {}): Promise<Uint8Array> {
     const { qmp } = this
     const ran = this.#paused === 'no'
-    this.#expects.stop = ran
+    // A running guest could draw so much that its video memory is sent many times.
+    if (this.#init.machine.firmware) await this.stopAndSaveState().state
+    else this.#expects.stop = ran
     const outgoing = this.#outgoing
     if (!outgoing) throw this.#closed()
     const migration = await outgoing.receive(qmp, options).finally(() => {
@@ -200,6 +201,14 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     this.#card?.deliver(frames)
   }
 
+  async openScreen(whenCommitted?: WhenCommitted): Promise<Duplex> {
+    const { qmp } = this
+    const { user, role } = this.#init
+    const isPaused = (): boolean => this.#expects.stop || this.#paused === 'by-us'
+    this.#screen ??= new Screen({ qmp, user, isLoaded: role !== 'run', isPaused })
+    return await this.#screen.open(whenCommitted)
+  }
+
   type(text: string): boolean {
     const console = this.#process?.sockets[DESCRIPTOR.console]
     if (!console || this.#phase !== 'up') throw this.#closed()
@@ -240,8 +249,10 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     if (!this.#init.machine.networkCard) descriptors[DESCRIPTOR.network] = 'ignore'
     if (!this.#init.serveDisk) descriptors[DESCRIPTOR.disk] = this.#init.diskSocketFd ?? 'ignore'
     await using disks = new AsyncDisposableStack()
-    for (const { path } of this.#init.machine.localDisks ?? []) {
-      descriptors.push(disks.use(await open(path, 'r')).fd)
+    for (const disk of this.#init.machine.localDisks ?? []) {
+      const file = disks.use(await ('path' in disk ? open(disk.path, 'r') : openNamelessFile()))
+      if ('content' in disk) await file.writeFile(disk.content)
+      descriptors.push(file.fd)
     }
     const process = await this.#deps.spawner.spawn(binary, this.#arguments, descriptors, {
       ...options,
@@ -307,6 +318,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     })
     qmp.addEventListener('SHUTDOWN', ({ detail: { guest, reason } }) => {
       this.#paused = 'by-other' // so the STOP that follows emits no event
+      this.#isOff = true
       this.emit('shutdown', { guest, reason })
     })
     qmp.addEventListener('RESET', ({ detail: { guest, reason } }) => {
@@ -326,6 +338,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
 
   #plugIn(socket: Duplex): void {
     this.#card = new NetworkCard(socket, {
+      ...this.#init.machine.networkCard,
       onFrames: (frames) => this.emit('frames', { frames }),
       onBroken: (error) => this.emit('unplugged', { error }),
     })
@@ -358,6 +371,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
 
   async #gone(exit: QemuExit): Promise<void> {
     this.#phase = 'gone'
+    this.#screen?.[Symbol.dispose]()
     await this.#qmp?.close()
     this.#outgoing?.[Symbol.dispose]()
     await this.#state?.close()

@@ -1,4 +1,5 @@
 /** The types of the QMP commands and events that this package uses. */
+import type { InputEvent } from '../core/input-releases.ts'
 import type { QmpVersion } from '../core/qmp-session.ts'
 
 /** Run states of QEMU that matter here; others exist. */
@@ -110,6 +111,11 @@ export interface QmpCommands {
   readonly quit: QmpCommand<undefined, Nothing>
   readonly system_reset: QmpCommand<undefined, Nothing>
   readonly system_powerdown: QmpCommand<undefined, Nothing>
+  readonly 'display-update': QmpCommand<
+    { readonly type: 'vnc'; readonly addresses: readonly { type: 'unix'; path: string }[] },
+    Nothing
+  >
+  readonly 'input-send-event': QmpCommand<{ readonly events: readonly InputEvent[] }, Nothing>
   readonly 'xen-save-devices-state': QmpCommand<
     {
       readonly filename: string

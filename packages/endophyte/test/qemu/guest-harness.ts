@@ -37,6 +37,7 @@ export interface TestGuestInit {
   readonly vcpus?: number
   readonly load?: GuestLoad
   readonly kernelPath?: string
+  readonly machine?: Partial<QemuMachine>
   readonly user?: QemuUser
   /** Serves the guest's disk. If absent, the machine has no disk. */
   readonly serveDisk?: (socket: Duplex) => void
@@ -65,7 +66,10 @@ function machineOf(
 
 /** Creates a guest whose QEMU is not started yet. */
 export async function makeGuest(
-  host: { readonly probe: QemuProbe; readonly image: GuestImage },
+  host: {
+    readonly probe: QemuProbe
+    readonly image: Pick<GuestImage, 'kernelPath' | 'initrdPath'>
+  },
   init: TestGuestInit = {},
 ): Promise<TestGuest> {
   const memory = await openNamelessFile(MEMORY_BYTES)
@@ -79,7 +83,7 @@ export async function makeGuest(
       memoryFd: memory.fd,
       ...host.image,
       ...rest,
-      machine: machineOf(host.probe, init),
+      machine: { ...machineOf(host.probe, init), ...init.machine },
     },
   )
   const lines: string[] = []

@@ -70,3 +70,21 @@ test('a malformed stream closes the card and reports an error', async () => {
   expect(await broken).toMatchObject({ code: 'ERR_ENDOPHYTE_NETWORK_STREAM' })
   expect(ours.destroyed).toBe(true)
 })
+
+test('an answered frame goes no further, and an e1000 gets no runt frames', async () => {
+  const [ours, guests] = await cable()
+  const passed: Uint8Array[] = []
+  const card = new NetworkCard(ours, {
+    model: 'e1000',
+    answer: ([first]) => (first === 7 ? Uint8Array.of(0, 0, 0, 1, 8) : undefined),
+    onFrames: (run) => passed.push(run),
+    onBroken: (error) => expect.unreachable(error.message),
+  })
+  guests.write(Buffer.concat([frames(1), Buffer.of(0, 0, 0, 1, 7), frames(2)]))
+  await card.drained()
+  expect(Buffer.concat(passed)).toEqual(frames(3))
+  card.deliver(frames(1))
+  ours.end()
+  const padded = [Buffer.of(0, 0, 0, 60, 8), Buffer.alloc(59), frames(1)]
+  expect(Buffer.concat(await guests.toArray())).toEqual(Buffer.concat(padded))
+})

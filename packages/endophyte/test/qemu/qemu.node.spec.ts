@@ -130,8 +130,9 @@ test.each([
   await guest.qemu.cont()
   expect(await happened).toEqual({ guest: true, reason })
   if (event === 'reset') return
-  // QEMU keeps running, but the guest cannot be resumed.
+  // QEMU keeps running, and the guest can be saved but not resumed.
   expect((await guest.qemu.qmp.execute('query-status')).status).toBe('shutdown')
+  expect((await guest.qemu.stopAndSaveState().state).length).toBeGreaterThan(0)
   await expect(guest.qemu.cont()).rejects.toMatchObject({ code: 'ERR_ENDOPHYTE_PAUSED' })
 })
 
