@@ -77,6 +77,7 @@ export {
   type RenewalInit,
 } from './renewal.ts'
 export type { CommandTracer, TracedCommand } from './command-tracer.ts'
+export { checkReleases } from './check-releases.ts'
 export { isFullNode } from './full-node.ts'
 export { diskFault, type DiskFaultKind, isDiskFault } from './disk-faults.ts'
 export { examine, type Examined } from './complaint.ts'
@@ -182,6 +183,7 @@ export {
 } from './paths.ts'
 export { PortError } from './port-error.ts'
 export { ReconcileLoop, type ReconcileLoopDeps, type ReconcileLoopInit } from './reconcile-loop.ts'
+export { relay, type RelayInit } from './relay.ts'
 export type {
   CommandOutline,
   ComponentLoader,

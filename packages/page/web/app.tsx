@@ -1,6 +1,6 @@
 /** The frame around all screens, which the part of the URL after `#` selects. */
 import type { VNode } from 'preact'
-import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks'
+import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { type Action, OpenAction } from './actions/action.tsx'
 import { ActionDialog } from './actions/dialog.tsx'
 import { NetworkContext, useFollowedNetwork, useNetwork } from './client/network.ts'
@@ -56,7 +56,8 @@ function Frame(): VNode {
   const main = useRef<HTMLElement>(null)
   const [, kind = '', name = '', tab = ''] = hash.split('/')
   useEffect(() => addEventListener('hashchange', () => setHash(location.hash)), [])
-  useEffect(() => {
+  // An effect after the next paint would take the focus from a control that already has it.
+  useLayoutEffect(() => {
     // The keyboard and screen readers begin at the top of a new screen, as after a page load.
     if (hash !== '') main.current?.focus({ preventScroll: true })
     scrollTo(0, 0)

@@ -1,6 +1,8 @@
 /** The exports that higher-level components use in their CLI commands. */
-export { deployManifest, differencesOf } from './component/cli/deploy.ts'
+export { deployManifest } from './component/cli/deploy.ts'
 export { bytesOfQuantity, planDeployment } from './component/cli/manifest.ts'
+export { type CallVms, replaceVm, type Review, reviewManifest } from './component/cli/review.ts'
 export { findSavedLogin } from './component/cli/saved-login.ts'
 export { vmName } from './component/commands.ts'
+export { differencesOf, type VmChange } from './component/manifest-changes.ts'
 export { memoryFor } from './core/vm-memory.ts'

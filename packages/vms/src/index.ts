@@ -6,6 +6,9 @@
 export { ADDRESSES_PREFIX, NAMESPACES_PREFIX, VMS_PREFIX } from './constants.ts'
 export { VM_COMMANDS, VM_TTL_MS } from './component/commands.ts'
 export { vmComponents } from './component/component.ts'
+export type { GatewayOfNode } from './component/gateway/gateway-of-node.ts'
+export type { ServedGuest } from './component/gateway/served-guest.ts'
+export { gatewaySubnetOverlapping, vmSubnetsIn } from './component/gateway/gateway-offers.ts'
 export { HOUSE_COMMANDS, HOUSE_COMMANDS as LAN_COMMANDS } from './component/lan/commands.ts'
 export { type MadeImage, makeImage } from './component/images/made-images.ts'
 export {
@@ -16,6 +19,7 @@ export {
 export type { NetworkAddress, NetworkAddressContext } from './component/network-address/context.ts'
 export { type CountedVm, type Usage, usageOf } from './core/quota.ts'
 export { takesConnections } from './component/reach-vm.ts'
+export { SCREEN_COMMANDS } from './component/screen/commands.ts'
 export type { DiskContent } from './component/snapshots/create-from.ts'
 export { type VmTemplate, vmTemplate } from './component/snapshots/template.ts'
 export type { VmDisks, VmsOfNode } from './component/vms-of-node.ts'

@@ -2,3 +2,7 @@
 export { CONSOLE_BYTES_MAX, CONSOLE_LINES_MAX } from './core/console-tail.ts'
 export { FIRST_VM } from './component/dev.ts'
 export { checkWay } from './component/gateway/uplink.ts'
+export { readExactly, responseTo } from './component/screen/viewer-login.ts'
+export { MessageReader } from './core/screen/message-reader.ts'
+export { Picture, PICTURE_FORMAT, PICTURE_SETTINGS } from './core/screen/picture.ts'
+export { encodeRequest, readServerMessage } from './core/screen/rfb.ts'

@@ -5,6 +5,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import { PAGE_KEY } from '../constants.ts'
 import type { PAGE_COMMANDS, PageView } from './commands.ts'
 import type { Context } from './context.ts'
+import { SHARED_PORTS } from './listener.ts'
 import type { Reconciler } from './reconciler.ts'
 import type { PageStore } from './store.ts'
 
@@ -46,7 +47,7 @@ export function pageHandlers(deps: Deps): Handlers<typeof PAGE_COMMANDS> {
     'page.off': (_, options) =>
       onFullNode(async () => {
         await store.update(PAGE_KEY, () => ({ value: undefined }), options)
-        await networkAddress.release(options)
+        await networkAddress.release(SHARED_PORTS, options)
         return viewOf(deps, false)
       }),
     'page.passkeys': async (_, options) => {

@@ -8,7 +8,7 @@ import type { Context } from './context.ts'
 import type { Site } from './http/site.ts'
 
 /** The ports of the shared address. Plain HTTP gets a redirect. */
-const SHARED_PORTS = [80, 443]
+export const SHARED_PORTS = [80, 443]
 
 export class Listener implements AsyncDisposable {
   readonly #context: Context

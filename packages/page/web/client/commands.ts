@@ -7,7 +7,7 @@ import type { HISTORY_COMMANDS, OVERVIEW_COMMANDS } from '@mycelium/events/compo
 import type { MACHINE_COMMANDS, PLACEMENT_COMMANDS } from '@mycelium/management/component'
 import type { LINKS_COMMANDS } from '@mycelium/rhizomorph/component'
 import type { VOLUME_COMMANDS } from '@mycelium/storage/component'
-import type { LAN_COMMANDS, VM_COMMANDS } from '@mycelium/vms'
+import type { LAN_COMMANDS, SCREEN_COMMANDS, VM_COMMANDS } from '@mycelium/vms'
 import type { LOAD_COMMANDS, PAGE_COMMANDS } from '../../src/component/index.ts'
 import { type CommandLine, HEARTBEAT_MS, type StreamInput } from '../../src/wire.ts'
 import { fromBase64 } from './base64.ts'
@@ -25,6 +25,7 @@ type Specs = NodeCommands &
   typeof PAGE_COMMANDS &
   typeof PLACEMENT_COMMANDS &
   typeof PROJECT_COMMANDS &
+  typeof SCREEN_COMMANDS &
   typeof VM_COMMANDS &
   typeof VOLUME_COMMANDS
 

@@ -3,14 +3,12 @@ import { Terminal } from '@xterm/xterm'
 import type { VNode } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import type { StreamInput } from '../../src/wire.ts'
-import { toBase64 } from '../client/base64.ts'
 import { call } from '../client/commands.ts'
+import { orderedInput } from '../client/ordered-input.ts'
 import { useWork } from '../client/use-command.ts'
 import { sentence } from '../core/text.ts'
 
 const COMMAND = ['sh', '-c', 'command -v bash >/dev/null && exec bash || exec sh']
-/** The most input in one request. A long paste takes several. */
-const CHUNK_BYTES = 32_768
 
 /** A terminal with a shell in the container of a project's service. */
 export function Shell({
@@ -68,24 +66,12 @@ function openTerminal(parent: HTMLElement, signal: AbortSignal): Terminal {
   return terminal
 }
 
-/** Sends one request at a time, which keeps the order. Keys that wait go out together. */
 function forwardInput(
   terminal: Terminal,
   send: (input: StreamInput) => Promise<unknown>,
   report: (status: string) => void,
 ): void {
-  let [typed, last]: [string, Promise<unknown>] = ['', Promise.resolve()]
-  const enqueue = (step: () => Promise<unknown>): void => {
-    last = last.then(step).catch((error: Error) => report(`Input was lost: ${error.message}`))
-  }
-  terminal.onResize(({ rows, cols }) => enqueue(() => send({ message: { rows, columns: cols } })))
-  terminal.onData((text) => {
-    typed += text
-    enqueue(async () => {
-      const bytes = new TextEncoder().encode(typed)
-      typed = ''
-      for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
-        await send({ bytes: toBase64(bytes.subarray(at, at + CHUNK_BYTES)) })
-    })
-  })
+  const pass = orderedInput(send, (error) => report(`Input was lost: ${error.message}`))
+  terminal.onResize(({ rows, cols }) => pass({ message: { rows, columns: cols } }))
+  terminal.onData((text) => pass(new TextEncoder().encode(text)))
 }

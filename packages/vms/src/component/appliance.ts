@@ -4,6 +4,7 @@
  */
 import { namespaceName } from '@mycelium/component'
 import * as z from 'zod'
+import { SHUTDOWN_SECONDS } from './own-loader/fields.ts'
 
 export const port = z
   .int()
@@ -29,6 +30,6 @@ export function applianceFields() {
     /** True for the temporary copy of a restore test, which uses no quota. */
     isUncounted: z.boolean().optional(),
     /** How long the guest has to shut down cleanly before it is powered off. */
-    shutdownSeconds: z.int().min(1).max(60).exactOptional(),
+    shutdownSeconds: z.int().min(1).max(SHUTDOWN_SECONDS.max).exactOptional(),
   }
 }

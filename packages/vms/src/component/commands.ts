@@ -1,11 +1,9 @@
-/** The schemas of the `vm.*` commands. */
+/** The table of the `vm.*` commands. */
 import {
   type Client,
   clientOf,
   type CommandSpecs,
   type InputOf,
-  name,
-  nameOfNode,
   nodeId,
   nothing,
   type OptionsOf,
@@ -15,214 +13,34 @@ import {
 import * as z from 'zod'
 import { memoryComparison, vmHost, vmTakeover, vmTraffic } from './host-figures.ts'
 import { IMAGE_COMMANDS } from './images/commands.ts'
-import { applianceFields, port } from './appliance.ts'
+import { deviceFields } from './own-loader/fields.ts'
+import { vmTuning } from './tuning/fields.ts'
+import {
+  DISK_MEBIBYTES_MAX,
+  newVm,
+  survival,
+  unable,
+  VERIFIED_CHECKPOINTS,
+  vm,
+  vmName,
+  vmPacing,
+  vmPorts,
+} from './vm-schemas.ts'
 
-/**
- * A VM's name. It must work as a file name and a host name, and fit into a lease's holder name with
- * the node id.
- */
-export const vmName = z
-  .string()
-  .regex(/^[a-z][a-z0-9-]{0,31}$/, 'must be 1 to 32 of a-z, 0-9 and -, the first a letter')
-
-/**
- * The default duration of a VM's lease. It exceeds a leader election (1 to 2 s), during which no
- * lease can be renewed. A shorter lease detects the failure of a whole machine sooner.
- */
-export const VM_TTL_MS = 3_500
-
-/** How many checkpoints `vm verify` compares. Each pauses the guest for about 0.2 s per GiB. */
-export const VERIFIED_CHECKPOINTS = { usual: 3, max: 100 } as const
-
-/** What happens to a VM's output while no standby is in sync: it is released or held. */
-export const UNPROTECTED_POLICIES = ['continue', 'hold'] as const
-export const unprotectedPolicy = z.enum(UNPROTECTED_POLICIES).default('continue')
-
-/**
- * What survives a host failure: the whole running VM, or only the flushed disk, from which it
- * reboots.
- */
-export const SURVIVALS = ['memory', 'disk'] as const
-/** `restart` is like `disk`, with an additional scratch disk that is local to each host. */
-const survival = z.enum([...SURVIVALS, 'restart'])
-/** The largest disk: 4 TiB, the size limit of a volume. */
-export const DISK_MEBIBYTES_MAX = 4_194_304
-
-/**
- * When a guest that has exited by itself is restarted. `on-failure` restarts it unless its program
- * succeeded.
- */
-export const restartPolicy = z.enum(['always', 'on-failure', 'no'])
-
-/**
- * How `@mycelium/ram` throttles a VM while its standbys fall behind. The defaults depend on the
- * round trip to the standbys.
- */
-export const vmPacing = z.lazy(() =>
-  z.object({
-    /**
-     * The size of the replication buffer. Hosts reserve memory for the default, 1 GiB, which is
-     * also the maximum.
-     */
-    bufferBytes: z
-      .int()
-      .min(2 ** 20)
-      .max(2 ** 30)
-      .exactOptional(),
-    throttle: z
-      .object({
-        /** The fill level of the buffer, from 0 to 1, at which throttling begins. */
-        threshold: z.number().min(0).max(1).exactOptional(),
-        curve: z.object({ type: z.enum(['linear', 'exponential']) }).exactOptional(),
-      })
-      .exactOptional(),
-    /** If true, the guest is paused while the buffer is full. */
-    emergencyPause: z.boolean().exactOptional(),
-    /**
-     * With `best-effort`, while the buffer is full and the guest is not paused, output is released
-     * before a standby has its checkpoint. A failover may then undo that output.
-     */
-    outputCommit: z.enum(['strict', 'best-effort']).exactOptional(),
-  }),
-)
-
-/**
- * A VM's outbound rate limit in Mbit/s, beyond which its gateways drop frames. If absent, there is
- * no limit.
- */
-export const sendMbitMax = z.int().min(1).max(100_000).exactOptional()
-
-/**
- * Port forwardings from a gateway's machine (`own`) to the VM (`guest`), for gateways without a TAP
- * interface.
- */
-export const vmPorts = z.lazy(() =>
-  z
-    .array(z.object({ own: port, guest: port }))
-    .max(16, 'at most 16')
-    .refine((ports) => new Set(ports.map(({ own }) => own)).size === ports.length, {
-      message: 'a port is listed twice, but can be forwarded to only one guest port',
-    }),
-)
-
-const unable = z.array(
-  z.object({
-    node: nodeId,
-    name: nameOfNode,
-    /** The reason, as a message for users. */
-    why: z.string(),
-  }),
-)
-
-const vm = z.lazy(() =>
-  z.object({
-    name: z.string(),
-    image: z.string(),
-    imageDigest: z.string().optional(),
-    belongsTo: z.string().optional(),
-    /** A warning that the VM may have no Internet access, with the remedy. */
-    noWayOut: z.string().optional(),
-    /** `lost` means that the VM should be running but no node runs it. */
-    state: z.enum(['starting', 'running', 'stopped', 'lost']),
-    /** The node that runs it. */
-    node: nodeId.optional(),
-    hosts: z.array(nodeId),
-    /** The desired number of standbys. */
-    backups: z.int(),
-    /** The standbys that are in sync and can take over. */
-    protectedBy: z.array(nodeId),
-    /**
-     * True if it would survive the failure of its active host now. That takes a standby and enough
-     * voters.
-     */
-    isProtected: z.boolean().optional(),
-    diskMebibytes: z.int().optional(),
-    unprotected: z.enum(UNPROTECTED_POLICIES),
-    address: z.string().optional(),
-    /**
-     * The addresses at which programs on the responding node reach it, if not at its own address.
-     */
-    reachedAt: z.array(z.string()).optional(),
-    /** Why those programs cannot reach it. */
-    unreachable: z.string().optional(),
-    memoryMebibytes: z.int(),
-    /** The number of CPUs. Nodes of the first release omit this field and the next. */
-    cpus: z.int().optional(),
-    /** The VM hosts that cannot take over this VM. */
-    unable: unable.optional(),
-    rules: placementRules.optional(),
-    /**
-     * Why it runs more slowly than it could or breaks a rule, with remedies. It is absent if there
-     * are no warnings.
-     */
-    warnings: z.array(z.string()).optional(),
-    pacing: vmPacing.exactOptional(),
-    /** What survives a host failure. Absent means `memory`. */
-    survive: survival.optional(),
-    /** The mode to which it is being changed. */
-    convertsTo: survival.optional(),
-    /** True if it is a clone that has no route out of its subnet yet. */
-    isIsolated: z.boolean().optional(),
-    /** True if it is stopped for a change, after which its hosts boot it again. */
-    startsAgain: z.boolean().optional(),
-    /** Its volume, if only its disk survives. */
-    volume: z.object({ name: z.string(), mebibytes: z.int(), isEncrypted: z.boolean() }).optional(),
-    accelerator: z.enum(['kvm', 'tcg']),
-    /** The fencing epoch of its lease, which grows with each host that runs it. */
-    epoch: z.string(),
-    /** Its status, as a message for users. */
-    message: z.string(),
-  }),
-)
-
-/**
- * Anti-affinity: the VMs with which it shares no machine if there are enough, so that one failure
- * does not hit both.
- */
-export const apartFrom = z.array(vmName).max(16).default([])
-
-/** The input of `vm.create` and `vm.plan`. */
-const newVm = z.lazy(() =>
-  z.object({
-    name: vmName,
-    image: name,
-    memoryMebibytes: z.int().min(64).max(1_048_576).default(256),
-    /** The number of CPUs, at most as many as its hosts have. */
-    cpus: z.int().min(1).max(255).default(1),
-    /** The default is `kvm` if enough nodes have compatible KVM. */
-    accelerator: z.enum(['kvm', 'tcg']).optional(),
-    backups: z.int().min(0).max(4).default(1),
-    unprotected: unprotectedPolicy,
-    /** An IPv4 address in a gateway's subnet. The default is the next free one. */
-    address: z.string().max(32).optional(),
-    /** If false, the VM has no network. */
-    network: z.boolean().default(true),
-    /** The default is the port of a built-in image, or none. */
-    ports: vmPorts.optional(),
-    sendMbitMax,
-    /** The duration of its lease, which is how long a silent host may count as alive. */
-    ttlMs: z.int().min(500).max(60_000).default(VM_TTL_MS),
-    pacing: vmPacing.exactOptional(),
-    apartFrom,
-    /** The machines that may host it, as active host or standby. */
-    rules: placementRules.optional(),
-    restart: restartPolicy.default('no'),
-    /** What survives a host failure. The default is `memory`. */
-    survive: survival.optional(),
-    /**
-     * The size of its volume (default: that of the image), or of the blank disk next to a system
-     * disk (default: 16 GiB).
-     */
-    diskMebibytes: z.int().min(1).max(DISK_MEBIBYTES_MAX).optional(),
-    encrypt: z.boolean().optional(),
-    /**
-     * If true, the image's disk is attached read-only as the second disk, and the image `compose`
-     * is built on demand.
-     */
-    systemDisk: z.boolean().optional(),
-    ...applianceFields(),
-  }),
-)
+export {
+  apartFrom,
+  DISK_MEBIBYTES_MAX,
+  restartPolicy,
+  sendMbitMax,
+  SURVIVALS,
+  UNPROTECTED_POLICIES,
+  unprotectedPolicy,
+  VERIFIED_CHECKPOINTS,
+  VM_TTL_MS,
+  vmName,
+  vmPacing,
+  vmPorts,
+} from './vm-schemas.ts'
 
 /** Images and forwarded ports belong to the machines, and not to a namespace. */
 const beyondNamespace = (): string => 'creating a VM from an image of the node'
@@ -260,6 +78,10 @@ export const VM_COMMANDS = {
         warnings: z.array(z.string()).optional(),
         /** The longest pause of a checkpoint with `survive: memory`, if a host has only `hash`. */
         hashPauseMs: z.int().optional(),
+        /** With `fits`, those settings. The plan of a VM that exists is then that of its change. */
+        unmet: z
+          .array(z.object({ setting: z.string(), instead: z.int().optional(), why: z.string() }))
+          .optional(),
         /** Echoes the input. Nodes of the first release ignore that input and omit this field. */
         survive: survival.optional(),
       }),
@@ -363,8 +185,8 @@ export const VM_COMMANDS = {
     where: 'daemon',
     isAudited: true,
     waitsFor: 'the VM to shut down',
-    // A host that does not answer is waited for.
-    silenceMs: 90_000,
+    // The guest may take minutes, and a host that does not answer is waited for.
+    silenceMs: 600_000,
     input: z.object({
       name: vmName,
       /** Counts the guest as ended even if none of its hosts answers. */
@@ -372,8 +194,19 @@ export const VM_COMMANDS = {
     }),
     output: z.object({ vm }),
   },
+  'vm.reboot': {
+    summary: 'Shut down a VM with its own loader, and boot it again',
+    access: { role: 'operate', on: { field: 'name' } },
+    authority: 'operate',
+    where: 'daemon',
+    isAudited: true,
+    waitsFor: 'the VM to shut down',
+    silenceMs: 600_000,
+    input: z.object({ name: vmName }),
+    output: z.object({ vm }),
+  },
   'vm.change': {
-    summary: 'Update a VM that a component owns; any change except ports reboots it',
+    summary: 'Change a VM and keep its disk; most changes reboot it',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -385,7 +218,11 @@ export const VM_COMMANDS = {
         ports: vmPorts.optional(),
         memoryMebibytes: z.int().min(64).max(1_048_576).optional(),
         cpus: z.int().min(1).max(255).optional(),
-        /** A larger size for the disk next to its system disk. */
+        ...deviceFields(),
+        /** This field and the next replace the former ones as a whole. */
+        pacing: vmPacing.optional(),
+        tuning: vmTuning.optional(),
+        /** A larger size for its disk. */
         diskMebibytes: z.int().min(1).max(DISK_MEBIBYTES_MAX).optional(),
         /** Another mode for a VM with a system disk. Its data is copied while it is stopped. */
         survive: survival.optional(),

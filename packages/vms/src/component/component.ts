@@ -7,9 +7,11 @@ import { VM_COMMANDS } from './commands.ts'
 import { VMS_PREFIX } from '../constants.ts'
 import { vmMetrics } from '../core/vm-figures.ts'
 import { hasTraces } from './folders.ts'
+import { CONNECT_COMMANDS } from './gateway/commands.ts'
 import { lan } from './lan/component.ts'
 import { IMAGE_COMMANDS } from './images/commands.ts'
 import { networkAddress } from './network-address/component.ts'
+import { SCREEN_COMMANDS } from './screen/commands.ts'
 import { VMS_SETTINGS } from './settings.ts'
 import { VMS_WORDS } from './words.ts'
 
@@ -47,7 +49,7 @@ const vms = defineComponent({
   records: VMS_PREFIX,
   isWantedAtStart: async ({ gateway }, paths) => gateway !== '' || (await hasTraces(paths)),
   settings: VMS_SETTINGS,
-  commands: VM_COMMANDS,
+  commands: { ...VM_COMMANDS, ...CONNECT_COMMANDS, ...SCREEN_COMMANDS },
   cli: (program, act) => {
     for (const add of [addVm, addHostRole]) add(program, act)
   },

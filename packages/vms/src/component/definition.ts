@@ -9,6 +9,8 @@ import { ADDRESSES_PREFIX } from '../constants.ts'
 import { GATEWAYS_MAX } from '../core/plan-vm-network.ts'
 import type { UsedByVms } from '../core/vm-gateways.ts'
 import { guestCpus, guestHardware } from './hardware.ts'
+import { cloudFields, deviceFields, FIRMWARES } from './own-loader/fields.ts'
+import { vmTuning } from './tuning/fields.ts'
 import {
   apartFrom,
   restartPolicy,
@@ -53,8 +55,10 @@ const definition = z.object({
    *   from 7.
    * - 9: it has a `namespace`, whose limits earlier releases would not enforce. It may have
    *   everything from 8.
+   * - 10: it has `firmware`, `tuning`, `growsRoot`, or more than 60 `shutdownSeconds`. It may have
+   *   everything from 9.
    */
-  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9]),
+  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]),
   name: vmName,
   /** Distinguishes this VM from a later one with the same name. */
   id: storageId,
@@ -65,6 +69,10 @@ const definition = z.object({
   keepsAccelerator: z.boolean().exactOptional(),
   /** The virtual hardware, from version 2 on. */
   hardware: guestHardware.exactOptional(),
+  /** Set if its disk boots by its own loader. Its image's digest fixes the firmware's files. */
+  firmware: z.enum(FIRMWARES).exactOptional(),
+  ...deviceFields(),
+  ...cloudFields(),
   cpus: guestCpus.default(1),
   /** Whether the guest is rebooted after it exits by itself. */
   restart: restartPolicy.default('no'),
@@ -103,6 +111,8 @@ const definition = z.object({
   disk: z.object({ bytes: z.int().min(4_096) }).optional(),
   /** The sizes that `disk` had before it grew, which a host that was away may still have. */
   earlierDiskBytes: z.array(z.int()).exactOptional(),
+  /** True if `disk` is larger than its image's, so that our kernel grows the root file system. */
+  growsRoot: z.boolean().exactOptional(),
   /** The size that counts for the quota, from before its volume begins to grow. */
   reservedDiskBytes: z.int().optional(),
   /** The ids in the names of its volume, and of its directory on each host. The default is `id`. */
@@ -154,10 +164,13 @@ const definition = z.object({
   ports: vmPorts.default([]),
   sendMbitMax,
   ttlMs: z.int().min(100).max(60_000),
-  pacing: vmPacing.exactOptional(),
+  pacing: vmPacing.optional(),
+  tuning: vmTuning.optional(),
   apartFrom,
   rules: placementRules.optional(),
   isStopped: z.boolean(),
+  /** True if a guest with its own loader is powered off without time to shut down. */
+  isStopForced: z.boolean().optional(),
   /**
    * A migration request: the host that runs the VM under this fencing epoch must hand it over to
    * `to`.
@@ -207,6 +220,7 @@ export function isAppliance(vm: Partial<VmDefinition>): boolean {
  */
 export function versionOf(vm: Partial<VmDefinition>): VmDefinition['version'] {
   const { conversion, volumeId, folderId, unusedVolumeId, unusedFolderId } = vm
+  if (vm.firmware || vm.tuning || vm.growsRoot || (vm.shutdownSeconds ?? 0) > 60) return 10
   if (vm.namespace !== undefined) return 9
   if (vm.rules?.require) return 8
   if (vm.rollback ?? vm.isFilling ?? vm.isIsolated) return 7

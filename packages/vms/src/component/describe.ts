@@ -91,7 +91,7 @@ export function describeVm(
         protectedBy: protectedBy.length,
         hosts: hosts.length,
         away: awayOf(missing, active, candidates),
-        ...{ voterCount, pair },
+        ...{ voterCount, pair, hasOwnLoader: definition.firmware !== undefined },
         // A VM with `always` stops only on request, so its last lines explain nothing.
         lastLines: definition.restart === 'always' ? undefined : now.record?.lastLines,
         wanted: wantedBy(definition),
@@ -109,10 +109,29 @@ function describeAppliance(
     ...(startsAgain && { startsAgain }),
     ...(conversion && { convertsTo: conversion.to }),
     ...(vm.isIsolated && { isIsolated: true }),
+    ...(vm.firmware && { firmware: vm.firmware }),
+    ...(vm.diskBus && { diskBus: vm.diskBus }),
+    ...(vm.networkModel && { networkModel: vm.networkModel }),
+    ...(vm.tuning && { tuning: vm.tuning }),
     ...(isAppliance(vm) && { imageDigest: image.digest }),
     ...(belongsTo && { belongsTo }),
     ...(privatePorts && describeMissingPasst(gateways, offers)),
   }
+}
+
+/**
+ * Adds to a status that a system with its own loader has not shut down in time.
+ * @param ended - the state of its lease after the shutdown, if the caller has waited for one
+ */
+export function withPowerCut(
+  status: CommandResult<'vm.create'>['vm'],
+  { firmware, shutdownSeconds }: VmDefinition,
+  ended: VmView | undefined,
+): CommandResult<'vm.create'>['vm'] {
+  // Only a guest that powers itself off leaves its last lines.
+  if (!firmware || ended?.record?.state !== 'stopped' || ended.record.lastLines) return status
+  const cut = `its power was cut before it had shut down (the timeout is ${shutdownSeconds} s)`
+  return { ...status, message: `${status.message}; ${cut}` }
 }
 
 /** Returns true if leases can still be granted after any one node fails. */
@@ -206,6 +225,7 @@ function vmStatusMessage(
     readonly away: readonly NodeId[]
     readonly voterCount: number
     readonly pair: VmManager['pair']
+    readonly hasOwnLoader: boolean
     readonly lastLines: readonly string[] | undefined
     /** What a node needs in order to be a standby. */
     readonly wanted: string
@@ -213,7 +233,8 @@ function vmStatusMessage(
 ): string {
   switch (vm.state) {
     case 'stopped':
-      return vm.lastLines === undefined ? 'stopped' : whyEnded(vm.lastLines)
+      if (vm.lastLines === undefined) return 'stopped'
+      return vm.hasOwnLoader ? 'has shut down' : whyEnded(vm.lastLines)
     case 'starting':
       return 'starts'
     case 'lost':

@@ -9,10 +9,15 @@ import type { VmDefinition } from './definition.ts'
  * - `refused`: QEMU rejected the guest's state. It is retried late, when the active host may have
  *   another QEMU.
  * - `failed`: the host process did not start. It is retried much sooner, and reported again.
+ * - `untuned`: the guest has started, but lacks its pinning or its huge pages.
  */
-type Kind = 'refused' | 'failed'
+type Kind = 'refused' | 'failed' | 'untuned'
 
-const VALID_MS: Readonly<Record<Kind, number>> = { refused: 60 * 60_000, failed: 2 * 60_000 }
+const VALID_MS: Readonly<Record<Kind, number>> = {
+  refused: 60 * 60_000,
+  failed: 2 * 60_000,
+  untuned: 60_000,
+}
 /**
  * The minimum time between updates of a reason. Each is a write to the shared state, and some
  * reasons contain the name of a temporary file.

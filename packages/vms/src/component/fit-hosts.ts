@@ -24,6 +24,8 @@ export interface KnownHost extends HostCandidate {
   readonly cores: number
   /** Its report on this VM's files. It is absent if the node checks none. */
   readonly files?: FileReport
+  /** What it reports that it cannot give of this VM's tuning. */
+  readonly untuned?: string
 }
 
 /** The properties of a guest that decide where it can run. */

@@ -32,7 +32,7 @@ export interface CandidatesDeps {
 }
 
 /** The fields of a VM that anti-affinity depends on. */
-type Placed = Pick<VmDefinition, 'name' | 'apartFrom'>
+type Placed = Pick<VmDefinition, 'name' | 'apartFrom' | 'tuning'>
 
 export interface CandidatesInit {
   /** The VM to place. */

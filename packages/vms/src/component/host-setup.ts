@@ -2,10 +2,11 @@
 import { join } from 'node:path'
 import { UsageError } from '@mycelium/component'
 import { KERNEL_ARGUMENTS_BYTES_MAX } from '@mycelium/endophyte'
-import { type BootImage, guestSettingArguments } from '@mycelium/images'
+import { type BootImage, guestSettingArguments, ownLoaderOf } from '@mycelium/images'
 import type { VmDefinition } from './definition.ts'
 import { diskNameOf, diskOf } from './disk-folders.ts'
 import type { HostSetup } from './host-wire.ts'
+import { diskContentOf } from './own-loader/plan.ts'
 
 interface Here extends Pick<HostSetup, 'self' | 'certificate'> {
   readonly diskFolder: string
@@ -21,9 +22,10 @@ export function setupOf(
 ): HostSetup {
   const { accelerator, hardware, cpus, memoryMebibytes, network, gateways, ttlMs, hosts } = vm
   const { isNew, bootEpoch, unprotected, pacing, survive, volume } = vm
-  const { hasSystemDisk, shutdownSeconds, shape } = vm
+  const { hasSystemDisk, shutdownSeconds, shape, firmware, diskBus, networkModel } = vm
   const { kernelPath, initrdPath, diskPath } = image
-  const [systemDiskPath, imagePath] = hasSystemDisk ? [diskPath] : [undefined, diskPath]
+  const systemDiskPath = hasSystemDisk && diskPath
+  const cdromPath = ownLoaderOf(image)?.medium === 'cdrom' && diskPath
   const folder = join(diskFolder, diskNameOf(vm))
   const disk = diskOf(vm, diskFolder)
   return {
@@ -34,14 +36,29 @@ export function setupOf(
     ttlMs: Math.max(ttlMs, Math.ceil(ttlMsMin)),
     ...(hardware && { hardware }),
     ...(pacing && { pacing }),
+    ...(vm.tuning && { tuning: vm.tuning }),
     ...(survive && { survive: 'disk' }),
     ...(network && { mac: network.mac }),
-    ...(disk && { disk: { ...disk, ...(imagePath && { imagePath }) } }),
+    ...(disk && { disk: { ...disk, ...diskContentOf(vm, image) } }),
     ...(systemDiskPath && { systemDiskPath }),
+    ...(cdromPath && { cdromPath }),
+    ...(firmware && { firmware, ...dhcpOf(vm), ...seedOf(vm) }),
+    ...(diskBus && { diskBus }),
+    ...(networkModel && { networkModel }),
     ...(survive === 'restart' && volume && { scratch: { folder, sizeBytes: volume.bytes } }),
     ...(shutdownSeconds && { shutdownSeconds }),
     ...(shape && { shape }),
   }
+}
+
+function seedOf({ name, cloudInit, sshKeys }: VmDefinition): Pick<HostSetup, 'seed'> {
+  if (cloudInit === undefined && sshKeys === undefined) return {}
+  return { seed: { name, ...(cloudInit && { cloudInit }), ...(sshKeys && { sshKeys }) } }
+}
+
+function dhcpOf({ name, network, isIsolated = false }: VmDefinition): Pick<HostSetup, 'dhcp'> {
+  if (network?.router === undefined) return {}
+  return { dhcp: { address: network.address, router: network.router, hostName: name, isIsolated } }
 }
 
 /** @throws {UsageError} the VM's boot files are invalid or do not fit on the kernel command line */
@@ -66,6 +83,7 @@ function guestSettingsOf({
   network,
   restart,
   volume,
+  growsRoot,
   hasSystemDisk,
   bootFiles,
   conversion,
@@ -77,7 +95,7 @@ function guestSettingsOf({
     name,
     restart,
     ...(files && { files }),
-    ...(volume && !hasSystemDisk && { growsDisk: true }),
+    ...((volume ?? growsRoot) && !hasSystemDisk && { growsDisk: true }),
     ...(address !== undefined && {
       network: { address, ...(router !== undefined && { gateway: router }) },
     }),

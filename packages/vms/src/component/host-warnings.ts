@@ -3,11 +3,12 @@ import type { NodeId } from '@mycelium/interface'
 import type { GuestSize } from '../core/vm-memory.ts'
 import type { VmDefinition } from './definition.ts'
 import { type KnownHost, planPlatform } from './fit-hosts.ts'
+import { tuningWarnings } from './tuning/warnings.ts'
 
 /** A VM that exists or is planned. */
 type PlacedVm = Pick<
   VmDefinition,
-  'accelerator' | 'keepsAccelerator' | 'hosts' | 'cpus' | 'backups'
+  'accelerator' | 'keepsAccelerator' | 'hosts' | 'cpus' | 'backups' | 'tuning'
 > &
   GuestSize
 
@@ -19,6 +20,7 @@ export function hostWarnings(vm: PlacedVm, known: readonly KnownHost[]): { warni
   const warnings = [
     ...(isFallback ? whyEmulated(vm, hostsOf(vm, known)) : []),
     ...whyPaused(vm, known),
+    ...tuningWarnings(vm, hostsOf(vm, known)),
   ]
   return warnings.length > 0 ? { warnings } : {}
 }

@@ -8,6 +8,8 @@ import type { NodeId } from '@mycelium/interface'
 import { guestCpus, guestHardware } from './hardware.ts'
 import { unprotectedPolicy, vmPacing } from './commands.ts'
 import { memoryComparison, vmBoot, vmPace } from './host-figures.ts'
+import { cloudFields, deviceFields, FIRMWARES } from './own-loader/fields.ts'
+import { vmTuning } from './tuning/fields.ts'
 
 const node = z.string().transform((id) => id as NodeId)
 const base64 = z
@@ -123,9 +125,14 @@ const setup = z.object({
       sizeBytes: z.int(),
       earlierSizes: z.array(z.int()).readonly().exactOptional(),
       imagePath: z.string().exactOptional(),
+      variablesPath: z.string().exactOptional(),
     })
     .optional(),
   systemDiskPath: z.string().exactOptional(),
+  cdromPath: z.string().exactOptional(),
+  firmware: z.enum(FIRMWARES).exactOptional(),
+  ...deviceFields(),
+  seed: z.object({ name: z.string(), ...cloudFields() }).exactOptional(),
   scratch: z.object({ folder: z.string(), sizeBytes: z.int() }).exactOptional(),
   shutdownSeconds: z.int().exactOptional(),
   shape: z.int().exactOptional(),
@@ -138,10 +145,20 @@ const setup = z.object({
   initrdPath: z.string(),
   kernelArguments: z.string(),
   mac: z.string().optional(),
+  /** What a guest with its own loader is told by DHCP. */
+  dhcp: z
+    .object({
+      address: z.string(),
+      router: z.string(),
+      hostName: z.string(),
+      isIsolated: z.boolean(),
+    })
+    .exactOptional(),
   gateways: z.array(node),
   ttlMs: z.int(),
   unprotected: unprotectedPolicy,
   pacing: vmPacing.exactOptional(),
+  tuning: vmTuning.exactOptional(),
 })
 export type HostSetup = z.output<typeof setup>
 
@@ -188,7 +205,11 @@ const toHost = z.discriminatedUnion('type', [
   /** Cancel that comparison. */
   z.object({ type: z.literal('cancel-verify') }),
   /** With `guest` the VM ends without a takeover. With `host` only this host process ends. */
-  z.object({ type: z.literal('end'), what: z.enum(['guest', 'host']) }),
+  z.object({
+    type: z.literal('end'),
+    what: z.enum(['guest', 'host']),
+    isForced: z.boolean().optional(),
+  }),
 ])
 
 export type FromHost = z.output<typeof fromHost>

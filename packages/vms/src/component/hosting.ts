@@ -56,6 +56,7 @@ export class Hosting implements AsyncDisposable {
   /** The guests that the current QEMU has rejected. */
   readonly refusals: FailedStarts
   readonly failures: FailedStarts
+  readonly untuned: FailedStarts
   readonly making: ImageJobs
   readonly #deps: HostingDeps
   readonly #stopped = new AbortController()
@@ -78,6 +79,7 @@ export class Hosting implements AsyncDisposable {
     this.#deps = deps
     this.refusals = new FailedStarts(deps.clock)
     this.failures = new FailedStarts(deps.clock, 'failed')
+    this.untuned = new FailedStarts(deps.clock, 'untuned')
     this.making = new ImageJobs(deps.logger)
   }
 
@@ -90,7 +92,7 @@ export class Hosting implements AsyncDisposable {
 
   get offers(): readonly Offer[] {
     if (this.abilities === undefined) return []
-    const reasons = { ...this.refusals.details, ...this.failures.details }
+    const reasons = { ...this.refusals.details, ...this.failures.details, ...this.untuned.details }
     const details = { ...detailsOf(this.abilities), ...reasons, ...detailsOfReports(this.files) }
     // A demoted node keeps its offer, which the VMs that it still hosts depend on.
     const isDemoted = this.#deps.workload?.takesWork() === false

@@ -10,10 +10,11 @@ import { brokenRules, judgeNode, type LabeledNode } from '@mycelium/component/co
 import type { Fabric } from '@mycelium/fabric'
 import type { Clock, NodeId } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
+import { ZONE_SERVICE } from '@mycelium/storage/component'
 import { abilitiesIn, readsVersion } from './abilities.ts'
 import { GATEWAY_SERVICE, VMS_SERVICE } from '../constants.ts'
 import { planVmHosts } from '../core/plan-vm-hosts.ts'
-import type { VmDefinition } from './definition.ts'
+import { versionOf, type VmDefinition } from './definition.ts'
 import { drainedLast, mayBeOff, standbysWanted } from './drained-hosts.ts'
 import { dependsOnActive, judgeHosts, type KnownHost, TOO_OLD } from './fit-hosts.ts'
 import { reportIn } from './health/file-reports.ts'
@@ -26,8 +27,15 @@ const HOLDERS_MS = 5_000
 const DRAINED = { isDemoted: true, isDrained: true } as const
 
 /** What the choice of hosts needs to know of a VM that may not exist yet. */
-export type VmToPlace = Pick<VmDefinition, 'name' | 'apartFrom' | 'rules'> &
+export type VmToPlace = Pick<VmDefinition, 'name' | 'apartFrom' | 'rules' | 'tuning'> &
   Partial<Pick<VmDefinition, 'version'>>
+
+/** What the versions of definitions have added, for those that all of a VM's nodes must read. */
+const FEATURES: ReadonlyMap<number, string> = new Map([
+  [8, '--require'],
+  [9, 'namespaces'],
+  [10, 'this kind of VM'],
+])
 
 export interface PlacementDeps
   extends Pick<PrimaryState, 'directory' | 'listLeases'>, Pick<NodeContext, 'members' | 'labels'> {
@@ -65,14 +73,16 @@ export class Placement {
   }
 
   /**
-   * Checks that the hosts and gateways of a VM with `require` or a namespace can read its
+   * Checks that the hosts and gateways of a VM with one of the newer features can read its
    * definition. An older daemon would take the VM for deleted.
    *
    * @throws {NotReadyError} one of them cannot
    */
-  checkReaders({ rules, namespace, hosts, gateways }: VmDefinition): void {
-    if (!rules?.require && !namespace) return
-    const [version, feature] = namespace ? [9, 'namespaces'] : [8, '--require']
+  checkReaders(vm: VmDefinition): void {
+    const { hosts, gateways } = vm
+    const version = versionOf(vm)
+    const feature = FEATURES.get(version)
+    if (feature === undefined) return
     const { offersOf } = this.#deps
     const outdated = [...offersOf(VMS_SERVICE), ...offersOf(GATEWAY_SERVICE)]
       .filter(({ node }) => hosts.includes(node) || gateways.includes(node))
@@ -120,8 +130,9 @@ export class Placement {
       const unfit = refusalIn(details, definition)
       const failure = refusalIn(details, definition, 'failed')
       const files = reportIn(details, definition.id)
+      const untuned = definition.isStopped ? undefined : refusalIn(details, definition, 'untuned')
       const found = { ...(unfit && { unfit }), ...(failure && { failure }) }
-      return { ...candidate, ...found, ...(files && { files }) }
+      return { ...candidate, ...found, ...(files && { files }), ...(untuned && { untuned }) }
     })
   }
 
@@ -162,11 +173,13 @@ export class Placement {
       ({ details }) => (version === 6 || version >= 8) && !readsVersion(details, version),
     )
     const labels = this.#deps.labels?.()
+    const zones = new Map(offersOf(ZONE_SERVICE).map((one) => [one.node, one.details?.['zone']]))
     return hosts.map((host) => ({
       ...host,
       ...judgeNode(vm.rules, { node: host.node, labels: labels?.get(host.node) }),
       ...(outdated.some(({ node }) => node === host.node) && { unfit: TOO_OLD }),
-      rank: trust.standingOf(host.node).rank,
+      ...trust.standingOf(host.node),
+      zone: zones.get(host.node)?.[0],
       ...(demoted.some(({ node }) => node === host.node) && { isDemoted: true }),
       ...(isDrained(this.#deps.workload?.drainOf?.(host.node)) && DRAINED),
     }))
@@ -177,6 +190,13 @@ export class Placement {
     return [VMS_SERVICE, GATEWAY_SERVICE]
       .flatMap((service) => this.#deps.offersOf(service))
       .every(({ details }) => readsVersion(details, version))
+  }
+
+  /** Returns the VM's hosts that are unreachable or do not read definitions of this version. */
+  unknownToRead({ hosts }: VmDefinition, version: VmDefinition['version']): readonly NodeId[] {
+    const offers = this.#deps.offersOf(VMS_SERVICE)
+    const readers = offers.filter(({ details }) => readsVersion(details, version))
+    return hosts.filter((host) => !readers.some(({ node }) => node === host))
   }
 
   /** Returns the VM's reachable hosts whose release cannot grow their copy of its disk. */

@@ -141,12 +141,12 @@ async function surveyAll(deps: PlacerDeps, options: AbortOptions): Promise<Forec
 }
 
 async function survey({ vms, workload }: PlacerDeps, vm: VmDefinition): Promise<ForecastVm> {
-  const { name, apartFrom, hosts, backups, memoryMebibytes, survive } = vm
+  const { name, apartFrom, hosts, backups, memoryMebibytes, survive, tuning } = vm
   const view = await vms.leases.view(name)
   const candidates = await vms.placement.candidates(vm)
   const active = vm.isStopped ? undefined : view.active
   return {
-    ...{ name, apartFrom, hosts, backups, memoryMebibytes, survive, candidates },
+    ...{ name, apartFrom, hosts, backups, memoryMebibytes, survive, tuning, candidates },
     ...(active !== undefined && { active }),
     standbys: active === undefined ? [] : standbysWithFiles(view, candidates),
     isChanging: vm.conversion !== undefined || hosts.some((node) => workload?.drainOf?.(node)),

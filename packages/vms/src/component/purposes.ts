@@ -25,6 +25,11 @@ export function snapshotsPurpose(vm: string): string {
   return `vm/${vm}/snapshots/1`
 }
 
+/** The channels from a daemon to its host process, one for each viewer of the VM's screen. */
+export function screenPurpose(vm: string): string {
+  return `vm/${vm}/screen/1`
+}
+
 /** Splits a purpose into the VM's name and the kind of channel. */
 export function partsOf(purpose: string): { readonly vm: string; readonly what: string } {
   const [, vm = '', what = ''] = purpose.split('/')

@@ -5,11 +5,15 @@ import { createConversions } from './conversion/running.ts'
 import type { VM_COMMANDS } from './commands.ts'
 import { vmMetrics } from '../core/vm-figures.ts'
 import { drainHooksOf } from './drain/running.ts'
+import { vmReboot } from './handlers/change.ts'
 import { vmCreate, vmPlan } from './handlers/create.ts'
+import type { CONNECT_COMMANDS } from './gateway/commands.ts'
 import { PrivatePorts } from './gateway/private-ports.ts'
 import { placementHooks } from './placement-hooks.ts'
 import { reachVm } from './reach-vm.ts'
 import { createRenewal } from './renewal/running.ts'
+import type { SCREEN_COMMANDS } from './screen/commands.ts'
+import { Screens } from './screen/screens.ts'
 import { createSnapshots } from './snapshots/running.ts'
 import { surveyVms } from './survey.ts'
 import type { VmsShape } from './settings.ts'
@@ -32,13 +36,14 @@ import { VmManager, type VmManagerDeps, type VmManagerInit } from './vm-manager.
 export function createVms(
   context: VmManagerDeps,
   config: ConfigOf<VmsShape>,
-): RunningComponent<typeof VM_COMMANDS> {
+): RunningComponent<typeof VM_COMMANDS & typeof CONNECT_COMMANDS & typeof SCREEN_COMMANDS> {
   const init: VmManagerInit = { ...config, resume: (vm) => resume(converter, vm) }
   const vms: VmManager = new VmManager(context, init)
   const converter = createConversions(context, vms)
   const snapshots = createSnapshots(context, vms)
   const renewal = createRenewal(context, vms)
   const ports = createPrivatePorts(context, vms)
+  const screens = new Screens(context, vms)
   const connectVm: VmsOfNode['connectVm'] = (...given) => ports.connect(...given)
   const handler =
     <Input, Result>(
@@ -53,8 +58,7 @@ export function createVms(
     start: async () => {
       await vms.start()
       void ports.serve()
-      converter.start()
-      snapshots.start()
+      for (const part of [converter, snapshots, screens]) part.start()
     },
     handlers: {
       'vm.create': handler(vmCreate),
@@ -62,9 +66,12 @@ export function createVms(
       'vm.list': handler(vmList),
       'vm.show': handler(vmShow),
       'vm.reach': handler(reachVm),
+      'vm.connect': (input, options) => context.askState(() => ports.relay(input, options)),
+      'vm.screen': (input, options) => context.askState(() => screens.relay(input, options)),
       'vm.console': handler(vmConsole),
       'vm.start': handler(vmStart),
       'vm.stop': handler(vmStop),
+      'vm.reboot': handler(vmReboot),
       'vm.change': handler((_, input, options) => vmConvertAndChange(converter, input, options)),
       'vm.protect': handler(vmProtect),
       'vm.rules': handler(vmRules),
@@ -90,11 +97,8 @@ export function createVms(
     offers: () => (vms.gateway ? [vms.gateway.offer] : []),
     metrics: () => vmMetrics(vms.hostStates),
     [Symbol.asyncDispose]: async () => {
-      ports[Symbol.dispose]()
-      renewal[Symbol.dispose]()
-      await snapshots[Symbol.asyncDispose]()
-      await converter[Symbol.asyncDispose]()
-      await vms[Symbol.asyncDispose]()
+      for (const part of [ports, screens, renewal]) part[Symbol.dispose]()
+      for (const part of [snapshots, converter, vms]) await part[Symbol.asyncDispose]()
     },
   }
 }

@@ -1,5 +1,6 @@
 import { ConflictError, UsageError } from '@mycelium/component'
 import type { AbortOptions, UnixMs } from '@mycelium/interface'
+import { withTimeout } from '@mycelium/interface/system'
 import { type Mirror, SporesRecordError } from '@mycelium/spores'
 import {
   type RecordCodec,
@@ -21,6 +22,8 @@ import { type NamespaceRecord, namespaceStore, refuseUnknownNamespace } from './
 
 /** The most addresses that a new VM tries. In each round, one of the concurrent VMs succeeds. */
 const ADDRESS_ATTEMPTS_MAX = 64
+/** How long a deletion waits for this node's cache to show it. */
+const CACHE_LAG_MS_MAX = 5_000
 
 type Elsewhere = (taken: readonly string[]) => Promise<VmDefinition>
 
@@ -39,6 +42,7 @@ export class VmStore implements AsyncDisposable {
   readonly #records: SignedRecordStore<VmDefinition>
   readonly #mirror: Mirror
   readonly #namespaces: SignedRecordStore<NamespaceRecord>
+  readonly #clock: SignedRecordStoreDeps['clock']
   readonly #state: SignedRecordStoreDeps['state']
   /** It starts with the first question about a namespace, since most networks have none. */
   #namespacesMirror: Mirror | undefined
@@ -53,6 +57,7 @@ export class VmStore implements AsyncDisposable {
       onUnreadable: (error) =>
         deps.logger.log('warn', 'an unreadable VM is treated as absent', { error: String(error) }),
     })
+    this.#clock = deps.clock
     this.#state = deps.state
     this.#namespaces = namespaceStore(deps)
     this.#mirror = this.#records.follow({ prefix: VMS_PREFIX }, () => {
@@ -227,7 +232,7 @@ export class VmStore implements AsyncDisposable {
   }
 
   /**
-   * Deletes the VM and frees its address.
+   * Deletes the VM and frees its address. It waits for the cache, so that the next list lacks it.
    *
    * @param check - throws if the current definition must not be deleted
    */
@@ -236,13 +241,18 @@ export class VmStore implements AsyncDisposable {
     check: (now: VmDefinition) => void,
     options: AbortOptions = {},
   ): Promise<void> {
+    let deletedId: string | undefined
     const decide = (now: VmDefinition = refuseUnknown(name)) => {
       check(now)
+      deletedId = now.id
       const key = addressKeyOf(now)
       const alongside = key === undefined ? [] : [{ type: 'delete', range: { key } } as const]
       return { value: undefined, alongside }
     }
     await this.#records.update(VMS_PREFIX + name, decide, options)
+    await withTimeout({ ...options, clock: this.#clock, ms: CACHE_LAG_MS_MAX }, (signal) =>
+      this.until(name, (now) => now?.id !== deletedId || undefined, signal),
+    ).catch(() => {}) // The VM is deleted even if the cache stays behind.
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

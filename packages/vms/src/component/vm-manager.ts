@@ -29,7 +29,8 @@ import { sweepDisks, wantedDiskNamesOf } from './disk-folders.ts'
 import type { KnownHost } from './fit-hosts.ts'
 import { diskFolderOf, hostFolderOf } from './folders.ts'
 import { OwnGateway } from './gateway/own-gateway.ts'
-import { gatewaysIn, type ServiceGateway } from './gateway/service-gateway.ts'
+import { gatewaysIn } from './gateway/gateway-offers.ts'
+import type { ServiceGateway } from './gateway/service-gateway.ts'
 import { VmHealth } from './health/vm-health.ts'
 import { acceptHosts } from './host-channels.ts'
 import { listenForReleases } from './host-folder.ts'
@@ -42,8 +43,9 @@ import { HostRepair } from './reconciler/repair.ts'
 import { MergedChannels } from './merged-channels.ts'
 import { Placement, type VmToPlace } from './placement.ts'
 import type { VmsShape } from './settings.ts'
-import { snapshotsPurpose } from './purposes.ts'
+import { screenPurpose, snapshotsPurpose } from './purposes.ts'
 import { IdleDisks } from './snapshots/idle-disks.ts'
+import { LocalTuning } from './tuning/local-tuning.ts'
 import { VmLeases } from './vm-leases.ts'
 import { serveDisk } from './volume/serve-disk.ts'
 import { VmVolumes } from './volume/vm-volumes.ts'
@@ -53,8 +55,8 @@ const POLL_INTERVAL_MS = 250
 /** How long the offer of a newly started gateway or host may take to become known. */
 const OFFER_MS_MAX = 5_000
 const SWEEP_MS = 600_000
-/** The same timeouts as on the hosts' side, in `host.ts`. */
-const CHANNEL_TIMES = { keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 } as const
+/** The timeouts of the hosts' side, in `host.ts`. Their frequent pings serve both ends. */
+const CHANNEL_TIMES = { keepAliveMs: 500, silenceMs: 1_000, graceMs: 1_000 } as const
 
 export interface VmManagerDeps
   extends NodeContext, NodeLinks, PrimaryState, HostingOfNode, VolumesOfNode {
@@ -79,6 +81,7 @@ export class VmManager implements AsyncDisposable {
   readonly health: VmHealth
   readonly survey: HostSurvey
   readonly idleDisks: IdleDisks
+  readonly #tuning: LocalTuning
   readonly #versions = new NodeVersions()
   readonly #deps: VmManagerDeps
   readonly #init: VmManagerInit
@@ -107,6 +110,7 @@ export class VmManager implements AsyncDisposable {
     const reachesLan = (namespace: string): boolean => this.definitions.reachesLan(namespace)
     this.own = new OwnGateway({ ...deps, channels, reachesLan, self: this.#self })
     this.images = deps.images
+    this.#tuning = new LocalTuning(clock, deps.hosting.untuned)
     this.idleDisks = this.#ends.use(new IdleDisks(clock, diskFolderOf(paths.dataFolder)))
     this.leases = new VmLeases(deps, this.#stopped.signal)
     this.survey = this.#ends.use(
@@ -121,7 +125,7 @@ export class VmManager implements AsyncDisposable {
       resize: (name, sizeBytes, options) =>
         deps.call('volume.resize', { name, sizeBytes }, options),
       definitions: () => this.definitions,
-      imagePath: async ({ image }) => (await this.ensureImage(image)).diskPath,
+      imageOf: ({ image }) => this.ensureImage(image),
     })
     this.placement = new Placement({
       ...deps,
@@ -342,6 +346,11 @@ export class VmManager implements AsyncDisposable {
     return this.#near.open(hostSocketName(vm), snapshotsPurpose(vm), { signal })
   }
 
+  /** Opens a channel to the VM's host process, for one viewer of its screen. */
+  openScreenChannel(vm: string, signal: AbortSignal): Promise<BulkChannel> {
+    return this.#near.open(hostSocketName(vm), screenPurpose(vm), { signal })
+  }
+
   #startRepair(definitions: VmStore): void {
     const { clock, logger } = this.#deps
     this.#repair = this.#ends.use(
@@ -374,13 +383,20 @@ export class VmManager implements AsyncDisposable {
       (one) => one.hosts.includes(this.#self) || hosts.get(one.name)?.state.role === 'active',
     )
     this.health.reconcile(hosted)
+    void this.#tuning.reconcile(hosted, hosts)
     this.#deps.hosting.files = this.health.reports
+    let surroundingsOf: ((definition: VmDefinition) => Surroundings) | undefined
     for (const definition of all) {
       if (this.idleDisks.isOpen(definition) || this.health.isDiskOpen(definition)) continue
       if (hosted.includes(definition) && !definition.isStopped) {
-        hosts.want(definition, this.#surroundingsOf(definition))
+        surroundingsOf ??= this.#surveyNetwork()
+        hosts.want(definition, surroundingsOf(definition))
       } else if (hosts.isHosting(definition.name)) {
-        hosts.unwant(definition.name, definition.isStopped ? 'guest' : 'host')
+        hosts.unwant(
+          definition.name,
+          definition.isStopped ? 'guest' : 'host',
+          definition.isStopForced,
+        )
       }
     }
     this.#hasDisks ||= hosts.vms.length > 0
@@ -405,15 +421,17 @@ export class VmManager implements AsyncDisposable {
   /** Returns the usable gateways of the VM's subnet. */
   #gatewaysOf({ network }: VmDefinition): readonly NodeId[] {
     const own = parseIpv4Interface(network?.address ?? '')
+    if (own === undefined) return []
     const used = usedBy(this.#definitions?.all ?? [])
     const gateways = this.gateways
     return gateways
-      .filter(({ address }) => own !== undefined && isSameNetwork(address, own))
+      .filter(({ address }) => isSameNetwork(address, own))
       .filter((gateway) => conflictOf(gateway, gateways, used) === undefined)
       .map(({ node }) => node)
   }
 
-  #surroundingsOf({ hosts, gateways }: VmDefinition): Surroundings {
+  /** Collects what the surroundings of all VMs have in common, which is the costly part. */
+  #surveyNetwork(): (definition: VmDefinition) => Surroundings {
     const { links, mesh, membership, directory } = this.#deps
     const { authorities = [] } = membership.status().network ?? {}
     const voters = this.#voters
@@ -423,16 +441,15 @@ export class VmManager implements AsyncDisposable {
       announced: mesh?.voters() ?? [],
       authorities: this.#authorities,
     })
-    const others = new Set([...hosts, ...gateways, ...keepers])
-    return {
+    const common = { ...links.hosts, members: [...links.standings], keepers: [...keepers] }
+    const isConnected = (node: NodeId) => node !== this.#self && isReachable(this.#deps, node)
+    return ({ hosts, gateways }) => ({
+      ...common,
       peers: hosts.filter((node) => node !== this.#self),
-      ...links.hosts,
-      members: [...links.standings],
-      connected: [...others].filter((node) => node !== this.#self && isReachable(this.#deps, node)),
-      keepers: [...keepers],
+      connected: [...new Set([...hosts, ...gateways, ...keepers])].filter(isConnected),
       gateways: [...gateways],
       areHostsAsked: this.#versions.areNew([...authorities, ...hosts], directory),
-    }
+    })
   }
 
   /** Returns true if the guest has shut down, and applies its restart policy to the definition. */

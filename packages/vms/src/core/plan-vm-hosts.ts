@@ -19,6 +19,10 @@ export interface HostCandidate extends RuleVerdict {
    * @default 'trusted'
    */
   readonly rank?: 'trusted' | 'unproven' | 'barred'
+  /** Its trust score, if it has one. */
+  readonly points?: number
+  /** Its failure domain. Nodes that name none count as one. */
+  readonly zone?: string | undefined
   /** True for a demoted light node. It keeps the VMs that it hosts. */
   readonly isDemoted?: boolean
   /** True if it counts as demoted because it is drained. */
@@ -35,7 +39,14 @@ export interface HostCandidate extends RuleVerdict {
   readonly freeMebibytes?: number
 }
 
+/** The part of a VM's tuning that placement depends on. */
+export interface HostWishes {
+  readonly selection?: 'latency-optimized' | 'trust' | 'spread'
+  readonly isDedicated?: true
+}
+
 export interface VmHostsPlan extends GuestSize {
+  readonly tuning?: HostWishes | undefined
   /** The current hosts. The first one boots the VM. */
   readonly hosts: readonly NodeId[]
   /** The desired number of standbys. */
@@ -50,9 +61,10 @@ export interface VmHostsPlan extends GuestSize {
 /**
  * Returns the nodes that should host a VM. Current hosts stay unless they are lost or unfit.
  * Missing hosts are chosen from the fit nodes with enough memory, preferring in this order: fewer
- * anti-affinity conflicts, the VM's `prefer` and `avoid`, not a gateway, fewer VMs, trusted over
- * unproven, and a shorter round trip. Nodes that are barred, are demoted or do not meet its
- * `require` get no new VM. They keep one that they have, so a removed label costs no standby.
+ * anti-affinity conflicts, the VM's `prefer` and `avoid`, its `selection`, not a gateway, fewer
+ * VMs, trusted over unproven, and a shorter round trip. Nodes that are barred, are demoted or do
+ * not meet its `require` get no new VM. They keep one that they have, so a removed label costs no
+ * standby.
  *
  * Surplus hosts are dropped from the end, but never the active one. A lost host stays if there is
  * no replacement, since it may return.
@@ -67,27 +79,59 @@ export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
     .filter(({ node }) => !hosts.includes(node) && !lost.has(node) && !unfit.has(node))
     .filter((candidate) => whyNotNew(candidate) === undefined)
     .filter(mayBe('backup'))
-    .toSorted(
-      (one, other) =>
-        one.rivals - other.rivals ||
-        compareVerdicts(one, other) ||
-        Number(one.isGateway) - Number(other.isGateway) ||
-        one.vms - other.vms ||
-        Number(one.rank === 'unproven') - Number(other.rank === 'unproven') ||
-        (one.rttMs ?? Infinity) - (other.rttMs ?? Infinity) ||
-        (one.node < other.node ? -1 : 1),
-    )
-  // If no host stays, the first new one must have the memory to run the VM. Without such a node,
-  // none is added.
-  const first = able.find(mayBe('active'))
-  const beginning = first ? [first, ...able.filter((one) => one !== first)] : []
-  const added = (staying.length > 0 ? able : beginning).map(({ node }) => node)
+  const chosen = [...staying]
+  while (chosen.length < wanted) {
+    const peers = candidates.filter(({ node, isDrained }) => chosen.includes(node) && !isDrained)
+    // The first host must have the memory to run the VM. Without such a node, none is added.
+    const [next] = able
+      .filter(chosen.length === 0 ? mayBe('active') : ({ node }) => !chosen.includes(node))
+      .sort(orderOfHosts(plan.tuning, peers))
+    if (next === undefined) break
+    chosen.push(next.node)
+  }
   const away = hosts.filter((node) => lost.has(node) && !unfit.has(node) && node !== active)
-  const all = [...staying, ...added, ...away]
+  const all = [...chosen, ...away]
   // A VM always keeps at least one host, even an unfit one.
   const kept = all.length > 0 ? all.slice(0, wanted) : hosts.slice(0, 1)
   if (active === undefined || kept.includes(active) || !all.includes(active)) return kept
   return [...kept.slice(0, -1), active]
+}
+
+type HostOrder = (one: HostCandidate, other: HostCandidate) => number
+
+const byRank: HostOrder = (one, other) =>
+  Number(one.rank === 'unproven') - Number(other.rank === 'unproven')
+const byRoundTrip: HostOrder = (one, other) => (one.rttMs ?? Infinity) - (other.rttMs ?? Infinity)
+
+function orderOfHosts(wishes: HostWishes | undefined, peers: readonly HostCandidate[]): HostOrder {
+  const { selection } = wishes ?? {}
+  const bySelection = lastingOrderOf(wishes, peers)
+  return (one, other) =>
+    one.rivals - other.rivals ||
+    compareVerdicts(one, other) ||
+    bySelection(one, other) ||
+    (selection === 'trust' && (other.points ?? 0) - (one.points ?? 0)) ||
+    (selection === 'latency-optimized' && byRoundTrip(one, other)) ||
+    Number(one.isGateway) - Number(other.isGateway) ||
+    one.vms - other.vms ||
+    byRank(one, other) ||
+    byRoundTrip(one, other) ||
+    (one.node < other.node ? -1 : 1)
+}
+
+/**
+ * Returns the order of nodes by a VM's `selection`, as far as it is worth a move. Round trips and
+ * trust scores change too often for that.
+ *
+ * @param peers - the VM's other hosts
+ */
+export function lastingOrderOf(
+  { selection }: HostWishes = {},
+  peers: readonly HostCandidate[] = [],
+): HostOrder {
+  if (selection === 'trust') return byRank
+  const near = ({ zone }: HostCandidate): number => peers.filter((one) => one.zone === zone).length
+  return (one, other) => (selection === 'spread' ? near(one) - near(other) : 0)
 }
 
 /** Returns the standby that suits the VM's rules best, or the first of equal ones. */

@@ -1,4 +1,4 @@
-/** Plans the moves that bring VMs in line with their rules and with `apartFrom`. */
+/** Plans the moves that bring VMs in line with their rules, `apartFrom` and tuning. */
 import {
   compareVerdicts,
   type Move,
@@ -7,7 +7,13 @@ import {
 } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
 import type { VM_MOVES } from '../constants.ts'
-import { hasRoom, type HostCandidate, planVmHosts, whyNotNew } from './plan-vm-hosts.ts'
+import {
+  hasRoom,
+  type HostCandidate,
+  lastingOrderOf,
+  planVmHosts,
+  whyNotNew,
+} from './plan-vm-hosts.ts'
 import { type SurveyedVm, VmLayout } from './vm-layout.ts'
 
 /** Returns true if the VM runs, and all its hosts are reachable and in sync. */
@@ -73,17 +79,26 @@ function replacementsOf(vm: SurveyedVm, candidates: readonly HostCandidate[]): R
   // A VM that lacks a standby gets the next suitable machine in addition.
   if (vm.hosts.length <= vm.backups) return []
   const byNode = (node: NodeId): HostCandidate[] => candidates.filter((one) => one.node === node)
-  const planned = planVmHosts({ ...vm, backups: 2 * vm.hosts.length, lost: new Set(), candidates })
-  const others = planned.filter((node) => !vm.hosts.includes(node)).flatMap(byNode)
   const isActive = ({ node }: HostCandidate): number => Number(node === vm.active)
-  return vm.hosts
+  const worstFirst = vm.hosts
     .flatMap(byNode)
     .filter((host) => vm.survive !== 'restart' || !isActive(host))
     .sort((one, other) => compareHosts(other, one) || isActive(one) - isActive(other))
-    .flatMap((from, index): Replacement[] => {
-      const to = others[index]
-      return to && compareHosts(to, from) < 0 ? [[from, to]] : []
-    })
+  const pairs: Replacement[] = []
+  for (const from of worstFirst) {
+    const hosts = [...vm.hosts, ...pairs.map(([, to]) => to.node)]
+    const leaving = [from, ...pairs.map(([left]) => left)]
+    const rest = candidates.filter((one) => !leaving.includes(one))
+    const wider = { hosts, backups: hosts.length, lost: new Set<NodeId>(), candidates: rest }
+    const [to] = planVmHosts({ ...vm, ...wider })
+      .filter((node) => !hosts.includes(node))
+      .flatMap(byNode)
+    // The selection is that of standbys, so it is no reason to move the guest.
+    const peers = rest.filter(({ node }) => hosts.includes(node))
+    const bySelection = lastingOrderOf(isActive(from) ? {} : vm.tuning, peers)
+    if (to && (compareHosts(to, from) || bySelection(to, from)) < 0) pairs.push([from, to])
+  }
+  return pairs
 }
 
 /** Orders the moves of one VM so that its guest moves at most once. */
@@ -125,7 +140,7 @@ function mayLead(host: HostCandidate, vm: SurveyedVm): boolean {
 
 function describeMove(
   kind: (typeof VM_MOVES)[number],
-  { name, survive, backups }: SurveyedVm,
+  { name, survive, backups, tuning }: SurveyedVm,
   [from, to]: Replacement,
 ): PlannedMove {
   const what = kind === 'guest' ? `The VM ${name}` : `A standby of the VM ${name}`
@@ -133,8 +148,10 @@ function describeMove(
     from.unmet !== undefined
       ? `${from.node} does not meet its --require`
       : to.rivals < from.rivals
-        ? 'of --apart-from'
-        : 'of its --prefer or --avoid'
+        ? 'of --apart-from or a dedicated VM'
+        : compareVerdicts(to, from) === 0 && tuning?.selection
+          ? 'of its selectionCriteria'
+          : 'of its --prefer or --avoid'
   const gap = backups > 0 ? ' Its standbys are then out of sync for a moment.' : ''
   const effect = kind === 'standby' ? '' : survive === 'disk' ? ' It boots again there.' : gap
   const message = `${what} moves from ${from.node} to ${to.node}, because ${why}.${effect}`

@@ -1,12 +1,13 @@
 /** A model of where all VMs are, on which failures and moves are tried out. */
 import type { NodeId } from '@mycelium/interface'
-import type { HostCandidate } from './plan-vm-hosts.ts'
+import type { HostCandidate, HostWishes } from './plan-vm-hosts.ts'
 import { type HostedVm, memoryTaken } from './vm-memory.ts'
 
 /** The fields of a VM that anti-affinity depends on. */
 export interface NamedVm {
   readonly name: string
   readonly apartFrom: readonly string[]
+  readonly tuning?: HostWishes | undefined
 }
 
 /** A VM as it is now. `active` is absent unless it runs. */
@@ -21,8 +22,9 @@ export interface SurveyedVm extends HostedVm, NamedVm {
   readonly candidates: readonly HostCandidate[]
 }
 
-/** Returns true if either VM asks to be apart from the other. */
+/** Returns true if either VM asks to be apart from the other, or from all. */
 export function areApart(one: NamedVm, other: NamedVm): boolean {
+  if (one.tuning?.isDedicated ?? other.tuning?.isDedicated) return true
   return one.apartFrom.includes(other.name) || other.apartFrom.includes(one.name)
 }
 

@@ -30,6 +30,24 @@ export function newVmLines({ vm, endpoints, answers }: NewVmView): readonly stri
   return [...safety, `${addressOf(vm)}; its console: ${hint}`]
 }
 
+interface LoginWishes {
+  readonly ports?: readonly { readonly guest: number }[] | undefined
+  readonly sshKeys?: readonly string[]
+  readonly cloudInit?: string
+}
+
+/** Says how to log in to a cloud image. Its endpoints are in the order of its ports. */
+export function loginLines(
+  { vm, endpoints }: NewVmView,
+  { ports = [], sshKeys, cloudInit }: LoginWishes,
+): readonly string[] {
+  const endpoint = endpoints[ports.findIndex(({ guest }) => guest === 22)] ?? vm.address
+  if (endpoint === undefined || (sshKeys ?? cloudInit) === undefined) return []
+  const [host, port = '22'] = endpoint.split(':')
+  const ssh = port === '22' ? 'ssh' : `ssh -p ${port}`
+  return [`to log in as the image's user, such as debian or ubuntu: ${ssh} USER@${host}`]
+}
+
 function safetyOf({ name, hosts, backups, protectedBy, survive }: NewVmView['vm']): string {
   const count = protectedBy.length
   if (count > 0 && survive === 'disk') {

@@ -1,6 +1,6 @@
 import type { NodeId } from '@mycelium/interface'
 import { expect, test } from 'vitest'
-import { describeVm } from '../../src/component/describe.ts'
+import { describeVm, withPowerCut } from '../../src/component/describe.ts'
 import type { VmView } from '../../src/component/vm-view.ts'
 import { someVm } from '../some-vm.ts'
 
@@ -110,6 +110,17 @@ test.each([
   const vm = { ...db, isStopped: true }
   const { message } = describeVm({ voterCount: 3, gateway: undefined }, vm, now, [])
   expect(message).toBe(`ended by itself${why}`)
+})
+
+test.each([
+  [{ lastLines: [] }, 'has shut down'],
+  [{}, 'stopped; its power was cut before it had shut down (the timeout is 9 s)'],
+])('says how a system with its own loader has stopped, from %j', (more, message) => {
+  const now = runs({ state: 'stopped', inSync: [], ...more })
+  const vm = someVm({ isStopped: true, firmware: 'bios', shutdownSeconds: 9 })
+  const shown = describeVm({ voterCount: 3, gateway: undefined }, vm, now, [])
+  expect(withPowerCut(shown, vm, now).message).toBe(message)
+  expect(withPowerCut(shown, db, now)).toBe(shown)
 })
 
 test('a stopped VM shows no node, even if its lease is still held', () => {

@@ -1,6 +1,7 @@
 import { createCrypto, createSigner, networkIdOf } from '@mycelium/identity'
 import type { KeyValueState, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { pause } from '@mycelium/interface/system'
 import { createMemoryKeyValueStates, type MemoryKeyValueStates } from '@mycelium/interface/testing'
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import { readRecord, signRecord } from '@mycelium/spores'
@@ -72,6 +73,31 @@ describe('VM definitions', () => {
     await there.delete('db', () => {})
     await clock.advance(0)
     expect([here.get('db'), here.all.length]).toEqual([undefined, 1])
+  })
+
+  it.each([
+    [1_000, []],
+    [9_000, [db]],
+  ])('a deletion waits at most 5 s for a cache that lags by %i ms', async (lagMs, listed) => {
+    const source = stateOf(0)
+    const state: KeyValueState = {
+      ...source,
+      get: source.get.bind(source),
+      range: source.range.bind(source),
+      transact: source.transact.bind(source),
+      async *watch(range, options) {
+        for await (const batch of source.watch(range, options)) {
+          await pause(lagMs, options!.signal!, clock)
+          yield batch
+        }
+      },
+    }
+    await here.create(db)
+    const store = ends.use(new VmStore({ clock, state, network, signer: one, logger: console }))
+    await store.whole
+    const afterwards = store.delete('db', () => {}).then(() => store.all)
+    await clock.advance(10_000)
+    expect(await afterwards).toEqual(listed)
   })
 
   it('report to a waiting caller why a migration was refused', async () => {

@@ -33,7 +33,9 @@ it('crowded machines are no reason to move, but apartFrom is', () => {
   expect(
     plan(...vms, { name: 'db', hosts: 'a', apartFrom: ['one'], survive: 'disk' }).moves,
   ).toEqual([
-    expect.objectContaining({ message: 'The VM one moves from a to b, because of --apart-from.' }),
+    expect.objectContaining({
+      message: 'The VM one moves from a to b, because of --apart-from or a dedicated VM.',
+    }),
   ])
 })
 

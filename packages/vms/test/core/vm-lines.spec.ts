@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { newVmLines, type NewVmView } from '../../src/core/vm-lines.ts'
+import { loginLines, newVmLines, type NewVmView } from '../../src/core/vm-lines.ts'
 
 const vm = {
   name: 'cache',
@@ -47,4 +47,12 @@ it('a VM that does not run says why', () => {
   expect(linesOf({ state: 'stopped', message: 'stopped' })).toEqual([
     'cache: stopped. Its console: mycelium vm console cache',
   ])
+})
+
+it('says how to log in to a cloud image', () => {
+  const wishes = { sshKeys: ['key'], ports: [{ guest: 80 }, { guest: 22 }] }
+  const at = (...endpoints: string[]): NewVmView => ({ vm, endpoints, answers: true })
+  expect(loginLines(at('a:8080', 'a:2222'), wishes)[0]).toMatch(/: ssh -p 2222 USER@a$/)
+  expect(loginLines(at(), wishes)[0]).toMatch(/: ssh USER@10.78.0.2$/)
+  expect(loginLines(at(), {})).toEqual([])
 })

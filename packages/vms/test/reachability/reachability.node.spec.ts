@@ -5,6 +5,7 @@
  * its rules are the real ones. These stand in:
  *
  * - a network namespace for each guest and pod, with a TAP interface for a guest's card;
+ * - a TAP interface for the decrypted packets of each VPN device;
  * - DNAT rules for kube-proxy, and plain listeners for the engine, the API, kubelets and DNS;
  * - unix sockets for the links. A client node asks the gateway for the engine through them; the
  *   link by which agents reach the API is not part of this site.
@@ -15,9 +16,11 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { hasPasst } from '@mycelium/gateway'
 import { ENGINE_PORT } from '@mycelium/images'
+import { SPLICED_PORTS } from '@mycelium/interface'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { clientHello } from '@mycelium/test-support/client-hello'
 import type { Probe } from './programs/place.ts'
-import { type Name, PUBLISHED_SOURCE_PORT, Site } from './site.ts'
+import { ENDPOINT_PORT, type Name, PUBLISHED_SOURCE_PORT, SHARED, Site } from './site.ts'
 
 /** A path to a target. `control` is a source that must reach it, which proves that it listens. */
 type Uplink = Omit<Probe, 'token'> & { readonly control: Name }
@@ -26,6 +29,11 @@ const tcp = (control: Name, port: number, ...hosts: string[]): Uplink[] =>
   hosts.map((host) => ({ protocol: 'tcp', host, port, control }))
 const both = (...args: Parameters<typeof tcp>): Uplink[] =>
   tcp(...args).flatMap((way) => [way, { ...way, protocol: 'udp' }])
+/** Guests and VPN devices resolve a name to its VM address, and all others to the shared one. */
+const named = (name: string, guest: string): Uplink[] => [
+  { protocol: 'tcp', host: SHARED, port: 443, hello: clientHello({ name }), control: 'lan' },
+  ...tcp('ann', 443, guest),
+]
 const onMachines = (port: number): Uplink[] => [
   ...tcp('ann', port, '192.168.1.2', 'fd00::2', '10.77.0.1', '172.17.0.1'),
   ...tcp('ann', port, '10.42.0.1', '10.42.1.1'),
@@ -34,16 +42,26 @@ const onMachines = (port: number): Uplink[] => [
 
 /** The sources and targets, named as in the rows and columns of the documented table. */
 const SOURCES = {
+  'public side': 'outside',
   'LAN device': 'lan',
   'client node': 'client',
   'Compose guest': 'blog',
+  'member of a private network': 'app',
   VM: 'worker',
+  'VPN device': 'phone',
   'program on the gateway': 'ann',
 } as const
 const TARGETS = {
   LAN: both('lan', 80, '192.168.1.1'),
+  'VPN device': both('tablet', 80, '10.76.0.3'),
   'published port': [...both('lan', 80, '192.168.1.240'), ...both('ann', 80, '10.77.0.2')],
-  'unpublished port of a project': both('shop', 6_379, '10.77.0.2'),
+  'private HTTPS name': named('private.test', '10.77.0.2'),
+  'public HTTPS name': named('public.test', '10.77.0.4'),
+  'unpublished port of a project': [
+    ...both('shop', 6_379, '10.77.0.2'),
+    ...tcp('shop', SPLICED_PORTS.https, '10.77.0.2'),
+  ],
+  'service on a private network': both('app', 6_379, '10.199.2.2'),
   'unpublished port of a VM': both('ann', 6_379, '10.77.0.4'),
   'loopback port': [...both('ann', 5_432, '127.0.0.1'), ...both('shop', 5_432, '10.77.0.2')],
   engine: [
@@ -106,7 +124,7 @@ const textOf = ({ protocol, host, port, fromPort }: Cell['ways'][number]): strin
 function cellsOf(sources: Record<string, Name>, targets: Record<string, Uplink[]>, page: Table) {
   return Object.entries(targets).flatMap(([target, ways]): Cell[] => [
     ...ways.map((way) => {
-      return { name: `control ${textOf(way)}`, from: way.control, ways: [way], isOpen: true }
+      return { name: `control of ${target}`, from: way.control, ways: [way], isOpen: true }
     }),
     ...Object.entries(sources).map(([source, from]) => ({
       name: `${source} -> ${target}`,
@@ -190,7 +208,9 @@ describe.skipIf(!mayRun)(
       const targets = { ...TARGETS, ...KUBERNETES_TARGETS }
       expect(Object.keys(page).sort()).toEqual(Object.keys(sources).sort())
       expect(Object.keys(page['pod'] ?? {})).toEqual(Object.keys(targets))
-      return measure(cellsOf(sources, targets, page))
+      const ways = tcp('blog', ENDPOINT_PORT, '10.77.0.1')
+      const endpoint = { name: 'an endpoint', from: 'blog', ways, isOpen: true } as const
+      return measure([...cellsOf(sources, targets, page), endpoint])
     }
 
     const forwarding = (): Promise<string> => site.at.ann.run('sysctl -n net.ipv4.ip_forward')

@@ -1,5 +1,5 @@
 /**
- * A LAN with two machines, in network namespaces. `ann` is the gateway of four VMs. Both can be
+ * A LAN with two machines, in network namespaces. `ann` is the gateway of five VMs. Both can be
  * Kubernetes nodes. No namespace has a route to the network of the machine that runs the test.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -7,24 +7,49 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Cluster } from '@mycelium/cni'
 import { ENGINE_PORT } from '@mycelium/images'
-import type { NodeId } from '@mycelium/interface'
+import { type NodeId, SPLICED_PORTS } from '@mycelium/interface'
 import { expect, vi } from 'vitest'
-import type { Publication } from '../../src/core/lan/plan.ts'
+import type { LanPlan, Publication } from '../../src/core/lan/plan.ts'
 import { parsePorts, type Ports } from '../../src/core/lan/ports.ts'
+import { ROUTER_REQUEST } from '../../src/core/lan/routes.ts'
 import { macOf, type VmDefinition } from '../../src/component/definition.ts'
 import { someVm } from '../some-vm.ts'
 import { Place } from './place.ts'
 
-const GUESTS = { shop: '10.77.0.2', blog: '10.77.0.3', db: '10.77.0.4', worker: '10.77.0.5' }
-const PROJECTS = ['shop', 'blog']
+const GUESTS = {
+  shop: '10.77.0.2',
+  blog: '10.77.0.3',
+  db: '10.77.0.4',
+  worker: '10.77.0.5',
+  app: '10.77.0.6',
+}
+const PROJECTS = ['shop', 'blog', 'app']
+/** `shop` and `app` are on a private network. All other guests forge the address of `app`. */
+const privateAddressOf = (vm: string): string => (vm === 'shop' ? '10.199.2.2' : '10.199.2.3')
+const VLAN = {
+  id: 2,
+  members: (['shop', 'app'] as const).map((vm) => {
+    return { vm, mac: macOf(GUESTS[vm]), addresses: [privateAddressOf(vm)] }
+  }),
+}
 /** The pods and their machines, in the order in which they get addresses. */
 const PODS = { web: 'ann', vault: 'ann', job: 'ann', cache: 'bob' } as const
 const ON_LAN = { ann: 2, bob: 3, client: 4 }
-const NAMES = ['lan', ...keysOf(ON_LAN), ...keysOf(GUESTS), ...keysOf(PODS)] as const
+const DEVICES = { phone: '10.76.0.2', tablet: '10.76.0.3' }
+const NAMES = [
+  'lan',
+  'outside',
+  ...keysOf(ON_LAN),
+  ...keysOf(GUESTS),
+  ...keysOf(DEVICES),
+  ...keysOf(PODS),
+] as const
 export type Name = (typeof NAMES)[number]
 
 /** A port that the project `blog` publishes but does not listen on, so it can send from it. */
 export const PUBLISHED_SOURCE_PORT = 8_000
+/** The port of an endpoint on the gateway, by which guests reach a service spore. */
+export const ENDPOINT_PORT = 7_000
 const CLOSED_PORTS = [6_443, 10_250]
 
 function keysOf<Key extends string>(record: Record<Key, unknown>): Key[] {
@@ -48,6 +73,30 @@ const PUBLICATIONS = [
   publication('shop', '192.168.1.240', ['80', '127.0.0.1:5432:5432']),
   publication('blog', '192.168.1.241', [`${PUBLISHED_SOURCE_PORT}`]),
 ]
+export const SHARED = '192.168.1.242'
+const PLAN: LanPlan = {
+  publications: [...PUBLICATIONS, { ...ROUTER_REQUEST, address: SHARED }],
+  routing: {
+    key: 'a key',
+    isReserved: false,
+    routes: [
+      { vm: 'shop', id: someVm().id, names: ['private.test'], isPublic: false },
+      { vm: 'db', id: someVm().id, names: ['public.test'], isPublic: true },
+    ],
+  },
+}
+
+/** The LAN's router lets the public side through only to the ports of the shared address. */
+const PORT_FORWARDING = `nft -f - <<END
+table ip router {
+  chain own { type filter hook input priority 0; iifname wan drop; }
+  chain passing {
+    type filter hook forward priority 0
+    iifname wan ip daddr ${SHARED} tcp dport { 80, 443 } accept
+    iifname wan drop
+  }
+}
+END`
 
 const CLUSTER: Cluster = {
   machines: ['ann', 'bob'].map((node, at) => ({
@@ -103,7 +152,7 @@ export class Site implements AsyncDisposable {
     )
     await this.#wire()
     await Promise.all([this.#join(ann, 'gateway'), this.#join(bob, 'bob'), this.#join(client)])
-    await ann.ask('serveVms', VMS, PUBLICATIONS)
+    await ann.ask('serveVms', VMS, PLAN)
     await Promise.all([
       ...keysOf(GUESTS).map((name) => this.#boot(name)),
       ...[bob, client].map((node) => node.ask('usePrivatePorts', VMS)),
@@ -111,6 +160,12 @@ export class Site implements AsyncDisposable {
       ...[lan, ...keysOf(PODS).map((pod) => this.at[pod])].map((one) => one.ask('listen', [80])),
       shop.ask('listen', [80, 5_432, 6_379, ENGINE_PORT]),
       db.ask('listen', [6_379]),
+      ann.ask('listen', [ENDPOINT_PORT]),
+      ann.ask('setVlans', [VLAN]),
+      ann.run(`ip route add 10.199.2.0/24 via ${GUESTS.shop}`),
+      ...[shop, db].map((one) => one.ask('listen', [443, SPLICED_PORTS.https])),
+      this.#connectOutside(),
+      this.#connectDevices(),
     ])
   }
 
@@ -166,7 +221,14 @@ export class Site implements AsyncDisposable {
       await lan.run(`ip link set ${name} master eth0 up`)
     })
     await Promise.all(wired)
-    const ranges = ['10.77.0.0/24', '10.42.0.0/16', '10.43.0.0/16', '172.17.0.1', '203.0.113.7']
+    const ranges = [
+      '10.199.2.0/24',
+      '10.77.0.0/24',
+      '10.42.0.0/16',
+      '10.43.0.0/16',
+      '172.17.0.1',
+      '203.0.113.7',
+    ]
     const routes = ranges.map((range) => `ip route add ${range} via 192.168.1.2`)
     await Promise.all([
       lan.run(...routes),
@@ -178,14 +240,49 @@ export class Site implements AsyncDisposable {
     ])
   }
 
+  async #connectOutside(): Promise<void> {
+    const { lan, outside } = this.at
+    await outside.run(
+      `ip link add eth0 up type veth peer name wan netns ${lan.namespace}`,
+      'ip addr add 198.51.100.2/24 dev eth0',
+      'ip route add default via 198.51.100.1',
+    )
+    await lan.run(
+      PORT_FORWARDING,
+      'ip link set wan up',
+      'ip addr add 198.51.100.1/24 dev wan',
+      'sysctl net.ipv4.ip_forward=1',
+    )
+  }
+
+  async #connectDevices(): Promise<void> {
+    const { ann, lan, client, tablet } = this.at
+    const mac = [2, 0, 0, 0, 0, 1]
+    await ann.ask('openTunnel', DEVICES, mac)
+    for (const name of keysOf(DEVICES)) {
+      await ann.run(`ip link set ${name} netns ${this.at[name].namespace}`)
+      await this.at[name].run(
+        `ip link set ${name} address ${mac.join(':')} arp off up`,
+        `ip addr add ${DEVICES[name]}/32 dev ${name}`,
+        `ip route add default dev ${name}`,
+      )
+    }
+    for (const one of [lan, client]) await one.run('ip route add 10.76.0.0/24 via 192.168.1.2')
+    await tablet.ask('listen', [80])
+  }
+
   async #boot(name: keyof typeof GUESTS): Promise<void> {
     const guest = this.at[name]
     await this.#join(guest, name)
-    await guest.ask('plugIn', name)
+    await guest.ask('plugIn', name, VLAN.id)
     await guest.run(
       `ip link set eth0 address ${macOf(GUESTS[name])}`,
       `ip addr add ${GUESTS[name]}/24 dev eth0`,
       'ip route add default via 10.77.0.1',
+      `ip link set vlan address ${macOf(GUESTS[name])}`,
+      `ip addr add ${privateAddressOf(name)}/24 dev vlan`,
+      // A stranger would not wait for an answer to ARP.
+      `ip neighbour add 10.199.2.2 lladdr ${macOf(GUESTS.shop)} dev vlan`,
     )
   }
 

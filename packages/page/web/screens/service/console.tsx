@@ -24,7 +24,9 @@ export function Console({ name, project, namespace = '' }: Service): VNode {
       after = next
     }
   })
-  const services = [...new Set(project?.services.map((one) => one.name))]
+  const services = [...new Set(project?.services.map((one) => one.name))].filter(
+    (one) => one !== 'mycelium-https',
+  )
   return (
     <>
       {project && may('admin', namespace) && <Shells name={name} services={services} />}

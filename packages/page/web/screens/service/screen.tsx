@@ -9,12 +9,14 @@ import { Heading, Loaded, Tabs } from '../../parts/layout.tsx'
 import { Badge } from '../../parts/values.tsx'
 import { Backups } from './backups.tsx'
 import { Console } from './console.tsx'
+import { GuestScreen } from './guest-screen.tsx'
 import { Logs } from './logs.tsx'
 import { Summary } from './summary.tsx'
 
 const TABS = new Map([
   ['logs', Logs],
   ['console', Console],
+  ['screen', GuestScreen],
   ['backups', Backups],
 ])
 
@@ -32,6 +34,7 @@ export function ServiceScreen(route: {
     return <Loaded query={services}>{() => <Heading title="There is no such service" />}</Loaded>
   const { name, kind, state, message, namespace = '' } = service
   const mayOperate = network.may('operate', namespace)
+  const hasScreen = service.vm?.firmware !== undefined && network.may('admin', namespace)
   const [path, Tab] = [pathOf(service), TABS.get(route.tab) ?? Summary]
   return (
     <>
@@ -53,6 +56,7 @@ export function ServiceScreen(route: {
           [path, 'Summary'],
           mayOperate && kind === 'project' && [`${path}/logs`, 'Logs'],
           mayOperate && [`${path}/console`, 'Console'],
+          hasScreen && [`${path}/screen`, 'Screen'],
           [`${path}/backups`, 'Backups'],
         ]}
       />

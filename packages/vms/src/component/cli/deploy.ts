@@ -1,4 +1,6 @@
 /** Implements `mycelium deploy` for VM manifests. */
+import { statSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 import { codeOf, ConflictError, EXIT_OK, UsageError } from '@mycelium/component'
 import {
   checkArgument,
@@ -8,16 +10,20 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import { parseYaml } from '@mycelium/component/yaml'
-import { execute, type CommandInput, type CommandResult } from '../commands.ts'
+import { execute, type CommandInput } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
 import { memoryFor } from '../../core/vm-memory.ts'
 import { isMadeHere } from '../images/made-images.ts'
+import type { VmChange } from '../manifest-changes.ts'
+import { readCloudOptions } from './cloud-options.ts'
 import { type Deployment, planDeployment } from './manifest.ts'
 import { createVm, describeNewVm, warningLine } from './new-vm.ts'
+import { type CallVms, checkUnowned, replaceVm, reviewManifest } from './review.ts'
 import { renderVms, type Vm } from './vm.ts'
 
 interface DeployOptions extends NodeOptions {
   readonly plan?: true
+  readonly replace?: true
   readonly image?: string
   readonly memory?: number | undefined
   readonly network: boolean
@@ -31,52 +37,103 @@ interface ManifestText {
   readonly text: string
 }
 
-/** Creates the VM that a manifest describes, unless it already exists. */
+const EFFECTS = { live: 'needs no boot', boot: 'needs a boot', never: 'cannot be changed' } as const
+
+/** Creates the VM that a manifest describes. If it exists, it is changed only with `replace`. */
 export async function deployManifest(
   manifest: ManifestText,
   options: DeployOptions,
   context: CommandContext,
 ): Promise<number> {
-  const { vm: planned, warnings } = readManifest(manifest, options)
+  const { vm: planned, warnings } = await readManifest(manifest, options)
   const vm = { ...planned, network: options.network }
   if (options.plan) return await showPlan({ vm, warnings }, options, context)
-  const existing = await findVm(vm.name, options, context)
-  const differences = existing ? differencesOf(existing, vm) : []
-  if (differences.length > 0) {
-    throw new ConflictError(
-      `there is a VM ${vm.name} already, with other settings: ${differences.join(', ')}`,
-    )
-  }
-  const made = existing ?? (await createVm(vm, options, context))
-  const outcome = existing ? 'unchanged' : 'created'
-  const isAwaited = !existing && context.isForPeople
-  const lines = isAwaited
-    ? await describeNewVm(made, options, context)
-    : renderVms([made], context.typed)
-  const all = [...warnings, ...(made.warnings ?? [])]
-  context.result('mycelium.deploy/1', { outcome, vm: made, warnings: all }, () => [
-    ...all.map(warningLine),
-    ...(existing ? [`${vm.name} is there already, as the manifest says`] : []),
-    ...lines,
-  ])
+  const existing = await findVm(callOf(options, context), vm.name)
+  const deployment = { vm, warnings }
+  if (existing) await deployAgain(deployment, existing, options, context)
+  else await deployNew(deployment, options, context)
   return EXIT_OK
 }
 
-function readManifest(
+function callOf(options: NodeOptions, { signal }: CommandContext): CallVms {
+  return (name, input) => execute(name, input, { paths: pathsOf(options), signal })
+}
+
+async function deployNew(
+  { vm, warnings }: Deployment,
+  options: DeployOptions,
+  context: CommandContext,
+): Promise<void> {
+  const call = callOf(options, context)
+  const { wanted, plan } = await reviewManifest(call, vm, undefined)
+  const made = await createVm(plan.unmet ? { ...vm, fits: true } : wanted, options, context)
+  // An image that was built just now may have further limits.
+  const review = await reviewManifest(call, vm, made)
+  const lines = context.isForPeople ? await describeNewVm(wanted, options, context) : []
+  const all = [...warnings, ...review.warnings, ...(made.warnings ?? [])]
+  context.result('mycelium.deploy/1', { outcome: 'created', vm: made, warnings: all }, () => [
+    ...all.map(warningLine),
+    ...lines,
+  ])
+}
+
+async function deployAgain(
+  { vm: asked, warnings }: Deployment,
+  existing: Vm,
+  options: DeployOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { name } = existing
+  const call = callOf(options, context)
+  const review = await reviewManifest(call, asked, existing)
+  const { changes, differences } = review
+  const isChanged = options.replace === true && changes.length > 0
+  if (isChanged) checkUnowned(existing)
+  else if (changes.some(({ isConflict }) => isConflict)) {
+    throw new ConflictError(
+      `there is a VM ${name} already, with other settings: ${differences}. ` +
+        'To do: see --plan, and give --replace',
+    )
+  }
+  const vm = isChanged ? await replaceVm(call, existing, review) : existing
+  const kept = differences && !isChanged && `${name} keeps ${differences}. To do: give --replace`
+  const all = [...warnings, ...review.warnings, ...(kept ? [kept] : []), ...(vm.warnings ?? [])]
+  const outcome = isChanged ? 'changed' : 'unchanged'
+  context.result('mycelium.deploy/1', { outcome, vm, changes, warnings: all }, () => [
+    ...all.map(warningLine),
+    ...(changes.length === 0 ? [`${name} is there already, as the manifest says`] : []),
+    ...(isChanged ? changes.map(({ setting, to }) => `${name} now has ${setting} ${to}`) : []),
+    ...renderVms([vm], context.typed),
+  ])
+}
+
+async function readManifest(
   { source, text }: ManifestText,
   { image, memory }: DeployOptions,
-): Deployment {
+): Promise<Deployment> {
   const overrides = {
     image: image === undefined ? undefined : checkArgument(image, imageName),
     memoryMebibytes: memory,
   }
   const manifest = parseYaml(source, text)
   try {
-    return planDeployment(manifest, overrides)
+    const { customization } = planDeployment(manifest, overrides)
+    const userData = await findUserData(source, customization)
+    return planDeployment(manifest, { ...overrides, userData })
   } catch (cause) {
     if (!(cause instanceof UsageError)) throw cause
     throw new UsageError(`${source}: ${cause.message}`, { cause })
   }
+}
+
+/** Reads the user data of this name. A manifest cannot name a file in another directory. */
+async function findUserData(manifest: string, name = ''): Promise<string | undefined> {
+  if (!/^\w[\w.-]{0,200}$/.test(name)) return undefined
+  const cloudInit = ['', '.yaml', '.yml']
+    .filter((ending) => name + ending !== basename(manifest))
+    .map((ending) => join(dirname(manifest), name + ending))
+    .find((path) => statSync(path, { throwIfNoEntry: false })?.isFile())
+  return cloudInit && (await readCloudOptions({ cloudInit })).cloudInit
 }
 
 /** Prints the plan. If no node is running, only the manifest itself is checked. */
@@ -85,53 +142,55 @@ async function showPlan(
   options: DeployOptions,
   context: CommandContext,
 ): Promise<number> {
-  const found = await lacksOf(vm, options, context).catch((error: unknown) => {
+  const found = await planWithNode(vm, options, context).catch((error: unknown): Found => {
     if (codeOf(error) !== 'ERR_NODE_NOT_RUNNING') throw error
-    return { hosts: [], lacks: unknownWithoutNode(vm) }
+    return { wanted: vm, hosts: [], warnings: unknownWithoutNode(vm), changes: [] }
   })
-  const { name, image, memoryMebibytes, backups, pacing, survive } = vm
-  const { hosts, lacks, unable = [], warnings: ofHosts = [] }: Found = found
-  const all = [
-    ...warnings,
-    ...ofHosts,
-    ...lacks,
-    ...unable.map(({ node, why }) => `${node} cannot host it: ${why}`),
-  ]
+  const { wanted, hosts, changes } = found
+  const { name, image, memoryMebibytes, backups, cpus, diskMebibytes, pacing, survive } = wanted
+  const all = [...warnings, ...found.warnings]
   const plan = {
-    name,
-    image,
-    memoryMebibytes,
-    backups,
+    ...{ name, image, memoryMebibytes, cpus, backups, hosts, changes },
+    ...(diskMebibytes && { diskMebibytes }),
+    ...(wanted.tuning && { tuning: wanted.tuning }),
     ...(pacing && { pacing }),
     ...(survive && { survive }),
-    hosts,
   }
+  const rows = changes.map(({ setting, from, to, effect }) => [setting, from, to, EFFECTS[effect]])
   context.result('mycelium.deploy/1', { outcome: 'planned', plan, warnings: all }, () => [
     ...all.map(warningLine),
     ...renderTable(
       ['NAME', 'IMAGE', 'MEMORY', 'STANDBYS', 'NODES'],
       [[name, image, `${memoryMebibytes} MiB`, `${backups}`, hosts.join(' ')]],
     ),
+    ...(rows.length > 0
+      ? ['', ...renderTable(['SETTING', 'NOW', 'MANIFEST', 'CHANGE'], rows)]
+      : []),
   ])
   return EXIT_OK
 }
 
 interface Found {
+  readonly wanted: NewVm
   readonly hosts: readonly string[]
-  readonly lacks: readonly string[]
-  readonly unable?: CommandResult<'vm.plan'>['unable']
-  readonly warnings?: readonly string[] | undefined
+  readonly warnings: readonly string[]
+  readonly changes: readonly VmChange[]
 }
 
-async function lacksOf(vm: NewVm, options: DeployOptions, context: CommandContext): Promise<Found> {
-  const existing = await findVm(vm.name, options, context)
-  if (existing === undefined) {
-    const { signal } = context
-    return await execute('vm.plan', vm, { paths: pathsOf(options), signal })
-  }
-  const differences = differencesOf(existing, vm)
-  const how = differences.length === 0 ? 'as the manifest says' : differences.join(', ')
-  return { hosts: existing.hosts, lacks: [`there is a VM ${vm.name} already: ${how}`] }
+async function planWithNode(
+  vm: NewVm,
+  options: DeployOptions,
+  context: CommandContext,
+): Promise<Found> {
+  const existing = await findVm(callOf(options, context), vm.name)
+  const review = await reviewManifest(callOf(options, context), vm, existing)
+  const { lacks, unable = [], warnings = [] } = review.plan
+  const how = review.differences || 'as the manifest says'
+  const lines = existing
+    ? [`there is a VM ${vm.name} already: ${how}`, ...(review.plan.unmet ? lacks : [])]
+    : [...warnings, ...lacks, ...unable.map(({ node, why }) => `${node} cannot host it: ${why}`)]
+  const { hosts } = existing ?? review.plan
+  return { ...review, hosts, warnings: [...review.warnings, ...lines] }
 }
 
 function unknownWithoutNode({ image, ...guest }: NewVm): string[] {
@@ -144,32 +203,12 @@ function unknownWithoutNode({ image, ...guest }: NewVm): string[] {
   ]
 }
 
-async function findVm(
-  name: string,
-  options: DeployOptions,
-  { signal }: CommandContext,
-): Promise<Vm | undefined> {
-  const { vms } = await execute('vm.list', {}, { paths: pathsOf(options), signal })
-  return vms.find((vm) => vm.name === name)
-}
-
-/** Lists the settings that differ, such as `memory 256 MiB, not 512 MiB`. */
-export function differencesOf(existing: Vm, wanted: NewVm): string[] {
-  const pacing = ({ pacing: said }: Pick<Vm, 'pacing'>): string => JSON.stringify(said ?? {})
-  const yesOrNo = (isSo = false): string => (isSo ? 'yes' : 'no')
-  const disk = existing.volume?.mebibytes ?? 0
-  const settings = [
-    ['image', existing.image, wanted.image],
-    ['memory', `${existing.memoryMebibytes} MiB`, `${wanted.memoryMebibytes} MiB`],
-    ['standbys', `${existing.backups}`, `${wanted.backups}`],
-    ['survive', existing.survive ?? 'memory', wanted.survive ?? 'memory'],
-    // A disk that has been grown since still satisfies the manifest.
-    ['disk', `${disk} MiB`, `${Math.max(disk, wanted.diskMebibytes ?? 0)} MiB`],
-    ['encrypt', yesOrNo(existing.volume?.isEncrypted), yesOrNo(wanted.encrypt)],
-    ['pacing', pacing(existing), pacing(wanted)],
-    ['network', yesOrNo(existing.address !== undefined), yesOrNo(wanted.network)],
-  ] as const
-  return settings.flatMap(([what, is, shouldBe]) =>
-    is === shouldBe ? [] : [`${what} ${is}, not ${shouldBe}`],
-  )
+/** Reads the current VM. A list would come from a cache, which can lack one that was just made. */
+async function findVm(call: CallVms, name: string): Promise<Vm | undefined> {
+  try {
+    return (await call('vm.show', { name })).vm
+  } catch (error) {
+    if (codeOf(error) !== 'ERR_NODE_USAGE') throw error
+    return undefined
+  }
 }

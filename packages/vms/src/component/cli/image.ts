@@ -1,11 +1,10 @@
-import { EXIT_OK, UsageError } from '@mycelium/component'
+import { EXIT_OK } from '@mycelium/component'
 import {
   type Act,
   type AddCommand,
   addDefaultCommand,
   addNodeOptions,
   checkArgument,
-  type CommandContext,
   integer,
   type NodeOptions,
   pathsOf,
@@ -14,15 +13,8 @@ import {
 import { type Command, Option } from 'commander'
 import { execute, type CommandResult } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
+import type { ImportOptions } from './image-import.ts'
 import type { PullOptions } from './image-pull.ts'
-
-interface ImportOptions extends NodeOptions {
-  readonly disk?: number
-  readonly format: 'container' | 'raw' | 'qcow2' | 'kernel'
-  readonly root?: string
-  readonly initrd?: string
-  readonly append?: string
-}
 
 const NO_IMAGE =
   'there is no image: mycelium image import NAME FILE; redis and postgres are built on demand'
@@ -36,13 +28,25 @@ export const addImage: AddCommand = (program, act) => {
     .command('import')
     .description('Import a docker save archive, a disk image or a kernel as a VM image')
     .argument('<name>', 'image name: 1 to 64 of a-z, 0-9 and -, starting with a letter')
-    .argument('<file>', 'file (may be compressed) or directory to import; - for standard input')
+    .argument('<file>', 'file (may be compressed), URL or directory; - for standard input')
     .addOption(diskOption())
     .addOption(
-      new Option('--format <format>', 'file format; it is never detected automatically')
+      new Option(
+        '--format <format>',
+        'file format; raw and qcow2 boot our kernel unless --boot is given',
+      )
         .choices(['container', 'raw', 'qcow2', 'kernel'])
-        .default('container'),
+        .default('container', 'detected'),
     )
+    .addOption(
+      new Option('--boot <firmware>', 'boot a disk or ISO by its own loader').choices([
+        'auto',
+        'bios',
+        'uefi',
+      ]),
+    )
+    .option('--sha256 <hex>', 'checksum that the file must have')
+    .option('--sha512 <hex>', 'the same with SHA-512')
     .option(
       '--root <device>',
       'for a disk: root file system device (default: /dev/vda, the whole disk)',
@@ -54,7 +58,15 @@ export const addImage: AddCommand = (program, act) => {
     )
   addNodeOptions(imported).action(
     act(async (options: ImportOptions, context) => {
-      return await importImage(imported.args, options, context)
+      const { explainImport, importImage } = await import('./image-import.ts')
+      const format =
+        imported.getOptionValueSource('format') === 'default' ? undefined : options.format
+      const made = await importImage(imported.args, { ...options, format }, context)
+      context.result('mycelium.image.import/1', made, () => [
+        ...renderImages([made.image]),
+        ...explainImport(made).map((line) => context.typed(line)),
+      ])
+      return EXIT_OK
     }),
   )
   addPull(image, act)
@@ -120,53 +132,14 @@ function addPull(image: Command, act: Act): void {
   )
 }
 
-async function importImage(
-  args: readonly string[],
-  given: ImportOptions,
-  { signal, result }: CommandContext,
-): Promise<number> {
-  const [name = '', file = ''] = args
-  const { disk, format, root, initrd, append, ...options } = given
-  checkImport(given)
-  const paths = pathsOf(options)
-  const { openIncoming } = await import('./incoming.ts')
-  await using incoming = await openIncoming(paths.dataFolder, signal)
-  const input = {
-    name: checkArgument(name, imageName),
-    file: await incoming.take(file),
-    origin: file === '-' ? 'standard input' : file,
-    format,
-    ...(disk !== undefined && { spareMebibytes: disk }),
-    ...(root !== undefined && { rootDevice: root }),
-    ...(initrd !== undefined && { initrdFile: await incoming.take(initrd) }),
-    ...(append !== undefined && { kernelArguments: append }),
-  }
-  const { importIncoming } = await import('../images/upload.ts')
-  const { image: made } = await importIncoming(input, { paths, signal })
-  result('mycelium.image.import/1', { image: made }, () => renderImages([made]))
-  return EXIT_OK
-}
-
-function checkImport({ disk, format, root, initrd, append }: ImportOptions): void {
-  const isDisk = format === 'raw' || format === 'qcow2'
-  if (disk !== undefined && format !== 'container') {
-    throw new UsageError('--disk is for containers only')
-  }
-  if (root !== undefined && !isDisk) throw new UsageError('--root is for disks')
-  if (format === 'kernel') {
-    if (initrd === undefined) throw new UsageError('--format kernel needs --initrd')
-  } else if ((initrd ?? append) !== undefined) {
-    throw new UsageError('--initrd and --append are for --format kernel')
-  }
-}
-
 function renderImages(images: readonly Image[]): readonly string[] {
   return renderTable(
-    ['NAME', 'SIZE', 'DISK', 'IMPORTED', 'DIGEST'],
-    images.map(({ name, bytes, hasDisk, importedAt, digest }) => [
+    ['NAME', 'SIZE', 'DISK', 'BOOT', 'IMPORTED', 'DIGEST'],
+    images.map(({ name, bytes, hasDisk, ownLoader, importedAt, digest }) => [
       name,
       `${Math.ceil(bytes / 2 ** 20)} MiB`,
-      hasDisk ? 'yes' : 'no',
+      ownLoader?.medium === 'cdrom' ? 'ISO' : hasDisk ? 'yes' : 'no',
+      ownLoader?.firmware ?? 'kernel',
       new Date(importedAt * 1_000).toISOString(),
       digest.slice(0, 12),
     ]),

@@ -3,13 +3,13 @@
  * originals.
  */
 import { randomUUID } from 'node:crypto'
-import { constants, createReadStream, createWriteStream } from 'node:fs'
+import { constants, createReadStream } from 'node:fs'
 import { access, copyFile, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { pipeline } from 'node:stream/promises'
+import { addAbortSignal } from 'node:stream'
 import { codeOf, NotReadyError, UsageError } from '@mycelium/component'
 import { makeFolders } from '@mycelium/disk'
-import { listImageFolder } from '@mycelium/images'
+import { copySparse, listImageFolder, writeSparse } from '@mycelium/images'
 import { incomingFolder } from '../folders.ts'
 
 /**
@@ -61,18 +61,19 @@ async function copy(
   { from, to }: { readonly from: string; readonly to: string },
   signal: AbortSignal,
 ): Promise<void> {
+  const write = (chunks: AsyncIterable<Buffer>): Promise<void> => writeSparse(to, bounded(chunks))
   if (from === '-') {
     if (process.stdin.isTTY) throw new UsageError('- is standard input, and that is a terminal')
-    await pipeline(process.stdin, bounded, createWriteStream(to), { signal })
+    await write(addAbortSignal(signal, process.stdin))
     return
   }
   await access(from, constants.R_OK).catch((cause: unknown) => {
     throw new UsageError(`${from} cannot be read: ${codeOf(cause)}`, { cause })
   })
   const found = await stat(from)
-  if (found.isFile()) await copyFile(from, to, constants.COPYFILE_FICLONE)
+  if (found.isFile()) await copySparse({ from, to }, { signal })
   else if (found.isFIFO()) {
-    await pipeline(createReadStream(from), bounded, createWriteStream(to), { signal })
+    await write(createReadStream(from, { signal }))
   } else if (found.isDirectory()) {
     for (const name of await listImageFolder(from)) {
       signal.throwIfAborted()
@@ -82,7 +83,7 @@ async function copy(
   } else throw new UsageError(`${from} is not a file, a directory or a pipe`)
 }
 
-async function* bounded(chunks: AsyncIterable<string | Buffer>): AsyncGenerator<string | Buffer> {
+async function* bounded(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let bytes = 0
   for await (const chunk of chunks) {
     bytes += chunk.length

@@ -4,6 +4,8 @@ import { numberOf, switchOf, unquoted } from '@mycelium/component/core'
 import * as z from 'zod'
 import { DISK_MEBIBYTES_MAX, SURVIVALS, VM_COMMANDS, vmName, vmPacing } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
+import { cleanCloudFields, type CloudFields } from '../own-loader/cloud-init.ts'
+import { cloudFields, DISK_BUSES, NETWORK_MODELS } from '../own-loader/fields.ts'
 
 const newVm = VM_COMMANDS['vm.create'].input
 type NewVm = z.output<typeof newVm>
@@ -13,16 +15,22 @@ export interface Deployment {
   readonly vm: NewVm
   /** One line for each requested setting that cannot be met. */
   readonly warnings: readonly string[]
+  /** The name of the file with its user data, if the manifest gives one. */
+  readonly customization?: string
 }
 
 /** Values that replace those in the manifest. */
 export interface DeploymentOverrides {
   readonly image?: string | undefined
   readonly memoryMebibytes?: number | undefined
+  /** The content of the file that `customization` names. */
+  readonly userData?: string | undefined
 }
 
 interface Field {
   readonly schema: z.ZodType
+  /** If true, the value is taken as it stands, and no message quotes it. */
+  readonly isSecret?: true
   /** What happens instead of the requested setting. It is absent if the setting is supported. */
   readonly instead?: string
   /** Returns true for the values that can be met after all. */
@@ -91,8 +99,33 @@ const is =
   (value: unknown): boolean =>
     value === wanted
 
-const LINKS_HERE = 'the hosts of a VM use all links between them, weighted by bandwidth'
+const atMost = (max: number) => (value: unknown) => Number(value) <= max
 
+const VOLUME_LINKS =
+  'spec.rhizomorphConnections: cannot be met here: a volume uses the links of its nodes'
+const CPUS_MAX = 255
+const LINKS_MAX = 16
+/** The strategies of `@mycelium/rhizomorph` by their names here. The first is its default. */
+const STRATEGIES: ReadonlyMap<unknown, string | undefined> = new Map([
+  ['adaptive-bandwidth', undefined],
+  ['latency-optimized', 'latency'],
+  ['weighted-round-robin', 'weighted-round-robin'],
+  ['least-connections', 'least-connections'],
+  ['redundant', 'redundant'],
+])
+
+const ISOLATION = 'metadata.annotations.mycelium.network/isolation-level'
+const CPUS = 'spec.vmSpec.cpuCores'
+const CUSTOMIZATION = 'spec.vmSpec.osConfig.customization'
+const CLOUD_INIT = 'spec.vmSpec.osConfig.cloudInit'
+const SSH_KEYS = 'spec.vmSpec.osConfig.sshKeys'
+const DISK_BUS = 'spec.vmSpec.diskBus'
+const NETWORK_MODEL = 'spec.vmSpec.networkModel'
+const LINKS = 'spec.rhizomorphConnections.targetCount'
+const BALANCING = 'spec.rhizomorphConnections.loadBalancing'
+const SELECTION = 'spec.backupStrategy.selectionCriteria'
+const PINNING = 'spec.performanceConfig.cpuPinning'
+const HUGE_PAGES = 'spec.performanceConfig.hugePages'
 const SURVIVE = 'spec.survive'
 const DISK = 'spec.vmSpec.diskSize'
 const ENCRYPT = 'spec.vmSpec.diskEncryption'
@@ -102,6 +135,12 @@ const THRESHOLD = 'spec.distributedRAM.throttleThreshold'
 const CURVE = 'spec.distributedRAM.throttlingCurve'
 const PAUSE = 'spec.distributedRAM.emergencyPauseEnabled'
 
+const isolation: Field = {
+  schema: z.unknown(),
+  instead: 'a VM is dedicated or shared',
+  isMet: (value) => value === 'dedicated' || value === 'shared',
+}
+
 const ENDOPHYTE_VM: ManifestForm = {
   imagePath: 'spec.vmSpec.osConfig.type',
   memoryPath: 'spec.vmSpec.memorySize',
@@ -109,26 +148,28 @@ const ENDOPHYTE_VM: ManifestForm = {
   isWithActive: false,
   fields: new Map<string, Field>([
     ['metadata.name', { schema: vmName }],
+    [ISOLATION, isolation],
     [
-      'spec.vmSpec.cpuCores',
-      { schema: whole(1, 1_024), instead: 'a guest has one processor', isMet: is(1) },
+      CPUS,
+      { schema: whole(1, 1_024), instead: `the most is ${CPUS_MAX}`, isMet: atMost(CPUS_MAX) },
     ],
+    [DISK_BUS, { schema: oneOf(...DISK_BUSES) }],
+    [NETWORK_MODEL, { schema: oneOf(...NETWORK_MODELS) }],
     ['spec.vmSpec.memorySize', { schema: memory }],
     [SURVIVE, { schema: oneOf(...SURVIVALS) }],
     [
       DISK,
       {
         schema: bytes,
-        instead: 'a guest has the disk of its image',
-        isMet: (_, all) => all.get(SURVIVE) === 'disk',
+        instead: 'the most is 4Ti, so the guest has the disk of its image',
+        isMet: (value) => mebibytesOf(value) <= DISK_MEBIBYTES_MAX,
       },
     ],
     [ENCRYPT, { schema: yesOrNo }],
     ['spec.vmSpec.osConfig.type', { schema: text }],
-    [
-      'spec.vmSpec.osConfig.customization',
-      { schema: text, instead: 'nothing is set up in a guest: it must be in the image' },
-    ],
+    [CUSTOMIZATION, { schema: text }],
+    [CLOUD_INIT, { schema: cloudFields().cloudInit, isSecret: true }],
+    [SSH_KEYS, { schema: cloudFields().sshKeys, isSecret: true }],
     [
       BUFFER,
       {
@@ -147,30 +188,36 @@ const ENDOPHYTE_VM: ManifestForm = {
       },
     ],
     [PAUSE, { schema: yesOrNo }],
-    ['spec.rhizomorphConnections.targetCount', { schema: whole(1, 1_024), instead: LINKS_HERE }],
     [
-      'spec.rhizomorphConnections.loadBalancing',
-      { schema: text, instead: LINKS_HERE, isMet: is('adaptive-bandwidth') },
+      LINKS,
+      { schema: whole(1, 1_024), instead: `the most is ${LINKS_MAX}`, isMet: atMost(LINKS_MAX) },
+    ],
+    [
+      BALANCING,
+      {
+        schema: text,
+        instead: `it is one of ${[...STRATEGIES.keys()].join(', ')}`,
+        isMet: (value) => STRATEGIES.has(value),
+      },
     ],
     ['spec.backupStrategy.nodeCount', { schema: whole(0, 4) }],
+    [SELECTION, { schema: oneOf('latency-optimized', 'trust', 'spread') }],
+    [PINNING, { schema: yesOrNo }],
     [
-      'spec.backupStrategy.selectionCriteria',
+      HUGE_PAGES,
       {
-        schema: oneOf('latency-optimized', 'trust', 'spread'),
-        instead: 'standbys are the nearest of the nodes with the fewest VMs',
+        schema: yesOrNo,
+        instead: `replication tracks writes in pages of 4 KiB. To do: set ${SURVIVE}: disk`,
+        isMet: (value, all) => value === false || all.get(SURVIVE) === 'disk',
       },
     ],
     [
-      'spec.performanceConfig.cpuPinning',
-      { schema: yesOrNo, instead: 'guests are not bound to processors', isMet: is(false) },
-    ],
-    [
-      'spec.performanceConfig.hugePages',
-      { schema: yesOrNo, instead: 'the memory of guests has ordinary pages', isMet: is(false) },
-    ],
-    [
       'spec.performanceConfig.sriovNetworking',
-      { schema: yesOrNo, instead: 'guests have a virtual network card', isMet: is(false) },
+      {
+        schema: yesOrNo,
+        instead: 'a standby cannot take over a physical card, nor can its output be held',
+        isMet: is(false),
+      },
     ],
   ]),
 }
@@ -183,14 +230,7 @@ const ENDOPHYTE: ManifestForm = {
   fields: new Map<string, Field>([
     ['metadata.name', { schema: vmName }],
     ['metadata.annotations.mycelium.network/service-type', { schema: oneOf('endophyte') }],
-    [
-      'metadata.annotations.mycelium.network/isolation-level',
-      {
-        schema: oneOf('dedicated', 'shared', 'native'),
-        instead: 'nodes host several VMs',
-        isMet: is('shared'),
-      },
-    ],
+    [ISOLATION, { ...isolation, schema: oneOf('dedicated', 'shared', 'native') }],
     ['spec.virtualComputer.type', { schema: oneOf('full-virtualization') }],
     ['spec.virtualComputer.dedicatedNodes', { schema: whole(1, 5) }],
     ['spec.virtualComputer.memorySync', { schema: oneOf('continuous') }],
@@ -219,20 +259,71 @@ export function planDeployment(manifest: unknown, overrides: DeploymentOverrides
     backups: nodes && (isWithActive ? nodes - 1 : nodes),
     ...pacingOf(values),
     ...survivalOf(values),
+    ...cloudOf(values, overrides.userData),
+    ...withoutUnset({
+      cpus: Math.min(Number(values.get(CPUS) ?? 1), CPUS_MAX),
+      diskBus: values.get(DISK_BUS),
+      networkModel: values.get(NETWORK_MODEL),
+      tuning: tuningOf(values),
+    }),
   })
-  return { vm, warnings: [...(note === undefined ? [] : [note]), ...warnings] }
+  const customization = values.get(CUSTOMIZATION) as string | undefined
+  const unused = customization && whyNotCustomized(values, overrides)
+  const isUnlinked = vm.survive === 'disk' && (values.has(LINKS) || values.has(BALANCING))
+  const all = [note, ...warnings, unused, isUnlinked ? VOLUME_LINKS : undefined].filter(
+    (line) => line !== undefined,
+  )
+  return { vm, warnings: all, ...(customization && { customization }) }
+}
+
+function whyNotCustomized(
+  values: ReadonlyMap<string, unknown>,
+  { userData }: DeploymentOverrides,
+): string | undefined {
+  const unmet = `${CUSTOMIZATION}: ${shown(values.get(CUSTOMIZATION))} cannot be met here`
+  if (values.has(CLOUD_INIT)) return `${unmet}: cloudInit is used instead`
+  if (userData !== undefined) return undefined
+  return `${unmet}: no such file of user data is next to the manifest. To do: add it, or cloudInit`
+}
+
+function cloudOf(values: ReadonlyMap<string, unknown>, userData: string | undefined): CloudFields {
+  const given = { cloudInit: values.get(CLOUD_INIT) ?? userData, sshKeys: values.get(SSH_KEYS) }
+  try {
+    return cleanCloudFields(given as CloudFields)
+  } catch (cause) {
+    if (!(cause instanceof UsageError)) throw cause
+    throw new UsageError(`spec.vmSpec.osConfig: ${cause.message}`, { cause })
+  }
+}
+
+/** Returns the fields that are set and not false, or undefined if there is none. */
+function withoutUnset(fields: object): object | undefined {
+  const set = Object.entries(fields).filter(([, value]) => Boolean(value))
+  return set.length > 0 ? Object.fromEntries(set) : undefined
+}
+
+function tuningOf(values: ReadonlyMap<string, unknown>): object | undefined {
+  return withoutUnset({
+    selection: values.get(SELECTION),
+    isDedicated: values.get(ISOLATION) === 'dedicated',
+    cpuPinning: values.get(PINNING),
+    hugePages: values.get(SURVIVE) === 'disk' && values.get(HUGE_PAGES),
+    ...(values.get(SURVIVE) !== 'disk' && {
+      linkCount: Math.min(Number(values.get(LINKS) ?? 0), LINKS_MAX),
+      linkStrategy: STRATEGIES.get(values.get(BALANCING)),
+    }),
+  })
 }
 
 function survivalOf(values: ReadonlyMap<string, unknown>): object {
   const [survive, size, encrypt] = [SURVIVE, DISK, ENCRYPT].map((path) => values.get(path))
+  const diskMebibytes = size === undefined ? undefined : mebibytesOf(size)
+  const isTooLarge = (diskMebibytes ?? 0) > DISK_MEBIBYTES_MAX
   if (survive !== 'disk') {
     if (encrypt === true) throw new UsageError(`${ENCRYPT}: needs ${SURVIVE}: disk`)
-    return {}
+    return diskMebibytes === undefined || isTooLarge ? {} : { diskMebibytes }
   }
-  const diskMebibytes = size === undefined ? undefined : mebibytesOf(size)
-  if ((diskMebibytes ?? 0) > DISK_MEBIBYTES_MAX) {
-    throw new UsageError(`${DISK}: must be at most 4Ti, got ${shown(size)}`)
-  }
+  if (isTooLarge) throw new UsageError(`${DISK}: must be at most 4Ti, got ${shown(size)}`)
   return { survive, diskMebibytes, encrypt }
 }
 
@@ -274,11 +365,12 @@ function readFields(
   const doubts: { readonly line: string; readonly isMet?: () => boolean }[] = []
   const visit = (path: string, said: unknown): void => {
     const field = fields.get(path)
-    const value = field === undefined ? said : meantBy(said, field)
+    const value = field === undefined || field.isSecret ? said : meantBy(said, field)
     if (value === null || value === undefined) return // a key without a value
     if (field !== undefined) {
       const { error } = field.schema.safeParse(value)
-      if (error) throw new UsageError(`${path}: ${error.issues[0]?.message}, got ${shown(value)}`)
+      const got = error && !field.isSecret ? `, got ${shown(value)}` : ''
+      if (error) throw new UsageError(`${path}: ${error.issues[0]?.message}${got}`)
       values.set(path, value)
       const { instead, isMet } = field
       if (instead !== undefined) {

@@ -1,9 +1,11 @@
 /** Creates a VM from the CLI and reports progress until it is reachable. */
 import { setTimeout } from 'node:timers/promises'
 import { NotReadyError } from '@mycelium/component'
-import { type CommandContext, inOneLine, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import { execute, type CommandOptions, type CommandResult } from '../commands.ts'
-import { newVmLines } from '../../core/vm-lines.ts'
+import { loginLines, newVmLines } from '../../core/vm-lines.ts'
+
+export { warningLine } from './warning-line.ts'
 
 /** How often the progress of image builds is polled. */
 const POLL_INTERVAL_MS = 500
@@ -73,18 +75,25 @@ async function reportSteps(
  * Waits until a new VM responds, if this machine can reach it, and returns lines about its state.
  */
 export async function describeNewVm(
-  { name }: Vm,
+  {
+    name,
+    ...wanted
+  }: Pick<CommandOptions<'vm.create'>, 'name' | 'ports' | 'sshKeys' | 'cloudInit'>,
   options: NodeOptions,
   { signal, progress, typed }: CommandContext,
 ): Promise<readonly string[]> {
   const endMs = performance.now() + BOOT_MS_MAX
   progress(`${name} boots`)
-  for (;;) {
+  for (let round = 0; ; round++) {
     const input = { name, waitSeconds: WAIT_SECONDS }
     const found = await execute('vm.reach', input, { paths: pathsOf(options), signal })
     if (found.isSettled || performance.now() >= endMs)
-      return newVmLines(found).map((line) => typed(line))
+      return [...newVmLines(found), ...loginLines(found, wanted)].map((line) => typed(line))
+    if (round === 0 && found.vm.firmware)
+      progress(
+        typed(
+          `it does not answer yet; Ctrl-C ends only this wait. Look: mycelium vm screen ${name}`,
+        ),
+      )
   }
 }
-
-export const warningLine = (warning: string): string => inOneLine(`warning: ${warning}`)

@@ -8,6 +8,7 @@ import {
   integer,
   type NodeOptions,
   pathsOf,
+  repeated,
   rulesIn,
 } from '@mycelium/component/cli'
 import type { PlacementRules } from '@mycelium/component/core'
@@ -25,11 +26,16 @@ import {
   vmName,
   vmPorts,
 } from '../commands.ts'
-import { createVm, describeNewVm, warningLine } from './new-vm.ts'
+import { DISK_BUSES, NETWORK_MODELS, SHUTDOWN_SECONDS } from '../own-loader/fields.ts'
+import type { CloudOptions } from './cloud-options.ts'
+import { warningLine } from './warning-line.ts'
 import { standbysOption } from './standbys-option.ts'
 
 /** The pacing of `--best-effort`, which applies while the standbys fall behind. */
 const BEST_EFFORT = { emergencyPause: false, outputCommit: 'best-effort' } as const
+
+/** A gateway without root cannot listen on port 22. */
+const SSH_PORT = { own: 2_222, guest: 22 }
 
 interface CreateOptions extends NodeOptions, PlacementRules {
   readonly image: string
@@ -39,6 +45,9 @@ interface CreateOptions extends NodeOptions, PlacementRules {
   readonly backups: number
   readonly survive: (typeof SURVIVALS)[number]
   readonly disk?: number
+  readonly diskBus?: (typeof DISK_BUSES)[number]
+  readonly nic?: (typeof NETWORK_MODELS)[number]
+  readonly shutdownTimeout?: number
   readonly encrypt?: boolean
   readonly unprotected: (typeof UNPROTECTED_POLICIES)[number]
   readonly address?: string
@@ -99,18 +108,37 @@ export function addCreate(vm: Command, act: Act): void {
     .option('--mbit <count>', 'limit outgoing traffic, in Mbit/s', integer(1, 100_000))
     .option('--best-effort', 'never pause the VM; clients may see output that a failover undoes')
   addFailureOptions(addRuleOptions(create))
+  addOwnLoaderOptions(create)
   addNodeOptions(create).action(
-    act(async (given: CreateOptions, context) => {
+    act(async ({ cloudInit, sshKey, ...given }: CreateOptions & CloudOptions, context) => {
       const name = checkArgument(create.args[0] ?? '', vmName)
       const { input, options } = readCreateOptions(name, given)
-      const made = await createVm(input, options, context)
+      const { readCloudOptions } = await import('./cloud-options.ts')
+      const { createVm, describeNewVm } = await import('./new-vm.ts')
+      const cloud = await readCloudOptions({ cloudInit, sshKey })
+      const wanted = { ...(sshKey && input.network && { ports: [SSH_PORT] }), ...input, ...cloud }
+      const made = await createVm(wanted, options, context)
       for (const warning of made.warnings ?? []) context.note(warningLine(warning))
       await noteSharing(made, input.apartFrom ?? [], options, context)
-      const lines = context.isForPeople ? await describeNewVm(made, options, context) : []
+      const lines = context.isForPeople ? await describeNewVm(wanted, options, context) : []
       context.result('mycelium.vm.create/1', { vm: made }, () => lines)
       return EXIT_OK
     }),
   )
+}
+
+function addOwnLoaderOptions(create: Command): void {
+  const lacking = 'for a system without virtio drivers'
+  create
+    .option('--cloud-init <file>', 'user data for a cloud image')
+    .option('--ssh-key <key>', 'public key, or its file, for a cloud image (repeatable)', repeated)
+    .addOption(new Option('--disk-bus <bus>', `sata is ${lacking}`).choices(DISK_BUSES))
+    .addOption(new Option('--nic <model>', `e1000 is ${lacking}`).choices(NETWORK_MODELS))
+    .option(
+      '--shutdown-timeout <seconds>',
+      `time for a system with its own loader to shut down (default: ${SHUTDOWN_SECONDS.usual})`,
+      integer(1, SHUTDOWN_SECONDS.max),
+    )
 }
 
 function addFailureOptions(create: Command): void {
@@ -140,7 +168,7 @@ function addFailureOptions(create: Command): void {
     )
     .option(
       '--disk <MiB>',
-      'with --survive disk: disk size (default: as in the image)',
+      'disk size (default: as in the image; 16384 for an ISO)',
       integer(1, DISK_MEBIBYTES_MAX),
     )
     .option(
@@ -152,7 +180,7 @@ function addFailureOptions(create: Command): void {
 /** Splits the CLI options into the command's input and the options for reaching the node. */
 function readCreateOptions(
   name: string,
-  { survive, disk, encrypt, ...given }: CreateOptions,
+  { survive, disk, encrypt, diskBus, nic, shutdownTimeout, ...given }: CreateOptions,
 ): { readonly input: CommandOptions<'vm.create'>; readonly options: NodeOptions } {
   const { image, memory, cpus, accelerator, backups, unprotected, restart, ...others } = given
   const { address, network, ports, ttl, mbit, bestEffort = false, apartFrom = '', ...rest } = others
@@ -162,6 +190,9 @@ function readCreateOptions(
     rules: rulesIn(given),
     ...(survive !== 'memory' && { survive }),
     ...(disk !== undefined && { diskMebibytes: disk }),
+    ...(diskBus && { diskBus }),
+    ...(nic && { networkModel: nic }),
+    ...(shutdownTimeout && { shutdownSeconds: shutdownTimeout }),
     ...(encrypt && { encrypt }),
     ...(accelerator && { accelerator }),
     ...(address !== undefined && { address }),

@@ -9,6 +9,7 @@ import {
   checkArgument,
   type CommandContext,
   inOneLine,
+  integer,
   type NodeOptions,
   pathsOf,
   renderTable,
@@ -16,16 +17,20 @@ import {
   rulesIn,
 } from '@mycelium/component/cli'
 import { describeRules, type PlacementRules } from '@mycelium/component/core'
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import {
   execute,
   type CommandName,
   type CommandOptions,
   type CommandResult,
+  DISK_MEBIBYTES_MAX,
   vmName,
 } from '../commands.ts'
-import { warningLine } from './new-vm.ts'
+import { DISK_BUSES, NETWORK_MODELS } from '../own-loader/fields.ts'
+import { addScreen } from '../screen/cli.ts'
+import { warningLine } from './warning-line.ts'
 import { standbysOption } from './standbys-option.ts'
+import type { ChangeOptions } from './vm-change.ts'
 import { addCreate } from './vm-create.ts'
 import { addVerify } from './vm-verify.ts'
 
@@ -42,7 +47,8 @@ const WAIT_SECONDS = 5
 
 export type Vm = CommandResult<'vm.list'>['vms'][number]
 type Here = NonNullable<CommandResult<'vm.show'>['here']>
-type ChangeName = 'vm.change' | 'vm.start' | 'vm.stop' | 'vm.protect' | 'vm.migrate' | 'vm.failover'
+type ChangeName =
+  `vm.${'change' | 'start' | 'stop' | 'reboot' | 'protect' | 'migrate' | 'failover'}`
 
 /** Adds `mycelium vm` with its subcommands. */
 export const addVm: AddCommand = (program, act) => {
@@ -75,7 +81,10 @@ export const addVm: AddCommand = (program, act) => {
       return await printConsole(name, options, context)
     }),
   )
+  addScreen(vm, act)
   addChanges(vm, act)
+  addReboot(vm, act)
+  addChange(vm, act)
   addRules(vm, act)
   addConnect(vm, act)
   addVerify(vm, act)
@@ -134,7 +143,10 @@ function addChanges(vm: Command, act: Act): void {
     .command('stop')
     .description('Stop a VM on all its hosts and discard its memory')
     .argument('<name>', 'VM name')
-    .option('--force', 'stop it even if no host answers; a host that is cut off may serve on')
+    .option(
+      '--force',
+      'wait neither for its operating system nor for hosts; a host that is cut off may serve on',
+    )
   addNodeOptions(stop).action(
     act(async ({ force, ...options }: NodeOptions & { readonly force?: true }, context) => {
       const name = checkArgument(stop.args[0] ?? '', vmName)
@@ -184,6 +196,39 @@ function addChanges(vm: Command, act: Act): void {
       const { signal } = context
       await execute('vm.delete', { name }, { paths: pathsOf(options), signal })
       context.result('mycelium.vm.delete/1', { name }, () => [`${name} is deleted`])
+      return EXIT_OK
+    }),
+  )
+}
+
+function addReboot(vm: Command, act: Act): void {
+  const reboot = vm
+    .command('reboot')
+    .description('Shut down a VM with its own loader, and boot it again')
+    .argument('<name>', 'VM name')
+  addNodeOptions(reboot).action(
+    act(async (options: NodeOptions, context) => {
+      const name = checkArgument(reboot.args[0] ?? '', vmName)
+      return await change('vm.reboot', { name }, options, context)
+    }),
+  )
+}
+
+function addChange(vm: Command, act: Act): void {
+  const command = vm
+    .command('change')
+    .description("Change a VM's hardware and keep its disk; a running one reboots")
+    .argument('<name>', 'VM name')
+    .option('--memory <MiB>', 'guest memory', integer(64, 1_048_576))
+    .option('--cpus <count>', 'number of guest CPUs', integer(1, 255))
+    .option('--disk <MiB>', 'larger disk size', integer(1, DISK_MEBIBYTES_MAX))
+    .addOption(new Option('--disk-bus <bus>', 'disk controller').choices(DISK_BUSES))
+    .addOption(new Option('--nic <model>', 'network card').choices(NETWORK_MODELS))
+  addNodeOptions(command).action(
+    act(async (options: ChangeOptions, context) => {
+      const name = checkArgument(command.args[0] ?? '', vmName)
+      const changed = await (await import('./vm-change.ts')).changeVm(name, options, context)
+      context.result('mycelium.vm.change/1', changed, () => renderVms([changed.vm], context.typed))
       return EXIT_OK
     }),
   )
@@ -268,6 +313,7 @@ function renderVm(
   const { vm, here, takeover, output } = shown
   return [
     ...renderVms([vm], typed),
+    ...renderDevices(vm),
     ...renderVolume(vm).map((line) => typed(line)),
     ...(vm.rules ? ['', `rules: ${describeRules(vm.rules)}`] : []),
     ...renderUnable(vm),
@@ -277,6 +323,12 @@ function renderVm(
     ...(takeover ? [`taken over at epoch ${takeover.epoch}`] : []),
     ...(output.length > 0 ? ['', ...output.map(plain)] : []),
   ]
+}
+
+function renderDevices(vm: Vm): readonly string[] {
+  const { firmware, diskMebibytes, diskBus = 'virtio', networkModel = 'virtio' } = vm
+  if (firmware === undefined) return []
+  return ['', `firmware ${firmware}, ${diskBus} disk of ${diskMebibytes} MiB, ${networkModel} card`]
 }
 
 function renderVolume({ volume }: Vm): readonly string[] {

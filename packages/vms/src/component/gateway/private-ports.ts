@@ -1,7 +1,16 @@
-/** Connects a daemon to a VM's private port, through its own gateway or that of another node. */
+/** Connects a daemon to a VM's port, through its own gateway or that of another node. */
 import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
-import { type Links, NotReadyError, UsageError } from '@mycelium/component'
+import {
+  type ActorOptions,
+  ForbiddenError,
+  type HandlerOptions,
+  type Links,
+  NotReadyError,
+  relay,
+  UsageError,
+} from '@mycelium/component'
+import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import type { AbortOptions, BulkChannel, Logger, NodeId } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 import { ChannelStream } from './channel-stream.ts'
@@ -9,11 +18,13 @@ import type { ServiceGateway } from './service-gateway.ts'
 
 /** The channel purpose. It does not begin with `vm/`, so VM host processes cannot open it. */
 const PREFIX = 'vm-port/1/'
+/** The last part of the purpose for a port that is not private. */
+const ORDINARY = 'ordinary'
 /** The connect timeout per gateway. It is longer than a takeover. */
 const CONNECT_MS_MAX = 15_000
 /** The most concurrent connections that are relayed for other nodes. */
 const STREAMS_MAX = 1_024
-const FULL_NODES = 'only full nodes reach the private ports of a VM'
+const FULL_NODES = 'only full nodes connect to the ports of a VM'
 
 export interface PrivatePortsDeps extends Links {
   readonly self: NodeId
@@ -50,8 +61,28 @@ export class PrivatePorts implements Disposable {
 
   /** Implements `VmsOfNode.connectVm`. */
   async connect(name: string, port: number, options: AbortOptions = {}): Promise<Duplex> {
+    return await this.#connect(
+      await this.#find({ name, port, isPrivate: true }, options),
+      port,
+      options,
+    )
+  }
+
+  /** Handles `vm.connect`, which reaches all ports but the private ones. */
+  async relay(
+    { name, port }: { readonly name: string; readonly port: number },
+    { conversation, signal, actor }: Required<HandlerOptions> & ActorOptions,
+  ): Promise<Record<string, never>> {
+    const vm = await this.#find({ name, port, isPrivate: false }, { signal })
+    if (actor && actor.namespace !== (vm.namespace ?? DEFAULT_NAMESPACE))
+      throw new ForbiddenError(`${name} is not in the namespace ${actor.namespace}`)
+    await relay(conversation, await this.#connect(vm, port, { signal }), { signal })
+    return {}
+  }
+
+  async #connect(vm: VmDefinition, port: number, options: AbortOptions): Promise<Duplex> {
     const { gateway, reached } = this.#deps
-    const vm = await this.#find(name, port, options)
+    const { name } = vm
     if (!this.#deps.isAuthority(this.#deps.self)) throw new UsageError(FULL_NODES)
     const others = vm.gateways.filter((node) => reached().includes(node))
     let why = 'none of its gateways is reachable'
@@ -75,11 +106,14 @@ export class PrivatePorts implements Disposable {
     for (const stream of this.#streams) stream.destroy()
   }
 
-  async #find(name: string, port: number, options: AbortOptions): Promise<VmDefinition> {
+  async #find(
+    { name, port, isPrivate }: { name: string; port: number; isPrivate: boolean },
+    options: AbortOptions,
+  ): Promise<VmDefinition> {
     const vm = await this.#deps.find(name, options)
     if (vm === undefined) throw new UsageError(`there is no VM ${name}`)
-    if (!vm.privatePorts?.includes(port))
-      throw new UsageError(`${port} is no private port of ${name}`)
+    if (isPrivate !== (vm.privatePorts ?? []).includes(port))
+      throw new UsageError(`${port} is ${isPrivate ? 'no' : 'a'} private port of ${name}`)
     if (vm.isStopped)
       throw new NotReadyError(`${name} is stopped`, { fix: `mycelium vm start ${name}` })
     return vm
@@ -93,11 +127,12 @@ export class PrivatePorts implements Disposable {
 
   async #through(
     node: NodeId,
-    { name }: VmDefinition,
+    { name, privatePorts }: VmDefinition,
     port: number,
     options: AbortOptions,
   ): Promise<Duplex> {
-    const channel = await this.#deps.channels.open(node, `${PREFIX}${name}/${port}`, options)
+    const kind = privatePorts?.includes(port) ? '' : `/${ORDINARY}`
+    const channel = await this.#deps.channels.open(node, `${PREFIX}${name}/${port}${kind}`, options)
     return await this.#connected(new ChannelStream(channel), options)
   }
 
@@ -130,9 +165,10 @@ export class PrivatePorts implements Disposable {
     if (channel.state === 'closed') return
     this.#served.add(channel)
     channel.addEventListener('closed', () => this.#served.delete(channel))
-    const [name = '', text] = channel.purpose.slice(PREFIX.length).split('/')
+    const [name = '', text, kind] = channel.purpose.slice(PREFIX.length).split('/')
     const port = Number(text)
-    const guest = await this.#dial(await this.#find(name, port, this.#stopped), port, {})
+    const vm = await this.#find({ name, port, isPrivate: kind !== ORDINARY }, this.#stopped)
+    const guest = await this.#dial(vm, port, {})
     new ChannelStream(channel).leadTo(guest)
   }
 }

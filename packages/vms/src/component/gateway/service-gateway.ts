@@ -1,9 +1,9 @@
 import { connect, type Socket } from 'node:net'
-import type { KnownOffer, Offer } from '@mycelium/component'
+import type { Offer } from '@mycelium/component'
 import {
   createGateway,
-  type VirtualIpSegment,
-  Firewall,
+  type SplicingInit,
+  type SplicingSegment,
   type Gateway,
   type GatewayVmStats,
   type HairpinSegment,
@@ -12,13 +12,16 @@ import {
   type PasstWay,
   type RateLimit,
   type ProxyArpSegment,
+  type TunnelSegment,
+  VlanSwitch,
   VMS_MAX,
   withHairpin,
+  withTunnel,
   withVirtualIps,
 } from '@mycelium/gateway'
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
 import { formatIpv4 } from '@mycelium/interface/ipv4'
-import { knowsNewVms, READS_DEFINITIONS } from '../abilities.ts'
+import { READS_DEFINITIONS } from '../abilities.ts'
 import { GATEWAY_SERVICE } from '../../constants.ts'
 import type { CommandResult } from '../commands.ts'
 import {
@@ -27,58 +30,26 @@ import {
   isSameNetwork,
   parseIpv4Interface,
 } from '../../core/ipv4.ts'
-import { addressesFor, type NamedVm } from '../../core/lan/guest-names.ts'
-import { unicastAnswerTo } from '../../core/lan/mdns.ts'
+import { answerWith, NameTable } from '../../core/name-table.ts'
 import type { GatewayOffer } from '../../core/plan-vm-network.ts'
 import { carriesBetween, conflictOf, routersToStandInFor } from '../../core/vm-gateways.ts'
 import { hostOf, usedBy, type VmDefinition } from '../definition.ts'
-import { clientSubnets, localSubnets } from '../lan/link.ts'
+import { clientSubnets } from '../lan/link.ts'
 import { STREAM } from '../lan/relays.ts'
+import type { ServedGuest } from './served-guest.ts'
+import { traitsOf } from './gateway-offers.ts'
+import { GuestFirewalls, type GuestFirewallsDeps } from './guest-firewalls.ts'
 import type { OptionalPasst } from './optional-passt.ts'
 import { checkApart, openUplink } from './uplink.ts'
-
-/** The form in which a gateway advertises its address and prefix length. */
-const ENDPOINT = /^\/ip4\/([\d.]+)\/ipcidr\/(\d{1,2})$/
 
 /** The smallest burst of a rate limit: two frames of the maximum size. */
 const BURST_BYTES_MIN = 20_000
 
-export interface ServiceGatewayDeps {
+export interface ServiceGatewayDeps extends GuestFirewallsDeps {
   readonly clock: Clock
   readonly logger: Logger
   /** Accepts channels from host processes on this and other machines. */
   readonly channels: BulkChannelProvider
-  /** Returns whether the guests of a namespace may reach the LAN. @default false */
-  readonly reachesLan?: (namespace: string) => boolean
-}
-
-/**
- * Returns the advertised gateways.
- * @param offersOf - returns the offers for a service
- */
-export function gatewaysIn(
-  offersOf: (service: string) => readonly KnownOffer[],
-): readonly GatewayOffer[] {
-  return offersOf(GATEWAY_SERVICE).flatMap(({ node, endpoints: [endpoint = ''], details }) => {
-    const [, host, prefixLength] = ENDPOINT.exec(endpoint) ?? []
-    const address = parseIpv4Interface(`${host}/${prefixLength}`)
-    if (address === undefined) return []
-    return [
-      {
-        node,
-        address,
-        ...(!knowsNewVms(details) && { isOld: true }),
-        ...traitsOf(details?.['traits']),
-      },
-    ]
-  })
-}
-
-function traitsOf(traits: readonly string[] = []): Partial<GatewayOffer> {
-  return {
-    ...(traits.includes('automatic') && { isAutomatic: true }),
-    ...(traits.includes('no-passt') && { lacksPasst: true }),
-  }
 }
 
 /** Returns a rate limit whose burst is a tenth of a second of traffic. */
@@ -108,15 +79,20 @@ export class ServiceGateway implements AsyncDisposable {
   /** The gateway's address in the VM subnet, such as `10.77.0.1/24`. */
   readonly address: string
   /** The segment that forwards virtual IPs on the LAN to the VMs. */
-  readonly virtualIps: VirtualIpSegment
+  readonly virtualIps: SplicingSegment
   /** The segment by which the VMs reach their own LAN addresses. */
   readonly hairpin: HairpinSegment
-  /** The published VMs, whose `.local` names guests can resolve. */
-  named: readonly NamedVm[] = []
-  #published: ReadonlyMap<string, readonly OpenPort[]> = new Map()
+  /** The segment by which the devices of the VPN reach the VMs. */
+  readonly tunnel: TunnelSegment
+  /** The names that this gateway answers itself. */
+  readonly names: NameTable = new NameTable((vm) => {
+    const { network } = this.#served.get(vm) ?? {}
+    return network && hostOf(network.address)
+  })
+  /** The private networks between the VMs. */
+  readonly vlans: VlanSwitch = new VlanSwitch()
+  readonly #firewalls: GuestFirewalls
   #served: ReadonlyMap<string, VmDefinition> = new Map()
-  /** The firewalls, keyed by their VM's address. */
-  #firewalls = new Map<string, Firewall>()
   /** The sockets that `dial` has opened, with the names of their VMs. */
   readonly #dialled = new Map<Socket, string>()
   #gatewaysOf: ReadonlyMap<string, readonly NodeId[]> = new Map()
@@ -124,7 +100,6 @@ export class ServiceGateway implements AsyncDisposable {
   /** The address conflict that keeps this node from serving VMs, if any. */
   #conflict: string | undefined
   readonly #logger: Logger
-  readonly #reachesLan: ServiceGatewayDeps['reachesLan']
 
   /**
    * @throws {NotReadyError} neither a TAP interface nor passt is available; `fix` says what to do
@@ -140,16 +115,15 @@ export class ServiceGateway implements AsyncDisposable {
   ) {
     this.#self = self
     this.#logger = deps.logger
-    this.#reachesLan = deps.reachesLan
+    this.#firewalls = new GuestFirewalls(deps, address)
     const parsed = parseIpv4Interface(address)
     if (parsed === undefined) throw new TypeError(`invalid gateway address: ${address}`)
     this.#address = parsed
     checkApart(address)
-    const { prefixLength } = parsed
     const isAnswer = (guest: string, frame: Uint8Array): boolean =>
-      this.#firewalls.get(`${guest}/${prefixLength}`)?.isAnswer(frame) ?? true
+      this.#firewalls.at(guest)?.isAnswer(frame) ?? true
     const answerLocally = (question: Uint8Array, asker: string) =>
-      unicastAnswerTo(question, addressesFor(asker, this.named))
+      answerWith(this.names.resolve, question, asker)
     const { segment, mac, passt, egress } = openUplink(deps, { address, isAnswer, answerLocally })
     this.#isAutomatic = isAutomatic ?? false
     this.#egress = egress
@@ -162,13 +136,15 @@ export class ServiceGateway implements AsyncDisposable {
     }
     this.address = address
     this.virtualIps = withVirtualIps(segment, deps)
-    this.hairpin = withHairpin(this.virtualIps, mac)
+    this.tunnel = withTunnel(this.virtualIps, mac)
+    this.hairpin = withHairpin(this.tunnel, mac)
     this.#gateway = createGateway(
       {
         ...deps,
         segment: this.hairpin,
         carries,
-        firewallOf: (vm) => this.#firewallOf(vm),
+        vlans: this.vlans,
+        firewallOf: (vm) => this.#firewalls.of(vm),
         booted: (vm) => this.#closeConnections(vm),
         resumed: (vm, { fencing, waitedMs }) =>
           deps.logger.log('info', 'VM answers again', {
@@ -191,6 +167,7 @@ export class ServiceGateway implements AsyncDisposable {
         ...READS_DEFINITIONS,
         ...(traits.length > 0 && { traits }),
         subnets: clientSubnets(),
+        ...(this.tunnel.subnet && { tunnel: [this.tunnel.subnet] }),
       },
     }
   }
@@ -241,8 +218,18 @@ export class ServiceGateway implements AsyncDisposable {
       offers,
       isNew,
     )
-    this.#guard(served)
+    this.#firewalls.serve(served)
     this.#configurePasst(served)
+  }
+
+  /** The VMs that this gateway serves. */
+  get guests(): readonly ServedGuest[] {
+    return [...this.#served.values()].flatMap((definition) => {
+      const { name, network } = definition
+      if (network === undefined) return []
+      const [names, ports] = [this.names.of(name), this.#firewalls.publishedPortsOf(definition)]
+      return { definition, address: hostOf(network.address), mac: network.mac, names, ports }
+    })
   }
 
   serves(vm: string): boolean {
@@ -264,8 +251,13 @@ export class ServiceGateway implements AsyncDisposable {
 
   /** Opens the guest ports that are published on the LAN, given by VM name. */
   publish(ports: ReadonlyMap<string, readonly OpenPort[]>): void {
-    this.#published = ports
-    this.#guard([...this.#served.values()])
+    this.#firewalls.publish(ports)
+  }
+
+  /** Replaces the names at the shared address. The firewalls admit each spliced connection. */
+  splice(init: SplicingInit | undefined): void {
+    const firewallAt = (address: string) => this.#firewalls.at(address)
+    this.virtualIps.splicing.route(init && { ...init, firewallAt })
   }
 
   /**
@@ -278,13 +270,17 @@ export class ServiceGateway implements AsyncDisposable {
     if (network === undefined || (this.#passt && !line)) return undefined
     const { host, port } = line ?? { host: hostOf(network.address), port: guest }
     const socket = connect({ host, port, ...STREAM })
-    this.#dialled.set(socket, vm)
+    // The connection may fail before a caller that awaits has added its listener.
+    this.#dialled.set(
+      socket.on('error', () => {}),
+      vm,
+    )
     socket.once('close', () => this.#dialled.delete(socket))
     // On the next tick the socket has its local port, and none of its frames has been read yet.
     process.nextTick(() => {
       if (socket.localPort === undefined) return
       const ports = { own: socket.localPort, guest }
-      for (const end of [line?.announce(ports), this.#firewallOf(vm)?.admit(ports)]) {
+      for (const end of [line?.announce(ports), this.#firewalls.of(vm)?.admit(ports)]) {
         if (end) socket.once('close', end)
       }
     })
@@ -296,7 +292,7 @@ export class ServiceGateway implements AsyncDisposable {
    * @returns a function that removes the rule
    */
   admitUdp(vm: string, ports: LeadPort): (() => void) | undefined {
-    return this.#firewallOf(vm)?.admit({ ...ports, protocol: 'udp' })
+    return this.#firewalls.of(vm)?.admit({ ...ports, protocol: 'udp' })
   }
 
   /**
@@ -306,35 +302,6 @@ export class ServiceGateway implements AsyncDisposable {
   #closeConnections(vm: string): void {
     for (const [socket, to] of this.#dialled) {
       if (to === vm) socket.destroy(new Error(`${vm} has booted again`))
-    }
-  }
-
-  #firewallOf(vm: string): Firewall | undefined {
-    return this.#firewalls.get(this.#served.get(vm)?.network?.address ?? '')
-  }
-
-  /**
-   * Updates the firewalls. A VM with private ports accepts traffic only on its forwarded and
-   * published ports.
-   */
-  #guard(served: readonly VmDefinition[]): void {
-    const before = this.#firewalls
-    this.#firewalls = new Map()
-    let subnets: readonly string[] | undefined
-    for (const { name, namespace, network, ports, privatePorts } of served) {
-      if (network === undefined || privatePorts === undefined) continue
-      const firewall =
-        before.get(network.address) ??
-        new Firewall({ guest: network.address, gateway: this.address })
-      const given = ports.map(({ guest }): OpenPort => ({ protocol: 'tcp', port: guest }))
-      const all = [...given, ...(this.#published.get(name) ?? [])]
-      firewall.open(
-        all.filter(({ protocol, port }) => protocol === 'udp' || !privatePorts.includes(port)),
-      )
-      const isConfined = namespace !== undefined && !this.#reachesLan?.(namespace)
-      if (isConfined) subnets ??= [this.address, ...localSubnets()]
-      firewall.confine(isConfined ? { subnets, nameServer: network.router } : undefined)
-      this.#firewalls.set(network.address, firewall)
     }
   }
 

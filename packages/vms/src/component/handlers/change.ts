@@ -1,4 +1,5 @@
-/** Handles `vm.change`, which changes a VM's settings and keeps its disk. */
+/** Handles `vm.change`, which changes a VM's settings and keeps its disk, and `vm.reboot`. */
+import { isDeepStrictEqual } from 'node:util'
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from '../commands.ts'
@@ -6,42 +7,51 @@ import { diskBytesOf, withLargerDisk } from '../../core/disk-growth.ts'
 import { describeLack, hasRoom } from '../../core/plan-vm-hosts.ts'
 import { memoryFor } from '../../core/vm-memory.ts'
 import { checkPrivate, isAppliance, type VmDefinition, withVersion } from '../definition.ts'
+import { withPowerCut } from '../describe.ts'
 import { definitionOf, describeNow, startAgain, stoppedOn } from './lifecycle.ts'
 import type { VmManager } from '../vm-manager.ts'
-
-/** The settings that take effect only at boot. */
-type Shape = Pick<VmDefinition, 'memoryMebibytes' | 'cpus' | 'image' | 'isIsolated'>
+import type { VmView } from '../vm-view.ts'
+import { checkSurvival } from '../volume/plan-survival.ts'
 
 const MEBIBYTE = 2 ** 20
 
 interface ChangeOptions extends AbortOptions {
   /** Runs before the VM is stopped for another system. */
-  readonly beforeNewSystem?: (image: Shape['image']) => Promise<void>
+  readonly beforeNewSystem?: (image: VmDefinition['image']) => Promise<void>
+  /** If true, the guest reboots even if nothing changes. */
+  readonly isReboot?: boolean
+}
+
+export async function vmReboot(
+  vms: VmManager,
+  { name }: CommandInput<'vm.reboot'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.reboot'>> {
+  const { isStopped, firmware } = await definitionOf(vms, name)
+  const start = `mycelium vm start ${name}`
+  if (isStopped) throw new UsageError(`${name} is stopped: ${start}`)
+  if (!firmware)
+    throw new UsageError(`${name} boots our kernel: mycelium vm stop ${name}, then ${start}`)
+  const { vm } = await vmChange(vms, { name }, { ...options, isReboot: true })
+  if (vm.state === 'stopped' && !vm.startsAgain)
+    throw new ConflictError(`${name} was stopped meanwhile: ${start}`)
+  return { vm }
 }
 
 export async function vmChange(
   vms: VmManager,
   input: CommandInput<'vm.change'>,
-  { beforeNewSystem, ...options }: ChangeOptions,
+  { beforeNewSystem, isReboot, ...options }: ChangeOptions,
 ): Promise<CommandResult<'vm.change'>> {
-  const { name, ports, memoryMebibytes, cpus, diskMebibytes = 0, renewSystem, connect } = input
+  const { name, diskMebibytes = 0, renewSystem } = input
   const before = await definitionOf(vms, name)
-  // Other VMs may be on hosts of an older release, which would ignore the change.
-  if (!isAppliance(before) && !connect)
-    throw new UsageError(`${name} cannot be changed: make another VM`)
-  checkPrivate(before, ports ?? [])
-  if ((renewSystem || diskMebibytes) && !before.hasSystemDisk)
-    throw new UsageError(`${name} has no system disk`)
+  if (renewSystem && !before.hasSystemDisk) throw new UsageError(`${name} has no system disk`)
   const system = renewSystem
     ? await vms.images.findSystem(before.image.name, { ...options, renew: true })
     : undefined
-  const wish: Partial<Shape> = {
-    ...(memoryMebibytes && { memoryMebibytes }),
-    ...(cpus && { cpus }),
-    ...(system && { image: system.ref }),
-    ...(connect && { isIsolated: undefined }),
-  }
-  if (isReshaped(before, wish)) await checkHosts(vms, before, { ...before, ...wish })
+  await checkChange(vms, before, withChanges(before, input, system?.ref))
+  // This refuses if no host answers, since the guest may be serving behind a partition.
+  if (!before.belongsTo) await vms.survey.isEnded(await vms.leases.lastGrant(name))
   if (system && system.ref.digest !== before.image.digest) await beforeNewSystem?.(system.ref)
   const diskBytes = diskMebibytes * MEBIBYTE
   if (diskBytes > 0) await prepareGrowth(vms, before, diskBytes, options)
@@ -50,30 +60,98 @@ export async function vmChange(
   const change = (now: VmDefinition): VmDefinition | undefined => {
     if (now.id !== before.id)
       throw new ConflictError(`${name} has just been replaced by another VM`)
-    const grown = withLargerDisk(now, diskBytes)
-    if (grown === now && !isReshaped(now, wish)) return ports && { ...now, ports }
-    const changed = { ...grown, ...wish, ports: ports ?? now.ports, shape: (now.shape ?? 0) + 1 }
+    const next = withChanges(now, input, system?.ref)
+    if (!isReshaped(now, next) && !isReboot)
+      return input.ports || isRetuned(now, next) ? withVersion(next) : undefined
+    const changed = { ...next, shape: (now.shape ?? 0) + 1 }
     return withVersion(
       now.isStopped ? changed : { ...stoppedOn(changed, active), startsAgain: true },
     )
   }
   const { startsAgain = false, shape = 0 } = await vms.definitions.change(name, change, options)
+  let ended: VmView | undefined
   if (startsAgain) {
     const isDone = (now = vms.definitions.get(name)): boolean =>
       (now?.shape ?? 0) >= shape && !now?.startsAgain
     // One of its hosts may reboot it first.
-    await vms.leases.until(name, (now) => now.active === undefined || isDone(), options)
+    ended = await vms.leases.until(name, (now) => now.active === undefined || isDone(), options)
     await startAgain(vms, name, options)
   }
-  return { vm: await describeNow(vms, await definitionOf(vms, name)), isRestarted: startsAgain }
+  const vm = await describeNow(vms, await definitionOf(vms, name))
+  return { vm: active ? withPowerCut(vm, before, ended) : vm, isRestarted: startsAgain }
 }
 
-function isReshaped(vm: Shape, wish: Partial<Shape>): boolean {
-  const { memoryMebibytes, cpus, image, isIsolated } = { ...vm, ...wish }
-  if (isIsolated !== vm.isIsolated) return true
-  return (
-    memoryMebibytes !== vm.memoryMebibytes || cpus !== vm.cpus || image.digest !== vm.image.digest
-  )
+/**
+ * Returns the definition with the settings of a request.
+ * @throws {UsageError} a setting does not apply to this VM
+ */
+export function withChanges(
+  vm: VmDefinition,
+  input: CommandInput<'vm.change'>,
+  image: VmDefinition['image'] = vm.image,
+): VmDefinition {
+  const { ports = vm.ports, memoryMebibytes = vm.memoryMebibytes, cpus = vm.cpus } = input
+  const { name, diskMebibytes = 0, diskBus, networkModel, pacing, tuning } = input
+  checkPrivate(vm, input.ports ?? [])
+  if (diskMebibytes > 0 && diskBytesOf(vm) === 0) throw new UsageError(`${name} has no disk`)
+  if (!vm.firmware && (diskBus === 'sata' || networkModel === 'e1000'))
+    throw new UsageError(`${name} boots our kernel, which needs virtio`)
+  const grown = withLargerDisk(vm, diskMebibytes * MEBIBYTE)
+  const unlessEmpty = <T extends object>(all: T) => (Object.keys(all).length > 0 ? all : undefined)
+  return {
+    ...{ ...grown, ports, memoryMebibytes, cpus, image },
+    ...(grown !== vm && vm.disk && !vm.firmware && !vm.hasSystemDisk && { growsRoot: true }),
+    ...(vm.firmware && { ...(diskBus && { diskBus }), ...(networkModel && { networkModel }) }),
+    ...(pacing && { pacing: unlessEmpty(pacing) }),
+    ...(tuning && { tuning: unlessEmpty(tuning) }),
+    ...(input.connect && { isIsolated: undefined }),
+  }
+}
+
+/** Returns the settings that take effect only at boot. */
+function shapeOf(vm: VmDefinition): unknown[] {
+  const { memoryMebibytes, cpus, diskBus = 'virtio', networkModel = 'virtio', pacing } = vm
+  const { selection: _, isDedicated: __, ...tuning } = vm.tuning ?? {}
+  const devices = [memoryMebibytes, cpus, diskBytesOf(vm), diskBus, networkModel]
+  return [...devices, vm.image.digest, vm.isIsolated, pacing, tuning]
+}
+
+const isReshaped = (before: VmDefinition, vm: VmDefinition): boolean =>
+  !isDeepStrictEqual(shapeOf(before), shapeOf(vm))
+const isRetuned = (before: VmDefinition, vm: VmDefinition): boolean =>
+  !isDeepStrictEqual(before.tuning, vm.tuning)
+
+/** Rejects if the VM cannot be changed in this way now. It changes nothing. */
+export async function checkChange(
+  vms: VmManager,
+  before: VmDefinition,
+  vm: VmDefinition,
+): Promise<void> {
+  checkSurvival({ ...vm, image: vm.name, systemDisk: vm.hasSystemDisk })
+  // Earlier releases follow only the changes of appliances, and the connection of a clone.
+  const isFollowed =
+    (isAppliance(before) && vm.growsRoot === before.growsRoot) ||
+    (vm.ports === before.ports && !isReshaped(before, { ...vm, isIsolated: before.isIsolated }))
+  if (before.version < 10 && (!isFollowed || isRetuned(before, vm))) checkReleases(vms, vm)
+  if (isReshaped(withLargerDisk(before, diskBytesOf(vm)), vm)) await checkHosts(vms, before, vm)
+}
+
+/** @throws {NotReadyError} a node might ignore the change, or take the changed VM for deleted */
+function checkReleases({ placement }: VmManager, vm: VmDefinition): void {
+  const { name } = vm
+  const unknown = placement.unknownToRead(vm, 10).join(', ')
+  if (unknown !== '') {
+    throw new NotReadyError(
+      `${name} cannot be changed while ${unknown} is unreachable or runs an older release`,
+      { fix: 'start or update mycelium there' },
+    )
+  }
+  if (vm.hardware === undefined) {
+    throw new NotReadyError(`${name} was booted by the first release, and cannot be changed`, {
+      fix: `reboot it once: mycelium vm stop ${name}, then mycelium vm start ${name}`,
+    })
+  }
+  placement.checkReaders(vm)
 }
 
 /**
@@ -115,8 +193,11 @@ export async function checkHosts(
   before: VmDefinition,
   vm: VmDefinition,
 ): Promise<void> {
-  if (!vm.disk && !vm.volume)
-    throw new UsageError(`${vm.name} has no disk to keep: make another VM`)
+  if (!vm.disk && !vm.volume && !before.isStopped) {
+    throw new UsageError(
+      `${vm.name} has no disk, so a boot loses its data. First run: mycelium vm stop ${vm.name}`,
+    )
+  }
   const candidates = (await vms.placement.candidates(vm)).filter(({ node }) =>
     vm.hosts.includes(node),
   )

@@ -15,6 +15,10 @@ import { checkKernelArguments } from '../host-setup.ts'
 import { hashCostOf, hostWarnings } from '../host-warnings.ts'
 import type { FoundImage } from '../images/image-manager.ts'
 import { portsOf } from '../images/made-images.ts'
+import { planOwnLoader } from '../own-loader/plan.ts'
+import { changeInputOf, withoutUnmet } from '../manifest-changes.ts'
+import { checkChange, withChanges } from './change.ts'
+import { unmetOfExisting, unmetOfNew } from './fit.ts'
 import { checkHolding, definitionOf, describeNow, vmStart } from './lifecycle.ts'
 import type { VmManager } from '../vm-manager.ts'
 import { checkSurvival, planSurvival } from '../volume/plan-survival.ts'
@@ -72,28 +76,35 @@ interface DefineOptions extends AbortOptions {
 /** Plans a new VM, and stores its definition. Its rules must give nodes by their ids. */
 export async function defineVm(
   vms: VmManager,
-  input: CommandInput<'vm.create'>,
+  asked: CommandInput<'vm.create'>,
   { find, fields, ...options }: DefineOptions,
 ): Promise<VmDefinition> {
   const { definitions } = vms
-  const { name, image: imageName, memoryMebibytes, cpus, backups, unprotected } = input
-  const { ttlMs, pacing, sendMbitMax, apartFrom, rules } = input
-  checkSurvival(input)
-  checkPrivate(input, input.ports ?? [])
+  const { name, image: imageName, memoryMebibytes, backups, unprotected } = asked
+  const { ttlMs, pacing, sendMbitMax, apartFrom, rules } = asked
+  checkPrivate(asked, asked.ports ?? [])
   checkHolding(unprotected, backups)
   if (await definitions.find(name)) throw new ConflictError(`there is a VM ${name} already`)
-  if (input.network) await networkFor(vms, input, options)
+  if (asked.network) await networkFor(vms, asked, options)
   const found = await find()
+  const place = (one: typeof asked) => platformFor(vms, one, options)
+  const unmet = asked.fits ? await unmetOfNew(vms, asked, { image: found, place }) : []
+  const input = withoutUnmet(asked, unmet)
+  const { cpus, tuning } = input
+  const loader = planOwnLoader(input, found)
+  const wishes = { ...input, ...loader }
+  checkSurvival(wishes)
   checkMemory(input, found)
   const { ref: image, diskBytes } = found
-  const { platform, hosts } = await platformFor(vms, input, options)
+  const survival = planSurvival(wishes, diskBytes)
+  const { platform, hosts } = await platformFor(vms, { ...wishes, ...survival }, options)
   // Choose the address only now, because another VM may take one while the image is built.
   const way = input.network ? await networkFor(vms, input, { ...options, opens: true }) : undefined
   const { view } = await vms.leases.view(name)
-  const kind = { ...planSurvival(input, diskBytes), ...applianceOf(input), ...platform, ...fields }
+  const kind = { ...survival, ...applianceOf(input), ...loader, ...platform, ...fields }
   const planned: VmDefinition = {
     ...kind,
-    version: versionOf({ ...kind, rules }),
+    version: versionOf({ ...kind, rules, tuning }),
     name,
     id: randomBytes(8).toString('hex'),
     image,
@@ -112,6 +123,7 @@ export async function defineVm(
     apartFrom,
     ...(rules && { rules }),
     ...(pacing && { pacing }),
+    ...(tuning && { tuning }),
     ...(sendMbitMax !== undefined && { sendMbitMax }),
     isNew: true,
     bootEpoch: String(view.epoch),
@@ -159,21 +171,56 @@ export async function vmPlan(
   given: CommandInput<'vm.plan'>,
   options: ActorOptions,
 ): Promise<CommandResult<'vm.plan'>> {
-  const input = inNamespace(given, options)
-  const lacks: string[] = []
-  const note = (error: unknown): void => {
+  const asked = inNamespace(given, options)
+  if (!asked.fits) return await planNew(vms, asked, options)
+  const existing = await vms.definitions.find(asked.name, options)
+  // The caller was admitted only for its own namespace.
+  if (existing && existing.namespace === asked.namespace)
+    return await planChange(vms, asked, existing)
+  // The plan itself reports an image that is missing.
+  const image = await vms.images.findMade(asked.image, asked).catch(noteIn([]))
+  const place = (one: typeof asked) => platformFor(vms, one, options)
+  const unmet = await unmetOfNew(vms, asked, { image, place })
+  return { ...(await planNew(vms, withoutUnmet(asked, unmet), options)), unmet }
+}
+
+/** Returns a handler that adds refusals to the list, and throws other errors. */
+function noteIn(lacks: string[]): (error: unknown) => undefined {
+  return (error) => {
     const isRefusal = [NotReadyError, UsageError, ConflictError].some((one) => error instanceof one)
     if (!isRefusal) throw error
     lacks.push((error as Error).message)
   }
+}
+
+async function planChange(
+  vms: VmManager,
+  asked: CommandInput<'vm.plan'>,
+  vm: VmDefinition,
+): Promise<CommandResult<'vm.plan'>> {
+  const unmet = await unmetOfExisting(vms, asked, vm)
+  const input = changeInputOf(await describeNow(vms, vm), withoutUnmet(asked, unmet))
+  const lacks: string[] = []
+  await checkChange(vms, vm, withChanges(vm, input)).catch(noteIn(lacks))
+  return { hosts: vm.hosts, lacks, unmet }
+}
+
+async function planNew(
+  vms: VmManager,
+  input: CommandInput<'vm.plan'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.plan'>> {
+  const lacks: string[] = []
+  const note = noteIn(lacks)
   await vms.images
     .findMade(input.image, input)
     .then((found) => {
-      checkSurvival(input)
+      const wishes = { ...input, ...planOwnLoader(input, found ?? { kernelArguments: '' }) }
+      checkSurvival(wishes)
       checkPrivate(input, input.ports ?? [])
       if (found === undefined) return
       checkMemory(input, found)
-      planSurvival(input, found.diskBytes)
+      planSurvival(wishes, found.diskBytes)
     })
     .catch(note)
   if (input.namespace !== undefined) {
@@ -230,19 +277,20 @@ function checkMemory(
  */
 async function platformFor(
   vms: VmManager,
-  input: CommandInput<'vm.create'>,
+  input: CommandInput<'vm.create'> & Pick<VmDefinition, 'firmware' | 'growsRoot'>,
   options: AbortOptions,
 ): Promise<PlatformPlan> {
   const { name, apartFrom, backups, memoryMebibytes, survive, cpus, accelerator } = input
   for (const other of apartFrom) await definitionOf(vms, other)
-  const version = versionOf({ namespace: input.namespace })
-  const known = await vms.findHosts({ name, apartFrom, rules: input.rules, version }, options)
+  const { namespace, firmware, tuning, rules, growsRoot = false } = input
+  const version = versionOf({ namespace, tuning, growsRoot, ...(firmware && { firmware }) })
+  const known = await vms.findHosts({ name, apartFrom, rules, tuning, version }, options)
   if (known.length === 0) {
     throw new NotReadyError('no reachable node can host VMs', {
       fix: 'install QEMU on some: sudo apt-get install qemu-system-x86 passt',
     })
   }
-  const request = { hosts: [], backups, memoryMebibytes, survive, lost: new Set<NodeId>() }
+  const request = { hosts: [], backups, memoryMebibytes, survive, tuning, lost: new Set<NodeId>() }
   const namesGic = vms.placement.isReadByAll(5)
   const wishes = { architecture: hostArchitecture(), accelerator, cpus, namesGic }
   const plan = planPlatform(known, wishes, request)

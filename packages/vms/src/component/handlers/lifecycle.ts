@@ -7,7 +7,7 @@ import { undone } from '../../core/conversion.ts'
 import { bestStandby, describeLack, hasRoom, whyNotNew } from '../../core/plan-vm-hosts.ts'
 import { checkScratchHost } from '../conversion/scratch-host.ts'
 import { type VmDefinition, withVersion } from '../definition.ts'
-import { standbysIn, describeVm, fixOfLost } from '../describe.ts'
+import { standbysIn, describeVm, fixOfLost, withPowerCut } from '../describe.ts'
 import { fixOfLostDisk, isDiskLost } from '../health/describe-files.ts'
 import { planBoot } from '../host/plan-boot.ts'
 import { stateOf, type VmView } from '../vm-view.ts'
@@ -80,10 +80,11 @@ export async function vmStop(
   const { active } = await vms.leases.view(name)
   const definition = await vms.definitions.change(
     name,
-    (now) =>
-      now.isStopped && !now.startsAgain && !now.conversion
-        ? undefined
-        : stoppedOn(undone(now), active),
+    (now) => {
+      const stopped = stoppedOn(undone(now), active)
+      if (force && now.firmware) return { ...stopped, isStopForced: true }
+      return now.isStopped && !now.startsAgain && !now.conversion ? undefined : stopped
+    },
     options,
   )
   if (definition.disk === undefined) await writeOff(vms, definition, force)
@@ -91,7 +92,9 @@ export async function vmStop(
     await vms.leases.until(name, ({ active }) => active === undefined, options)
   }
   if (definition.disk) await writeOff(vms, definition, force)
-  return { vm: await describeNow(vms, definition) }
+  const ended = await vms.leases.view(name)
+  const vm = await describeNow(vms, definition, ended)
+  return { vm: active && !force ? withPowerCut(vm, definition, ended) : vm }
 }
 
 /** Makes sure that no host resumes a stopped VM. Unless forced, one of its hosts must agree. */
@@ -123,8 +126,10 @@ export async function startAgain(
   options: AbortOptions,
 ): Promise<void> {
   const { active } = await vms.leases.view(name)
-  const { startsAgain, rollback } = await definitionOf(vms, name)
+  const { startsAgain, rollback, firmware } = await definitionOf(vms, name)
   if (active !== undefined || !startsAgain || rollback) return
+  // An expired lease does not show that a system has finished its shutdown.
+  if (firmware && !(await vms.survey.isEnded(await vms.leases.lastGrant(name)))) return
   await vmStart(vms, { name }, { ...options, isAgain: true })
 }
 
@@ -187,7 +192,7 @@ export async function vmStart(
       const bootEpoch = String(now.view.epoch)
       const isNew = latest.isNew && latest.bootEpoch === bootEpoch
       const started = { ...undone(latest), ...planned, isStopped: false, startsAgain: undefined }
-      return withVersion({ ...started, isNew, bootEpoch })
+      return withVersion({ ...started, isNew, bootEpoch, isStopForced: undefined })
     },
     options,
   )
@@ -274,10 +279,11 @@ export async function vmMigrate(
  */
 async function untilMoved(
   vms: VmManager,
-  { name, move, ttlMs }: VmDefinition,
+  { name, move, ttlMs, survive, shutdownSeconds = 0 }: VmDefinition,
   options: AbortOptions,
 ): Promise<VmView> {
   const { to, epoch = '' } = move ?? {}
+  const withinMs = ttlMs + MOVE_MS_MAX + (survive ? shutdownSeconds * 1_000 : 0)
   const settled = new AbortController()
   const signal = AbortSignal.any([settled.signal, ...(options.signal ? [options.signal] : [])])
   const refusalIn = (now: VmDefinition | undefined): string | undefined =>
@@ -287,7 +293,7 @@ async function untilMoved(
     active !== undefined && view.epoch > BigInt(epoch) && record?.departure === undefined
   try {
     const now = await Promise.race([
-      vms.leases.until(name, isOver, { signal, withinMs: ttlMs + MOVE_MS_MAX }),
+      vms.leases.until(name, isOver, { signal, withinMs }),
       vms.definitions.until(name, refusalIn, signal).then((refusal) => {
         throw new NotReadyError(`${name} was not moved: ${refusal}`)
       }),

@@ -110,7 +110,10 @@ export class DiskCheck {
     // The lease of a VM that has stopped does not change until its definition does. One that
     // lasts may still be written off.
     const isFree = known?.now.active === undefined && known?.now.record?.isLasting !== true
-    const isFinal = known?.vm === vm && vm.isStopped && isFree
+    // A host process that loses the lease says so.
+    const { self, hostState } = this.#deps
+    const runsHere = known?.now.active === self && hostState(vm.name)?.role === 'active'
+    const isFinal = known?.vm === vm && (vm.isStopped ? isFree : runsHere)
     const now = isFinal ? known.now : await this.#deps.view(vm.name).catch(() => undefined)
     this.#isReading = false
     if (now === undefined) return

@@ -18,6 +18,7 @@ export const hostWithDisk: GuestRole = async (
       isFirst,
       ttlMs,
       after: BigInt(bootEpoch),
+      shutdownMs: setup.firmware ? (setup.shutdownSeconds ?? 0) * 1_000 : 0,
       prefersRunner: setup.scratch !== undefined,
     },
   )

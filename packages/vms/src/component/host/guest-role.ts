@@ -2,8 +2,17 @@
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { openPrivateFolder } from '@mycelium/disk'
-import { type EndophyteHost, type EndophyteHostDeps, probeQemu } from '@mycelium/endophyte'
+import {
+  type EndophyteHost,
+  type EndophyteHostDeps,
+  type MemoryDisk,
+  type NetworkCardInit,
+  probeQemu,
+} from '@mycelium/endophyte'
+import { answerGuest } from '@mycelium/gateway'
 import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
+import type { NodeChannelsInit } from '@mycelium/rhizomorph'
+import { buildCloudSeed } from '../../core/cloud-seed.ts'
 import type { MemoryComparison } from '../host-figures.ts'
 import type { HostSetup } from '../host-wire.ts'
 import type { StateReporter } from './state-reporter.ts'
@@ -13,7 +22,7 @@ import type { LeaseRelease } from './lease-release.ts'
 export interface HostedGuest {
   readonly host: Pick<
     EndophyteHost,
-    'addEventListener' | 'stop' | 'shutDown' | 'handOver' | 'pressPowerButton'
+    'addEventListener' | 'stop' | 'shutDown' | 'handOver' | 'pressPowerButton' | 'openScreen'
   > &
     Partial<Pick<EndophyteHost, 'setPeers' | 'setLeaseRequired' | 'snapshots'>>
   /** Returns true if another host could take over. */
@@ -40,6 +49,17 @@ export type GuestRole = (
   context: RoleContext,
 ) => Promise<Error | undefined>
 
+/** Returns the settings of the channels between the VM's hosts. */
+export function linksOf({ linkCount, linkStrategy }: HostSetup['tuning'] = {}): Pick<
+  NodeChannelsInit,
+  'linksMin' | 'linksMax' | 'strategy'
+> {
+  return {
+    ...(linkCount && { linksMin: linkCount, linksMax: linkCount }),
+    ...(linkStrategy && { strategy: linkStrategy }),
+  }
+}
+
 /** Builds the QEMU machine configuration from the daemon's setup message. */
 export async function machineOf(
   setup: HostSetup,
@@ -47,22 +67,37 @@ export async function machineOf(
 ): Promise<EndophyteHostDeps['machine']> {
   const { accelerator, hardware, cpus, memoryMebibytes, mac, disk } = setup
   const { kernelPath, initrdPath, kernelArguments, systemDiskPath, scratch } = setup
+  const { firmware, diskBus, cdromPath } = setup
   return {
     qemu: await probeQemu(hardware),
     accelerator,
     ...(hardware && { hardware }),
     vcpus: cpus,
     guest: { kernelPath, initrdPath },
-    kernelArguments,
+    ...{ kernelArguments, firmware, diskBus },
     memoryBytes: memoryMebibytes * 2 ** 20,
     leaseSocket,
-    ...(mac !== undefined && { networkCard: { mac } }),
+    // QEMU has asked for transparent huge pages by then, so all of the memory gets them at once.
+    ...(setup.tuning?.hugePages && { deviceArguments: ['-mem-prealloc'] }),
+    ...(mac !== undefined && { networkCard: networkCardOf(mac, setup) }),
     ...(disk && { disk }),
     localDisks: [
       ...(systemDiskPath ? [{ path: systemDiskPath }] : []),
+      ...(cdromPath ? [{ path: cdromPath, isCdrom: true }] : []),
+      ...seedDisksOf(setup),
       ...(scratch ? [{ path: await makeScratch(scratch), isWritable: true }] : []),
     ],
   }
+}
+
+/** The seed is on the bus of the VM's disk, since kernels for clouds have no driver for SATA. */
+function seedDisksOf({ seed, mac, diskBus }: HostSetup): readonly MemoryDisk[] {
+  return seed ? [{ content: buildCloudSeed({ ...seed, mac }), isCdrom: diskBus === 'sata' }] : []
+}
+
+function networkCardOf(mac: string, { networkModel: model, dhcp }: HostSetup): NetworkCardInit {
+  const guest = dhcp && { ...dhcp, mac }
+  return { mac, model, answer: guest && ((frame) => answerGuest(guest, frame, Date.now())) }
 }
 
 /**

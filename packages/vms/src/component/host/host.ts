@@ -1,5 +1,6 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { withRemedy } from '@mycelium/component'
+import { POWER_BUTTON_MS } from '@mycelium/endophyte'
 import { createVmPort, type GatewaysVmPort } from '@mycelium/gateway'
 import { createSystemRandom, nodeIdOf, publicKeyIn } from '@mycelium/identity'
 import type { BulkChannel, Clock, NodeId, Random } from '@mycelium/interface'
@@ -18,11 +19,12 @@ import {
   type Surroundings,
   type ToHost,
 } from '../host-wire.ts'
-import { controlPurpose, leasesPurpose, leaseReleasePurpose } from '../purposes.ts'
+import { controlPurpose, leasesPurpose, leaseReleasePurpose, screenPurpose } from '../purposes.ts'
+import { serveScreens } from '../screen/serve-screens.ts'
 import { remedyOfVms } from '../words.ts'
 import { DaemonChannels } from './daemon-channels.ts'
 import { hostWithDisk } from './disk-role.ts'
-import { type HostedGuest, machineOf } from './guest-role.ts'
+import { type HostedGuest, linksOf, machineOf } from './guest-role.ts'
 import { StateReporter } from './state-reporter.ts'
 import { ReplicaLinks } from './replica-links.ts'
 import { hostWithMemory } from './memory-role.ts'
@@ -44,8 +46,6 @@ const CHANNEL_TIMES = {
 const ROLES = { memory: hostWithMemory, disk: hostWithDisk } as const
 /** How long a standby waits for the active host to record that the guest has ended. */
 const BACKUP_END_MS = 5_000
-/** The interval at which the power button is pressed again, since a booting guest ignores it. */
-const PRESS_MS = 2_000
 /**
  * The reconnect delay, and so the time within which a restarted daemon finds its host processes.
  */
@@ -113,6 +113,8 @@ class HostProcess implements AsyncDisposable {
   /** Ends the comparison of memory that the daemon has asked for. */
   #verifying: AbortController | undefined
   #isEnding = false
+  /** True if the guest gets no more time to shut down. */
+  #isForced = false
   #transports: { readonly node: RelayedTransport; readonly vm: RelayedTransport } | undefined
 
   constructor(deps: HostProcessDeps, { vm, release }: VmHostInit) {
@@ -132,6 +134,8 @@ class HostProcess implements AsyncDisposable {
     const { signal } = this.#ended
     const disk = () => this.#guest?.host.snapshots?.()
     void serveSnapshots(near, { vm: this.#vm, disk }, signal)
+    const viewers = near.accept(screenPurpose(this.#vm), { signal })
+    void serveScreens(viewers, () => this.#guest?.host.openScreen())
     while (!signal.aborted) {
       try {
         await this.#serveControl(await near.open(DAEMON, controlPurpose(this.#vm), { signal }))
@@ -214,6 +218,7 @@ class HostProcess implements AsyncDisposable {
         this.#verifying?.abort()
         break
       case 'end':
+        this.#isForced ||= message.isForced === true
         if (message.what === 'guest') void this.#endGuest()
         else this.end()
         break
@@ -250,9 +255,9 @@ class HostProcess implements AsyncDisposable {
     const { shutdownSeconds = 0, survive } = this.#setup ?? {}
     if (survive && this.#epoch === undefined) return
     const until = clock.now() + shutdownSeconds * 1_000
-    while (!signal.aborted && clock.now() < until) {
+    while (!signal.aborted && !this.#isForced && clock.now() < until) {
       this.#guest?.host.pressPowerButton()
-      await pause(PRESS_MS, signal, clock)
+      await pause(POWER_BUTTON_MS, signal, clock)
     }
   }
 
@@ -385,7 +390,7 @@ class HostProcess implements AsyncDisposable {
   }
 
   async #openLinks(
-    { self, certificate }: HostSetup,
+    { self, certificate, tuning }: HostSetup,
     { listen }: Surroundings,
   ): Promise<{ readonly daemons: DaemonChannels; readonly hosts: NodeChannels }> {
     const { clock, random, near } = this.#deps
@@ -411,9 +416,10 @@ class HostProcess implements AsyncDisposable {
       { clock, random, trust, transport: transports.node },
       { ...init, listen: { hosts: [], port: 0 } }, // outbound only, so never started
     )
+    const links = { ...linksOf(tuning), keepAliveMs: PEER_KEEP_ALIVE_MS }
     const hosts = createNodeChannels(
       { clock, random, trust, transport: transports.vm },
-      { ...init, keepAliveMs: PEER_KEEP_ALIVE_MS, listen: { hosts: listen, port: 0 } },
+      { ...init, ...links, listen: { hosts: listen, port: 0 } },
     )
     this.#parts.use(far)
     this.#parts.use(hosts)

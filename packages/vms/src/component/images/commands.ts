@@ -1,5 +1,6 @@
 import { type CommandSpecs, nothing, unixSeconds } from '@mycelium/component'
 import * as z from 'zod'
+import { FIRMWARES } from '../own-loader/fields.ts'
 
 export const imageName = z
   .string()
@@ -13,6 +14,10 @@ const image = z.lazy(() =>
     bytes: z.number(),
     /** True if the image has a disk, so that its VMs keep what they write. */
     hasDisk: z.boolean(),
+    /** Absent if the image has a kernel. */
+    ownLoader: z
+      .object({ firmware: z.enum(FIRMWARES), medium: z.enum(['disk', 'cdrom']) })
+      .optional(),
     importedAt: unixSeconds,
   }),
 )
@@ -26,7 +31,14 @@ const imported = z.lazy(() =>
     file: incomingFile,
     /** The name that the user gave for that file, for error messages. */
     origin: z.string().max(4_096).optional(),
-    format: z.enum(['container', 'raw', 'qcow2', 'kernel']).default('container'),
+    /**
+     * `disk` boots by its own loader, and older daemons refuse it. Its `file` is a directory with
+     * the disk as `0`, and any extents of a VMDK as `1`, `2` and so on.
+     */
+    format: z.enum(['container', 'raw', 'qcow2', 'kernel', 'disk']).default('container'),
+    /** For `disk`: its firmware, and the format that it must have. Both are detected by default. */
+    boot: z.enum(['auto', ...FIRMWARES]).exactOptional(),
+    diskFormat: z.enum(['raw', 'qcow2']).exactOptional(),
     /** For a kernel: its initrd, in the same directory. */
     initrdFile: incomingFile.optional(),
     /**
@@ -47,6 +59,20 @@ const imported = z.lazy(() =>
   }),
 )
 
+const importResult = z.lazy(() =>
+  z.object({
+    image,
+    /** For `disk`: its format, why its firmware was chosen, and the size that an OVA asks for. */
+    findings: z
+      .object({
+        format: z.string(),
+        reason: z.string().optional(),
+        appliance: z.object({ cpus: z.int(), memoryMebibytes: z.int() }).partial().optional(),
+      })
+      .optional(),
+  }),
+)
+
 /** The daemon's commands for VM images. */
 export const IMAGE_COMMANDS = {
   'image.import': {
@@ -54,10 +80,10 @@ export const IMAGE_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
-    // Unpacks and compresses gigabytes.
-    silenceMs: 1_800_000,
+    // Unpacks gigabytes, and hashes up to a terabyte.
+    silenceMs: 3_600_000,
     input: imported,
-    output: z.object({ image }),
+    output: importResult,
   },
   'image.upload': {
     summary: 'Import an image whose files the caller sends',
@@ -69,7 +95,7 @@ export const IMAGE_COMMANDS = {
     auditedFields: ['name'],
     isStreamed: true,
     input: imported,
-    output: z.object({ image }),
+    output: importResult,
   },
   'image.list': {
     summary: "List this node's images",

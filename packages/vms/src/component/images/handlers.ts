@@ -19,13 +19,16 @@ export function imageHandlers(
       const init = {
         file,
         format,
+        ...(given.boot && { boot: given.boot }),
+        ...(given.diskFormat && { diskFormat: given.diskFormat }),
         ...(origin !== undefined && { origin }),
         ...(rootDevice !== undefined && { rootDevice }),
         ...(initrdFile !== undefined && { initrdFile }),
         ...(kernelArguments !== undefined && { kernelArguments }),
         ...(spareBytes !== undefined && { spareBytes }),
       }
-      return { image: describeImage(await images.import(name, init, options)) }
+      const { findings, ...image } = await images.import(name, init, options)
+      return { image: describeImage(image), ...(findings && { findings }) }
     },
     'image.upload': async (input, { conversation, signal }) => {
       await using incoming = await openIncoming(dataFolder, signal)

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { mkdtemp, rm, stat } from 'node:fs/promises'
+import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { NotReadyError, UsageError } from '@mycelium/component'
 import { openPrivateFolder } from '@mycelium/disk'
@@ -12,6 +12,7 @@ import {
   type ImageStore,
   type KernelFiles,
   openImageStore,
+  type OwnLoaderSource,
 } from '@mycelium/images'
 import type {
   AbortOptions,
@@ -23,6 +24,7 @@ import type {
 import { errorOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import { incomingFolder } from '../folders.ts'
+import { diskBytesFor } from '../own-loader/plan.ts'
 import { receiveImage, sendImage } from './image-transfer.ts'
 import { isMadeHere, MADE_IMAGES, makeImage } from './made-images.ts'
 import type { ImageJobs } from './image-jobs.ts'
@@ -47,14 +49,14 @@ export interface FoundImage {
 }
 
 /** An {@link ImageSource} whose files are in {@link incomingFolder}. */
-export interface ImportInit {
+export interface ImportInit extends Pick<OwnLoaderSource, 'boot' | 'diskFormat'> {
   readonly file: string
   /**
    * The name that the user gave for the file.
    * @default its path
    */
   readonly origin?: string
-  readonly format: 'container' | 'kernel' | DiskFormat
+  readonly format: 'container' | 'kernel' | 'disk' | DiskFormat
   /** For a kernel: its initrd, in the same directory. */
   readonly initrdFile?: string
   /**
@@ -114,7 +116,9 @@ export class ImageManager implements AsyncDisposable {
       kernelArguments,
       memoryMebibytesMin: (await store.leastMemoryOf(name)) / 2 ** 20,
     }
-    return diskPath === undefined ? found : { ...found, diskBytes: (await stat(diskPath)).size }
+    if (diskPath === undefined) return found
+    const diskBytes = diskBytesFor(found, (await stat(diskPath)).size)
+    return diskBytes === undefined ? found : { ...found, diskBytes }
   }
 
   /**
@@ -178,7 +182,8 @@ export class ImageManager implements AsyncDisposable {
     const incoming = incomingFolder(this.#dataFolder)
     try {
       const store = await this.#open()
-      return await store.importImage(name, importedFrom(incoming, init), signal ? { signal } : {})
+      const source = await importedFrom(incoming, init)
+      return await store.importImage(name, source, signal ? { signal } : {})
     } catch (error) {
       throw error instanceof ImageRefusedError ? inUsersWords(error, init) : error
     } finally {
@@ -306,17 +311,18 @@ function missing(store: ImageStore, name: string): UsageError {
 }
 
 /** Rewrites the error to name the user's file instead of its copy, and to suggest an option. */
-function inUsersWords(error: ImageRefusedError, { origin }: ImportInit): ImageRefusedError {
+function inUsersWords(error: ImageRefusedError, { origin, boot }: ImportInit): ImageRefusedError {
   const { path, reason, hint, cause } = error
   const option =
     hint && ('format' in hint ? `--format ${hint.format}` : `--root ${hint.rootDevice}`)
-  const fix = option === undefined ? '' : `. To do: give ${option}`
+  const fix = option === undefined ? '' : `. To do: give ${option}${boot ? ' without --boot' : ''}`
   return new ImageRefusedError(origin ?? path, `${reason}${fix}`, { cause })
 }
 
-/** @throws {UsageError} a kernel has no initrd */
-function importedFrom(folder: string, init: ImportInit): ImageSource {
-  const { format, initrdFile, kernelArguments, spareBytes, rootDevice } = init
+/** @throws {UsageError} a kernel has no initrd, or `boot` would have no effect */
+async function importedFrom(folder: string, init: ImportInit): Promise<ImageSource> {
+  const { format, initrdFile, kernelArguments, spareBytes, rootDevice, boot, diskFormat } = init
+  if (boot && format !== 'disk') throw new UsageError('boot needs the format disk')
   const path = join(folder, init.file)
   switch (format) {
     case 'container':
@@ -330,6 +336,18 @@ function importedFrom(folder: string, init: ImportInit): ImageSource {
       const initrdPath = join(folder, initrdFile)
       const given = kernelArguments === undefined ? {} : { kernelArguments }
       return { format, kernelPath: path, initrdPath, ...given }
+    }
+    case 'disk': {
+      const [diskPath = path, ...extentPaths] = (await readdir(path)).map((_, index) =>
+        join(path, `${index}`),
+      )
+      return {
+        format,
+        diskPath,
+        extentPaths,
+        ...(boot && { boot }),
+        ...(diskFormat && { diskFormat }),
+      }
     }
     case 'raw':
     case 'qcow2':

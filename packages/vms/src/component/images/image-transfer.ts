@@ -7,7 +7,7 @@ import { open, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { NotReadyError } from '@mycelium/component'
 import { writeAll } from '@mycelium/disk'
-import type { BootImage } from '@mycelium/images'
+import { type BootImage, readSparse } from '@mycelium/images'
 import type { BulkChannel, BulkMessage } from '@mycelium/interface'
 import * as z from 'zod'
 
@@ -89,14 +89,16 @@ async function keep(
 
 async function sendDisk(path: string, channel: BulkChannel): Promise<void> {
   let offset = 0
-  const zeroes = Buffer.alloc(channel.messageBytesMax)
-  for await (const piece of piecesOf(path, channel)) {
+  const chunkBytes = channel.messageBytesMax - OFFSET_BYTES
+  for await (const piece of readSparse(path, { chunkBytes })) {
+    if (typeof piece === 'number') {
+      offset += piece
+      continue
+    }
     const head = Buffer.alloc(OFFSET_BYTES)
     head.writeBigUInt64BE(BigInt(offset))
     offset += piece.length
-    if (!piece.equals(zeroes.subarray(0, piece.length))) {
-      await channel.send(Buffer.concat([head, piece]))
-    }
+    await channel.send(Buffer.concat([head, piece]))
   }
 }
 

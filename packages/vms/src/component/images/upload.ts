@@ -1,13 +1,15 @@
 /**
  * Carries the files of an import from a remote caller to the node. When the node is ready, the
- * caller sends `{ path }` and then the bytes of each file, and at last `{}`.
+ * caller sends `{ path }` and then the bytes of each file, and at last `{}`. For the format
+ * `disk`, which older nodes refuse, `{ zeros }` stands for a run of zeros.
  */
 import { createReadStream } from 'node:fs'
-import { readdir, stat, writeFile } from 'node:fs/promises'
+import { readdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { type Conversation, isRemote, type Paths, UsageError } from '@mycelium/component'
 import { converse } from '@mycelium/component/conversation'
 import { makeFolders } from '@mycelium/disk'
+import { readSparse, type SparseChunks, writeSparse } from '@mycelium/images'
 import * as z from 'zod'
 import { PIPED_BYTES_MAX } from '../cli/incoming.ts'
 import { type CommandOptions, type CommandResult, execute } from '../commands.ts'
@@ -25,20 +27,27 @@ const header = z.object({
     .optional(),
 })
 
+const hole = z.object({
+  zeros: z
+    .int()
+    .min(1)
+    .max(2 ** 46),
+})
+const CHUNK_BYTES = 65_536
+
 /** Imports files of this machine's incoming directory, and sends them if the node is remote. */
 export async function importIncoming(
   input: CommandOptions<'image.import'>,
   { paths, signal }: { readonly paths: Paths; readonly signal: AbortSignal },
 ): Promise<CommandResult<'image.import'>> {
   if (!isRemote(paths.socket)) return await execute('image.import', input, { paths, signal })
-  const names = [input.file, input.initrdFile].filter((name) => name !== undefined)
   const result = await converse(
     paths.socket,
     { name: 'image.upload', input },
     {
       signal,
       onMessage: (_, caller) =>
-        caller.beside(sendFiles(caller, incomingFolder(paths.dataFolder), names)),
+        caller.beside(sendFiles(caller, incomingFolder(paths.dataFolder), input)),
     },
   )
   // SAFETY: the daemon's result follows the command's specification.
@@ -48,9 +57,9 @@ export async function importIncoming(
 async function sendFiles(
   peer: Pick<Conversation, 'send'>,
   folder: string,
-  names: readonly string[],
+  input: CommandOptions<'image.import'>,
 ): Promise<void> {
-  const paths = [...names]
+  const paths = [input.file, input.initrdFile].filter((name) => name !== undefined)
   for (const path of paths) {
     const file = join(folder, path)
     if ((await stat(file)).isDirectory()) {
@@ -59,8 +68,12 @@ async function sendFiles(
       continue
     }
     await peer.send({ path })
-    for await (const chunk of createReadStream(file) as AsyncIterable<Buffer>)
-      await peer.send(chunk)
+    const chunks: SparseChunks =
+      input.format === 'disk'
+        ? readSparse(file, { chunkBytes: CHUNK_BYTES })
+        : createReadStream(file)
+    for await (const chunk of chunks)
+      await peer.send(typeof chunk === 'number' ? { zeros: chunk } : chunk)
   }
   await peer.send({})
 }
@@ -76,8 +89,15 @@ export async function receiveFiles(
   await peer.send({})
   let message = await peer.receive()
   let bytes = 0
-  async function* content(): AsyncGenerator<Uint8Array> {
-    while ((message = await peer.receive()) instanceof Uint8Array) {
+  async function* content(): SparseChunks {
+    for (;;) {
+      message = await peer.receive()
+      if (!(message instanceof Uint8Array)) {
+        const { data } = hole.safeParse(message)
+        if (!data) return
+        yield data.zeros
+        continue
+      }
       bytes += message.byteLength
       if (bytes > PIPED_BYTES_MAX)
         throw new UsageError(`an upload has at most ${PIPED_BYTES_MAX} bytes`)
@@ -93,6 +113,6 @@ export async function receiveFiles(
     if (files > FILES_MAX) throw new UsageError(`an upload has at most ${FILES_MAX} files`)
     const path = join(root, ...rest)
     await makeFolders(dirname(path))
-    await writeFile(path, content(), { flag: 'wx' })
+    await writeSparse(path, content())
   }
 }

@@ -9,7 +9,7 @@ import {
 import type { Command } from 'commander'
 import { HOUSE_COMMANDS, type Published } from './commands.ts'
 
-type Commands = typeof HOUSE_COMMANDS
+type Commands = Omit<typeof HOUSE_COMMANDS, 'house.route' | 'house.reserve-shared'>
 
 interface Options extends NodeOptions {
   readonly publish?: string[]
@@ -58,10 +58,12 @@ export const addLan: AddCommand = (program, act) => {
     'house.list',
     addDefaultCommand(lan, 'list'),
     () => ({}),
-    ({ range, vms, network }) => [
+    ({ range, vms, network, shared, routes, vpnAddress }) => [
       ...(range === undefined ? FIRST_STEP : [rangeLine(range)]),
-      ...(range !== undefined && vms.length === 0 ? [PUBLISH] : vms.flatMap(linesOf)),
+      ...(range !== undefined && vms.length === 0 && !shared ? [PUBLISH] : vms.flatMap(linesOf)),
+      ...sharedLines({ shared, routes }),
       ...(network ? networkLines(network) : []),
+      ...(vpnAddress ? [`The VPN has ${vpnAddress}`] : []),
     ],
   )
   add(
@@ -95,6 +97,25 @@ export const addLan: AddCommand = (program, act) => {
   )
 }
 
+function sharedLines({
+  shared,
+  routes = [],
+}: Pick<ResultOf<Commands['house.list']>, 'shared' | 'routes'>): readonly string[] {
+  if (shared === undefined) return []
+  const { address = 'not known yet', holder, standbys = [], notes } = shared
+  const named = routes.flatMap(({ vm, names, isPublic }) =>
+    names.map((name) => `${name} leads to ${vm}, ${isPublic ? 'for everyone' : 'on the LAN only'}`),
+  )
+  const lines = [...holderLines({ holder, standbys }), ...notes, ...named]
+  return [`The shared address is ${address}`, ...lines.map((line) => `  ${line}`)]
+}
+
+function holderLines({ holder, standbys }: Pick<Published, 'holder' | 'standbys'>): string[] {
+  const others = standbys.length === 1 ? 'another gateway' : `${standbys.length} other gateways`
+  const successors = standbys.length === 0 ? 'no other gateway' : others
+  return holder === undefined ? [] : [`through ${holder}; ${successors} can take over`]
+}
+
 function networkLines(
   network: NonNullable<ResultOf<Commands['house.list']>['network']>,
 ): readonly string[] {
@@ -116,15 +137,12 @@ function rangeLine(range: string): string {
 }
 
 function linesOf(published: Published): readonly string[] {
-  const { vm, ports, holder, standbys, notes, urls, address, outgoing = [] } = published
+  const { vm, ports, notes, urls, address, outgoing = [] } = published
   const reached = outgoing.map(
     (one) => `reaches ${one.address}:${one.port} from ${address ?? 'its own address'}`,
   )
-  const others = standbys.length === 1 ? 'another gateway' : `${standbys.length} other gateways`
-  const successors = standbys.length === 0 ? 'no other gateway' : others
-  const held = holder === undefined ? [] : [`through ${holder}; ${successors} can take over`]
   return [
     `${vm} publishes ${ports.join(', ') || 'no ports'}`,
-    ...[...held, ...reached, ...notes, ...urls].map((line) => `  ${line}`),
+    ...[...holderLines(published), ...reached, ...notes, ...urls].map((line) => `  ${line}`),
   ]
 }

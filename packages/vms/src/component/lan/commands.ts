@@ -15,6 +15,14 @@ export const servers = z.lazy(() =>
   z.array(z.object({ address: z.ipv4(), port: z.int().min(1).max(65_535) })).max(SERVERS_MAX),
 )
 
+/** The most names that lead to one VM. */
+const NAMES_MAX = 64
+
+export const routedNames = z.lazy(() => z.array(z.string().max(254)).max(NAMES_MAX))
+
+/** The shared address. It is absent if nothing needs it, or if no gateway has asked DHCP yet. */
+const sharedAddress = z.lazy(() => z.object({ address: z.string().optional() }))
+
 const published = z.lazy(() =>
   z.object({
     vm: z.string(),
@@ -43,7 +51,7 @@ export type Published = z.output<typeof published>
 export const HOUSE_COMMANDS = {
   'house.list': {
     summary: 'List the LAN address range and the published VMs',
-    access: { role: 'read', on: 'anywhere', lists: { field: 'vms', by: 'vm' } },
+    access: { role: 'read', on: 'anywhere', lists: { field: 'vms', by: 'vm', also: ['routes'] } },
     authority: 'read',
     where: 'daemon',
     input: nothing,
@@ -51,6 +59,22 @@ export const HOUSE_COMMANDS = {
       z.object({
         range: z.string().optional(),
         vms: z.array(published),
+        /** The shared address, while it is reserved or has names. */
+        shared: z
+          .object({
+            address: z.string().optional(),
+            holder: nodeId.optional(),
+            /** Gateways that can take over from the holder. */
+            standbys: z.array(nodeId).optional(),
+            notes: z.array(z.string()),
+          })
+          .optional(),
+        /** The names that lead to VMs at the shared address. */
+        routes: z
+          .array(z.object({ vm: z.string(), names: z.array(z.string()), isPublic: z.boolean() }))
+          .optional(),
+        /** The address to which a router forwards the VPN's port. */
+        vpnAddress: z.string().optional(),
         /** The network's own address, once a component has served there. */
         network: z
           .object({
@@ -98,5 +122,25 @@ export const HOUSE_COMMANDS = {
     isAudited: true,
     input: z.lazy(() => z.object({ vm: vmName })),
     output: z.lazy(() => z.object({ vm: z.string() })),
+  },
+  'house.route': {
+    summary: 'Route exactly these DNS names to a VM at the shared address',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    silenceMs: 120_000,
+    input: z.lazy(() =>
+      z.object({ vm: vmName, names: routedNames, isPublic: z.boolean().default(false) }),
+    ),
+    output: sharedAddress,
+  },
+  'house.reserve-shared': {
+    summary: 'Keep the shared address even while no VM uses it',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    silenceMs: 120_000,
+    input: z.lazy(() => z.object({ isReserved: z.boolean() })),
+    output: sharedAddress,
   },
 } as const satisfies CommandSpecs

@@ -1,8 +1,9 @@
 /** Builds the status of a published VM. */
 import { endOfDhcpLease } from '@mycelium/gateway'
 import type { NodeId } from '@mycelium/interface'
-import { endpointOf, type Publication } from '../../core/lan/plan.ts'
+import { endpointOf, type LanPlan, NAME_ROUTER, type Publication } from '../../core/lan/plan.ts'
 import { formatPorts, isLocal, urlOf } from '../../core/lan/ports.ts'
+import { httpOwnerOf } from '../../core/lan/routes.ts'
 import type { Published } from './commands.ts'
 import type { DhcpStatus, VirtualIpStatus } from './gateway-state.ts'
 
@@ -52,15 +53,29 @@ export function describePublication(publication: Publication, found: Found): Pub
   }
 }
 
+/** Builds the status of the shared address from that of the name router. */
+export function describeShared(
+  plan: LanPlan,
+  router: Publication,
+  found: Found,
+): Pick<Published, 'address' | 'holder' | 'standbys' | 'notes'> {
+  const { holder, standbys, notes } = describePublication(router, found)
+  const address = found.status?.address ?? router.address ?? found.dhcp?.lease?.address
+  // The VM is not named, because the caller may have no role on it.
+  if (httpOwnerOf(plan)) notes.push('a VM publishes its port 80, so names answer only on port 443')
+  return { ...(address && { address }), ...(holder && { holder }), standbys, notes }
+}
+
 function notesOf(
   { vm, address: fixed, isLeased, ports, outgoing }: Publication,
   { status, dhcp, isStopped, localProblem }: Found,
 ): string[] {
   const address = fixed ?? dhcp?.lease?.address ?? (isLeased && 'an address from DHCP')
   const { stranger, whyPorts, problems = [] } = status ?? {}
+  const again = vm === NAME_ROUTER ? 'deploy a project with HTTPS' : `publish ${vm}`
   const notes = [
     isStopped && `it is stopped: mycelium vm start ${vm}`,
-    stranger && `${stranger} has ${address}: publish ${vm} again, and it gets another address`,
+    stranger && `${stranger} has ${address}: ${again} again, and it gets another address`,
     address && !stranger && !status?.address && `no gateway holds ${address} now`,
     dhcp?.unansweredOn && !whyPorts && unansweredNote(dhcp),
     whyPorts && `that gateway cannot hold ${address}, as ${whyPorts}: it forwards its own ports`,

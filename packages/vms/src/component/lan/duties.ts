@@ -1,10 +1,15 @@
 /** Says which LAN addresses a drained gateway has to hand over. */
-import type { Departure, Duty } from '@mycelium/component'
-import type { Published } from './commands.ts'
+import type { Departure, Duty, ResultOf } from '@mycelium/component'
+import { NAME_ROUTER } from '../../core/lan/plan.ts'
+import type { HOUSE_COMMANDS } from './commands.ts'
 
 /** A drained gateway releases an address by itself, as soon as another one can hold it. */
-export function addressDuties(all: readonly Published[], { node, moved }: Departure): Duty[] {
-  return all.flatMap(({ vm, holder, standbys }) => {
+export function addressDuties(
+  { vms, shared, routes }: ResultOf<(typeof HOUSE_COMMANDS)['house.list']>,
+  { node, moved }: Departure,
+): Duty[] {
+  const all = [...vms, ...(shared && routes?.length ? [{ ...shared, vm: NAME_ROUTER }] : [])]
+  return all.flatMap(({ vm, holder, standbys = [] }) => {
     const id = `address/${vm}`
     // Between two holders, the address has none.
     if (holder !== node && !(moved.includes(id) && standbys.length > 0)) return []

@@ -65,15 +65,18 @@ export type Ability = 'address' | 'ports' | 'none'
  */
 export function offerOf(abilities: ReadonlyMap<Pool, Ability>, cutOff: readonly string[]): Offer {
   const details = { range: [...abilities.keys()].map(formatRange), gives: [...abilities.values()] }
-  const more = { routes: ['outgoing'], ...(cutOff.length > 0 && { cutOff }) }
+  const more = { routes: ['outgoing', 'names'], ...(cutOff.length > 0 && { cutOff }) }
   return { service: SERVICE, details: { ...details, ...more } }
 }
 
-/** Returns the gateways whose release ignores outgoing routes. */
-export function gatewaysWithoutOutgoing(directory: Directory): readonly NodeId[] {
+/** Returns the gateways whose release lacks this kind of route. */
+export function gatewaysWithout(
+  directory: Directory,
+  kind: 'outgoing' | 'names',
+): readonly NodeId[] {
   return directory
     .offersOf(SERVICE)
-    .flatMap(({ node, details }) => (details?.['routes']?.includes('outgoing') ? [] : [node]))
+    .flatMap(({ node, details }) => (details?.['routes']?.includes(kind) ? [] : [node]))
 }
 
 /** Returns the slots whose VMs a gateway reports as unreachable. */

@@ -1,21 +1,18 @@
+import { randomBytes } from 'node:crypto'
 import {
-  codeOf,
   type Handlers,
   type InputOf,
   NotReadyError,
   type ResultOf,
   UsageError,
 } from '@mycelium/component'
-import { DHCP_UNANSWERED_MS, endOfDhcpLease } from '@mycelium/gateway'
 import type { AbortOptions } from '@mycelium/interface'
-import { pause } from '@mycelium/interface/system'
 import { VMS_PREFIX } from '../../constants.ts'
 import {
   formatRange,
   type LanPlan,
+  NAME_ROUTER,
   parseRange,
-  type Pool,
-  poolOf,
   poolsOf,
   type Publication,
   type Refusal,
@@ -30,33 +27,56 @@ import {
 import { networkNameOf } from '../../core/lan/mdns.ts'
 import { type Allocation, settingOf, usableSlot } from '../../core/lan/network-address.ts'
 import { parsePorts } from '../../core/lan/ports.ts'
+import {
+  entriesOf,
+  parseNames,
+  ROUTER_REQUEST,
+  routerOf,
+  routesOf,
+  type RoutingChange,
+  sharersOf,
+  splicedPortClashIn,
+  withoutDeleted,
+  withRouting,
+} from '../../core/lan/routes.ts'
 import { isSameNetwork, parseIpv4Interface } from '../../core/ipv4.ts'
 import { checkPrivate, type VmDefinition } from '../definition.ts'
 import { describeAddress } from '../network-address/describe.ts'
-import { ALLOCATION_KEY, allocationStore } from '../network-address/store.ts'
-import type { HOUSE_COMMANDS, Published } from './commands.ts'
-import { describePublication, DHCP_REMEDY, type Found } from './describe.ts'
-import { type LanDeps, namesIn, type Publisher } from './publisher.ts'
-import { POLL_INTERVAL_MS } from './virtual-ip-lease.ts'
+import { ALLOCATION_KEY, allocationStore, VPN_ADDRESS } from '../network-address/store.ts'
+import type { HOUSE_COMMANDS } from './commands.ts'
+import { describePublication, describeShared, type Found } from './describe.ts'
+import { Holders, type HoldersDeps } from './holders.ts'
 import { linksTo } from './link.ts'
-import { gatewaysWith, gatewaysWithoutOutgoing, leaseNameOf, statusCodec } from './gateway-state.ts'
+import { gatewaysWithout, leaseNameOf } from './gateway-state.ts'
 import { subnetsInUse } from './subnets-in-use.ts'
 import type { DatedPlan, StoredPlan } from './store.ts'
 
-/** How long gateways may show no progress in taking one address. */
-const PUBLISH_MS_MAX = 60_000
 const UNDO_MS_MAX = 10_000
+const KEY_BYTES = 32
 
 type Commands = typeof HOUSE_COMMANDS
 type Input<Name extends keyof Commands> = InputOf<Commands[Name]>
 type Result<Name extends keyof Commands> = Promise<ResultOf<Commands[Name]>>
 
-interface LanHandlersDeps extends LanDeps {
+interface LanHandlersDeps extends HoldersDeps {
   readonly stored: StoredPlan
   /** Aborts when the node stops. */
   readonly stopped: AbortSignal
-  /** Returns the publisher of this node, which only a gateway has. */
-  readonly publisher: () => Publisher | undefined
+}
+
+/** A publication that needs an address, with the other changes that belong to it. */
+interface Placement {
+  readonly wish: PublishRequest
+  /** Returns the plan to which the publication is added. */
+  prepare(plan: LanPlan): LanPlan | Refusal
+  /** Takes back both changes. `earlier` is the plan from before them. */
+  undo(plan: LanPlan, earlier: LanPlan): LanPlan | Refusal
+}
+
+interface Placed {
+  readonly plan: LanPlan
+  readonly publication: Publication
+  readonly found: Found
 }
 
 /** Returns the handlers of the commands that publish VMs on the LAN. */
@@ -72,6 +92,8 @@ export function lanHandlers(deps: LanHandlersDeps): Handlers<Commands> {
     'house.range': (input, options) => ask(options, () => lan.setRange(input, options)),
     'house.publish': (input, options) => ask(options, () => lan.publish(input, options)),
     'house.unpublish': (input, options) => ask(options, () => lan.unpublish(input, options)),
+    'house.route': (input, options) => ask(options, () => lan.route(input, options)),
+    'house.reserve-shared': (input, options) => ask(options, () => lan.reserve(input, options)),
   }
 }
 
@@ -82,26 +104,46 @@ export function lanHandlers(deps: LanHandlersDeps): Handlers<Commands> {
 class LanCommands {
   readonly #deps: LanHandlersDeps
   readonly #stored: StoredPlan
+  readonly #holders: Holders
 
   constructor(deps: LanHandlersDeps) {
     this.#deps = deps
     this.#stored = deps.stored
+    this.#holders = new Holders(deps)
   }
 
   async list(options: AbortOptions): Result<'house.list'> {
     const { plan: stored } = await this.#stored.read(options)
     const plan = await this.#living(stored, options)
-    const sorted = plan.publications.toSorted((one, other) => (one.vm < other.vm ? -1 : 1))
+    const sorted = without(plan, NAME_ROUTER).publications.toSorted(byVm)
     const vms = await Promise.all(
-      sorted.map(async (one) => describePublication(one, await this.#find(plan, one, options))),
+      sorted.map(async (one) =>
+        describePublication(one, await this.#holders.find(plan, one, options)),
+      ),
     )
     const [pool] = poolsOf(plan)
     const own = await this.#networkAddress(stored, options)
     return {
       ...(pool && { range: formatRange(pool) }),
       vms,
+      ...(await this.#shared(plan, options)),
       ...own,
+      ...(await this.#vpnAddress(stored, options)),
       subnets: subnetsInUse(this.#deps),
+    }
+  }
+
+  async #shared(
+    plan: LanPlan,
+    options: AbortOptions,
+  ): Promise<Pick<ResultOf<Commands['house.list']>, 'shared' | 'routes'>> {
+    const router = routerOf(plan)
+    if (router === undefined) return {}
+    return {
+      shared: describeShared(plan, router, await this.#holders.find(plan, router, options)),
+      routes: routesOf(plan)
+        .toSorted(byVm)
+        .map(({ vm, names, isPublic }) => ({ vm, names: [...names], isPublic })),
     }
   }
 
@@ -120,6 +162,18 @@ class LanCommands {
     const lease = slot ? await leases.read(leaseNameOf(slot), options) : undefined
     const name = networkNameOf(membership.status().network?.name ?? '')
     return { network: { name, ...describeAddress(this.#deps, { plan, slot, lease }) } }
+  }
+
+  async #vpnAddress(
+    stored: LanPlan,
+    options: AbortOptions,
+  ): Promise<Pick<ResultOf<Commands['house.list']>, 'vpnAddress'>> {
+    const { key, dhcpSlot } = VPN_ADDRESS
+    const plan = { ...stored, dhcpSlot }
+    const slot = usableSlot(plan, (await allocationStore(this.#deps).read(key, options))?.value)
+    if (slot === undefined) return {}
+    const lease = await this.#deps.leases.read(leaseNameOf(slot), options)
+    return { vpnAddress: describeAddress(this.#deps, { plan, slot, lease }, VPN_ADDRESS).address }
   }
 
   async setRange(
@@ -146,22 +200,88 @@ class LanCommands {
       if (typeof parsed === 'string') throw new UsageError(`-p ${JSON.stringify(text)}: ${parsed}`)
       return parsed
     })
-    const definition = await this.#deps.vms.definitions.find(vm, options)
-    if (definition === undefined) throw new UsageError(`there is no VM ${vm}`)
-    if (definition.network === undefined) throw new UsageError(`${vm} was made without a network`)
+    const definition = await this.#networked(vm, options)
     checkPrivate(
       definition,
       ports.filter(({ protocol }) => protocol === 'tcp'),
     )
-    const signal = AbortSignal.any([
-      this.#deps.stopped,
-      ...(options.signal ? [options.signal] : []),
-    ])
     const outgoing = given ?? (await this.#outgoingOf(definition, options))
     if (ports.length + outgoing.length === 0) throw new UsageError('name at least one port')
     if (outgoing.length > 0) this.#checkGateways(definition)
     const wish = { vm, id: definition.id, isShared, ports, ...(outgoing[0] && { outgoing }) }
-    return await this.#place(wish, definition, signal)
+    const placement: Placement = {
+      wish,
+      prepare: (plan) => (isShared ? this.#whyNotShared(plan, definition) : undefined) ?? plan,
+      undo: (plan, earlier) => {
+        const before = publicationOf(earlier, vm)
+        return restored(without(plan, vm), before?.id === wish.id ? before : undefined)
+      },
+    }
+    const { publication, found } = await this.#place(placement, options)
+    return describePublication(publication, found)
+  }
+
+  async route(
+    { vm, names: texts, isPublic }: Input<'house.route'>,
+    options: AbortOptions,
+  ): Result<'house.route'> {
+    const names = parseNames(texts)
+    if ('problem' in names) throw new UsageError(names.problem)
+    const none = { vm, id: '', names: [], isPublic }
+    if (names.length === 0) return await this.#reduceRouting({ route: none }, options)
+    const definition = await this.#networked(vm, options)
+    const route = { vm, id: definition.id, names, isPublic }
+    const steps: Omit<Placement, 'wish'> = {
+      prepare: (plan) => this.#whyNotShared(plan, definition) ?? routed(plan, { route }),
+      undo: (plan, earlier) => {
+        const before = routesOf(earlier).find((one) => one.vm === vm) ?? none
+        // A failure never opens names again that the caller wanted to close.
+        return routed(plan, { route: { ...before, isPublic: before.isPublic && isPublic } })
+      },
+    }
+    return await this.#placeRouter(steps, options)
+  }
+
+  async reserve(
+    { isReserved }: Input<'house.reserve-shared'>,
+    options: AbortOptions,
+  ): Result<'house.reserve-shared'> {
+    if (!isReserved) return await this.#reduceRouting({ isReserved }, options)
+    const steps: Omit<Placement, 'wish'> = {
+      prepare: (plan) => routed(plan, { isReserved }),
+      undo: (plan, { routing }) => routed(plan, { isReserved: routing?.isReserved ?? false }),
+    }
+    return await this.#placeRouter(steps, options)
+  }
+
+  /** Makes a change that needs no address, and so waits for no gateway. */
+  async #reduceRouting(change: RoutingChange, options: AbortOptions): Result<'house.route'> {
+    if ((await this.#stored.read(options)).plan.routing === undefined) return {}
+    const { plan } = await this.#change((before) => routed(before, change), options)
+    const address = (await this.#shared(plan, options)).shared?.address
+    return address ? { address } : {}
+  }
+
+  async #placeRouter(steps: Omit<Placement, 'wish'>, options: AbortOptions): Result<'house.route'> {
+    // Such a gateway could not read the plan any more, and would drop all its addresses.
+    const [old] = gatewaysWithout(this.#deps.directory, 'names')
+    if (old !== undefined)
+      throw new NotReadyError(`the gateway ${old} is too old to route names`, {
+        fix: 'update that node',
+      })
+    const undo: Placement['undo'] = (plan, earlier) =>
+      plan.routing ? steps.undo(plan, earlier) : plan
+    const placement = { ...steps, undo, wish: ROUTER_REQUEST }
+    const { plan, publication, found } = await this.#place(placement, options)
+    const { address } = describeShared(plan, publication, found)
+    return address ? { address } : {}
+  }
+
+  async #networked(vm: string, options: AbortOptions): Promise<VmDefinition> {
+    const definition = await this.#deps.vms.definitions.find(vm, options)
+    if (definition === undefined) throw new UsageError(`there is no VM ${vm}`)
+    if (definition.network === undefined) throw new UsageError(`${vm} was made without a network`)
+    return definition
   }
 
   async #outgoingOf({ name, id }: VmDefinition, options: AbortOptions): Promise<readonly Server[]> {
@@ -171,7 +291,9 @@ class LanCommands {
 
   /** Refuses outgoing routes if a gateway would send the same frames untranslated. */
   #checkGateways({ name, gateways }: VmDefinition): void {
-    const old = gatewaysWithoutOutgoing(this.#deps.directory).find((one) => gateways.includes(one))
+    const old = gatewaysWithout(this.#deps.directory, 'outgoing').find((one) =>
+      gateways.includes(one),
+    )
     if (old === undefined) return
     throw new NotReadyError(`the gateway ${old} of ${name} is too old to reach shares`, {
       fix: 'update that node',
@@ -187,35 +309,40 @@ class LanCommands {
     return { vm }
   }
 
-  /** Tries addresses until one is free. If none is, the VM's previous publication is restored. */
-  async #place(
-    wish: PublishRequest,
-    definition: VmDefinition,
-    signal: AbortSignal,
-  ): Promise<Published> {
+  /** Tries addresses until one is free. If none is, the change is undone. */
+  async #place(placement: Placement, options: AbortOptions): Promise<Placed> {
+    const { wish } = placement
+    const signal = AbortSignal.any([
+      this.#deps.stopped,
+      ...(options.signal ? [options.signal] : []),
+    ])
     const { plan: earlier } = await this.#stored.read({ signal })
     const before = publicationOf(earlier, wish.vm)
     const conflicts = new Map<string, string>()
     // A VM to which DHCP gives no address moves to the static range, if that is the setting now.
-    if (before?.isLeased && !(await this.#find(earlier, before, { signal })).dhcp?.lease)
+    if (before?.isLeased && !(await this.#holders.find(earlier, before, { signal })).dhcp?.lease)
       conflicts.set(slotOf(before) ?? '', 'no device')
     const allocation = await this.#allocation({ signal })
-    const change = (plan: LanPlan): LanPlan | Refusal =>
-      (wish.isShared ? this.#whyNotShared(plan, definition) : undefined) ??
-      withPublication(plan, wish, conflicts, allocation?.slot)
+    const ofVpn = await allocationStore(this.#deps).read(VPN_ADDRESS.key, { signal })
+    if (ofVpn) conflicts.set(ofVpn.value.slot, 'the VPN')
+    const change = (plan: LanPlan): LanPlan | Refusal => {
+      const prepared = placement.prepare(plan)
+      if ('problem' in prepared) return prepared
+      const after = withPublication(prepared, wish, conflicts, allocation?.slot)
+      return 'problem' in after ? after : (splicedPortClashIn(after) ?? after)
+    }
     let written = await this.#change(change, { signal })
     try {
       for (;;) {
         const publication: Publication = publicationOf(written.plan, wish.vm) ?? wish
-        const found = await this.#untilFollowed(written, publication, signal)
+        const found = await this.#holders.untilFollowed(written, publication, signal)
         const stranger = found.status?.stranger
-        if (stranger === undefined) return describePublication(publication, found)
+        if (stranger === undefined) return { plan: written.plan, publication, found }
         conflicts.set(publication.address ?? '', stranger)
         written = await this.#change(change, { signal })
       }
     } catch (error) {
-      const undo = (plan: LanPlan): LanPlan =>
-        restored(without(plan, wish.vm), before?.id === wish.id ? before : undefined)
+      const undo = (plan: LanPlan): LanPlan | Refusal => placement.undo(plan, earlier)
       await this.#change(undo, { signal: AbortSignal.timeout(UNDO_MS_MAX) })
       throw error
     }
@@ -224,77 +351,12 @@ class LanCommands {
   /**
    * Refuses a shared address across subnets, because one gateway must serve all VMs that share it.
    */
-  #whyNotShared({ publications }: LanPlan, { name, network }: VmDefinition): Refusal | undefined {
-    const { vm = '' } = publications.find((one) => one.isShared && one.vm !== name) ?? {}
+  #whyNotShared(plan: LanPlan, { name, network }: VmDefinition): Refusal | undefined {
+    const vm = sharersOf(plan).find((one) => one !== name) ?? ''
     const both = [network, this.#deps.vms.definitions.get(vm)?.network]
     const [own, other] = both.map((one) => parseIpv4Interface(one?.address ?? ''))
     if (!own || !other || isSameNetwork(own, other)) return undefined
     return { problem: `${name} cannot share an address with ${vm}, which has other gateways` }
-  }
-
-  async #untilFollowed(
-    { plan, at }: DatedPlan,
-    publication: Publication,
-    signal: AbortSignal,
-  ): Promise<Found> {
-    const { clock, directory, vms } = this.#deps
-    const { vm } = publication
-    const pool = poolOf(plan, publication)
-    const patientUntil = clock.now() + DHCP_UNANSWERED_MS
-    const holders = new Set<string>()
-    for (
-      let until = clock.now() + PUBLISH_MS_MAX;
-      clock.now() < until;
-      await pause(POLL_INTERVAL_MS, signal, clock)
-    ) {
-      signal.throwIfAborted()
-      const publisher = this.#deps.publisher()
-      if (publisher && publisher.planAt < at) continue
-      const found = await this.#find(plan, publication, { signal }).catch((error: unknown) => {
-        if (codeOf(error) !== 'ERR_LEASE_UNAVAILABLE') throw error
-      })
-      if (!found) continue
-      if (pool === undefined) return found
-      const { holder, status } = found
-      // On a busy machine, the holder may need most of the time just to get its lease.
-      if (holder && !holders.has(holder)) until = clock.now() + PUBLISH_MS_MAX
-      if (holder) holders.add(holder)
-      if (status && status.planAt >= at && (status.address ?? status.stranger)) return found
-      const { lease, unansweredOn } = found.dhcp ?? {}
-      if (unansweredOn && !lease && clock.now() >= patientUntil) {
-        const message = `no DHCP server on ${unansweredOn} of its gateway gives ${vm} an address`
-        throw new NotReadyError(message, { fix: DHCP_REMEDY })
-      }
-      const outside = gatewaysWith(directory, pool, 'none')
-      if (vms.definitions.get(vm)?.gateways.every((node) => outside.includes(node)))
-        throw notOnLan(vm, pool)
-    }
-    const server = pool === 'dhcp' ? 'that a DHCP server answers, and ' : ''
-    throw new NotReadyError(`no gateway has taken an address for ${vm}`, {
-      fix: `check ${server}that its gateways are connected and up to date: mycelium status`,
-    })
-  }
-
-  async #find(plan: LanPlan, publication: Publication, options: AbortOptions): Promise<Found> {
-    const { clock, leases, directory, vms } = this.#deps
-    const { vm } = publication
-    const { gateways = [], isStopped = false } = vms.definitions.get(vm) ?? {}
-    const known = {
-      names: namesIn(this.#deps, vm),
-      isStopped,
-      localProblem: this.#deps.publisher()?.problems.get(vm),
-    }
-    const [slot, pool] = [slotOf(publication), poolOf(plan, publication)]
-    if (slot === undefined || pool === undefined) return { ...known, able: [] }
-    const lease = leaseNameOf(slot)
-    const { holder, record } = await leases.read(lease, options)
-    const stored = statusCodec.decode(record, lease)
-    const status = holder && stored
-    const leased = stored?.dhcp?.lease
-    const hasEnded = leased && endOfDhcpLease(leased) <= clock.unixMs()
-    const dhcp = hasEnded ? { ...stored.dhcp, lease: undefined } : stored?.dhcp
-    const able = gatewaysWith(directory, pool, status?.whyPorts ? 'ports' : 'address')
-    return { ...known, holder, status, dhcp, able: able.filter((node) => gateways.includes(node)) }
   }
 
   async #change(
@@ -313,24 +375,25 @@ class LanCommands {
    */
   async #living(plan: LanPlan, options: AbortOptions): Promise<LanPlan> {
     const { vms, state } = this.#deps
+    const entries = entriesOf(plan)
     const lives = await Promise.all(
-      plan.publications.map(async ({ vm, id }) => {
+      entries.map(async ({ vm, id }) => {
         const definition = await vms.definitions.find(vm, options)
         return definition
           ? definition.id === id
           : (await state.get(VMS_PREFIX + vm, options)) !== undefined
       }),
     )
-    return { ...plan, publications: plan.publications.filter((_, index) => lives[index]) }
+    return withoutDeleted(plan, (one) => lives[entries.indexOf(one)] === false)
   }
 }
 
-function notOnLan(vm: string, pool: Pool): NotReadyError {
-  const lan =
-    pool === 'dhcp' ? 'with private addresses' : `that contains all of ${formatRange(pool)}`
-  return new NotReadyError(`no gateway of ${vm} is on a LAN ${lan}`, {
-    fix: 'reserve addresses of their LAN; `ip address` on a gateway shows its subnet',
-  })
+function routed(plan: LanPlan, change: RoutingChange): LanPlan | Refusal {
+  return withRouting(plan, change, randomBytes(KEY_BYTES).toString('base64url'))
+}
+
+function byVm(one: { readonly vm: string }, other: { readonly vm: string }): number {
+  return one.vm < other.vm ? -1 : 1
 }
 
 function publicationOf({ publications }: LanPlan, name: string): Publication | undefined {

@@ -5,12 +5,7 @@ import {
   type Offer,
   ReconcileLoop,
 } from '@mycelium/component'
-import {
-  type OpenPort,
-  type OutgoingRoute,
-  type PublishedPort,
-  whyNoVirtualIp,
-} from '@mycelium/gateway'
+import { type OpenPort, whyNoVirtualIp } from '@mycelium/gateway'
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PrimaryState } from '@mycelium/spores/component'
@@ -20,14 +15,16 @@ import { DhcpSilence } from '../../core/lan/dhcp-silence.ts'
 import { namesOf } from '../../core/lan/mdns.ts'
 import {
   dhcpNameOf,
+  NAME_ROUTER,
   type Pool,
-  poolOf,
   poolsOf,
   type Publication,
+  type Route,
   slotOf,
 } from '../../core/lan/plan.ts'
 import { eachPort, isLocal } from '../../core/lan/ports.ts'
-import { hostOf, type VmDefinition } from '../definition.ts'
+import { HTTPS_PORT, routerOf, routesOf } from '../../core/lan/routes.ts'
+import { hostOf } from '../definition.ts'
 import type { ServiceGateway } from '../gateway/service-gateway.ts'
 import type { VmManager } from '../vm-manager.ts'
 import {
@@ -40,7 +37,17 @@ import { bestLink, type ChosenLink, linksTo } from './link.ts'
 import { DHCP_REMEDY } from './describe.ts'
 import { type Ability, cutOffAt, gatewaysWith, offerOf } from './gateway-state.ts'
 import { MachineWatches } from './machine-watches.ts'
+import { NameRouter, type Routed } from './name-router.ts'
 import { type Relay, Relays } from './relays.ts'
+import {
+  outgoingRoutesOf,
+  publishedPortsOf,
+  type Resolved,
+  type Served,
+  type Slot,
+  slotsOf,
+  vmsOf,
+} from './resolved-plan.ts'
 import { SlotAddresses } from './slot-addresses.ts'
 import type { DatedPlan } from './store.ts'
 
@@ -49,10 +56,6 @@ const DEFER_MS = 3_000
 
 export interface LanDeps extends NodeContext, NodeLinks, PrimaryState {
   readonly vms: VmManager
-}
-
-interface Served extends Publication {
-  readonly definition: VmDefinition
 }
 
 interface Tried extends ChosenLink {
@@ -78,6 +81,7 @@ export class Publisher implements AsyncDisposable {
   readonly #deps: LanDeps
   readonly #gateway: ServiceGateway
   readonly #local: Relays
+  readonly #router: NameRouter
   readonly #addresses: SlotAddresses
   readonly #machines: MachineWatches
   /** The virtual IP leases, keyed by the JSON of their init. */
@@ -89,7 +93,7 @@ export class Publisher implements AsyncDisposable {
   /** The addresses from DHCP that this gateway holds or has held, by slot. */
   readonly #leased = new Map<string, string>()
   readonly #tried: { range?: Tried; dhcp?: Tried } = {}
-  #served: readonly Served[] = []
+  #applied: Resolved = { plan: { publications: [] }, at: 0, all: [], routed: [] }
   #published = ''
   #shownToGuests = ''
   wanted: DatedPlan | undefined
@@ -101,6 +105,7 @@ export class Publisher implements AsyncDisposable {
     this.#deps = deps
     this.#gateway = gateway
     this.#local = new Relays(deps.clock)
+    this.#router = new NameRouter(deps, gateway)
     this.#addresses = new SlotAddresses(deps)
     this.#machines = new MachineWatches(deps.links)
     this.#running = new ReconcileLoop(deps, {
@@ -127,21 +132,25 @@ export class Publisher implements AsyncDisposable {
     await this.#running
     this.#local[Symbol.dispose]()
     await Promise.all([this.#hold([]), this.#addresses[Symbol.asyncDispose]()])
+    await this.#router[Symbol.asyncDispose]()
   }
 
   async #reconcile(wanted: DatedPlan): Promise<void> {
     const { plan, at } = wanted
     const { definitions } = this.#deps.vms
-    const all = plan.publications.flatMap((one): Served[] => {
+    const defined = <Entry extends Publication | Route>(one: Entry) => {
       const definition = definitions.get(one.vm)
       return definition?.id === one.id ? [{ ...one, definition }] : []
-    })
-    this.#publish(all, at)
+    }
+    const all = plan.publications.flatMap(defined)
+    const resolved = { plan, at, all, routed: routesOf(plan).flatMap(defined) }
+    this.#publish(resolved)
     this.#showToGuests(all)
     const here = all.filter(({ vm }) => this.#gateway.serves(vm))
     await this.#local.set(here.flatMap((one) => this.#relaysOf(one)))
+    await this.#router.reconcile(resolved.routed)
     this.offers = []
-    await this.#hold(this.#duties(wanted, all))
+    await this.#hold(this.#duties(resolved))
     this.planAt = at
     const requests = [...this.#addressLeases.values()].map(({ slot, dhcp, lacksAddress }) => ({
       name: dhcpNameOf(slot) ?? slot,
@@ -153,10 +162,11 @@ export class Publisher implements AsyncDisposable {
     this.#silence.update(usesDhcp ? requests : undefined, this.#deps.clock.now())
   }
 
-  #publish(all: readonly Served[], at: number): void {
-    const key = [at, ...all.map(({ id }) => id)].join()
+  #publish(resolved: Resolved): void {
+    const { at, all, routed } = resolved
+    const key = [at, ...[...all, ...routed].map(({ id }) => id)].join()
     if (key === this.#published) return
-    this.#served = all
+    this.#applied = resolved
     this.#translate()
     // Loopback ports are open to the sockets of their relays alone. The gateway's address would
     // not do: pods and containers that this machine masquerades have it too.
@@ -165,7 +175,10 @@ export class Publisher implements AsyncDisposable {
         protocol,
         port: guest,
       }))
-    this.#gateway.publish(new Map(all.map((one) => [one.vm, openOf(one)])))
+    const open = new Map(all.map((one) => [one.vm, openOf(one)]))
+    for (const { vm } of routed)
+      open.set(vm, [...(open.get(vm) ?? []), { protocol: 'tcp', port: HTTPS_PORT }])
+    this.#gateway.publish(open)
     this.#published = key
     this.#deps.vms.own.firstPlan?.followed()
   }
@@ -182,7 +195,7 @@ export class Publisher implements AsyncDisposable {
     this.#gateway.hairpin.publish(
       found.flatMap(({ one, address }) => publishedPortsOf(one, address)),
     )
-    this.#gateway.named = found.map(({ one, address }) => ({
+    this.#gateway.names.published = found.map(({ one, address }) => ({
       names: namesIn(this.#deps, one.vm),
       lanAddress: address,
       vmAddress: hostOf(one.definition.network?.address ?? ''),
@@ -207,35 +220,38 @@ export class Publisher implements AsyncDisposable {
   }
 
   /** Returns the virtual IPs for whose leases this gateway competes. It also updates `offers`. */
-  #duties({ plan, at }: DatedPlan, all: readonly Served[]): Contest[] {
-    const unreached = all.filter(
-      ({ vm, definition }) =>
-        !definition.isStopped && this.#gateway.serves(vm) && !this.#gateway.reaches(vm),
-    )
+  #duties(resolved: Resolved): Contest[] {
+    const { plan, at } = resolved
+    const slots = slotsOf(resolved)
+    const isUnreached = ({ vm, definition }: Served | Routed): boolean =>
+      !definition.isStopped && this.#gateway.serves(vm) && !this.#gateway.reaches(vm)
     const cutOff = this.#cutOff.note(
-      unreached.flatMap((one) => slotOf(one) ?? []),
+      slots.filter((one) => vmsOf(one).some(isUnreached)).map(({ slot }) => slot),
       this.#deps.clock.now(),
     )
     const pools = new Map(poolsOf(plan).map((pool) => [pool, this.#try(pool)]))
     const abilities = new Map([...pools].map(([pool, tried]) => [pool, abilityOf(tried)]))
     this.offers = pools.size > 0 ? [offerOf(abilities, cutOff)] : []
     return [...pools].flatMap(([pool, tried]) => {
-      const vms = all.filter((one) => poolOf(plan, one) === pool)
-      return this.#dutiesIn(pool, tried, vms, at)
+      const inPool = slots.filter((one) => one.pool === pool)
+      return this.#dutiesIn(pool, tried, inPool, at)
     })
   }
 
-  #dutiesIn(pool: Pool, tried: Tried, all: readonly Served[], planAt: number): Contest[] {
+  #dutiesIn(pool: Pool, tried: Tried, slots: readonly Slot[], planAt: number): Contest[] {
     const { clock, directory, membership, workload } = this.#deps
     const isOut = (node: NodeId): boolean => isDrained(workload?.drainOf?.(node))
     const { links, link, why: whyPorts, at } = tried
     if (!link || (whyPorts && clock.now() < at + DEFER_MS)) return []
     const equals = gatewaysWith(directory, pool, abilityOf(tried))
     const better = whyPorts ? gatewaysWith(directory, pool, 'address') : []
-    return [...Map.groupBy(all, slotOf)].flatMap(([slot, vms]): Contest[] => {
+    return slots.flatMap((used): Contest[] => {
+      const { slot, published } = used
+      const vms = vmsOf(used)
       // One served VM is enough, so that a gateway keeps a shared address while it is being added
       // to another VM's gateways.
-      if (slot === undefined || !vms.some(({ vm }) => this.#gateway.serves(vm))) return []
+      if (vms.length > 0 && !vms.some(({ vm }) => this.#gateway.serves(vm))) return []
+      if (vms.length === 0 && better.length > 0) return []
       if (vms.some(({ definition }) => better.some((node) => definition.gateways.includes(node))))
         return []
       const others = equals
@@ -247,10 +263,27 @@ export class Publisher implements AsyncDisposable {
         !isOut(node) && !cutOffAt(directory, node).includes(slot)
       if (isOut(membership.node) && others.some(isHeir)) return []
       const isOwn = links.some((one) => hostOf(one.address) === slot)
-      const names = new Map(vms.map(({ vm }) => [vm, namesIn(this.#deps, vm)]))
-      const relays = whyPorts ? vms.flatMap((one) => this.#relaysOf(one, hostOf(link.address))) : []
+      const names = this.#mdnsNamesOf(used)
+      const relays = whyPorts
+        ? published.flatMap((one) => this.#relaysOf(one, hostOf(link.address)))
+        : []
+      if (whyPorts && used.routed) relays.push(...this.#router.relaysAt(link.address))
       return [{ init: { slot, link, whyPorts, isOwn }, duty: { planAt, names, relays } }]
     })
+  }
+
+  /** Returns the mDNS names at an address, by VM. The name of a published VM is never routed. */
+  #mdnsNamesOf({ published, routed }: Slot): Duty['names'] {
+    const names = new Map<string, readonly string[]>(
+      published.map(({ vm }) => [vm, namesIn(this.#deps, vm)]),
+    )
+    if (routed === undefined) return names
+    const taken = this.#applied.all.filter(slotOf).flatMap(({ vm }) => namesIn(this.#deps, vm))
+    for (const { vm } of routed) if (!names.has(vm)) names.set(vm, [])
+    const local = routed
+      .flatMap((one) => one.names)
+      .filter((name) => name.endsWith('.local') && !taken.includes(name))
+    return local.length > 0 ? names.set(NAME_ROUTER, local) : names
   }
 
   /** Returns the interface for a pool. It is chosen again when the interfaces change. */
@@ -266,7 +299,7 @@ export class Publisher implements AsyncDisposable {
     const wanted = new Map(contests.map((one) => [JSON.stringify(one.init), one]))
     const gone = [...this.#addressLeases].filter(([key]) => !wanted.has(key))
     for (const [key] of gone) this.#addressLeases.delete(key)
-    const slots = new Set(this.#served.map(slotOf))
+    const slots = new Set(slotsOf(this.#applied).map(({ slot }) => slot))
     await Promise.all(
       gone.map(([, one]) => one.stop(slots.has(one.slot) ? 'handed over' : 'unpublished')),
     )
@@ -297,13 +330,16 @@ export class Publisher implements AsyncDisposable {
     return new VirtualIpLease(deps, init, duty)
   }
 
-  /** Sets the NAT rules. */
+  /** Sets the NAT rules and the spliced names. */
   #translate(): void {
-    const rules = this.#served.map((one, index) => {
-      // Without a rule, this gateway would forward the guest's replies untranslated. An address
-      // that is not known here is therefore replaced by one that no gateway can hold.
-      const leased = this.#leased.get(slotOf(one) ?? '') ?? `0.0.0.${index}`
-      const address = one.isLeased ? leased : one.address
+    const { plan, all, routed } = this.#applied
+    // Without a rule, this gateway would forward the guest's replies untranslated. An address
+    // that is not known here is therefore replaced by one that no gateway can hold.
+    const addressOf = (one: Publication | undefined, index: number): string =>
+      one?.address ?? (one && this.#leased.get(slotOf(one) ?? '')) ?? `0.0.0.${index}`
+    this.#router.route(plan, routed, addressOf(routerOf(plan), all.length))
+    const rules = all.map((one, index) => {
+      const address = slotOf(one) && addressOf(one, index)
       return { ports: publishedPortsOf(one, address), outgoing: outgoingRoutesOf(one, address) }
     })
     this.#gateway.virtualIps.publish(
@@ -316,22 +352,4 @@ export class Publisher implements AsyncDisposable {
 function abilityOf({ link, why }: Tried): Ability {
   if (link === undefined) return 'none'
   return why === undefined ? 'address' : 'ports'
-}
-
-function outgoingRoutesOf(
-  { outgoing = [], definition: { network: guest } }: Served,
-  address: string | undefined,
-): OutgoingRoute[] {
-  if (address === undefined || guest === undefined) return []
-  return outgoing.map((server) => ({ address, guest, server }))
-}
-
-function publishedPortsOf(
-  { ports, definition: { network } }: Served,
-  address: string | undefined,
-): PublishedPort[] {
-  if (address === undefined || network === undefined) return []
-  return eachPort(ports.filter((one) => !isLocal(one))).map(({ protocol, own, guest }) => {
-    return { protocol, address, port: own, guest: { ...network, port: guest } }
-  })
 }

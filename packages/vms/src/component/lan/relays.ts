@@ -36,11 +36,11 @@ export interface Relay extends Pick<Port, 'protocol' | 'own'> {
   readonly address: string
   /**
    * The guest's address. It is undefined if the guest is behind passt, which does not forward this
-   * protocol.
+   * protocol, or if `dial` chooses the guest.
    */
   readonly to: Target | undefined
   /** Opens a TCP connection to the guest, or returns undefined if that is impossible now. */
-  readonly dial?: () => Socket | undefined
+  readonly dial?: (client: Socket) => Socket | undefined | Promise<Socket | undefined>
   /**
    * Allows UDP from this local port through the guest's firewall.
    * @returns a function that removes the rule
@@ -101,14 +101,15 @@ export class Relays implements Disposable {
     const { vm, to, protocol, address } = relay
     const closed = `${endpointOf(address, relay)} is not open`
     const opened: Opened = { vm, close: () => {}, retryAt: Infinity }
-    if (to === undefined) return { ...opened, problem: `${closed}: UDP needs root` }
     const fail: Fail = ({ code = '', syscall }) => {
       // Other errors concern only one client.
       if (syscall !== 'listen' && syscall !== 'bind') return
       opened.problem = `${closed}: ${REASONS[code] ?? code}`
       opened.retryAt = this.#clock.now() + RETRY_MS
     }
-    opened.close = protocol === 'tcp' ? relayTcp(relay, fail) : relayUdp(relay, to, fail)
+    if (protocol === 'tcp') opened.close = relayTcp(relay, fail)
+    else if (to) opened.close = relayUdp(relay, to, fail)
+    else opened.problem = `${closed}: UDP needs root`
     return opened
   }
 }
@@ -116,19 +117,22 @@ export class Relays implements Disposable {
 /** @returns a function that closes the relay */
 function relayTcp({ address, own, dial }: Relay, fail: Fail): () => void {
   const sockets = new Set<Socket>()
-  const lead = (from: Socket, other: Socket): void => {
-    sockets.add(from)
-    from
-      .on('close', () => sockets.delete(from))
-      .on('error', () => other.destroy())
-      .pipe(other)
+  const track = (socket: Socket): void => {
+    sockets.add(socket)
+    socket.on('close', () => sockets.delete(socket)).on('error', () => {})
   }
-  const server = createServer(STREAM, (client) => {
-    const guest = dial?.()
-    if (guest === undefined) return void client.destroy()
-    lead(client, guest)
-    lead(guest, client)
-  })
+  const lead = async (client: Socket): Promise<void> => {
+    track(client)
+    const guest = await dial?.(client)
+    if (guest === undefined || guest.destroyed || client.destroyed) {
+      guest?.destroy()
+      return void client.destroy()
+    }
+    track(guest)
+    client.on('error', () => guest.destroy()).pipe(guest)
+    guest.on('error', () => client.destroy()).pipe(client)
+  }
+  const server = createServer(STREAM, (client) => void lead(client))
   server.maxConnections = CLIENTS_MAX
   server.on('error', fail).listen(own, address)
   return () => {

@@ -30,7 +30,7 @@ export function createLan(deps: LanDeps): RunningComponent<typeof HOUSE_COMMANDS
     handlers,
     beforeLeaving: async (departure, options) =>
       departure.scope === 'network'
-        ? addressDuties((await handlers['house.list']({}, options)).vms, departure)
+        ? addressDuties(await handlers['house.list']({}, options), departure)
         : [],
     faults: () => publisher?.faults ?? [],
     offers: () => publisher?.offers ?? [],

@@ -11,6 +11,7 @@ import {
 import * as z from 'zod'
 import {
   type LanPlan,
+  NAME_ROUTER,
   poolsOf,
   PORTS_MAX,
   PUBLICATIONS_MAX,
@@ -19,7 +20,7 @@ import {
 } from '../../core/lan/plan.ts'
 import { PORT_MAX } from '../../core/lan/ports.ts'
 import { vmName } from '../commands.ts'
-import { LAN_KEY as key, PORT_ROWS_MAX, servers } from './commands.ts'
+import { LAN_KEY as key, PORT_ROWS_MAX, routedNames, servers } from './commands.ts'
 
 /** The most attempts of a write. In each round, one of the concurrent writers succeeds. */
 const ATTEMPTS_MAX = 32
@@ -42,7 +43,7 @@ const schema = z.object({
   publications: z
     .array(
       z.object({
-        vm: vmName,
+        vm: z.union([vmName, z.literal(NAME_ROUTER)]),
         id: z.string(),
         address,
         isLeased: z.literal(true).exactOptional(),
@@ -56,15 +57,32 @@ const schema = z.object({
 
 const plainCodec = jsonCodec<LanPlan>(schema)
 const dhcpCodec = jsonCodec<{ readonly withDhcp: LanPlan }>(z.object({ withDhcp: schema }))
+const routing = z.object({
+  key: z.string(),
+  isReserved: z.boolean(),
+  routes: z.array(
+    z.object({ vm: vmName, id: z.string(), names: routedNames, isPublic: z.boolean() }),
+  ),
+})
+const routingCodec = jsonCodec<{ readonly version: 3; readonly plan: LanPlan }>(
+  z.object({ version: z.literal(3), plan: schema.extend({ routing }) }),
+)
 
 /**
- * A plan that uses DHCP is nested, so that releases without DHCP report it as being of a later
+ * A plan that uses DHCP or names is nested, so that releases without them report it as a later
  * version. Otherwise they would ignore its new fields, and drop them with their next change.
  */
 const codec: RecordCodec<LanPlan> = {
-  encode: (plan) =>
-    poolsOf(plan).includes('dhcp') ? dhcpCodec.encode({ withDhcp: plan }) : plainCodec.encode(plan),
-  decode: (content) => plainCodec.decode(content, key) ?? dhcpCodec.decode(content, key)?.withDhcp,
+  encode: (plan) => {
+    if (plan.routing) return routingCodec.encode({ version: 3, plan })
+    return poolsOf(plan).includes('dhcp')
+      ? dhcpCodec.encode({ withDhcp: plan })
+      : plainCodec.encode(plan)
+  },
+  decode: (content) =>
+    plainCodec.decode(content, key) ??
+    dhcpCodec.decode(content, key)?.withDhcp ??
+    routingCodec.decode(content, key)?.plan,
 }
 
 export interface DatedPlan {

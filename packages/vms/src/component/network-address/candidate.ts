@@ -3,6 +3,7 @@ import type { NodeContext } from '@mycelium/component'
 import {
   type ListeningVirtualIp,
   openListeningVirtualIp,
+  type VirtualIp,
   type VirtualIpInit,
 } from '@mycelium/gateway'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
@@ -14,35 +15,51 @@ import { VirtualIpLease, type VirtualIpLeaseInit } from '../lan/virtual-ip-lease
 export type AddressDeps = NodeContext & NodeLinks & PrimaryState
 export type Accept = (socket: Socket, client: string) => void
 
-export interface CandidateDeps extends AddressDeps {
-  /** The ports that components serve now. */
+interface User {
+  isServing(): boolean
+  /** Returns the mDNS names of the address. @default none */
+  names?(): readonly string[]
+  /** Returns why this node cannot serve, if it cannot: `it is no gateway`. */
+  whyNot?(): string | undefined
+  /** Returns the VMs that it should lead to but does not reach. @default none */
+  unreached?(): readonly string[]
+}
+
+interface ListeningUser extends User {
+  /** The TCP ports that components serve now. */
   readonly ports: ReadonlyMap<number, Accept>
 }
 
+/** The user of an address that opens the virtual IP itself, whenever this node gets the lease. */
+export interface VpnAddressUser extends User {
+  open(init: VirtualIpInit): VirtualIp
+}
+
+export type AddressUser = ListeningUser | VpnAddressUser
+
+export interface CandidateDeps extends AddressDeps {
+  readonly user: AddressUser
+}
+
 export interface CandidateInit extends Omit<VirtualIpLeaseInit, 'whyPorts'> {
-  readonly name: string
-  readonly ports: readonly number[]
+  readonly names: readonly string[]
 }
 
 /**
- * Competes for the network's address, and accepts its connections while it holds it. A static
+ * Competes for an address that leads to this node, and serves it while it holds it. A static
  * address has the same lease and MAC address as it would for a VM, so the two never conflict.
  */
 export class Candidate {
   readonly init: CandidateInit
   readonly #lease: VirtualIpLease
-  #virtualIp: ListeningVirtualIp | undefined
+  #virtualIp: VirtualIp | undefined
+  #listening: (Pick<ListeningUser, 'ports'> & { virtualIp: ListeningVirtualIp }) | undefined
 
   constructor(deps: CandidateDeps, init: CandidateInit) {
     this.init = init
-    const { name, ports } = init
-    const accept = (socket: Socket): void => {
-      const [served, client] = [deps.ports.get(socket.localPort ?? 0), socket.remoteAddress]
-      if (served && client) served(socket, client)
-      else socket.destroy()
-    }
-    const open = (one: VirtualIpInit): ListeningVirtualIp =>
-      (this.#virtualIp = openListeningVirtualIp(deps, { ...one, ports, accept }))
+    const { user } = deps
+    const open = (one: VirtualIpInit): VirtualIp =>
+      (this.#virtualIp = 'ports' in user ? this.#listen(deps, user, one) : user.open(one))
     this.#lease = new VirtualIpLease(
       {
         ...deps,
@@ -56,7 +73,7 @@ export class Candidate {
       },
       { ...init, whyPorts: undefined },
       // With a real time, `lan publish` could take this holder for the gateway of its VM.
-      { planAt: 0, names: new Map([[name, [name]]]), relays: [] },
+      { planAt: 0, names: new Map([[init.slot, init.names]]), relays: [] },
     )
   }
 
@@ -64,9 +81,25 @@ export class Candidate {
     return this.#virtualIp?.isClosed === false
   }
 
+  /** Listens on the ports that components serve now, if it holds the address. */
+  updatePorts(): void {
+    this.#listening?.virtualIp.setPorts([...this.#listening.ports.keys()])
+  }
+
   /** Ends the connections, and releases the lease. Never rejects. */
   async stop(why: Parameters<VirtualIpLease['stop']>[0]): Promise<void> {
-    if (this.isHolder) await this.#virtualIp?.hangUp()
+    if (this.isHolder) await this.#listening?.virtualIp.hangUp()
     await this.#lease.stop(why)
+  }
+
+  #listen(deps: AddressDeps, { ports }: ListeningUser, init: VirtualIpInit): VirtualIp {
+    const accept = (socket: Socket): void => {
+      const [served, client] = [ports.get(socket.localPort ?? 0), socket.remoteAddress]
+      if (served && client) served(socket, client)
+      else socket.destroy()
+    }
+    const virtualIp = openListeningVirtualIp(deps, { ...init, ports: [...ports.keys()], accept })
+    this.#listening = { ports, virtualIp }
+    return virtualIp
   }
 }

@@ -1,21 +1,22 @@
 /** Builds the status of the network's address. */
 import type { NodeContext, SharedState } from '@mycelium/component'
 import { endOfDhcpLease } from '@mycelium/gateway'
-import type { LeaseView } from '@mycelium/interface'
-import { freeSlots } from '../../core/lan/network-address.ts'
-import { type LanPlan, NETWORK_DHCP_SLOT } from '../../core/lan/plan.ts'
+import type { LeaseView, NodeId } from '@mycelium/interface'
+import { freeSlots, type OwnPlan } from '../../core/lan/network-address.ts'
 import { leaseNameOf, statusCodec, type VirtualIpStatus } from '../lan/gateway-state.ts'
-import type { NetworkAddress } from './context.ts'
+import { type AddressKind, NETWORK_ADDRESS } from './store.ts'
 
-/** The offer of each node that serves. It has the detail `why` if it cannot hold the address. */
-export const CANDIDATE_SERVICE = 'mycelium-network-address'
-
-export type AddressStatus = Omit<ReturnType<NetworkAddress['current']>, 'name'>
+export interface AddressStatus {
+  readonly address?: string
+  readonly holder?: NodeId
+  /** Why there is no address or holder. It ends with ". To do: ...". */
+  readonly lack?: string
+}
 
 type Deps = Pick<NodeContext & SharedState, 'clock' | 'directory'>
 
 interface Found {
-  readonly plan: LanPlan
+  readonly plan: OwnPlan
   readonly slot: string | undefined
   readonly lease: Pick<LeaseView, 'holder' | 'record'> | undefined
 }
@@ -27,32 +28,41 @@ export function statusIn({ slot = '', lease }: Omit<Found, 'plan'>): VirtualIpSt
 }
 
 /** Describes the address of a network that has a range or uses DHCP. */
-export function describeAddress(deps: Deps, { plan, slot, lease }: Found): AddressStatus {
+export function describeAddress(
+  deps: Deps,
+  { plan, slot, lease }: Found,
+  kind: AddressKind = NETWORK_ADDRESS,
+): AddressStatus {
+  const but = plan.avoided ? ` but ${plan.avoided}, which is in use too` : ''
   if (freeSlots(plan).length === 0)
-    return { lack: `VMs have all addresses of the LAN range. ${RESERVE}` }
+    return { lack: `VMs have all addresses of the LAN range${but}. ${RESERVE}` }
   const status = statusIn({ slot, lease })
   const leased = status?.dhcp?.lease
   const isValid = leased && deps.clock.unixMs() < endOfDhcpLease(leased)
-  const address = slot === NETWORK_DHCP_SLOT ? isValid && leased.address : slot
+  const address = slot === kind.dhcpSlot ? isValid && leased.address : slot
   if (address && lease?.holder && status?.address === address)
     return { address, holder: lease.holder }
-  return { ...(address && { address }), lack: lackOf(deps, status) }
+  return { ...(address && { address }), lack: lackOf(deps, status, kind) }
 }
 
-function lackOf({ directory }: Deps, status: VirtualIpStatus | undefined): string {
+function lackOf(
+  { directory }: Deps,
+  status: VirtualIpStatus | undefined,
+  { noun, service }: AddressKind,
+): string {
   const reasons = directory
-    .offersOf(CANDIDATE_SERVICE)
+    .offersOf(service)
     .filter(({ isReached }) => isReached)
     .map(({ details }) => details?.['why']?.[0])
   if (reasons.length > 0 && !reasons.includes(undefined)) {
     const why = [...new Set(reasons)].join(', or ')
     const fix = 'run a full node as root, on a machine with Ethernet to that LAN'
-    return `no full node can hold the network's address, as ${why}. To do: ${fix}`
+    return `no full node can hold ${noun}, as ${why}. To do: ${fix}`
   }
-  if (status?.stranger) return `${status.stranger} has the network's address. ${RESERVE}`
+  if (status?.stranger) return `${status.stranger} has ${noun}. ${RESERVE}`
   if (status?.dhcp?.unansweredOn) {
     const fix = 'check the router, or reserve addresses: mycelium lan range 192.168.1.240-249'
     return `no DHCP server answers on ${status.dhcp.unansweredOn}. To do: ${fix}`
   }
-  return "no full node holds the network's address now. To do: wait, or check mycelium status"
+  return `no full node holds ${noun} now. To do: wait, or check mycelium status`
 }

@@ -219,9 +219,9 @@ export class LocalHosts implements AsyncDisposable {
    * Stops hosting a VM.
    * @param what - `guest` ends the VM on all nodes, and `host` only this host process
    */
-  unwant(vm: string, what: 'guest' | 'host'): void {
+  unwant(vm: string, what: 'guest' | 'host', isForced?: boolean): void {
     this.#wanted.delete(vm)
-    this.#attached.get(vm)?.tell({ type: 'end', what })
+    this.#attached.get(vm)?.tell({ type: 'end', what, isForced })
   }
 
   /** Leaves the host processes running, unless they are bound to this process. */

@@ -6,22 +6,24 @@ import type { VmDefinition } from '../definition.ts'
 /** The block size of a disk. */
 const BLOCK_BYTES = 4_096
 const MEBIBYTE = 2 ** 20
-/** The default size of the blank disk next to a system disk. Only written blocks take space. */
+/** The default size of the blank disk next to a system disk or an ISO. It is sparse. */
 const BLANK_MEBIBYTES = 16_384
 
 type Wishes = Pick<
   CommandInput<'vm.create'>,
-  'image' | 'survive' | 'diskMebibytes' | 'encrypt' | 'unprotected' | 'pacing' | 'systemDisk'
->
+  'image' | 'survive' | 'diskMebibytes' | 'encrypt' | 'unprotected' | 'systemDisk'
+> &
+  Pick<VmDefinition, 'firmware' | 'tuning' | 'pacing'>
 
 /** @throws {UsageError} an option does not apply to the chosen `survive` mode */
 export function checkSurvival(wishes: Wishes): void {
-  const { survive = 'memory', diskMebibytes, encrypt, unprotected, pacing, systemDisk } = wishes
+  const { survive = 'memory', encrypt, unprotected, pacing, systemDisk } = wishes
   if (survive === 'restart' && !systemDisk)
     throw new UsageError('restart is for a VM with a system disk: take --survive disk')
   if (survive === 'memory') {
-    if ((diskMebibytes === undefined || systemDisk) && encrypt !== true) return
-    throw new UsageError(`${encrypt ? '--encrypt' : '--disk'} is for a volume: add --survive disk`)
+    if (encrypt !== true && !wishes.tuning?.hugePages) return
+    const what = encrypt ? '--encrypt is for a volume' : 'replicated memory has no huge pages'
+    throw new UsageError(`${what}: add --survive disk`)
   }
   if (unprotected === 'continue' && pacing === undefined) return
   const what = pacing ? '--best-effort (distributedRAM in a manifest)' : '--unprotected hold'
@@ -35,15 +37,17 @@ export function checkSurvival(wishes: Wishes): void {
  * @throws {UsageError} the image has no disk, or it does not fit
  */
 export function planSurvival(
-  { image, survive = 'memory', diskMebibytes, encrypt = false, systemDisk }: Wishes,
+  { image, survive = 'memory', diskMebibytes, encrypt = false, systemDisk, firmware }: Wishes,
   diskBytes: number | undefined,
-): Pick<VmDefinition, 'version' | 'survive' | 'disk' | 'volume' | 'isStopped'> {
-  const imageBytes = systemDisk ? (diskMebibytes ?? BLANK_MEBIBYTES) * MEBIBYTE : diskBytes
-  if (survive === 'memory') {
+): Pick<VmDefinition, 'version' | 'survive' | 'disk' | 'volume' | 'isStopped' | 'growsRoot'> {
+  const isBlank = systemDisk === true || (firmware && diskBytes === undefined)
+  const imageBytes = isBlank ? (diskMebibytes ?? BLANK_MEBIBYTES) * MEBIBYTE : diskBytes
+  if (survive === 'memory' && !firmware && (systemDisk || diskMebibytes === undefined)) {
     const bytes = Math.ceil((imageBytes ?? 0) / BLOCK_BYTES) * BLOCK_BYTES
     return { version: 2, isStopped: false, ...(imageBytes !== undefined && { disk: { bytes } }) }
   }
   if (imageBytes === undefined) {
+    if (survive === 'memory') throw new UsageError(`${image} has no disk: import one with --disk`)
     throw new UsageError(
       `${image} has no disk that could survive: import one with --disk, or --survive memory`,
     )
@@ -55,7 +59,10 @@ export function planSurvival(
       `the disk of ${image} has ${least} MiB, more than ${mebibytes}: --disk ${least}`,
     )
   }
-  const volume = { bytes: mebibytes * MEBIBYTE, isEncrypted: encrypt, stage: 'planned' } as const
+  const bytes = mebibytes * MEBIBYTE
+  if (survive === 'memory')
+    return { version: 2, isStopped: false, disk: { bytes }, ...(!firmware && { growsRoot: true }) }
+  const volume = { bytes, isEncrypted: encrypt, stage: 'planned' } as const
   // The VM is started once its image has been written to the volume.
   return { version: 3, survive, volume, isStopped: true }
 }

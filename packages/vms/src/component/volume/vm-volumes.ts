@@ -1,10 +1,12 @@
 import { setTimeout } from 'node:timers/promises'
 import { codeOf, ConflictError, NotReadyError } from '@mycelium/component'
-import { writeImage } from '@mycelium/endophyte'
+import { writeDiskContent } from '@mycelium/endophyte'
+import type { BootImage } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import type { FillDisk, Volumes, VolumeView } from '@mycelium/storage/component'
 import { diskBytesOf } from '../../core/disk-growth.ts'
 import { type VmDefinition, volumeNameOf } from '../definition.ts'
+import { diskContentOf } from '../own-loader/plan.ts'
 import type { VmStore } from '../store.ts'
 
 /**
@@ -21,7 +23,7 @@ export interface VmVolumesDeps {
   readonly resize: (name: string, sizeBytes: number, options: AbortOptions) => Promise<unknown>
   readonly definitions: () => Pick<VmStore, 'find' | 'change' | 'delete'>
   /** Returns the local path of the image's disk. */
-  readonly imagePath: (vm: VmDefinition) => Promise<string | undefined>
+  readonly imageOf: (vm: VmDefinition) => Promise<BootImage>
 }
 
 /**
@@ -68,11 +70,8 @@ export class VmVolumes {
    */
   async prepare(vm: VmDefinition, options: AbortOptions): Promise<void> {
     if (vm.volume?.stage !== 'planned') return
-    const path = vm.hasSystemDisk ? undefined : await this.#deps.imagePath(vm)
-    const write: FillDisk = async (disk) => {
-      if (path !== undefined) await writeImage(path, disk, options)
-    }
-    await this.fill(vm, write, options)
+    const content = vm.hasSystemDisk ? {} : diskContentOf(vm, await this.#deps.imageOf(vm))
+    await this.fill(vm, (disk) => writeDiskContent(content, disk, options), options)
   }
 
   /** Like {@link prepare}, with other content than the image. */

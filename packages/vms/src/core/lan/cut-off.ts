@@ -26,12 +26,16 @@ export class CutOff {
     return [...this.#since].flatMap(([one, since]) => (now >= since + TELL_MS ? one : []))
   }
 
+  /** Returns true if it has been cut off for so long that it may be given up. */
+  isLong(address: string): boolean {
+    return this.#now >= (this.#since.get(address) ?? Infinity) + YIELD_MS
+  }
+
   /**
    * Returns true if another gateway should take the address.
    * @param others - the addresses that each other eligible gateway advertises as cut off
    */
   yields(address: string, others: readonly (readonly string[])[]): boolean {
-    const isLong = this.#now >= (this.#since.get(address) ?? Infinity) + YIELD_MS
-    return isLong && others.some((told) => !told.includes(address))
+    return this.isLong(address) && others.some((told) => !told.includes(address))
   }
 }

@@ -9,6 +9,8 @@ const INTERNET = 1
 /** The cache-flush bit in a record's class. */
 const FLUSH = 0x8000
 const AUTHORITATIVE_ANSWER = 0x8400
+/** The response code NXDOMAIN. */
+const NO_SUCH_NAME = 3
 /** The mask of the response flag, the opcode and the response code, which are all 0 in a query. */
 const NOT_A_QUESTION = 0xf80f
 const POINTER = 0xc0
@@ -33,9 +35,19 @@ export function namesOf(vm: string, network: string): readonly [string, string] 
   return [`${vm}.${networkNameOf(network)}`, `${labelOf(`${vm}-${slugOf(network)}`)}.local`]
 }
 
+/** Returns all names of a VM that need no domain. */
+export function localNamesOf(vm: string, network: string): string[] {
+  return [...namesOf(vm, network), `${vm}.${internalZoneOf(network)}`]
+}
+
 /** Returns the mDNS name of the network's own address. */
 export function networkNameOf(network: string): string {
   return `${labelOf(slugOf(network))}.local`
+}
+
+/** Returns the DNS zone in which each VM has its name, such as `garden.internal`. */
+export function internalZoneOf(network: string): string {
+  return `${labelOf(slugOf(network))}.internal`
 }
 
 function labelOf(text: string): string {
@@ -126,27 +138,22 @@ export function announcementOf(name: string, address: string): Uint8Array {
   ])
 }
 
-/** Builds a legacy unicast response, for a resolver that queries as it would a DNS server. */
-export function plainAnswerOf(id: number, { name, type }: Question, address: string): Uint8Array {
-  const isAsked = type === A || type === ANY
+/**
+ * Builds a legacy unicast response, for a resolver that queries as it would a DNS server. Without
+ * an address, it says that the name does not exist.
+ */
+export function plainAnswerOf(
+  id: number,
+  { name, type }: Question,
+  ...addresses: readonly string[]
+): Uint8Array {
+  const asked = type === A || type === ANY ? addresses : []
   const record = [POINTER, HEAD_BYTES, ...words(A, INTERNET, 0, PLAIN_TTL_SECONDS, 4)]
+  const flags = AUTHORITATIVE_ANSWER | (addresses.length === 0 ? NO_SUCH_NAME : 0)
   return Uint8Array.from([
-    ...words(id, AUTHORITATIVE_ANSWER, 1, Number(isAsked), 0, 0),
+    ...words(id, flags, 1, asked.length, 0, 0),
     ...nameBytes(name),
     ...words(type, INTERNET),
-    ...(isAsked ? [...record, ...ipv4Bytes(address)] : []),
+    ...asked.flatMap((address) => [...record, ...ipv4Bytes(address)]),
   ])
-}
-
-/**
- * Answers an ordinary DNS query for one of these names. Guests receive no multicast from the LAN,
- * so they ask their gateway.
- */
-export function unicastAnswerTo(
-  message: Uint8Array,
-  addresses: ReadonlyMap<string, string>,
-): Uint8Array | undefined {
-  const { id = 0, questions: [question] = [] } = readQuery(message) ?? {}
-  const address = question && addresses.get(question.name.toLowerCase())
-  return question && address ? plainAnswerOf(id, question, address) : undefined
 }

@@ -23,6 +23,8 @@ const DHCP_SLOT = 'dhcp/'
 const SHARED_DHCP_SLOT = `${DHCP_SLOT}_shared`
 /** The slot of the network's own address, if that comes from DHCP. */
 export const NETWORK_DHCP_SLOT: string = `${DHCP_SLOT}_network`
+/** The slot of the VPN's address, if that comes from DHCP. */
+export const VPN_DHCP_SLOT: string = `${DHCP_SLOT}_vpn`
 
 /** A TCP server, by its IPv4 address. */
 export interface Server {
@@ -46,7 +48,30 @@ export interface Publication {
   readonly outgoing?: readonly Server[]
 }
 
+/**
+ * The owner of the publication that holds port 443 of the shared address while names are routed.
+ * No VM can have this name. As a publication, it gets, keeps and changes its address as VMs do.
+ */
+export const NAME_ROUTER = 'HTTPS by name'
+
+/** The DNS names that lead to one VM at the shared address. */
+export interface Route extends Pick<Publication, 'vm' | 'id'> {
+  readonly names: readonly string[]
+  /** True if the names also answer clients with public addresses. */
+  readonly isPublic: boolean
+}
+
+interface Routing {
+  /** The key from which all gateways derive the same TCP sequence numbers. */
+  readonly key: string
+  /** True if the shared address is kept even without routes. */
+  readonly isReserved: boolean
+  readonly routes: readonly Route[]
+}
+
 export interface LanPlan {
+  /** Present exactly if {@link NAME_ROUTER} is among the publications. */
+  readonly routing?: Routing
   /** The static range. With `isDhcp`, it remains only for the VMs that have an address in it. */
   readonly range?: AddressRange
   /** Set if newly published VMs get their address from the DHCP server. */
@@ -73,6 +98,7 @@ export function slotOf({ vm, address, isLeased, isShared }: Publication): string
 export function dhcpNameOf(slot: string): string | undefined {
   if (slot === SHARED_DHCP_SLOT) return 'mycelium-shared'
   if (slot === NETWORK_DHCP_SLOT) return 'mycelium-network'
+  if (slot === VPN_DHCP_SLOT) return 'mycelium-vpn'
   return slot.startsWith(DHCP_SLOT) ? slot.slice(DHCP_SLOT.length) : undefined
 }
 
@@ -119,18 +145,23 @@ export function addressesOf(range: AddressRange | undefined): readonly string[] 
 
 /** Returns the plan with another pool for newly published VMs. No VM's address changes. */
 export function withRange(plan: LanPlan, range: Pool | undefined): LanPlan | Refusal {
-  const { publications } = plan
+  const { publications, routing } = plan
+  const kept = { publications, ...(routing && { routing }) }
   if (range === 'dhcp') {
     const isRangeUsed = publications.some(({ address }) => address)
-    return { ...(isRangeUsed ? plan : { publications }), isDhcp: true }
+    return { ...(isRangeUsed ? plan : kept), isDhcp: true }
   }
   const all = addressesOf(range)
   const outside = publications.find(({ address, isLeased }) =>
     isLeased ? range === undefined : address && !all.includes(address),
   )
-  if (outside === undefined) return { ...(range && { range }), publications }
+  if (outside === undefined) return { ...(range && { range }), ...kept }
   const { vm, address = 'an address from DHCP' } = outside
-  return { problem: `${vm} has ${address}. To do: mycelium lan unpublish ${vm}`, isTaken: true }
+  const remedy =
+    vm === NAME_ROUTER
+      ? 'keep that address, or remove the domain and all HTTPS names'
+      : `mycelium lan unpublish ${vm}`
+  return { problem: `${vm} has ${address}. To do: ${remedy}`, isTaken: true }
 }
 
 export function without(plan: LanPlan, name: string): LanPlan {
@@ -248,7 +279,8 @@ function clashIn(publications: readonly Publication[]): Refusal | undefined {
       const place = endpointOf(port.address ?? slotOf(publication) ?? '', port)
       const owner = owners.get(place)
       if (owner === vm) return { problem: `the port ${port.own}/${port.protocol} is named twice` }
-      if (owner) return { problem: `${owner} has ${place}: take another port`, isTaken: true }
+      const remedy = vm === NAME_ROUTER ? `names need it, so move ${owner} to` : 'take'
+      if (owner) return { problem: `${owner} has ${place}: ${remedy} another port`, isTaken: true }
       owners.set(place, vm)
     }
   }

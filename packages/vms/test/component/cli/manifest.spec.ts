@@ -34,25 +34,19 @@ describe('an example manifest from the design', () => {
       image: 'ubuntu-20-04',
       memoryMebibytes: 8_192,
       backups: 2,
+      cpus: 4,
+      diskMebibytes: 102_400,
+      tuning: { selection: 'latency-optimized', linkCount: 3 },
       pacing: {
         bufferBytes: 2 ** 30,
         throttle: { threshold: 0.7, curve: { type: 'exponential' } },
         emergencyPause: true,
       },
     })
-    expect(pathsIn(deployment)).toEqual([
-      'spec.vmSpec.cpuCores',
-      'spec.vmSpec.diskSize',
-      'spec.vmSpec.osConfig.customization',
-      'spec.rhizomorphConnections.targetCount',
-      'spec.backupStrategy.selectionCriteria',
-    ])
-    expect(deployment.warnings[0]).toBe(
-      'spec.vmSpec.cpuCores: 4 cannot be met here: a guest has one processor',
-    )
+    expect(pathsIn(deployment)).toEqual(['spec.vmSpec.osConfig.customization'])
   })
 
-  it('game server: each hardware option yields a warning', () => {
+  it('game server: what cannot be replicated yields a warning', () => {
     const deployment = planDeployment(example('game-server-vm'))
     expect(deployment.vm).toMatchObject({
       name: 'game-server-vm',
@@ -65,12 +59,12 @@ describe('an example manifest from the design', () => {
         emergencyPause: false,
       },
     })
+    expect(deployment.vm.tuning).toEqual({
+      cpuPinning: true,
+      linkCount: 5,
+      linkStrategy: 'latency',
+    })
     expect(pathsIn(deployment)).toEqual([
-      'spec.vmSpec.cpuCores',
-      'spec.vmSpec.diskSize',
-      'spec.rhizomorphConnections.targetCount',
-      'spec.rhizomorphConnections.loadBalancing',
-      'spec.performanceConfig.cpuPinning',
       'spec.performanceConfig.hugePages',
       'spec.performanceConfig.sriovNetworking',
     ])
@@ -85,9 +79,8 @@ describe('an example manifest from the design', () => {
       backups: 2, // The active host is not counted.
     })
     expect(deployment.warnings[0]).toMatch(/^v1 Endophyte is an early form of .* EndophyteVM/)
-    expect(pathsIn(deployment).slice(1)).toEqual([
-      'metadata.annotations.mycelium.network/isolation-level',
-    ])
+    expect(deployment.warnings).toHaveLength(1)
+    expect(deployment.vm.tuning).toEqual({ isDedicated: true })
   })
 
   it('accepts overrides of its image and memory', () => {
@@ -169,4 +162,13 @@ it('disk size and encryption are applied with survive: disk', () => {
   })
   expect(() => plan(disk)).toThrow('spec.vmSpec.diskEncryption: needs spec.survive: disk')
   expect(() => plan(`${disk.replace('2Gi', '5Ti')}  survive: disk`)).toThrow('at most 4Ti')
+})
+
+it('chooses devices and user data, which no error quotes', () => {
+  const withData = (data: string): string =>
+    LEAST.replace('redis}', `os, cloudInit: ${data}}, diskBus: sata, networkModel: e1000`)
+  const vm = { diskBus: 'sata', networkModel: 'e1000', cloudInit: '#cloud-config\n' }
+  expect(plan(withData('"#cloud-config\\n"'))).toMatchObject({ vm, warnings: [] })
+  for (const data of ['hunter2', '{password: hunter2}'])
+    expect(() => plan(withData(data))).toThrow(/^spec.vmSpec.osConfig(?!.*hunter2)/)
 })

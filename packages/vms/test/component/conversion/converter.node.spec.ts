@@ -139,7 +139,7 @@ class Site {
     const abilities = { architecture: 'x86_64', machineTypes: ['pc-q35-7.2'] }
     const hosts = () => this.reached.map((node) => ({ node, abilities }))
     const unused = () => Promise.resolve(undefined)
-    const volumes = { volumes: this.#volumes, resize: unused, imagePath: unused }
+    const volumes = { volumes: this.#volumes, resize: unused, imageOf: () => expect.unreachable() }
     return {
       definitions,
       leases: { view, until, writeOff: unused, lastGrant: unused },

@@ -46,6 +46,24 @@ it.each(['node', 'gateway'] as const)('a %s gets the response after a half-close
   expect((await buffer(stream.end(sent))).equals(sent)).toBe(true)
 })
 
+it('vm.connect reaches other ports, but no private one and no other namespace', async () => {
+  const { node } = await nodeBefore((socket) => socket.pipe(socket))
+  const [input, output] = [[Buffer.from('ping')], [] as object[]]
+  const conversation = {
+    send: async (message: object) => void output.push(message),
+    receive: async () => input.shift() ?? { type: 'end' },
+  }
+  const relay = (port: number, namespace = 'default') => {
+    const actor = { name: 'ann', keyHash: '', namespace }
+    const { signal } = new AbortController()
+    return node.relay({ name: 'db', port }, { conversation, signal, actor })
+  }
+  await expect(relay(7)).rejects.toThrow('7 is a private port')
+  await expect(relay(22, 'shop')).rejects.toThrow('not in the namespace shop')
+  await relay(22)
+  expect(output).toEqual([{ type: 'connected' }, Buffer.from('ping')])
+})
+
 it('a stream fails on a connection reset, and when the gateway closes', async () => {
   const { node, gateway } = await nodeBefore((one) => one.on('data', () => one.resetAndDestroy()))
   await expect(buffer((await node.connect('db', 7)).end('x'))).rejects.toThrow()

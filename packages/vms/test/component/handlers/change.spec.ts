@@ -1,8 +1,10 @@
+import type { BootImage } from '@mycelium/images'
 import { beforeEach, expect, it } from 'vitest'
-import { vmChange } from '../../../src/component/handlers/change.ts'
+import { vmChange, vmReboot } from '../../../src/component/handlers/change.ts'
 import type { CommandInput } from '../../../src/component/commands.ts'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import { vmStop } from '../../../src/component/handlers/lifecycle.ts'
+import { setupOf } from '../../../src/component/host-setup.ts'
 import type { VmManager } from '../../../src/component/vm-manager.ts'
 import { someVm } from '../../some-vm.ts'
 
@@ -11,6 +13,7 @@ let active: string | undefined
 let whileItEnds: (() => Promise<unknown>)[]
 let outdatedHosts: string[]
 let grow: () => unknown
+let isEnded: () => unknown
 
 const nothing = (): void => {}
 const vms = {
@@ -21,15 +24,20 @@ const vms = {
   leases: {
     view: () => ({ active, view: { epoch: 5n } }),
     writeOff: nothing,
+    lastGrant: nothing,
     until: async () => {
       await whileItEnds.pop()?.()
       active = undefined
     },
   },
+  survey: { isEnded: () => isEnded() },
   placement: {
     hosts: () => [],
     withDrains: () => ({}),
     candidates: () => [{ node: 'b', freeMebibytes: 2_000 }],
+    unknownToRead: () => outdatedHosts,
+    silentAmong: () => [],
+    checkReaders: nothing,
     unableToGrow: () => outdatedHosts,
   },
   volumes: { show: nothing, prepare: nothing, follow: nothing, grow: () => grow() },
@@ -43,6 +51,21 @@ beforeEach(() => {
   whileItEnds = []
   outdatedHosts = []
   grow = nothing
+  isEnded = () => true
+})
+
+it('a reboot needs an own loader, and a host that has seen the guest end', async () => {
+  const reboot = () => vmReboot(vms, { name: 'db' }, {})
+  await expect(reboot()).rejects.toThrow('boots our kernel')
+  vm = { ...vm, firmware: 'bios' }
+  await reboot()
+  expect(vm).toMatchObject({ isStopped: false, shape: 1 })
+  isEnded = () => Promise.reject(new Error('no host answers'))
+  await expect(reboot()).rejects.toThrow('no host answers')
+  expect(vm).toMatchObject({ isStopped: false, shape: 1 })
+  isEnded = () => false
+  await reboot()
+  expect(vm).toMatchObject({ isStopped: true, startsAgain: true })
 })
 
 it('a memory change reboots the VM from its disk, and repeating it does not', async () => {
@@ -88,4 +111,45 @@ it('a larger size is recorded only after the volume has grown', async () => {
   grow = nothing
   await change({ diskMebibytes: 2 })
   expect(vm).toMatchObject({ volume: { ...volume, bytes: 2 ** 21 }, hosts: ['b', 'a'], shape: 1 })
+})
+
+it.each<Partial<CommandInput<'vm.change'>>>([
+  { cpus: 2 },
+  { diskMebibytes: 2 },
+  { ports: [{ own: 80, guest: 80 }] },
+  { tuning: { isDedicated: true } },
+])('%j is refused while a host might ignore it', async (wish) => {
+  const before = (vm = { ...vm, version: 2 })
+  outdatedHosts = ['a']
+  await expect(change(wish)).rejects.toThrow('while a is unreachable or runs an older release')
+  expect(vm).toBe(before)
+})
+
+it('placement changes without a boot, and pinning with one', async () => {
+  expect(await change({ tuning: { selection: 'trust' } })).toMatchObject({ isRestarted: false })
+  expect(vm).toMatchObject({ version: 10, tuning: { selection: 'trust' } })
+  expect(await change({ tuning: { cpuPinning: true } })).toMatchObject({ isRestarted: true })
+  await expect(change({ tuning: { hugePages: true } })).rejects.toThrow('--survive disk')
+})
+
+it('only a VM with its own loader takes other devices', async () => {
+  await expect(change({ diskBus: 'sata' })).rejects.toThrow('needs virtio')
+  vm = { ...vm, version: 10, firmware: 'bios', networkModel: 'e1000' }
+  expect(await change({ diskBus: 'virtio' })).toMatchObject({ isRestarted: false })
+  expect(await change({ networkModel: 'virtio' })).toMatchObject({ isRestarted: true })
+})
+
+it('a VM without a disk is changed only while it is stopped', async () => {
+  vm = someVm()
+  await expect(change({ cpus: 2 })).rejects.toThrow('a boot loses its data')
+  vm = { ...vm, isStopped: true }
+  expect(await change({ cpus: 2 })).toMatchObject({ vm: { cpus: 2 }, isRestarted: false })
+})
+
+it('our kernel is told to grow its root file system with a replicated disk', async () => {
+  await change({ diskMebibytes: 2 })
+  const image = { kernelPath: '', initrdPath: '', kernelArguments: '' } as BootImage
+  const here = { self: vm.hosts[0]!, certificate: '', diskFolder: '', ttlMsMin: 0 }
+  expect(setupOf(vm, image, here).kernelArguments).toContain('guest.grow=1')
+  expect(vm.version).toBe(10)
 })

@@ -43,6 +43,16 @@ it('rejects a refused change, and a record without a valid signature', async () 
   await expect(stored.read({})).rejects.toMatchObject({ code: 'ERR_SPORES_RECORD' })
 })
 
+it('stores a plan with names in a form that earlier releases cannot misread', async () => {
+  const { state, stored } = createKit()
+  const plan = { ...RANGED, routing: { key: 'k', isReserved: true, routes: [] } }
+  await stored.change(async () => plan, {})
+  expect((await stored.read({})).plan).toEqual(plan)
+  expect(Buffer.from((await state.get(LAN_KEY))!.value).toString()).toContain(
+    '{"version":3,"plan":',
+  )
+})
+
 it('stores a plan with DHCP in a form that releases without DHCP cannot misread', async () => {
   const { state, stored } = createKit()
   const leased = { vm: 'a', id: 'a', isLeased: true, isShared: false, ports: [] } as const

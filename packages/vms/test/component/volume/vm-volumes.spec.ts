@@ -43,9 +43,9 @@ async function leftByFailure(meanwhile: readonly VmDefinition[]) {
     remove: (name) => show(name).then(() => void names.delete(name)),
     attach: () => Promise.reject(new StorageClosedError()),
   }
-  const imagePath = (): Promise<undefined> => Promise.resolve(undefined)
+  const imageOf = () => Promise.resolve({ kernelPath: '', initrdPath: '', kernelArguments: '' })
   const resize = (name: string): Promise<unknown> => show(name)
-  const ofVms = new VmVolumes({ volumes, resize, definitions: () => definitions, imagePath })
+  const ofVms = new VmVolumes({ volumes, resize, definitions: () => definitions, imageOf })
   await expect(ofVms.prepareNew(planned, {})).rejects.toThrow(StorageClosedError)
   return { vm: await definitions.find(planned.name), volumes: [...names] }
 }

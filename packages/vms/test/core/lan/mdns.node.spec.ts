@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
 import { expect, it } from 'vitest'
-import { namesOf, plainAnswerOf, readQuery, unicastAnswerTo } from '../../../src/core/lan/mdns.ts'
+import { namesOf, plainAnswerOf, readQuery } from '../../../src/core/lan/mdns.ts'
 
 const HEAD = [0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0]
 
@@ -10,15 +10,6 @@ it('derives valid host names from any network name', () => {
   expect(namesOf('a', ' Müller & Co.')).toEqual(['a.muller-co.local', 'a-muller-co.local'])
   expect(namesOf('a', '庭')[0]).toBe('a.mycelium.local')
   expect(namesOf('a', 'n'.repeat(64))[0]).toBe(`a.${'n'.repeat(63)}.local`)
-})
-
-it("answers a guest's query for a known name in any case, and no other", () => {
-  const query = (letter: string): Uint8Array =>
-    Uint8Array.of(...HEAD.with(5, 1), 1, letter.charCodeAt(0), 0, 0, 1, 0, 1)
-  const addresses = new Map([['a', '192.0.2.9']])
-  expect(unicastAnswerTo(query('A'), addresses)?.slice(-4)).toEqual(Uint8Array.of(192, 0, 2, 9))
-  expect(unicastAnswerTo(query('b'), addresses)).toBeUndefined()
-  expect(unicastAnswerTo(Uint8Array.of(1), addresses)).toBeUndefined()
 })
 
 it('parses compressed names, and rejects truncated queries and pointer loops', () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { reallocated, usableSlot } from '../../../src/core/lan/network-address.ts'
+import { reallocated, usableSlot, yieldsTo } from '../../../src/core/lan/network-address.ts'
 import { type LanPlan, withPublication } from '../../../src/core/lan/plan.ts'
 
 const planOf = (count: number): LanPlan => ({
@@ -38,4 +38,17 @@ it('tries each address once while other devices have them', () => {
   const second = reallocated(planOf(2), at('10.0.0.2'), '10.0.0.2')
   expect(second).toEqual(at('10.0.0.1', '10.0.0.2'))
   expect(reallocated(planOf(2), second, '10.0.0.1')).toBeUndefined()
+})
+
+it('leaves an address to a node that reaches more VMs, or else is not drained', () => {
+  const bestFirst = [0, 1].flatMap((unreached) =>
+    [false, true].map((isDrained) => ({ unreached, isDrained })),
+  )
+  for (const [rank, own] of bestFirst.entries())
+    expect(bestFirst.filter((other) => yieldsTo(own, other))).toEqual(bestFirst.slice(0, rank))
+})
+
+it("keeps the network's address and that of the VPN apart", () => {
+  const plan = { range: { first: 1, last: 2 }, publications: [], avoided: '0.0.0.2' }
+  expect(reallocated(plan, { slot: '0.0.0.2', taken: [] })?.slot).toBe('0.0.0.1')
 })

@@ -4,10 +4,12 @@ import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Cluster, PodNetwork, PodNetworkInit } from '@mycelium/cni'
+import type { Vlan } from '@mycelium/gateway'
 import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
 import { serveProcedures } from '@mycelium/test-support/namespace-process'
-import type { Publication } from '../../../src/core/lan/plan.ts'
+import type { LanPlan } from '../../../src/core/lan/plan.ts'
 import type { VmDefinition } from '../../../src/component/definition.ts'
+import type { ServiceGateway } from '../../../src/component/gateway/service-gateway.ts'
 
 /** One attempt to reach a target. */
 export interface Probe {
@@ -16,23 +18,29 @@ export interface Probe {
   readonly host: string
   readonly port: number
   readonly fromPort?: number
+  /** What a TCP probe sends before its token, on a line of its own. */
+  readonly hello?: Uint8Array
   /** The payload, which the target reports when it arrives. */
   readonly token: string
 }
 
 const ignore = (): void => {}
 const logger = { log: ignore }
-const hear = (bytes: Buffer): void => void process.send?.({ event: bytes.toString() })
+const hear = (bytes: Buffer): void =>
+  void process.send?.({ event: bytes.toString().split('\n').at(-1) })
 const closers: (() => void)[] = []
 let self: NodeId
 let channels: BulkChannelProvider
+let ownGateway: ServiceGateway
 let network: PodNetwork | undefined
 let connectPrivately: ((vm: string, port: number) => Promise<Duplex>) | undefined
 
-function send({ protocol, host, port, fromPort, token }: Probe): void {
+function send({ protocol, host, port, fromPort, hello, token }: Probe): void {
   if (protocol === 'tcp') {
     const socket = connect({ host, port, ...(fromPort && { localPort: fromPort }) })
-    socket.on('error', ignore).end(token)
+    socket
+      .on('error', ignore)
+      .end(hello ? Buffer.concat([hello, Buffer.from(`\n${token}`)]) : token)
     closers.push(() => socket.destroy())
   } else if (protocol === 'udp') {
     const socket = createSocket({ type: 'udp4', reuseAddr: true }).on('error', ignore)
@@ -79,18 +87,13 @@ const verbs = {
   usePrivatePorts: (vms: readonly VmDefinition[]) => openPrivatePorts(vms),
 
   /** Makes the interface `eth0` the network card of a VM. */
-  async plugIn(vm: string) {
-    const { createVmPort, openTap } = await import('@mycelium/gateway')
-    const card = openTap({ name: 'eth0' })
-    const port = createVmPort({ channels }, { vm, gateways: ['gateway' as NodeId] })
-    await port.activate({ fencing: 1n })
-    port.open()
-    port.receive((frames) => card.send(frames))
-    card.receive((frames) => port.send(frames), ignore)
+  async plugIn(vm: string, vlan: number) {
+    const { plugIn } = await import('../plug-in.ts')
+    await plugIn(channels, vm, ['gateway' as NodeId], vlan)
   },
 
   /** Runs the gateway as a daemon does, but holds the published addresses without a lease. */
-  async serveVms(vms: readonly VmDefinition[], publications: readonly Publication[]) {
+  async serveVms(vms: readonly VmDefinition[], plan: LanPlan) {
     const { withClock } = await import('@mycelium/interface/system')
     const { ServiceGateway } = await import('../../../src/component/gateway/service-gateway.ts')
     const { Publisher } = await import('../../../src/component/lan/publisher.ts')
@@ -99,21 +102,42 @@ const verbs = {
     const deps = { ...withClock({}), channels, logger }
     const gateway = new ServiceGateway(deps, { self, address: '10.77.0.1/24' })
     await gateway.start()
+    ownGateway = gateway
     gateway.serve(vms, [])
     setInterval(() => gateway.serve(vms, []), 250)
     const definitions = new Map(vms.map((vm) => [vm.name, vm]))
-    const membership = { status: () => ({ network: { name: 'garden' } }) }
+    const membership = { node: self, status: () => ({ network: { name: 'garden' } }) }
     const node = { ...deps, membership, leases: { watch: () => [] }, vms: { definitions, own: {} } }
     const entrance = new Publisher(node as never, gateway)
-    entrance.wanted = { plan: { publications }, at: 1 }
+    entrance.wanted = { plan, at: 1 }
     const lease = { validUntil: Infinity, lost: new AbortController().signal }
-    for (const [index, { address = '' }] of publications.entries()) {
+    for (const [index, { address = '' }] of plan.publications.entries()) {
       const first = parseIpv4(address) ?? 0
       for (const link of linksTo({ first, last: first }))
         gateway.virtualIps.open({ link, address, mac: `02:00:00:00:00:0${index}`, lease })
     }
     await openPrivatePorts(vms, gateway)
   },
+
+  /** Opens the tunnel, with a TAP interface for each device. All have a role on every VM. */
+  async openTunnel(devices: Readonly<Record<string, string>>, mac: readonly number[]) {
+    const { framesIn, openTap } = await import('@mycelium/gateway')
+    const cards = Object.keys(devices).map((name) => openTap({ name }))
+    const deliver = (frames: Uint8Array): void => {
+      for (const frame of framesIn(frames)) frame.set(mac)
+      for (const card of cards) card.send(frames)
+    }
+    const tunnel = ownGateway.tunnel.open({
+      subnet: '10.76.0.0/24',
+      nameServer: '10.76.0.1',
+      deliver,
+    })
+    for (const card of cards) card.receive((frames) => tunnel.send(frames), ignore)
+    const clients = Object.values(devices)
+    setInterval(() => tunnel.allow(ownGateway.guests.map((one) => ({ ...one, clients }))), 250)
+  },
+
+  setVlans: async (vlans: readonly Vlan[]) => ownGateway.vlans.set(vlans),
 
   async startPods(init: Omit<PodNetworkInit, 'self'>, closedPorts: readonly number[]) {
     const { createPodNetwork } = await import('@mycelium/cni')

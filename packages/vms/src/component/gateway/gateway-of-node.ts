@@ -1,0 +1,12 @@
+import type { VmDefinition } from '../definition.ts'
+import type { OwnGateway } from './own-gateway.ts'
+
+/** This node's gateway, for the components that have `needs: ['vms']`. */
+export interface GatewayOfNode {
+  readonly vms: {
+    readonly own: Pick<OwnGateway, 'gateway' | 'whenOpen'>
+    /** True once `definitions` may be read. */
+    readonly areKnown: boolean
+    readonly definitions: { readonly all: readonly VmDefinition[] }
+  }
+}

@@ -1,0 +1,14 @@
+import type { OpenPort } from '@mycelium/gateway'
+import type { VmDefinition } from '../definition.ts'
+
+/** A VM as its gateway sees it. */
+export interface ServedGuest {
+  readonly definition: VmDefinition
+  /** Its IPv4 address in the VM subnet. */
+  readonly address: string
+  readonly mac: string
+  /** Its `.local` and HTTPS names. */
+  readonly names: readonly string[]
+  /** Its forwarded and published ports. A VM without a firewall has all others open too. */
+  readonly ports: readonly OpenPort[]
+}

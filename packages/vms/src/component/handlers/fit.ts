@@ -1,0 +1,127 @@
+/**
+ * Lowers or omits the settings of a manifest that the hosts or the image cannot give. Earlier
+ * releases ignored these settings, so none of them may keep a manifest from being deployed.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { ownLoaderOf } from '@mycelium/images'
+import type { CommandInput } from '../commands.ts'
+import { diskBytesOf } from '../../core/disk-growth.ts'
+import type { VmDefinition } from '../definition.ts'
+import type { PlatformPlan } from '../fit-hosts.ts'
+import type { FoundImage } from '../images/image-manager.ts'
+import type { Unmet } from '../manifest-changes.ts'
+import type { VmManager } from '../vm-manager.ts'
+
+type NewVm = CommandInput<'vm.create'>
+
+const MEBIBYTE = 2 ** 20
+const FIRST_BOOT = 'it cannot be changed once the VM exists. To do: change it in the guest'
+const TOO_OLD = 'some hosts or gateways run an older release. To do: update mycelium there'
+
+/** What the image and the hosts of a VM allow. */
+interface Limits {
+  readonly cpusMax: number
+  readonly hasOwnLoader: boolean
+  /** The least size of its disk. It is undefined if it has none. */
+  readonly diskBytes: number | undefined
+  /** True if no node of an older release is in the way. */
+  readonly isCurrent: boolean
+  /** The VM, if it exists. */
+  readonly vm?: VmDefinition
+}
+
+interface FitInit {
+  /** It is undefined if the image is yet to be built. */
+  readonly image: FoundImage | undefined
+  /** Plans the hosts of such a VM. */
+  readonly place: (input: NewVm) => Promise<PlatformPlan>
+}
+
+/** Returns the settings that a new VM cannot have. */
+export async function unmetOfNew(
+  { placement }: VmManager,
+  input: NewVm,
+  { image, place }: FitInit,
+): Promise<Unmet[]> {
+  const isCurrent = placement.isReadByAll(10)
+  const hasOwnLoader = image !== undefined && ownLoaderOf(image) !== undefined
+  const tuning = isCurrent ? input.tuning : undefined
+  // The caller plans again, and reports why that fails.
+  const cpusWith = (memoryMebibytes: number) =>
+    mostCpus(input.cpus, (cpus) =>
+      place({ ...input, cpus, memoryMebibytes, tuning }).catch(() => undefined),
+    )
+  return unmetOf(input, {
+    ...{ isCurrent, hasOwnLoader },
+    // A VM that needs too much memory must be refused for that, and not for its CPUs.
+    cpusMax: (await cpusWith(input.memoryMebibytes)) ?? (await cpusWith(0)) ?? input.cpus,
+    diskBytes: image?.diskBytes ?? (hasOwnLoader || image === undefined ? 0 : undefined),
+  })
+}
+
+/** Returns the most CPUs that cost a VM neither a standby nor KVM, if it can be placed. */
+async function mostCpus(
+  wanted: number,
+  placeWith: (cpus: number) => Promise<PlatformPlan | undefined>,
+): Promise<number | undefined> {
+  if (wanted === 1) return wanted
+  const least = await placeWith(1)
+  if (least === undefined) return undefined
+  const counts = new Set(least.candidates.map(({ cores }) => Math.min(cores || wanted, wanted)))
+  for (const cpus of [...counts].sort((one, other) => other - one)) {
+    const { hosts = [], platform } = (await placeWith(cpus)) ?? {}
+    const isAsFast = platform?.accelerator === least.platform.accelerator
+    if (isAsFast && hosts.length >= least.hosts.length) return cpus
+  }
+  return 1
+}
+
+/** Returns the settings that an existing VM cannot get. Its hosts have its disk, so they stay. */
+export async function unmetOfExisting(
+  { placement }: VmManager,
+  input: NewVm,
+  vm: VmDefinition,
+): Promise<Unmet[]> {
+  const known = await placement.hosts(vm)
+  const counts = vm.hosts.map((host) => known.find(({ node }) => node === host)?.cores || Infinity)
+  return unmetOf(input, {
+    vm,
+    cpusMax: Math.max(vm.cpus, Math.min(...counts)),
+    hasOwnLoader: vm.firmware !== undefined,
+    diskBytes: diskBytesOf(vm) || undefined,
+    isCurrent: vm.version >= 10 || placement.isReadByAll(10),
+  })
+}
+
+function unmetOf(input: NewVm, limits: Limits): Unmet[] {
+  const { cpus, image } = input
+  const { cpusMax, hasOwnLoader, isCurrent, vm } = limits
+  const ourKernel = !hasOwnLoader && `${image} boots our kernel. To do: import it with --boot`
+  const whyNotSeeded = (field: 'cloudInit' | 'sshKeys') =>
+    ourKernel || (vm && !isDeepStrictEqual(vm[field], input[field]) && FIRST_BOOT)
+  const reasons = [
+    ['cloudInit', 'the user data', whyNotSeeded('cloudInit')],
+    ['sshKeys', 'sshKeys', whyNotSeeded('sshKeys')],
+    ['diskMebibytes', 'diskSize', whyNotSized(input, limits)],
+    ['diskBus', 'diskBus', input.diskBus === 'sata' && ourKernel],
+    ['networkModel', 'networkModel', input.networkModel === 'e1000' && ourKernel],
+    ['tuning', 'isolation, selectionCriteria, connections and performance', !isCurrent && TOO_OLD],
+  ] as const
+  const why = `cpuCores: the VM gets ${cpusMax} and not ${cpus}, because its hosts have no more`
+  return [
+    ...(cpus > cpusMax ? [{ setting: 'cpus', instead: cpusMax, why }] : []),
+    ...reasons.flatMap(([setting, field, reason]) =>
+      input[setting] && reason ? { setting, why: `${field}: ignored, because ${reason}` } : [],
+    ),
+  ]
+}
+
+function whyNotSized(
+  { image, survive, diskMebibytes = 0 }: NewVm,
+  { diskBytes, isCurrent, hasOwnLoader }: Limits,
+): string | undefined {
+  if (diskBytes === undefined) return `${image} has no disk. To do: import it with --disk`
+  const least = Math.ceil(diskBytes / MEBIBYTE)
+  if (diskMebibytes < least) return `the disk has ${least} MiB, and can only grow`
+  return isCurrent || hasOwnLoader || survive === 'disk' ? undefined : TOO_OLD
+}

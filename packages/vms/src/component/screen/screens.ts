@@ -1,0 +1,119 @@
+/** Connects a daemon to the screen of a VM, through the daemon of the node that runs it. */
+import { once } from 'node:events'
+import { addAbortSignal, type Duplex } from 'node:stream'
+import {
+  type ActorOptions,
+  ForbiddenError,
+  type HandlerOptions,
+  NotReadyError,
+  relay,
+  UsageError,
+} from '@mycelium/component'
+import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
+import type { NodeId } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
+import { pause } from '@mycelium/interface/system'
+import { ChannelStream } from '../gateway/channel-stream.ts'
+import { definitionOf } from '../handlers/lifecycle.ts'
+import type { VmManager, VmManagerDeps } from '../vm-manager.ts'
+import { checkHasScreen } from './no-screen.ts'
+import { serveScreens } from './serve-screens.ts'
+
+/** The channel purpose. It does not begin with `vm/`, so VM host processes cannot open it. */
+const PREFIX = 'vm-screen/1/'
+const POLL_INTERVAL_MS = 250
+/** How long the node that runs a VM may fail to connect, before the caller is told why. */
+const CONNECT_MS_MAX = 15_000
+
+type Call = Required<HandlerOptions> & ActorOptions
+
+export class Screens implements Disposable {
+  readonly #deps: VmManagerDeps
+  readonly #vms: VmManager
+  readonly #stopped = new AbortController()
+
+  constructor(deps: VmManagerDeps, vms: VmManager) {
+    this.#deps = deps
+    this.#vms = vms
+  }
+
+  /** Serves the screens of local VMs to other nodes, until this object is disposed of. */
+  start(): void {
+    const { channels, membership } = this.#deps
+    const { signal } = this.#stopped
+    void serveScreens(channels.accept(PREFIX, { signal }), async ({ remote, purpose }) => {
+      this.#checkIsFull(remote)
+      const { name } = await definitionOf(this.#vms, purpose.slice(PREFIX.length))
+      return await this.#connect(name, membership.node, signal)
+    })
+  }
+
+  /** Handles `vm.screen`. */
+  async relay({ name }: { readonly name: string }, call: Call): Promise<Record<string, never>> {
+    const { clock, membership } = this.#deps
+    const ended = AbortSignal.any([call.signal, this.#stopped.signal])
+    await this.#vms.untilKnown(call)
+    for (let since = clock.now(); !ended.aborted; await pause(POLL_INTERVAL_MS, ended, clock)) {
+      const { active, view } = await this.#vms.leases.view(name)
+      await this.#checkVm(name, call)
+      if (active === undefined) {
+        since = clock.now()
+        continue
+      }
+      if (active !== membership.node) this.#checkIsFull(membership.node)
+      const moved = new AbortController()
+      const signal = AbortSignal.any([ended, moved.signal])
+      void this.#untilMoved(name, view.epoch, signal).then(() => moved.abort())
+      try {
+        const screen = await this.#connect(name, active, signal)
+        // A screen breaks off at each takeover and reboot, which is its normal end.
+        await relay(call.conversation, screen, { signal }).catch(() => {})
+        break
+      } catch (cause) {
+        if (signal.aborted || clock.now() - since < CONNECT_MS_MAX) continue
+        throw new NotReadyError(`${active} does not show ${name}: ${messageOf(cause)}`, { cause })
+      } finally {
+        moved.abort()
+      }
+    }
+    return {}
+  }
+
+  [Symbol.dispose](): void {
+    this.#stopped.abort(new Error('the node stops'))
+  }
+
+  /** The name may pass to a VM of another namespace while a caller waits. */
+  async #checkVm(name: string, { actor }: Call): Promise<void> {
+    const vm = await definitionOf(this.#vms, name)
+    if (actor && actor.namespace !== (vm.namespace ?? DEFAULT_NAMESPACE))
+      throw new ForbiddenError(`${name} is not in the namespace ${actor.namespace}`)
+    checkHasScreen(vm)
+  }
+
+  #checkIsFull(node: NodeId): void {
+    if (this.#deps.membership.status().network?.authorities.includes(node)) return
+    throw new UsageError('only full nodes open the screen of a VM on another node')
+  }
+
+  /** A machine that loses power closes no channel, so this watches the lease. Never rejects. */
+  async #untilMoved(name: string, epoch: bigint, signal: AbortSignal): Promise<void> {
+    for (; !signal.aborted; await pause(POLL_INTERVAL_MS, signal, this.#deps.clock)) {
+      // The guest runs on while its lease cannot be read.
+      const now = await this.#vms.leases.view(name).catch(() => undefined)
+      if (now && now.view.epoch !== epoch) return
+    }
+  }
+
+  async #connect(name: string, node: NodeId, signal: AbortSignal): Promise<Duplex> {
+    const { channels, membership } = this.#deps
+    const channel = await (node === membership.node
+      ? this.#vms.openScreenChannel(name, signal)
+      : channels.open(node, PREFIX + name, { signal }))
+    // The stream may fail before the caller has added an error listener.
+    const screen = addAbortSignal(signal, new ChannelStream(channel)).on('error', () => {})
+    const late = setTimeout(() => screen.destroy(new Error('it timed out')), CONNECT_MS_MAX)
+    await once(screen, 'connect').finally(() => clearTimeout(late))
+    return screen
+  }
+}

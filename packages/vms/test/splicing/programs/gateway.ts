@@ -1,0 +1,81 @@
+/** A gateway with its publisher, as a daemon runs them. The test brings the plan and the offers. */
+import type { KnownOffer } from '@mycelium/component'
+import type { NodeId } from '@mycelium/interface'
+import { withClockAndRandom } from '@mycelium/interface/system'
+import { createLeaseClient } from '@mycelium/lease'
+import { createUnixChannels } from '@mycelium/rhizomorph'
+import { serveProcedures } from '@mycelium/test-support/namespace-process'
+import type { VmDefinition } from '../../../src/component/definition.ts'
+import { ServiceGateway } from '../../../src/component/gateway/service-gateway.ts'
+import { Publisher } from '../../../src/component/lan/publisher.ts'
+import type { DatedPlan } from '../../../src/component/lan/store.ts'
+
+const NOBODY = 65_534
+
+export interface Init {
+  readonly self: NodeId
+  readonly address: string
+  readonly folder: string
+  readonly socketPath: string
+  /** Makes it look for its LAN interface without root, so that it cannot hold virtual IPs. */
+  readonly isRelay: boolean
+}
+
+/** What a daemon would learn from the shared state, the directory and its links. */
+export interface View {
+  readonly plan: DatedPlan
+  readonly vms: readonly VmDefinition[]
+  readonly offers: readonly KnownOffer[]
+  readonly drained: readonly string[]
+}
+
+let view: View
+let gateway: ServiceGateway
+let publisher: Publisher
+const watches = new Map<string, (isDown: boolean) => void>()
+
+const verbs = {
+  async start({ self, address, folder, socketPath, isRelay }: Init) {
+    const channels = createUnixChannels({}, { local: self, folder })
+    const leases = createLeaseClient({}, { self, socketPath })
+    await Promise.all([channels.start(), leases.ready()])
+    const deps = { ...withClockAndRandom({}), channels, leases, logger: { log: () => {} } }
+    gateway = new ServiceGateway(deps, { self, address })
+    await gateway.start()
+    if (isRelay) process.seteuid?.(NOBODY)
+    const node = {
+      ...deps,
+      network: 'garden',
+      membership: { node: self, status: () => ({ network: { name: 'garden' } }) },
+      directory: { offersOf: (name: string) => view.offers.filter((one) => one.service === name) },
+      workload: { drainOf: (one: string) => (view.drained.includes(one) ? 'drained' : undefined) },
+      links: {
+        watchMachine: (one: string, _: object, changed: never) => watches.set(one, changed),
+      },
+      vms: {
+        definitions: { get: (vm: string) => view.vms.find(({ name }) => name === vm) },
+        own: {},
+      },
+    }
+    publisher = new Publisher(node as never, gateway)
+  },
+  async update(next: View) {
+    view = next
+    publisher.wanted = next.plan
+    if (publisher.planAt > 0) {
+      process.seteuid?.(0)
+      gateway.serve(next.vms, [])
+    }
+    return [gateway.offer, ...publisher.offers]
+  },
+  reportDown: async (node: string) => watches.get(node)?.(true),
+  status: async () => ({
+    ...gateway.virtualIps.splicing.stats,
+    planAt: publisher.planAt,
+    reachesAll: view?.vms.every(({ name }) => gateway.reaches(name)),
+  }),
+}
+
+export type GatewayVerbs = typeof verbs
+
+serveProcedures(verbs)
