@@ -5,6 +5,10 @@
  */
 export type { ServiceStatus } from './core/service-status.ts'
 export type { CopySource, DataPath } from './core/copy-plan.ts'
+export type { HttpsWish } from './core/https/plan-site.ts'
+export type { CertificateKind } from './core/https/proxy-scripts.ts'
+export type { HttpsChoice, HttpsRoute, HttpsSetting, HttpsSite } from './core/https/site.ts'
+export type { ProxyCertificates } from './engine/proxy.ts'
 export type { Restarts } from './core/restarts.ts'
 export type { DiskUsage, ProjectUsage } from './core/usage.ts'
 export type { OutputPiece } from './core/engine-output.ts'

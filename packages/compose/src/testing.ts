@@ -7,3 +7,4 @@ export {
   startLocalRegistry,
 } from './testing/local-registry.ts'
 export { type NativeEngine, nativeEngineLack, startNativeEngine } from './testing/native-engine.ts'
+export { PROXY_IMAGE } from './core/https/proxy-backends.ts'

@@ -4,7 +4,8 @@
  * value has exactly one encoding, so a signature or hash identifies a value. This file also encodes
  * bytes as base58btc, base64url and hex.
  */
-import { decode, encode, rfc8949EncodeOptions, Tokenizer, Type, type Token } from 'cborg'
+import { decode, Tokenizer, Type, type Token } from 'cborg'
+import { compare } from 'uint8arrays/compare'
 import { equals } from 'uint8arrays/equals'
 import { fromString } from 'uint8arrays/from-string'
 import { toString } from 'uint8arrays/to-string'
@@ -27,40 +28,105 @@ export type CborValue =
  * @throws {TypeError} the value is not a {@link CborValue}
  */
 export function encodeCanonical(value: CborValue): Uint8Array {
-  checkEncodable(value, 0)
-  return plain(encode(value, rfc8949EncodeOptions))
+  const bytes = new Uint8Array(checkedSizeOf(value, 0))
+  write(bytes, 0, value)
+  return bytes
 }
 
-function checkEncodable(value: CborValue | undefined, depth: number): void {
-  const type: string = typeof value
-  switch (typeof value) {
-    case 'boolean':
-      return
-    case 'number':
-      if (Number.isSafeInteger(value) && !Object.is(value, -0)) return
+/** The first byte of each major type, and the three simple values (RFC 8949, section 3). */
+const MAJOR = { unsigned: 0, negative: 0x20, bytes: 0x40, text: 0x60, array: 0x80, map: 0xa0 }
+const SIMPLE = { false: 0xf4, true: 0xf5, null: 0xf6 }
+/** A smaller argument fits in the first byte. From here on, that byte gives the argument's size. */
+const ARGUMENT_FOLLOWS = 24
+
+const isAscii = (text: string): boolean => !/[\u0080-\uffff]/.test(text)
+
+function headSizeOf(argument: number): number {
+  if (argument < ARGUMENT_FOLLOWS) return 1
+  if (argument < 2 ** 16) return argument < 2 ** 8 ? 2 : 3
+  return argument < 2 ** 32 ? 5 : 9
+}
+
+const withHead = (length: number): number => headSizeOf(length) + length
+
+/** Returns the size of a value's encoding, or throws if it has none. */
+function checkedSizeOf(value: CborValue | undefined, depth: number): number {
+  if (typeof value === 'boolean' || value === null) return 1
+  if (typeof value === 'number') {
+    if (!Number.isSafeInteger(value) || Object.is(value, -0)) {
       throw new TypeError(`value: not an integer (got ${value})`)
-    case 'string':
-      // A decoder may drop a byte order mark, and half a surrogate pair has no UTF-8.
-      if (value.isWellFormed() && !value.startsWith('\ufeff')) return
-      throw new TypeError('value: text that UTF-8 cannot carry')
-    case 'object':
-      if (value === null || value instanceof Uint8Array) return
-      if (depth >= CBOR_DEPTH_MAX) throw new TypeError(`value: deeper than ${CBOR_DEPTH_MAX}`)
-      if (Array.isArray(value)) {
-        for (const item of value as readonly CborValue[]) checkEncodable(item, depth + 1)
-        return
-      }
-      for (const [key, item] of Object.entries(value)) {
-        checkEncodable(key, depth + 1)
-        checkEncodable(item, depth + 1)
-      }
-      return
-    case 'bigint':
-    case 'function':
-    case 'symbol':
-    case 'undefined':
-      throw new TypeError(`value: cannot be encoded (got ${type})`)
+    }
+    return headSizeOf(value < 0 ? -1 - value : value)
   }
+  if (typeof value === 'string') {
+    // A decoder may drop a byte order mark, and half a surrogate pair has no UTF-8.
+    if (!value.isWellFormed() || value.startsWith('\ufeff')) {
+      throw new TypeError('value: text that UTF-8 cannot carry')
+    }
+    return withHead(isAscii(value) ? value.length : new TextEncoder().encode(value).length)
+  }
+  if (value instanceof Uint8Array) return withHead(value.length)
+  const isArray = Array.isArray(value)
+  if (!isArray && Object.prototype.toString.call(value) !== '[object Object]') {
+    throw new TypeError(`value: cannot be encoded (got ${typeof value})`)
+  }
+  if (depth >= CBOR_DEPTH_MAX) throw new TypeError(`value: deeper than ${CBOR_DEPTH_MAX}`)
+  const items = isArray ? (value as readonly CborValue[]) : Object.entries(value as CborMap).flat()
+  let size = headSizeOf(isArray ? items.length : items.length / 2)
+  for (const item of items) size += checkedSizeOf(item, depth + 1)
+  return size
+}
+
+/** Writes a checked value at an offset. Like the functions below, it returns the next offset. */
+function write(into: Uint8Array, offset: number, value: CborValue): number {
+  if (typeof value === 'boolean' || value === null) {
+    into[offset] = SIMPLE[`${value}`]
+    return offset + 1
+  }
+  if (typeof value === 'number') {
+    if (value < 0) return writeHead(into, offset, MAJOR.negative, -1 - value)
+    return writeHead(into, offset, MAJOR.unsigned, value)
+  }
+  if (typeof value === 'string') return writeText(into, offset, value)
+  if (value instanceof Uint8Array) return writeString(into, offset, MAJOR.bytes, value)
+  if (!Array.isArray(value)) return writeMap(into, offset, value as CborMap)
+  let at = writeHead(into, offset, MAJOR.array, value.length)
+  for (const item of value as readonly CborValue[]) at = write(into, at, item)
+  return at
+}
+
+function writeHead(into: Uint8Array, offset: number, major: number, argument: number): number {
+  const following = headSizeOf(argument) - 1
+  into[offset] =
+    major + (following === 0 ? argument : ARGUMENT_FOLLOWS + 31 - Math.clz32(following))
+  for (let at = offset + following, rest = argument; at > offset; at--) {
+    into[at] = rest & 0xff
+    rest = Math.floor(rest / 0x100)
+  }
+  return offset + 1 + following
+}
+
+function writeString(into: Uint8Array, offset: number, major: number, bytes: Uint8Array): number {
+  const at = writeHead(into, offset, major, bytes.length)
+  into.set(bytes, at)
+  return at + bytes.length
+}
+
+function writeText(into: Uint8Array, offset: number, text: string): number {
+  if (!isAscii(text)) return writeString(into, offset, MAJOR.text, new TextEncoder().encode(text))
+  const at = writeHead(into, offset, MAJOR.text, text.length)
+  for (let index = 0; index < text.length; index++) into[at + index] = text.charCodeAt(index)
+  return at + text.length
+}
+
+function writeMap(into: Uint8Array, offset: number, map: CborMap): number {
+  const fields = Object.entries(map).map(([key, item]) => ({ key: encodeCanonical(key), item }))
+  let at = writeHead(into, offset, MAJOR.map, fields.length)
+  for (const { key, item } of fields.sort((one, other) => compare(one.key, other.key))) {
+    into.set(key, at)
+    at = write(into, at + key.length, item)
+  }
+  return at
 }
 
 export interface DecodeLimits {

@@ -4,7 +4,7 @@
  *
  * @packageDocumentation
  */
-import { createPublicKey, hash, type KeyObject, randomBytes, sign } from 'node:crypto'
+import { createPublicKey, hash, type KeyObject, randomBytes, sign, verify } from 'node:crypto'
 import { isIPv4, isIPv6 } from 'node:net'
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 
@@ -35,6 +35,11 @@ const GENERALIZED_FROM_YEAR = 2050
 const ED25519 = Buffer.from('300506032b6570', 'hex')
 /** That of ECDSA with SHA-256 (RFC 5758, section 3.2): OID 1.2.840.10045.4.3.2. */
 const ECDSA_SHA256 = Buffer.from('300a06082a8648ce3d040302', 'hex')
+/** The start and the length of a SubjectPublicKeyInfo for P-256 (RFC 5480). */
+const P256_KEY_START = Buffer.from('3059301306072a8648ce3d020106082a8648ce3d030107034200', 'hex')
+const P256_KEY_BYTES = 91
+/** OID 1.2.840.113549.1.9.14, extensionRequest (RFC 2985, section 5.4.2). */
+const EXTENSION_REQUEST = Buffer.from('06092a864886f70d01090e', 'hex')
 /** OID 2.5.4.3, commonName. */
 const COMMON_NAME = Buffer.from('0603550403', 'hex')
 /** OID 2.5.4.10, organizationName. */
@@ -105,12 +110,54 @@ export function buildCertificate(init: CertificateInit): string {
   return pem('CERTIFICATE', der(SEQUENCE, body, algorithm, signature))
 }
 
+/**
+ * Checks that a request (RFC 2986) asks for exactly this subject and these hosts, for a P-256 key
+ * that has signed it. The request is compared with one that is built here, so no parser can read
+ * more into it.
+ *
+ * @returns its key, and the request without any text around it; undefined for any other request
+ */
+export function checkRequest(
+  text: string,
+  { subject, hosts }: { readonly subject: string; readonly hosts: readonly string[] },
+): { readonly publicKey: KeyObject; readonly request: string } | undefined {
+  const given = Buffer.from(/REQUEST-----([^-]*)-----END/.exec(text)?.[1] ?? '', 'base64')
+  const key = given.subarray(given.indexOf(P256_KEY_START)).subarray(0, P256_KEY_BYTES)
+  const names = extensionOf('subjectAltName', der(SEQUENCE, ...hosts.map(generalName)))
+  const attributes = der(
+    CONTEXT_0,
+    der(SEQUENCE, EXTENSION_REQUEST, der(SET, der(SEQUENCE, names))),
+  )
+  const body = der(
+    SEQUENCE,
+    der(INTEGER, Buffer.of(0)),
+    distinguishedName(subject),
+    key,
+    attributes,
+  )
+  // The bit string has three bytes before the signature.
+  const signature = given.subarray(given.indexOf(body) + body.length + ECDSA_SHA256.length + 3)
+  if (!given.equals(der(SEQUENCE, body, ECDSA_SHA256, der(BIT_STRING, Buffer.of(0), signature))))
+    return undefined
+  try {
+    const publicKey = createPublicKey({ key, type: 'spki', format: 'der' })
+    if (!verify('sha256', body, publicKey, signature)) return undefined
+    return { publicKey, request: pem('CERTIFICATE REQUEST', given) }
+  } catch {
+    return undefined // the key is not a point of the curve
+  }
+}
+
+function extensionOf(name: keyof typeof EXTENSIONS, value: Buffer): Buffer {
+  const id = der(OBJECT_ID, Buffer.of(0x55, 0x1d, EXTENSIONS[name]))
+  return der(SEQUENCE, id, der(OCTET_STRING, value))
+}
+
 function extensionsOf(init: CertificateInit): Buffer[] {
   const { isAuthority, usage, hosts = [], publicKey, issuerKey } = init
   const extensions: Buffer[] = isAuthority || usage === 'authority' ? [IS_AUTHORITY] : []
   const add = (name: keyof typeof EXTENSIONS, value: Buffer): void => {
-    const id = der(OBJECT_ID, Buffer.of(0x55, 0x1d, EXTENSIONS[name]))
-    extensions.push(der(SEQUENCE, id, der(OCTET_STRING, value)))
+    extensions.push(extensionOf(name, value))
   }
   if (usage !== undefined) {
     extensions.push(USAGES[usage])

@@ -1,6 +1,7 @@
 /** Every document decoder round-trips valid input and rejects everything else. */
 import { createSeededRandom } from '@mycelium/simulator'
 import { shortOrLong } from '@mycelium/test-support/long-form'
+import { encode as encodeWithLibrary, rfc8949EncodeOptions } from 'cborg'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { GENESIS_BYTES_MAX } from '../src/constants.ts'
@@ -188,6 +189,23 @@ const values: fc.Arbitrary<CborValue> = fc.letrec<{ value: CborValue }>((tie) =>
 })).value
 
 describe('canonical CBOR', () => {
+  it('has the same bytes as the deterministic encoding of cborg', () => {
+    const edges = [24, 2 ** 8, 2 ** 16, 2 ** 32, 2 ** 53 - 2].flatMap((at) => [at - 1, at, at + 1])
+    const lengths = edges.slice(0, 9)
+    const examples: [CborValue][] = [
+      [edges.flatMap((edge) => [edge, -edge])],
+      [lengths.map((length) => ['a'.repeat(length), new Uint8Array(length)])],
+      [{ '\u00fc': 1, zz: 2, aaa: 3, '\u{10151}': 4, '\uffffa': 5, 10: 6, z: [[], {}] }],
+    ]
+    fc.assert(
+      fc.property(values, (value) => {
+        const expected = encodeWithLibrary(value, rfc8949EncodeOptions)
+        expect(Buffer.compare(encodeCanonical(value), expected)).toBe(0)
+      }),
+      { examples },
+    )
+  })
+
   it('round-trips, whatever the order of keys', () => {
     fc.assert(
       fc.property(values, (value) => {

@@ -133,6 +133,7 @@ describe('canonical CBOR', () => {
     '\ufeffa',
     undefined as unknown as CborValue,
     1n as unknown as CborValue,
+    new Map() as unknown as CborValue,
     [undefined as unknown as CborValue],
     { a: undefined as unknown as CborValue },
     { '\ud800': 1 },

@@ -29,7 +29,9 @@ export interface Deployment {
 const DEPLOY_SILENCE_MS_MAX = 120_000
 
 /** Runs a streaming command in the daemon, and rejects with its error if it fails. */
-export async function callProject<Name extends Exclude<keyof Commands, 'project.list'>>(
+export async function callProject<
+  Name extends Exclude<keyof Commands, 'project.list' | 'project.https'>,
+>(
   name: Name,
   input: OptionsOf<Commands[Name]>,
   { paths, signal, onProgress }: ProjectCallInit,

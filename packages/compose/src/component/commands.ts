@@ -9,6 +9,8 @@ import {
 import { VM_COMMANDS } from '@mycelium/vms'
 import * as z from 'zod'
 import { CONDITIONS, PROJECT_STATES } from '../core/project-health.ts'
+import { chosenNameOf } from '../core/https/site.ts'
+import { httpsSetting, httpsSite, httpsWish } from './https/schemas.ts'
 import { DATA_COMMANDS } from './data-commands.ts'
 import { KEPT_OPTION } from '../core/shares/share-mount.ts'
 import { shareName } from './shares/commands.ts'
@@ -65,6 +67,7 @@ const source = z.lazy(() => {
         isInferred: z.boolean().exactOptional(),
       }),
     ),
+    https: httpsSite.optional(),
     files: objects,
     hostDirectories: objects.optional(),
     archives: objects,
@@ -108,6 +111,7 @@ const pasted = z.lazy(() =>
     compose: z.string().max(TEXT_LENGTH_MAX),
     env: z.string().max(TEXT_LENGTH_MAX).optional(),
     wishes: settings.default({}),
+    https: httpsWish.optional(),
     /** The registries that the guest may reach without TLS, each as `HOST[:PORT]`. */
     plainHttp: z.array(z.string().max(255)).max(PLAIN_HTTP_HOSTS_MAX).optional(),
   }),
@@ -115,11 +119,15 @@ const pasted = z.lazy(() =>
 
 /** Names what a deployment takes of the network, besides its quota and an address of its own. */
 export function beyondNamespace({
+  name,
   source,
   wishes,
   defaults,
 }: z.output<typeof deployment>): string | undefined {
   if (source.shares?.length) return 'mounting a share'
+  if (source.https?.choice.isPublic) return 'answering the Internet'
+  const chosen = source.https && chosenNameOf(name, source.https)
+  if (chosen) return `taking the name ${chosen}`
   if (wishes.isShared || defaults.isShared) return 'publishing on the shared address'
   const { address } = source.ports.find((port) => port.address !== undefined) ?? {}
   return address && `publishing a port on ${address}`
@@ -207,6 +215,14 @@ export const PROJECT_COMMANDS = {
     input: z.lazy(() => z.object({ name: name.optional(), withUsage: z.boolean().optional() })),
     output: z.lazy(() => z.object({ projects: z.array(project) })),
   },
+  'project.https': {
+    summary: "Show the domain and a project's earlier choice of HTTPS, for reading its file",
+    access: { role: 'admin', on: { field: 'name', creates: true } },
+    authority: 'read',
+    where: 'daemon',
+    input: z.lazy(() => z.object({ name, namespace: namespaceName.optional() })),
+    output: httpsSetting,
+  },
   'project.plan': {
     summary: 'Show what a deploy would change or reject',
     access: { role: 'admin', on: { field: 'name', creates: true }, beyondNamespace },
@@ -288,6 +304,14 @@ export const PROJECT_COMMANDS = {
       }),
     ),
     output: z.lazy(() => z.object({ exitCode: z.int() })),
+  },
+  'project.engine': {
+    ...STREAMED,
+    summary: "Open an audited HTTP connection to a project's container engine",
+    access: { role: 'admin', on: { field: 'name' } },
+    authority: 'admin',
+    input: z.lazy(() => z.object({ name })),
+    output: z.lazy(() => z.object({})),
   },
   ...DATA_COMMANDS,
   'project.restart': {

@@ -2,6 +2,7 @@ import type { NodeContext, OptionsOf, ResultOf } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
 import type { HOUSE_COMMANDS, VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
+import type { SiteStore } from './https/store.ts'
 import type { ProjectStore } from './store.ts'
 
 type Below = typeof VM_COMMANDS & typeof HOUSE_COMMANDS
@@ -11,6 +12,7 @@ export type ProjectsDeps = NodeContext & PrimaryState & VmsOfNode
 /** The dependencies that all parts of the component share. */
 export interface Context extends Omit<ProjectsDeps, 'call'> {
   readonly records: ProjectStore
+  readonly sites: SiteStore
   /**
    * The error of each project's last deploy from this node, if it failed. It is not in the shared
    * state, because it may quote the Compose file.

@@ -17,6 +17,7 @@ import { outOfMemoryNotes } from './describe-usage.ts'
 import { withEngine } from './engine-access.ts'
 import { findGuest, halfRemoved, isolatedNote } from './guest.ts'
 import { offeredHealth, offeredRestarts } from './health-offers.ts'
+import { describeSite } from './https/sites.ts'
 import type { ProjectRecord } from './store.ts'
 
 /** The timeout of a summary, which matches how long `status` waits for a component. */
@@ -60,6 +61,11 @@ export async function describe(
       ...{ name, condition },
       ...(watched.has(name) && { restarts: watched.get(name) }),
     }))
+  const site = runs ? await describeSite(context, record, lan, options) : undefined
+  // A certificate is for the site's names, and not for the project's address.
+  const urls = (published?.urls ?? []).filter(
+    (url) => !site?.urls.length || !/^https:[^:]*$/.test(url),
+  )
   const isEmpty = record.stage !== 'deployed' && containers?.length === 0
   return {
     name,
@@ -67,7 +73,7 @@ export async function describe(
     state: stateOf(record, vm, conditions),
     ...(vm && { vm, survive: vm.survive ?? 'memory' }),
     services,
-    urls: published?.urls ?? [],
+    urls: [...(site?.urls ?? []), ...urls],
     notes: [
       ...(containers ?? []).flatMap(waitingNote),
       ...outOfMemoryNotes({ services, vm }),
@@ -75,7 +81,7 @@ export async function describe(
       ...notesOf(record, vm, conditions),
       ...(vm && standbyTroubleOf(context, vm) ? [NO_STANDBY] : []),
       ...(vm?.noWayOut ? [vm.noWayOut] : []),
-      ...(published?.notes ?? []),
+      ...new Set([...(site?.notes ?? []), ...(published?.notes ?? [])]),
       ...(runs && record.lacksAddress ? [noAddressNote(lan)] : []),
     ],
     message: vm ? guestStatusMessage(context, vm, isEmpty, options) : 'it has no guest',
@@ -233,6 +239,8 @@ function notesOf(
     notes.push(`To start it: mycelium start ${name}`)
   else if (vm.state === 'running' && conditions === undefined)
     notes.push(`Its engine does not answer yet. If this persists: mycelium vm console ${name}`)
+  for (const network of record.lostNetworks ?? [])
+    notes.push(`It has lost its place on the private network ${network}. To do: deploy it again.`)
   if (vm?.isIsolated) notes.push(isolatedNote(record))
   return notes
 }

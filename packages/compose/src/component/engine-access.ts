@@ -126,6 +126,15 @@ export async function withEngineRetries<Answer>(
   }
 }
 
+/** Opens one connection to the engine. */
+export function openEngine(
+  context: Context,
+  record: ProjectRecord,
+  signal: AbortSignal,
+): Promise<Duplex> {
+  return within(PATIENT_HANDSHAKE_MS_MAX, signal, (own) => connectEngine(context, record, own))
+}
+
 async function connectEngine(
   context: Context,
   record: ProjectRecord,

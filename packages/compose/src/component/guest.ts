@@ -82,7 +82,8 @@ export function isolatedNote({ name }: Pick<ProjectRecord, 'name'>): string {
   return `${name} is a copy without a route out, until a deploy or mycelium vm connect ${name}`
 }
 
-function ownerOf({ name, id }: ProjectRecord): string {
+/** Returns the `belongsTo` of a project's guest. */
+export function ownerOf({ name, id }: ProjectRecord): string {
   return `project ${name} ${id}`
 }
 

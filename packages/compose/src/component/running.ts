@@ -13,11 +13,15 @@ import type { Context, ProjectsDeps } from './context.ts'
 import { copy, files, passwords, removeFiles, removeVolume, volumes } from './handlers/data.ts'
 import { deployResuming } from './handlers/resume-deploy.ts'
 import { summarize } from './describe.ts'
+import { engine } from './handlers/engine.ts'
 import { failover } from './handlers/failover.ts'
 import { exec, logs } from './handlers/inspect.ts'
 import { remove, restart, start, stop, update } from './handlers/lifecycle.ts'
 import { list } from './handlers/list.ts'
 import { plan } from './handlers/plan.ts'
+import { certificateAccess, type CertificatesOfProjects } from './https/certificate-access.ts'
+import { findSetting } from './https/sites.ts'
+import { SiteStore } from './https/store.ts'
 import { createProjectDisks, type ProjectsOfNode } from './snapshots/project-disks.ts'
 import { ProjectStore } from './store.ts'
 import { surveyProjects } from './survey.ts'
@@ -29,10 +33,7 @@ const loadText = () => import('./handlers/text.ts')
 
 /** Creates the running component, with its command handlers and its reconciler. */
 export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
-  const records = new ProjectStore(deps)
-  // SAFETY: a command's result follows its specification.
-  const call = deps.call as Context['call']
-  const context: Context = { ...deps, records, call, failedDeploys: new Map(), readers: new Set() }
+  const context = contextOf(deps)
   const reconciler = new Reconciler(context)
   const stopped = new AbortController()
   const ends = new AsyncDisposableStack()
@@ -54,16 +55,19 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
     )
   return {
     start: () => {
-      ends.use(records.follow())
+      ends.use(context.records.follow())
       const reconciling = reconciler.run(stopped.signal)
       ends.defer(() => reconciling)
     },
     handlers: {
       'project.list': (input, { signal = stopped.signal, actor }) =>
         deps.askState(() => list(context, input, { signal, actor })),
+      'project.https': ({ name }, options) =>
+        deps.askState(() => findSetting(context, name, options)),
       'project.plan': streamed(plan),
       'project.logs': streamed(logs),
       'project.exec': streamed(exec),
+      'project.engine': streamed(engine),
       'project.copy': streamed(copy),
       'project.files': streamed(files),
       'project.remove-files': streamed(removeFiles),
@@ -82,7 +86,8 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
     },
     provides: {
       projectDisks: createProjectDisks(context, stopped.signal),
-    } satisfies ProjectsOfNode,
+      withCertificates: certificateAccess(context),
+    } satisfies ProjectsOfNode & CertificatesOfProjects,
     survey: (options) => surveyProjects(context, options),
     offers: () => reconciler.offers,
     refresh: async () => {
@@ -95,6 +100,18 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
       stopped.abort(new NotReadyError('the node is stopping'))
       await ends.disposeAsync()
     },
+  }
+}
+
+function contextOf(deps: ProjectsDeps): Context {
+  return {
+    ...deps,
+    records: new ProjectStore(deps),
+    sites: new SiteStore(deps),
+    // SAFETY: a command's result follows its specification.
+    call: deps.call as Context['call'],
+    failedDeploys: new Map(),
+    readers: new Set(),
   }
 }
 

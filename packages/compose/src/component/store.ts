@@ -4,6 +4,7 @@ import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/spores/compone
 import * as z from 'zod'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { PROJECTS_PREFIX } from './commands.ts'
+import { storedSite } from './https/schemas.ts'
 
 const pendingSchema = z.looseObject({
   /** The name of the snapshot from before it. */
@@ -40,6 +41,7 @@ const schema = z.looseObject({
   lacksAddress: z.boolean().optional(),
   /** A digest of its services, volumes and ports, by which a renamed copy is recognized. */
   shape: z.string().optional(),
+  https: storedSite.optional(),
   /** The names of the shares that it uses. */
   shares: z.array(z.string()).optional(),
   /** The share that stands for each host path of its Compose file. */
@@ -47,6 +49,8 @@ const schema = z.looseObject({
   /** The `Deployment` that the last deploy or update has replaced, for `rollback --keep-data`. */
   previous: z.unknown().optional(),
   pending: pendingSchema.optional(),
+  /** The private networks that its disk expects, and that a rollback or restore could not join. */
+  lostNetworks: z.array(z.string()).optional(),
   /** True until a clone or a restore has written all of its disk. */
   isFilling: z.boolean().optional(),
 })

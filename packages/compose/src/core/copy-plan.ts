@@ -1,5 +1,6 @@
 /** The path syntax of `cp`, and the rules of `docker cp` for where a copy ends up. */
 import { DataRefusedError } from '../errors.ts'
+import { PATH_FORMS } from './path-forms.ts'
 
 /** A path in a service's container or in a volume. It is relative to the root of either. */
 export interface DataPath {
@@ -23,8 +24,6 @@ export interface CopyDestination {
   /** Undefined if nothing is there. */
   readonly kind: 'file' | 'directory' | undefined
 }
-
-export const PATH_FORMS = 'PROJECT/SERVICE:PATH or PROJECT/volume/NAME:PATH'
 
 /**
  * Parses an argument that names a path in a project. Returns undefined for a local path, which has

@@ -153,7 +153,8 @@ function containerOf(service: ComposeService): object {
   ]
 }
 
-function tiesOf(service: ComposeService): string[] {
+/** Returns the services with which this one is replaced. */
+export function tiesOf(service: ComposeService): string[] {
   const shared = ['network_mode', 'ipc', 'pid'].flatMap(
     (key) => /^service:(.+)/.exec(String(service[key]))?.[1] ?? [],
   )

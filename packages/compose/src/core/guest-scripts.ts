@@ -20,7 +20,15 @@ export interface Roster {
   readonly stopped: readonly string[]
   /** Absent if the project uses no shares. */
   readonly shares?: ShareNeeds
+  /** Absent if the project is on no private network. */
+  readonly hasVlans?: true
 }
+
+/**
+ * The command that turns off the VLAN filter of the guest's card. QEMU empties that filter when it
+ * loads a guest, which would then receive nothing from its private networks.
+ */
+export const ACCEPT_VLANS: readonly string[] = 'busybox ip link set eth0 promisc on'.split(' ')
 
 /** Quotes words so that the shell takes them literally. */
 export function quoted(...words: readonly string[]): string {
@@ -107,7 +115,7 @@ export function bootScript(roster: Roster): string {
       })
     : `${stop}\n${wanted.length === 0 ? '' : compose(...UP, ...only)}`
   return `#${JSON.stringify(roster)}
-set -e
+${roster.hasVlans ? `${quoted(...ACCEPT_VLANS)}\n` : ''}set -e
 mkdir -p ${TURN_FOLDER}
 trap 'rm -f ${TURN_FOLDER}/boot' EXIT
 : > ${TURN_FOLDER}/boot
@@ -122,7 +130,8 @@ export function rosterOf(model: ComposeModel): Roster {
   const pairs = Object.entries(model.services).map(
     ([name, { depends_on = {} }]) => [name, Object.keys(depends_on)] as const,
   )
-  const roster = { services: Object.fromEntries(pairs), stopped: [] }
+  const hasVlans = Object.values(model.networks ?? {}).some(({ driver }) => driver === 'ipvlan')
+  const roster = { services: Object.fromEntries(pairs), stopped: [], ...(hasVlans && { hasVlans }) }
   const needs = pairs.flatMap(([name]) => {
     const keys = withDependencies(roster, [name]).flatMap((one) => shareKeysOf(model, one))
     return keys.length === 0 ? [] : [[name, [...new Set(keys)]] as const]

@@ -1,3 +1,4 @@
+import type { HttpsSite } from './https/site.ts'
 import type { ShareMount, ShareUse } from './shares/share-mount.ts'
 
 /** The directory of a project's files in its guest. */
@@ -35,6 +36,8 @@ export interface ProjectSource {
   readonly outsidePasswords?: readonly string[]
   /** The ports that the guest publishes. The model lists them without an address. */
   readonly ports: readonly ProjectPort[]
+  /** What the project serves by HTTPS. The engine adds a proxy for it. @default nothing */
+  readonly https?: HttpsSite | undefined
   /** The files, sorted so that each directory precedes its contents. */
   readonly files: readonly ProjectFile[]
   /** The mounted paths outside the project directory, each before those within it. @default none */

@@ -8,6 +8,8 @@ import {
   vanishedFiles,
 } from '../core/file-merge.ts'
 import { guestModel, wantedImages } from '../core/guest-model.ts'
+import { PROXY_IMAGE } from '../core/https/proxy-backends.ts'
+import { withProxy } from '../core/https/proxy-service.ts'
 import type { OpenContent, ProjectFile, ProjectSource } from '../core/project-source.ts'
 import { mergeRegistries, registryChanges } from '../core/registry-settings.ts'
 import { serviceChanges } from '../core/service-status.ts'
@@ -25,6 +27,7 @@ import { networkLines, planBridge } from './networks.ts'
 import { type Notes, readAppliedModel, readNotes } from './notes.ts'
 import { removeOldImages, trimBuildCache } from './old-images.ts'
 import { makePassword } from './passwords.ts'
+import { loadProxyImage } from './proxy.ts'
 import { configureRegistries } from './registries.ts'
 import { bringUp, digestOf, isApplied, mergeInto, serviceLines, sidesOf } from './rollout.ts'
 import { pruneVersions, saveVersion, versionsOf } from './versions.ts'
@@ -56,7 +59,7 @@ async function settle(
   notes: Notes,
 ): Promise<SettledPasswords> {
   const applied = await readAppliedModel(api)
-  return settlePasswords(withGuestName(source, applied), { ...notes, applied })
+  return settlePasswords(withProxy(withGuestName(source, applied)), { ...notes, applied })
 }
 
 export async function preview(api: EngineApi, given: ProjectSource): Promise<ProjectChanges> {
@@ -177,11 +180,15 @@ async function fetchImages(
     if (!isThere) onProgress(`loading ${archive.name}`)
     archives[archive.sha256] = isThere
       ? notes.archives[archive.sha256]!
-      : await loadArchive(api, archive, open)
+      : await loadArchive(api, archive.name, open(archive))
   }
   let isConfigured = false
   for (const image of wantedImages(source)) {
     if (image.policy !== 'always' && (await findImage(api, image.name))) continue
+    if (image.name === PROXY_IMAGE) {
+      await loadProxyImage(api, { onProgress })
+      continue
+    }
     if (!isConfigured) {
       await configureRegistries(api, mergeRegistries(notes.registries, source.registries))
       isConfigured = true

@@ -1,8 +1,9 @@
-/** Waits for the outcome of a deploy in the services that ask for a rollback on failure. */
+/** Waits for the outcome of a deploy in the services that ask for a rollback, or start first. */
 import { setTimeout } from 'node:timers/promises'
+import type { AppliedModel } from '../core/applied-model.ts'
 import { asksForRollback, monitorMsOf, outputLine, verdictOn } from '../core/failure-action.ts'
 import { replicasOf } from '../core/guest-model.ts'
-import { listContainers, serviceOf } from './containers.ts'
+import { type Container, listContainers, serviceOf } from './containers.ts'
 import type { EngineApi } from './engine-api.ts'
 import { readAppliedModel, readRoster } from './notes.ts'
 
@@ -19,12 +20,29 @@ export async function awaitHealthy(
     ([, service]) => asksForRollback(service) && replicasOf(service) > 0,
   )
   if (applied === undefined || asking.length === 0) return []
+  return await awaitContainers(api, { applied, names: asking.map(([name]) => name), onProgress })
+}
+
+interface Awaited {
+  readonly applied: AppliedModel
+  readonly names: readonly string[]
+  /** Selects the containers of these services that count. @default all */
+  readonly isNew?: (container: Container) => boolean
+  readonly onProgress: (line: string) => void
+}
+
+/** Like {@link awaitHealthy}, for the named services. */
+export async function awaitContainers(
+  api: EngineApi,
+  { applied, names, isNew = () => true, onProgress }: Awaited,
+): Promise<string[]> {
+  const asking = Object.entries(applied.model.services).filter(([name]) => names.includes(name))
   const problems = new Map<string, string>()
   const firstCounts = new Map<string, number>()
   for (let reported = ''; ;) {
     // Read the guest's time first, so that a container has lasted at least until then.
     const nowMs = Date.parse(await api.header('GET /_ping', {}, 'date'))
-    const containers = await listContainers(api)
+    const containers = (await listContainers(api)).filter(isNew)
     const { stopped } = await readRoster(api)
     const pending = new Set<string>()
     for (const [name, service] of asking) {
@@ -45,9 +63,9 @@ export async function awaitHealthy(
       }
     }
     if (pending.size === 0) break
-    const names = [...pending].join(', ')
-    if (names !== reported) onProgress(`waiting for ${names} to be healthy`)
-    reported = names
+    const awaited = [...pending].join(', ')
+    if (awaited !== reported) onProgress(`waiting for ${awaited} to be healthy`)
+    reported = awaited
     await setTimeout(POLL_INTERVAL_MS)
   }
   return [...problems].map(([name, problem]) => `${name}: ${problem}`).sort()

@@ -35,7 +35,10 @@ export interface Container {
   readonly Mounts: readonly ContainerMount[]
   readonly NetworkSettings?: {
     readonly Networks: Readonly<
-      Record<string, { readonly NetworkID?: string; readonly Links?: unknown }>
+      Record<
+        string,
+        { readonly NetworkID?: string; readonly IPAddress?: string; readonly Links?: unknown }
+      >
     > | null
   }
   readonly RestartCount: number

@@ -2,7 +2,7 @@
 import { parseImageReference } from '@mycelium/images'
 import { failureMessage } from '../core/failure-message.ts'
 import { type WantedImage, withTag } from '../core/guest-model.ts'
-import type { ImageArchive, OpenContent, ProjectLogin } from '../core/project-source.ts'
+import type { ImageArchive, ProjectLogin } from '../core/project-source.ts'
 import { ComposeFailedError, EngineRefusedError } from '../errors.ts'
 import { type EngineApi, unless } from './engine-api.ts'
 import type { Notes } from './notes.ts'
@@ -43,22 +43,20 @@ export async function isLoaded(
 /** Loads an archive, and returns its image ids by name. */
 export async function loadArchive(
   api: EngineApi,
-  archive: ImageArchive,
-  open: OpenContent,
+  file: string,
+  tar: AsyncIterable<Uint8Array>,
 ): Promise<Record<string, string>> {
   const ids: Record<string, string> = {}
   try {
     for await (const { stream = '' } of api.messages<{ stream?: string }>('POST /images/load', {
-      tar: open(archive),
+      tar,
     })) {
       const name = /^Loaded image(?: ID)?: (\S+)/.exec(stream)?.[1]
       if (name !== undefined) ids[name] = (await findImage(api, name))?.Id ?? ''
     }
     if (Object.keys(ids).length === 0) throw new EngineRefusedError('it holds no image')
   } catch (error) {
-    failing(`archive ${archive.name} cannot be loaded`, { remedy: 'Make it with docker save' })(
-      error,
-    )
+    failing(`archive ${file} cannot be loaded`, { remedy: 'Make it with docker save' })(error)
   }
   return ids
 }

@@ -1,5 +1,6 @@
 /** Stops and starts the services of a deployed project. */
 import { bootScript, type Roster, UP, withDependencies } from '../core/guest-scripts.ts'
+import { PROXY_SERVICE } from '../core/https/proxy-backends.ts'
 import { checkServices } from '../core/service-status.ts'
 import { NoServiceError } from '../errors.ts'
 import type { EngineApi } from './engine-api.ts'
@@ -19,14 +20,18 @@ export async function deployedRoster(api: EngineApi): Promise<Roster> {
 
 /**
  * Stops, restarts or starts services.
- * @param names - empty for all
+ * @param given - empty for all
  */
 export async function switchServices(
   api: EngineApi,
   verb: 'stop' | 'restart' | 'start',
-  names: readonly string[],
+  given: readonly string[],
 ): Promise<void> {
-  checkServices(names, { known: Object.keys((await deployedRoster(api)).services) })
+  const known = Object.keys((await deployedRoster(api)).services)
+  checkServices(given, { known })
+  // A service that starts alone must still be reachable by HTTPS.
+  const needsProxy = verb === 'start' && given.length > 0 && known.includes(PROXY_SERVICE)
+  const names = needsProxy ? [...given, PROXY_SERVICE] : given
   await withJob(api, 'writes', async (job) => {
     const roster = await readRoster(api)
     const named = names.length > 0 ? names : Object.keys(roster.services)

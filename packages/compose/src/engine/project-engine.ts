@@ -15,6 +15,7 @@ import { type LogLine, logs, type LogsRequest } from './logs.ts'
 import { type BridgeChange, prepareBridge } from './networks.ts'
 import { readNotes } from './notes.ts'
 import { type OneOffRequest, withOneOff } from './one-off.ts'
+import { loadProxyImage, type ProxyCertificates, proxyCertificates } from './proxy.ts'
 import { previewRevert, revert } from './revert.ts'
 import { syncDisks } from './sync.ts'
 import { update, wouldUpdate } from './update.ts'
@@ -91,6 +92,10 @@ export interface ProjectEngine {
   removeVolume(name: string, options?: EngineOptions): Promise<string>
   /** Returns the generated and the given passwords that the guest has recorded, by variable. */
   passwords(options?: EngineOptions): Promise<Readonly<Record<string, string>>>
+  /** Returns the certificates of the proxy that a source with `https` has. */
+  certificates(options?: EngineOptions): ProxyCertificates
+  /** Loads the newest image of that proxy. The next `update` replaces its container. */
+  renewProxy(options?: ProgressOptions): Promise<void>
   /** Restarts services. An empty list means all, as for `stop` and `start`. */
   restart(services: readonly string[], options?: EngineOptions): Promise<void>
   /** Stops services. They stay stopped across reboots. */
@@ -153,6 +158,9 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     volumes: (options) => listVolumes(api(options)),
     removeVolume: (name, options) => removeVolume(api(options), name),
     passwords: async (options) => (await readNotes(api(options))).passwords,
+    certificates: (options) => proxyCertificates(api(options)),
+    renewProxy: (options) =>
+      loadProxyImage(api(options), { onProgress: progress(options), renew: true }),
     restart: (services, options) => switchServices(api(options), 'restart', services),
     stop: (services, options) => switchServices(api(options), 'stop', services),
     start: (services, options) => switchServices(api(options), 'start', services),

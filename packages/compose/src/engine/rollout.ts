@@ -8,7 +8,14 @@ import {
   wantedImages,
   writablePaths,
 } from '../core/guest-model.ts'
-import { bootScript, composeScript, rosterOf, TURN_FOLDER } from '../core/guest-scripts.ts'
+import {
+  ACCEPT_VLANS,
+  bootScript,
+  composeScript,
+  rosterOf,
+  TURN_FOLDER,
+} from '../core/guest-scripts.ts'
+import { PROXY_SERVICE } from '../core/https/proxy-backends.ts'
 import { HOST_VARIABLE, type ProjectFile, type ProjectSource } from '../core/project-source.ts'
 import { isUp } from '../core/service-status.ts'
 import type { ImageIds } from '../core/versions.ts'
@@ -26,8 +33,9 @@ import { assignSubnets, networkLines } from './networks.ts'
 import type { Notes } from './notes.ts'
 import { namedImages } from './old-images.ts'
 import { configureRegistries } from './registries.ts'
-import { replaceStale, runCompose } from './run-compose.ts'
+import { runCompose } from './run-compose.ts'
 import { mountShares, unmountShares } from './shares.ts'
+import { replaceStale } from './start-first.ts'
 
 interface FileSupply {
   readonly source: ProjectSource
@@ -69,7 +77,8 @@ export async function serviceLines(
     const count = replicasOf(source.model.services[name]!)
     if (own.length !== count)
       return `service ${name}: ${own.length === 0 ? 'added' : `scaled to ${count}`}`
-    if (stale.includes(name)) return `service ${name}: replaced`
+    const cost = name === PROXY_SERVICE ? ', which interrupts HTTPS' : ''
+    if (stale.includes(name)) return `service ${name}: replaced${cost}`
     if (builds[name] !== notes.builds[name])
       return `service ${name}: built, and replaced if its image changes`
     const isLeft = own.every(isUp) || deferred.services.includes(name)
@@ -138,12 +147,15 @@ export async function bringUp(job: Job, rollout: Rollout, notes: Notes): Promise
   const shareKeys = mounts.map(({ key }) => key)
   const built = { ...notes, builds, definitions, shareKeys, images: wantedImages(source) }
   await job.draft('notes', JSON.stringify(built))
-  await job.draft('boot', bootScript({ ...rosterOf(model), stopped: deferred.services }))
+  const roster = rosterOf(model)
+  if (roster.hasVlans) await job.run(...ACCEPT_VLANS)
+  await job.draft('boot', bootScript({ ...roster, stopped: deferred.services }))
   await job.run('commit', 'notes', ...shareDrafts, 'boot', 'compose')
   await job.run('touch', `${TURN_FOLDER}/applied`)
   await subnets.removeMisplaced()
-  await replaceStale(job, definitions, reporting)
-  await startServices(job, { source, deferred }, reporting)
+  await replaceStale(job, definitions, reporting, () =>
+    startServices(job, { source, deferred }, reporting),
+  )
   const unused = oldKeys.filter((key) => !shareKeys.includes(key))
   await unmountShares(job.api, unused)
   const last = await namedImages(job, source, built)

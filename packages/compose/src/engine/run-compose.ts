@@ -1,15 +1,9 @@
 /** Runs Compose in the guest. */
 import { setTimeout } from 'node:timers/promises'
 import { causeIn, failureMessage, isTransient, withoutSecrets } from '../core/failure-message.ts'
-import { OWN_FOLDER, REPLACE } from '../core/guest-scripts.ts'
+import { OWN_FOLDER } from '../core/guest-scripts.ts'
 import { ComposeFailedError } from '../errors.ts'
-import {
-  correctListedStates,
-  findStale,
-  listContainers,
-  serviceOf,
-  settleReplacements,
-} from './containers.ts'
+import { correctListedStates, listContainers, serviceOf, settleReplacements } from './containers.ts'
 import type { Job } from './job.ts'
 
 /** Retries cover a pending removal or creation, which takes seconds even under emulation. */
@@ -20,17 +14,6 @@ export interface Reporting {
   readonly onProgress: (line: string) => void
   /** Values that are masked in progress lines and errors. */
   readonly secrets: readonly string[]
-}
-
-/** Recreates the containers of outdated services, without starting them. */
-export async function replaceStale(
-  job: Job,
-  definitions: Readonly<Record<string, string>>,
-  reporting: Reporting,
-): Promise<void> {
-  await job.run('await_boot')
-  const stale = await findStale(job.api, definitions)
-  if (stale.length > 0) await runCompose(job, [...REPLACE, ...stale], reporting)
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Updates the registry images of a deployed project. */
 import type { WantedImage } from '../core/guest-model.ts'
 import { UP } from '../core/guest-scripts.ts'
+import { PROXY_IMAGE } from '../core/https/proxy-backends.ts'
 import { serviceChanges, type ServiceStatus } from '../core/service-status.ts'
 import { afterChange, duringChange, keptImageIds, type Versions } from '../core/versions.ts'
 import { findStale, listServices } from './containers.ts'
@@ -11,7 +12,8 @@ import { deployedRoster } from './lifecycle.ts'
 import { type Notes, readNotes } from './notes.ts'
 import { removeOldImages } from './old-images.ts'
 import { configureRegistries } from './registries.ts'
-import { replaceStale, runCompose } from './run-compose.ts'
+import { runCompose } from './run-compose.ts'
+import { replaceStale } from './start-first.ts'
 import { findImageIds, pruneVersions, versionsOf } from './versions.ts'
 
 /** Prepares the engine to pull, and returns the notes and the images that come from a registry. */
@@ -23,7 +25,7 @@ async function prepare(
   const notes = await readNotes(api)
   await configureRegistries(api, notes.registries)
   const images: WantedImage[] = []
-  for (const image of notes.images) {
+  for (const image of notes.images.filter(({ name }) => name !== PROXY_IMAGE)) {
     const isLocal = (await findImage(api, image.name))?.RepoDigests.length === 0
     if (isLocal || image.policy === 'never')
       onProgress(`${image.name} is not from a registry, so it is not updated`)
@@ -75,9 +77,10 @@ async function replaceServices(job: Job, onProgress: (line: string) => void): Pr
   if (versions)
     await job.save({ notes: JSON.stringify({ ...notes, versions: duringChange(versions) }) })
   const reporting = { onProgress, secrets: Object.values(notes.passwords) }
-  await replaceStale(job, notes.definitions, reporting)
-  const names = unstarted(await listServices(api))
-  if (names.length > 0) await runCompose(job, [...UP, '--no-deps', '--', ...names], reporting)
+  await replaceStale(job, notes.definitions, reporting, async () => {
+    const names = unstarted(await listServices(api))
+    if (names.length > 0) await runCompose(job, [...UP, '--no-deps', '--', ...names], reporting)
+  })
   if (versions) {
     const { key, imageIds } = versions.current
     versions = afterChange(versions, {

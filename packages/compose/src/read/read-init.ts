@@ -1,5 +1,7 @@
 import type { ImageReference, RegistryLogin } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
+import type { HttpsWish } from '../core/https/plan-site.ts'
+import type { HttpsSetting } from '../core/https/site.ts'
 import type { RegistrySettings } from '../core/project-source.ts'
 import type { KnownShare } from '../core/shares/share-mount.ts'
 
@@ -77,6 +79,16 @@ export interface ReadProjectInit extends AbortOptions {
     readonly known: readonly KnownShare[]
     readonly paths: Readonly<Record<string, string>>
   }>
+  /**
+   * The routes to serve by HTTPS.
+   * @default those of the last deploy; for a new project in a domain, those of its file
+   */
+  readonly https?: HttpsWish | undefined
+  /**
+   * Returns the network's domain, and the project's choice at its last deploy.
+   * @default a new project without a domain, in a network called `network`
+   */
+  readonly findHttps?: (project: string) => Promise<HttpsSetting | undefined>
   /**
    * Decodes Compose files and env files, and normalizes line endings to LF.
    * @default UTF-8

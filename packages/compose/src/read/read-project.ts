@@ -2,6 +2,8 @@ import { realpath, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { ENGINE_PORT, hostArchitecture } from '@mycelium/images'
 import { createSystemClock } from '@mycelium/interface/system'
+import { withSiteName } from '../core/https/plan-site.ts'
+import { isForLan } from '../core/lan-ports.ts'
 import type { ComposeModel, OpenContent, ProjectSource } from '../core/project-source.ts'
 import {
   blaming,
@@ -34,6 +36,7 @@ import { collectFiles } from './collect-files.ts'
 import { createContents } from './contents.ts'
 import { findImages } from './find-images.ts'
 import { findShares } from './find-shares.ts'
+import { findSite, remarkOnUpdateOrder } from './find-site.ts'
 import { findGivenPasswords } from './given-passwords.ts'
 import { heedSignal } from './heed-signal.ts'
 import { collectPasted, notPastedMessage, PASTED_FOLDER, type StageInit } from './pasted.ts'
@@ -69,7 +72,8 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
 
 /** Like {@link readProject}, but sees no file, variable or credentials of this machine. */
 export async function readPastedProject(
-  init: Required<Pick<StageInit, 'name' | 'inline' | 'pasted' | 'findShares' | 'findRegistries'>>,
+  init: Required<Pick<StageInit, 'name' | 'inline' | 'pasted' | 'findShares' | 'findRegistries'>> &
+    Pick<StageInit, 'https' | 'findHttps'>,
 ): Promise<ReadProject> {
   return await readIn(PASTED_FOLDER, { ...init, path: PASTED_FOLDER }, true)
 }
@@ -86,14 +90,20 @@ async function readIn(folder: string, init: StageInit, isFolder: boolean): Promi
   await heedSignal(init.signal)
   const template = fillTemplate({ outline, variables }, stage.environment, findings)
   await heedSignal(init.signal)
-  const { values } = template
-  const gaps = gapsIn(outline, { ...stage.environment, ...values })
+  const gaps = gapsIn(outline, { ...stage.environment, ...template.values })
   const at = remarksIn(stage, gaps)
-  const { additions = {} } = dialect
-  const read = await configure(stage, { values, additions, files: merged, name: init.name })
+  const config = { additions: dialect.additions ?? {}, files: merged, name: init.name }
+  const plain = await configure(stage, { ...config, values: template.values })
+  const site = await findSite(plain, { dialect, outline, at }, init)
+  // These addresses depend on the project's name, which only Compose knows.
+  const addresses = dialect.settleAddresses?.(site) ?? {}
+  const values = { ...template.values, ...addresses }
+  const read =
+    Object.keys(addresses).length > 0 ? await configure(stage, { ...config, values }) : plain
   const name = String(read['name'])
   const mayGuess = init.mayGuessPorts ?? true
-  const { model, added } = adaptModel(read, { dialect, outline, mayGuess, at })
+  const { model, added } = adaptModel(read, { dialect, outline, mayGuess, site, at })
+  remarkOnUpdateOrder(model, site, at)
   remarkOnProfiles(stage, model, init.profiles ?? [])
   remarkOnChoices(stage, model, { gaps, at })
   await heedSignal(init.signal)
@@ -117,14 +127,15 @@ async function readIn(folder: string, init: StageInit, isFolder: boolean): Promi
     : await collectFiles(collection, named)
   const files = withTemplateFiles(collection, own, { dialect, uploads, named })
   const hostDirectories = await withImports(collection, placed.directories, init.imports ?? [])
-  const images = await findImages({ stage, model: moved, named, contents, at, notice }, init)
+  const served = site ? withSiteName(moved, site, ports.some(isForLan)) : moved
+  const images = await findImages({ stage, model: served, named, contents, at, notice }, init)
   const used = variablesLeftIn(moved)
   const passwords = template.passwords.filter(({ name }) => used.has(name))
   const outsidePasswords = template.outsidePasswords.filter((one) => used.has(one))
   const secrets = { passwords, outsidePasswords, ...given }
   const source = { name, environment, ...secrets, ports, files, hostDirectories, ...images }
   return {
-    source: { ...source, ...shares },
+    source: { ...source, ...shares, ...(site && { https: site }) },
     findings: inReadingOrder(findings),
     open: contents.open,
   }

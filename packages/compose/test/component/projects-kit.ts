@@ -243,6 +243,8 @@ export class ProjectsKit {
     if (command === 'vm.start') this.changeVm({ state: 'running' })
     if (command === 'vm.stop') this.changeVm({ state: 'stopped' })
     if (command === 'vm.change' || command === 'vm.protect') this.changeVm(input)
+    if (command === 'house.route')
+      this.house.routes = ([input] as NonNullable<Lan['routes']>).filter(({ names }) => names[0])
     if (command === 'house.unpublish') this.house.vms = []
     if (command === 'house.publish') {
       const host = input['isShared'] ? 'shared.local' : 'shop.local'

@@ -111,7 +111,7 @@ describe('the web port', () => {
     [
       'a local port',
       { a: { labels: TRAEFIK_PORT, ports: [LOCAL] } },
-      /bound to 127.0.0.1.*\["8080:3000"\] instead$/,
+      /bound to 127.0.0.1.*\["8080:3000"\] instead, or/,
     ],
     ['a closed service', { a: { expose: ['80'], ports: [] } }, /^$/],
   ])('is not guessed for %s', (_, services, said) => {

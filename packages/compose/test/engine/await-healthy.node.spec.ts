@@ -34,7 +34,7 @@ describe.skipIf(lack)(`a deploy that may fail${lack}`, { timeout: 300_000 }, () 
       const config = `user root; events {} http { server { listen 80; ${statement} } }`
       const project = await read({ 'compose.yaml': NGINX, 'nginx.conf': config })
       expect(project.warnings).toContainEqual(
-        expect.stringContaining('update_config.order: only Swarm'),
+        expect.stringContaining('order: start-first is ignored'),
       )
       expect(rollsBackOnFailure(project.source.model)).toBe(true)
       await engine.apply(project.source, project)

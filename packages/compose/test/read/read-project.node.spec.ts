@@ -159,7 +159,7 @@ services:
     build: https://example.invalid/web.git # refusal
     platform: linux/s390x # refusal
     privileged: true # warning
-    networks: [other, lan]
+    networks: [host, other, lan]
     devices:
       - /dev/ttyUSB0:/dev/zigbee # refusal
       - /dev/dri:/dev/dri # warning
@@ -181,8 +181,9 @@ services:
     env_file: ../outside.env # refusal
     secrets: [key]
 networks:
-  other:
+  host:
     external: true # refusal
+  other: {external: true}
   lan: {driver: macvlan} # refusal
 volumes:
   theirs: {external: true} # warning

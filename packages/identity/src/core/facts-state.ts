@@ -164,7 +164,8 @@ export class FactNetworkState implements MandatedState {
   }
 
   isNodeRevoked(publicKey: Uint8Array): boolean {
-    return this.#view.revokedNodes.has(hexOf(publicKey))
+    const { revokedNodes } = this.#view
+    return revokedNodes.size > 0 && revokedNodes.has(hexOf(publicKey))
   }
 
   isCertificateRevoked(serial: Uint8Array): boolean {

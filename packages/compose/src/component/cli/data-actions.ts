@@ -1,7 +1,8 @@
 /** Implements the commands that data-commands.ts declares. */
 import { EXIT_OK, UsageError } from '@mycelium/component'
 import { type CommandContext, inOneLine, type NodeOptions } from '@mycelium/component/cli'
-import { parseDataPath, PATH_FORMS } from '../../core/copy-plan.ts'
+import { parseDataPath } from '../../core/copy-plan.ts'
+import { PATH_FORMS } from '../../core/path-forms.ts'
 import { envLine } from '../../core/read/variables.ts'
 import { callProject } from '../client.ts'
 import type { Input } from '../commands.ts'

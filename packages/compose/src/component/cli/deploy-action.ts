@@ -29,6 +29,7 @@ export interface DeployOptions extends ProjectOptions {
   readonly profile?: readonly string[]
   readonly envFile?: readonly string[]
   readonly image?: string
+  readonly replace?: true
   readonly network: boolean
 }
 
@@ -43,6 +44,8 @@ const OF_PROJECTS = [
   'require',
   'prefer',
   'avoid',
+  'https',
+  'public',
   'shared',
   'share',
   'archive',
@@ -119,8 +122,10 @@ async function deployCompose(
   options: DeployOptions,
   context: CommandContext,
 ): Promise<number> {
-  if (options.image !== undefined || !options.network) {
-    throw new UsageError('--image and --no-network are for the manifest of a VM: give it by -f')
+  if (options.image !== undefined || options.replace || !options.network) {
+    throw new UsageError(
+      '--replace, --image and --no-network are for the manifest of a VM: give it by -f',
+    )
   }
   const reading = {
     ...place,

@@ -24,6 +24,8 @@ export interface ProjectOptions extends NodeOptions, PlacementRules {
   readonly backups?: number
   readonly ttl?: number
   readonly start?: boolean
+  readonly https?: readonly string[] | false
+  readonly public?: boolean
   readonly shared?: boolean
   readonly share?: Readonly<Record<string, string>>
   readonly archive?: readonly string[]
@@ -63,6 +65,14 @@ export function addProjectOptions(command: Command): Command {
       'lease duration: how long a hung host process counts as alive',
       integer(500, 60_000),
     )
+    .option(
+      '--https <route>',
+      'serve [NAME][/PATH]=SERVICE:PORT or SERVICE:PORT by HTTPS, or auto (repeatable)',
+      (text, earlier: ProjectOptions['https']) => [...(earlier || []), text],
+    )
+    .option('--no-https', 'serve nothing by HTTPS')
+    .option('--public', 'let the HTTPS names answer the Internet')
+    .option('--no-public', 'let them answer only private addresses again')
     .option('--shared', 'publish ports on the LAN address that VMs share')
     .option('--no-start', 'create the services without starting them, to copy data in first')
     .option('--no-shared', 'give the project its own LAN address again')

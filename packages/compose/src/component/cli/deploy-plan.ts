@@ -18,6 +18,7 @@ import { lostVolumeWarnings } from '../../core/volume-changes.ts'
 import type { ReadProject } from '../../read/read-project.ts'
 import type { ProjectSettings, Result } from '../commands.ts'
 import { dataLines } from './data-lines.ts'
+import { httpsLines } from './deploy-https.ts'
 import { choiceLines, counted, rows, summaryLines, summaryOf } from './deploy-lines.ts'
 import { shareLines } from './deploy-shares.ts'
 import { planOnHosts } from './plan-on-hosts.ts'
@@ -76,12 +77,19 @@ export async function makePlan(
   ]
   const lines = [
     ...summaryLines(summary),
+    ...httpsLines(source),
     ...dataLines(source, isNew !== false),
     ...shareLines(source, settings.survive),
     ...choiceLines(selection, settings, isOnlyPlan ? 'all' : 'chosen', guess),
     ...rows('changes', isNew === false && changes.length === 0 ? ['none'] : changes),
   ]
-  const facts = { ...summary, ...settings, isMemoryGuessed: guess.names.length > 0, selection }
+  const facts = {
+    ...summary,
+    https: source.https,
+    ...settings,
+    isMemoryGuessed: guess.names.length > 0,
+    selection,
+  }
   return { found, defaults, facts, lines, warnings }
 }
 

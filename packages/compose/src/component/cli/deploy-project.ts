@@ -17,6 +17,7 @@ import { type ReadProject, readProject } from '../../read/read-project.ts'
 import { deployProject, planProject } from '../client.ts'
 import { deployedLines } from '../project-lines.ts'
 import { makeCopiesFolder } from './deploy-copies.ts'
+import { httpsFinder, httpsWishOf } from './deploy-https.ts'
 import { warningLine } from './deploy-lines.ts'
 import { loginFinder, namedLogin } from './deploy-logins.ts'
 import type { ProjectOptions } from './deploy-options.ts'
@@ -117,6 +118,8 @@ async function read(
     imports: options.import,
     sharePaths: options.share,
     findShares: shareFinder(options, context),
+    https: httpsWishOf(options),
+    findHttps: httpsFinder(options, context),
     findLogin: loginFinder(options, context),
     findRegistries: (hosts) =>
       findRegistrySettings(hosts, options, {

@@ -11,6 +11,7 @@ import { usualFilesIn } from '../../read/project-folder.ts'
 import type { ReadProjectInit } from '../../read/read-init.ts'
 import { TEXT_BYTES_MAX } from '../../read/stage.ts'
 import { callProject } from '../client.ts'
+import { httpsWishOf } from './deploy-https.ts'
 import { warningLine } from './deploy-lines.ts'
 import type { ProjectOptions } from './deploy-options.ts'
 import { DEPLOY_SCHEMA, type Order, wishesOf } from './deploy-project.ts'
@@ -32,7 +33,14 @@ export async function deployAsText(
   const { folder, ...texts } = await readTexts(order.reading)
   const { name = await nameOf(texts, folder), namespace, insecureRegistry = [] } = options
   const wishes = wishesOf(options)
-  const input = { ...texts, name, namespace, wishes, plainHttp: [...insecureRegistry] }
+  const input = {
+    ...texts,
+    name,
+    namespace,
+    wishes,
+    https: httpsWishOf(options),
+    plainHttp: [...insecureRegistry],
+  }
   const call = { paths: pathsOf(options), signal: context.signal, onProgress: context.progress }
   const { isNew, lacks, ...said } = await callProject('project.plan-text', input, call)
   const warnings = [...said.warnings, ...(options.plan ? lacks : [])]

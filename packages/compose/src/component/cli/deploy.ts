@@ -24,6 +24,7 @@ export const addDeploy: AddCommand = (program, act) => {
     .option('--cpus <count>', 'number of guest CPUs', integer(1, 255))
   addProjectOptions(deploy)
     .option('--image <name>', 'boot the VM from this image instead of the one in its manifest')
+    .option('--replace', 'change an existing VM to match its manifest, and keep its disk')
     .option('--no-network', 'give the VM no network, only a console')
     .action(
       act(async (options: DeployOptions, context) => {

@@ -15,7 +15,9 @@ import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
 import { isUnreachable, withEngineRetries } from '../engine-access.ts'
 import { explainingFailure, findGuest, newVmOf } from '../guest.ts'
+import { closeSite, publishSite } from '../https/sites.ts'
 import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
+import { ProjectNetworks } from '../private-networks/membership.ts'
 import { shapeOf } from '../similar-projects.ts'
 import { moveBridge } from './move-bridge.ts'
 import type { SharesSurvey } from './plan-shares.ts'
@@ -35,14 +37,19 @@ export async function deploy(
   let record = await records.create(found.record, call)
   const { mounts, servers, spareServers, lacksRoute } = found.shares
   record = await records.change(record, (now) => sharesOf(input, now.shares), call)
+  await closeSite(context, { ...found, record }, input.source.https, call)
   await prepareGuest(context, { ...found, record }, input.wishes, call)
-  if (await wouldChange(context, input, found, call))
+  if (await wouldChange(context, found.networks.input, found, call))
     await beginChange(context, found.record, 'deploy', call)
+  const joined = await new ProjectNetworks(context, record).join(input, call)
   // Ports are published after the services change, unless these need an address or a route first.
   const early = { ...found, outgoing: [...servers, ...spareServers] }
   if (found.host !== undefined && lacksRoute) await publish(context, record, early, call)
   const host = found.host ?? (await publish(context, record, early, call))
-  const source = { ...sourceOf(input, host, await context.call('house.list', {}, call)), mounts }
+  const source = {
+    ...sourceOf(joined.input, host, await context.call('house.list', {}, call)),
+    mounts,
+  }
   const bridge = await moveBridge(context, record, source, call)
   const apply = () =>
     withEngineRetries(context, record, call, async (engine, { onProgress }) => {
@@ -55,12 +62,19 @@ export async function deploy(
     : await apply()
   if ((found.host !== undefined && !found.isPublished) || spareServers.length > 0)
     await publish(context, record, { ...found, outgoing: servers }, call)
+  const https = input.source.https && { ...input.source.https, project: record.name }
+  await publishSite(context, record.name, https, call)
+  await joined.finish()
   const ended = await endOfChange(context, record, call)
   call.waitFor(SHARED_STATE)
   const { lacksAddress } = found
   const shape = shapeOf(input.source)
-  const deployed = { stage: 'deployed', lacksAddress, shape, ...sharesOf(input) } as const
-  record = await records.change(record, () => ({ ...ended, ...deployed }), call)
+  const deployed = { stage: 'deployed', lacksAddress, shape, https, ...sharesOf(input) } as const
+  // A site on the shared address may have published no port.
+  const shared = https && { isShared: found.settings.isShared }
+  record = await records.change(record, () => ({ ...ended, ...deployed, ...shared }), call)
+  call.waitFor(`the certificates of ${record.name}`)
+  if (https) await context.sites.untilChecked(record.name, signal)
   const project = await describeSettled(context, record, call)
   return {
     project: { ...project, notes: [...conflicts, ...bridge.conflicts, ...project.notes] },

@@ -8,6 +8,7 @@ import type { Context, Vm } from '../context.ts'
 import { describeSettled } from '../describe.ts'
 import { withEngine, withReadyEngine } from '../engine-access.ts'
 import { checkStarted, guestOf } from '../guest.ts'
+import { answersAt } from '../https/probe.ts'
 import type { ProjectRecord } from '../store.ts'
 
 /** The interval between pings, which is the resolution of the measured wait. */
@@ -31,7 +32,8 @@ export async function failover(
   const before = await describeSettled(context, record, call)
   const from = checkProtected(before)
   call.waitFor(`the ports of ${name} to answer`)
-  const urls = await answering(before.urls)
+  const shared = (await context.call('house.list', {}, call)).shared?.address
+  const urls = await answering(before.urls, shared)
   const kill = async (): Promise<void> => {
     call.onProgress(`killing the active instance of ${name} on ${from}`)
     call.waitFor(`another machine to take ${name} over`)
@@ -40,7 +42,7 @@ export async function failover(
   const killedAt = clock.now()
   const pings = survive === 'memory' ? await pingDuring(context, record, call, kill) : await kill()
   await withReadyEngine(context, record, call, () => Promise.resolve())
-  const silent = await stillSilent(context, urls, call)
+  const silent = await stillSilent(context, { urls, shared }, call)
   const waitMs = Math.round(pings?.waitMs ?? clock.now() - killedAt)
   const project = await describeSettled(context, record, call)
   const failures = [
@@ -103,11 +105,14 @@ async function pingDuring(
 }
 
 /**
- * Returns the URLs that have an IP address and one TCP port, and accept this machine's connections.
+ * Returns the URLs that answer this machine: those with an IP address and one TCP port, and the
+ * HTTPS names at the `shared` address.
  */
-async function answering(urls: readonly string[]): Promise<string[]> {
+async function answering(urls: readonly string[], shared: string | undefined): Promise<string[]> {
   const tries = urls.map(async (url) => {
     const [, scheme, host, port] = /^(\w+):\/\/([\d.]+)(?::(\d+))?$/.exec(url) ?? []
+    if (host === undefined && shared && /^https:[^:]*$/.test(url))
+      return (await answersAt(shared, url)) ? [url] : []
     if (host === undefined || scheme === 'udp') return []
     const endpoint = `${host}:${port ?? (scheme === 'https' ? 443 : 80)}`
     // Rootless gateways and the engine accept connections even if the service does not.
@@ -118,14 +123,14 @@ async function answering(urls: readonly string[]): Promise<string[]> {
 
 async function stillSilent(
   { clock }: Context,
-  urls: readonly string[],
+  { urls, shared }: { readonly urls: readonly string[]; readonly shared: string | undefined },
   { signal, waitFor }: Call,
 ): Promise<readonly string[]> {
   const until = clock.now() + PORT_MS_MAX
   for (let silent = urls; ; await pause(PORT_POLL_INTERVAL_MS, signal, clock)) {
     signal.throwIfAborted()
     if (silent.length > 0) waitFor(`${silent.join(', ')} to answer again`)
-    const heard = await answering(silent)
+    const heard = await answering(silent, shared)
     silent = silent.filter((url) => !heard.includes(url))
     if (silent.length === 0 || clock.now() >= until) return silent
   }

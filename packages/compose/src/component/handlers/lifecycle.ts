@@ -3,10 +3,12 @@ import { codeOf, ConflictError } from '@mycelium/component'
 import type { ProjectEngine } from '../../engine/project-engine.ts'
 import { type Call, SHARED_STATE } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
+import { ProjectNetworks } from '../private-networks/membership.ts'
 import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
 import { withEngineRetries, withEngine } from '../engine-access.ts'
 import { checkStarted, explainingFailure, findGuest, guestOf } from '../guest.ts'
+import { siteOf } from '../https/sites.ts'
 import { beginChange, endOfChange, undoingFailure } from '../snapshots/change.ts'
 import type { ProjectRecord } from '../store.ts'
 
@@ -20,6 +22,7 @@ export async function restart(
 ): Promise<Changed> {
   const record = await context.records.get(name, call)
   await switchServices(context, record, { verb: 'restart', services }, call)
+  await context.sites.askForCheck(name, call)
   return { project: await describeSettled(context, record, call), changes: [] }
 }
 
@@ -33,6 +36,8 @@ export async function start(
   call.waitFor(`the guest of ${name} to start`)
   if (state === 'stopped') await context.call('vm.start', { name }, call)
   await switchServices(context, record, { verb: 'start', services }, call)
+  // A certificate may have expired while the project was stopped.
+  await context.sites.askForCheck(name, call)
   return { project: await describeSettled(context, record, call), changes: [] }
 }
 
@@ -100,6 +105,8 @@ export async function update(
       call.waitFor(`the engine of ${name} to update the images`)
       return work(engine)
     }).catch(explainingFailure(context, record, call))
+  if (only === undefined && siteOf(record)?.isPassedThrough === false)
+    await inEngine((engine) => engine.renewProxy(call))
   const isChanged = await inEngine(async (engine) => only !== 'system' && engine.wouldUpdate(call))
   if (isChanged) {
     await beginChange(context, record, 'update', call)
@@ -141,6 +148,8 @@ export async function remove(
     await context.call('vm.delete', { name }, call)
     call.waitFor(SHARED_STATE)
   }
+  await context.sites.replace(name, () => undefined, call)
+  await new ProjectNetworks(context, record).leave(call)
   await records.delete(record, call)
   return { name }
 }

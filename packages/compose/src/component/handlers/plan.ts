@@ -11,6 +11,8 @@ import type { Input, ProjectSettings, Result } from '../commands.ts'
 import type { Context, Lan, Vm } from '../context.ts'
 import { isUnreachable, withEngine } from '../engine-access.ts'
 import { findVm, halfRemoved, isGuestOf, newVmOf } from '../guest.ts'
+import { portsWithSite, surveySite } from '../https/sites.ts'
+import { type NetworksSurvey, ProjectNetworks } from '../private-networks/membership.ts'
 import { similarWarnings } from '../similar-projects.ts'
 import type { ProjectRecord } from '../store.ts'
 import { namespaceLacks, namespaceOfNew } from './plan-namespace.ts'
@@ -46,6 +48,7 @@ export interface Survey extends PortsSurvey, Omit<Result<'project.plan'>, 'isNew
   readonly vm: Vm | undefined
   readonly lan: Lan
   readonly shares: SharesSurvey
+  readonly networks: NetworksSurvey
 }
 
 export async function plan(
@@ -57,6 +60,7 @@ export async function plan(
     record,
     vm,
     lan,
+    networks,
     host = '',
     settings,
     hosts,
@@ -73,7 +77,7 @@ export async function plan(
     call.waitFor(`the engine of ${record.name} to compare the project`)
     try {
       const inside = await withEngine(context, record, (engine) =>
-        engine.preview(sourceOf(input, host, lan), call),
+        engine.preview(sourceOf(networks.input, host, lan), call),
       )
       const unfinished = record.stage === 'deployed' ? [] : ['finish the last deploy']
       return {
@@ -118,15 +122,21 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   lacks.push(...shares.lacks, ...namespaceLacks(input, { record, lan }, call))
   if (vm) lacks.push(...(await surveyRoom(context, { record, vm, settings }, call)))
   const changes = vm ? changesOf(vm, settings, ports, typedPortsOf(sourceOf(input, ''))) : []
+  const site = await surveySite(context, input, lan, call)
+  lacks.push(...site.lacks)
+  if (vm) changes.push(...site.changes)
   if (lan.range === 'dhcp' && ports.host === undefined)
     changes.push('address: from the DHCP server of the LAN')
+  const networks = await new ProjectNetworks(context, record).survey(input, call)
+  lacks.push(...networks.lacks)
+  changes.push(...networks.changes)
   const similar = vm
     ? ports.opened
     : await similarWarnings(context, input, { ...ports, lan, record }, call)
   const overlaps = subnetWarnings(sourceOf(input, '').model, lan.subnets ?? [])
-  const more = [...similar, ...overlaps, ...(disk?.warnings ?? [])]
+  const more = [...similar, ...overlaps, ...networks.warnings, ...(disk?.warnings ?? [])]
   const said = { changes, warnings: more.length > 0 ? [...more, ...(warnings ?? [])] : warnings }
-  const found = { record, vm, lan, shares }
+  const found = { record, vm, lan, networks, shares }
   return { ...ports, ...found, settings, hosts, lacks, noWayOut, ...said, hashPauseMs }
 }
 
@@ -141,16 +151,14 @@ function settingsOf(vm: Vm, { isShared }: ProjectRecord): ProjectSettings {
   return { survive, memoryMebibytes, cpus, backups, diskMebibytes, isShared, rules }
 }
 
-function surveyPorts(
-  { name, source, wishes }: Deployment,
-  record: ProjectRecord,
-  { range, vms }: Lan,
-): PortsSurvey {
-  const ports = lanPortsOf(source.ports, range !== undefined)
+function surveyPorts(input: Deployment, record: ProjectRecord, { range, vms }: Lan): PortsSurvey {
+  const { name, source, wishes } = input
+  const wanted = portsWithSite(input, wishes.isShared ?? record.isShared)
+  const ports = lanPortsOf(wanted, range !== undefined)
   const now = vms.find(({ vm }) => vm === name)
   const isMoved = ports.length > 0 && wishes.isShared === !record.isShared
   const isPublished = !isMoved && ports.toSorted().join() === (now?.ports ?? []).toSorted().join()
-  const forLan = source.ports.filter(isForLan)
+  const forLan = wanted.filter(isForLan)
   if (forLan.length === 0 || range === undefined) {
     return { ports, isPublished, opened: [], lacksAddress: forLan.length > 0, host: LOCAL_HOST }
   }

@@ -7,6 +7,7 @@ import { type Call, SHARED_STATE } from '../call.ts'
 import { makePlan, type Plan } from '../cli/deploy-plan.ts'
 import { beyondNamespace, type Input, PROJECT_COMMANDS, type Result } from '../commands.ts'
 import type { Context } from '../context.ts'
+import { findSetting } from '../https/sites.ts'
 import { deployedLines } from '../project-lines.ts'
 import { ShareStore } from '../shares/store.ts'
 import type { ReadRequest } from '../text/reader-process.ts'
@@ -56,7 +57,8 @@ async function readAndPlan(
 ): Promise<Plan & ReadProject & { readonly deployment: Input<'project.deploy'> }> {
   const { name } = text
   const shares = await findShares(context, name, call)
-  const project = await readText(context, { ...text, shares }, call)
+  const setting = await findSetting(context, name, call)
+  const project = await readText(context, { ...text, setting, shares }, call)
   call.waitFor(SHARED_STATE)
   const wanted = { name, namespace, source: project.source, wishes, isConfirmed: true }
   const deploymentWith = (defaults: GuestSettings) => admit({ ...wanted, defaults }, call)

@@ -5,6 +5,7 @@ import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
 import { findVm, newVmOf } from '../guest.ts'
 import { remove } from '../handlers/lifecycle.ts'
+import { ProjectNetworks } from '../private-networks/membership.ts'
 import { createRecord } from '../project-ca.ts'
 import { fieldsOf, parseDeployment } from './deployment.ts'
 
@@ -50,6 +51,7 @@ export async function createFrom(
     throw error
   }
   const deployment = parseDeployment(given) ?? { stage: 'deployed', ports: [] }
+  if (!vm.isIsolated) await new ProjectNetworks(context, record).returnTo(deployment.networks, call)
   // A clone must not make its original look like a renamed copy.
   const own = vm.isIsolated && { shape: undefined }
   await records.change(

@@ -1,16 +1,22 @@
 /** What a deploy sets outside the project's disk. Snapshots and backups store it with the disk. */
 import type { AbortOptions } from '@mycelium/interface'
+import { attachment } from '@mycelium/names'
 import { LAN_COMMANDS } from '@mycelium/vms'
 import * as z from 'zod'
 import type { ProjectFingerprint } from '../../engine/fingerprint.ts'
 import type { Context } from '../context.ts'
+import { storedSite } from '../https/schemas.ts'
+import { returnToSite } from '../https/sites.ts'
+import { ProjectNetworks } from '../private-networks/membership.ts'
 import type { ProjectRecord } from '../store.ts'
 
 const schema = z.object({
   stage: z.enum(['deploying', 'deployed']).catch('deploying'),
   isShared: z.boolean().optional(),
   lacksAddress: z.boolean().optional(),
+  networks: z.array(attachment).optional(),
   shape: z.string().optional(),
+  https: storedSite.optional(),
   shares: z.array(z.string()).optional(),
   sharePaths: z.record(z.string(), z.string()).optional(),
   ...LAN_COMMANDS['house.publish'].input.unwrap().pick({ ports: true, outgoing: true }).shape,
@@ -49,19 +55,20 @@ export function revertedDeployment(
 }
 
 export async function deploymentOf(
-  { call }: Context,
+  context: Context,
   record: ProjectRecord,
   options: AbortOptions,
 ): Promise<Deployment> {
-  const { vms } = await call('house.list', {}, options)
+  const { vms } = await context.call('house.list', {}, options)
   const { ports = [], outgoing } = vms.find(({ vm }) => vm === record.name) ?? {}
-  return schema.parse({ ...record, ports, outgoing })
+  const networks = await new ProjectNetworks(context, record).read(options)
+  return schema.parse({ ...record, networks, ports, outgoing })
 }
 
 /** Returns the fields of a record. Those that the deployment lacks are cleared. */
 export function fieldsOf(deployment: Deployment): Partial<ProjectRecord> {
-  const { stage, isShared, lacksAddress, shape, shares, sharePaths } = deployment
-  return { stage, isShared, lacksAddress, shape, shares, sharePaths }
+  const { stage, isShared, lacksAddress, shape, https, shares, sharePaths } = deployment
+  return { stage, isShared, lacksAddress, shape, https, shares, sharePaths }
 }
 
 /** Makes the record and the published ports those of an earlier deployment. */
@@ -79,8 +86,10 @@ export async function returnTo(
       await context.call('house.unpublish', { vm }, options)
     else await context.call('house.publish', { vm, ...wanted }, options)
   }
+  const https = await returnToSite(context, { ...details, name: vm }, options)
+  await new ProjectNetworks(context, record).returnTo(details.networks, options)
   // The record comes last, because its `isShared` tells a repeated call what is published.
-  const fields = { ...fieldsOf(details), previous: details.previous, pending: undefined }
+  const fields = { ...fieldsOf(details), https, previous: details.previous, pending: undefined }
   await context.records.change(record, () => fields, options)
 }
 

@@ -3,6 +3,8 @@ import { buffer, json } from 'node:stream/consumers'
 import { EXIT_OK } from '@mycelium/component'
 import { decodeYaml } from '@mycelium/component/yaml'
 import { messageOf } from '@mycelium/interface/errors'
+import type { HttpsWish } from '../../core/https/plan-site.ts'
+import type { HttpsSetting } from '../../core/https/site.ts'
 import type { ProjectSource } from '../../core/project-source.ts'
 import { type Finding, findingLine } from '../../core/read/outline.ts'
 import type { KnownShare } from '../../core/shares/share-mount.ts'
@@ -18,6 +20,8 @@ export interface ReadRequest {
   readonly compose: string
   readonly env?: string | undefined
   readonly plainHttp?: readonly string[] | undefined
+  readonly https?: HttpsWish | undefined
+  readonly setting?: HttpsSetting
   readonly shares: {
     readonly known: readonly KnownShare[]
     readonly paths: Readonly<Record<string, string>>
@@ -56,6 +60,8 @@ export async function respondTo(request: ReadRequest): Promise<ReadResponse> {
       name,
       inline: { text, file: FILE },
       pasted: { env, command },
+      https: request.https,
+      findHttps: async () => request.setting,
       findShares: async () => shares,
       findRegistries: (hosts) =>
         findRegistrySettings(hosts, { insecureRegistry: plainHttp }, { warn }),

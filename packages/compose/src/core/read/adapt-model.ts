@@ -1,4 +1,5 @@
 /** Turns a model that was written for a Docker host or an app store into one for a guest. */
+import { HTTPS_PORT, type HttpsSite } from '../https/site.ts'
 import type { ComposeModel } from '../project-source.ts'
 import type { Dialect } from './dialects/dialect.ts'
 import { adoptProxyNetworks, withLegacyNames } from './networks.ts'
@@ -6,28 +7,43 @@ import type { Outline, RemarksAt } from './outline.ts'
 import { guessWebPorts, withClosedServices } from './reach.ts'
 import { leaveOutSystemPaths } from './system-paths.ts'
 import { tidyModel } from './tidy-model.ts'
-import { closedServicesOf, publishWebPorts } from './web-ports.ts'
+import { closedServicesOf, publishWebPorts, type WebPort } from './web-ports.ts'
 
 interface Adaptation {
   readonly dialect: Dialect
   readonly outline: Outline
   /** False if only `ports` and a store's metadata may publish a port. */
   readonly mayGuess: boolean
+  /** What is served by HTTPS needs no published port. */
+  readonly site?: HttpsSite | undefined
   readonly at: RemarksAt
+}
+
+/** Returns the model without what only its store or its Docker host had. */
+export function adaptServices(
+  read: ComposeModel,
+  { dialect, outline, at }: Omit<Adaptation, 'mayGuess'>,
+): ComposeModel {
+  const written = withClosedServices(read, outline)
+  // A service that the dialect removes must also leave `depends_on`.
+  const adapted = tidyModel(dialect.adapt?.(written) ?? written)
+  return withLegacyNames(adoptProxyNetworks(leaveOutSystemPaths(adapted, at), at))
 }
 
 /** Returns the model, and the published numbers that its `ports` did not have. */
 export function adaptModel(
   read: ComposeModel,
-  { dialect, outline, mayGuess, at }: Adaptation,
+  adaptation: Adaptation,
 ): { readonly model: ComposeModel; readonly added: readonly number[] } {
-  const written = withClosedServices(read, outline)
-  const ofStore = dialect.webPorts?.(written) ?? []
-  // A service that the dialect removes must also leave `depends_on`.
-  const adapted = tidyModel(dialect.adapt?.(written) ?? written)
-  const model = withLegacyNames(adoptProxyNetworks(leaveOutSystemPaths(adapted, at), at))
-  const webPorts = ofStore.length === 0 && mayGuess ? guessWebPorts(model, at) : ofStore
+  const { dialect, outline, mayGuess, site, at } = adaptation
+  const model = adaptServices(read, adaptation)
+  const ofStore = dialect.webPorts?.(withClosedServices(read, outline)) ?? []
+  const routes = site?.choice.keepsPorts ? undefined : site?.routes
+  const webPorts = ofStore.length === 0 && mayGuess && !routes ? guessWebPorts(model, at) : ofStore
+  const isServed = ({ service, target, published = target }: WebPort): boolean =>
+    (site !== undefined && published === HTTPS_PORT) ||
+    (routes ?? []).some((route) => route.service === service && route.port === target)
   const closed = closedServicesOf(outline)
-  const wanted = webPorts.filter(({ service }) => !closed.has(service))
+  const wanted = webPorts.filter((port) => !closed.has(port.service) && !isServed(port))
   return publishWebPorts(model, wanted, at)
 }

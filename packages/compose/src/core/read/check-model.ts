@@ -2,8 +2,10 @@
  * Finds the settings that fail or behave differently in a single guest that moves between hosts.
  */
 import { asksForRollback } from '../failure-action.ts'
+import { asksToStartFirst } from '../https/start-first.ts'
 import type { ComposeModel, ComposeService } from '../project-source.ts'
 import { ELSEWHERE } from './move-paths.ts'
+import { checkExternalNetwork } from './networks.ts'
 import { type RemarksAt, valueAt } from './outline.ts'
 
 const DEVICE =
@@ -12,9 +14,6 @@ const DEVICE =
 const SPREAD = 'all containers of a project run together on one machine. To do: remove it'
 const FOREIGN = 'belongs to another project, and each project has an engine of its own'
 const TOO_NEW = "the guest's Compose would not run it. To do: move it into the entrypoint"
-const JOIN_PROJECTS =
-  'put both projects into one Compose file; or remove external, publish the ports that one needs ' +
-  'of the other, and connect to the address that mycelium vm show NAME prints'
 const DRIVER_REMEDIES = {
   volume:
     'remove driver and driver_opts, and copy the data in with mycelium cp; ' +
@@ -84,10 +83,11 @@ export function checkModel(
           `the volume ${name} is external, and a new guest has none of its data. Its services ` +
             'then stay stopped, so that you can copy the data in with mycelium cp',
         )
+      } else if (external && kind === 'network') {
+        checkExternalNetwork(model, name, at)
       } else if (external) {
-        const remedy = kind === 'network' ? JOIN_PROJECTS : 'give a file'
         at([`${kind}s`, name, 'external']).refuse(
-          `the ${kind} ${name} ${FOREIGN}. To do: ${remedy}`,
+          `the ${kind} ${name} ${FOREIGN}. To do: give a file`,
         )
       } else if (driver !== undefined && !['local', 'bridge', 'default'].includes(driver)) {
         at([`${kind}s`, name, 'driver']).refuse(
@@ -141,7 +141,10 @@ function checkKeys(service: ComposeService, at: RemarksAt): void {
 }
 
 function checkUpdateConfig(service: ComposeService, at: RemarksAt): void {
-  const heeded = asksForRollback(service) ? ['failure_action', 'monitor'] : []
+  const heeded = [
+    ...(asksForRollback(service) ? ['failure_action', 'monitor'] : []),
+    ...(asksToStartFirst(service) ? ['order', 'monitor'] : []),
+  ]
   for (const key of Object.keys(valueAt(service, 'deploy.update_config') ?? {})) {
     if (!heeded.includes(key))
       at(['deploy', 'update_config', key]).warn(`deploy.update_config.${key}: ${SWARM}`)

@@ -9,7 +9,28 @@ type Joined = Readonly<Record<string, { readonly aliases?: readonly string[] } |
 const PROXY_NETWORK =
   /proxy|traefik|caddy|nginx|ingress|dokploy|coolify|tipi_main|(?<![a-z])(?:web|npm|swag)(?![a-z])/i
 
-const joinedBy = (service: ComposeService): Joined => (service['networks'] ?? {}) as Joined
+/** Marks a network that the file has as `external`, and that the project can also have alone. */
+export const WAS_EXTERNAL = 'x-was-external'
+
+export const joinedBy = (service: ComposeService): Joined => (service['networks'] ?? {}) as Joined
+
+function hasFixedAddress({ services }: ComposeModel, network: string): boolean {
+  return Object.values(services).some((one) => valueAt(joinedBy(one)[network], 'ipv4_address'))
+}
+
+/** Refuses an external network that no private network can stand for. */
+export function checkExternalNetwork(model: ComposeModel, key: string, at: RemarksAt): void {
+  const name = String(model.networks?.[key]?.['name'])
+  const remarks = at(['networks', key, 'external'])
+  if (['bridge', 'host', 'none'].includes(name))
+    remarks.refuse(`the network ${name} is built into Docker. To do: use network_mode: ${name}`)
+  else if (hasFixedAddress(model, key)) {
+    remarks.refuse(
+      `the network ${key} is shared with other projects, and assigns its addresses itself. ` +
+        'To do: remove ipv4_address, and connect by service name',
+    )
+  }
+}
 
 /** Makes an external network the project's own if it is only there for a reverse proxy. */
 export function adoptProxyNetworks(model: ComposeModel, at: RemarksAt): ComposeModel {
@@ -21,13 +42,12 @@ export function adoptProxyNetworks(model: ComposeModel, at: RemarksAt): ComposeM
     const isForProxy =
       names.some((name) => PROXY_NETWORK.test(name)) ||
       services.some(({ labels }) => names.includes(labels?.['traefik.docker.network'] ?? ''))
-    // A fixed address needs the subnet, which only the other project knows.
-    const isFixed = services.some((service) => valueAt(joinedBy(service)[key], 'ipv4_address'))
-    if (!external || !isForProxy || isFixed) return network
+    if (!external || !isForProxy || hasFixedAddress(model, key)) return network
     at(['networks', key, 'external']).warn(
-      `the network ${key} is created in the guest, where no other project's proxy is on it`,
+      `the network ${key} is created in the guest, where no other project's proxy is on it, ` +
+        `unless you share it: mycelium network create ${String(network['name'])}`,
     )
-    return own
+    return { ...own, [WAS_EXTERNAL]: true }
   })
   return { ...model, networks }
 }

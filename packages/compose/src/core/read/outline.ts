@@ -90,7 +90,7 @@ export function locatorOf(outline: Outline): Locate {
         find(({ entries }) => entries.findLast(({ value }) => value?.includes(hint))))
       : undefined
     const found = hinted ?? find(({ last }) => last)
-    return found ?? (path.length > 1 ? locate(path.slice(0, -1)) : undefined)
+    return found ?? (path.length > 1 ? locate(path.slice(0, -1), hint) : undefined)
   }
   return locate
 }

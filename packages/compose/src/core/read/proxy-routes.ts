@@ -48,7 +48,7 @@ export function exposedPortsOf({ services }: ComposeModel): WebPort[] {
     )
 }
 
-function exposedBy(service: ComposeService): number[] {
+export function exposedBy(service: ComposeService): number[] {
   const ports = [service['expose'] ?? []]
     .flat()
     .map((port) => /^(\d+)(?:\/tcp)?$/.exec(String(port)))

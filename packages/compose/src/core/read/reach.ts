@@ -51,9 +51,10 @@ function frontPortsOf(model: ComposeModel): WebPort[] {
  * @param syntax - whether the remedy is a line of a Compose file or an option of `run`
  */
 export function reachWarnings(
-  { model, ports }: Pick<ProjectSource, 'model' | 'ports'>,
+  { model, ports, https }: Pick<ProjectSource, 'model' | 'ports' | 'https'>,
   syntax: 'compose' | 'run',
 ): string[] {
+  if (https) return []
   const add = (service: string, pair: string): string =>
     syntax === 'run' ? `give -p ${pair}` : `give ${service} the line ports: ["${pair}"]`
   const services = Object.entries(model.services)
@@ -65,7 +66,8 @@ export function reachWarnings(
     const purpose = isDatabasePort(target) ? 'To open this database to the LAN,' : 'To do:'
     return [
       `all ports are bound to ${local.address}, so no other device can reach the project. ` +
-        `${purpose} ${add(local.service, `${local.port}:${target}`)} instead`,
+        `${purpose} ${add(local.service, `${local.port}:${target}`)} instead` +
+        (isDatabasePort(target) ? '' : `, or for HTTPS give --https ${local.service}:${target}`),
     ]
   }
   if (services.some(([, service]) => service.ports?.length === 0)) return []
@@ -82,19 +84,21 @@ function httpsWarnings({ services }: ComposeModel): string[] {
   const ports = all.flatMap(([, service]) => service.ports ?? [])
   if (ports.some(({ target }) => HTTPS_PORTS.includes(target))) return []
   const address = `\${${HOST_VARIABLE}}`
-  return all.flatMap(([service, { environment = {} }]) => {
-    const settings = Object.entries(environment)
-    const hasAddress = settings.some(([, value]) => value?.includes(address))
-    const [name] =
-      settings.find(
-        ([key, value]) =>
-          value?.includes(`https://${address}`) ||
-          (hasAddress && value === 'https' && /PROTO|SCHEME/i.test(key)),
-      ) ?? []
-    if (name === undefined) return []
-    return (
-      `${name} tells ${service} that it is reached by HTTPS, but it gets plain HTTP. ` +
-      'To do: change that to http, or add a proxy as in "Add HTTPS" of docs/how-to/compose.md'
-    )
-  })
+  return all.flatMap(
+    ([service, { environment = {}, ports: [{ target } = { target: 'PORT' }] = [] }]) => {
+      const settings = Object.entries(environment)
+      const hasAddress = settings.some(([, value]) => value?.includes(address))
+      const [name] =
+        settings.find(
+          ([key, value]) =>
+            value?.includes(`https://${address}`) ||
+            (hasAddress && value === 'https' && /PROTO|SCHEME/i.test(key)),
+        ) ?? []
+      if (name === undefined) return []
+      return (
+        `${name} tells ${service} that it is reached by HTTPS, but it gets plain HTTP. ` +
+        `To do: give --https ${service}:${target}, or change that to http`
+      )
+    },
+  )
 }

@@ -2,9 +2,11 @@
  * Coolify's templates ask for addresses by `SERVICE_URL_*` and `SERVICE_FQDN_*`, carry files
  * inline, and do not declare their volumes.
  */
+import type { WantedRoute } from '../../https/route-option.ts'
+import type { HttpsSite } from '../../https/site.ts'
 import type { ComposeModel } from '../../project-source.ts'
 import { mapValues } from '../move-paths.ts'
-import { entriesAt, type Outline, type OutlineEntry, partsAt } from '../outline.ts'
+import { entriesAt, type Outline, type OutlineEntry, partsAt, type Spot } from '../outline.ts'
 import { authorityOf, HOST_MARK } from '../placeholders.ts'
 import { GENERATED, isPasswordName } from '../secret-names.ts'
 import { type Setting, settingsIn, usesIn } from '../variables.ts'
@@ -39,6 +41,13 @@ interface Route extends WebPort {
   readonly path: string
 }
 
+/** A variable that is filled with an address, and its value without HTTPS. */
+interface Address {
+  readonly use: Spot & { readonly name: string }
+  readonly route: Route | undefined
+  readonly value: string
+}
+
 export function readCoolify(template: Template): Dialect | undefined {
   const { outline, text } = template
   const declared = settingsIn(outline).filter(({ value }) => !value || value.startsWith('/'))
@@ -49,7 +58,7 @@ export function readCoolify(template: Template): Dialect | undefined {
   if (!isTemplate) return undefined
   const port = Number(/^# port: *(\d{1,5})\b/m.exec(text)?.[1])
   const routes = routesOf(template, declared, port || HTTP_PORT)
-  fillAddresses(template, declared, routes)
+  const addresses = fillAddresses(template, declared, routes)
   fillPrefilled(template)
   return {
     additions: { volumes: volumesNamedIn(outline) },
@@ -59,6 +68,8 @@ export function readCoolify(template: Template): Dialect | undefined {
       const isOnly = routes.length === 0 && others.length === 0 && port > 0
       return isOnly ? [{ service, target: port, origin: 'the comment # port' }] : routes
     },
+    routes: httpsRoutesOf(routes, port),
+    settleAddresses: (site) => settleAddresses(template, addresses, site),
     adapt: withCreatedPaths,
   }
 }
@@ -94,11 +105,24 @@ function routesOf(
     : routes
 }
 
+/** Puts the template's main port first. A further port of the same address gets its own name. */
+function httpsRoutesOf(given: readonly Route[], mainPort: number): WantedRoute[] {
+  const isMain = ({ target }: Route): number => Number(target === mainPort)
+  const routes = given.toSorted((one, other) => isMain(other) - isMain(one))
+  return routes.map(({ id, path, service, target: port }) => {
+    const first = routes.find((one) => one.id === id && one.path === path)
+    const host = (first?.target === port ? id : `${id}-${port}`).toLowerCase()
+    // Coolify's proxy speaks plain HTTP to every port, even to 8443.
+    return { host, path, service, port, isTls: false }
+  })
+}
+
 function fillAddresses(
-  { outline, variables, on }: Template,
+  { outline, variables }: Template,
   declared: readonly Setting[],
   routes: readonly Route[],
-): void {
+): Address[] {
+  const addresses: Address[] = []
   const texts = outline.map(({ value }) => value).join('\n')
   const beforePort = new Set(
     [...texts.matchAll(/\$\{?(SERVICE_FQDN_\w+)\}?:[\d$]/g)].map((use) => use[1]),
@@ -108,14 +132,35 @@ function fillAddresses(
     const [, kind, id, digits] = ADDRESS.exec(name) ?? []
     const hasDefault = 'form' in use && use.form === 'default'
     if (kind === undefined || hasDefault || variables.get(name) !== undefined) continue
-    const { published = HTTP_PORT, path = '' } =
-      routes.find((one) => one.id === id && (!digits || one.target === Number(digits))) ?? {}
+    const route = routes.find((one) => one.id === id && (!digits || one.target === Number(digits)))
+    const { published = HTTP_PORT, path = '' } = route ?? {}
     const authority = beforePort.has(name) ? HOST_MARK : authorityOf(published)
     const value = kind === 'URL' ? `http://${authority}${path}` : authority
     variables.set({ [name]: value })
+    addresses.push({ use, route, value })
+  }
+  return addresses
+}
+
+function settleAddresses(
+  { on }: Template,
+  addresses: readonly Address[],
+  site: HttpsSite | undefined,
+): Record<string, string> {
+  const secure: Record<string, string> = {}
+  for (const { use, route, value: plain } of addresses) {
+    const { name } = use
+    const served = site?.routes.find(
+      ({ service, port }) => !route || (service === route.service && port === route.target),
+    )
+    const [host] = served?.names ?? []
+    if (host)
+      secure[name] = plain.startsWith('http://') ? `https://${host}${route?.path ?? ''}` : host
+    const value = secure[name] ?? plain
     const shown = value.replace(HOST_MARK, "<the project's address>")
     on(use).warn(`${name} is not set, and becomes ${shown}`)
   }
+  return secure
 }
 
 /**

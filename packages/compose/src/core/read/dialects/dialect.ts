@@ -1,4 +1,6 @@
 /** A dialect is what an app store adds to Compose's format. See ADR 0072. */
+import type { WantedRoute } from '../../https/route-option.ts'
+import type { HttpsSite } from '../../https/site.ts'
 import type { ComposeModel, ProjectFile, WantedPassword } from '../../project-source.ts'
 import type { Outline, Remarks, Spot } from '../outline.ts'
 import { markOf } from '../placeholders.ts'
@@ -41,6 +43,10 @@ export interface Dialect {
   readonly newFolder?: Pick<ProjectFile, 'mode' | 'uid' | 'gid'>
   /** Returns the ports that the store's reverse proxy would route to. */
   readonly webPorts?: (model: ComposeModel) => readonly WebPort[]
+  /** The routes that the template asks for. A `host` only tells their names apart. */
+  readonly routes?: readonly WantedRoute[]
+  /** Reports the addresses that variables get, and returns those that differ with this site. */
+  readonly settleAddresses?: (site: HttpsSite | undefined) => Record<string, string>
   /** Changes the model after its web ports have been found. */
   readonly adapt?: (model: ComposeModel) => ComposeModel
   /** Changes the list of files to upload. */

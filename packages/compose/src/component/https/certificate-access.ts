@@ -1,0 +1,63 @@
+import { pause, within } from '@mycelium/interface/system'
+import { PROXY_SERVICE } from '../../core/https/proxy-backends.ts'
+import type { ProxyCertificates } from '../../engine/proxy.ts'
+import type { Context } from '../context.ts'
+import { isUnreachable, withEngine } from '../engine-access.ts'
+import { findGuest } from '../guest.ts'
+
+const LIST_MS_MAX = 120_000
+/** How long a step is repeated while the guest is unreachable. It outlasts a daemon's restart. */
+const INTERRUPTION_MS_MAX = 60_000
+const RETRY_MS = 500
+
+/** What `needs: ['projects']` adds for the component that issues certificates. */
+export interface CertificatesOfProjects {
+  /** Runs `work` with a project's proxy. Resolves with undefined if it is stopped or removed. */
+  readonly withCertificates: <Answer>(
+    project: string,
+    signal: AbortSignal,
+    work: (certificates: ProxyCertificates) => Promise<Answer>,
+  ) => Promise<Answer | undefined>
+}
+
+export function certificateAccess(context: Context): CertificatesOfProjects['withCertificates'] {
+  return async (project, signal, work) => {
+    const record = await context.records.find(project, { signal })
+    const vm = record && (await findGuest(context, record, { signal }))
+    if (!record || !vm || vm.state === 'stopped') return undefined
+    const retry = retrying(context, signal)
+    return await withEngine(context, record, async (engine) => {
+      const services = await retry(() =>
+        within(LIST_MS_MAX, signal, (signal) => engine.services({ signal })),
+      )
+      // After `--no-start`, the first check is due when the project starts.
+      const isUnstarted = services.some(
+        ({ name, state }) => name === PROXY_SERVICE && state === 'created',
+      )
+      if (isUnstarted) return undefined
+      const proxy = engine.certificates({ signal })
+      return await work({
+        served: (name) => retry(() => proxy.served(name)),
+        request: (kind, names) => retry(() => proxy.request(kind, names)),
+        install: (kind, chain) => retry(() => proxy.install(kind, chain)),
+      })
+    })
+  }
+}
+
+/**
+ * Returns a function that repeats a step while the guest is unreachable. A failed check would
+ * discard a signed certificate, and the next one waits for minutes to spare the CA's rate limits.
+ */
+function retrying({ clock }: Context, signal: AbortSignal) {
+  return async <Answer>(step: () => Promise<Answer>): Promise<Answer> => {
+    for (const until = clock.now() + INTERRUPTION_MS_MAX; ; await pause(RETRY_MS, signal, clock)) {
+      signal.throwIfAborted()
+      try {
+        return await step()
+      } catch (error) {
+        if (!isUnreachable(error) || clock.now() >= until) throw error
+      }
+    }
+  }
+}

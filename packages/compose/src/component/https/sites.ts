@@ -1,0 +1,158 @@
+/** Plans, publishes and describes the site of a project. */
+import { isDeepStrictEqual } from 'node:util'
+import { type ActorOptions, codeOf } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import { localNamesOf } from '@mycelium/vms/core'
+import { PROXY_SERVICE } from '../../core/https/proxy-backends.ts'
+import { HTTPS_PORT, isInDomain, namesOf, urlOf } from '../../core/https/site.ts'
+import { isForLan } from '../../core/lan-ports.ts'
+import type { ProjectPort } from '../../core/project-source.ts'
+import { valueAt } from '../../core/read/outline.ts'
+import type { Call } from '../call.ts'
+import type { Input, Result } from '../commands.ts'
+import type { Context, Lan } from '../context.ts'
+import type { ProjectRecord } from '../store.ts'
+
+type Deployment = Input<'project.deploy'>
+type Site = Deployment['source']['https']
+
+/** Returns the project's own site. A clone still has that of its original in its record. */
+export function siteOf({ name, https }: Pick<ProjectRecord, 'name' | 'https'>): Site {
+  return https?.project === name ? https : undefined
+}
+
+export async function findSetting(
+  { records, sites, membership }: Context,
+  name: string,
+  options: ActorOptions,
+): Promise<Result<'project.https'>> {
+  const record = await records.find(name, options)
+  const stages = [record?.stage, valueAt(record, 'pending.deployment.stage')]
+  return {
+    domain: await sites.readDomain(options),
+    localNames: localNamesOf(name, membership.status().network?.name ?? ''),
+    isNew: record?.shape === undefined && !stages.includes('deployed'),
+    choice: record && siteOf(record)?.choice,
+  }
+}
+
+/** Returns the ports to publish. The `.local` names lead to a project's own address, if any. */
+export function portsWithSite({ source }: Deployment, isShared = false): ProjectPort[] {
+  const { ports, https, shares = [] } = source
+  if (https === undefined) return ports
+  // The shared address routes port 443 by name.
+  if (isShared) return ports.filter((one) => one.port !== HTTPS_PORT || one.protocol === 'udp')
+  if (https.isPassedThrough || !(ports.some(isForLan) || shares.length > 0)) return ports
+  return [...ports, { service: PROXY_SERVICE, port: HTTPS_PORT, protocol: 'tcp' }]
+}
+
+/** Returns what prevents the site, and how it changes. */
+export async function surveySite(
+  context: Context,
+  { name, source: { https } }: Deployment,
+  lan: Lan,
+  call: Call,
+): Promise<Record<'lacks' | 'changes', string[]>> {
+  const names = namesOf(https)
+  const reach = https?.choice.isPublic ? 'public' : 'private'
+  const changes = isRouted(name, https, lan)
+    ? []
+    : [`HTTPS: ${https ? `${names.join(', ')} (${reach})` : 'none'}`]
+  if (https === undefined) return { lacks: [], changes }
+  const { domain, localNames } = await findSetting(context, name, call)
+  // Otherwise the project `shop` could take the name of `pet-shop` as one with a further word.
+  const others = call.actor ? await context.records.list({ signal: call.signal }) : []
+  const lacks = names.flatMap((one) => {
+    if (domain !== https.domain || !(localNames.includes(one) || isInDomain(one, domain)))
+      return `${one} is not a name for ${name} in this network`
+    const owner =
+      lan.routes?.find((route) => route.names.includes(one))?.vm ??
+      others.find((other) => one === `${other.name}.${domain}`)?.name ??
+      name
+    return owner === name ? [] : `${one} belongs to ${call.actor ? 'another project' : owner}`
+  })
+  if (lan.range === undefined)
+    lacks.push('HTTPS needs an address on the LAN. To do: mycelium lan range dhcp')
+  return { lacks, changes }
+}
+
+function isRouted(project: string, site: Site, { routes = [] }: Lan): boolean {
+  const { names = [], isPublic } = routes.find(({ vm }) => vm === project) ?? {}
+  return (
+    isDeepStrictEqual(names.toSorted(), namesOf(site).sort()) && isPublic === site?.choice.isPublic
+  )
+}
+
+/** Routes the site's names to the guest, and then asks for a check of its certificates. */
+export async function publishSite(
+  { call, sites }: Context,
+  project: string,
+  site: Site,
+  options: AbortOptions,
+): Promise<void> {
+  const names = namesOf(site)
+  const { isPublic = false } = site?.choice ?? {}
+  if (!isRouted(project, site, await call('house.list', {}, options)))
+    await call('house.route', { vm: project, names, isPublic }, options)
+  await sites.replace(
+    project,
+    (now) =>
+      site && !site.isPassedThrough
+        ? { ...now, version: 1 as const, project, names, revision: (now?.revision ?? 0) + 1 }
+        : undefined,
+    options,
+  )
+}
+
+const asPrivate = (site: ProjectRecord['https']): ProjectRecord['https'] =>
+  site && { ...site, choice: { ...site.choice, isPublic: false } }
+
+/** Closes public names before a private version starts, so that it never answers the Internet. */
+export async function closeSite(
+  { call, records }: Context,
+  { record, lan }: { readonly record: ProjectRecord; readonly lan: Lan },
+  wanted: Site,
+  options: AbortOptions,
+): Promise<void> {
+  const route = lan.routes?.find(({ vm }) => vm === record.name)
+  if (!route?.isPublic || wanted?.choice.isPublic) return
+  await records.change(record, ({ https }) => ({ https: asPrivate(https) }), options)
+  await call('house.route', { ...route, isPublic: false }, options)
+}
+
+/**
+ * Publishes the site of an earlier deployment, and returns it for the record. It is public only if
+ * it still is. If another project has taken one of its names, it gets none until its next deploy.
+ */
+export async function returnToSite(
+  context: Context,
+  { name, https: earlier }: Pick<ProjectRecord, 'name' | 'https'>,
+  options: AbortOptions,
+): Promise<ProjectRecord['https']> {
+  const { routes = [] } = await context.call('house.list', {}, options)
+  const https = routes.some((one) => one.vm === name && one.isPublic) ? earlier : asPrivate(earlier)
+  await publishSite(context, name, siteOf({ name, https }), options).catch((error: unknown) => {
+    if (codeOf(error) !== 'ERR_NODE_CONFLICT') throw error
+    return publishSite(context, name, undefined, options)
+  })
+  return https
+}
+
+/** Returns the URLs of a site whose names are routed, and what keeps them from working. */
+export async function describeSite(
+  { sites }: Context,
+  record: ProjectRecord,
+  lan: Lan,
+  options: AbortOptions,
+): Promise<Record<'urls' | 'notes', string[]>> {
+  const site = siteOf(record)
+  if (site === undefined) return { urls: [], notes: [] }
+  if (!lan.routes?.some(({ vm }) => vm === record.name))
+    return { urls: [], notes: ['Its HTTPS names are not published: deploy it again.'] }
+  const stored = await sites.find(record.name, options)
+  const notes = (stored?.checked?.certificates ?? []).flatMap(({ names, problem }) =>
+    problem ? `There is no new certificate for ${names[0]}: ${problem}` : [],
+  )
+  if (stored && !stored.checked) notes.push('It has no certificate yet: see mycelium https')
+  return { urls: site.routes.map(urlOf), notes: [...notes, ...(lan.shared?.notes ?? [])] }
+}

@@ -1,0 +1,103 @@
+/** Runs acme.sh without privileges, and without a file on any disk. */
+import { spawn } from 'node:child_process'
+import { generateKeyPairSync } from 'node:crypto'
+import { once } from 'node:events'
+import { readdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { prepareAcmeScripts } from '@mycelium/images'
+import type { AbortOptions } from '@mycelium/interface'
+import { EXIT_MISSING, reasonOf, RUN_SCRIPT } from './core/acme-run.ts'
+import { checkCredentials, type Credentials, variablesOf } from './core/credentials.ts'
+import { AcmeError } from './errors.ts'
+
+/** The user and group of acme.sh under root. No QEMU or passt has it, so none reads its tokens. */
+const ACME_ID = 65_520
+/** acme.sh itself waits for at most 20 minutes for DNS records to appear. */
+const ORDER_MS_MAX = 1_800_000
+const PASSED_VARIABLES = /^(?:PATH|(?:https?|no)_proxy)$/i
+
+export interface AcmeAccount {
+  /** The URL of the CA's directory. */
+  readonly server: string
+  /** The certificate, as PEM, that verifies a private CA's own server. */
+  readonly serverCa?: string | undefined
+  /** The key from {@link createAccountKey}. The account is registered at its first use. */
+  readonly accountKey: string
+  /** The name of a DNS provider of acme.sh, without `dns_`, such as `cf`. */
+  readonly provider: string
+  readonly credentials: Readonly<Record<string, string>>
+  /** How long DNS records take to appear. @default acme.sh asks public resolvers until they do */
+  readonly dnsWaitSeconds?: number | undefined
+}
+
+export function createAccountKey(): string {
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  return privateKey.export({ type: 'sec1', format: 'pem' }).toString()
+}
+
+/** Returns the scripts for a provider, and its checked credentials. */
+export async function openProvider(
+  { provider, credentials: given }: Pick<AcmeAccount, 'provider' | 'credentials'>,
+  options: AbortOptions,
+): Promise<{ readonly files: Record<string, string>; readonly credentials: Credentials }> {
+  const { folder } = await prepareAcmeScripts(options)
+  const names = (await readdir(join(folder, 'dnsapi'))).flatMap(
+    (file) => /^dns_(\w+)\.sh$/.exec(file)?.[1] ?? [],
+  )
+  if (!names.includes(provider))
+    throw new AcmeError(`there is no DNS provider ${provider}. acme.sh has: ${names.join(' ')}`)
+  const path = `dnsapi/dns_${provider}.sh`
+  const script = await readFile(join(folder, path), 'utf8')
+  const credentials = checkCredentials(given, variablesOf(script))
+  if (typeof credentials === 'string') throw new AcmeError(credentials)
+  const files = { [path]: script, 'acme.sh': await readFile(join(folder, 'acme.sh'), 'utf8') }
+  return { files, credentials }
+}
+
+/**
+ * Has a certificate request signed, and returns the chain as PEM. It proves all names that the
+ * request has, so check them first. It needs Bash, curl and OpenSSL.
+ *
+ * Rejects with `ERR_HTTPS_ACME`, or with `ERR_IMAGES_GUEST` if acme.sh cannot be downloaded.
+ */
+export async function orderCertificate(
+  account: AcmeAccount,
+  request: string,
+  options: AbortOptions = {},
+): Promise<string> {
+  const { files, credentials } = await openProvider(account, options)
+  options.signal?.throwIfAborted()
+  const passed = Object.entries(process.env).filter(([name]) => PASSED_VARIABLES.test(name))
+  // The script ends its whole process group, so it gets its own.
+  const child = spawn('setpriv', commandOf(account), {
+    ...{ cwd: '/', detached: true, timeout: ORDER_MS_MAX, signal: options.signal },
+    env: { ...Object.fromEntries(passed), ...credentials },
+  })
+  const { accountKey, serverCa = '' } = account
+  const input = { ...files, request, 'account.key': accountKey, 'server.pem': serverCa }
+  // If the script ends before it has read its input, its exit code reports that.
+  child.stdin.on('error', () => {}).end(`${Object.entries(input).flat().join('\0')}\0`)
+  const [output, errors] = await Promise.all([
+    text(child.stdout),
+    text(child.stderr),
+    once(child, 'exit'),
+  ])
+  if (child.exitCode === 0) return output
+  if (child.exitCode === EXIT_MISSING)
+    throw new AcmeError(`acme.sh lacks a program. To do: sudo apt-get install ${output.trim()}`)
+  const reason = reasonOf(errors, Object.values(credentials)) || 'it did not finish in time'
+  throw new AcmeError(`acme.sh has failed: ${reason}`)
+}
+
+function commandOf({ server, serverCa, provider, dnsWaitSeconds }: AcmeAccount): string[] {
+  const asOther = [`--reuid=${ACME_ID}`, `--regid=${ACME_ID}`, '--clear-groups']
+  return [
+    ...(process.geteuid?.() === 0 ? asOther : []),
+    ...['--no-new-privs', '--pdeathsig=TERM', 'bash', '--norc', '-c', RUN_SCRIPT, 'acme'],
+    ...['--sign-csr', '--csr', 'request', '--server', server, '--accountkey', 'account.key'],
+    ...['--dns', `dns_${provider}`],
+    ...(serverCa ? ['--ca-bundle', 'server.pem'] : []),
+    ...(dnsWaitSeconds ? ['--dnssleep', `${dnsWaitSeconds}`] : []),
+  ]
+}

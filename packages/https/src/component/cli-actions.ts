@@ -1,0 +1,111 @@
+import { clientOf, EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
+import {
+  type CommandContext,
+  inOneLine,
+  type NodeOptions,
+  pathsOf,
+  readBounded,
+  renderTable,
+} from '@mycelium/component/cli'
+import { decodeText } from '@mycelium/component/core'
+import { parseCredentials } from '../core/credentials.ts'
+import {
+  type CertificateViews,
+  type Commands,
+  type DomainView,
+  FILE_BYTES_MAX,
+  HTTPS_COMMANDS,
+} from './commands.ts'
+
+export interface Options extends NodeOptions {
+  readonly dns?: string
+  readonly envFile?: string
+  readonly acmeServer?: string
+  readonly acmeCa?: string
+  readonly dnsWait?: number
+}
+
+type Action = (argument: string, options: Options, context: CommandContext) => Promise<number>
+
+const TO_DEPLOY = 'To serve a project: mycelium deploy --https SERVICE:PORT'
+
+const ask = clientOf(HTTPS_COMMANDS)
+const initOf = (options: Options, { signal }: CommandContext) => ({
+  paths: pathsOf(options),
+  signal,
+})
+const read = async (file: string, what: string): Promise<string> =>
+  decodeText(await readBounded({ file, what, bytesMax: FILE_BYTES_MAX }))
+
+export const ACTIONS: Readonly<Record<keyof Commands | 'ca', Action>> = {
+  'domain.show': async (_, options, context) =>
+    showDomain(await ask('domain.show', {}, initOf(options, context)), context),
+  'domain.set': async (domain, options, context) => {
+    const { dns: provider = '', envFile = '', acmeServer: server, acmeCa, dnsWait } = options
+    const credentials = parseCredentials(await read(envFile, 'the credentials'))
+    if (typeof credentials === 'number')
+      throw new UsageError(`${envFile}:${credentials}: must be NAME=VALUE, such as CF_Token=...`)
+    const serverCa = acmeCa === undefined ? undefined : await read(acmeCa, 'the certificate')
+    const input = { domain, provider, credentials, server, serverCa, dnsWaitSeconds: dnsWait }
+    return showDomain(await ask('domain.set', input, initOf(options, context)), context)
+  },
+  'domain.remove': async (_, options, context) => {
+    const result = await ask('domain.remove', {}, initOf(options, context))
+    const users = result.stillUsedBy.join(', ')
+    context.result('mycelium.domain.remove/1', result, () => [
+      'The network has no domain.',
+      ...(users ? [`Deploy these again before their certificates expire: ${users}`] : []),
+    ])
+    return EXIT_OK
+  },
+  'https.list': async (_, options, context) => {
+    showCertificates((await ask('https.list', {}, initOf(options, context))).certificates, context)
+    return EXIT_OK
+  },
+  'https.renew': async (name, options, context) => {
+    const { certificates } = await ask('https.renew', { name }, initOf(options, context))
+    showCertificates(certificates, context)
+    return certificates.some(({ problem }) => problem) ? EXIT_FAILED : EXIT_OK
+  },
+  ca: async (_, options, context) => {
+    const { authority } = await ask('https.list', {}, initOf(options, context))
+    if (authority === undefined) {
+      const fix = 'deploy a project with --https, and run this on a full node'
+      throw new NotReadyError('this node has no CA', { fix })
+    }
+    context.result('mycelium.https.ca/1', { authority }, () => authority.trim().split('\n'))
+    return EXIT_OK
+  },
+}
+
+function showDomain(view: DomainView, context: CommandContext): number {
+  const { domain, provider, server, address } = view
+  const lines = domain
+    ? [
+        `Projects get names in ${domain}, with certificates from ${server} (DNS: ${provider}).`,
+        address
+          ? `It needs one DNS record: *.${domain} A ${address}`
+          : 'No gateway holds its address now: see mycelium lan',
+        TO_DEPLOY,
+      ]
+    : ['There is no domain. To set one: mycelium domain set example.org --dns cf --env-file FILE']
+  context.result('mycelium.domain/1', view, () => lines.map((line) => context.typed(line)))
+  return EXIT_OK
+}
+
+function showCertificates(certificates: CertificateViews, context: CommandContext): void {
+  const rows = certificates.map(({ project, names, server, validUntil }) => [
+    project,
+    validUntil === undefined ? 'none' : new Date(validUntil).toISOString().slice(0, 10),
+    validUntil === undefined ? '' : server ? new URL(server).host : "the network's CA",
+    names.join(' '),
+  ])
+  const problems = certificates.flatMap(({ names, problem }) =>
+    problem ? inOneLine(`${names[0]}: ${problem}`) : [],
+  )
+  context.result('mycelium.https.list/1', { certificates }, () =>
+    rows.length === 0
+      ? [context.typed(`There are no certificates. ${TO_DEPLOY}`)]
+      : [...renderTable(['PROJECT', 'EXPIRES', 'ISSUER', 'NAMES'], rows), ...problems],
+  )
+}

@@ -1,0 +1,15 @@
+import { type Component, defineComponent, EXIT_USAGE } from '@mycelium/component'
+import { HTTPS_PREFIX } from '@mycelium/compose/component'
+import { addHttps } from './cli.ts'
+import { HTTPS_COMMANDS } from './commands.ts'
+
+/** The component that keeps the network's domain, and issues and renews certificates. */
+export const httpsComponent: Component = defineComponent({
+  name: 'https',
+  needs: ['state', 'projects', 'access'],
+  records: HTTPS_PREFIX,
+  commands: HTTPS_COMMANDS,
+  cli: addHttps,
+  words: { exitCodes: { ERR_HTTPS_ACME: EXIT_USAGE } },
+  load: async () => (await import('./running.ts')).createHttps,
+})

@@ -1,0 +1,109 @@
+import { X509Certificate } from 'node:crypto'
+import { domainToASCII } from 'node:url'
+import {
+  type InputOf,
+  isFullNode,
+  NEEDS_FULL_NODE,
+  NotReadyError,
+  type ResultOf,
+  UsageError,
+} from '@mycelium/component'
+import { DNS_NAME, isLocalName, NAME_LENGTH_MAX } from '@mycelium/compose/component'
+import type { AbortOptions } from '@mycelium/interface'
+import { LAN_COMMANDS } from '@mycelium/vms'
+import { createAccountKey, openProvider } from '../acme.ts'
+import type { CertificateViews, Commands, DomainView } from './commands.ts'
+import type { Context } from './context.ts'
+import { certificatesOf } from './describe.ts'
+
+/** A domain leaves room for a project's name of at least 15 characters. */
+const DOMAIN_LENGTH_MAX = NAME_LENGTH_MAX - 16
+
+export async function showDomain(
+  { domains, call }: Context,
+  options: AbortOptions,
+): Promise<DomainView> {
+  const record = await domains.find('', options)
+  if (record === undefined) return {}
+  const { shared } = LAN_COMMANDS['house.list'].output.parse(await call('house.list', {}, options))
+  const { domain, provider, server } = record
+  return { domain, provider, server, address: shared?.address }
+}
+
+export async function setDomain(
+  context: Context,
+  input: InputOf<Commands['domain.set']>,
+  options: AbortOptions,
+): Promise<DomainView> {
+  checkFullNode(context)
+  const { domains, sites, membership } = context
+  const { server, serverCa, dnsWaitSeconds } = input
+  const domain = domainOf(input.domain)
+  if (serverCa !== undefined) checkCertificate(serverCa)
+  const provider = input.provider
+    .toLowerCase()
+    .replace(/^dns_/, '')
+    .replace(/^cloudflare$/, 'cf')
+  const { credentials } = await openProvider({ ...input, provider }, options)
+  await context.call('house.reserve-shared', { isReserved: true }, options)
+  const fields = { version: 1, domain, provider, server, serverCa, dnsWaitSeconds } as const
+  await domains.replace(
+    '',
+    (now) => {
+      const isKept = now !== undefined && membership.node in now.copies
+      const accountKey = isKept ? domains.open(now).accountKey : createAccountKey()
+      return { ...fields, copies: domains.seal({ accountKey, credentials }) }
+    },
+    options,
+  )
+  for (const { project } of await sites.list(options)) await sites.askForCheck(project, options)
+  return await showDomain(context, options)
+}
+
+export async function removeDomain(
+  context: Context,
+  options: AbortOptions,
+): Promise<ResultOf<Commands['domain.remove']>> {
+  checkFullNode(context)
+  await context.domains.replace('', () => undefined, options)
+  await context.call('house.reserve-shared', { isReserved: false }, options)
+  const users = (await context.sites.list(options)).filter(({ names }) => !names.every(isLocalName))
+  return { stillUsedBy: users.map(({ project }) => project) }
+}
+
+export async function renew(
+  context: Context,
+  name: string,
+  signal: AbortSignal,
+): Promise<CertificateViews> {
+  checkFullNode(context)
+  const { sites } = context
+  const isRunning = await context.withCertificates(name, signal, async () => true)
+  if (!isRunning || !(await sites.askForCheck(name, { signal, isForced: true })))
+    throw new UsageError(`${name} is not a running project with certificates: see mycelium https`)
+  const site = await sites.untilChecked(name, signal)
+  if (site) return certificatesOf(site)
+  throw new NotReadyError(`the renewal for ${name} goes on`, { fix: 'see mycelium https later' })
+}
+
+function domainOf(text: string): string {
+  const domain = domainToASCII(text.trim().replaceAll(/^(?:https?:\/\/|\*\.)|[./]$/gi, ''))
+  if (!DNS_NAME.test(domain) || domain.length > DOMAIN_LENGTH_MAX)
+    throw new UsageError(`a domain is like example.org, of at most ${DOMAIN_LENGTH_MAX} characters`)
+  if (isLocalName(domain))
+    throw new UsageError('names in .local and .internal need no domain: deploy with --https')
+  return domain
+}
+
+function checkCertificate(text: string): X509Certificate {
+  try {
+    return new X509Certificate(text)
+  } catch (cause) {
+    throw new UsageError('--acme-ca must be a certificate in the PEM format', { cause })
+  }
+}
+
+function checkFullNode(context: Context): void {
+  if (!isFullNode(context))
+    throw new NotReadyError('only full nodes manage certificates', { fix: NEEDS_FULL_NODE })
+}

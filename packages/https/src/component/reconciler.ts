@@ -1,0 +1,58 @@
+import { codeOf, isFullNode, ReconcileLoop } from '@mycelium/component'
+import { within } from '@mycelium/interface/system'
+import { isCheckDue } from '../core/schedule.ts'
+import { checkSite } from './check-site.ts'
+import type { Context } from './context.ts'
+
+const POLL_INTERVAL_MS = 5_000
+/** How long a check waits after the death of the node that began it. */
+const LEASE_TTL_MS = 30_000
+/** The most checks of one node at a time. */
+const CHECKS_MAX = 4
+
+/** Checks the sites that are due, each on the full node that gets its lease. Never rejects. */
+export async function reconcile(context: Context, signal: AbortSignal): Promise<void> {
+  const { sites, domains, clock, logger } = context
+  const init = { name: 'https', intervalMs: POLL_INTERVAL_MS, signal }
+  const loop = new ReconcileLoop(context, { ...init, failureLevel: 'debug' })
+  const running = new Map<string, Promise<void>>()
+  await using _sites = sites.follow(() => loop.wake())
+  await using _domains = domains.follow()
+  await loop.run(async () => {
+    if (!isFullNode(context)) return
+    for (const { project } of sites.all.filter((site) => isCheckDue(site, clock.unixMs()))) {
+      if (running.has(project) || running.size === CHECKS_MAX) continue
+      const checking = checkUnderLease(context, project, signal).catch((error: unknown) => {
+        if (signal.aborted || codeOf(error) === 'ERR_LEASE_HELD') return
+        logger.log('debug', 'a check of certificates failed', { project, error: String(error) })
+      })
+      running.set(
+        project,
+        checking.finally(() => running.delete(project)),
+      )
+    }
+    await domains.reseal({ signal })
+  })
+  await Promise.all(running.values())
+}
+
+async function checkUnderLease(
+  context: Context,
+  project: string,
+  stopped: AbortSignal,
+): Promise<void> {
+  const { sites, leases, clock } = context
+  const init = { ttlMs: LEASE_TTL_MS, record: new Uint8Array(), wait: false }
+  await using lease = await leases.acquire(`https/${project}`, init, { signal: stopped })
+  const signal = AbortSignal.any([stopped, lease.lost])
+  const site = await sites.find(project, { signal })
+  if (site && isCheckDue(site, clock.unixMs())) {
+    const at = clock.unixMs()
+    const certificates = await checkSite(context, site, signal)
+    const hasFailed = certificates.some(({ problem }) => problem)
+    const failures = hasFailed ? (site.checked?.failures ?? 0) + 1 : 0
+    const checked = { revision: site.revision, at, failures, certificates }
+    await sites.replace(project, (now) => now && { ...now, checked }, { signal })
+  }
+  await within(LEASE_TTL_MS, stopped, (signal) => lease.release({ signal }))
+}
