@@ -1,0 +1,89 @@
+/** Implements the commands that cli.ts declares. */
+import { clientOf } from '@mycelium/component'
+import {
+  type CommandContext,
+  type NodeOptions,
+  pathsOf,
+  renderDuration,
+  renderTable,
+  writeNewFile,
+} from '@mycelium/component/cli'
+import { LISTEN_PORT } from '../constants.ts'
+import { renderConfig } from '../core/device-config.ts'
+import { createKeyPair } from '../key-pair.ts'
+import { renderQrCode } from '../qr-code.ts'
+import { type ServerView, VPN_COMMANDS } from './commands.ts'
+
+interface Options extends NodeOptions {
+  readonly person: string
+  readonly device: string
+  readonly endpoint: string
+  readonly subnet?: string
+  readonly file?: string
+  readonly removeDevices?: boolean
+}
+
+/** Returns its result for programs, and its lines for people. */
+type Action = (options: Options, context: CommandContext) => Promise<[object, readonly string[]]>
+
+const run = clientOf(VPN_COMMANDS)
+const at = (options: Options, { signal }: CommandContext) => ({ paths: pathsOf(options), signal })
+
+function serverLines({ endpoint, address, holder, lack }: ServerView): string[] {
+  const [, port] = endpoint.split(':')
+  return [
+    `Devices connect to ${endpoint}${holder ? `, through ${holder}` : ''}`,
+    ...(address ? [`Your router must forward UDP port ${port} to ${address}:${LISTEN_PORT}`] : []),
+    ...(lack ? [`The VPN does not work now: ${lack}`] : []),
+  ]
+}
+
+const list: Action = async (options, context) => {
+  const result = await run('vpn.list', {}, at(options, context))
+  if (!result.server)
+    return [result, [context.typed('The VPN is disabled. To enable it: mycelium vpn enable')]]
+  const rows = result.devices.map(({ person, device, address, handshakeAtMs, endpoint = '-' }) => {
+    const age = handshakeAtMs && renderDuration(Math.max(0, Date.now() - handshakeAtMs))
+    return [person, device, address, age ? `${age} ago` : '-', endpoint]
+  })
+  const table = renderTable(['PERSON', 'DEVICE', 'ADDRESS', 'HANDSHAKE', 'FROM'], rows)
+  const none = context.typed('There is no device. To add one: mycelium vpn add PERSON DEVICE')
+  return [result, [...serverLines(result.server), '', ...(rows.length > 0 ? table : [none])]]
+}
+
+/** The private key never leaves this process, except in its output. */
+const add: Action = async (options, context) => {
+  const { person, device, file } = options
+  const register = async (): Promise<string> => {
+    const { privateKey, publicKey } = createKeyPair()
+    const profile = await run('vpn.add', { person, device, publicKey }, at(options, context))
+    return renderConfig(profile, privateKey)
+  }
+  if (file !== undefined) {
+    await writeNewFile(file, async () => Buffer.from(await register()))
+    return [{ file }, [`Import ${file} in the WireGuard app, and then delete it: it has the key.`]]
+  }
+  const config = await register()
+  const advice = 'Scan this code with the WireGuard app. It has the key, and is shown only now.'
+  return [{ config }, [...renderQrCode(config), advice]]
+}
+
+export const ACTIONS = {
+  list,
+  add,
+  enable: async (options, context) => {
+    const { endpoint, subnet } = options
+    context.hint('Waiting for a gateway, which may have to download WireGuard.')
+    const server = await run('vpn.enable', { endpoint, subnet }, at(options, context))
+    return [server, serverLines(server)]
+  },
+  disable: async (options, context) => [
+    await run('vpn.disable', { removeDevices: options.removeDevices }, at(options, context)),
+    ['The VPN is disabled. Remove the port forwarding from your router.'],
+  ],
+  remove: async (options, context) => {
+    const { person, device } = options
+    const result = await run('vpn.remove', { person, device }, at(options, context))
+    return [result, [`The device ${device} of ${person} is removed.`]]
+  },
+} satisfies Record<string, Action>

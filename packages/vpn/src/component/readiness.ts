@@ -1,0 +1,50 @@
+import type { Fault } from '@mycelium/component'
+import { prepareWireGuardProgram } from '@mycelium/images'
+import { errorOf } from '@mycelium/interface/errors'
+import { type ServerInit, WireGuardServer } from '../wireguard-server.ts'
+import type { Context } from './context.ts'
+
+/** The delay after a failed trial, which may include a download. */
+const RETRY_MS = 30_000
+/** The address of a trial's server, whose packets go nowhere (RFC 5737). */
+const TRIAL_ADDRESS = '192.0.2.1'
+/** The length limit of a cause, which other nodes get too. */
+const CAUSE_CHARS_MAX = 200
+const FIX = 'install iproute2 and util-linux, and let the daemon create namespaces'
+
+/** Finds out by a trial whether this node can run WireGuard, before it has to take over. */
+export class Readiness {
+  readonly #context: Pick<Context, 'clock' | 'logger'>
+  #triesAt = 0
+  /** The command of wireguard-go, if it has worked and has not failed since. */
+  command: readonly string[] | undefined
+  fault: Fault | undefined
+
+  constructor(context: Pick<Context, 'clock' | 'logger'>) {
+    this.#context = context
+  }
+
+  /** Downloads and tries WireGuard, if that is due. Never rejects. */
+  async check(settings: Omit<ServerInit, 'command'>, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#context
+    if (this.command || clock.now() < this.#triesAt) return
+    try {
+      const { command } = await prepareWireGuardProgram({ signal })
+      await using server = new WireGuardServer(clock, { ...settings, command })
+      await server.start(TRIAL_ADDRESS, () => {})
+      this.command = command
+      this.fault = undefined
+    } catch (error) {
+      this.#triesAt = clock.now() + RETRY_MS
+      if (!signal.aborted) this.failed(error)
+    }
+  }
+
+  failed(error: unknown): void {
+    const { message, fix = FIX }: Error & { readonly fix?: string } = errorOf(error)
+    const why = message.trim().replaceAll(/\s+/g, ' ').slice(0, CAUSE_CHARS_MAX)
+    this.#context.logger.log('warn', 'WireGuard does not run', { why })
+    this.command = undefined
+    this.fault = { name: 'vpn-server', message: `WireGuard does not run: ${why}`, fix }
+  }
+}
