@@ -2,12 +2,14 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { ForbiddenError, NotReadyError } from '@mycelium/component'
 import { type Accounts, callerNameOf, grantsOf, type Key, validKeys } from '../core/accounts.ts'
-import { Caller } from './caller.ts'
+import { Caller, type CommandLimit } from './caller.ts'
 import type { Context } from './context.ts'
 import { hashOf } from './tokens.ts'
 
 /** The most keys in a second that this node does not know, and asks the leader for. */
 const LOOKUPS_PER_SECOND_MAX = 8
+/** The most commands of one person at a time: half of a node's streams. */
+const RUNNING_MAX = 16
 
 /** Returns the valid key with this hash. @throws {ForbiddenError} if there is none */
 export function keyOf({ clock }: Context, accounts: Accounts, hash: string): Key {
@@ -18,7 +20,7 @@ export function keyOf({ clock }: Context, accounts: Accounts, hash: string): Key
 
 export class KeyAuthenticator {
   readonly #context: Context
-  readonly #running = new Map<object, string>()
+  readonly #limit: CommandLimit = { running: new Map(), runningMax: RUNNING_MAX }
   #lookups = { second: 0, count: 0 }
 
   constructor(context: Context) {
@@ -27,19 +29,34 @@ export class KeyAuthenticator {
 
   /** Returns the caller, or audits the request and rejects with `ERR_NODE_FORBIDDEN`. */
   async authenticate(headers: IncomingHttpHeaders, address: string): Promise<Caller> {
-    const context = this.#context
     const [, secret] = /^Bearer +([\w-]{43})$/i.exec(headers.authorization ?? '') ?? []
+    return await this.callerOf(secret && hashOf(secret), address)
+  }
+
+  /** Returns whether there is a key with this hash, as far as this node can tell. */
+  async knows(keyHash: string): Promise<boolean> {
+    const { store } = this.#context
+    const isIn = (known?: Accounts) => known?.keys.some(({ hash }) => hash === keyHash) ?? false
+    return isIn(store.cached) || (this.#mayLookUp(keyHash) && isIn(await store.tryRead()))
+  }
+
+  /** Like {@link authenticate}, for a caller who has proved to hold the key with this hash. */
+  async callerOf(
+    keyHash: string | undefined,
+    address: string,
+    limit: CommandLimit = this.#limit,
+  ): Promise<Caller> {
+    const context = this.#context
     try {
-      if (secret === undefined)
+      if (keyHash === undefined)
         throw new ForbiddenError('the request has no key. To do: mycelium login')
-      const keyHash = hashOf(secret)
       const current = this.#mayLookUp(keyHash) ? await context.store.tryRead() : undefined
       // A browser forgets a key that is refused, so only the leader's state may call it unknown.
       if (!current && !context.store.cached.keys.some(({ hash }) => hash === keyHash))
         throw new NotReadyError('this node cannot check the key now', { fix: 'try again' })
       const key = keyOf(context, current ?? context.store.cached, keyHash)
       return new Caller(
-        { ...context, running: this.#running },
+        { ...context, ...limit },
         {
           name: callerNameOf(key),
           owner: key.person ?? callerNameOf(key),

@@ -17,15 +17,17 @@ import type { Context } from './context.ts'
 const RECHECK_INTERVAL_MS = 2_000
 /** How long a command above `read` goes on without a majority. One more check ends it by 30 s. */
 const UNCONFIRMED_MS_MAX = 22_000
-/** The most commands of one person at a time: half of a node's streams. */
-const RUNNING_MAX = 16
 
 type Fields = Readonly<Record<string, unknown>>
 
-interface CallerDeps extends Context {
+/** Limits how many commands of one kind each person runs at a time. */
+export interface CommandLimit {
   /** The owner of each running command, across all callers. */
   readonly running: Map<object, string>
+  readonly runningMax: number
 }
+
+type CallerDeps = Context & CommandLimit
 
 /** What authentication has found out. */
 interface Identity {
@@ -71,7 +73,7 @@ export class Caller implements RemoteCaller {
   }
 
   async admit(rule: AccessRule, input: Fields): Promise<Admission> {
-    const { running, askState } = this.#deps
+    const { running, runningMax, askState } = this.#deps
     const { name, keyHash, owner } = this.#identity
     // The caller may have held its input back since it was authenticated.
     this.#current &&= await this.#deps.store.tryRead()
@@ -80,8 +82,8 @@ export class Caller implements RemoteCaller {
     // SAFETY: the rule and the validated input belong to the same command.
     const request = { rule, namespace, beyond: rule.beyondNamespace?.(input as never) }
     this.#check(request)
-    if ([...running.values()].filter((one) => one === owner).length >= RUNNING_MAX)
-      throw new NotReadyError(`${owner} runs ${RUNNING_MAX} commands already`, { fix: 'end one' })
+    if ([...running.values()].filter((one) => one === owner).length >= runningMax)
+      throw new NotReadyError(`${owner} runs ${runningMax} commands already`, { fix: 'end one' })
     const useNetworkAdmin = (beyond: string): void => {
       request.beyond = beyond
       this.#check(request)
@@ -116,15 +118,17 @@ export class Caller implements RemoteCaller {
   /** Finds the namespace of the command's target. No handler sees a target that has none. */
   async #locate(rule: AccessRule, input: Fields): Promise<{ target?: string; namespace?: string }> {
     const { on, lists } = rule
-    if (typeof on === 'string') return {}
-    const { [on.field]: target, namespace: wanted } = input
+    const wanted = input['namespace']
+    const chosen = typeof wanted === 'string' ? wanted : homeOf(this.#grants)
+    if (typeof on === 'string') return on === 'namespace' && !lists ? { namespace: chosen } : {}
+    const target = input[on.field]
     if (target === undefined && lists) return {}
     if (typeof target !== 'string') throw new UsageError('name a project or a VM')
     const [namespace, other] = await this.#deps.store.namespacesOf(target, {})
     if (other !== undefined) this.#check({ rule, namespace: other })
     if (namespace !== undefined) return { target, namespace }
     if (!on.creates) throw new UsageError(`there is no project or VM ${target}`)
-    return { target, namespace: typeof wanted === 'string' ? wanted : homeOf(this.#grants) }
+    return { target, namespace: chosen }
   }
 
   /** Returns a signal that aborts when the request would no longer be admitted. */
@@ -150,13 +154,19 @@ export class Caller implements RemoteCaller {
 
   async #filter(rule: AccessRule, result: Fields): Promise<Fields> {
     if (rule.lists === undefined) return result
-    const { field, by } = rule.lists
+    const { field, by, also = [] } = rule.lists
     const owned = Map.groupBy(await this.#deps.store.listOwned({}), ({ name }): unknown => name)
     const grants = this.#grants
+    const ownersOf = (name: unknown) =>
+      rule.on === 'namespace' ? [{ namespace: String(name) }] : owned.get(name)
     const isVisible = (entry: Fields): boolean =>
-      owned
-        .get(entry[by])
-        ?.every(({ namespace }) => decide(grants, { rule, namespace }).isAllowed) ?? false
-    return { ...result, [field]: (result[field] as Fields[]).filter(isVisible) }
+      ownersOf(entry[by])?.every(
+        ({ namespace }) => decide(grants, { rule, namespace }).isAllowed,
+      ) ?? false
+    const lists = [field, ...also.filter((name) => result[name] !== undefined)]
+    const visible = lists.map(
+      (name) => [name, (result[name] as Fields[]).filter(isVisible)] as const,
+    )
+    return { ...result, ...Object.fromEntries(visible) }
   }
 }

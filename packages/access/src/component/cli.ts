@@ -85,7 +85,7 @@ function withAction(command: Command, act: Act, name: keyof typeof ACTIONS): Com
 }
 
 function withGrants(command: Command): Command {
-  const help = 'read, operate or admin, in a namespace or on "network" (repeatable)'
+  const help = 'use, read, operate or admin, in a namespace or on "network" (repeatable)'
   return command.requiredOption('--grant <scope=role>', help, repeated)
 }
 

@@ -15,8 +15,8 @@ const grants = z.lazy(() =>
       z
         .string()
         .regex(
-          /^[a-z][a-z0-9-]{0,31}=(?:read|operate|admin)$/,
-          'must be NAMESPACE=ROLE or network=ROLE, with the role read, operate or admin',
+          /^[a-z][a-z0-9-]{0,31}=(?:use|read|operate|admin)$/,
+          'must be NAMESPACE=ROLE or network=ROLE, with the role use, read, operate or admin',
         ),
     )
     .min(1)

@@ -9,11 +9,16 @@ const KEEP_ALIVE_MS = 30_000
 /** The open connections of a listener that strangers can reach. Disposal closes them. */
 export class ConnectionSet implements Disposable {
   readonly #open = new Map<Socket, string | undefined>()
+  readonly #ofAddressMax: number
+
+  constructor(ofAddressMax: number = CONNECTIONS_OF_ADDRESS_MAX) {
+    this.#ofAddressMax = ofAddressMax
+  }
 
   /** Adds a connection. Beyond a limit, it closes the connection and returns false. */
   admit(socket: Socket, address = socket.remoteAddress): boolean {
     const others = [...this.#open.values()].filter((one) => one === address)
-    if (this.#open.size >= CONNECTIONS_MAX || others.length >= CONNECTIONS_OF_ADDRESS_MAX) {
+    if (this.#open.size >= CONNECTIONS_MAX || others.length >= this.#ofAddressMax) {
       socket.destroy()
       return false
     }

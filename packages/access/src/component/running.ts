@@ -1,19 +1,11 @@
-import {
-  type ActorOptions,
-  type ConfigOf,
-  type Handlers,
-  isFullNode,
-  NEEDS_FULL_NODE,
-  type NodeContext,
-  NotReadyError,
-  type RunningComponent,
-} from '@mycelium/component'
+import type { ConfigOf, NodeContext, RunningComponent } from '@mycelium/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { announcedAddresses, listenHostOf } from '../core/addresses.ts'
 import { KeyAuthenticator } from './authentication.ts'
 import type { BrowserLogins } from './browser/logins.ts'
 import type { Commands } from './commands.ts'
 import type { Context } from './context.ts'
+import { onFullNode } from './full-node.ts'
 import { keyHandlers, loginHandlers } from './handlers/keys.ts'
 import { namespaceHandlers } from './handlers/namespaces.ts'
 import { personHandlers } from './handlers/people.ts'
@@ -21,6 +13,7 @@ import { NetworkAuthority } from './network-ca.ts'
 import { Reconciler } from './reconciler.ts'
 import type { AccessContext } from './services.ts'
 import type { ACCESS_SHAPE } from './settings.ts'
+import { SshKeys } from './ssh-keys.ts'
 import { AccessStore } from './store.ts'
 
 const LOOPBACK = ['/ip4/127.0.0.1']
@@ -36,7 +29,7 @@ export function createAccess(
   const reconciler = new Reconciler({ ...context, keys, access }, accessPort)
   const deps = { ...context, reconciler }
   return {
-    handlers: onFullNode(context, {
+    handlers: onFullNode<Commands>(context, {
       ...personHandlers(deps),
       ...keyHandlers(deps),
       ...loginHandlers(deps),
@@ -55,7 +48,9 @@ function servicesOf(context: Context, keys: KeyAuthenticator): AccessContext['ac
   const authority = new NetworkAuthority(context)
   let logins: BrowserLogins | undefined
   return {
+    accounts: context.store,
     authority,
+    sshKeys: new SshKeys(context, keys),
     authenticate: (headers, address) => keys.authenticate(headers, address),
     logins: async () => {
       const { BrowserLogins } = await import('./browser/logins.ts')
@@ -64,17 +59,4 @@ function servicesOf(context: Context, keys: KeyAuthenticator): AccessContext['ac
     listenHost: listenHostOf(isDev ? LOOPBACK : listen),
     addressesAt: (port) => announcedAddresses(isDev ? LOOPBACK : fabric.addresses, port),
   }
-}
-
-/** Returns handlers that refuse on other nodes, and that explain the lack of a majority. */
-function onFullNode(context: Context, handlers: Handlers<Commands>): Handlers<Commands> {
-  const guarded = Object.entries(handlers).map(([name, handler]) => [
-    name,
-    (input: never, options: ActorOptions) => {
-      if (isFullNode(context)) return context.askState(async () => await handler(input, options))
-      throw new NotReadyError('only full nodes manage access', { fix: NEEDS_FULL_NODE })
-    },
-  ])
-  // SAFETY: each handler keeps its name, its input and its result.
-  return Object.fromEntries(guarded) as Handlers<Commands>
 }

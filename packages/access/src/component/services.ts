@@ -3,11 +3,15 @@ import type { IncomingHttpHeaders } from 'node:http'
 import type { RemoteCaller } from '@mycelium/component'
 import type { BrowserLogins } from './browser/logins.ts'
 import type { NetworkAuthority } from './network-ca.ts'
+import type { SshKeys } from './ssh-keys.ts'
+import type { AccessStore } from './store.ts'
 
 /** The context that `needs: ['access']` adds. */
 export interface AccessContext {
   readonly access: {
+    readonly accounts: Pick<AccessStore, 'cached' | 'read' | 'tryRead' | 'change'>
     readonly authority: NetworkAuthority
+    readonly sshKeys: SshKeys
     /** Returns the caller whose key the headers have, or rejects with `ERR_NODE_FORBIDDEN`. */
     authenticate(headers: IncomingHttpHeaders, address: string): Promise<RemoteCaller>
     /** Loads the logins by code, password and passkey. */

@@ -1,5 +1,5 @@
 /** Reads and writes the records of people, keys and the CA, and looks up namespaces. */
-import { ConflictError, UsageError } from '@mycelium/component'
+import { ConflictError } from '@mycelium/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { PROJECTS_PREFIX } from '@mycelium/compose/component'
 import type { AbortOptions, Clock } from '@mycelium/interface'
@@ -20,7 +20,7 @@ import {
   KEYS_OF_PERSON_MAX,
   PEOPLE_MAX,
 } from '../constants.ts'
-import { type Accounts, type Person, validKeys } from '../core/accounts.ts'
+import { type Accounts, validKeys } from '../core/accounts.ts'
 import { isBrowser } from '../core/browser-keys.ts'
 
 /** How long the leader may take to answer. It outlasts an election. */
@@ -37,6 +37,9 @@ const accountsSchema = z.looseObject({
       name: z.string(),
       grants,
       password: z.looseObject({ salt: z.string(), hash: z.string() }).optional(),
+      devices: z
+        .array(z.looseObject({ name: z.string(), publicKey: z.base64(), address: z.ipv4() }))
+        .optional(),
       passkeys: z
         .array(
           z.looseObject({
@@ -169,13 +172,6 @@ export class AccessStore {
 }
 
 export const isEmpty = ({ people, keys }: Accounts): boolean => people.length + keys.length === 0
-
-/** @throws {UsageError} if no person has this name */
-export function personIn({ people }: Accounts, name: string): Person {
-  const person = people.find((one) => one.name === name)
-  if (person) return person
-  throw new UsageError(`there is no person ${name}: see mycelium person list`)
-}
 
 function checkLimits({ people, keys }: Accounts): void {
   if (people.length > PEOPLE_MAX)

@@ -16,11 +16,20 @@ export interface Passkey {
   readonly addedAtMs: number
 }
 
+/** A device of the VPN. */
+export interface Device {
+  readonly name: string
+  /** Its WireGuard key, in base64. */
+  readonly publicKey: string
+  readonly address: string
+}
+
 export interface Person {
   readonly name: string
   readonly grants: readonly string[]
   readonly password?: StoredPassword | undefined
   readonly passkeys?: readonly Passkey[] | undefined
+  readonly devices?: readonly Device[] | undefined
 }
 
 export interface Key {
@@ -28,7 +37,7 @@ export interface Key {
   readonly name: string
   /** An invitation can only be exchanged for a login, which has all the grants of its person. */
   readonly kind: 'invitation' | 'login' | 'api'
-  /** The SHA-256 of its secret, in hexadecimal. */
+  /** The SHA-256 of its secret, in hexadecimal, or the fingerprint of an SSH key. */
   readonly hash: string
   /** It is absent for an API key that was made on the local socket. */
   readonly person?: string | undefined

@@ -8,7 +8,7 @@ import { isBrowserOf, withBrowser, withPerson } from '../../core/browser-keys.ts
 import { keyOf } from '../authentication.ts'
 import type { Context } from '../context.ts'
 import type { NetworkAuthority } from '../network-ca.ts'
-import { personIn } from '../store.ts'
+import { personIn } from '../find-person.ts'
 import { hashOf, newSecret } from '../tokens.ts'
 import { Attempts } from './attempts.ts'
 import { type Assertion, publicKeyOf, signedChallenge } from './passkeys.ts'

@@ -1,10 +1,10 @@
 import { type ActorOptions, ConflictError, ForbiddenError, UsageError } from '@mycelium/component'
-import { type Accounts, callerNameOf, grantsOf, type Key, validKeys } from '../../core/accounts.ts'
+import { type Accounts, callerNameOf, grantsOf, type Key } from '../../core/accounts.ts'
 import { isBrowser } from '../../core/browser-keys.ts'
-import { formatGrants, hasRole, NETWORK, parseGrants } from '../../core/grants.ts'
-import { keyOf } from '../authentication.ts'
+import { formatGrants, hasRole, parseGrants } from '../../core/grants.ts'
 import type { HandlersOf } from '../commands.ts'
 import type { Context } from '../context.ts'
+import { managedKeys, ownKey } from '../own-keys.ts'
 import { hashOf, newSecret } from '../tokens.ts'
 import { checkScopes, issue, type IssueDeps } from './issue.ts'
 
@@ -89,11 +89,6 @@ export function loginHandlers(context: Context): HandlersOf<'access'> {
   }
 }
 
-function ownKey(context: Context, now: Accounts, { actor }: ActorOptions): Key {
-  if (actor) return keyOf(context, now, actor.keyHash)
-  throw new UsageError('the local socket has no login, and may do everything: give --context')
-}
-
 /** Returns the person who makes a key. An API key makes none, since that one could outlive it. */
 function checkMaker(now: Accounts, maker: Key, grants: readonly string[]): string | undefined {
   if (maker.kind !== 'login') throw new ForbiddenError('only people may create keys')
@@ -103,14 +98,4 @@ function checkMaker(now: Accounts, maker: Key, grants: readonly string[]): strin
   const lacking = [...parseGrants(grants)].find(([scope, role]) => !hasRole(held, scope, role))
   if (lacking === undefined) return maker.person
   throw new ForbiddenError(`${maker.person} lacks ${lacking.join('=')}, and so cannot grant it`)
-}
-
-/** Returns the keys that a caller may see and revoke: all, those of its person, or itself. */
-function managedKeys(context: Context, now: Accounts, options: ActorOptions): Key[] {
-  const keys = validKeys(now, context.clock.unixMs())
-  const own = options.actor && ownKey(context, now, options)
-  if (own === undefined || hasRole(grantsOf(now, own), NETWORK, 'admin')) return keys
-  return own.kind === 'login' && !isBrowser(own)
-    ? keys.filter(({ person }) => person === own.person)
-    : [own]
 }

@@ -1,6 +1,6 @@
-import { ConflictError, type InputOf, NotReadyError, UsageError } from '@mycelium/component'
-import { compareVersions, DEFAULT_NAMESPACE } from '@mycelium/component/core'
-import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { checkReleases, ConflictError, type InputOf, UsageError } from '@mycelium/component'
+import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
+import type { AbortOptions } from '@mycelium/interface'
 import {
   type NamespaceRecord,
   NAMESPACES_PREFIX,
@@ -8,7 +8,7 @@ import {
   usageOf,
 } from '@mycelium/vms'
 import { grantsOf, validKeys } from '../../core/accounts.ts'
-import { NETWORK, parseGrants } from '../../core/grants.ts'
+import { hasRole, NETWORK, parseGrants } from '../../core/grants.ts'
 import { keyOf } from '../authentication.ts'
 import type { Commands, HandlersOf } from '../commands.ts'
 import type { Context } from '../context.ts'
@@ -26,6 +26,7 @@ export function namespaceHandlers(context: Context): HandlersOf<'namespace'> {
   return {
     'namespace.create': async (input, options) => {
       const { name } = input
+      // An earlier release cannot read the guests of a namespace, and would not back them up.
       checkReleases(context)
       const value = changed({ ...DEFAULT, name, reachesLan: false }, input)
       if (await store.namespaces.create(recordKeyOf(name), { value }, options)) return {}
@@ -56,7 +57,9 @@ export function namespaceHandlers(context: Context): HandlersOf<'namespace'> {
       const { actor } = options
       const grants = actor && grantsOf(accounts, keyOf(context, accounts, actor.keyHash))
       const namespaces = [DEFAULT, ...records]
-        .filter(({ name }) => grants === undefined || grants.has(NETWORK) || grants.has(name))
+        .filter(
+          ({ name }) => !grants || [NETWORK, name].some((scope) => hasRole(grants, scope, 'read')),
+        )
         .map(({ name, quota, reachesLan }) => {
           const usage = usageOf(vms.filter(({ namespace }) => namespace === name))
           return { name, quota, reachesLan, usage }
@@ -64,16 +67,6 @@ export function namespaceHandlers(context: Context): HandlersOf<'namespace'> {
       return { namespaces }
     },
   }
-}
-
-/** An earlier release cannot read the guests of a namespace, and would not back them up. */
-function checkReleases({ members, directory, version }: Context): void {
-  const older = members().find(({ node, nodeType }) => {
-    const theirs = directory.node(node as NodeId)?.version ?? version
-    return nodeType !== 'hypha' && compareVersions(theirs, version) < 0
-  })
-  if (older === undefined) return
-  throw new NotReadyError(`${older.node} runs an earlier release`, { fix: 'update it first' })
 }
 
 function recordKeyOf(name: string): string {

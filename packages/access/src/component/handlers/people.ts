@@ -3,7 +3,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import { INVITATION_SECONDS } from '../../constants.ts'
 import type { Accounts, Person } from '../../core/accounts.ts'
 import type { HandlersOf } from '../commands.ts'
-import { personIn } from '../store.ts'
+import { personIn } from '../find-person.ts'
 import { checkScopes, issue, type IssueDeps } from './issue.ts'
 
 /** Returns the handlers of the `person` commands. */

@@ -1,0 +1,27 @@
+import {
+  type CommandSpecs,
+  type Handlers,
+  isFullNode,
+  NEEDS_FULL_NODE,
+  type NodeContext,
+  NotReadyError,
+} from '@mycelium/component'
+import type { PrimaryState } from '@mycelium/spores/component'
+
+/** Returns handlers that refuse on other nodes, and that explain the lack of a majority. */
+export function onFullNode<Specs extends CommandSpecs>(
+  context: NodeContext & PrimaryState,
+  handlers: Handlers<Specs>,
+): Handlers<Specs> {
+  const guarded = Object.entries<(input: never, options: never) => unknown>(handlers).map(
+    ([name, handler]) => [
+      name,
+      (input: never, options: never) => {
+        if (isFullNode(context)) return context.askState(async () => await handler(input, options))
+        throw new NotReadyError('only full nodes manage access', { fix: NEEDS_FULL_NODE })
+      },
+    ],
+  )
+  // SAFETY: each handler keeps its name, its input and its result.
+  return Object.fromEntries(guarded) as Handlers<Specs>
+}

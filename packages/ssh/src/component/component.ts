@@ -1,0 +1,16 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import { SSH_KEY } from '../constants.ts'
+import { addSsh } from './cli.ts'
+import { SSH_COMMANDS } from './commands.ts'
+import { SSH_SHAPE } from './settings.ts'
+
+/** The component that serves SSH on full nodes. */
+export const sshComponent: Component = defineComponent({
+  name: 'ssh',
+  needs: ['state', 'access', 'network-address'],
+  records: SSH_KEY,
+  settings: { shape: SSH_SHAPE, sharing: 'network' },
+  commands: SSH_COMMANDS,
+  cli: addSsh,
+  load: async () => (await import('./running.ts')).createSsh,
+})

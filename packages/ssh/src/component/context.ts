@@ -1,0 +1,17 @@
+import type { AccessContext } from '@mycelium/access/component'
+import type { NodeContext } from '@mycelium/component'
+import type { PrimaryState } from '@mycelium/spores/component'
+import type { NetworkAddressContext } from '@mycelium/vms'
+import type { HostKey } from './keys.ts'
+import type { SshStore } from './store.ts'
+
+export type SshDeps = NodeContext & PrimaryState & AccessContext & NetworkAddressContext
+
+/** The dependencies that all parts of the component share. */
+export interface Context extends SshDeps {
+  readonly store: SshStore
+  /** The ports at this machine's addresses, and at that of the network. */
+  readonly ports: { readonly own: number; readonly shared: number }
+  /** @throws {NotReadyError} if this node lacks the key of the network's CA */
+  readonly hostKey: () => HostKey
+}
