@@ -11,10 +11,11 @@ const layers = [
   ['etcd', 'cni', 'csi'],
   ['endophyte'],
   ['vms'],
+  ['names'],
   ['compose', 'kubernetes'],
   ['access', 'backup', 'management'],
   ['drills', 'events', 'traces'],
-  ['page'],
+  ['https', 'page', 'ssh', 'vpn'],
   ['node'],
 ]
 const folders = (names) => `^packages/(?:${names.join('|')})/`
@@ -95,7 +96,7 @@ export default {
           '^packages/[^/]+/src/(?:index|cli|core|disposal|events|testing)[.]ts$',
           '^packages/interface/src/(?:errors|ipv4|serial|system|tar)[.]ts$',
           '^packages/identity/src/x509[.]ts$',
-          '^packages/component/src/(?:conversation|signed|yaml)[.]ts$',
+          '^packages/component/src/(?:conversation|signed|ssh-key|yaml)[.]ts$',
           '^packages/[^/]+/src/component/index[.]ts$',
         ],
       },
@@ -104,7 +105,7 @@ export default {
       'library-without-node',
       'A library works without its optional peers: only src/component/ knows of a node.',
       {
-        path: '^packages/(?!(?:access|component|vms|drills|events|management|node|page)/)[^/]+/src/(?!component/)',
+        path: '^packages/(?!(?:access|component|vms|drills|events|management|names|node|page|ssh)/)[^/]+/src/(?!component/)',
       },
       { path: ['^packages/component/', '^packages/[^/]+/src/component/'] },
     ),
@@ -138,9 +139,13 @@ export default {
     ),
     rule(
       'no-dev-deps-in-src',
-      'What src/ imports is a dependency.',
+      'What src/ imports is a dependency, except for ssh2, which is bundled.',
       { path: '^packages/(?!node/)[^/]+/src/' },
-      { dependencyTypes: ['npm-dev'], dependencyTypesNot: ['type-only', 'npm-peer'] },
+      {
+        pathNot: '/node_modules/ssh2/',
+        dependencyTypes: ['npm-dev'],
+        dependencyTypesNot: ['type-only', 'npm-peer'],
+      },
     ),
     rule('not-to-unresolvable', 'The import leads nowhere.', {}, { couldNotResolve: true }),
     rule(

@@ -4,6 +4,9 @@ settings:
   autoInstallPeers: true
   excludeLinksFromLockfile: false
 
+overrides:
+  '@types/ssh2>@types/node': '-'
+
 importers:
 
   .: {}
@@ -174,6 +177,9 @@ importers:
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
+      '@mycelium/names':
+        specifier: workspace:^
+        version: link:../names
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
@@ -556,6 +562,43 @@ importers:
         specifier: 7.6.6
         version: 7.6.6
 
+  packages/https:
+    dependencies:
+      '@mycelium/access':
+        specifier: workspace:^
+        version: link:../access
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/compose':
+        specifier: workspace:^
+        version: link:../compose
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
+      '@mycelium/images':
+        specifier: workspace:^
+        version: link:../images
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+
   packages/identity:
     dependencies:
       '@libp2p/interface':
@@ -654,6 +697,9 @@ importers:
       '@mycelium/lease':
         specifier: workspace:^
         version: link:../lease
+      '@mycelium/names':
+        specifier: workspace:^
+        version: link:../names
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
@@ -716,6 +762,24 @@ importers:
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
+
+  packages/names:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
 
   packages/nbd:
     dependencies:
@@ -792,6 +856,9 @@ importers:
       '@mycelium/grpc':
         specifier: workspace:^
         version: link:../grpc
+      '@mycelium/https':
+        specifier: workspace:^
+        version: link:../https
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
@@ -807,6 +874,9 @@ importers:
       '@mycelium/management':
         specifier: workspace:^
         version: link:../management
+      '@mycelium/names':
+        specifier: workspace:^
+        version: link:../names
       '@mycelium/page':
         specifier: workspace:^
         version: link:../page
@@ -822,6 +892,9 @@ importers:
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
+      '@mycelium/ssh':
+        specifier: workspace:^
+        version: link:../ssh
       '@mycelium/storage':
         specifier: workspace:^
         version: link:../storage
@@ -840,6 +913,12 @@ importers:
       '@mycelium/volume':
         specifier: workspace:^
         version: link:../volume
+      '@mycelium/vpn':
+        specifier: workspace:^
+        version: link:../vpn
+      '@types/ssh2':
+        specifier: ^1.15.6
+        version: 1.15.6
       axe-core:
         specifier: 4.14.1
         version: 4.14.1
@@ -858,6 +937,9 @@ importers:
       smtp-server:
         specifier: ^3.21.7
         version: 3.21.7
+      ssh2:
+        specifier: 2.0.0
+        version: 2.0.0
       yaml:
         specifier: 2.9.1
         version: 2.9.1
@@ -904,6 +986,9 @@ importers:
       '@mycelium/storage':
         specifier: workspace:^
         version: link:../storage
+      '@novnc/novnc':
+        specifier: 1.7.0
+        version: 1.7.0
       '@xterm/addon-fit':
         specifier: 0.11.0
         version: 0.11.0
@@ -1053,6 +1138,40 @@ importers:
       zod:
         specifier: 4.6.7
         version: 4.6.7
+
+  packages/ssh:
+    dependencies:
+      '@mycelium/access':
+        specifier: workspace:^
+        version: link:../access
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+      '@types/ssh2':
+        specifier: ^1.15.6
+        version: 1.15.6
+      ssh2:
+        specifier: 2.0.0
+        version: 2.0.0
 
   packages/storage:
     dependencies:
@@ -1225,6 +1344,46 @@ importers:
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+
+  packages/vpn:
+    dependencies:
+      '@mycelium/access':
+        specifier: workspace:^
+        version: link:../access
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/gateway':
+        specifier: workspace:^
+        version: link:../gateway
+      '@mycelium/images':
+        specifier: workspace:^
+        version: link:../images
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      uqr:
+        specifier: ^0.1.3
+        version: 0.1.3
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
+      jsqr:
+        specifier: ^1.4.0
+        version: 1.4.0
 
   scripts:
     devDependencies:
@@ -1678,6 +1837,9 @@ packages:
   '@noble/hashes@2.4.0':
     resolution: {integrity: sha512-X5XaVWZIBCT7HHZGm5I7ZQXDwLG+bGXuSrMQAW+7Zvl87h1kmc1ZB1VSRJcpUfoUrGQp4Fkoxm5kZ+Ms+aW+eA==}
     engines: {node: '>= 20.19.0'}
+
+  '@novnc/novnc@1.7.0':
+    resolution: {integrity: sha512-ucEJOx4T2avIRCleodk7YobZj5O2Ga2AeLfQ69A/yjG9HHba2+PDgwSkN3FttrmG+70ZGx21sElNFouK13RzyA==}
 
   '@opentelemetry/api@1.10.0':
     resolution: {integrity: sha512-lMkyes8iHrG+mk6WH7X70MdCLI2RS0FwNBY1PyQ8UemaijE2m5mv5A0Niy3HtbYTFrgkUEQjFMXmSAk2hQDuPQ==}
@@ -2722,6 +2884,9 @@ packages:
   '@types/node@24.19.2':
     resolution: {integrity: sha512-93d49wCWJkCyN87MxLpNN6KXPCwFw7bVUg79mGUV1OS40JGWwVCr8n61DXCSqz7CV6/VfPkb7xec7uP2M+QHWQ==}
 
+  '@types/ssh2@1.15.6':
+    resolution: {integrity: sha512-oGdxhBqcRTwSTKFm+9EiKzkNVYRLEFkcW44lhguvBalGJbWfGnDt/ezwSUZc+SF9m9bMc3VyklNAtp7zICjS5w==}
+
   '@types/unist@3.0.3':
     resolution: {integrity: sha512-ko/gIFJRv177XgZsZcBwnqJN5x/Gien8qNOn0D5bQU/zAzVf9Zt3BlcUiLqhV9y4ARk0GbT3tnUiPNgnTXzc/Q==}
 
@@ -2921,6 +3086,9 @@ packages:
   argparse@2.0.1:
     resolution: {integrity: sha512-8+9WqebbFzpX9OR+Wa6O29asIogeRMzcGtAINdpMHHyAg10f05aSFVBbcEqGf/PXw1EjAZ+q2/bEBg3DvurK3Q==}
 
+  asn1@0.2.6:
+    resolution: {integrity: sha512-ix/FxPn0MDjeyJ7i/yoHGFt/EX6LyNbxSEhPPXODPL+KB0VPk86UYfL0lMdy+KCnv+fmvIzySwaK5COwqVbWTQ==}
+
   asn1js@3.1.0:
     resolution: {integrity: sha512-HWYi1THkOqguCiO+vwj09ZkQFD2kKEsejYHAYCtX0D80WVdoDnvRc9IukXX/jeb0T9NRWJnRtqwdbHltnFjwXA==}
     engines: {node: '>=12.0.0'}
@@ -2942,6 +3110,9 @@ packages:
 
   base64-js@1.5.1:
     resolution: {integrity: sha512-AKpaYlHn8t4SVbOHCy+b5+KKgvR4vrsD8vbvrbiQJps7fKDTkjkDry6ji0rUJjC0kzbNePLwzxq8iypo41qeWA==}
+
+  bcrypt-pbkdf@1.0.2:
+    resolution: {integrity: sha512-qeFIXtP4MSoi6NLqO12WfqARWWuCKi2Rn/9hJLEmtB5yTNr9DqFWkJRCf2qShWzPeAMRnOgCrq0sg/KLv5ES9w==}
 
   bignumber.js@9.3.1:
     resolution: {integrity: sha512-Ko0uX15oIUS7wJ3Rb30Fs6SkVbLmPBAKdlm7q9+ak9bbIeFf0MwuBsQV6z7+X768/cHsfg+WlysDWJcmthjsjQ==}
@@ -3261,6 +3432,9 @@ packages:
 
   jsonc-parser@3.3.1:
     resolution: {integrity: sha512-HUgH65KyejrUFPvHFPbqOY0rsFip3Bo5wb4ngvdi1EpCYWUQDC5V+Y7mZws+DLkr4M//zQJoanu1SP+87Dv1oQ==}
+
+  jsqr@1.4.0:
+    resolution: {integrity: sha512-dxLob7q65Xg2DvstYkRpkYtmKm2sPJ9oFhrhmudT1dZvNFFTlroai3AWSpLey/w5vMcLBXRgOJsbXpdN9HzU/A==}
 
   kleur@3.0.3:
     resolution: {integrity: sha512-eTIzlVOSUR+JxdDFepEYcBMtZ9Qqdef+rnzWdRZuMbOywu5tO2w2N7rqjoANZ5k9vywhL6Br1VRjUIgTQx4E8w==}
@@ -3698,6 +3872,9 @@ packages:
   safe-regex@2.1.1:
     resolution: {integrity: sha512-rx+x8AMzKb5Q5lQ95Zoi6ZbJqwCLkqi3XuJXp5P3rT8OEc6sZCJG5AE5dU3lsgRr/F4Bs31jSlVN+j5KrsGu9A==}
 
+  safer-buffer@2.1.2:
+    resolution: {integrity: sha512-YZo3K82SD7Riyi0E1EQPojLz7kpepnSQI9IyPbHHg1XXXevb5dJI7tpyN2ADxGcQbHG7vcyRHk0cbwqcQriUtg==}
+
   semver@7.8.1:
     resolution: {integrity: sha512-rkVq3IXh+4FDGch+KwzX3aV9W3kO54GyEgpvBzSyctDA6Xtd7RJQV1xmXbeQp5v7+VzLOfVqiutSE6GICgPFvg==}
     engines: {node: '>=10'}
@@ -3730,6 +3907,10 @@ packages:
   source-map-js@1.2.3:
     resolution: {integrity: sha512-xj+WrAkyv5Qp+t7r9N5HvCBu7g1qOe6CKRNpq22X1GGcPEQADFU54v5qsPVs3/vrUFQ7XivFrcAVKA2stI0kWA==}
     engines: {node: '>=0.10.0'}
+
+  ssh2@2.0.0:
+    resolution: {integrity: sha512-Ha+KaFFB3eUkue711s80yOd+7dBmnQQQnkXIpoStT/Fa74IfQlhUV4HLT8Xf8wXVhjYnzGDSLSzpjlIpLlVRiQ==}
+    engines: {node: '>=16.0.0'}
 
   std-env@4.3.0:
     resolution: {integrity: sha512-OtU/EgQ1kIm5KwqQpBC6ZEMXrZRui11w8zgfTWp8cdO9B8OaPsbA8bTHO2P+HNo1VlUTGMVBwPhydu6poeXiag==}
@@ -3841,6 +4022,9 @@ packages:
     resolution: {integrity: sha512-axr3IdNuVIxnaK5XGEUFTu3YmAQ6lllgrvqfEoR16g/HGnYY/6We4oWENtAnzK6/LpJ2ur9PAb80RBt7/U4ugw==}
     engines: {node: '>= 6.0.0'}
 
+  tweetnacl@0.14.5:
+    resolution: {integrity: sha512-KXXFFdAbFXY4geFIwoyNK+f5Z1b7swfXABfL7HXCmoIWMKU3dmS26672A4EeQtDzLKy7SXmfBu51JolvEKwtGA==}
+
   typedoc@0.28.20:
     resolution: {integrity: sha512-uSKqkh8Cr48vllnEy+jdaAgOeR6Y+QCBW7usgUsKj7gJEfR7stw9U/fE49LBnj2tPRKPY0c0EBJSWe9Appmplg==}
     engines: {node: '>= 18', pnpm: '>= 10'}
@@ -3889,6 +4073,9 @@ packages:
 
   uplot@1.6.32:
     resolution: {integrity: sha512-KIMVnG68zvu5XXUbC4LQEPnhwOxBuLyW1AHtpm6IKTXImkbLgkMy+jabjLgSLMasNuGGzQm/ep3tOkyTxpiQIw==}
+
+  uqr@0.1.3:
+    resolution: {integrity: sha512-0rjE8iEJe4YmT9TOhwsZtqCMRLc5DXZUI2UEYUUg63ikBkqqE5EYWaI0etFe/5KUcmcYwLih2RND1kq+hrUJXA==}
 
   utf8-codec@1.0.0:
     resolution: {integrity: sha512-S/QSLezp3qvG4ld5PUfXiH7mCFxLKjSVZRFkB3DOjgwHuJPFDkInAXc/anf7BAbHt/D38ozDzL+QMZ6/7gsI6w==}
@@ -4039,6 +4226,10 @@ packages:
 
   zod@4.6.7:
     resolution: {integrity: sha512-g8W2D2kU6a8untc053fX1uVBKzM7yqAxW/3zwk83+6RyF2+SKOuV+c0wBDhUwzV1PaGapmZH+rmcUzPf+3CGwg==}
+
+ignoredOptionalDependencies:
+  - cpu-features
+  - nan
 
 snapshots:
 
@@ -4590,6 +4781,8 @@ snapshots:
       '@noble/hashes': 2.4.0
 
   '@noble/hashes@2.4.0': {}
+
+  '@novnc/novnc@1.7.0': {}
 
   '@opentelemetry/api@1.10.0': {}
 
@@ -5293,6 +5486,8 @@ snapshots:
     dependencies:
       undici-types: 7.24.6
 
+  '@types/ssh2@1.15.6': {}
+
   '@types/unist@3.0.3': {}
 
   '@types/ws@8.18.2':
@@ -5409,6 +5604,10 @@ snapshots:
 
   argparse@2.0.1: {}
 
+  asn1@0.2.6:
+    dependencies:
+      safer-buffer: 2.1.2
+
   asn1js@3.1.0:
     dependencies:
       pvtsutils: 1.3.6
@@ -5424,6 +5623,10 @@ snapshots:
   balanced-match@4.0.4: {}
 
   base64-js@1.5.1: {}
+
+  bcrypt-pbkdf@1.0.2:
+    dependencies:
+      tweetnacl: 0.14.5
 
   bignumber.js@9.3.1: {}
 
@@ -5760,6 +5963,8 @@ snapshots:
   json5@2.2.3: {}
 
   jsonc-parser@3.3.1: {}
+
+  jsqr@1.4.0: {}
 
   kleur@3.0.3: {}
 
@@ -6284,6 +6489,8 @@ snapshots:
     dependencies:
       regexp-tree: 0.1.27
 
+  safer-buffer@2.1.2: {}
+
   semver@7.8.1: {}
 
   semver@7.8.6: {}
@@ -6302,6 +6509,11 @@ snapshots:
       punycode.js: 2.3.1
 
   source-map-js@1.2.3: {}
+
+  ssh2@2.0.0:
+    dependencies:
+      asn1: 0.2.6
+      bcrypt-pbkdf: 1.0.2
 
   std-env@4.3.0: {}
 
@@ -6412,6 +6624,8 @@ snapshots:
     dependencies:
       tslib: 1.14.1
 
+  tweetnacl@0.14.5: {}
+
   typedoc@0.28.20(typescript@6.0.3):
     dependencies:
       '@gerrit0/mini-shiki': 3.23.0
@@ -6473,6 +6687,8 @@ snapshots:
   unlimited-timeout@0.1.0: {}
 
   uplot@1.6.32: {}
+
+  uqr@0.1.3: {}
 
   utf8-codec@1.0.0: {}
 

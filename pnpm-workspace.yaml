@@ -24,6 +24,10 @@ nodeVersion: 24.21.0
 # An install script that is not listed makes the install fail. esbuild works without its own;
 # pnpm's links its native program and downloads nothing. We use only the C sources of lz4 and
 # xxhash-addon, compiled into our own addon. The script of protobufjs only prints a warning.
-allowBuilds: { esbuild: false, lz4: false, pnpm: true, protobufjs: false, xxhash-addon: false }
+allowBuilds:
+  { esbuild: false, lz4: false, pnpm: true, protobufjs: false, ssh2: false, xxhash-addon: false }
+# ssh2 runs without its native parts, and its types use our version of Node's.
+ignoredOptionalDependencies: [cpu-features, nan]
+overrides: { '@types/ssh2>@types/node': '-' }
 # scripts/with-node.sh installs what is missing; `pnpm exec` must not do it a second time.
 verifyDepsBeforeRun: false

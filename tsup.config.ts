@@ -30,6 +30,7 @@ const libraries = [
   'etcd',
   'endophyte',
   'vms',
+  'names',
   'compose',
   'access',
   'kubernetes',
@@ -37,7 +38,10 @@ const libraries = [
   'drills',
   'events',
   'traces',
+  'https',
   'page',
+  'vpn',
+  'ssh',
 ].filter((name) => existsSync(`packages/${name}/src/index.ts`))
 
 /** Returns the source files of a package's entry points. */
@@ -48,6 +52,18 @@ function entries(name: string): string[] {
   return Object.values(exports)
     .flatMap((target) => (typeof target === 'string' ? [] : (target['@mycelium/source'] ?? [])))
     .map((file) => `packages/${name}/${file.slice('./'.length)}`)
+}
+
+/**
+ * The SSH server contains its one tested version of ssh2, whose install scripts would download
+ * Node's headers and compile optional addons. ssh2 is CommonJS, so it needs `require`.
+ */
+const WITH_SSH2: Options = {
+  skipNodeModulesBundle: false,
+  external: [/^@mycelium\//, 'commander', 'zod', 'cpu-features', /\.node$/],
+  banner: {
+    js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url);",
+  },
 }
 
 export default defineConfig(
@@ -61,5 +77,6 @@ export default defineConfig(
     entry: entries(name),
     outDir: `packages/${name}/dist`,
     skipNodeModulesBundle: true,
+    ...(name === 'ssh' && WITH_SSH2),
   })),
 )

@@ -30,9 +30,20 @@ const SEARCH_TIMEOUT_MS = 600_000
 
 /**
  * These files take the longest in their project, and start in this order. Vitest would start them
- * last, because they are small. The drills mostly wait, and keep the two Compose guests apart.
+ * last, because they are small. The drills mostly wait, and keep the guests apart.
  */
-const FIRST = ['compose', 'maintenance-drills', 'health-drill', 'backups', 'tutorial', 'pods']
+const FIRST = [
+  'compose',
+  'maintenance-drills',
+  'health-drill',
+  'pair',
+  'backups',
+  'pods',
+  'tutorial',
+  'lan',
+  'https',
+  'primary',
+]
 /** These files start early, so that a project does not end with one of them running alone. */
 const LONG =
   /(?:[.]sim|[.]e2e|\/(?:backups|disk|faults|network|processes|restic|commands-\w+)[.]node)[.]spec/
@@ -108,7 +119,7 @@ export default defineConfig({
       project('long-searches', search, LONG_SEARCHES),
       project('smoke', system({ maxWorkers: 2, groupOrder: 1 }), SMOKE),
       project('busy-system', system({ maxWorkers: 2, groupOrder: 2 }), BUSY_SYSTEM, [SMOKE]),
-      project('system', system({ maxWorkers: 3, groupOrder: 3 }), [SYSTEM], [SMOKE, BUSY_SYSTEM]),
+      project('system', system({ maxWorkers: 4, groupOrder: 3 }), [SYSTEM], [SMOKE, BUSY_SYSTEM]),
       project('commands', system({ maxWorkers: 1, groupOrder: 4 }), EXCLUSIVE_COMMANDS),
       project(
         'light-commands',

@@ -24,3 +24,8 @@ export function assertReached(
   const missed = events.filter((event) => !coverage[event])
   assert(missed.length <= shortOrLong(events.length / 3, 0), `no seed reached ${missed.join(', ')}`)
 }
+
+/** Returns every fourth of many similar cases in the short form, and all in the long one. */
+export function sampleOf<Case>(cases: readonly Case[]): readonly Case[] {
+  return cases.filter((_, index) => IS_LONG_FORM || index % 4 === 0)
+}

@@ -10,6 +10,8 @@ import { root } from './system.ts'
 const native = join(root, 'native')
 /** Each file in this directory is a program. Every other directory is compiled as one unit. */
 const BENCH = join(native, 'bench')
+/** Optimizing these directories would take much longer than running their code in the tests. */
+const UNOPTIMIZED = ['test', 'src/storage', 'src/links'].map((path) => join(native, path))
 
 export interface NativeBuild {
   /** The name of the cache directory for the object files. */
@@ -65,8 +67,7 @@ async function buildNative(
     const object = join(folder, `${relative(native, unit).replaceAll('/', '-')}.o`)
     // The directory's time counts too, because it changes when a file is removed.
     const isFresh = modifiedMs([object]) > Math.max(headersMs, modifiedMs([unit, ...parts]))
-    // Only the code under test is optimized, not the tests, which halves the compile time.
-    const level = unit.startsWith(join(native, 'test')) ? ['-O0'] : []
+    const level = UNOPTIMIZED.some((path) => unit.startsWith(path)) ? ['-O0'] : []
     return { object, isFresh, command: compileCommand(parts, object, prefix, [...flags, ...level]) }
   })
   const stale = jobs.filter(({ isFresh }) => !isFresh)

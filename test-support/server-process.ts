@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { vi } from 'vitest'
+import { setTimeout } from 'node:timers/promises'
 
 /** Collects what must be undone at the end of a test, as an `AsyncDisposableStack` does. */
 export interface Stack {
@@ -42,7 +42,14 @@ export async function startServer(stack: Stack, init: ServerInit): Promise<void>
   for (const stream of [child.stdout, child.stderr]) {
     stream.on('data', (part) => (said = `${said}${part}`.slice(-2_000)))
   }
-  await vi.waitFor(init.probe, { timeout: 60_000, interval: 100 }).catch((cause: unknown) => {
-    throw new Error(`${init.command.join(' ')} does not serve:\n${said}`, { cause })
-  })
+  // This does without vitest, because the programs of end-to-end tests also start servers.
+  for (const end = Date.now() + 60_000; ; await setTimeout(100)) {
+    try {
+      await init.probe()
+      return
+    } catch (cause) {
+      if (Date.now() > end)
+        throw new Error(`${init.command.join(' ')} does not serve:\n${said}`, { cause })
+    }
+  }
 }

@@ -40,7 +40,7 @@ type Count = (output: string) => Counts | undefined
 const COMMAND_TIMEOUT_MS = 40 * 60_000
 
 /**
- * The number of checks that run at once. Most use one CPU, or wait for the disk or for processes.
+ * The number of checks of one priority that run at once. Most use one CPU, or wait.
  */
 const LANES = Math.max(2, availableParallelism())
 
@@ -146,11 +146,10 @@ function runTests(tests: Tests): Promise<Ran> {
   const file = join(coverage, `vitest-${projects.join('-')}.json`)
   return run({
     name,
-    command: 'npm',
+    command: process.execPath,
     args: [
-      'run',
+      '--run',
       script,
-      '--silent',
       '--',
       ...projects.map((project) => `--project=${project}`),
       '--reporter=dot',
@@ -215,23 +214,23 @@ function start(scripts: Readonly<Record<string, string>>): Promise<Ran>[] {
 
   let isInstalling = true
   const installed = Promise.all(INSTALLERS.map(install)).then(() => (isInstalling = false))
-  let isFirstPhase = true
   const searches = installed.then(() => runInOrder(SEARCH_TESTS))
   const firstPhase = installed.then(async () => {
     await runInOrder(SYSTEM_TESTS)
-    isFirstPhase = false
     void runInOrder(COMMAND_TESTS)
     // These do not wait for a free lane, so that they end before the tests with short leases start.
     void runChecks((name) => NORMAL_PRIORITY.includes(name))
   })
-  const runLane = async (): Promise<void> => {
+  const compute = async (): Promise<void> => {
     await runChecks((name) => isInstalling && WHILE_INSTALLING.includes(name))
     await Promise.race([searches, firstPhase])
-    await runChecks((name) => isFirstPhase && EARLY.includes(name))
-    await firstPhase
-    await runChecks(() => true)
+    await runChecks((name) => EARLY.includes(name))
   }
-  for (let lane = 0; lane < LANES; lane++) void runLane()
+  // The checks with timeouts have lanes of their own, so none waits behind one that gets idle time.
+  for (let lane = 0; lane < LANES; lane++) {
+    void compute()
+    void firstPhase.then(() => runChecks((name) => !EARLY.includes(name)))
+  }
   return [...results.values()].map(({ promise }) => promise)
 }
 

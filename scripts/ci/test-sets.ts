@@ -43,6 +43,7 @@ export const SMOKE: readonly string[] = listed(
   'fabric/test/fabric.node',
   'gateway/test/gateway.node',
   'grpc/test/serve-grpc.node',
+  'https/test/acme.node',
   'identity/test/membership.node',
   'images/test/store/store.node',
   'interface/test/tar.node',
@@ -59,6 +60,7 @@ export const SMOKE: readonly string[] = listed(
   'ram/test/replication.node',
   'rhizomorph/test/node-channels.node',
   'spores/test/network.node',
+  'ssh/test/component/server.node',
   'storage/test/compliance.node',
   'tasks/test/tasks.node',
   'vms/test/component/host/lease-release.node',
@@ -81,7 +83,7 @@ export const LONG_SEARCHES: readonly string[] = listed(
 
 /**
  * The system tests that keep a core busy, most of them with an emulated guest, and those with short
- * leases or timeouts. Two of these run at once, and three of the others.
+ * leases or timeouts. Two of these run at once, and four of the others.
  */
 export const BUSY_SYSTEM: readonly string[] = listed(
   '{endophyte,images,ram}/test/**/*.node',
@@ -102,11 +104,9 @@ export const EXCLUSIVE_COMMANDS: readonly string[] = listed(
   'node/test/demo-end.e2e',
   'node/test/faults.e2e',
   'node/test/kubernetes.e2e',
-  'node/test/lan.e2e',
   'node/test/loaded.e2e',
   'node/test/memory-drill.e2e',
-  'node/test/pair.e2e',
-  'node/test/survive-disk.e2e',
+  'node/test/stock-debian.e2e',
   'node/test/volume-drill.e2e',
 )
 
@@ -137,13 +137,18 @@ export const UNMEASURED_CHILDREN: readonly string[] = listed(
   '{disk,endophyte,identity,lease,places,raft,ram,rhizomorph,volume}/test/**/*',
   'backup/test/*.node',
   'cni/test/{hubs,machine}.node',
+  'compose/test/component/handlers/text.node',
   'compose/test/engine/*.node',
+  'endpoints/test/policies.node',
   'fabric/test/processes.node',
   'node/test/{byzantine,deploy,drill-end,faults,restore,tutorial,volumes-mount}.e2e',
-  'node/test/{backups,commands-secrets,daemon-clock,foreign-component}.node',
+  'node/test/{join-code,network-address,network-components,update,upgrade}.e2e',
+  'node/test/{cli-errors-*,commands-silent,commands-up,events,warnings}.node',
+  'node/test/{access,backups,commands-secrets,daemon-clock,foreign-component}.node',
   'node/test/{links,placement,refusing-disk,upgrade}.node',
   'storage/test/{faults,processes}.node',
-  'vms/test/reachability/*.node',
+  'tasks/test/core/deterministic.node',
+  'vms/test/{reachability,splicing}/*.node',
 )
 
 /** The directory in which Node keeps compiled modules, and sources without their types. */

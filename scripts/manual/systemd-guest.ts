@@ -7,11 +7,11 @@
  *     sudo npm run systemd-guest -- released CHECKOUT
  */
 import { spawn } from 'node:child_process'
-import { hash } from 'node:crypto'
-import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { prepareComposeProgram } from '../../packages/images/src/index.ts'
+import { prepareComposeProgram, prepareWireGuardProgram } from '../../packages/images/src/index.ts'
+import { installDebian } from '../../test-support/debian-disk.ts'
 import { EXIT_MACHINE_LACKS, root, runTool } from '../../test-support/system.ts'
 
 /** The session of each part. Its first lines say what it covers. */
@@ -20,6 +20,7 @@ const PARTS: Readonly<Record<string, string>> = {
   repair: 'systemd-repair.sh',
   vm: 'systemd-session.sh',
   page: 'systemd-page.sh',
+  reach: 'systemd-reach.sh',
   reboot: 'systemd-reboot.sh',
   upgrade: 'systemd-upgrade.sh',
   released: 'systemd-released.sh',
@@ -28,7 +29,7 @@ const PARTS: Readonly<Record<string, string>> = {
 const GUEST_TIMEOUT_MS = 60 * 60_000
 const PACKAGES = [
   ...['systemd-sysv', 'udev', 'dbus', 'linux-image-cloud-amd64', 'qemu-system-x86', 'iproute2'],
-  ...['dnsmasq-base', 'passt', 'apparmor'],
+  ...['dnsmasq-base', 'passt', 'apparmor', 'openssh-client', 'wireguard-tools'],
 ].join()
 const KERNEL_ARGUMENTS = [
   'root=/dev/vda rw console=ttyS0 systemd.wants=session',
@@ -47,8 +48,6 @@ TTYPath=/dev/ttyS1
 `
 
 const cache = join(root, 'node_modules/.cache/systemd-guest')
-/** The installed Debian, which is kept for the next run. */
-const debian = join(cache, `debian-${hash('sha256', PACKAGES).slice(0, 8)}`)
 
 if (process.getuid?.() !== 0 || process.arch !== 'x64') {
   console.error('needs root on x86-64; try: sudo npm run systemd-guest')
@@ -63,13 +62,15 @@ if (parts.length === 0) {
   console.error(`usage: sudo npm run systemd-guest [-- ${Object.keys(PARTS).join(' | ')} CHECKOUT]`)
   process.exit(2)
 }
-if (!existsSync(debian)) installDebian()
+console.log('# preparing Debian 12 with systemd and QEMU')
+const debian = installDebian(cache, PACKAGES)
 for (const [index, [name, session]] of parts.entries()) {
   console.log(`# Subtest: ${name}`)
   const [disk, consoleLog] = [join(cache, `${name}.disk`), join(cache, `${name}.log`)]
-  // The guest has no Internet, so it gets Compose in its cache.
-  if (name === 'page')
-    await prepareComposeProgram({ cacheFolder: join(debian, 'opt/session/cache') })
+  // The guest has no Internet, so it gets Compose and WireGuard in its cache.
+  const cacheFolder = join(debian, 'opt/session/cache')
+  if (name === 'page') await prepareComposeProgram({ cacheFolder })
+  if (name === 'reach') await prepareWireGuardProgram({ cacheFolder })
   makeDisk({ session, disk })
   const isWhole = await boot({ disk, consoleLog })
   rmSync(disk)
@@ -80,15 +81,6 @@ for (const [index, [name, session]] of parts.entries()) {
   console.log(`ok ${index + 1} - ${name}`)
 }
 console.log(`1..${parts.length}`)
-
-function installDebian(): void {
-  console.log('# installing Debian 12 with systemd and QEMU')
-  const making = `${debian}.new`
-  rmSync(making, { recursive: true, force: true })
-  mkdirSync(making, { recursive: true })
-  runTool('unshare', ['--mount', 'sh', 'scripts/kvm/debian-root.sh', making, PACKAGES])
-  renameSync(making, debian)
-}
 
 function makeDisk({ session, disk }: Record<'session' | 'disk', string>): void {
   const folder = join(debian, 'opt/session')

@@ -213,7 +213,8 @@ for (const [version, program, noRestic] of [
         expect(await hashOf(opened.asVolume())).toBe(await hashOf(await sampleDisk(2)))
       })
 
-      if (start !== inFolder && !IS_LONG_FORM && real.PROGRAMS === '') continue
+      // The short form has the single kill above.
+      if (!IS_LONG_FORM && real.PROGRAMS === '') continue
       it.skipIf(lack)(`finds no harm after a kill at each step ${where}${lack}`, async () => {
         const site = await start()
         const restic = resticAt(program, site)
@@ -252,7 +253,7 @@ for (const [version, program, noRestic] of [
       ],
       ['a lost pack', 'data/*/*', (path: string) => rmSync(path), 1.2],
     ] as const
-    it.each(harms.slice(0, shortOrLong(2, harms.length)))(
+    it.each(harms.slice(0, shortOrLong(1, harms.length)))(
       'helps to repair %s, and the next backup heals the older one',
       async (_, pattern, harm, sentMax) => {
         const { folder, repository, files } = await newRepository()

@@ -3,6 +3,8 @@
  * - idle memory, against a bare Node process and against `serf` (from Debian) if it is installed;
  * - the time until its admin socket responds, against a bare Node HTTP server on a socket;
  * - the CPU time of commands, against a Node process that does nothing.
+ *
+ * It also measures the idle memory of the members of a network of three.
  */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -12,10 +14,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { useBundleAsProgram } from '@mycelium/test-support/own-program'
+import { interruption } from './house/kit.ts'
+import { inNetwork, megabytesOf, VOTERS } from './scale/network.ts'
 
 const SAMPLES = 5
 /** The wait before memory is measured, after which startup garbage is gone. */
 const IDLE_MS = 5_000
+/** The same wait in a network, whose forming leaves more garbage. */
+const NETWORK_IDLE_MS = 40_000
 /** The runs of a command per sample. Linux counts CPU time in coarse ticks. */
 const RUNS = 10
 const TICK_MS = 10
@@ -150,6 +157,19 @@ async function measureSerf(): Promise<Sample> {
   return await measure(['serf', ...args], { isUp })
 }
 
+/** Returns the memory of each idle member of a network of three, in megabytes. */
+async function measureMembers(): Promise<Record<'resident' | 'anonymous', readonly number[]>> {
+  useBundleAsProgram()
+  const signal = interruption()
+  return await inNetwork({ machines: VOTERS, signal }, async ({ nodes }) => {
+    await delay(NETWORK_IDLE_MS, undefined, { signal })
+    return {
+      resident: nodes.map((node) => megabytesOf(node, 'VmRSS')),
+      anonymous: nodes.map((node) => megabytesOf(node, 'RssAnon')),
+    }
+  })
+}
+
 export async function bench(): Promise<readonly object[]> {
   if (!existsSync(bin)) throw new Error(`${bin} is missing: npm run build`)
   const hasSerf = spawnSync('serf', ['version'], { stdio: 'ignore' }).status === 0
@@ -176,6 +196,7 @@ export async function bench(): Promise<readonly object[]> {
   } finally {
     rmSync(folder, { recursive: true })
   }
+  const { resident, anonymous } = await measureMembers()
   const megabytes = (samples: readonly Sample[]): number[] =>
     samples.map(({ rssBytes }) => rssBytes / 1e6)
   const own = (samples: readonly Sample[]): number[] =>
@@ -184,10 +205,13 @@ export async function bench(): Promise<readonly object[]> {
   const memory = { name: 'idle daemon, resident', unit: 'MB' }
   const start = { name: 'start until the admin socket answers', unit: 'ms' }
   const peerName = 'bare Node with an HTTP socket'
+  const member = (part: string) => ({ name: `idle member of three, ${part}`, unit: 'MB', peerName })
   return [
     figure({ ...memory, peerName }, megabytes(ours), megabytes(bare)),
     ...(hasSerf ? [figure({ ...memory, peerName: 'serf' }, megabytes(ours), megabytes(serf))] : []),
     figure({ name: 'idle daemon, anonymous', unit: 'MB', peerName }, own(ours), own(bare)),
+    figure(member('resident'), resident, megabytes(bare)),
+    figure(member('anonymous'), anonymous, own(bare)),
     figure({ ...start, peerName }, starts(ours), starts(bare)),
     ...commands.map(({ words, ms }) => {
       const name = `processor time of mycelium ${words.join(' ')}`

@@ -9,8 +9,10 @@ import { drillsComponent } from '@mycelium/drills'
 import { endpointsComponent } from '@mycelium/endpoints/component'
 import { etcdComponent } from '@mycelium/etcd/component'
 import { eventsComponents } from '@mycelium/events/component'
+import { httpsComponent } from '@mycelium/https/component'
 import { kubernetesComponent } from '@mycelium/kubernetes/component'
 import { managementComponents } from '@mycelium/management/component'
+import { networksComponent } from '@mycelium/names/component'
 import { pageComponents } from '@mycelium/page/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
 import {
@@ -22,10 +24,12 @@ import {
   servicesComponent,
   stateComponent,
 } from '@mycelium/spores/component'
+import { sshComponent } from '@mycelium/ssh/component'
 import { volumesComponent } from '@mycelium/storage/component'
 import { tasksComponent } from '@mycelium/tasks/component'
 import { tracesComponent } from '@mycelium/traces/component'
 import { vmComponents } from '@mycelium/vms'
+import { vpnComponent } from '@mycelium/vpn/component'
 
 /**
  * The built-in components, each after its dependencies. No other file in this package names one.
@@ -47,6 +51,7 @@ export const COMPONENTS: readonly Component[] = [
   cniComponent,
   csiComponent,
   ...vmComponents,
+  networksComponent,
   sharesComponent,
   projectsComponent,
   ...backupComponents,
@@ -57,5 +62,8 @@ export const COMPONENTS: readonly Component[] = [
   tracesComponent,
   // The last ones stop first, so remote callers move to another node before commands fail here.
   accessComponent,
+  httpsComponent,
+  vpnComponent,
   ...pageComponents,
+  sshComponent,
 ]

@@ -1,7 +1,12 @@
 /** Tunes V8 for a mostly idle daemon. The figures are for x86-64 and Node 24.21 (ADR 0028). */
-import { BusyMeter } from './core/busy-meter.ts'
+import { BusyMeter, isLoaded, type Reading } from './core/busy-meter.ts'
 
 const POLL_INTERVAL_MS = 250
+const LOAD_INTERVAL_MS = 1_000
+/** V8's limit cannot change at run time, so the size is polled while it may grow. */
+const GROWTH_INTERVAL_MS = 20
+/** The size at which the young generation stops growing. V8's own limit is 128 MiB. */
+const YOUNG_BYTES_MAX = 16 * 2 ** 20
 
 /** The JIT compilers use 10 MB once they have run. `busy` is V8's default. */
 const FLAGS = [
@@ -21,20 +26,56 @@ const MAGLEV_FLAGS = [
  */
 export function tuneEngine(): void {
   const { setFlagsFromString } = process.getBuiltinModule('node:v8')
-  // Limits the young generation to 12 MB. A busy daemon then collects garbage more often.
   setFlagsFromString('--semi-space-growth-factor=1')
+  // V8 13 lets 128 MiB of new buffers pile up, but starts a full collection at 64 MiB. With this
+  // flag, a minor collection frees them at 16 MiB (https://github.com/nodejs/node/issues/61967).
+  if (process.versions.v8.startsWith('13.')) {
+    setFlagsFromString('--scavenger-max-new-space-capacity-mb=4')
+  }
 
   const given = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ')
   // Respect the user's own compiler flags.
-  if (/jitless|lite-mode|sparkplug|maglev|turbofan|--(no-)?opt\b/.test(given)) return
+  if (/jitless|lite-mode|sparkplug|maglev|turbofan|--(no-)?opt\b/.test(given))
+    return growUnderLoad()
   const hasMaglev = Reflect.get(process.config.variables, 'v8_enable_maglev') === 1
   const flags = hasMaglev ? [...FLAGS, ...MAGLEV_FLAGS] : FLAGS
   for (const { idle } of flags) setFlagsFromString(idle)
   const meter = new BusyMeter()
   const timer = setInterval(() => {
-    const { user, system } = process.cpuUsage()
-    if (!meter.isBusy({ nowMs: process.uptime() * 1_000, usedMs: (user + system) / 1_000 })) return
+    if (!meter.isBusy(read())) return
     clearInterval(timer)
     for (const { busy } of flags) setFlagsFromString(busy)
+    growUnderLoad()
   }, POLL_INTERVAL_MS).unref()
+}
+
+/**
+ * Lets the young generation grow while the daemon is under load. At its idle size of 2 MiB, data in
+ * flight survives into the old generation. V8 shrinks it again when the load ends (ADR 0104).
+ */
+function growUnderLoad(): void {
+  const { getHeapSpaceStatistics, setFlagsFromString } = process.getBuiltinModule('node:v8')
+  const hasRoom = (): boolean =>
+    getHeapSpaceStatistics().some(
+      ({ space_name, space_size }) => space_name === 'new_space' && space_size < YOUNG_BYTES_MAX,
+    )
+  let growing: NodeJS.Timeout | undefined
+  const allowGrowth = (isAllowed: boolean): void => {
+    if (isAllowed === (growing !== undefined)) return
+    setFlagsFromString(`--semi-space-growth-factor=${isAllowed ? 2 : 1}`)
+    clearInterval(growing)
+    growing = undefined
+    if (isAllowed) growing = setInterval(() => allowGrowth(hasRoom()), GROWTH_INTERVAL_MS).unref()
+  }
+  let from = read()
+  setInterval(() => {
+    const to = read()
+    allowGrowth(isLoaded({ from, to }) && hasRoom())
+    from = to
+  }, LOAD_INTERVAL_MS).unref()
+}
+
+function read(): Reading {
+  const { user, system } = process.cpuUsage()
+  return { nowMs: process.uptime() * 1_000, usedMs: (user + system) / 1_000 }
 }

@@ -24,6 +24,7 @@ import { BUILT_IN } from '../src/composition.ts'
 import type { Daemon } from '../src/daemon.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 import { commandsOf, type Level, LEVELS } from './reviewed-access.ts'
+import { loginBySsh } from './ssh/calls.ts'
 import { PATIENCE, TEST_MS_MAX } from './volumes-kit.ts'
 
 vi.setConfig({ testTimeout: TEST_MS_MAX, hookTimeout: TEST_MS_MAX })
@@ -52,6 +53,7 @@ const INPUT = {
   snapshot: 'first',
   image: 'none',
   backups: 0,
+  port: 22,
   rules: {},
 }
 
@@ -97,7 +99,7 @@ async function endpointOf(context: string) {
 }
 
 async function start(name: string, accessPort = 0): Promise<Daemon> {
-  const daemon = await place.start(name, { vms: false, accessPort })
+  const daemon = await place.start(name, { vms: false, accessPort, sshPort: 0 })
   await local('status --wait', name)
   return daemon
 }
@@ -159,28 +161,50 @@ it.each<[string, Level[]]>([
   ['network=admin', ['network=read', 'network=operate', 'network=admin']],
   ['shop=admin network=admin', LEVELS.filter((one) => one !== 'local' && one !== 'anyone')],
 ])(
-  '%s runs exactly the reviewed commands, and none in another namespace',
+  '%s runs exactly the reviewed commands remotely, and none in another namespace',
   async (grants, levels) => {
     const person = grants.replaceAll(/\W/g, '-')
     await addPerson(person, ...words(grants))
     await Promise.all([addProject('cart', 'shop'), addProject('photos')])
     const targeted = commandsOf(['shop=read', 'shop=operate', 'shop=admin', 'both'])
-    const admitted: string[] = []
+    using ssh = await loginBySsh(daemons[0]!.socket, person)
+    const https = (name: string, input: object) => call(person, name, input).catch(codeOf)
     // The short form tries the local commands only with the highest grants.
     const triesLocal = IS_LONG_FORM || levels.includes('both')
-    for (const name of commandsOf(LEVELS.filter((one) => triesLocal || one !== 'local'))) {
-      const attempt = (input: object) => call(person, name, input).catch(codeOf)
-      const hasTarget = targeted.includes(name)
-      if (hasTarget) expect(await attempt({ ...INPUT, name: 'photos' }), name).toBe(FORBIDDEN)
-      // A list is no valid input, so a command that is admitted with it changes nothing.
-      if ((await attempt(hasTarget ? { ...INPUT, name: 'cart' } : [])) !== FORBIDDEN)
-        admitted.push(name)
-      if (name === 'project.remove') await addProject('cart', 'shop')
+    // One function decides for both protocols, so it tries SSH only with the lowest and highest.
+    const triesSsh = triesLocal || grants === 'shop=read'
+    for (const codeOfCall of triesSsh ? [https, ssh.codeOfCall] : [https]) {
+      const admitted: string[] = []
+      for (const name of commandsOf(LEVELS.filter((one) => triesLocal || one !== 'local'))) {
+        const attempt = (input: object) => codeOfCall(name, input)
+        const hasTarget = targeted.includes(name)
+        const foreign = name.startsWith('network.') ? { namespace: 'default' } : {}
+        if (hasTarget)
+          expect(await attempt({ ...INPUT, name: 'photos', ...foreign }), name).toBe(FORBIDDEN)
+        // A list is no valid input, so a command that is admitted with it changes nothing.
+        if ((await attempt(hasTarget ? { ...INPUT, name: 'cart' } : [])) !== FORBIDDEN)
+          admitted.push(name)
+        if (name === 'project.remove') await addProject('cart', 'shop')
+      }
+      expect(admitted.sort()).toEqual(commandsOf(['anyone', ...levels]))
+      expect(await codeOfCall('guestless.add', { name: 'x' })).toBe(FORBIDDEN)
     }
-    expect(admitted.sort()).toEqual(commandsOf(['anyone', ...levels]))
-    expect(await call(person, 'guestless.add', { name: 'x' }).catch(codeOf)).toBe(FORBIDDEN)
   },
 )
+
+it('a private network belongs to its namespace, and stays while it has members', async () => {
+  expect(await local('network create data')).toMatch(/^data is [\d.]+\/24/)
+  expect(await as('ann', 'network ls')).toContain('There are no private networks')
+  await expect(as('ann', 'network rm data')).rejects.toThrow('shop has no private network data')
+  await as('ann', 'network create data')
+  await expect(as('ann', 'network create data')).rejects.toThrow('data already')
+  await expect(local('network create host')).rejects.toThrow('reserved by Docker')
+  await expect(local('network create a --namespace none')).rejects.toThrow('no namespace none')
+  await askCommand(daemons[0]!.socket, 'guestless.add', { name: 'photos', joins: true })
+  expect(await local('network')).toMatch(/default .* photos +db [\d.]+\.2\ndata +shop /)
+  await expect(local('network rm data')).rejects.toThrow('data is used by photos')
+  expect(await as('ann', 'network rm data')).toBe('data is removed.\n')
+})
 
 it('lists and errors show nothing of other namespaces', async () => {
   expect(await as('ann', 'ps')).toMatch(/^cart is unfinished.*\n {2}namespace: shop\n(?: .*\n)*$/)
@@ -278,6 +302,12 @@ it('a key never has more than its maker has now', async () => {
   )
   await login('ci', await as('bob', 'key create ci --grant shop=operate --ttl 90d'))
   await expect(as('ci', 'key create more --grant shop=read')).rejects.toThrow('only people')
+  const sshKey = {
+    person: 'bob',
+    publicKey: `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${'A'.repeat(43)}`,
+  }
+  for (const other of ['ci', 'ann'])
+    await expect(call(other, 'ssh.add', sshKey)).rejects.toThrow('only bob and admins')
   await as('bob', 'key create old --grant shop=read')
   await as('bob', 'key remove old')
   await expect(as('ann', 'key remove bob/ci')).rejects.toThrow('there is no key')

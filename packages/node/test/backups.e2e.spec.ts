@@ -1,6 +1,7 @@
 /** Tests snapshots and backups with guests and on real daemons. Volumes have their own test. */
 import type { BackupReport } from '@mycelium/drills/testing'
 import { prepareComposeGuest, prepareContainerArchive } from '@mycelium/images'
+import { NOT_X86 } from '@mycelium/test-support/counting-system'
 import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { describe, it } from 'vitest'
 import { NOT_CONTAINED, runContained } from './contained-kit.ts'
@@ -8,6 +9,11 @@ import { runDrill } from './drill-kit.ts'
 import { NO_MKFS } from './shell-disk.ts'
 
 const NOT_TRIED = NOT_CONTAINED || NO_MKFS
+const OWN_LOADER = [
+  'memory,uefi rollback undo clone backup power',
+  'disk,uefi rollback clone power',
+  'disk,bios backup test power',
+]
 
 describe.skipIf(NOT_TRIED)(`snapshots and backups${NOT_TRIED}`, { timeout: 3_600_000 }, () => {
   // This drill mostly waits for the leases of the restored state.
@@ -32,6 +38,7 @@ describe.skipIf(NOT_TRIED)(`snapshots and backups${NOT_TRIED}`, { timeout: 3_600
       'memory kill',
       'memory rollback undo backup test',
       'disk kill',
+      ...(NOT_X86 ? [] : OWN_LOADER),
       'disk rollback undo clone backup test',
     ])(`keep the disk of a VM through: %s${ONLY_LONG}`, async (steps, { signal }) =>
     console.log(await runContained('vm-snapshots', signal, ...steps.split(' '))),

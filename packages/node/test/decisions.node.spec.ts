@@ -2,7 +2,7 @@
  * Tests decisions on one network. Each test continues from the state that the previous one left.
  */
 import { cpSync, existsSync, globSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { IS_LONG_FORM, ONLY_LONG } from '@mycelium/test-support/long-form'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { Daemon } from '../src/daemon.ts'
 import { eventually, Garden } from './decisions-kit.ts'
@@ -103,22 +103,25 @@ it('admits nodes while one of two is down, and gives the new full nodes a vote',
   await garden.do('a', 'volume delete vault')
 })
 
-it('issues a new vote key if the vote directory is restored or damaged', async () => {
-  const [restored = '', damaged = ''] = ['c', 'd'].flatMap((name) =>
-    globSync(garden.path(`${name}/components/consensus/*/votes-1`)),
-  )
-  await stop('c')
-  cpSync(restored, garden.path('copy'), { recursive: true })
-  rmSync(restored, { recursive: true })
-  renameSync(garden.path('copy'), restored)
-  await start('c')
-  expect(await garden.do('c', 'audit show')).toContain('vote-key:dropped')
-  await voters('c', 4)
-  await stop('d')
-  writeFileSync(`${damaged}/journal`, 'rubbish'.repeat(1_000))
-  await start('d')
-  await voters('d', 4)
-})
+it.skipIf(ONLY_LONG)(
+  `issues a new vote key if the vote directory is restored or damaged${ONLY_LONG}`,
+  async () => {
+    const [restored = '', damaged = ''] = ['c', 'd'].flatMap((name) =>
+      globSync(garden.path(`${name}/components/consensus/*/votes-1`)),
+    )
+    await stop('c')
+    cpSync(restored, garden.path('copy'), { recursive: true })
+    rmSync(restored, { recursive: true })
+    renameSync(garden.path('copy'), restored)
+    await start('c')
+    expect(await garden.do('c', 'audit show')).toContain('vote-key:dropped')
+    await voters('c', 4)
+    await stop('d')
+    writeFileSync(`${damaged}/journal`, 'rubbish'.repeat(1_000))
+    await start('d')
+    await voters('d', 4)
+  },
+)
 
 it('refuses changes by a single authority once membership is by quorum', async () => {
   await garden.meet(['a', 'b', 'c', 'd'])

@@ -15,7 +15,7 @@ import {
   whyNotContained,
 } from '@mycelium/drills/testing'
 import { probeQemu } from '@mycelium/endophyte'
-import { IS_LONG_FORM, ONLY_LONG } from '@mycelium/test-support/long-form'
+import { IS_LONG_FORM, ONLY_LONG, shortOrLong } from '@mycelium/test-support/long-form'
 import { VM_TTL_MS } from '@mycelium/vms'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE, NO_CACHE } from './bundle.ts'
@@ -183,11 +183,11 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
     expect({ code, files }).toEqual({ code: 0, files: [] })
   })
 
-  it('on a volume boots elsewhere with every committed row, and survives its daemon', async () => {
-    const deaths = ['cut', 'daemon']
-    const drill = 'drill failover --survive disk --kills 2 --seconds 1 --deaths'.split(' ')
+  it('on a volume boots elsewhere with every committed row', async () => {
+    const deaths = shortOrLong(['cut'], ['cut', 'daemon'])
+    const drill = `drill failover --survive disk --kills ${deaths.length} --seconds 1 --deaths`
     const { code, report, progress, files } = await mycelium<RebootReport>([
-      ...drill,
+      ...drill.split(' '),
       deaths.join(),
     ])
     expect(report, progress).toMatchObject({

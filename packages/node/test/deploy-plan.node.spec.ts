@@ -131,6 +131,17 @@ describe('deploy --plan', () => {
     expect(stdout).toMatch(/^plain HTTP +a.invalid:5000: anyone on the network/m)
   })
 
+  it("finds a VM's customization next to its manifest, and nowhere else", async () => {
+    place.put('vm/setup.yaml', '#cloud-config\npassword: hunter2\n')
+    for (const customization of ['setup', 'missing', 'vm', '../vm/setup']) {
+      const spec = { vmSpec: { osConfig: { type: 'os', customization } } }
+      const kind = { apiVersion: 'mycelium.network/v1', kind: 'EndophyteVM' }
+      const text = JSON.stringify({ ...kind, metadata: { name: 'a' }, spec })
+      const plan = JSON.stringify(await planOf('deploy', place.put('vm/vm.yaml', text)))
+      expect(plan.includes('no such file')).toBe(customization !== 'setup')
+    }
+  })
+
   it('plans a Kubernetes manifest, with warnings', async () => {
     expect(await planOf('deploy', place.put('k.yaml', KUBERNETES))).toMatchObject({
       survive: 'restart',

@@ -73,7 +73,7 @@ it(
     await vi.waitUntil(async () => (await ask(...small)).vm?.state === 'running', PATIENCE)
     const other = await mycelium(...deploy, '--image', 'redis')
     expect(other.exitCode).toBe(EXIT_CONFLICT)
-    expect(other.stderr).toMatch(/with other settings: memory 128 MiB, not 8192 MiB\n$/)
+    expect(other.stderr).toMatch(/with other settings: memory 128 MiB, not 8192 MiB\. .*--replace/)
   },
   TEST_MS_MAX,
 )

@@ -1,4 +1,4 @@
-/** Tests how the daemon tunes V8's optimizing compiler. */
+/** Tests how the daemon tunes V8's optimizing compiler and garbage collector. */
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
@@ -13,4 +13,16 @@ it('V8 optimises nothing at first, then optimises hot code once the process is b
     stdout: 'at first: false\nbusy: true\n',
     stderr: '',
   })
+}, 70_000)
+
+it('the young generation grows only under load, and its collections free dead buffers', () => {
+  const program = fileURLToPath(new URL('programs/garbage.ts', import.meta.url))
+  const options = { encoding: 'utf8', timeout: 60_000 } as const
+  const { stdout, stderr } = spawnSync(process.execPath, ['--no-warnings', program], options)
+  expect(stderr).toBe('')
+  const { idleMib, loadedMib, scavenges } = JSON.parse(stdout) as Record<string, number>
+  expect(idleMib).toBeLessThan(16)
+  expect(loadedMib).toBeGreaterThan(idleMib!)
+  expect(loadedMib).toBeLessThanOrEqual(32)
+  expect(scavenges).toBeGreaterThan(4)
 }, 70_000)

@@ -42,7 +42,8 @@ describe('the guest, on its own,', () => {
   })
 })
 
-describe('a standby fails', () => {
+// In CI, roles.node.spec.ts replaces a standby, and refuses one that is not in sync.
+describe.skipIf(ONLY_LONG)(`a standby fails${ONLY_LONG}`, () => {
   it('repeatedly: it is resynced, and takes over only once it is in sync', async () => {
     const kit = await makeFaultKit({ load: { memoryMebibytes: 16, pagesPerTick: 400 } })
     const { active, backup } = await kit.protectedPair()
@@ -152,7 +153,8 @@ describe('the lease server', () => {
     expect(backup.guestErrors).toBe(0)
   })
 
-  it('is lost permanently: the guest stops at the deadline, with one clear message', async () => {
+  // In CI, `drill majority` silences a guest whose lease cannot be renewed.
+  it.skipIf(ONLY_LONG)(`is lost: the guest stops in time, and says why${ONLY_LONG}`, async () => {
     const ttlMs = 2_000
     const kit = await makeFaultKit({ changes: { ttlMs } })
     const { active, backup } = await kit.protectedPair()

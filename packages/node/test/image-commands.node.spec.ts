@@ -1,4 +1,4 @@
-import { execFile, execFileSync } from 'node:child_process'
+import { execFile, execFileSync, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -27,9 +27,26 @@ const FILES = [
   ...[config, layer].map((bytes) => ({ name: sumOf(bytes), bytes })),
 ]
 
+const DISK = Buffer.alloc(2 ** 20)
+DISK.write('ebfe', 'hex')
+DISK.write('55aa', 510, 'hex')
+DISK.write('data between holes', 2 ** 19)
+const OVF = `<Envelope><File id="f" href="d.img"/><Disk fileRef="f"/>
+<Item><ResourceType>3</ResourceType><VirtualQuantity>2</VirtualQuantity></Item>
+<Item><ResourceType>4</ResourceType><VirtualQuantity>512</VirtualQuantity></Item></Envelope>`
+const OVA = packTar(
+  [
+    { name: 'vm.ovf', bytes: Buffer.from(OVF) },
+    { name: 'd.img', bytes: DISK },
+  ],
+  0,
+)
+const canImportDisks = process.arch === 'x64' && spawnSync('qemu-img', ['-V']).status === 0
+
 const registry = createServer(({ url = '', headers }, response) => {
   const content = FILES.find(({ name }) => url.endsWith(name))?.bytes ?? manifest
-  if (headers.authorization === `Basic ${AUTH}`) response.end(content)
+  if (url.startsWith('/vm.ova')) response.end(OVA)
+  else if (headers.authorization === `Basic ${AUTH}`) response.end(content)
   else response.writeHead(401, { 'www-authenticate': 'Basic' }).end()
 })
 
@@ -73,6 +90,33 @@ it('an import error names the given file and the option to try', async () => {
   )
   expect(await image('import', 'a', `${file}x`)).toMatchObject(failure(2, 'gzx cannot be read'))
 })
+
+it.each([
+  ['x --boot auto --format container', '--boot is for disks'],
+  ['x --boot bios --format raw --root /dev/vda1', 'and no --boot'],
+  ['x --boot uefi --disk 64', 'vm create --disk'],
+  ['x --sha512 abc', '--sha512 takes 128'],
+  ['http://127.0.0.1/x', 'without HTTPS needs --sha256'],
+])('refuses to import %s', async (line, reason) => {
+  expect(await image('import', 'a', ...line.split(' '))).toMatchObject(failure(2, reason))
+})
+
+it.runIf(canImportDisks)(
+  'downloads an OVA, and says how to run it (needs x86-64 and qemu-img)',
+  async () => {
+    const url = `http://127.0.0.1:${(registry.address() as AddressInfo).port}/vm.ova?secret`
+    expect(await image('import', 'box', url, '--sha512', '0'.repeat(128))).toMatchObject(
+      failure(2, 'vm.ova is refused: it does not match --sha512'),
+    )
+    const line = ['import', 'box', url, '--sha256', `${sumOf(OVA).toUpperCase()}  vm.ova`]
+    const { stdout } = await image(...line)
+    expect(stdout).toContain('boots by BIOS, because it has boot code')
+    expect(stdout).toContain('--image box --cpus 2 --memory 512 --disk-bus sata --nic e1000')
+    expect((await image('list')).stdout).toMatch(/^box .* yes +bios /m)
+    expect(await image(...line)).toMatchObject({ ...failure(4, 'box already'), stdout: '' })
+  },
+  300_000,
+)
 
 it('imports a container from a directory or a pipe', async () => {
   for (const { name, bytes } of FILES) place.put(`folder/${name}`, bytes)
@@ -125,3 +169,19 @@ it('a remote caller pulls a container, and uploads its directory', async () => {
   ).toMatch(/^far /m)
   expect(readdirSync(place.path('laptop/incoming'))).toEqual([])
 })
+
+it.runIf(canImportDisks)(
+  'a remote caller uploads a VMDK with its extent (needs x86-64 and qemu-img)',
+  async () => {
+    place.put('my disk-flat.vmdk', DISK)
+    const file = place.put(
+      'my disk.vmdk',
+      '# Disk DescriptorFile\nRW 2048 VMFS "my disk-flat.vmdk"\n',
+    )
+    await must('image', 'import', 'flat', file, '--context', 'garden')
+    const { stdout } = await image('list')
+    const [downloaded, uploaded] = stdout.match(/(?<= bios .* )\w{12}$/gm) ?? []
+    expect(uploaded).toHaveLength(12)
+    expect(uploaded).toBe(downloaded)
+  },
+)

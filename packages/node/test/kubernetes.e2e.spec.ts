@@ -10,8 +10,8 @@ import { NOT_CONTAINED, runContained } from './contained-kit.ts'
 const { KUBERNETES_SERVICES: SERVICES = shortOrLong('3', '10') } = process.env
 
 const missing = missingTools(
-  ['containerd', 'ctr', 'runc', 'busybox', 'nft', 'nbdfuse'],
-  'containerd runc busybox-static nftables libnbd-bin',
+  ['containerd', 'ctr', 'runc', 'busybox', 'nft'],
+  'containerd runc busybox-static nftables',
 )
 const NOT_TRIED = NOT_CONTAINED || NO_STOCK_PROGRAMS || (missing ? ` (not tried: ${missing})` : '')
 

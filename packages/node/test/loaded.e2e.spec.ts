@@ -28,7 +28,7 @@ const NOT_IN_A_COMMAND = [
   /node_modules\/(?!\.pnpm|zod|commander)/,
   /\/(fabric|identity|raft|ram|endophyte)\/src\//,
 ]
-/** The limits on loaded minified code, which are a tenth above the actual sizes. */
+/** The limits on loaded minified code, which are a little above the actual sizes. */
 const COMMAND_BYTES_MAX = 515_000
 const DAEMON_BYTES_MAX = 1_860_000
 /** See `SLICE_BYTES` of scripts/build/bundle.ts. */

@@ -8,9 +8,9 @@ const name = `the drills of maintenance${why && ` (not tried: ${why})`}`
 
 describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX * shortOrLong(2, 4) }, () => {
   it('upgrades three machines under a client and a mounted volume', async ({ signal }) => {
-    // The short form borrows two steps of the soak, which saves a second network.
+    // The short form borrows a step of the soak, which saves a second network.
     const steps = shortOrLong(
-      ['crash', 'manager', 'death', 'drain'],
+      ['crash', 'manager', 'drain'],
       ['upgrade', 'crash', 'hang', 'manager'],
     )
     const args = ['upgrade', '--no-guest', '--steps', steps.join()]

@@ -211,7 +211,7 @@ describe('mycelium drill memory -o json', () => {
     expect(readFileSync(log, 'utf8')).toContain('load: on 4 processors')
   })
 
-  it('fails when the guest finds a corrupted page', async () => {
+  it.skipIf(ONLY_LONG)(`fails when the guest finds a corrupted page${ONLY_LONG}`, async () => {
     const run = demo(...SMALL, '--kills', '1', '--corrupt', '20')
     expect(await run.end()).toBe(1)
     const report = JSON.parse(await run.stdout) as { guestErrors: number; failures: string[] }
@@ -334,7 +334,7 @@ describe('mycelium drill memory leaves nothing behind', () => {
     ['SIGKILL while it takes over', /^kill 1 of /, ({ child }) => child.kill('SIGKILL'), 'SIGKILL'],
   ]
 
-  const few = stages.filter(([name]) => /^SIGHUP|^SIGTERM|^SIGKILL while it takes/.test(name))
+  const few = stages.filter(([name]) => /^SIGHUP|^SIGTERM|^SIGKILL while it boots/.test(name))
 
   it.each(shortOrLong(few, stages))('after %s', async (_, stage, strike, ending) => {
     const run = demo(...SMALL, '--kills', '1')

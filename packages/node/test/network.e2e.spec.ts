@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { NetworkReport } from '@mycelium/drills/testing'
-import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE, NO_CACHE } from './bundle.ts'
 
@@ -61,15 +61,16 @@ function expectKept({ code, report, lines, progress, files }: Ran, nodes: number
 }
 
 describe('mycelium drill network', { timeout: DRILL_MS_MAX }, () => {
-  it('passes with 5 nodes on loopback addresses if unshare(1) is missing', async () => {
+  it('passes on loopback addresses if unshare(1) is missing', async () => {
     const programs = mkdtempSync(join(tmpdir(), 'drill-path-'))
     onTestFinished(() => {
       rmSync(programs, { recursive: true })
     })
     symlinkSync(process.execPath, join(programs, 'node'))
-    const ran = await drill(['--slack', `${SLACK}`], { PATH: programs })
-    expectKept(ran, 5)
-    expect(ran.progress).toMatch(/^5 nodes, on loopback addresses \(.+\)$/m)
+    const nodes = shortOrLong(3, 5)
+    const ran = await drill(['--nodes', `${nodes}`, '--slack', `${SLACK}`], { PATH: programs })
+    expectKept(ran, nodes)
+    expect(ran.progress).toMatch(/^\d nodes, on loopback addresses \(.+\)$/m)
   })
 
   it('a missed deadline gives exit code 1 and is named in the report', async () => {

@@ -4,11 +4,11 @@ import { existsSync } from 'node:fs'
 import { it } from 'vitest'
 import { NOT_CONTAINED, runContained } from './contained-kit.ts'
 
-const NEEDS = ['nft --version', 'nbdfuse --version', 'losetup --find'].map((it) => it.split(' '))
+const NEEDS = ['nft --version', 'losetup --find'].map((it) => it.split(' '))
 const isAble =
   existsSync('/dev/fuse') &&
   NEEDS.every(([program = '', ...args]) => spawnSync(program, args).status === 0)
-const why = NOT_CONTAINED || (isAble ? '' : ' (not tried: needs nft, nbdfuse and loop devices)')
+const why = NOT_CONTAINED || (isAble ? '' : ' (not tried: needs nft and loop devices)')
 
 it.skipIf(why)(
   `pods keep their network and their volume while daemons stop or crash${why}`,

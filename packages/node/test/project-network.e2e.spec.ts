@@ -10,9 +10,16 @@ const NOT_TRIED = IS_LONG_FORM
   : ' (not tried: its guests boot only in npm run test:long)'
 
 it.skipIf(NOT_TRIED).for([
-  ['two projects are deployed at once on a shared address, with DNS and a small MTU', 'shared'],
-  ['a project with a leased address leaves new subnets of its LAN, and takes 1 GiB', 'leased'],
-])(`%s${NOT_TRIED}`, { timeout: 3_600_000 }, async ([, kind], { signal }) => {
+  [
+    'two projects are deployed at once on a shared address, with DNS and a small MTU',
+    'shared-address',
+  ],
+  [
+    'a project with a leased address leaves new subnets of its LAN, and takes 1 GiB',
+    'leased-address',
+  ],
+  ['a private network is closed to strangers, and outlives both machines', 'private-network'],
+])(`%s${NOT_TRIED}`, { timeout: 3_600_000 }, async ([, program = ''], { signal }) => {
   await prepareComposeGuest({ signal })
-  console.log(await runContained(`${kind}-address`, signal))
+  console.log(await runContained(program, signal))
 })

@@ -231,7 +231,7 @@ it('the docs list every configuration key with its default', () => {
 /** Matches the command groups that the list of commands needing a daemon names as a whole. */
 const GROUPS = new RegExp(
   '^(backup|bench|decisions|endpoint|etcd|house|key|kubernetes|links|namespace|person|' +
-    'alerts|events|overview|page|' +
+    'alerts|domain|events|https|overview|page|ssh|vpn|' +
     'log|kv|members|node|place|service|snapshot|upgrades|vm|volume|image|lease)[.].*',
 )
 
@@ -252,12 +252,14 @@ const TYPED: Readonly<Record<string, string>> = {
   'placement.move': 'rebalance',
   'placement.plan': 'rebalance',
   'project.copy': 'cp',
+  'project.engine': 'ssh',
   'project.files': 'data',
   'project.passwords': 'data',
   'project.remove-files': 'data',
   'project.remove-volume': 'data',
   'project.volumes': 'data',
   'project.failover': 'drill failover NAME',
+  'project.https': 'deploy',
   'project.list': 'ps',
   'project.plan': 'deploy',
   'project.plan-text': 'deploy',

@@ -7,25 +7,30 @@
  */
 const REVIEWED = {
   anyone: `
+    ssh.add ssh.list ssh.remove ssh.show
     access.login access.logout access.whoami key.create key.list key.remove namespace.list
-    house.list page.credentials page.passkeys page.show vm.list`,
+    house.list https.list network.list page.credentials page.passkeys page.show vm.list`,
   'shop=read': `
     project.list snapshot.list vm.reach`,
   'shop=operate': `
     project.logs project.restart project.start project.stop project.update project.volumes
-    snapshot.take vm.console vm.show vm.start vm.stop`,
+    snapshot.take vm.console vm.reboot vm.show vm.start vm.stop`,
   'shop=admin': `
+    network.create network.remove
+    project.engine vm.connect vm.screen
     project.copy project.deploy project.exec project.failover project.files project.passwords
     project.plan project.remove project.remove-files project.remove-volume snapshot.remove
+    https.renew project.https
     project.deploy-text project.plan-text snapshot.rollback vm.delete vm.protect vm.rules`,
   'network=read': `
-    alerts.list backup.show events.list load.show overview.show
+    alerts.list backup.show domain.show events.list load.show overview.show
     component.list image.list links.list machines.show members.list nodes placement.capacity
     placement.plan settings.rollout status upgrades.status volume.list volume.show`,
   'network=operate': `
     backup.run placement.move vm.failover vm.migrate`,
   'network=admin': `
-    code.create page.invite page.off page.on
+    vpn.add vpn.disable vpn.enable vpn.list vpn.remove
+    code.create domain.remove page.invite page.off page.on ssh.off ssh.on
     audit.show audit.verify house.range image.remove image.upload machines.cancel-reboots
     machines.drain machines.reboot machines.resume namespace.create namespace.remove namespace.set
     node.auto node.demote node.promote node.set person.add person.invite person.list person.remove
@@ -33,11 +38,12 @@ const REVIEWED = {
   both: `
     vm.create vm.plan`,
   local: `
-    alerts.add alerts.remove alerts.test
+    alerts.add alerts.remove alerts.test domain.set
     approve backup.check backup.list backup.off backup.passphrase backup.pause backup.read
     backup.remove backup.restore backup.test backup.to bench.net
     component.add component.remove config.show decisions.list decisions.refound
     endpoint.close endpoint.list endpoint.open etcd.admit etcd.revoke etcd.status evidence.export
+    house.reserve-shared house.route
     evidence.list house.publish house.unpublish identity.backup identity.restore identity.rotate
     identity.show image.import init join kubernetes.admit kubernetes.disable kubernetes.enable
     kubernetes.kubeconfig kubernetes.status kv.backup kv.compare kv.get kv.restore kv.txn kv.watch

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import type { Clock } from '@mycelium/interface'
 import { createSystemClock } from '@mycelium/interface/system'
+import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import type { Daemon } from '../src/daemon.ts'
 import { createLogger } from '../src/logger.ts'
@@ -139,16 +140,20 @@ it('after a year, a light node names the command that readmits it', TEST, async 
   await expect(withToken('rejoin', 'c', 'light')).rejects.toThrow('connected and needs no token')
 })
 
-it('without a witness, a node that missed a rotation names that command too', TEST, async () => {
-  await stop('c')
-  await rotate()
-  await rotate()
-  writeFileSync(home.path('c/places.json'), '[]')
-  const shift = { ms: 0 }
-  await start('c', shift)
-  const said = await untilWarning('c', 'refuse the keys', () => (shift.ms += 1_000))
-  expect(said).toMatch(/refuse the keys of this node\n.*mycelium rejoin/)
-  await withToken('rejoin', 'c', 'light')
-  await untilConnected('c')
-  await untilReady('c')
-})
+it.skipIf(ONLY_LONG)(
+  `without a witness, a node that missed a rotation names that command too${ONLY_LONG}`,
+  TEST,
+  async () => {
+    await stop('c')
+    await rotate()
+    await rotate()
+    writeFileSync(home.path('c/places.json'), '[]')
+    const shift = { ms: 0 }
+    await start('c', shift)
+    const said = await untilWarning('c', 'refuse the keys', () => (shift.ms += 1_000))
+    expect(said).toMatch(/refuse the keys of this node\n.*mycelium rejoin/)
+    await withToken('rejoin', 'c', 'light')
+    await untilConnected('c')
+    await untilReady('c')
+  },
+)

@@ -73,7 +73,7 @@ describe.skipIf(NO_MKFS)(`a VM whose disk survives${NO_MKFS}`, { timeout: TEST_M
 
   it.each([
     ['--encrypt', 'add --survive disk'],
-    ['--disk 64', 'add --survive disk'],
+    ['--disk 8', 'has 16 MiB, more than 8: --disk 16'],
     ['--survive disk --disk 8', 'has 16 MiB, more than 8: --disk 16'],
     ['--survive disk --best-effort', 'leave out --best-effort'],
     ['--survive disk --unprotected hold', 'leave out --unprotected hold'],

@@ -119,6 +119,18 @@ it('its disk survives the removal of each replica in turn', { timeout: TEST_MS_M
   }
 })
 
+it('a changed manifest and vm change change it', { timeout: TEST_MS_MAX }, async () => {
+  const changed = MANIFEST.replace('96Mi', '128Mi, diskSize: 2Mi')
+  const deploy = `deploy -f ${place.put('box.yaml', changed)} --no-network --replace`
+  const plan = await run(`${deploy} --plan --image redis`)
+  expect(plan).toMatch(/^image +small +redis +cannot be changed\n.*\ndisk +1 MiB +2 MiB +needs a/m)
+  expect((await type(`${deploy} --image redis`)).stderr).toContain('cannot be changed')
+  expect(await run(deploy)).toContain('box now has memory 128 MiB')
+  expect((await type('vm change box')).stderr).toContain('at least one of')
+  await run('vm change box --memory 112')
+  expect((await show()).vm).toMatchObject({ memoryMebibytes: 112, diskMebibytes: 2 })
+})
+
 it(
   'it does not start without a disk replica, and the error says what to do',
   { timeout: TEST_MS_MAX },

@@ -2,7 +2,7 @@ import { execFile, spawnSync } from 'node:child_process'
 import { copyFileSync, existsSync, symlinkSync } from 'node:fs'
 import { mkdir, readFile, statfs, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { RawClient } from '@mycelium/test-support/raw-nbd-client'
@@ -71,7 +71,10 @@ it("another user's unmount of root's mount fails, and suggests sudo", async ({ s
 
 it.skipIf(!mayMount)(`a volume with data at any offset is not formatted${why}`, async () => {
   await expect(mount('raw', folder)).rejects.toThrow('has data, but no file system')
-  await qemuIo((await mount('raw', '--device')).at, 'read -P 0 0 15M', 'read -P 7 15M 512')
+  const { at } = await mount('raw', '--device')
+  await qemuIo(at, 'read -P 0 0 15M', 'read -P 7 15M 512')
+  const direct = `/sys/block/${basename(at)}/loop/dio`
+  expect(existsSync(direct) ? await readFile(direct, 'utf8') : at).toMatch(/^1$|nbd/m)
 })
 
 it.skipIf(!mayMount)(`refuses a mount point that cannot be created${why}`, async () => {

@@ -5,6 +5,7 @@ import { generateKeyPair } from '@libp2p/crypto/keys'
 import { EXIT_FAILED, EXIT_NOT_READY } from '@mycelium/component'
 import { createFabric, createSystemClock, createSystemRandom } from '@mycelium/fabric'
 import type { NodeId } from '@mycelium/interface'
+import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import type { Daemon } from '../src/daemon.ts'
@@ -66,19 +67,22 @@ it.each([
   await must(...join) // the same token works with a correct clock
 })
 
-it('status on both members reports a clock skew that keeps them from connecting', async () => {
-  await must(...(await joining('second')))
-  const up = ['up', '--listen', '/ip4/127.0.0.1/tcp/0', ...at('second')]
-  await using _second = runAhead(-120, up)
-  await untilStatus(
-    'second',
-    /^status +clock: the clock of this machine is 2 hours behind.*\n +->/m,
-  )
-  const { stdout } = await mycelium('status', '-o', 'json', ...at('second'))
-  await first[Symbol.asyncDispose]()
-  await place.start('first', { peers: (JSON.parse(stdout) as Daemon['status']).listening })
-  await untilStatus('first', /not connected, its clock is 2 hours behind this one$/m)
-})
+it.skipIf(ONLY_LONG)(
+  `status on both members reports a clock skew that keeps them from connecting${ONLY_LONG}`,
+  async () => {
+    await must(...(await joining('second')))
+    const up = ['up', '--listen', '/ip4/127.0.0.1/tcp/0', ...at('second')]
+    await using _second = runAhead(-120, up)
+    await untilStatus(
+      'second',
+      /^status +clock: the clock of this machine is 2 hours behind.*\n +->/m,
+    )
+    const { stdout } = await mycelium('status', '-o', 'json', ...at('second'))
+    await first[Symbol.asyncDispose]()
+    await place.start('first', { peers: (JSON.parse(stdout) as Daemon['status']).listening })
+    await untilStatus('first', /not connected, its clock is 2 hours behind this one$/m)
+  },
+)
 
 it('all three nodes report a cloned identity, and the original keeps working', async () => {
   await must(...(await joining('original')))

@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import { join } from 'node:path'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { bytesAsVolume, openExt4, openFileAsVolume, type Progress } from '../../src/index.ts'
 import { MEBIBYTE, noise } from '../backup-kit.ts'
@@ -181,6 +182,7 @@ it.skipIf(noMount)(
       fs.writeFileSync(join(mounted, 'last'), noise(round, 5 * MEBIBYTE), { flush: true })
       for (let count = 0; count < 40; count++)
         fs.writeFileSync(join(mounted, `${round}/${count}`), 'new', { flush: true })
+      if (!IS_LONG_FORM && round % 4 !== 3) continue
       execFileSync('cp', ['--sparse=always', image, copy])
       expect(run('dumpe2fs', '-h', copy)).toMatch(
         /needs_recovery meta_bg.*First meta block group: +1/s,

@@ -1,7 +1,6 @@
 import { EXIT_FAILED, EXIT_NOT_READY, EXIT_OK } from '@mycelium/component'
 import { type AddCommand, type CommandContext, integer } from '@mycelium/component/cli'
 import type { Death } from '../drill/failover-options.ts'
-import { describeFailovers, reportOf } from '../drill/failover-report.ts'
 
 /** The demo's failures: a crash of all processes that run the VM, then a power failure. */
 const DEATHS: readonly Death[] = ['node', 'plug']
@@ -39,6 +38,7 @@ async function showGuestAlone(
 ): Promise<number> {
   context.progress(`cannot create a test network (${why}): running the memory drill instead`)
   const { runDemo } = await import('../demo/run-demo.ts')
+  const { reportOf } = await import('../drill/failover-report.ts')
   const code = await runDemo({ ...GUEST_ALONE, ...options }, { ...context, result: () => {} })
   const missing = `that connections survive cannot be shown here: ${why}`
   context.progress(`${missing}; run it as root, or see mycelium doctor`)
@@ -53,6 +53,7 @@ async function demo(options: DemoOptions, context: CommandContext): Promise<numb
   const why = whyNotContained()
   if (why !== '') return await showGuestAlone(options, context, why)
   const { runFailovers } = await import('../drill/run-failovers.ts')
+  const { describeFailovers } = await import('../drill/failover-report.ts')
   const init = { ...options, deaths: DEATHS, backups: 1, delay: 0, mbit: 0, qemu: [], slack: 1 }
   const report = await runFailovers(init, context)
   for (const line of describeFailovers(report)) context.progress(line)

@@ -6,7 +6,6 @@ import {
   type NodeOptions,
   pathsOf,
 } from '@mycelium/component/cli'
-import { carryOut } from '../node-client.ts'
 
 /** Adds `mycelium doctor`. */
 export const addDoctor: AddCommand = (program, act) => {
@@ -29,6 +28,7 @@ async function statusOf(
   options: NodeOptions,
   signal: AbortSignal,
 ): Promise<NodeStatus | undefined> {
+  const { carryOut } = await import('../node-client.ts')
   try {
     return await carryOut('status', {}, { paths: pathsOf(options), signal })
   } catch {

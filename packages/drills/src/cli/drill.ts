@@ -24,12 +24,8 @@ import {
   DEATHS_OF_TWO,
   type FailoverInit,
 } from '../drill/failover-options.ts'
-import { describeFailovers } from '../drill/failover-report.ts'
 import { HEALTH_FAULTS, ROLES } from '../drill/health/options.ts'
-import { describeHealth } from '../drill/health/report.ts'
 import { SOAK_STEPS, UPGRADE_STEPS } from '../drill/maintenance/options.ts'
-import { describeSoak, describeUpgrade } from '../drill/maintenance/report.ts'
-import { describeMajority } from '../drill/majority-report.ts'
 import {
   type NetworkDrillInit,
   NODES_MAX,
@@ -42,16 +38,10 @@ import {
   WEATHERS,
   WEATHERS_IN_TURN,
 } from '../drill/pair-options.ts'
-import { describePair } from '../drill/pair-report.ts'
 import { DEATHS_OF_PROJECT } from '../drill/project/options.ts'
-import { describeProject } from '../drill/project/report.ts'
-import { describeReboots } from '../drill/reboot-report.ts'
-import { renderNetworkReport, renderPrimaryReport } from '../drill/report.ts'
-import { describeService } from '../drill/service-report.ts'
 import { VOLUME_DEATHS } from '../drill/volume-options.ts'
-import { describeBackup } from '../drill/backup/report.ts'
-import { describeVolume } from '../drill/volume-report.ts'
 import { addMemoryDrill } from './drill-memory.ts'
+import type { DescribedDrill } from './report-lines.ts'
 
 const OF_OWN_VM = [
   'two',
@@ -81,12 +71,12 @@ export const addDrill: AddCommand = (program, act) => {
     .command('majority')
     .description('Kill most nodes under a database and check that flushed data survives')
     .addOption(slack())
-    .action(act(contained('majority', describeMajority)))
+    .action(act(contained('majority')))
   drill
     .command('service')
     .description('Kill links, a relay and a machine during a download and a WebSocket session')
     .addOption(slack())
-    .action(act(contained('service', describeService)))
+    .action(act(contained('service')))
   addMemoryDrill(drill, act)
   addFailover(drill, act)
   addVolume(drill, act)
@@ -110,14 +100,14 @@ function addMaintenance(drill: Command, act: Act): void {
       .addOption(slack())
   add('upgrade', UPGRADE_STEPS)
     .description('Upgrade three machines under load, also with bad releases and a power cut')
-    .action(act(contained('upgrade', describeUpgrade)))
+    .action(act(contained('upgrade')))
   add('soak', SOAK_STEPS)
     .description('Mix failures, drains, settings and an upgrade, and count the late answers')
     .option('--minutes <count>', 'duration', decimal(0.01, 10_080), 60)
     .option('--interval <seconds>', 'time from one step to the next', integer(1, 86_400), 300)
     .option('--aim <percent>', 'share of requests to answer within 2 s', decimal(0, 100), 99.9)
     .option('--seed <number>', 'random seed for the order and the targets', integer(0), 1)
-    .action(act(contained('soak', describeSoak)))
+    .action(act(contained('soak')))
 }
 
 function addBackup(drill: Command, act: Act): void {
@@ -126,7 +116,7 @@ function addBackup(drill: Command, act: Act): void {
     .description('Back a network up, lose all its machines, recover it and compare')
     .option('--project', 'lose a Compose project too, besides an encrypted volume')
     .addOption(slack())
-    .action(act(contained('backup', describeBackup)))
+    .action(act(contained('backup')))
 }
 
 function addHealth(drill: Command, act: Act): void {
@@ -140,7 +130,7 @@ function addHealth(drill: Command, act: Act): void {
     .addOption(each('--faults <list>', 'faults to inject', HEALTH_FAULTS))
     .addOption(each('--roles <list>', 'roles of the nodes to inject them into', ROLES))
     .addOption(slack())
-    .action(act(contained('health', describeHealth)))
+    .action(act(contained('health')))
 }
 
 function addState(drill: Command, act: Act): void {
@@ -257,7 +247,7 @@ function addProject(drill: Command, act: Act): void {
     .option('--seconds <count>', 'seconds of load before each failure', integer(1, 86_400), 3)
     .option('--no-power-cut', 'skip the final step, in which both machines lose power')
     .addOption(slack())
-    .action(act(contained('project', describeProject)))
+    .action(act(contained('project')))
 }
 
 function addVolume(drill: Command, act: Act): void {
@@ -275,7 +265,7 @@ function addVolume(drill: Command, act: Act): void {
     .option('--ttl <ms>', "duration of the volume's lease", integer(3_000, 30_000), 3_500)
     .option('--seed <number>', 'random seed for writes, targets and timing', integer(0), 1)
     .addOption(slack())
-    .action(act(contained('volume', describeVolume)))
+    .action(act(contained('volume')))
 }
 
 interface FailoverOptions extends Omit<FailoverInit, 'deaths'>, NodeOptions {
@@ -301,6 +291,7 @@ async function failover(options: FailoverOptions, context: CommandContext): Prom
     throw new UsageError('--data-dir and --config-dir name the node of --running')
   }
   const { runFailovers } = await import('../drill/run-failovers.ts')
+  const { describeFailovers } = await import('../drill/failover-report.ts')
   const paths = running ? pathsOf(await findNode(options, context)) : undefined
   const report = await runFailovers(init, context, paths)
   context.result('mycelium.drill.failover/1', report, () => describeFailovers(report))
@@ -325,7 +316,7 @@ async function reboot(options: FailoverOptions, context: CommandContext): Promis
   if (deaths.some((death) => !DEATHS_OF_DISK.includes(death))) {
     throw new UsageError(`with --survive disk, --deaths accepts only ${DEATHS_OF_DISK.join(', ')}`)
   }
-  return await contained('reboot', describeReboots)({ ...options, deaths }, context)
+  return await contained('reboot')({ ...options, deaths }, context)
 }
 
 /** Rejects options that would kill or slow down the machines of a network that is in use. */
@@ -374,25 +365,24 @@ interface StateOptions extends Omit<PrimaryDrillInit, 'nodes'>, PairDrillInit {
 
 /** With `-o json` the result is a {@link PrimaryReport} with its schema. */
 async function state(options: StateOptions, context: CommandContext): Promise<number> {
-  if (options.two) return await contained('pair', describePair)(options, context)
+  if (options.two) return await contained('pair')(options, context)
   const { drillPrimary } = await import('../drill/primary.ts')
+  const { renderPrimaryReport } = await import('../drill/report.ts')
   const report = await drillPrimary({ ...options, nodes: options.nodes === '3' ? 3 : 5 }, context)
   context.result('mycelium.drill.state/1', report, () => renderPrimaryReport(report))
   return report.ok ? EXIT_OK : EXIT_FAILED
 }
 
 /** Returns the action of a drill that runs in its own namespaces. */
-function contained<Drill extends Exclude<keyof ContainedDrills, 'failover'>>(
-  drill: Drill,
-  describe: (report: ContainedDrills[Drill]['report']) => readonly string[],
-) {
+function contained<Drill extends DescribedDrill>(drill: Drill) {
   return async (
     init: ContainedDrills[Drill]['init'],
     { signal, progress, result }: CommandContext,
   ): Promise<number> => {
     const { drillContained } = await import('../drill/contained.ts')
+    const { REPORT_LINES } = await import('./report-lines.ts')
     const report = await drillContained(drill, init, { signal, note: progress, show: progress })
-    result(`mycelium.drill.${drill}/1`, report, () => describe(report))
+    result(`mycelium.drill.${drill}/1`, report, () => REPORT_LINES[drill](report))
     return report.ok ? EXIT_OK : EXIT_FAILED
   }
 }
@@ -400,6 +390,7 @@ function contained<Drill extends Exclude<keyof ContainedDrills, 'failover'>>(
 /** With `-o json` the result is a {@link NetworkReport} with its schema. */
 async function network(init: NetworkDrillInit, context: CommandContext): Promise<number> {
   const { drillNetwork } = await import('../drill/network.ts')
+  const { renderNetworkReport } = await import('../drill/report.ts')
   const report = await drillNetwork(init, context)
   context.result('mycelium.drill.network/1', report, () => renderNetworkReport(report))
   return report.ok ? EXIT_OK : EXIT_FAILED

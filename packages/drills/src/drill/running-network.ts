@@ -99,9 +99,9 @@ class RunningNetworkDrill implements AsyncDisposable {
       if (!vms.some((vm) => vm.name === name)) return
       await carryOut('vm.stop', { name }, options)
       await carryOut('vm.delete', { name }, options)
-    } catch {
-      if (this.#isMade)
-        note(`${name} is left: mycelium vm stop ${name}, mycelium vm delete ${name}`)
+    } catch (error) {
+      const fix = `mycelium vm stop ${name}, mycelium vm delete ${name}`
+      if (this.#isMade) note(`${name} is left (${String(error)}): ${fix}`)
     }
   }
 

@@ -1,6 +1,7 @@
 /** The record of the network's release, and the changes that users and managers make to it. */
 import { compareVersions } from '@mycelium/component/core'
 import { type Roll, NO_ROLL, withNextTarget } from './roll.ts'
+import { UPGRADE_DEFAULTS } from './upgrade-defaults.ts'
 
 export interface UpgradeRelease {
   readonly id: string
@@ -43,8 +44,7 @@ export const UNDO_MS = 86_400_000
 
 export const NO_UPGRADE: Upgrade = {
   roll: NO_ROLL,
-  trySeconds: 60,
-  holdSeconds: 60,
+  ...UPGRADE_DEFAULTS,
   accepted: [],
   skipped: [],
 }

@@ -57,14 +57,19 @@ export function figure(
   return { name, unit, samples, ours: median(ours), oursSpread, peerName, peer: median(peer) }
 }
 
+/** Returns a signal that aborts when this process is asked to end. */
+export function interruption(): AbortSignal {
+  const ended = new AbortController()
+  for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => ended.abort(new Error(name)))
+  return ended.signal
+}
+
 export async function inHouse(
   measure: (house: House, files: HouseFiles) => Promise<readonly object[]>,
 ): Promise<readonly object[]> {
   // The LAN's nodes are started from `process.argv[1]`.
   process.argv[1] = fileURLToPath(new URL('../../dist/bin.js', import.meta.url))
-  const ended = new AbortController()
-  for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => ended.abort(new Error(name)))
-  const { signal } = ended
+  const signal = interruption()
   const archive = await prepareShop({ signal, onProgress: console.error })
   const folder = mkdtempSync(join(tmpdir(), 'bench-house-'))
   chmodSync(folder, 0o711) // QEMU runs as another user

@@ -180,10 +180,10 @@ async function run(
  * Returns a node's directory options. The config directory never exists, so that this machine's own
  * configuration is ignored.
  */
-function directoryOptions(folder: string): readonly string[] {
+export function directoryOptions(folder: string): readonly string[] {
   return ['--data-dir', folder, '--config-dir', `${folder}.no-config`]
 }
 
-function socketOf(folder: string): string {
+export function socketOf(folder: string): string {
   return join(folder, 'mycelium.sock')
 }

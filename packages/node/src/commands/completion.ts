@@ -1,7 +1,7 @@
 import { EXIT_OK } from '@mycelium/component'
 import type { AddCommand } from '@mycelium/component/cli'
 import { Argument, type Command } from 'commander'
-import { type CommandTree, renderCompletion, type Shell } from '../core/completion.ts'
+import type { CommandTree, Shell } from '../core/completion.ts'
 
 const NAMES = ['mycelium', 'myc']
 
@@ -14,11 +14,12 @@ export const addCompletion: AddCommand = (program, act) => {
       new Argument('<shell>', 'shell to print the script for').choices(['bash', 'zsh', 'fish']),
     )
   command.action(
-    act((_options: object, { print }) => {
+    act(async (_options: object, { print }) => {
+      const { renderCompletion } = await import('../core/completion.ts')
       const [shell = 'bash'] = command.args
       // SAFETY: Commander has validated the argument against the choices.
       print(renderCompletion(shell as Shell, treeOf(program), NAMES).trimEnd())
-      return Promise.resolve(EXIT_OK)
+      return EXIT_OK
     }),
   )
 }

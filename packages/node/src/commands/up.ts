@@ -12,11 +12,9 @@ import {
 import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
 import { type Command, Option } from 'commander'
 import type { Composition } from '../composition.ts'
-import { upLines } from '../core/up-lines.ts'
 import type { Daemon } from '../daemon.ts'
 import { checkConfig, configOf } from '../read-config.ts'
 import { version } from '../version.ts'
-import { runNode } from './run-node.ts'
 import type { UpInit } from './setup.ts'
 
 /** How long `up` waits for the node to be ready before it reports that it is not. */
@@ -122,9 +120,11 @@ async function up(
   const kind = dev && { isDev: true, isTemporary: options.dataDir === undefined }
   const { signal, isLive, progress, hint, typed } = context
   const init = { paths, effective, version: version(), args: given.flags.args, ...kind }
+  const { runNode } = await import('./run-node.ts')
   await runNode(init, context, async (daemon) => {
     if (!isLive && !process.stderr.isTTY) return
     await untilReady(daemon, signal)
+    const { upLines } = await import('../core/up-lines.ts')
     const lines = dev ? await dev.lines() : upLines(daemon.status, typed)
     const names = namesOfNodes(daemon.status.members)
     for (const line of lines) (isLive ? progress : hint)(withNodeNames(line, names))

@@ -7,13 +7,19 @@ const IDLE_SHARE = 0.03
 const BURST_MS = 400
 /** The extra CPU time allowed for startup, and the time at which startup counts as finished. */
 const START = { usedMs: 700, nowMs: 5_000 } as const
+/** The share of one CPU above which a daemon is under load. Heartbeats stay well below it. */
+const LOAD_SHARE = 0.15
 
 /** Elapsed time and CPU time since the process started. */
-interface Reading {
+export interface Reading {
   readonly nowMs: number
   /** The CPU time used. */
   readonly usedMs: number
 }
+
+/** Returns whether the process was under load between two readings. Startup is not load. */
+export const isLoaded = ({ from, to }: Record<'from' | 'to', Reading>): boolean =>
+  from.nowMs >= START.nowMs && to.usedMs - from.usedMs > (to.nowMs - from.nowMs) * LOAD_SHARE
 
 /** Detects whether the process is busy, using a leaky bucket of CPU time. */
 export class BusyMeter {

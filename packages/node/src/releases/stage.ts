@@ -13,7 +13,7 @@ export const ARCHITECTURES: ReadonlyMap<string, number> = new Map([
 ])
 const NEEDED = ['package.json', 'dist/bin.js', 'dist/cli.js', 'prebuilds']
 /** An installation from git lacks some of these. */
-const OPTIONAL = ['guest', 'guard', 'shim', 'THIRD-PARTY-NOTICES.txt']
+const OPTIONAL = ['guest', 'guard', 'shim', 'fuse', 'THIRD-PARTY-NOTICES.txt']
 
 export interface StageInit {
   /** The directory of a built `@mycelium/node`. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { BusyMeter } from '../../src/core/busy-meter.ts'
+import { BusyMeter, isLoaded } from '../../src/core/busy-meter.ts'
 
 it('startup and a day of idling do not count as busy, and do not offset later load', () => {
   const meter = new BusyMeter()
@@ -12,4 +12,11 @@ it('startup and a day of idling do not count as busy, and do not offset later lo
 
 it('a CPU-heavy startup counts as busy', () => {
   expect(new BusyMeter().isBusy({ nowMs: 2_000, usedMs: 1_101 })).toBe(true)
+})
+
+it('load is more than 15 % of a CPU, after startup', () => {
+  const from = { nowMs: 5_000, usedMs: 0 }
+  expect(isLoaded({ from, to: { nowMs: 6_000, usedMs: 150 } })).toBe(false)
+  expect(isLoaded({ from, to: { nowMs: 6_000, usedMs: 151 } })).toBe(true)
+  expect(isLoaded({ from: { nowMs: 0, usedMs: 0 }, to: { nowMs: 900, usedMs: 900 } })).toBe(false)
 })

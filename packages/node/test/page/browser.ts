@@ -20,8 +20,10 @@ interface BrowserInit {
   readonly folder: string
   /** The wrapper that runs a program on the browser's machine. */
   readonly prefix: readonly string[]
-  /** The page's URL by address. The browser resolves `garden.local` to it, and no other name. */
+  /** The page's URL by address. The browser resolves `names` to it, and no other name. */
   readonly url: string
+  /** A name or a pattern. @default garden.local */
+  readonly names?: string
   /** A CA that the browser trusts, as PEM. */
   readonly ca?: string
 }
@@ -48,7 +50,13 @@ export class Browser {
     })
   }
 
-  static async start({ folder, prefix, url, ca }: BrowserInit): Promise<Browser> {
+  static async start({
+    folder,
+    prefix,
+    url,
+    ca,
+    names = 'garden.local',
+  }: BrowserInit): Promise<Browser> {
     const home = mkdtempSync(join(folder, 'browser-'))
     const executablePath = join(home, 'chromium')
     const line = [...prefix, 'chromium'].map(shellWord).join(' ')
@@ -64,7 +72,7 @@ export class Browser {
       executablePath,
       artifactsDir: home,
       env: { PATH: process.env['PATH'], HOME: home },
-      args: ['--disable-gpu', `--host-resolver-rules=MAP garden.local ${new URL(url).hostname}`],
+      args: ['--disable-gpu', `--host-resolver-rules=MAP ${names} ${new URL(url).hostname}`],
       viewport: LOOKS[0],
       locale: 'en-GB',
       reducedMotion: 'reduce',

@@ -6,7 +6,7 @@
  *
  * The short form saves emulated work: its guest has one CPU and few health checks. The long form
  * also cuts the standby off, and runs the test cases for Compose's keys in the guest. It adds
- * `drill failover` and a container from a registry as well, which tutorial.ts covers in CI.
+ * `drill failover` and a container from a registry, an unchanged deploy and a stop as well.
  */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
@@ -92,7 +92,7 @@ const guest = (await one.command('vm.show', { name: SHOP })).vm.address ?? ''
 const ofGateway = ['nsenter', `--net=/proc/${one.pid}/ns/net`, '--']
 assert.equal(knock(ofGateway, guest, ENGINE_PORT), 'ECONNREFUSED')
 
-assert.equal((await house.deployShop(one, 2)).outcome, 'unchanged')
+if (IS_LONG_FORM) assert.equal((await house.deployShop(one, 2)).outcome, 'unchanged')
 assert.match(await mycelium(other, 'logs', SHOP, 'db'), /Ready to accept connections/)
 await assert.rejects(mycelium(other, 'exec', SHOP, 'web', 'sh', '-c', 'exit 7'), /ended with 7/)
 const password = await mycelium(one, 'exec', SHOP, 'web', 'sh', '-c', 'printf %s $ADMIN_PASSWORD')
@@ -110,16 +110,15 @@ for (const path of [
   assert(!readOrNothing(path).includes(password), `${path} has the password`)
 }
 
+assert.equal((await conditions())['db'], 'healthy')
+
 if (IS_LONG_FORM) {
   assert.match(
     await mycelium(other, 'drill', 'failover', SHOP),
     /ok: a client waited .*, its connection survived.*\nResponding as before: http:.*redis:/,
   )
-}
-await mycelium(one, 'stop', SHOP, 'web')
-assert.deepEqual(await conditions(), { db: 'healthy', web: 'stopped' })
-
-if (IS_LONG_FORM) {
+  await mycelium(one, 'stop', SHOP, 'web')
+  assert.deepEqual(await conditions(), { db: 'healthy', web: 'stopped' })
   await runKeyCases()
   note("the README's first container replaces the services")
   await runFirstContainer(house, address, folder)

@@ -11,10 +11,16 @@ function createEcho({ networkAddress, membership }: NodeContext & NetworkAddress
   }
   const serve = (): AsyncDisposable => networkAddress.serve({ ports: [80, 443], accept })
   let served = serve()
+  let added: AsyncDisposable | undefined
   const run = async ({ action }: { readonly action: string }): Promise<object> => {
     if (action === 'serve') served = serve()
     if (action === 'stop') await served[Symbol.asyncDispose]()
-    if (action === 'release') await networkAddress.release({})
+    if (action === 'release') await networkAddress.release([80, 443], {})
+    if (action === 'add') added = networkAddress.serve({ ports: [22], accept })
+    if (action === 'remove') {
+      await networkAddress.release([22], {})
+      await added?.[Symbol.asyncDispose]()
+    }
     return networkAddress.current()
   }
   return { handlers: { 'echo.run': run } }

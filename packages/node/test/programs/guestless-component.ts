@@ -1,10 +1,16 @@
 /** A test component that stores a project as a deploy does before it creates the guest. */
 import type { Component } from '@mycelium/component'
 import { PROJECTS_PREFIX } from '@mycelium/compose/component'
+import { NetworkStore } from '@mycelium/names'
 import { NamedStore, type PrimaryState } from '@mycelium/spores/component'
 import * as z from 'zod'
 
-const input = z.object({ name: z.string(), namespace: z.string().optional() })
+const input = z.object({
+  name: z.string(),
+  namespace: z.string().optional(),
+  /** If true, it becomes the only member of the private networks in `default`. */
+  joins: z.boolean().optional(),
+})
 
 export const component: Component = {
   name: 'guestless',
@@ -24,11 +30,18 @@ export const component: Component = {
     handlers: {
       'guestless.add': async (given, options) => {
         const record = { ...input.parse(given), version: 1, id: '1', stage: 'new', authority: '' }
-        const store = new NamedStore(
-          context as typeof context & PrimaryState,
-          PROJECTS_PREFIX,
-          z.unknown(),
-        )
+        const deps = context as typeof context & PrimaryState
+        if (record.joins) {
+          const services = [{ service: 'db', host: 2, aliases: [] }]
+          const members = [{ project: record.name, owner: '', pool: 240, services }]
+          const networks = new NetworkStore(deps)
+          await networks.change(
+            'default',
+            (all) => all.map((one) => ({ ...one, members })),
+            options,
+          )
+        }
+        const store = new NamedStore(deps, PROJECTS_PREFIX, z.unknown())
         return await store.replace(record.name, () => ({ ...record, keys: {} }), options)
       },
     },

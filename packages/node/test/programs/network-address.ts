@@ -121,6 +121,15 @@ assert.match(await holder.type(['lan']), /itself has 10.203.0.249 \(drill.local\
 console.log('tells a silent client when the holder gives up the address')
 const silent = client(laptop, 'tcp', STATIC, '443')
 await silent.next()
+// Its connection outlasts a second user of the address, which comes and goes.
+for (const action of ['add', 'remove', 'add', 'remove']) {
+  await run(holder, action)
+  const expected = action === 'add' ? `${holder.id} 22 ${laptop.address}` : 'ECONNREFUSED'
+  await formation.wait(async () => {
+    const line = await firstLine(laptop, 'tcp', STATIC, '22')
+    return line === expected ? undefined : line
+  }, `port 22 after "${action}"`)
+}
 const long = 'x'.repeat(shortOrLong(100_000, 20_000_000))
 assert((await silent.ask(long)) === long)
 await setRange('dhcp')

@@ -32,6 +32,7 @@ async function runDrill(at: number, kills: number): Promise<void> {
     ],
   })
   console.log((await drill.result(signal)).trimEnd())
+  console.error(drill.complaint)
 }
 
 try {

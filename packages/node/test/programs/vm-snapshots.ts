@@ -1,6 +1,6 @@
 /**
- * usage: vm-snapshots.ts BUNDLE FOLDER MODE STEP..., as the first process of a PID and a network
- * namespace
+ * usage: vm-snapshots.ts BUNDLE FOLDER MODE[,FIRMWARE] STEP..., as the first process of a PID and a
+ * network namespace
  *
  * Runs a VM on two machines in a `--survive` mode. Its guest counts its boots on its disk, which
  * shows from which state it has booted. The steps are the keys of `STEPS`.
@@ -12,10 +12,12 @@ import { join } from 'node:path'
 import type { BackupOverview } from '@mycelium/backup/component'
 import { House } from '@mycelium/drills/testing'
 import type { SnapshotView } from '@mycelium/storage/component'
+import { makeCountingSystem } from '@mycelium/test-support/counting-system'
 import { openSnapshotVolume } from '@mycelium/volume'
 import { makeShellDisk } from '../shell-disk.ts'
 
-const [bundle = '', folder = '', mode = '', ...steps] = process.argv.slice(2)
+const [bundle = '', folder = '', kind = '', ...steps] = process.argv.slice(2)
+const [mode, firmware] = kind.split(',') as [string, ('bios' | 'uefi')?]
 process.argv[1] = bundle
 const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
 const WAIT_MS_MAX = 60_000
@@ -44,6 +46,8 @@ const snapshots = async (): Promise<SnapshotView[]> =>
 async function bootsOf(name: string): Promise<number> {
   let boots = 0
   await until(`the boot of ${name}`, async () => {
+    // Until it runs, its console has the last lines of the boot before.
+    if ((await show(name)).state !== 'running') return false
     const { lines } = await other.command('vm.console', { name })
     boots = Number(/^boot (\d+)/.exec(lines.at(-1) ?? '')?.[1])
     return boots > 0
@@ -141,6 +145,27 @@ const STEPS: Readonly<Record<string, () => Promise<void>>> = {
       ['box'],
     )
   },
+  /** A system with its own loader shuts down for a reboot and a drain, but not if forced. */
+  async power() {
+    const crashes = async (): Promise<number> => {
+      const boots = await protectedBoots()
+      const { lines } = await other.command('vm.console', { name: 'box' })
+      return boots - 1 - Number(/clean (\d)/.exec(lines.at(-1) ?? '')?.[1])
+    }
+    const [before, boots] = [await crashes(), await bootsOf('box')]
+    await run('vm reboot box')
+    await until('the reboot', async () => (await bootsOf('box')) > boots)
+    assert.equal(await crashes(), before)
+    const { node } = await show('box')
+    await run(`drain ${node} --accept standby,restart`)
+    assert.notEqual((await show('box')).node, node)
+    await run(`resume ${node}`)
+    assert.equal(await crashes(), before)
+    await run('vm stop box --force')
+    await assert.rejects(run('vm reboot box'), /is stopped/)
+    await run('vm start box')
+    assert.equal(await crashes(), before + 1)
+  },
   /** Kills the daemon that has begun a rollback. The hosts finish it. */
   async kill() {
     await run('vm stop box')
@@ -156,7 +181,10 @@ const STEPS: Readonly<Record<string, () => Promise<void>>> = {
   },
 }
 
-await run(`image import counter ${makeShellDisk(folder, INIT)} --format raw`)
+const image = firmware
+  ? `${makeCountingSystem(folder, firmware)} --boot ${firmware}`
+  : makeShellDisk(folder, INIT)
+await run(`image import counter ${image} --format raw`)
 await run(`vm create box --image counter --memory 128 --no-network --survive ${mode}`)
 assert.equal(await protectedBoots(), 1)
 assert.equal(

@@ -16,11 +16,14 @@ const NUMBERED = {
   'backup-record': 'backup/src/component/store.ts',
   'backup-repository': 'backup/src/master-key.ts',
   'discovery-record': 'spores/src/discovery/signed-json.ts',
+  'domain-record': 'https/src/component/store.ts',
   'identity-log': 'identity/src/disk/frame-log.ts',
   'image-store': 'images/src/core/store-manifest.ts',
   'key-file': 'identity/src/key-file.ts',
+  'lan-plan': 'vms/src/component/lan/store.ts',
   'lease-log': 'lease/src/lease-log.ts',
   'namespace-record': 'vms/src/component/namespaces.ts',
+  'networks-record': 'names/src/component/store.ts',
   'page-record': 'page/src/component/store.ts',
   'pod-network': 'cni/src/saved-state.ts',
   'project-record': 'compose/src/component/store.ts',
@@ -29,7 +32,9 @@ const NUMBERED = {
   'sealed-secret': 'identity/src/sealed.ts',
   'share-record': 'compose/src/component/shares/store.ts',
   'signed-archive': 'component/src/signed/manifest.ts',
+  'site-record': 'compose/src/component/https/store.ts',
   'snapshot-catalog': 'volume/src/snapshots/catalog.ts',
+  'ssh-record': 'ssh/src/component/store.ts',
   'state-snapshot': 'spores/src/core/primary-snapshot.ts',
   'vm-definition': 'vms/src/component/definition.ts',
   'vm-disk-state': 'endophyte/src/core/disk-state.ts',
@@ -38,6 +43,7 @@ const NUMBERED = {
   'volume-header': 'volume/src/volume-header.ts',
   'volume-record': 'storage/src/core/record.ts',
   'vote-journal': 'consensus/src/journal.ts',
+  'vpn-record': 'vpn/src/component/store.ts',
 }
 /** The entries of logs have no version, but only gain kinds. So their number serves as one. */
 const COUNTED = {

@@ -16,6 +16,13 @@ import { failureOf, type Run } from './run.ts'
 /** How long a VM may take to boot, and how long it must then keep running. */
 const BOOT_MS_MAX = 600_000
 const QUIET_MS = 10_000
+/** How long a system with its own loader may take to ask for a login. Not all of them do. */
+const LOGIN_MS_MAX = 180_000
+/** A prompt has no line ending yet, but the banner before it names the serial port. */
+const LOGIN = /login:|\w ttyS0\s*$|\(ttyu0\)/
+/** What Linux, UEFI, GRUB and an initramfs print when they give up. */
+const CRASH =
+  /Kernel panic|No bootable|UEFI Interactive Shell|Entering rescue mode|Dropping to a shell/
 const POLL_INTERVAL_MS = 500
 /** The conditions of a service that pass. `waiting` is for a share, which a copy cannot reach. */
 const PASSING = ['running', 'healthy', 'stopped', 'done', 'waiting']
@@ -105,13 +112,19 @@ async function testVm({ context, signal }: Run, name: string): Promise<string> {
   let runsSince: number | undefined
   for (const until = clock.now() + BOOT_MS_MAX; ; await pause(POLL_INTERVAL_MS, signal, clock)) {
     signal.throwIfAborted()
-    const { state, message } = (await call('vm.show', { name }, { signal })).vm
+    const { state, message, firmware } = (await call('vm.show', { name }, { signal })).vm
     const { lines } =
       state === 'running' ? await call('vm.console', { name }, { signal }) : { lines: [] }
-    const panic = lines.find((line) => line.includes('Kernel panic'))
+    const panic = lines.find((line) => CRASH.test(line))
     if (panic) throw new NotReadyError(`its copy has crashed: ${panic.trim()}`)
-    runsSince = lines.length > 0 ? (runsSince ?? clock.now()) : undefined
-    if (runsSince !== undefined && clock.now() >= runsSince + QUIET_MS) return 'it boots'
+    const isRunning = firmware ? state === 'running' : lines.length > 0
+    runsSince = isRunning ? (runsSince ?? clock.now()) : undefined
+    const ranMs = runsSince === undefined ? 0 : clock.now() - runsSince
+    // Firmware prints too, so its lines prove nothing.
+    const hasBooted = !firmware || lines.some((line) => LOGIN.test(line))
+    if (hasBooted && ranMs >= QUIET_MS) return 'it boots'
+    if (ranMs >= LOGIN_MS_MAX)
+      return 'restored, but not seen to boot: no login on its serial console'
     if (state === 'stopped' || clock.now() >= until)
       throw new NotReadyError(`its copy does not run: ${message}`)
   }

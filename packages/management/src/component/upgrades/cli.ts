@@ -1,7 +1,7 @@
 import { EXIT_OK } from '@mycelium/component'
 import { type AddCommand, addNodeOptions, integer } from '@mycelium/component/cli'
 import type { Command } from 'commander'
-import { NO_UPGRADE } from '../../core/upgrade.ts'
+import { UPGRADE_DEFAULTS } from '../../core/upgrade-defaults.ts'
 import type { UpgradeOptions, Verb } from './cli-actions.ts'
 import { UPGRADE_COMMANDS } from './commands.ts'
 import { HOLD_SECONDS_MAX, TRY_SECONDS_MAX, TRY_SECONDS_MIN } from './constants.ts'
@@ -31,7 +31,7 @@ export const addUpgrade: AddCommand = (program, act) => {
 }
 
 function addRollOptions(command: Command): void {
-  const { trySeconds, holdSeconds } = NO_UPGRADE
+  const { trySeconds, holdSeconds } = UPGRADE_DEFAULTS
   command
     .option(
       '--try-seconds <seconds>',

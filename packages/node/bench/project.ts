@@ -1,0 +1,70 @@
+/**
+ * Measures a Compose project on two machines in namespaces: a download and an upload at its virtual
+ * IP, with a standby and without one in alternating blocks, and the time from `start` until its
+ * guest boots.
+ */
+import { execFile } from 'node:child_process'
+import { setTimeout as delay } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { type House, SHOP } from '@mycelium/drills/testing'
+import { figure, inHouse } from './house/kit.ts'
+
+const BLOCKS = 3
+const POLL_MS = 100
+const WAIT_MS_MAX = 60_000
+const DIRECTIONS = ['download', 'upload'] as const
+const LOAD = fileURLToPath(new URL('house/transfer-load.ts', import.meta.url))
+
+type Rates = Record<(typeof DIRECTIONS)[number], number[]>
+
+async function setStandbys({ nodes: [node], formation }: House, count: number): Promise<void> {
+  await node.command('vm.protect', { name: SHOP, backups: count })
+  const missing = async (): Promise<string | undefined> => {
+    const { vm } = await node.command('vm.show', { name: SHOP })
+    return vm.protectedBy.length === count ? undefined : vm.message
+  }
+  await formation.wait(missing, `${count} standbys`, WAIT_MS_MAX)
+}
+
+async function measureTransfers(house: House): Promise<object[]> {
+  const { address } = await house.waitProtected(SHOP)
+  const [program, ...words] = [...house.laptop.prefix, process.execPath, LOAD, address]
+  const ours: Rates = { download: [], upload: [] }
+  const peer: Rates = { download: [], upload: [] }
+  for (let block = 0; block < BLOCKS; block++) {
+    for (const [standbys, rates] of [peer, ours].entries()) {
+      await setStandbys(house, standbys)
+      for (const direction of DIRECTIONS) {
+        const { stdout } = await promisify(execFile)(program, [...words, direction])
+        rates[direction].push(Number(stdout))
+      }
+    }
+  }
+  return DIRECTIONS.map((name) => figure(name, 'MiB/s', ours[name], 'unprotected', peer[name]))
+}
+
+async function measureStart({ nodes }: House): Promise<object> {
+  const [node] = nodes
+  await node.type(['stop', SHOP])
+  const startedAt = performance.now()
+  const seconds = (): number => (performance.now() - startedAt) / 1_000
+  const untilBooting = async (): Promise<number> => {
+    for (; ; await delay(POLL_MS)) {
+      const shown = await Promise.all(nodes.map((one) => one.command('vm.show', { name: SHOP })))
+      if (shown.some(({ here }) => here?.role === 'active' && here.tier)) return seconds()
+    }
+  }
+  const [boots, serves] = await Promise.all([
+    untilBooting(),
+    node.type(['start', SHOP]).then(seconds),
+  ])
+  return figure('start, until the guest boots', 's', [boots], 'until its services run', [serves])
+}
+
+export async function bench(): Promise<readonly object[]> {
+  return await inHouse(async (house) => {
+    await house.deployShop(house.nodes[0], 1)
+    return [...(await measureTransfers(house)), await measureStart(house)]
+  })
+}

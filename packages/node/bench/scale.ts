@@ -1,0 +1,88 @@
+/**
+ * Measures how the idle cost of a daemon grows with VMs, volumes and members. Each figure is for
+ * ten times the usual number, beside the usual number, so a ratio of 10 is linear growth. It needs
+ * root and x86-64. `BENCH_KIND` selects one of the three kinds.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import { cpuSecondsOf } from '@mycelium/test-support/cpu-time'
+import { useBundleAsProgram } from '@mycelium/test-support/own-program'
+import { figure, interruption, kilobytesOf, rateOf } from './house/kit.ts'
+import {
+  addMember,
+  addVm,
+  addVolume,
+  inNetwork,
+  megabytesOf,
+  type Network,
+  VOTERS,
+} from './scale/network.ts'
+
+const KINDS = [
+  { kind: 'VMs', usual: 5, add: addVm },
+  { kind: 'volumes', usual: 10, add: addVolume },
+  { kind: 'members', usual: VOTERS, add: addMember },
+] as const
+const GROWTH = 10
+const SETTLE_MS = 10_000
+const SAMPLES = 3
+const SAMPLE_MS = 5_000
+
+const ROWS = [
+  { key: 'cpu', name: "CPU time of a voter's daemon", unit: 'ms/s' },
+  { key: 'memory', name: 'its resident memory', unit: 'MB' },
+  { key: 'traffic', name: 'traffic of its machine', unit: 'kB/s' },
+  { key: 'status', name: 'mycelium status', unit: 'ms' },
+  { key: 'ps', name: 'mycelium ps', unit: 'ms' },
+] as const
+
+type Samples = Record<(typeof ROWS)[number]['key'], number[]>
+
+/** Takes the mean of the voters, because the leader has more to do than the others. */
+async function measure({ first, formation }: Network, signal: AbortSignal): Promise<Samples> {
+  const mean = (read: (node: Network['first']) => number): number =>
+    formation.nodes.reduce((sum, node) => sum + read(node), 0) / VOTERS
+  const samples: Samples = { cpu: [], memory: [], traffic: [], status: [], ps: [] }
+  await delay(SETTLE_MS, undefined, { signal })
+  for (let sample = 0; sample < SAMPLES; sample++) {
+    const cpu = rateOf(() => mean(({ pid = 0 }) => 1_000 * cpuSecondsOf(pid)))
+    const traffic = rateOf(() => mean(kilobytesOf))
+    await delay(SAMPLE_MS, undefined, { signal })
+    samples.cpu.push(cpu())
+    samples.traffic.push(traffic())
+    samples.memory.push(mean((node) => megabytesOf(node, 'VmRSS')))
+  }
+  for (let sample = 0; sample < SAMPLES; sample++) {
+    for (const command of ['status', 'ps'] as const) {
+      const startedAt = performance.now()
+      await first.type([command])
+      samples[command].push(performance.now() - startedAt)
+    }
+  }
+  return samples
+}
+
+export async function bench(): Promise<readonly object[]> {
+  const only = process.env['BENCH_KIND']
+  const kinds = KINDS.filter(({ kind }) => kind === (only ?? kind))
+  if (kinds.length === 0) throw new Error('BENCH_KIND must be VMs, volumes or members')
+  useBundleAsProgram()
+  const signal = interruption()
+  const figures: object[] = []
+  for (const { kind, usual, add } of kinds) {
+    const many = GROWTH * usual
+    await inNetwork({ machines: kind === 'members' ? many : VOTERS, signal }, async (network) => {
+      if (!network.hasNamespaces) throw new Error('it needs network namespaces, and so root')
+      const grow = async (from: number, to: number): Promise<Samples> => {
+        for (let index = from; index < to; index++) await add(network, index)
+        console.error(`${to} ${kind} are ready`)
+        return await measure(network, signal)
+      }
+      const [small, large] = [await grow(0, usual), await grow(usual, many)]
+      for (const { key, name, unit } of ROWS) {
+        const what = `${name}, ${many} ${kind}`
+        figures.push(figure(what, unit, large[key], `${usual} ${kind}`, small[key]))
+      }
+    })
+  }
+  return figures
+}

@@ -1,0 +1,115 @@
+/** Implements `mycelium install`. */
+import { resolve } from 'node:path'
+import {
+  EXIT_OK,
+  NotReadyError,
+  type Paths,
+  resolvePaths,
+  socketIn,
+  systemPaths,
+  UsageError,
+} from '@mycelium/component'
+import { type CommandContext, hasMember, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { isTemporaryPath, optionsIn } from '../core/systemd-unit.ts'
+import {
+  dropInOf,
+  PROGRAM,
+  readUnit,
+  reloadUnit,
+  UNIT_PATH,
+  unitOf,
+  writeRebootUnits,
+  writeUnitFile,
+} from '../systemd.ts'
+
+export interface InstallOptions extends NodeOptions {
+  readonly systemd?: true
+  readonly print?: true
+  readonly writable?: string
+}
+
+export async function install(options: InstallOptions, context: CommandContext): Promise<number> {
+  if (options.systemd !== true)
+    throw new UsageError('install needs --systemd: only systemd is supported')
+  if (options.writable !== undefined) return await allow(options.writable, options, context)
+  const paths = await pathsOfService(options)
+  const unit = await unitOf(paths)
+  for (const warning of await warningsFor(paths, PROGRAM)) context.note(warning)
+  if (options.print === true) {
+    context.print(unit.trimEnd())
+    return EXIT_OK
+  }
+  const { args } = optionsIn((await readUnit()) ?? '')
+  await write(UNIT_PATH, unit)
+  await writeRebootUnits(paths)
+  if (args.length > 0) context.note(`The unit no longer has the options ${args.join(' ')}`)
+  const next = 'systemctl daemon-reload && systemctl enable --now mycelium'
+  context.result('mycelium.install/1', { unit: UNIT_PATH, next }, () => [
+    `Wrote ${UNIT_PATH}. To start it: ${next}`,
+  ])
+  return EXIT_OK
+}
+
+/** Adds a drop-in to the unit, so that the permission outlasts a new installation of the unit. */
+async function allow(
+  given: string,
+  { print }: InstallOptions,
+  context: CommandContext,
+): Promise<number> {
+  const directory = resolve(given)
+  if (given === '' || directory === '/')
+    throw new UsageError('--writable must name a directory below /')
+  const { path, text } = await dropInOf(directory)
+  if (print === true) {
+    context.print(text.trimEnd())
+    return EXIT_OK
+  }
+  await write(path, text)
+  await reloadUnit()
+  const next = 'mycelium status --wait'
+  context.result('mycelium.install/1', { unit: path, next }, () => [
+    `Wrote ${path}: the service may write to ${directory}.`,
+    context.typed(`If it was running, it restarts now. To wait for it: ${next}`),
+  ])
+  return EXIT_OK
+}
+
+/** Replaces a unit file. Rejects with `ERR_NODE_NOT_READY` if this user may not. */
+async function write(path: string, text: string): Promise<void> {
+  try {
+    await writeUnitFile(path, text)
+  } catch (cause) {
+    const { code, message } = cause as NodeJS.ErrnoException
+    if (code !== 'EACCES' && code !== 'EROFS') throw cause
+    throw new NotReadyError(message, { cause, fix: `add: --print | sudo tee ${path}` })
+  }
+}
+
+/**
+ * Returns the paths of the node that these options select, or root's paths if it is not a member.
+ */
+async function pathsOfService(options: NodeOptions): Promise<Paths> {
+  const paths = pathsOf(options)
+  if (await hasMember(paths.dataFolder)) return paths
+  return resolvePaths({ ...options, isRoot: true, environment: process.env })
+}
+
+/** Returns warnings about problems that would only appear once the unit is started. */
+async function warningsFor(
+  { dataFolder, socket }: Paths,
+  program: readonly string[],
+): Promise<readonly string[]> {
+  const warnings = [...program, dataFolder]
+    .filter(isTemporaryPath)
+    .map((path) => `${path} is in a temporary place: the unit cannot start once it is removed`)
+  if (!(await hasMember(dataFolder))) {
+    warnings.push(
+      `${dataFolder} has no member yet: run init or join before starting the unit, ` +
+        'or select another node, such as that of another user, with --data-dir',
+    )
+  }
+  if (socket !== systemPaths().socket && socket !== socketIn(dataFolder)) {
+    warnings.push(`to reach this unit, commands need --data-dir ${dataFolder}`)
+  }
+  return warnings
+}
