@@ -167,6 +167,16 @@ async function returnAtOnce(): Promise<void> {
   assert.match(homesOf('keeper'), /^one two one(?: two| three)?$/)
 }
 
+/** Only a mount that begins after the claim has this condition grows the file system. */
+async function growClaim(): Promise<void> {
+  const larger = { spec: { resources: { requests: { storage: '128Mi' } } } }
+  await kubectl('patch pvc/data-keeper-0 --patch', JSON.stringify(larger))
+  await until('a larger claim waits for its next mount', async () => {
+    const types = await kubectl('get pvc/data-keeper-0 -o jsonpath={.status.conditions[*].type}')
+    assert.match(types, /FileSystemResizePending/)
+  })
+}
+
 async function dropVolume(): Promise<void> {
   await until('the volume has grown with its claim', async () => {
     const df = await kubectl('exec keeper-0 -- stat -fc', '%b %S', '/data')
@@ -191,8 +201,7 @@ await cluster.runAndExit(async () => {
   await restartDaemon(three)
   await exposeApi(cluster)
   await uses.checkPolicy(cluster)
-  const larger = { spec: { resources: { requests: { storage: '128Mi' } } } }
-  await kubectl('patch pvc/data-keeper-0 --patch', JSON.stringify(larger))
+  await growClaim()
   await losePower()
   if (IS_LONG_FORM) {
     await cutOff()
