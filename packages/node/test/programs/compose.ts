@@ -65,7 +65,11 @@ const init = {
   slack: SLACK,
   deployOptions: shortOrLong(['--cpus', '1'], []),
 } as const
-const report = await new ProjectDrill(house, init, deps).run()
+const report = await new ProjectDrill(house, init, deps).run().catch(async (error: unknown) => {
+  for (const command of ['ps', 'logs', 'vm console'])
+    console.error(await mycelium(one, ...command.split(' '), SHOP).catch(String))
+  throw error
+})
 assert.deepEqual(report.failures, [])
 assert.deepEqual(
   report.kills.map(({ ranGuest, heldAddress }) => ({ ranGuest, heldAddress })),
