@@ -6,6 +6,7 @@ import * as z from 'zod'
 import { COPIES_MAX } from '../constants.ts'
 import { encodeJson } from '../core/record.ts'
 import { isCopyName } from '../data-path.ts'
+import { ChannelPool, type Connection } from './channel-pool.ts'
 import { scrubResult, waitReason } from './commands.ts'
 import { snapshotId } from './snapshots/schemas.ts'
 
@@ -20,8 +21,6 @@ const REFUSAL_LENGTH_MAX = 512
 const SERVED_MAX = 1_024
 /** The timeout for reaching a node, and for requests that it answers from memory. */
 const ANSWER_MS = 3_000
-/** How long a channel stays open for the next check, which is due every few seconds. */
-const KEEP_MS = 10_000
 
 const errand = z.discriminatedUnion('type', [
   z.object({ type: z.literal('move'), nodes: z.array(nodeId).max(COPIES_MAX).readonly() }),
@@ -85,21 +84,12 @@ interface PeerRpcDeps {
   answer(from: NodeId, request: PeerRequest, signal: AbortSignal): Promise<PeerResponse>
 }
 
-/** Checks of replicas are frequent and safe to repeat, so they reuse a channel. */
-const isCheck = ({ type }: PeerRequest): boolean => type === 'inventory' || type === 'copy'
-
-interface Connection {
-  readonly channel: BulkChannel
-  readonly messages: ReturnType<BulkChannel['receive']>
-}
+/** Checks are frequent and safe to repeat, so they reuse channels. */
+const isCheck = ({ type }: PeerRequest): boolean => ['inventory', 'copy', 'use'].includes(type)
 
 export class PeerRpc {
   readonly #deps: PeerRpcDeps
-  /**
-   * The unused channel of the last check of each node. A new one costs a TLS handshake, and
-   * buffers so large that a few of them cause a full garbage collection.
-   */
-  readonly #kept = new Map<NodeId, Connection & { readonly expiry: NodeJS.Timeout }>()
+  readonly #pool = new ChannelPool()
 
   constructor(deps: PeerRpcDeps) {
     this.#deps = deps
@@ -135,19 +125,19 @@ export class PeerRpc {
           )
       }
     } finally {
-      for (const node of this.#kept.keys()) this.#dropKept(node)
+      this.#pool.clear()
       for (const channel of served.keys()) channel.abort(new Error('the node stops'))
       await Promise.all(served.values())
     }
   }
 
   async #call(node: NodeId, asked: PeerRequest, signal: AbortSignal): Promise<unknown> {
-    if (this.#kept.get(node)?.channel.state !== 'open') this.#dropKept(node)
-    const kept = isCheck(asked) ? this.#takeKept(node) : undefined
+    const kept = isCheck(asked) ? this.#pool.take(node) : undefined
     try {
       if (kept) return await this.#exchange(kept, asked, signal)
     } catch {
       // The node has restarted, or runs a release that serves one request on each channel.
+      this.#pool.clear(node)
       signal.throwIfAborted()
     }
     const channel = await within(ANSWER_MS, signal, (until) =>
@@ -164,26 +154,15 @@ export class PeerRpc {
     try {
       await channel.send(encodeJson(asked), { signal })
       const answer = await next(messages)
-      if (isCheck(asked) && !this.#kept.has(node)) {
-        const expiry = setTimeout(() => this.#dropKept(node), KEEP_MS).unref()
-        this.#kept.set(node, { channel, messages, expiry })
-      }
+      if (isCheck(asked)) this.#pool.keep(over)
+      else end()
       return answer
+    } catch (error) {
+      end()
+      throw error
     } finally {
       signal.removeEventListener('abort', end)
-      if (this.#kept.get(node)?.channel !== channel) end()
     }
-  }
-
-  #takeKept(node: NodeId): Connection | undefined {
-    const kept = this.#kept.get(node)
-    this.#kept.delete(node)
-    clearTimeout(kept?.expiry)
-    return kept
-  }
-
-  #dropKept(node: NodeId): void {
-    this.#takeKept(node)?.channel.abort(new Error('the channel is no longer needed'))
   }
 
   /** Serves requests until the caller closes the channel, with or without the last response. */

@@ -20,9 +20,12 @@ async function serveOnce(channels: BulkChannelProvider, signal: AbortSignal): Pr
 }
 
 test.for([
-  ['a current node take one channel', false, 1],
-  ['an older node take a channel each', true, 3],
-] as const)('the inventories of %s', async ([, isOlder, expected], { signal }) => {
+  ['a current node take one channel', false, 1, 1],
+  ['a current node take one channel for each caller', false, 4, 4],
+  ['a current node keep at most four channels', false, 5, 7],
+  ['an older node take a channel each', true, 1, 3],
+  ['an older node reach concurrent callers', true, 2, 6],
+] as const)('the inventories of %s', async ([, isOlder, callers, expected], { signal }) => {
   const network = await Network.of([A, B])
   onTestFinished(() => network[Symbol.asyncDispose]())
   const [own, other] = [network.nodes.get(A)!.channels, network.nodes.get(B)!.channels]
@@ -34,7 +37,7 @@ test.for([
     open: (...given) => own.open(...given).finally(() => opened++),
   }
   const rpc = new PeerRpc({ self: A, channels, answer })
-  for (let round = 0; round < 3; round++)
-    expect(await rpc.ask(B, { type: 'inventory' }, signal)).toEqual(INVENTORY)
+  const ask = async () => expect(await rpc.ask(B, { type: 'inventory' }, signal)).toEqual(INVENTORY)
+  for (let round = 0; round < 3; round++) await Promise.all(Array.from({ length: callers }, ask))
   expect(opened).toBe(expected)
 })
