@@ -5,6 +5,7 @@ import { dirname, resolve } from 'node:path'
 import { openPrivateFolder } from '@mycelium/disk'
 import { type Methods, serveGrpc, unary } from '@mycelium/grpc'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { messageOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import { DRIVER } from './constants.ts'
 import type { KubeletInit, NodePlugin } from './driver-types.ts'
@@ -17,6 +18,8 @@ export interface NodePluginInit extends KubeletInit, MountsInit {}
 
 /** The maximum length of a Unix socket path. */
 const SOCKET_BYTES_MAX = 107
+/** The delay between a refused registration and the next attempt. */
+const REGISTER_AGAIN_MS = 2_000
 
 export class KubeletPlugin implements NodePlugin {
   readonly #init: NodePluginInit
@@ -27,6 +30,8 @@ export class KubeletPlugin implements NodePlugin {
   readonly #serial = new Serial()
   readonly #mutex = new KeyedMutex()
   #servers: AsyncDisposableStack | undefined
+  #registrationServer: AsyncDisposable | undefined
+  #retry: NodeJS.Timeout | undefined
   #trouble: string | undefined = 'it is stopped'
 
   constructor(init: NodePluginInit) {
@@ -48,7 +53,7 @@ export class KubeletPlugin implements NodePlugin {
       servers.use(
         await listen(this.#endpoint, nodeService(this.#mounts, this.#mutex, this.#init.nodeName)),
       )
-      servers.use(await listen(this.#registration, this.#registrar()))
+      await this.#register()
       this.#servers = servers.move()
     })
   }
@@ -63,6 +68,7 @@ export class KubeletPlugin implements NodePlugin {
 
   stop(): Promise<void> {
     return this.#serial.run(async () => {
+      await this.#unregister()
       await this.#servers?.disposeAsync()
       this.#servers = undefined
       this.#trouble = 'it is stopped'
@@ -89,6 +95,30 @@ export class KubeletPlugin implements NodePlugin {
     return this.stop()
   }
 
+  async #register(): Promise<void> {
+    await this.#unregister()
+    this.#registrationServer = await listen(this.#registration, this.#registrar())
+  }
+
+  async #unregister(): Promise<void> {
+    clearTimeout(this.#retry)
+    await this.#registrationServer?.[Symbol.asyncDispose]()
+    this.#registrationServer = undefined
+  }
+
+  /** A kubelet refuses a plugin while its Node is missing, and only retries with a new socket. */
+  #registerLater(): void {
+    const register = async (): Promise<void> => {
+      try {
+        if (this.#servers) await this.#register()
+      } catch (error) {
+        this.#trouble = `it cannot register: ${messageOf(error)}`
+        this.#registerLater()
+      }
+    }
+    this.#retry = setTimeout(() => void this.#serial.run(register), REGISTER_AGAIN_MS)
+  }
+
   #registrar(): Methods {
     const service = '/pluginregistration.Registration'
     const info = { type: 'CSIPlugin', name: DRIVER, endpoint: this.#endpoint }
@@ -99,6 +129,8 @@ export class KubeletPlugin implements NodePlugin {
       })),
       [`${service}/NotifyRegistrationStatus`]: unary(Registered, Nothing, (said) => {
         this.#trouble = said.plugin_registered ? undefined : `the kubelet refuses it: ${said.error}`
+        clearTimeout(this.#retry)
+        if (!said.plugin_registered) this.#registerLater()
         return {}
       }),
     }

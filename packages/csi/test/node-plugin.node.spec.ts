@@ -84,8 +84,12 @@ it('registers with a kubelet, and reports a rejected registration', async () => 
     name: DRIVER,
     endpoint: at('plugins/mycelium/csi.sock'),
   })
+  const socketTime = () => fs.statSync(at('plugins_registry/mycelium.sock')).mtimeMs
+  const refusedSocket = socketTime()
   await ask('NotifyRegistrationStatus', csi.Registered.encode({ error: 'too old' }))
   expect(plugin.status().trouble).toBe('the kubelet refuses it: too old')
+  // The kubelet only asks again when a new socket appears.
+  await expect.poll(socketTime, { timeout: 60_000 }).toBeGreaterThan(refusedSocket)
   await ask('NotifyRegistrationStatus', csi.Registered.encode({ plugin_registered: true }))
   expect(plugin.status().trouble).toBeUndefined()
 })
