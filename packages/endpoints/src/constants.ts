@@ -4,6 +4,9 @@ export const PURPOSE_PREFIX_DEFAULT = 'endpoint/'
 /** The maximum length of a service name in UTF-8 bytes. It must fit in a purpose of 256 bytes. */
 export const SERVICE_NAME_BYTES_MAX = 128
 
+/** The maximum length of a stream's label in UTF-8 bytes. */
+export const LABEL_BYTES_MAX = 255
+
 /** The size of a frame header: the type, the flags and the stream ID. */
 export const FRAME_HEADER_BYTES = 8
 

@@ -16,6 +16,17 @@ export type {
   InstanceServerInit,
   ServiceTarget,
 } from './instance-server.ts'
+export { joinStreams } from './join-streams.ts'
+export type { StreamPacer } from './mux-stream.ts'
+export { acceptStreams, openStreams } from './stream-multiplexer.ts'
+export type {
+  MultiplexedStream,
+  MultiplexerInit,
+  StreamMultiplexer,
+  StreamOpener,
+  StreamRefusal,
+  StreamRequest,
+} from './stream-multiplexer.ts'
 export {
   EndpointClosedError,
   EndpointFullError,

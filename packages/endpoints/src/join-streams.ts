@@ -1,6 +1,6 @@
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { MuxStream } from './mux-stream.ts'
+import { MuxStream, SMALL_CHUNK_BYTES } from './mux-stream.ts'
 
 /**
  * Pipes two streams into each other, with half-close and back-pressure. If one closes abnormally,
@@ -35,7 +35,12 @@ export function joinStreams(near: Duplex, far: Duplex): void {
 function forward(from: Duplex, to: Duplex): void {
   from.on('data', (chunk: Buffer) => {
     if (!to.writable) return
-    if (!to.write(chunk, from instanceof MuxStream ? from.recycler(chunk) : undefined)) from.pause()
+    const isMultiplexed = from instanceof MuxStream
+    if (isMultiplexed && chunk.byteLength < SMALL_CHUNK_BYTES && to.writableLength > 0) {
+      // The data waits in `from`, which joins small chunks. `to` would queue each by itself.
+      from.pause()
+      to.write(chunk, () => from.resume())
+    } else if (!to.write(chunk, isMultiplexed ? from.recycler(chunk) : undefined)) from.pause()
   })
   to.on('drain', () => from.resume())
   from.resume()

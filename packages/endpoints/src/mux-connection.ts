@@ -1,6 +1,13 @@
 import type { BulkChannel } from '@mycelium/interface'
 import { DATA_BYTES_MAX, FRAME_HEADER_BYTES } from './constants.ts'
-import type { MuxEffect, MuxInput, MuxRole, MuxSend, ResetCode } from './core/mux-types.ts'
+import type {
+  MuxEffect,
+  MuxFrame,
+  MuxInput,
+  MuxRole,
+  MuxSend,
+  ResetCode,
+} from './core/mux-types.ts'
 import { StreamMux } from './core/stream-mux.ts'
 import { EndpointFullError, StreamRefusedError, StreamResetError } from './errors.ts'
 import { FrameCarrier } from './frame-carrier.ts'
@@ -11,9 +18,13 @@ export interface MuxConnectionInit {
   readonly role: MuxRole
   readonly streamsMax: number
   /** The peer has opened a stream: {@link MuxConnection.accept} or destroy it. */
-  readonly onStream?: (stream: MuxStream) => void
+  readonly onStream?: (stream: MuxStream, label?: string) => void
   /** Called with each part of written data that the channel no longer reads. */
   readonly onReleased?: (part: Uint8Array) => void
+  /** The `readableHighWaterMark` of the streams. */
+  readonly readAheadBytes?: number
+  /** Called after each message with its frames. No message is read until the result settles. */
+  readonly onFrames?: (frames: readonly MuxFrame[]) => Promise<void> | undefined
 }
 
 interface Entry {
@@ -33,8 +44,7 @@ export class MuxConnection implements StreamHost {
   readonly ended: Promise<void>
   readonly #mux: StreamMux
   readonly #carrier: FrameCarrier
-  readonly #streamsMax: number
-  readonly #onStream: (stream: MuxStream) => void
+  readonly #init: MuxConnectionInit
   readonly #entries = new Map<number, Entry>()
   readonly #ids = new WeakMap<MuxStream, number>()
   readonly #isSending = { control: false, bulk: false }
@@ -42,7 +52,7 @@ export class MuxConnection implements StreamHost {
 
   constructor(channel: BulkChannel, init: MuxConnectionInit) {
     this.channel = channel
-    this.#streamsMax = init.streamsMax
+    this.#init = init
     const dataBytesMax = Math.min(DATA_BYTES_MAX, channel.messageBytesMax - FRAME_HEADER_BYTES)
     this.#mux = new StreamMux({ ...init, dataBytesMax })
     const isOpener = init.role === 'opener'
@@ -56,7 +66,6 @@ export class MuxConnection implements StreamHost {
       this.#mux.open()
       this.#mux.step({ type: 'release', id: GREETING.id, code: 'aborted' })
     }
-    this.#onStream = init.onStream ?? ((): void => {})
     this.ended = this.#receive()
   }
 
@@ -72,12 +81,18 @@ export class MuxConnection implements StreamHost {
    * Opens a stream and waits until the peer accepts it. Rejects with `ERR_ENDPOINTS_REFUSED`,
    * `ERR_ENDPOINTS_RESET` (the channel ended) or `ERR_ENDPOINTS_FULL`.
    */
-  async open({ signal }: { readonly signal: AbortSignal }): Promise<MuxStream> {
+  async open({
+    signal,
+    label,
+  }: {
+    readonly signal: AbortSignal
+    readonly label?: string
+  }): Promise<MuxStream> {
     signal.throwIfAborted()
     if (this.#isClosed) throw new StreamResetError(this.channel.remote)
-    const id = this.#mux.open()
+    const id = this.#mux.open(label)
     if (id === undefined) {
-      throw new EndpointFullError(`streams with ${this.channel.remote}`, this.#streamsMax)
+      throw new EndpointFullError(`streams with ${this.channel.remote}`, this.#init.streamsMax)
     }
     const entry = this.#add(id)
     const abort = (): void => {
@@ -138,7 +153,7 @@ export class MuxConnection implements StreamHost {
   }
 
   #add(id: number): Entry {
-    const stream = new MuxStream(this, id)
+    const stream = new MuxStream(this, id, this.#init.readAheadBytes)
     // Users watch for `close`. An error without a listener would crash the process.
     stream.on('error', () => {})
     const entry: Entry = { stream, onDrained: undefined, onAccepted: undefined }
@@ -160,7 +175,8 @@ export class MuxConnection implements StreamHost {
 
   #execute(effect: MuxEffect): void {
     if (effect.type === 'opened') {
-      this.#onStream(this.#add(effect.id).stream)
+      const { stream } = this.#add(effect.id)
+      this.#init.onStream?.(stream, effect.label)
       return
     }
     const entry = this.#entries.get(effect.id)
@@ -217,7 +233,10 @@ export class MuxConnection implements StreamHost {
   async #receive(): Promise<void> {
     try {
       for await (const { bytes } of this.channel.receive()) {
-        if (!this.#take(bytes)) return
+        const frames = this.#take(bytes)
+        if (frames === undefined) return
+        const delay = this.#init.onFrames?.(frames)
+        if (delay !== undefined) await delay
       }
       this.#close(undefined)
     } catch (error) {
@@ -226,16 +245,17 @@ export class MuxConnection implements StreamHost {
   }
 
   /**
-   * Handles a message. On a protocol violation it aborts the channel and returns false. Leaving the
-   * receive loop first would close the channel gracefully instead.
+   * Handles a message, and returns its frames. On a protocol violation it aborts the channel and
+   * returns nothing. Leaving the receive loop first would close the channel gracefully instead.
    */
-  #take(bytes: Uint8Array): boolean {
+  #take(bytes: Uint8Array): readonly MuxFrame[] | undefined {
     try {
-      for (const frame of this.#carrier.read(bytes)) this.#step({ type: 'frame', frame })
-      return true
+      const frames = this.#carrier.read(bytes)
+      for (const frame of frames) this.#step({ type: 'frame', frame })
+      return frames
     } catch (error) {
       this.#fail(error)
-      return false
+      return undefined
     }
   }
 

@@ -4,6 +4,21 @@ import type { ResetCode } from './core/mux-types.ts'
 /** The smallest chunk whose memory is worth a write callback. */
 const RECYCLED_BYTES_MIN: number = 16 * 1024
 
+/**
+ * Unread chunks are joined up to this size. Each chunk takes about 200 bytes of heap, so a window
+ * full of one-byte frames would otherwise take 200 times its size.
+ */
+export const SMALL_CHUNK_BYTES = 1_024
+
+/** Decides when the bytes of one direction of a stream may pass. */
+export interface StreamPacer {
+  /**
+   * Returns true if `bytes` may pass now. Otherwise it calls `onAdmitted` later, and is not asked
+   * again until then.
+   */
+  admit(bytes: number, onAdmitted: () => void): boolean
+}
+
 /** What carries the bytes of a {@link MuxStream}. */
 export interface StreamHost {
   write(id: number, parts: readonly Uint8Array[], onDrained: () => void): void
@@ -27,11 +42,16 @@ export class MuxStream extends Duplex {
   #isEnded = false
   #isWanted = false
   #receivedBytes = 0
+  #sentBytes = 0
+  /** What the pacer has said about the first chunk. */
+  #admission: 'none' | 'awaited' | 'given' = 'none'
+  sendPacer: StreamPacer | undefined
+  receivePacer: StreamPacer | undefined
   /** The code sent to the peer if this stream is destroyed before it ends. */
   resetCode: ResetCode = 'aborted'
 
-  constructor(host: StreamHost, id: number) {
-    super({ allowHalfOpen: true })
+  constructor(host: StreamHost, id: number, readableHighWaterMark?: number) {
+    super({ allowHalfOpen: true, readableHighWaterMark })
     this.#host = host
     this.#id = id
   }
@@ -39,6 +59,11 @@ export class MuxStream extends Duplex {
   /** The number of bytes received, whether read or not. */
   get receivedBytes(): number {
     return this.#receivedBytes
+  }
+
+  /** The number of bytes handed to the multiplexer. */
+  get sentBytes(): number {
+    return this.#sentBytes
   }
 
   /** The number of received bytes that have not been read. */
@@ -62,7 +87,16 @@ export class MuxStream extends Duplex {
   deliver(parts: readonly Uint8Array[]): void {
     for (const part of parts) {
       this.#receivedBytes += part.byteLength
-      this.#chunks.push(part)
+      // The first chunk keeps its size, because the pacer may have been asked about it.
+      const last = this.#chunks.length > 1 ? this.#chunks.at(-1) : undefined
+      if (last === undefined || last.byteLength + part.byteLength > SMALL_CHUNK_BYTES) {
+        this.#chunks.push(part)
+      } else {
+        const joined = Buffer.allocUnsafeSlow(last.byteLength + part.byteLength)
+        joined.set(last)
+        joined.set(part, last.byteLength)
+        this.#chunks[this.#chunks.length - 1] = joined
+      }
     }
     this.#pump()
   }
@@ -75,8 +109,10 @@ export class MuxStream extends Duplex {
 
   #pump(): void {
     while (this.#isWanted) {
-      const chunk = this.#chunks.shift()
-      if (chunk === undefined) break
+      const [chunk] = this.#chunks
+      if (chunk === undefined || !this.#isAdmitted(chunk)) break
+      this.#chunks.shift()
+      this.#admission = 'none'
       this.#host.consumed(this.#id, chunk.byteLength)
       this.#isWanted = this.push(chunk)
     }
@@ -86,21 +122,42 @@ export class MuxStream extends Duplex {
     }
   }
 
+  #isAdmitted({ byteLength }: Uint8Array): boolean {
+    if (this.receivePacer === undefined || this.#admission === 'given') return true
+    if (this.#admission === 'awaited') return false
+    const isAdmitted = this.receivePacer.admit(byteLength, () => {
+      this.#admission = 'given'
+      this.#pump()
+    })
+    if (!isAdmitted) this.#admission = 'awaited'
+    return isAdmitted
+  }
+
+  #send(parts: readonly Uint8Array[], onDrained: () => void): void {
+    const bytes = parts.reduce((sum, { byteLength }) => sum + byteLength, 0)
+    // An empty write makes no frame, so the multiplexer would never report it as drained.
+    if (bytes === 0) return onDrained()
+    const send = (): void => {
+      this.#sentBytes += bytes
+      this.#host.write(this.#id, parts, onDrained)
+    }
+    if (this.sendPacer?.admit(bytes, send) !== false) send()
+  }
+
   override _read(): void {
     this.#isWanted = true
     this.#pump()
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, callback: () => void): void {
-    this.#host.write(this.#id, [chunk], callback)
+    this.#send([chunk], callback)
   }
 
   override _writev(
     chunks: readonly { readonly chunk: Buffer }[],
     callback: (error?: Error | null) => void,
   ): void {
-    this.#host.write(
-      this.#id,
+    this.#send(
       chunks.map(({ chunk }) => chunk),
       callback,
     )

@@ -3,6 +3,7 @@
  * out of credit, otherwise 0), stream u48, and then:
  *
  * - `open`, `accept`, `end`: nothing
+ * - `open` with a label (type 8): up to {@link LABEL_BYTES_MAX} bytes of UTF-8. Endpoints send none.
  * - `data`: 1 to {@link DATA_BYTES_MAX} bytes
  * - `reset`: code u8
  * - `credit`: bytes u32, 1 to {@link WINDOW_BYTES_MAX}
@@ -10,15 +11,21 @@
  * A channel message is one frame or a bundle. A bundle is the byte 7 followed by frames, each
  * prefixed by its u16 length. Bundles are sent only to a peer that has sent the {@link GREETING}.
  */
-import { DATA_BYTES_MAX, FRAME_HEADER_BYTES, WINDOW_BYTES_MAX } from './constants.ts'
+import {
+  DATA_BYTES_MAX,
+  FRAME_HEADER_BYTES,
+  LABEL_BYTES_MAX,
+  WINDOW_BYTES_MAX,
+} from './constants.ts'
 import type { MuxFrame, ResetCode } from './core/mux-types.ts'
 import { StreamFrameError } from './errors.ts'
 
 const TYPES = { open: 1, accept: 2, data: 3, end: 4, reset: 5, credit: 6 } as const
+const BUNDLE = 7
+const LABELLED_OPEN = 8
 const TYPE_NAMES = new Map<number, MuxFrame['type']>(
   (Object.entries(TYPES) as [MuxFrame['type'], number][]).map(([name, code]) => [code, name]),
-)
-const BUNDLE = 7
+).set(LABELLED_OPEN, 'open')
 const LENGTH_BYTES = 2
 const STARVED = 1
 const RESET_CODES: readonly ResetCode[] = [
@@ -69,6 +76,9 @@ export function encodeFrame(frame: MuxFrame): Uint8Array[] {
       bytes.writeUInt32LE(frame.bytes, FRAME_HEADER_BYTES)
       break
     case 'open':
+      if (frame.label === undefined) break
+      bytes[0] = LABELLED_OPEN
+      return [bytes, Buffer.from(frame.label)]
     case 'accept':
     case 'end':
       break
@@ -134,6 +144,9 @@ export function decodeFrame(bytes: Uint8Array): MuxFrame {
   if (id === 0) throw new StreamFrameError('stream 0')
   if (flags > (type === 'data' ? STARVED : 0)) throw new StreamFrameError(`flags ${flags}`)
   const bodyBytes = bytes.byteLength - FRAME_HEADER_BYTES
+  if (bytes[0] === LABELLED_OPEN && bodyBytes <= LABEL_BYTES_MAX) {
+    return { type: 'open', id, label: Buffer.from(bytes.subarray(FRAME_HEADER_BYTES)).toString() }
+  }
   const fits =
     type === 'data' ? bodyBytes >= 1 && bodyBytes <= DATA_BYTES_MAX : bodyBytes === BODY_BYTES[type]
   if (!fits) throw new StreamFrameError(`${type} cannot have ${bodyBytes} bytes`)

@@ -89,6 +89,13 @@ export interface TlsChannels extends BulkChannelProvider, Startable {
    * @throws {RangeError} there are more than 16 paths
    */
   setPaths(node: NodeId, paths: readonly TlsPath[]): void
+  /**
+   * Replaces the allowed peers for all later connections. Open channels keep their links.
+   *
+   * @throws {TypeError} a fingerprint is malformed or belongs to two nodes
+   * @throws {RangeError} a peer has more than 16 paths
+   */
+  setPeers(peers: readonly TlsPeer[]): void
 }
 
 /**
@@ -111,8 +118,8 @@ class PinnedTls implements TlsChannels {
   readonly #init: TlsChannelsInit
   readonly #config: ChannelConfig
   readonly #acceptor: ChannelAcceptor
-  readonly #nodes = new Map<string, NodeId>()
-  readonly #peers = new Map<NodeId, TlsPeer>()
+  #nodes = new Map<string, NodeId>()
+  #peers = new Map<NodeId, TlsPeer>()
   readonly #opened = new Set<DuplexChannel>()
   #server: Server | undefined
   #stopping: Promise<void> | undefined
@@ -131,18 +138,23 @@ class PinnedTls implements TlsChannels {
     } = init
     this.#config = resolveChannelConfig(channelInit)
     this.#acceptor = new ChannelAcceptor(deps, local, this.#config)
-    for (const peer of peers) {
-      const { node, fingerprint } = peer
+    this.setPeers(peers)
+  }
+
+  setPeers(peers: readonly TlsPeer[]): void {
+    const nodes = new Map<string, NodeId>()
+    for (const { node, fingerprint, paths = [] } of peers) {
       if (!FINGERPRINT.test(fingerprint)) {
         throw new TypeError(`fingerprint of ${node} must be 64 hex digits, got ${fingerprint}`)
       }
-      if (this.#nodes.has(fingerprint)) {
+      if (nodes.has(fingerprint)) {
         throw new TypeError(`fingerprint must be of one node, got ${fingerprint} twice`)
       }
-      checkPaths(peer.paths ?? [])
-      this.#nodes.set(fingerprint, node)
-      this.#peers.set(node, peer)
+      checkPaths(paths)
+      nodes.set(fingerprint, node)
     }
+    this.#nodes = nodes
+    this.#peers = new Map(peers.map((peer) => [peer.node, peer]))
   }
 
   get address(): { readonly host: string; readonly port: number } | undefined {

@@ -11,7 +11,8 @@ export type MuxRole = 'opener' | 'acceptor'
 export type ResetCode = 'unknown-service' | 'not-allowed' | 'unreachable' | 'busy' | 'aborted'
 
 export type MuxFrame =
-  | { readonly type: 'open'; readonly id: number }
+  /** The label tells the acceptor what the stream is for. */
+  | { readonly type: 'open'; readonly id: number; readonly label?: string }
   /** The service is connected, so data may flow. */
   | { readonly type: 'accept'; readonly id: number }
   | {
@@ -41,7 +42,7 @@ export type MuxInput =
   | { readonly type: 'release'; readonly id: number; readonly code: ResetCode }
 
 export type MuxEffect =
-  | { readonly type: 'opened'; readonly id: number }
+  | { readonly type: 'opened'; readonly id: number; readonly label?: string }
   | { readonly type: 'accepted'; readonly id: number }
   | { readonly type: 'data'; readonly id: number; readonly parts: readonly Uint8Array[] }
   | { readonly type: 'ended'; readonly id: number }

@@ -22,6 +22,7 @@ interface StreamState {
   readonly receive: ReceiveHalf
   /** The frame that must be sent before any data. */
   announcement: 'open' | 'accept' | undefined
+  readonly label: string | undefined
   isAccepted: boolean
   /** True if the peer has reset the stream and forgotten it. */
   isGone: boolean
@@ -60,12 +61,12 @@ export class StreamMux {
   }
 
   /** Opens a stream and returns its ID, or `undefined` if the limit is reached. */
-  open(): number | undefined {
+  open(label?: string): number | undefined {
     if (this.#streams.size >= this.#config.streamsMax || this.#lastId >= STREAM_ID_MAX) {
       return undefined
     }
     const id = this.#lastId + 1
-    this.#create(id, 'open')
+    this.#create(id, 'open', label)
     this.#turns.add(id)
     return id
   }
@@ -107,13 +108,14 @@ export class StreamMux {
     return priority === 'control' ? this.#nextCredit() : (this.#nextRefusal() ?? this.#nextTurn())
   }
 
-  #create(id: number, announcement: 'open' | undefined): void {
+  #create(id: number, announcement: 'open' | undefined, label?: string): void {
     this.#lastId = id
     this.#windowBytes += WINDOW_BYTES_FIRST
     this.#streams.set(id, {
       send: new SendHalf(id, this.#config.dataBytesMax),
       receive: new ReceiveHalf(id),
       announcement,
+      label,
       isAccepted: false,
       isGone: false,
       reset: undefined,
@@ -168,21 +170,24 @@ export class StreamMux {
   }
 
   #nextOf(id: number, stream: StreamState): MuxSend | undefined {
-    const { reset, announcement } = stream
+    const { reset, announcement, label } = stream
     if (reset !== undefined) {
       this.#forget(id, stream)
       return { frame: { type: 'reset', id, code: reset }, isDrained: false }
     }
     if (announcement !== undefined) {
       stream.announcement = undefined
-      return { frame: { type: announcement, id }, isDrained: false }
+      return {
+        frame: { type: announcement, id, ...(label !== undefined && { label }) },
+        isDrained: false,
+      }
     }
     return stream.isAccepted && !stream.isGone ? stream.send.next() : undefined
   }
 
   #onFrame(frame: MuxFrame): readonly MuxEffect[] {
     const { id } = frame
-    if (frame.type === 'open') return this.#onOpen(id)
+    if (frame.type === 'open') return this.#onOpen(frame)
     if (id > this.#lastId) throw new StreamFrameError(`${frame.type} of no stream, ${id}`)
     if (frame.type === 'reset') this.#refusals.delete(id)
     const stream = this.#streams.get(id)
@@ -212,13 +217,14 @@ export class StreamMux {
     }
   }
 
-  #onOpen(id: number): readonly MuxEffect[] {
+  #onOpen(frame: MuxFrame & { readonly type: 'open' }): readonly MuxEffect[] {
+    const { id } = frame
     if (this.#config.role !== 'acceptor' || id <= this.#lastId) {
       throw new StreamFrameError(`stream ${id} cannot be opened`)
     }
     if (this.#streams.size < this.#config.streamsMax) {
       this.#create(id, undefined)
-      return [{ type: 'opened', id }]
+      return [{ ...frame, type: 'opened' }]
     }
     this.#lastId = id
     this.#refusals.add(id)
