@@ -15,7 +15,7 @@ const layers = [
   ['compose', 'kubernetes'],
   ['access', 'backup', 'management'],
   ['drills', 'events', 'traces'],
-  ['https', 'page', 'ssh', 'vpn'],
+  ['bridge', 'https', 'page', 'ssh', 'vpn'],
   ['node'],
 ]
 const folders = (names) => `^packages/(?:${names.join('|')})/`

@@ -106,6 +106,18 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  packages/bridge:
+    dependencies:
+      '@mycelium/endpoints':
+        specifier: workspace:^
+        version: link:../endpoints
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/rhizomorph':
+        specifier: workspace:^
+        version: link:../rhizomorph
+
   packages/cni:
     dependencies:
       '@mycelium/disk':

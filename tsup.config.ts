@@ -42,6 +42,7 @@ const libraries = [
   'page',
   'vpn',
   'ssh',
+  'bridge',
 ].filter((name) => existsSync(`packages/${name}/src/index.ts`))
 
 /** Returns the source files of a package's entry points. */

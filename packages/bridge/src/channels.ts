@@ -1,0 +1,47 @@
+/** The channel provider of one bridge. It shares nothing with the links between members. */
+import type { Clock, NodeId } from '@mycelium/interface'
+import { type ChannelInit, createTlsChannels, type TlsChannels } from '@mycelium/rhizomorph'
+import type { BridgeAddress } from './addresses.ts'
+import { credentialsOf } from './keys.ts'
+
+/** The names of the parties on the wire. They are fixed, so that no node's name crosses. */
+export const LISTENER = 'listener' as NodeId
+export const DIALER = 'dialer' as NodeId
+/** The dialing side while it uses the temporary key of a token. */
+export const INVITEE = 'invitee' as NodeId
+
+const CHANNEL_INIT: ChannelInit = {
+  // A message is one frame of a stream, which has 64 KiB of data.
+  messageBytesMax: 65 * 1024,
+  // This sustains 1 Gbit/s at a round-trip time of 120 ms.
+  bufferBytesMax: 16 * 1024 * 1024,
+  // Finding a dead machine takes this long, and so does giving up one attempt to reach it.
+  silenceMs: 4_000,
+  connectMs: 4_000,
+}
+
+export interface DialingInit {
+  readonly local: NodeId
+  readonly key: Uint8Array
+  /** The fingerprint of the listening side. */
+  readonly peer: string
+  readonly addresses: readonly BridgeAddress[]
+}
+
+export function createDialingChannels(clock: Clock, init: DialingInit): TlsChannels {
+  const { certificate, privateKey } = credentialsOf(init.key)
+  const paths = init.addresses.map(({ host, port }) => ({ host, port }))
+  const peers = [{ node: LISTENER, fingerprint: init.peer, paths }]
+  const { local } = init
+  return createTlsChannels({ clock }, { ...CHANNEL_INIT, local, certificate, privateKey, peers })
+}
+
+/** Creates a provider that accepts nobody until `setPeers` is called. */
+export function createListeningChannels(
+  clock: Clock,
+  { key, listen }: { readonly key: Uint8Array; readonly listen: BridgeAddress },
+): TlsChannels {
+  const { certificate, privateKey } = credentialsOf(key)
+  const init = { local: LISTENER, certificate, privateKey, peers: [], listen }
+  return createTlsChannels({ clock }, { ...CHANNEL_INIT, ...init })
+}
