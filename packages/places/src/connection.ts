@@ -13,6 +13,7 @@ import { CALLS_MAX, TEXT_LENGTH_MAX, TIMEOUT_MS_MAX } from './constants.ts'
 import { Folder } from './folder/folder.ts'
 import type { Backend, PlaceLogin } from './types.ts'
 import { Bucket } from './web/bucket.ts'
+import { RestServer } from './web/rest-server.ts'
 import { WebDav, WebFolder } from './web/web-folder.ts'
 
 /** The backend of a URL, with what all backends share: timeouts, the call limit and disposal. */
@@ -24,12 +25,13 @@ export class Connection {
   #isClosed = false
 
   /** @throws {RangeError} an argument is invalid */
-  constructor(url: string, login: PlaceLogin | undefined, timeoutMs: number) {
+  constructor(url: string, login: PlaceLogin | undefined, timeoutMs: number, restServer?: string) {
     checkRealRange('timeoutMs', timeoutMs, [1, TIMEOUT_MS_MAX])
-    const address = parsePlaceUrl(url)
+    const address = parsePlaceUrl(restServer ?? url)
     if (login !== undefined) checkLogin(address, login)
-    this.url = address.url
-    this.backend = backendOf(address, login)
+    this.url = restServer === undefined ? address.url : url
+    this.backend =
+      restServer === undefined ? backendOf(address, login) : restServerOf(url, address, login)
     this.#timeoutMs = timeoutMs
   }
 
@@ -82,6 +84,11 @@ function checkLogin({ kind }: PlaceAddress, { user, password }: PlaceLogin): voi
     const rule = kind === 's3' ? 'of ASCII without spaces' : 'without a colon'
     throw new RangeError(`login must have a user ${rule}`)
   }
+}
+
+function restServerOf(url: string, server: PlaceAddress, login: PlaceLogin | undefined): Backend {
+  if (server.kind === 'http') return new RestServer({ url, base: server.base }, login)
+  throw new RangeError(`restServer must be an HTTP URL, got ${server.url}`)
 }
 
 function backendOf(address: PlaceAddress, login: PlaceLogin | undefined): Backend {

@@ -33,6 +33,12 @@ export interface FileStoreInit {
    * @default 600_000
    */
   readonly timeoutMs?: number
+  /**
+   * The HTTP URL of a server of restic's REST protocol that has the files. It takes only the paths
+   * of a restic repository. `url` is then any text, and only names the store in messages.
+   * @default none
+   */
+  readonly restServer?: string | undefined
 }
 
 /**
@@ -42,8 +48,8 @@ export interface FileStoreInit {
  * @throws {RangeError} `url` or a value of `init` is invalid
  */
 export function openFileStore(url: string, init: FileStoreInit = {}): FileStore {
-  const { login, timeoutMs = STORE_TIMEOUT_MS_DEFAULT } = init
-  const connection = new Connection(url, login, timeoutMs)
+  const { login, restServer, timeoutMs = STORE_TIMEOUT_MS_DEFAULT } = init
+  const connection = new Connection(url, login, timeoutMs, restServer)
   const { backend } = connection
   const run = async <Result>(
     path: string,
