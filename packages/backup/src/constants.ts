@@ -37,5 +37,8 @@ export const KEYS_MAX = 20
 /** The most faults that a check describes. */
 export const FAULTS_MAX = 100
 
+/** What the URL of a store in another network begins with, as in `bridge:parents/backups`. */
+export const BRIDGE_SCHEME = 'bridge:'
+
 /** The tag of the restic snapshots that this package writes. Its number is their format version. */
 export const FORMAT_TAG = 'mycelium-disk-1'

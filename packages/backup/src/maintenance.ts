@@ -18,7 +18,9 @@ import type { PruneInit, RepairInit } from './types.ts'
  * with `ERR_BACKUP_NO_RESTIC`, `ERR_BACKUP_LOCKED` or `ERR_BACKUP_RESTIC`.
  */
 export function pruneRepository(url: string, init: PruneInit): Promise<void> {
-  return maintain(url, init, (restic) => restic('prune'))
+  const { repackBytesMax } = init
+  const flags = repackBytesMax === undefined ? [] : [`--max-repack-size=${repackBytesMax}`]
+  return maintain(url, init, (restic) => restic('prune', flags))
 }
 
 /**
@@ -42,8 +44,8 @@ async function maintain(
   init: PruneInit,
   work: (restic: Restic, repository: Unlocked) => Promise<void>,
 ): Promise<void> {
-  const { passphrase, login, ...options } = init
-  await using store = openFileStore(url, { login })
+  const { passphrase, login, restServer, ...options } = init
+  await using store = openFileStore(url, { login, restServer })
   const restic = await findRestic(url, init)
   const target = new Target(store)
   const repository = { target, cipher: await unlock(target, passphrase, options) }

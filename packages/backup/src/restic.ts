@@ -18,7 +18,7 @@ const INHERITED = ['PATH', 'TMPDIR', 'SSL_CERT_FILE', 'SSL_CERT_DIR']
 type Variables = Readonly<Record<string, string | undefined>>
 
 /** Runs a command of restic. Rejects with `ERR_BACKUP_RESTIC` or `ERR_BACKUP_LOCKED`. */
-export type Restic = (command: string) => Promise<void>
+export type Restic = (command: string, ownFlags?: readonly string[]) => Promise<void>
 
 /** Finds the programs that the URL needs. Rejects with `ERR_BACKUP_NO_RESTIC`. */
 export async function findRestic(url: string, init: PruneInit): Promise<Restic> {
@@ -27,8 +27,9 @@ export async function findRestic(url: string, init: PruneInit): Promise<Restic> 
   const { flags = [], env } = await locate(url, init)
   const cache = cacheFolder === undefined ? '--no-cache' : `--cache-dir=${resolve(cacheFolder)}`
   const variables = { ...env, RESTIC_PASSWORD: passphrase }
-  return async (command) => {
-    const { code, errors } = await run([program, command, cache, ...flags], variables, init)
+  return async (command, ownFlags = []) => {
+    const words = [program, command, cache, ...flags, ...ownFlags]
+    const { code, errors } = await run(words, variables, init)
     if (code === 0) return
     const message = `restic ${command} has failed (${code}): ${lastLinesOf(errors)}`
     if (errors.includes('repository is already locked')) throw new BackupLockedError(message)
@@ -39,8 +40,15 @@ export async function findRestic(url: string, init: PruneInit): Promise<Restic> 
 /** Translates a URL of `openFileStore` and its login into restic's terms. */
 async function locate(
   url: string,
-  { login, ...options }: PruneInit,
+  { login, restServer, ...options }: PruneInit,
 ): Promise<{ readonly flags?: readonly string[]; readonly env: Variables }> {
+  if (restServer !== undefined) {
+    // restic 0.14 takes the login of a REST server only in its URL.
+    const server = new URL(restServer)
+    server.username = encodeURIComponent(login?.user ?? '')
+    server.password = encodeURIComponent(login?.password ?? '')
+    return { env: { RESTIC_REPOSITORY: `rest:${server.href}` } }
+  }
   const address = parsePlaceUrl(url)
   if (address.kind === 'folder') return { env: { RESTIC_REPOSITORY: `local:${address.folder}` } }
   if (address.kind === 'http') throw new RangeError(`url must be writable, got ${address.url}`)

@@ -3,6 +3,7 @@ import { hash } from 'node:crypto'
 import { type AbortOptions, CodedError } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import type { FileStore } from '@mycelium/places'
+import { BRIDGE_SCHEME } from './constants.ts'
 import { BackupTargetError } from './errors.ts'
 import type { ByteRange } from './types.ts'
 
@@ -25,6 +26,13 @@ const REMEDIES: Readonly<Record<BackupTargetError['reason'], string>> = {
   full: '. Free space there, or keep fewer backups',
 }
 
+/** Only the other owner can change a store across a bridge. */
+const BRIDGE_REMEDIES: typeof REMEDIES = {
+  unavailable: '',
+  denied: '. Its host can lift that for a while with: mycelium bridge allow-deletion',
+  full: '. Ask its host for more space, or to allow deletion and then run: mycelium backup prune',
+}
+
 export const isId = (text: string): boolean => /^[0-9a-f]{64}$/.test(text)
 export const idOf = (bytes: Uint8Array): string => hash('sha256', bytes)
 
@@ -36,6 +44,8 @@ export function pathOf(kind: FileKind, id: string): string {
 export class Target {
   readonly url: string
   readonly #store: FileStore
+  readonly #explain = (cause: unknown): never =>
+    explain(cause, this.url.startsWith(BRIDGE_SCHEME) ? BRIDGE_REMEDIES : REMEDIES)
 
   constructor(store: FileStore) {
     this.url = store.url
@@ -43,18 +53,18 @@ export class Target {
   }
 
   async list(kind: Exclude<FileKind, 'data'>, options: AbortOptions): Promise<string[]> {
-    return (await this.#store.list(kind, options).catch(explain)).filter(isId)
+    return (await this.#store.list(kind, options).catch(this.#explain)).filter(isId)
   }
 
   async read(path: string, options: AbortOptions, part?: ByteRange): Promise<Buffer | undefined> {
     const store = this.#store
     const reading = part ? store.readPart(path, part, options) : store.read(path, options)
-    const bytes = await reading.catch(explain)
+    const bytes = await reading.catch(this.#explain)
     return bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   }
 
   async write(path: string, bytes: Uint8Array, options: AbortOptions): Promise<void> {
-    await this.#store.write(path, bytes, options).catch(explain)
+    await this.#store.write(path, bytes, options).catch(this.#explain)
   }
 
   /** Stores a file under its hash, and returns that. */
@@ -65,15 +75,15 @@ export class Target {
   }
 
   async remove(path: string, options: AbortOptions): Promise<void> {
-    await this.#store.remove(path, options).catch(explain)
+    await this.#store.remove(path, options).catch(this.#explain)
   }
 }
 
-function explain(cause: unknown): never {
+function explain(cause: unknown, remedies: typeof REMEDIES): never {
   const reason = cause instanceof CodedError ? REASONS[cause.code as string] : undefined
   if (reason === undefined) throw cause
   // The messages of a file store call every target a witness.
   const message = messageOf(cause).replace(/^witness/, 'the target')
-  const remedy = message.includes('NoSuchBucket') ? '. Create the bucket first' : REMEDIES[reason]
+  const remedy = message.includes('NoSuchBucket') ? '. Create the bucket first' : remedies[reason]
   throw new BackupTargetError(reason, message + remedy, { cause })
 }

@@ -9,6 +9,12 @@ export interface RepositoryInit extends AbortOptions {
    * @default none
    */
   readonly login?: PlaceLogin | undefined
+  /**
+   * The HTTP URL of a server of restic's REST protocol that has the repository. The target's URL
+   * is then only its name in messages.
+   * @default none
+   */
+  readonly restServer?: string | undefined
 }
 
 export interface PruneInit extends RepositoryInit {
@@ -17,6 +23,12 @@ export interface PruneInit extends RepositoryInit {
    * @default no cache
    */
   readonly cacheFolder?: string | undefined
+  /**
+   * The most data that a prune copies to new packs before it deletes the old ones. Give it for a
+   * target that has little room.
+   * @default no limit
+   */
+  readonly repackBytesMax?: number | undefined
 }
 
 export interface RepairInit extends PruneInit {

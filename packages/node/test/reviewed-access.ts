@@ -40,7 +40,7 @@ const REVIEWED = {
   local: `
     alerts.add alerts.remove alerts.test domain.set
     approve backup.check backup.list backup.off backup.passphrase backup.pause backup.read
-    backup.remove backup.restore backup.test backup.to bench.net
+    backup.prune backup.remove backup.restore backup.test backup.to bench.net
     component.add component.remove config.show decisions.list decisions.refound
     endpoint.close endpoint.list endpoint.open etcd.admit etcd.revoke etcd.status evidence.export
     house.reserve-shared house.route

@@ -54,6 +54,16 @@ export const settings = z.lazy(() =>
   }),
 )
 
+/** What a store across a bridge says about itself. */
+export const storeUsage = z.lazy(() =>
+  z.object({
+    usedBytes: z.int().min(0),
+    sizeBytes: z.int().min(0),
+    /** Until then, in ms since 1970, its host allows deletion. Absent while it is append-only. */
+    deletableUntil: z.int().optional(),
+  }),
+)
+
 const backup = z.lazy(() => z.object({ id: z.string(), name: z.string(), time: z.int() }))
 const problem = z.lazy(() => z.object({ name: z.string(), message: z.string(), fix: z.string() }))
 
@@ -74,6 +84,8 @@ const overview = z.lazy(() =>
         tested: z.object({ id: z.string(), time: z.int(), summary: z.string() }).optional(),
       }),
     ),
+    /** How full a store across a bridge was after the last run. */
+    usage: storeUsage.optional(),
     /** What a node is doing for backups now. */
     activity: z.string().optional(),
     problems: z.array(problem),
@@ -164,7 +176,7 @@ export const BACKUP_COMMANDS = {
   },
   'backup.to': {
     ...ADMINISTRATION,
-    summary: 'Back everything up each night, to a directory, S3 or WebDAV',
+    summary: 'Back everything up each night, to a directory, S3, WebDAV or across a bridge',
     input: z.lazy(() =>
       settings.unwrap().partial().extend({
         url,
@@ -233,6 +245,21 @@ export const BACKUP_COMMANDS = {
     input: z.lazy(() => chosen.unwrap().pick({ name: true, id: true })),
     output: z.lazy(() => z.object({ count: z.int() })),
   },
+  'backup.prune': {
+    ...ADMINISTRATION,
+    summary: 'Delete the expired backups now, and free their space',
+    input: z.lazy(() =>
+      z.object({
+        /** True only says what it would delete. */
+        isPlan: z.boolean().default(false),
+        /** The `expired` of a plan. If it is given, no other backup is deleted. */
+        ids: z.array(z.string().max(64)).optional(),
+      }),
+    ),
+    output: z.lazy(() =>
+      z.object({ expired: z.array(backup), kept: z.array(backup), usage: storeUsage.optional() }),
+    ),
+  },
   'backup.restore': {
     ...ADMINISTRATION,
     summary: 'Create a project, a VM or a volume from a backup',
@@ -251,5 +278,7 @@ export const BACKUP_COMMANDS = {
 export type Commands = typeof BACKUP_COMMANDS
 export type Input<Name extends keyof Commands> = InputOf<Commands[Name]>
 export type Result<Name extends keyof Commands> = ResultOf<Commands[Name]>
+/** How full a store across a bridge is, and whether its host allows deletion. */
+export type StoreUsage = z.output<typeof storeUsage>
 /** The state of a network's backups, as commands return it. */
 export type BackupOverview = z.output<typeof overview>

@@ -12,6 +12,7 @@ import {
 import { commandEvents } from '@mycelium/component/core'
 import { PROJECTS_PREFIX } from '@mycelium/compose/component'
 import * as z from 'zod'
+import type { BridgeRecovery } from './bridge-target.ts'
 import { addBackupCommands } from './cli/commands.ts'
 import { BACKUP_COMMANDS } from './commands.ts'
 import { BACKUPS_PREFIX, RECOVERY_FILE } from './constants.ts'
@@ -78,3 +79,11 @@ const advice = defineComponent({
 
 /** The components that give a node snapshots and backups. List them after `projects`. */
 export const backupComponents: readonly Component[] = [backups, advice]
+
+/** Returns {@link backupComponents} with a `recover` that can also join a bridge. */
+export function backupComponentsWith(joinBridge: BridgeRecovery): readonly Component[] {
+  return [
+    { ...backups, cli: (program, act) => addBackupCommands(program, act, joinBridge) },
+    advice,
+  ]
+}

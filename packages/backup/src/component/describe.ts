@@ -1,6 +1,7 @@
 /** Describes the state of the backups, for `mycelium backup`, `status` and the metrics. */
 import type { Metric } from '@mycelium/component'
 import type { AbortOptions, UnixMs } from '@mycelium/interface'
+import { renderSize } from '@mycelium/storage/component'
 import { type Problem, problemsOf } from '../core/schedule.ts'
 import type { BackupOverview } from './commands.ts'
 import { NETWORK_KEY } from './constants.ts'
@@ -14,6 +15,8 @@ import { listSubjects } from './subjects.ts'
 type Problems = BackupOverview['problems']
 
 export const DAMAGED = 'backup-damaged'
+/** The part of a store across a bridge whose use is a problem. */
+const NEARLY_FULL = 0.8
 
 const FIXES: Readonly<Record<Problem['name'], string>> = {
   'backup-failed': 'mycelium backup run',
@@ -66,7 +69,7 @@ export function overviewOf(
     return { ...(item as Partial<Item>), key, note }
   })
   const network = all.at(-1)!
-  const { activity } = network
+  const { activity, usage } = network
   const isActive = activity !== undefined && now < activity.time + 3 * ACTIVITY_INTERVAL_MS
   const own = all.flatMap((item) =>
     problemsOf(item, now)
@@ -89,6 +92,7 @@ export function overviewOf(
       ...(saved && { saved: { id: saved.id, time: saved.time, sentBytes: saved.sentBytes } }),
       ...(tested && { tested }),
     })),
+    ...(usage && { usage }),
     ...(isActive && { activity: `${activity.node}: ${activity.line}` }),
     problems: [...repositoryProblems(network), ...(isPaused ? pauseProblems(target) : []), ...own],
   }
@@ -97,8 +101,16 @@ export function overviewOf(
 const isFailure = (name: Problem['name'], { testFailure }: Partial<Item>): boolean =>
   name.endsWith('-failed') || (name === 'backup-untested' && testFailure !== undefined)
 
-function repositoryProblems({ damage, maintenanceFailure }: Partial<Item>): Problems {
+function repositoryProblems({ damage, maintenanceFailure, usage }: Partial<Item>): Problems {
   const problems: Problems = []
+  if (usage && usage.usedBytes >= NEARLY_FULL * usage.sizeBytes)
+    problems.push({
+      name: 'backup-space',
+      message:
+        `the backups take ${renderSize(usage.usedBytes)} of the ` +
+        `${renderSize(usage.sizeBytes)} that their host allows`,
+      fix: 'ask the host for more space, or to allow deletion and then run mycelium backup prune',
+    })
   if (damage)
     problems.push({
       name: DAMAGED,

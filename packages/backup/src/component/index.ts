@@ -1,3 +1,4 @@
 /** Snapshots and backups as node components. They need the optional peer dependencies. */
-export { BACKUP_COMMANDS, type BackupOverview } from './commands.ts'
-export { backupComponents } from './component.ts'
+export type { BridgeRecovery, RecoveryTunnel, StoreTunnel } from './bridge-target.ts'
+export { BACKUP_COMMANDS, type BackupOverview, type StoreUsage } from './commands.ts'
+export { backupComponents, backupComponentsWith } from './component.ts'

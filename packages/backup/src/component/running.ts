@@ -14,7 +14,7 @@ import { NETWORK_KEY } from './constants.ts'
 import { type BackupDeps, checkFullNode, type Context, type Job } from './context.ts'
 import { backupMetrics, DAMAGED, overviewOf, readOverview } from './describe.ts'
 import { listBackups, readDisk, restore } from './handlers/restores.ts'
-import { checkNow, removeBackups, runNow, testNow } from './handlers/runs.ts'
+import { checkNow, pruneNow, removeBackups, runNow, testNow } from './handlers/runs.ts'
 import { clone, list, remove, rollBack, take } from './handlers/snapshots.ts'
 import { pause, setTarget, turnOff } from './handlers/target.ts'
 import { reconcile } from './reconciler.ts'
@@ -111,6 +111,7 @@ function handlersOf(context: Context): RunningComponent<Commands>['handlers'] {
     'backup.check': handler(checkNow),
     'backup.list': handler(listBackups),
     'backup.remove': handler(removeBackups),
+    'backup.prune': handler(pruneNow),
     'backup.restore': handler(restore),
     'backup.read': (input, options) =>
       handler((_, __, job) =>

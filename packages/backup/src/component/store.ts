@@ -3,7 +3,7 @@ import { nodeId, NotReadyError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/spores/component'
 import * as z from 'zod'
-import { settings } from './commands.ts'
+import { settings, storeUsage } from './commands.ts'
 import { BACKUPS_PREFIX, NO_TARGET_FIX } from './constants.ts'
 
 const TARGET = 'current'
@@ -66,6 +66,8 @@ const item = z.looseObject({
   /** The other fields are about the whole repository, and are in the item of the network. */
   maintainedAt: z.int().optional(),
   maintenanceFailure: failure.optional(),
+  /** What a store across a bridge said after the last run. */
+  usage: storeUsage.optional(),
   /** The first fault that a check has found. */
   damage: z.string().optional(),
   activity: z.object({ node: nodeId, time: z.int(), line: z.string() }).optional(),

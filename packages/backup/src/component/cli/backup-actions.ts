@@ -7,7 +7,7 @@ import {
 } from '@mycelium/component/cli'
 import { parseSize, renderSize } from '@mycelium/storage/component'
 import { renderMoment } from '../../core/moment.ts'
-import type { BackupOverview } from '../commands.ts'
+import type { BackupOverview, StoreUsage } from '../commands.ts'
 import { NETWORK_KEY, NO_TARGET_FIX } from '../constants.ts'
 import { type Action, agrees, call, loginOf, passphraseOf, sourceOf, targetOf } from './client.ts'
 
@@ -104,6 +104,30 @@ const removeBackups: Action = async ([name = ''], options, context) => {
   return EXIT_OK
 }
 
+const prune: Action = async (_, options, context) => {
+  const plan = await call('backup.prune', { isPlan: true }, options, context)
+  const rows = [...plan.expired, ...plan.kept]
+    .toSorted((one, other) => one.name.localeCompare(other.name) || one.time - other.time)
+    .map((one) => [
+      ...[one.name, renderMoment(one.time), one.id.slice(0, 8)],
+      plan.expired.includes(one) ? 'delete' : 'keep',
+    ])
+  const lines = renderTable(['NAME', 'TIME', 'ID', 'PLAN'], rows)
+  if (options.plan) {
+    context.result('mycelium.backup.prune/1', plan, () => lines)
+    return EXIT_OK
+  }
+  if (!(await agrees(lines, options, context))) return EXIT_FAILED
+  const ids = plan.expired.map(({ id }) => id)
+  const result = await call('backup.prune', { ids }, options, context)
+  const { expired, usage } = result
+  context.result('mycelium.backup.prune/1', result, () => [
+    `Deleted ${expired.length} ${expired.length === 1 ? 'backup' : 'backups'}.`,
+    ...(usage ? [usageSentence(usage)] : []),
+  ])
+  return EXIT_OK
+}
+
 const passphrase: Action = async (_, options, context) => {
   const result = await call('backup.passphrase', {}, options, context)
   context.result('mycelium.backup.passphrase/1', result, () => [result.passphrase])
@@ -142,7 +166,7 @@ function report(
 }
 
 function overviewLines(overview: BackupOverview): string[] {
-  const { target, items, activity, problems } = overview
+  const { target, items, usage, activity, problems } = overview
   if (target === undefined) return [`Nothing is backed up. To do: ${NO_TARGET_FIX}`]
   const ago = (time: number): string => `${renderDuration(Math.max(0, Date.now() - time))} ago`
   const rows = items.map(({ name, saved, tested }) => [
@@ -154,10 +178,14 @@ function overviewLines(overview: BackupOverview): string[] {
     scheduleLine(overview),
     ...renderTable(['NAME', 'SAVED', 'TESTED'], rows),
     ...items.flatMap(({ name, note }) => (note === undefined ? [] : `${name}: ${note}`)),
+    ...(usage ? [`${usageSentence(usage)} Expired backups stay until: mycelium backup prune`] : []),
     ...(activity === undefined ? [] : [`Now on ${activity}`]),
     ...problems.flatMap(({ message, fix }) => [`warning: ${inOneLine(message)}`, `  -> ${fix}`]),
   ]
 }
+
+const usageSentence = ({ usedBytes, sizeBytes }: StoreUsage): string =>
+  `The store has ${renderSize(usedBytes)} of ${renderSize(sizeBytes)} in use.`
 
 function scheduleLine({ target }: BackupOverview): string {
   const { url, at, timeZone, keep, bytesPerSecondMax } = target!
@@ -167,6 +195,6 @@ function scheduleLine({ target }: BackupOverview): string {
 }
 
 export const BACKUP_ACTIONS = {
-  ...{ to, show, run, test, check, backups, removeBackups, passphrase, off },
+  ...{ to, show, run, test, check, backups, removeBackups, prune, passphrase, off },
   ...{ pause: pauseWith(true), resume: pauseWith(false) },
 } as const

@@ -12,6 +12,7 @@ import {
 import { converse } from '@mycelium/component/conversation'
 import { parseMoment } from '../../core/moment.ts'
 import { addressOf } from '../address.ts'
+import type { BridgeRecovery } from '../bridge-target.ts'
 import { BACKUP_COMMANDS, type Commands, type Result } from '../commands.ts'
 
 /** How long the daemon may send no heartbeat. A booting guest can starve it. */
@@ -31,6 +32,7 @@ export interface Options extends NodeOptions {
   readonly keepMonths?: number
   readonly passphraseFile?: string
   readonly loginFile?: string
+  readonly tokenFile?: string
   readonly anonymous?: boolean
   readonly keepData?: boolean
   readonly plan?: boolean
@@ -43,6 +45,7 @@ export type Action = (
   args: readonly string[],
   options: Options,
   context: CommandContext,
+  joinBridge?: BridgeRecovery,
 ) => Promise<number>
 
 /** Runs a command in the daemon, and prints the progress of a streamed one. */
@@ -75,7 +78,8 @@ export async function loginOf(
   { loginFile, anonymous }: Options,
   { signal }: CommandContext,
 ) {
-  const isAsked = loginFile !== undefined || (targetOf(text).kind !== 'folder' && !anonymous)
+  const { kind } = targetOf(text)
+  const isAsked = loginFile !== undefined || (kind !== 'folder' && kind !== 'bridge' && !anonymous)
   return isAsked ? await readLogin(loginFile, signal) : undefined
 }
 

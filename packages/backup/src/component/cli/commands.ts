@@ -1,7 +1,6 @@
 /** The command line of snapshots and backups. Its actions are loaded when one of them runs. */
 import {
   type Act,
-  type AddCommand,
   addDefaultCommand,
   addNodeOptions,
   integer,
@@ -10,6 +9,7 @@ import {
 } from '@mycelium/component/cli'
 import { EXIT_OK } from '@mycelium/component'
 import { type Command, Option } from 'commander'
+import type { BridgeRecovery } from '../bridge-target.ts'
 import { BACKUP_COMMANDS } from '../commands.ts'
 import type { ACTIONS } from './actions.ts'
 import type { Options } from './client.ts'
@@ -18,18 +18,18 @@ const NAME = ['<name>', 'project, VM or volume'] as const
 const NAMES = ['[names...]', 'only these projects, VMs or volumes'] as const
 const URL = [
   '<url>',
-  'a directory, s3://BUCKET/PATH?endpoint=URL or davs://HOST/DIRECTORY',
+  'a directory, s3://BUCKET/PATH?endpoint=URL, davs://HOST/DIRECTORY or bridge:BRIDGE/EXPORT',
 ] as const
 const YES = ['-y, --yes', 'do not ask'] as const
 
 type Define = (command: Command, action: keyof typeof ACTIONS, description: string) => Command
 
-export const addBackupCommands: AddCommand = (program, act) => {
+export function addBackupCommands(program: Command, act: Act, joinBridge?: BridgeRecovery): void {
   const define: Define = (command, action, description) =>
     addNodeOptions(command.description(description)).action(
       act(async (options: Options, context) => {
         const { ACTIONS } = await import('./actions.ts')
-        return await ACTIONS[action](command.args, options, context)
+        return await ACTIONS[action](command.args, options, context, joinBridge)
       }),
     )
   addSnapshots(program, define)
@@ -98,6 +98,9 @@ function addBackup(program: Command, define: Define): void {
     .argument(...NAME)
     .option('--id <id>', 'delete only the backup with this id')
     .option(...YES)
+  define(backup.command('prune'), 'prune', summaryOf('backup.prune'))
+    .option('--plan', 'only say what it would delete')
+    .option(...YES)
   define(backup.command('pause'), 'pause', 'Stop the nightly backups')
   define(backup.command('resume'), 'resume', 'Resume the nightly backups')
   define(backup.command('passphrase'), 'passphrase', summaryOf('backup.passphrase'))
@@ -126,6 +129,7 @@ function addRestore(program: Command, define: Define): void {
   )
     .argument(...URL)
     .option('--at <time>', 'use the backups up to this date or time (default: the newest)')
+    .option('--token-file <file>', 'read the token of a bridge from this file (default: prompt)')
     .option('--force', 'go on although a machine answers at the address of a former node')
 }
 

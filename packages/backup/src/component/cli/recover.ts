@@ -29,7 +29,7 @@ const CONNECT_MS_MAX = 2_000
 /** The settings that a machine has by itself, or that name its own hardware. */
 const OWN_SETTINGS = ['listen', 'announce', 'nodeName']
 
-export const recover: Action = async ([text = ''], options, context) => {
+export const recover: Action = async ([text = ''], options, context, joinBridge) => {
   const { signal, offline } = context
   const paths = pathsOf(options)
   const { until, id } = choiceOf(options)
@@ -39,21 +39,24 @@ export const recover: Action = async ([text = ''], options, context) => {
       'recover makes this machine a node: remove the context, or give --data-dir',
     )
   if (await isAnswering(paths.socket)) throw new AlreadyRunningError(paths.socket)
+  const address = targetOf(text)
+  const { tokenFile } = options
+  if (address.kind !== 'bridge' && tokenFile !== undefined)
+    throw new UsageError('--token-file goes with a URL of the form bridge:BRIDGE/EXPORT')
+  if (address.kind === 'bridge' && joinBridge === undefined)
+    throw new UsageError('this program has no bridges')
   const access = {
-    url: targetOf(text).url,
+    url: address.url,
     login: await loginOf(text, options, context),
     passphrase: await passphraseOf(options, context),
   }
-  await using repository = await openRepository(access.url, { ...access, signal })
-  const { backups: all } = await repository.list({ signal })
-  const backups =
-    until === undefined
-      ? [...Map.groupBy(all, ({ name }) => name).values()].flatMap((ofOne) =>
-          withoutFuture(ofOne, Date.now()),
-        )
-      : all.filter(({ time }) => time <= until)
-  if (until === undefined && backups.length < all.length)
-    context.note('warning: backups dated in the future are ignored. Check the clock, or give --at.')
+  await using tunnel =
+    address.kind === 'bridge'
+      ? await joinBridge?.(address, { paths, tokenFile }, context)
+      : undefined
+  const way = tunnel && { restServer: tunnel.restServer, login: tunnel.login }
+  await using repository = await openRepository(access.url, { ...access, ...way, signal })
+  const backups = backupsUpTo((await repository.list({ signal })).backups, until, context)
   const last = backups.findLast(({ name }) => name === NETWORK_KEY)
   if (last === undefined)
     throw new UsageError(
@@ -73,6 +76,7 @@ export const recover: Action = async ([text = ''], options, context) => {
     path,
     JSON.stringify({ access, networkId: last.id, pending, members } satisfies Handover),
   )
+  await tunnel?.handOver()
   await clientOf(STATE_COMMANDS)('kv.restore', { backup }, init)
   const { network, config } = manifest
   const result = { network, time: last.time, restored: pending.map(({ key }) => key), lost, config }
@@ -80,6 +84,20 @@ export const recover: Action = async ([text = ''], options, context) => {
     linesOf(result).map((line) => context.typed(line)),
   )
   return EXIT_OK
+}
+
+function backupsUpTo(
+  all: readonly BackupInfo[],
+  until: number | undefined,
+  context: CommandContext,
+): BackupInfo[] {
+  if (until !== undefined) return all.filter(({ time }) => time <= until)
+  const backups = [...Map.groupBy(all, ({ name }) => name).values()].flatMap((ofOne) =>
+    withoutFuture(ofOne, Date.now()),
+  )
+  if (backups.length < all.length)
+    context.note('warning: backups dated in the future are ignored. Check the clock, or give --at.')
+  return backups
 }
 
 /** Refuses while a former node answers, because its data is newer than the backup. */

@@ -1,11 +1,19 @@
 /** Handles the commands that do now what the schedule does at night. */
 import { codeOf, ConflictError, UsageError } from '@mycelium/component'
 import type { Input, Result } from '../commands.ts'
+import { NETWORK_KEY } from '../constants.ts'
 import type { Context, Job } from '../context.ts'
 import { readOverview } from '../describe.ts'
 import { hasDisk, keyOf } from '../manifest.ts'
 import { backupsNamed } from '../restore.ts'
-import { check, repair } from '../run/maintain.ts'
+import {
+  check,
+  checkDeletable,
+  deleteBackups,
+  planExpiry,
+  recordUsage,
+  repair,
+} from '../run/maintain.ts'
 import { testAll } from '../run/restore-test.ts'
 import { recordUnopened, type Run, withRepository, withRunLock } from '../run/run.ts'
 import { saveAll } from '../run/save.ts'
@@ -17,7 +25,12 @@ export async function runNow(
   job: Job,
 ): Promise<Result<'backup.run'>> {
   const isChosen = await choose(context, names, job)
-  await inRun(context, job, (run) => saveAll(run, isChosen)).catch(async (error: unknown) => {
+  const save = async (run: Run): Promise<void> => {
+    await saveAll(run, isChosen)
+    // The backups have reported a target that fails.
+    await recordUsage(run).catch(() => run.signal.throwIfAborted())
+  }
+  await inRun(context, job, save).catch(async (error: unknown) => {
     if (codeOf(error).startsWith('ERR_BACKUP_'))
       await recordUnopened(context, await context.store.target(job), error, job)
     throw error
@@ -68,10 +81,34 @@ export async function removeBackups(
       throw new ConflictError(
         `${name} still exists, so its newest backup stays. To do: name another with --id`,
       )
-    for (const one of named) await worker.ask('remove', one)
-    run.onProgress('freeing their space')
-    await worker.ask('prune', {})
+    await checkDeletable(run)
+    await deleteBackups(run, named)
+    await recordUsage(run)
     return { count: named.length }
+  })
+}
+
+export async function pruneNow(
+  context: Context,
+  { isPlan, ids }: Input<'backup.prune'>,
+  job: Job,
+): Promise<Result<'backup.prune'>> {
+  return await inRun(context, job, async (run) => {
+    const { damage } = await context.store.item(run.target, NETWORK_KEY, run)
+    if (damage)
+      throw new ConflictError(
+        'the backups are damaged, so an old one may be the last good one. ' +
+          'To do: mycelium backup check --repair',
+      )
+    const plan = await planExpiry(run)
+    if (!isPlan) {
+      await checkDeletable(run)
+      if (ids && plan.expired.some(({ id }) => !ids.includes(id)))
+        throw new ConflictError('more backups have expired meanwhile. To do: repeat this command')
+      await deleteBackups(run, plan.expired)
+    }
+    const usage = await recordUsage(run)
+    return { ...plan, ...(usage && { usage }) }
   })
 }
 

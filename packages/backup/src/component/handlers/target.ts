@@ -3,7 +3,6 @@ import { randomBytes, randomInt } from 'node:crypto'
 import { stat } from 'node:fs/promises'
 import { codeOf, ConflictError, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import type { PlaceAddress } from '@mycelium/places'
 import { type Access, openAccess, sealAccess } from '../access.ts'
 import { addressOf } from '../address.ts'
 import type { Input, Result } from '../commands.ts'
@@ -29,6 +28,7 @@ export async function setTarget(
   const { store } = context
   const address = addressOf(text)
   const { url } = address
+  if (address.kind === 'bridge' && login) throw new UsageError('a bridge needs no login')
   if (wishes.timeZone !== undefined) checkTimeZone(wishes.timeZone)
   const before = await store.findTarget(job)
   const known = before?.url === url ? openAccess(context, before) : undefined
@@ -154,7 +154,7 @@ async function checkOwner(
 
 async function warningsOf(
   { paths }: Context,
-  address: PlaceAddress,
+  address: ReturnType<typeof addressOf>,
   { login }: Access,
 ): Promise<string[]> {
   if (address.kind !== 'folder')

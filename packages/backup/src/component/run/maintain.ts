@@ -1,8 +1,11 @@
 /** Expires old backups, frees their space, and looks for damage. */
+import { ConflictError } from '@mycelium/component'
 import { renderMoment } from '../../core/moment.ts'
 import { nightlyPart } from '../../core/schedule.ts'
 import { selectExpired } from '../../core/retention.ts'
 import type { BackupInfo, CheckResult } from '../../types.ts'
+import { isAcrossBridge, readUsage } from '../bridge-target.ts'
+import type { StoreUsage } from '../commands.ts'
 import { IMAGE_KEY_PREFIX, NETWORK_KEY, VOLUME_KEY_PREFIX } from '../constants.ts'
 import { hasDisk, parseManifest, type Subject } from '../manifest.ts'
 import { listSubjects } from '../subjects.ts'
@@ -12,16 +15,17 @@ import { saveAll } from './save.ts'
 
 /** Does the nightly maintenance, and records its outcome. */
 export async function maintain(run: Run): Promise<void> {
-  const { context, target, worker } = run
+  const { context, target } = run
   const { store, clock } = context
   const maintenanceFailure = await (async () => {
     await check(run, nightlyPart(clock.unixMs()))
     const { damage, maintenanceFailure: last } = await store.item(target, NETWORK_KEY, run)
     // An old backup may be the last good one.
     if (damage) return
-    if ((await expire(run)) === 0 && last === undefined) return
-    run.onProgress('freeing the space of expired backups')
-    await worker.ask('prune', {})
+    // Backups that a stolen machine has added could make the good ones expire, so a person prunes.
+    if (isAcrossBridge(target.url)) return void (await recordUsage(run))
+    const { expired } = await planExpiry(run)
+    if (expired.length > 0 || last !== undefined) await deleteBackups(run, expired)
   })().then(
     () => undefined,
     (error: unknown) => failureOf(context, error),
@@ -29,6 +33,35 @@ export async function maintain(run: Run): Promise<void> {
   run.signal.throwIfAborted()
   const maintainedAt = Math.floor(clock.unixMs())
   await store.changeItem(target, NETWORK_KEY, { maintainedAt, maintenanceFailure }, run)
+}
+
+/** Records how full a store across a bridge is, and returns that. */
+export async function recordUsage(run: Run): Promise<StoreUsage | undefined> {
+  const { context, target } = run
+  const usage = await readUsage(context, target.url, run)
+  if (usage) await context.store.changeItem(target, NETWORK_KEY, { usage }, run)
+  return usage
+}
+
+/** Rejects with `ERR_NODE_CONFLICT` if the target is append-only at present. */
+export async function checkDeletable(run: Run): Promise<void> {
+  const usage = await recordUsage(run)
+  if (usage === undefined || usage.deletableUntil !== undefined) return
+  throw new ConflictError(
+    `${run.target.url} is append-only. To do: ask its host to run ` +
+      'mycelium bridge allow-deletion, and then repeat this command',
+  )
+}
+
+/** Removes backups, and frees the space that only they have needed. */
+export async function deleteBackups(run: Run, backups: readonly BackupInfo[]): Promise<void> {
+  const { worker } = run
+  for (const { id } of backups) await worker.ask('remove', { id })
+  const usage = await recordUsage(run)
+  // The other half of the room is for the new index.
+  const repackBytesMax = usage && Math.floor(Math.max(0, usage.sizeBytes - usage.usedBytes) / 2)
+  run.onProgress('freeing the space of deleted backups')
+  await worker.ask('prune', { repackBytesMax })
 }
 
 /** Checks a part of the repository, and records damage. Only a check of all of it clears that. */
@@ -49,6 +82,7 @@ export async function check(
 /** Drops damaged data, sends what the disks still have of it, and removes broken backups. */
 export async function repair(run: Run, packs: readonly string[]): Promise<void> {
   const { worker } = run
+  await checkDeletable(run)
   run.onProgress('repairing the repository')
   await worker.ask('repair', { packs })
   await saveAll(run, () => true)
@@ -70,8 +104,8 @@ export async function repair(run: Run, packs: readonly string[]): Promise<void> 
 
 const isImage = ({ name }: BackupInfo): boolean => name.startsWith(IMAGE_KEY_PREFIX)
 
-/** Removes the backups that retention does not keep, and the images that none needs any more. */
-async function expire(run: Run): Promise<number> {
+/** Finds the backups that retention does not keep, and the images that none needs any more. */
+export async function planExpiry(run: Run): Promise<Record<'expired' | 'kept', BackupInfo[]>> {
   const { context, target, worker } = run
   const items = await context.store.items(target, run)
   const keep = items.flatMap(({ saved, tested }) => [saved?.id ?? [], tested?.id ?? []].flat())
@@ -79,20 +113,19 @@ async function expire(run: Run): Promise<number> {
   const { backups, damaged } = await worker.ask('list', {})
   const others = backups.filter((one) => !isImage(one))
   const expired = selectExpired(others, { ...target.keep, keep })
-  for (const { id } of expired) await worker.ask('remove', { id })
+  const kept = others.filter((one) => !expired.includes(one))
   // A backup that cannot be read may need any image.
-  if (damaged.length > 0) return expired.length
+  if (damaged.length > 0) return { expired, kept }
   const used = imagesOf(await listSubjects(context, run))
   let unused = backups.filter(
     (one) => isImage(one) && !used.some((key) => one.name.startsWith(key)),
   )
-  for (const backup of others.filter((one) => !expired.includes(one))) {
+  for (const backup of kept) {
     if (unused.length === 0) break
     const needed = await imagesOfBackup(run, backup)
     unused = unused.filter(({ name }) => !needed.some((key) => name.startsWith(key)))
   }
-  for (const { id } of unused) await worker.ask('remove', { id })
-  return expired.length + unused.length
+  return { expired: [...expired, ...unused], kept }
 }
 
 function imagesOf(subjects: readonly Subject[]): string[] {

@@ -6,6 +6,8 @@ import type { BlockVolume } from '@mycelium/interface'
 import { type DiskRequest, performDiskRequest } from '@mycelium/storage/component'
 import type { Progress } from '../../types.ts'
 import type { Access } from '../access.ts'
+import { tunnelTo } from '../bridge-target.ts'
+import type { Context } from '../context.ts'
 import { socketPipe } from '../pipes.ts'
 import {
   type DaemonRequest,
@@ -39,16 +41,18 @@ export class RepositoryWorker implements AsyncDisposable {
 
   /** Rejects like `openRepository`, or like `createRepository` with `create`. */
   static async open(
-    { folder }: { readonly folder: string },
+    context: Pick<Context, 'folder' | 'call'>,
     access: Access & { readonly create?: boolean },
     signal: AbortSignal,
   ): Promise<RepositoryWorker> {
+    const tunnel = await tunnelTo(context, access.url, { signal })
     const worker = new RepositoryWorker(signal)
     try {
       await worker.ask('open', {
         create: false,
         ...access,
-        cacheFolder: join(folder, 'restic-cache'),
+        ...tunnel,
+        cacheFolder: join(context.folder, 'restic-cache'),
       })
       return worker
     } catch (error) {

@@ -5,6 +5,7 @@
 import type { DiskRequest } from '@mycelium/storage/component'
 import type { BackupInfo, ByteRange, CheckResult, Progress, SaveResult } from '../../types.ts'
 import type { Access } from '../access.ts'
+import type { StoreTunnel } from '../bridge-target.ts'
 
 /** The descriptors of the worker: for the daemon's requests, and for its own. */
 export const WORKER_FDS = { serves: 3, asks: 4 } as const
@@ -17,7 +18,14 @@ interface Transfer {
 /** The input and the result of each request to the worker. */
 export interface WorkerRequests {
   /** The first request. With `create`, it rejects if the target has a repository. */
-  open: [Access & { readonly create: boolean; readonly cacheFolder: string }, void]
+  open: [
+    Access &
+      Pick<Partial<StoreTunnel>, 'restServer'> & {
+        readonly create: boolean
+        readonly cacheFolder: string
+      },
+    void,
+  ]
   list: [object, { readonly backups: readonly BackupInfo[]; readonly damaged: readonly string[] }]
   describe: [{ readonly id: string }, { readonly sizeBytes: number; readonly manifest: unknown }]
   save: [
@@ -39,7 +47,7 @@ export interface WorkerRequests {
   remove: [{ readonly id: string }, void]
   check: [{ readonly part: number; readonly parts: number }, CheckResult]
   unlock: [object, void]
-  prune: [object, void]
+  prune: [{ readonly repackBytesMax?: number | undefined }, void]
   repair: [{ readonly packs: readonly string[] }, void]
 }
 

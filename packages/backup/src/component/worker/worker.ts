@@ -84,7 +84,8 @@ class Worker implements AsyncDisposable {
     remove: ({ id }, signal) => this.#repository.remove(id, { signal }),
     check: (parts, signal) => this.#repository.check({ ...parts, signal }),
     unlock: (_, signal) => this.#repository.removeStaleLocks({ signal }),
-    prune: (_, signal) => this.#runRestic((init) => pruneRepository(init.url, { ...init, signal })),
+    prune: (limit, signal) =>
+      this.#runRestic((init) => pruneRepository(init.url, { ...init, ...limit, signal })),
     repair: ({ packs }, signal) =>
       this.#runRestic((init) => repairRepository(init.url, { ...init, packs, signal })),
   }
