@@ -83,7 +83,6 @@ export async function removeBackups(
       )
     await checkDeletable(run)
     await deleteBackups(run, named)
-    await recordUsage(run)
     return { count: named.length }
   })
 }

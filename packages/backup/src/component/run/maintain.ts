@@ -13,6 +13,8 @@ import { imageKeyOf } from './images.ts'
 import { failureOf, type Run } from './run.ts'
 import { saveAll } from './save.ts'
 
+const PRUNE_ROUNDS_MAX = 8
+
 /** Does the nightly maintenance, and records its outcome. */
 export async function maintain(run: Run): Promise<void> {
   const { context, target } = run
@@ -57,11 +59,18 @@ export async function checkDeletable(run: Run): Promise<void> {
 export async function deleteBackups(run: Run, backups: readonly BackupInfo[]): Promise<void> {
   const { worker } = run
   for (const { id } of backups) await worker.ask('remove', { id })
-  const usage = await recordUsage(run)
-  // The other half of the room is for the new index.
-  const repackBytesMax = usage && Math.floor(Math.max(0, usage.sizeBytes - usage.usedBytes) / 2)
   run.onProgress('freeing the space of deleted backups')
-  await worker.ask('prune', { repackBytesMax })
+  let usage = await recordUsage(run)
+  if (usage === undefined) return await worker.ask('prune', {})
+  // A prune copies what it keeps of a pack, so in a full store each round makes room for the next.
+  for (let round = 0; round < PRUNE_ROUNDS_MAX && usage; round++) {
+    const { sizeBytes, usedBytes }: StoreUsage = usage
+    // The other half of the room is for the new index.
+    const repackBytesMax = Math.floor(Math.max(0, sizeBytes - usedBytes) / 2)
+    await worker.ask('prune', { repackBytesMax })
+    usage = await recordUsage(run)
+    if (repackBytesMax >= usedBytes || usage?.usedBytes === usedBytes) return
+  }
 }
 
 /** Checks a part of the repository, and records damage. Only a check of all of it clears that. */
