@@ -108,6 +108,9 @@ importers:
 
   packages/bridge:
     dependencies:
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../disk
       '@mycelium/endpoints':
         specifier: workspace:^
         version: link:../endpoints
@@ -117,6 +120,13 @@ importers:
       '@mycelium/rhizomorph':
         specifier: workspace:^
         version: link:../rhizomorph
+    devDependencies:
+      '@mycelium/backup':
+        specifier: workspace:^
+        version: link:../backup
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
 
   packages/cni:
     dependencies:
