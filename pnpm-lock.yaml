@@ -124,6 +124,9 @@ importers:
       '@mycelium/backup':
         specifier: workspace:^
         version: link:../backup
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support

@@ -29,6 +29,7 @@ export const COMMANDS = 'packages/*/test/**/*.e2e.spec.ts'
 /** One real path through each subsystem, for `npm test`. These files must pass without root. */
 export const SMOKE: readonly string[] = listed(
   'backup/test/repository.node',
+  'bridge/test/pairing.node',
   'cni/test/hubs.node',
   'component/test/lifetime.node',
   'compose/test/component/handlers/deploy.node',

@@ -187,7 +187,7 @@ class BridgeSide extends TypedTarget<BridgeEvents> implements Bridge {
     await ended
   }
 
-  /** Makes the channel the one for `connect`, and follows the other side's exports until it ends. */
+  /** Uses the channel for `connect`, and follows the other side's exports until it ends. */
   async #follow(channel: BulkChannel): Promise<void> {
     const streams = openStreams(channel, this.#multiplexerInit)
     const outgoing: Outgoing = { streams, offers: undefined }

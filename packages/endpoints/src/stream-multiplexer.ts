@@ -37,7 +37,7 @@ export interface StreamRequest {
 export interface MultiplexerInit {
   /**
    * Called after each message with its number of frames, and how many of them opened a stream. The
-   * channel is not read until a returned promise resolves, which bounds the work that a peer causes.
+   * channel is not read until a returned promise resolves. That bounds the work for a peer.
    */
   readonly onFrames?: (count: { frames: number; opens: number }) => Promise<void> | undefined
 }

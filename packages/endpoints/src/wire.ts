@@ -3,7 +3,7 @@
  * out of credit, otherwise 0), stream u48, and then:
  *
  * - `open`, `accept`, `end`: nothing
- * - `open` with a label (type 8): up to {@link LABEL_BYTES_MAX} bytes of UTF-8. Endpoints send none.
+ * - `open` with a label (type 8): up to {@link LABEL_BYTES_MAX} bytes of UTF-8
  * - `data`: 1 to {@link DATA_BYTES_MAX} bytes
  * - `reset`: code u8
  * - `credit`: bytes u32, 1 to {@link WINDOW_BYTES_MAX}
@@ -144,8 +144,8 @@ export function decodeFrame(bytes: Uint8Array): MuxFrame {
   if (id === 0) throw new StreamFrameError('stream 0')
   if (flags > (type === 'data' ? STARVED : 0)) throw new StreamFrameError(`flags ${flags}`)
   const bodyBytes = bytes.byteLength - FRAME_HEADER_BYTES
-  if (bytes[0] === LABELLED_OPEN && bodyBytes <= LABEL_BYTES_MAX) {
-    return { type: 'open', id, label: Buffer.from(bytes.subarray(FRAME_HEADER_BYTES)).toString() }
+  if (bytes[0] === LABELLED_OPEN) {
+    return { type: 'open', id, label: decodeLabel(bytes.subarray(FRAME_HEADER_BYTES)) }
   }
   const fits =
     type === 'data' ? bodyBytes >= 1 && bodyBytes <= DATA_BYTES_MAX : bodyBytes === BODY_BYTES[type]
@@ -168,6 +168,13 @@ export function decodeFrame(bytes: Uint8Array): MuxFrame {
     case 'end':
       return { type, id }
   }
+}
+
+function decodeLabel(bytes: Uint8Array): string {
+  const raw = Buffer.from(bytes.subarray(0, LABEL_BYTES_MAX))
+  const label = raw.toString()
+  if (Buffer.from(label).equals(bytes)) return label
+  throw new StreamFrameError('a label that is too long or not UTF-8')
 }
 
 /** Reads a little-endian number, without the cost of a `DataView`. Missing bytes count as 0. */

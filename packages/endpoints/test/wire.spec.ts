@@ -22,6 +22,7 @@ const id = fc.oneof(fc.integer({ min: 1, max: 2 ** 20 }), fc.constant(STREAM_ID_
 const part = fc.uint8Array({ minLength: 1, maxLength: 100 })
 const frame: fc.Arbitrary<MuxFrame> = fc.oneof(
   fc.record({ type: fc.constantFrom('open' as const, 'accept' as const, 'end' as const), id }),
+  fc.record({ type: fc.constant('open' as const), id, label: fc.string({ maxLength: 255 }) }),
   fc.record({ type: fc.constant('reset' as const), id, code: fc.constantFrom(...CODES) }),
   fc.record({
     type: fc.constant('credit' as const),
@@ -91,6 +92,7 @@ describe('stream frames', () => {
     ['data without bytes', head(3)],
     ['data one byte too long', [...head(3), ...new Uint8Array(DATA_BYTES_MAX + 1)]],
     ['an open with a body', [...head(1), 0]],
+    ['a label one byte too long', [...head(8), ...new Uint8Array(256)]],
     ['a reset without a code', head(5)],
     ['an unknown code', [...head(5), 5]],
     ['a credit of nothing', [...head(6), 0, 0, 0, 0]],

@@ -8,7 +8,7 @@ import { EXIT_MACHINE_LACKS } from '@mycelium/test-support/system'
 import { breakAll, breakOne, breakRelay, type FaultReport } from './links/faults.ts'
 import { whyNoIperf3 } from './links/iperf3.ts'
 import { stopReceiver } from './links/memory.ts'
-import { whyNoShapedNetwork } from './links/shaped-network.ts'
+import { whyNoShapedNetwork } from '@mycelium/test-support/shaped-network'
 import { addLink, besideIperf3, besideOne, measureLoopback } from './links/throughput.ts'
 
 const THROUGHPUT = { blocks: 5, seconds: 4 } as const

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { breakAll, breakOne, breakRelay, type FaultReport } from '../bench/links/faults.ts'
 import { stopReceiver } from '../bench/links/memory.ts'
 import { Setting } from '../bench/links/setting.ts'
-import { whyNoShapedNetwork } from '../bench/links/shaped-network.ts'
+import { whyNoShapedNetwork } from '@mycelium/test-support/shaped-network'
 import { resolveChannelConfig } from '../src/channel-config.ts'
 
 const MEGABYTE: number = 2 ** 20

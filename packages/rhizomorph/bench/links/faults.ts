@@ -5,7 +5,7 @@ import { Program } from './program.ts'
 import { longestGapMs, nextAfterMs, rateBetween, settledAfterMs } from './rates.ts'
 import type { RelayConfig, RelayOrder } from './relay.ts'
 import { Setting } from './setting.ts'
-import type { Fault } from './shaped-network.ts'
+import type { Fault } from '@mycelium/test-support/shaped-network'
 
 const RELAY = new URL('relay.ts', import.meta.url)
 

@@ -3,7 +3,7 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { promisify } from 'node:util'
 import { missingTools } from '@mycelium/test-support/system'
-import type { ShapedNetwork } from './shaped-network.ts'
+import type { ShapedNetwork } from '@mycelium/test-support/shaped-network'
 
 const IPERF3 = 'iperf3'
 

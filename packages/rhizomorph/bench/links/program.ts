@@ -4,7 +4,7 @@ import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { cpuSecondsOf } from '@mycelium/test-support/cpu-time'
 import type { Answer, Question } from './answering.ts'
-import type { Namespace } from './shaped-network.ts'
+import type { Namespace } from '@mycelium/test-support/shaped-network'
 
 /** A child process of the benchmark, which takes commands over IPC. */
 export class Program<Order> implements AsyncDisposable {

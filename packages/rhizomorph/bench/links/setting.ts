@@ -13,7 +13,7 @@ import type {
   TransferOrder,
 } from './orders.ts'
 import { Program } from './program.ts'
-import { ShapedNetwork } from './shaped-network.ts'
+import { ShapedNetwork } from '@mycelium/test-support/shaped-network'
 
 const SENDER = new URL('sender.ts', import.meta.url)
 const RECEIVER = new URL('receiver.ts', import.meta.url)

@@ -1,7 +1,7 @@
 /** Links of known speed between two network namespaces. Needs Linux and root. */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { missingTools } from '@mycelium/test-support/system'
+import { missingTools } from './system.ts'
 
 const TOOLS = ['ip', 'tc', 'nft', 'nsenter', 'setpriv', 'unshare']
 const DEBIAN_PACKAGES = 'iproute2 nftables util-linux'
