@@ -6,16 +6,23 @@ import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Leaf } from './batch.ts'
 import type { Context } from './effects.ts'
 
-/** The longest delay as a share of `viewMs`: 50 ms by default, which covers a height on a LAN. */
-const VIEW_SHARE = 1 / 20
+/**
+ * The longest delay as a share of `viewMs`: 250 ms by default. It must cover a height on a slow
+ * machine. Otherwise the batches get smaller just when CPU time is scarce.
+ */
+const DELAY_SHARE = 1 / 4
+/** The longest wait for a proposer after a height, as a share of `viewMs`: 50 ms by default. */
+const PROPOSER_SHARE = 1 / 20
 
 export class OpinionDelay {
-  /** When the delayed opinions are sent at the latest. */
+  /** When the delayed opinions are sent, unless an input comes first. */
   deadline: MonotonicMs | undefined
   readonly #context: Context
   /** The proposers that had several changes in the last height, and have not proposed since. */
   readonly #expected = new Set<NodeId>()
   #expectedUntil: MonotonicMs = 0
+  /** When the current delay ends at the latest. */
+  #latest: MonotonicMs | undefined
 
   constructor(context: Context) {
     this.#context = context
@@ -25,7 +32,7 @@ export class OpinionDelay {
   expectAfter(decided: readonly Leaf[]): void {
     const seen = new Set<NodeId>()
     this.#expected.clear()
-    this.#expectedUntil = this.#latest
+    this.#expectedUntil = this.#after(PROPOSER_SHARE)
     for (const { entry } of decided) {
       if (entry.type !== 'change') continue
       if (seen.has(entry.proposer)) this.#expected.add(entry.proposer)
@@ -40,19 +47,20 @@ export class OpinionDelay {
 
   /** Returns whether to keep the unsent opinions for a later turn. It starts the delay. */
   holds(isDeciding: boolean): boolean {
-    const { monotonicMs } = this.#context.now
-    const isExpecting = this.#expected.size > 0 && monotonicMs < this.#expectedUntil
-    this.deadline ??= this.#latest
-    return (isDeciding || isExpecting) && monotonicMs < this.deadline
+    this.#latest ??= this.#after(DELAY_SHARE)
+    this.deadline = isDeciding ? this.#latest : Math.min(this.#latest, this.#expectedUntil)
+    const isWaiting = isDeciding || this.#expected.size > 0
+    return isWaiting && this.#context.now.monotonicMs < this.deadline
   }
 
   /** Ends the delay, because no opinion is left to send. */
   end(): void {
     this.deadline = undefined
+    this.#latest = undefined
   }
 
-  get #latest(): MonotonicMs {
+  #after(share: number): MonotonicMs {
     const { now, viewMs } = this.#context
-    return now.monotonicMs + Math.floor(viewMs * VIEW_SHARE)
+    return now.monotonicMs + Math.floor(viewMs * share)
   }
 }

@@ -35,20 +35,29 @@ test('changes that arrive during a height share one approval at its end', () => 
   expect(decide(bench, [1])).toEqual([2])
 })
 
-test('a height that does not end delays an approval by 50 ms, whatever else arrives', () => {
+test('a height that does not end delays an approval by 250 ms, whatever else arrives', () => {
   const bench = deciding()
   approveChangeOf(bench, 2)
-  bench.now.monotonicMs = 49
-  expect([approveChangeOf(bench, 3), bench.replica.nextDeadline()]).toEqual([[], 50])
-  bench.now.monotonicMs = 50
+  bench.now.monotonicMs = 249
+  expect([approveChangeOf(bench, 3), bench.replica.nextDeadline()]).toEqual([[], 250])
+  bench.now.monotonicMs = 250
   expect(approvalsIn(bench.replica.endTurn(bench.now))).toEqual([2])
-  expect(bench.replica.nextDeadline()).toBeGreaterThan(50)
+  expect(bench.replica.nextDeadline()).toBeGreaterThan(250)
 })
 
 test('an approval waits only for the proposers that had several changes in the last height', () => {
   const bench = new Bench()
   decide(bench, [1, 1, 2, 2, 3])
   expect([approveChangeOf(bench, 1), approveChangeOf(bench, 2)]).toEqual([[], [2]])
+})
+
+test('an approval waits at most 50 ms after a height for a proposer that stays silent', () => {
+  const bench = new Bench()
+  decide(bench, [1, 1, 2, 2])
+  bench.now.monotonicMs = 20
+  expect([approveChangeOf(bench, 1), bench.replica.nextDeadline()]).toEqual([[], 50])
+  bench.now.monotonicMs = 50
+  expect(approvalsIn(bench.replica.endTurn(bench.now))).toEqual([1])
 })
 
 test('a change that finds the log idle is approved at once', () => {
