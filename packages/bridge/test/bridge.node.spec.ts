@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import { PassThrough } from 'node:stream'
+import { Duplex, PassThrough } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
 import { describe, expect, it } from 'vitest'
 import { createBridge, createBridgeKey } from '../src/index.ts'
@@ -42,6 +42,18 @@ describe('exports', () => {
       { ...common, direction: 'out' },
     ])
     expect(host.streamCount + guest.streamCount).toBe(0)
+  })
+
+  it('do not reuse the memory of data that a service in this process keeps', async () => {
+    const { listener, dialer } = await startPair()
+    const kept: Buffer[] = []
+    const sink = new Duplex({ read() {}, write: (chunk, _, done) => (kept.push(chunk), done()) })
+    listener.setExports([{ name: 'sink', isHealthy: true, connect: async () => sink }])
+    const data = randomBytes(3_000_000)
+    const stream = await dialer.connect('sink')
+    stream.end(data)
+    await once(sink, 'finish')
+    expect(Buffer.concat(kept).equals(data)).toBe(true)
   })
 
   it('refuse with the reason, and report refusals together', async () => {

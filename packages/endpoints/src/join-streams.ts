@@ -33,14 +33,16 @@ export function joinStreams(near: Duplex, far: Duplex): void {
 
 /** Works like `pipe`, but recycles chunks, and also resumes a socket that its `onread` paused. */
 function forward(from: Duplex, to: Duplex): void {
+  const isMultiplexed = from instanceof MuxStream
+  // Only a socket is done with a chunk when its write completes. Other streams may keep it.
+  const recycled = isMultiplexed && to instanceof Socket ? from : undefined
   from.on('data', (chunk: Buffer) => {
     if (!to.writable) return
-    const isMultiplexed = from instanceof MuxStream
     if (isMultiplexed && chunk.byteLength < SMALL_CHUNK_BYTES && to.writableLength > 0) {
       // The data waits in `from`, which joins small chunks. `to` would queue each by itself.
       from.pause()
       to.write(chunk, () => from.resume())
-    } else if (!to.write(chunk, isMultiplexed ? from.recycler(chunk) : undefined)) from.pause()
+    } else if (!to.write(chunk, recycled?.recycler(chunk))) from.pause()
   })
   to.on('drain', () => from.resume())
   from.resume()
