@@ -55,6 +55,7 @@ export {
   type ServerName,
 } from './core/server-name.ts'
 export { type HairpinSegment, withHairpin } from './hairpin-segment.ts'
+export { type Redirect, type RedirectSegment, withRedirects } from './redirect-segment.ts'
 export { DHCP_UNANSWERED_MS, type DhcpLease, endOfDhcpLease } from './core/dhcp-client.ts'
 export {
   type DhcpVirtualIp,

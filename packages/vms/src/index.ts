@@ -6,6 +6,7 @@
 export { ADDRESSES_PREFIX, NAMESPACES_PREFIX, VMS_PREFIX } from './constants.ts'
 export { VM_COMMANDS, VM_TTL_MS } from './component/commands.ts'
 export { vmComponents } from './component/component.ts'
+export { ChannelStream } from './component/gateway/channel-stream.ts'
 export type { GatewayOfNode } from './component/gateway/gateway-of-node.ts'
 export type { ServedGuest } from './component/gateway/served-guest.ts'
 export { gatewaySubnetOverlapping, vmSubnetsIn } from './component/gateway/gateway-offers.ts'

@@ -45,6 +45,8 @@ export interface Confinement {
   readonly subnets?: readonly string[] | undefined
   /** The local address to which it may still send DNS queries. */
   readonly nameServer?: string | undefined
+  /** The local TCP servers to which it may still connect. */
+  readonly servers?: readonly { readonly address: string; readonly port: number }[] | undefined
 }
 
 /** A guest port that accepts inbound traffic. */
@@ -104,6 +106,7 @@ export class Firewall {
   readonly #heard = new Recent<string, true>(FLOWS_KEPT)
   #closedSubnets: readonly ((address: number) => boolean)[] | undefined
   #nameServer: number | undefined
+  #servers: readonly End[] = []
 
   /** @throws {RangeError} an address is malformed */
   constructor({ guest, gateway }: FirewallInit) {
@@ -133,7 +136,8 @@ export class Firewall {
 
   /** Lets the guest only answer local addresses. `undefined` lifts that limit. */
   confine(confinement: Confinement | undefined): void {
-    const { subnets = [], nameServer } = confinement ?? {}
+    const { subnets = [], nameServer, servers = [] } = confinement ?? {}
+    this.#servers = servers.map(({ address, port }) => ({ address: addressOf(address), port }))
     this.#closedSubnets = confinement && [...PRIVATE_SUBNETS, ...subnets].map(networkOf)
     this.#nameServer = nameServer === undefined ? undefined : addressOf(nameServer)
   }
@@ -147,7 +151,9 @@ export class Firewall {
     // An IP option could route the packet on to another address.
     if (bodyAt !== IP_AT + IP_BYTES_MIN) return false
     if (!this.#closedSubnets.some((has) => has(to.address))) return true
-    if (protocol === TCP) return part === 'whole' && !isOpening(packet)
+    const isServer = ({ address, port }: End): boolean => address === to.address && port === to.port
+    if (protocol === TCP)
+      return part === 'whole' && (!isOpening(packet) || this.#servers.some(isServer))
     if (part === 'later') return true
     if (protocol === ICMP) return ICMP_ANSWERS.includes(frame[bodyAt])
     if (to.address === this.#nameServer && to.port === DNS_PORT) return true

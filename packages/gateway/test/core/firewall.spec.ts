@@ -95,6 +95,9 @@ it('a confined guest reaches the Internet and its name server, and only answers 
   const { frame } = packet(guest(1), internet)
   const [withOptions, tunnelled] = [frame.with(14, 0x46), frame.with(23, 4)]
   expect([withOptions, tunnelled].filter((one) => firewall.maySend(one))).toEqual([])
+  firewall.confine({ servers: [{ address: '198.19.0.9', port: 80 }] })
+  const servers = [end('198.19.0.9', 80), end('198.19.0.9', 81), end('198.19.0.8', 80)]
+  expect(servers.map((to) => sends(to))).toEqual([true, false, false])
   firewall.confine(undefined)
   expect(all.filter((to) => sends(to))).toEqual(all)
 })

@@ -45,6 +45,7 @@ export function createVms(
   const ports = createPrivatePorts(context, vms)
   const screens = new Screens(context, vms)
   const connectVm: VmsOfNode['connectVm'] = (...given) => ports.connect(...given)
+  const connectVmPort: typeof connectVm = (...given) => ports.connectOrdinary(...given)
   const handler =
     <Input, Result>(
       ask: (vms: VmManager, input: Input, options: AbortOptions) => Promise<Result>,
@@ -84,7 +85,7 @@ export function createVms(
     },
     ...drainHooksOf({ vms, clock: context.clock, workload: context.workload }),
     renew: renewal.renew,
-    provides: { vms, connectVm, vmDisks: snapshots.vmDisks },
+    provides: { vms, connectVm, connectVmPort, vmDisks: snapshots.vmDisks },
     isBusy: () => vms.hasWork || config.gateway !== '',
     work: () =>
       vms.definitions.all

@@ -49,5 +49,7 @@ export interface VmsOfNode {
    * shows up later as a connection reset.
    */
   readonly connectVm: (name: string, port: number, options?: AbortOptions) => Promise<Duplex>
+  /** Like {@link connectVm}, for any port that is not private. */
+  readonly connectVmPort: VmsOfNode['connectVm']
   readonly vmDisks: VmDisks
 }

@@ -1,3 +1,4 @@
+import type { AbortOptions } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 import type { OwnGateway } from './own-gateway.ts'
 
@@ -7,6 +8,10 @@ export interface GatewayOfNode {
     readonly own: Pick<OwnGateway, 'gateway' | 'whenOpen'>
     /** True once `definitions` may be read. */
     readonly areKnown: boolean
-    readonly definitions: { readonly all: readonly VmDefinition[] }
+    readonly definitions: {
+      readonly all: readonly VmDefinition[]
+      /** Reads the current definition from the leader. */
+      find(name: string, options: AbortOptions): Promise<VmDefinition | undefined>
+    }
   }
 }

@@ -1,10 +1,15 @@
-import { Firewall, type OpenPort } from '@mycelium/gateway'
+import { Firewall, type OpenPort, type Redirect } from '@mycelium/gateway'
 import { hostOf, type VmDefinition } from '../definition.ts'
 import { localSubnets } from '../lan/link.ts'
 
 export interface GuestFirewallsDeps {
   /** Returns whether the guests of a namespace may reach the LAN. @default false */
   readonly reachesLan?: (namespace: string) => boolean
+}
+
+/** A redirected address, with the VMs that may connect to it even if they are confined. */
+export interface GuestRedirect extends Redirect {
+  readonly vms: readonly string[]
 }
 
 /**
@@ -16,6 +21,7 @@ export class GuestFirewalls {
   readonly #gateway: string
   #served: readonly VmDefinition[] = []
   #published: ReadonlyMap<string, readonly OpenPort[]> = new Map()
+  #redirects: readonly GuestRedirect[] = []
   #byAddress = new Map<string, Firewall>()
   #byName = new Map<string, Firewall>()
 
@@ -40,7 +46,8 @@ export class GuestFirewalls {
       firewall.open(this.publishedPortsOf(vm))
       const isConfined = namespace !== undefined && !this.#deps.reachesLan?.(namespace)
       if (isConfined) subnets ??= [this.#gateway, ...localSubnets()]
-      firewall.confine(isConfined ? { subnets, nameServer: network.router } : undefined)
+      const servers = this.#redirects.filter(({ vms }) => vms.includes(name))
+      firewall.confine(isConfined ? { subnets, nameServer: network.router, servers } : undefined)
       this.#byAddress.set(guest, firewall)
       this.#byName.set(name, firewall)
     }
@@ -49,6 +56,12 @@ export class GuestFirewalls {
   /** Opens the guest ports that are published on the LAN, given by VM name. */
   publish(ports: ReadonlyMap<string, readonly OpenPort[]>): void {
     this.#published = ports
+    this.serve(this.#served)
+  }
+
+  /** Lets guests connect to the addresses that are redirected for them. */
+  permit(redirects: readonly GuestRedirect[]): void {
+    this.#redirects = redirects
     this.serve(this.#served)
   }
 

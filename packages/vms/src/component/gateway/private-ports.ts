@@ -68,6 +68,12 @@ export class PrivatePorts implements Disposable {
     )
   }
 
+  /** Implements `VmsOfNode.connectVmPort`. */
+  async connectOrdinary(name: string, port: number, options: AbortOptions = {}): Promise<Duplex> {
+    const vm = await this.#find({ name, port, isPrivate: false }, options)
+    return await this.#connect(vm, port, options)
+  }
+
   /** Handles `vm.connect`, which reaches all ports but the private ones. */
   async relay(
     { name, port }: { readonly name: string; readonly port: number },

@@ -12,10 +12,12 @@ import {
   type PasstWay,
   type RateLimit,
   type ProxyArpSegment,
+  type RedirectSegment,
   type TunnelSegment,
   VlanSwitch,
   VMS_MAX,
   withHairpin,
+  withRedirects,
   withTunnel,
   withVirtualIps,
 } from '@mycelium/gateway'
@@ -38,7 +40,7 @@ import { clientSubnets } from '../lan/link.ts'
 import { STREAM } from '../lan/relays.ts'
 import type { ServedGuest } from './served-guest.ts'
 import { traitsOf } from './gateway-offers.ts'
-import { GuestFirewalls, type GuestFirewallsDeps } from './guest-firewalls.ts'
+import { GuestFirewalls, type GuestFirewallsDeps, type GuestRedirect } from './guest-firewalls.ts'
 import type { OptionalPasst } from './optional-passt.ts'
 import { checkApart, openUplink } from './uplink.ts'
 
@@ -70,6 +72,7 @@ function loopbackOf(address: string): string {
 export class ServiceGateway implements AsyncDisposable {
   readonly #gateway: Gateway
   readonly #segment: ProxyArpSegment
+  readonly #redirects: RedirectSegment
   readonly #self: NodeId
   readonly #address: Ipv4Interface
   /** The passt segment, if this machine has no TAP interface in the VM subnet. */
@@ -138,10 +141,11 @@ export class ServiceGateway implements AsyncDisposable {
     this.virtualIps = withVirtualIps(segment, deps)
     this.tunnel = withTunnel(this.virtualIps, mac)
     this.hairpin = withHairpin(this.tunnel, mac)
+    this.#redirects = withRedirects(this.hairpin, address)
     this.#gateway = createGateway(
       {
         ...deps,
-        segment: this.hairpin,
+        segment: this.#redirects,
         carries,
         vlans: this.vlans,
         firewallOf: (vm) => this.#firewalls.of(vm),
@@ -252,6 +256,12 @@ export class ServiceGateway implements AsyncDisposable {
   /** Opens the guest ports that are published on the LAN, given by VM name. */
   publish(ports: ReadonlyMap<string, readonly OpenPort[]>): void {
     this.#firewalls.publish(ports)
+  }
+
+  /** Replaces the addresses that lead guests to local ports. It needs {@link hasInterface}. */
+  redirect(redirects: readonly GuestRedirect[]): void {
+    this.#redirects.redirect(redirects)
+    this.#firewalls.permit(redirects)
   }
 
   /** Replaces the names at the shared address. The firewalls admit each spliced connection. */
