@@ -121,15 +121,33 @@ importers:
         specifier: workspace:^
         version: link:../rhizomorph
     devDependencies:
+      '@mycelium/access':
+        specifier: workspace:^
+        version: link:../access
       '@mycelium/backup':
         specifier: workspace:^
         version: link:../backup
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
+      commander:
+        specifier: 15.1.0
+        version: 15.1.0
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/cni:
     dependencies:
@@ -842,6 +860,9 @@ importers:
       '@mycelium/backup':
         specifier: workspace:^
         version: link:../backup
+      '@mycelium/bridge':
+        specifier: workspace:^
+        version: link:../bridge
       '@mycelium/cni':
         specifier: workspace:^
         version: link:../cni

@@ -16,7 +16,8 @@ export type {
   InstanceServerInit,
   ServiceTarget,
 } from './instance-server.ts'
-export { joinStreams } from './join-streams.ts'
+export { cutOff, joinStreams } from './join-streams.ts'
+export { createServiceClient, type ServiceClient } from './service-client.ts'
 export type { StreamPacer } from './mux-stream.ts'
 export { acceptStreams, openStreams } from './stream-multiplexer.ts'
 export type {

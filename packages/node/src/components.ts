@@ -1,5 +1,6 @@
 import { accessComponent } from '@mycelium/access/component'
 import { backupComponents } from '@mycelium/backup/component'
+import { bridgesComponent } from '@mycelium/bridge/component'
 import { cniComponent } from '@mycelium/cni/component'
 import type { Component } from '@mycelium/component'
 import { projectsComponent, sharesComponent } from '@mycelium/compose/component'
@@ -64,6 +65,7 @@ export const COMPONENTS: readonly Component[] = [
   accessComponent,
   httpsComponent,
   vpnComponent,
+  bridgesComponent,
   ...pageComponents,
   sshComponent,
 ]

@@ -23,12 +23,14 @@ const REVIEWED = {
     https.renew project.https
     project.deploy-text project.plan-text snapshot.rollback vm.delete vm.protect vm.rules`,
   'network=read': `
-    alerts.list backup.show domain.show events.list load.show overview.show
+    alerts.list bridge.list backup.show domain.show events.list load.show overview.show
     component.list image.list links.list machines.show members.list nodes placement.capacity
     placement.plan settings.rollout status upgrades.status volume.list volume.show`,
   'network=operate': `
     backup.run placement.move vm.failover vm.migrate`,
   'network=admin': `
+    bridge.accept bridge.commands bridge.export bridge.import bridge.invite bridge.remove
+    bridge.set bridge.unexport bridge.unimport
     vpn.add vpn.disable vpn.enable vpn.list vpn.remove
     code.create domain.remove page.invite page.off page.on ssh.off ssh.on
     audit.show audit.verify house.range image.remove image.upload machines.cancel-reboots

@@ -2,6 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { ForbiddenError, NotReadyError } from '@mycelium/component'
 import { type Accounts, callerNameOf, grantsOf, type Key, validKeys } from '../core/accounts.ts'
+import { parseGrants } from '../core/grants.ts'
 import { Caller, type CommandLimit } from './caller.ts'
 import type { Context } from './context.ts'
 import { hashOf } from './tokens.ts'
@@ -10,6 +11,14 @@ import { hashOf } from './tokens.ts'
 const LOOKUPS_PER_SECOND_MAX = 8
 /** The most commands of one person at a time: half of a node's streams. */
 const RUNNING_MAX = 16
+
+/** A caller whom another component has authenticated, and to whom it has given grants. */
+export interface KeylessCaller {
+  /** Its name for the audit log. It must be one that no person can have. */
+  readonly name: string
+  readonly address: string
+  readonly grants: readonly string[]
+}
 
 /** Returns the valid key with this hash. @throws {ForbiddenError} if there is none */
 export function keyOf({ clock }: Context, accounts: Accounts, hash: string): Key {
@@ -75,6 +84,15 @@ export class KeyAuthenticator {
       })
       throw error
     }
+  }
+
+  /** Returns a caller without a key, who can therefore neither see nor create any. */
+  async callerWith({ name, address, grants }: KeylessCaller): Promise<Caller> {
+    const current = await this.#context.store.tryRead()
+    return new Caller(
+      { ...this.#context, ...this.#limit },
+      { name, owner: name, keyHash: '', address, current, grantsIn: () => parseGrants(grants) },
+    )
   }
 
   /** A key may be newer than this node's copy, but strangers must not keep the leader busy. */

@@ -9,7 +9,8 @@ import {
 import * as z from 'zod'
 import { GRANTS_MAX, KEY_SECONDS_DEFAULT, KEY_SECONDS_MAX } from '../constants.ts'
 
-const grants = z.lazy(() =>
+/** The grants of a caller, such as `shop=operate`. */
+export const grants = z.lazy(() =>
   z
     .array(
       z

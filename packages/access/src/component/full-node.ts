@@ -8,17 +8,21 @@ import {
 } from '@mycelium/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 
-/** Returns handlers that refuse on other nodes, and that explain the lack of a majority. */
+/**
+ * Returns handlers that refuse on other nodes, and that explain the lack of a majority.
+ * @param what - what they manage, for the refusal
+ */
 export function onFullNode<Specs extends CommandSpecs>(
   context: NodeContext & PrimaryState,
   handlers: Handlers<Specs>,
+  what = 'access',
 ): Handlers<Specs> {
   const guarded = Object.entries<(input: never, options: never) => unknown>(handlers).map(
     ([name, handler]) => [
       name,
       (input: never, options: never) => {
         if (isFullNode(context)) return context.askState(async () => await handler(input, options))
-        throw new NotReadyError('only full nodes manage access', { fix: NEEDS_FULL_NODE })
+        throw new NotReadyError(`only full nodes manage ${what}`, { fix: NEEDS_FULL_NODE })
       },
     ],
   )

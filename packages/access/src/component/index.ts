@@ -1,5 +1,5 @@
 /** People, keys and namespaces as a component of a node. */
-export { ACCESS_COMMANDS } from './commands.ts'
+export { ACCESS_COMMANDS, grants } from './commands.ts'
 export { accessComponent } from './component.ts'
 export { ConnectionSet } from './connection-set.ts'
 export type { AccessContext } from './services.ts'

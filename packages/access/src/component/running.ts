@@ -6,6 +6,7 @@ import type { BrowserLogins } from './browser/logins.ts'
 import type { Commands } from './commands.ts'
 import type { Context } from './context.ts'
 import { onFullNode } from './full-node.ts'
+import { checkScopes } from './handlers/issue.ts'
 import { keyHandlers, loginHandlers } from './handlers/keys.ts'
 import { namespaceHandlers } from './handlers/namespaces.ts'
 import { personHandlers } from './handlers/people.ts'
@@ -52,6 +53,8 @@ function servicesOf(context: Context, keys: KeyAuthenticator): AccessContext['ac
     authority,
     sshKeys: new SshKeys(context, keys),
     authenticate: (headers, address) => keys.authenticate(headers, address),
+    callerWith: (caller) => keys.callerWith(caller),
+    checkScopes: (grants, options) => checkScopes(context, grants, options),
     logins: async () => {
       const { BrowserLogins } = await import('./browser/logins.ts')
       return (logins ??= new BrowserLogins(context, authority))

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { Command } from 'commander'
-import { REMOTE_PREFIX } from '../client/remote-target.ts'
+import { BRIDGE_PREFIX, REMOTE_PREFIX } from '../client/remote-target.ts'
 import { UsageError } from '../errors.ts'
 import { type Paths, resolvePaths } from '../paths.ts'
 
@@ -49,8 +49,14 @@ export function pathsOf(options: NodeOptions): Paths {
     ...(configDir !== undefined && { configDir }),
   })
   if (loginContext === undefined) return paths
+  if (isBridgeContext(loginContext)) return { ...paths, socket: `${loginContext}:${paths.socket}` }
   if (dataDir !== undefined) throw new UsageError('give either --context or --data-dir')
   return { ...paths, socket: REMOTE_PREFIX + contextFolderOf(options, loginContext) }
+}
+
+/** Returns whether a context is `bridge:NAME`, which needs a node on this machine. */
+function isBridgeContext(name: string): boolean {
+  return name.startsWith(BRIDGE_PREFIX) && /^[a-z0-9-]+$/.test(name.slice(BRIDGE_PREFIX.length))
 }
 
 /** Returns the directory of this user's contexts. Those of root are in its home directory too. */

@@ -1,13 +1,14 @@
 /** Sends HTTP requests to the daemon over its admin socket, or to the nodes of a context. */
 import { request, STATUS_CODES } from 'node:http'
-import { connect, type Socket } from 'node:net'
+import { connect } from 'node:net'
+import type { Duplex } from 'node:stream'
 import type { AbortOptions } from '@mycelium/interface'
 import { CODE_OF_UNCODED } from '../constants.ts'
 import { NoAnswerError, NotReadyError, NotRunningError, SilentError } from '../errors.ts'
 import { askingForNames, publishNames } from './learned-names.ts'
 import { type Failure, RemoteError } from './remote-error.ts'
 import type { RemoteConnection } from './remote-connection.ts'
-import { isRemote } from './remote-target.ts'
+import { BRIDGE_PREFIX, isRemote } from './remote-target.ts'
 
 /** The maximum size of a response. The largest is a Base64 backup of the state with its history. */
 const ANSWER_BYTES_MAX = 384 * 1_048_576
@@ -63,7 +64,7 @@ export async function ask(
         ...remote?.headers,
       }
       // An agent would compile Node's IPv6 address pattern, which adds 5 ms to each command.
-      const createConnection = (): Socket => remote?.socket ?? connect({ path: socket })
+      const createConnection = (): Duplex => remote?.socket ?? connect({ path: socket })
       const asked = request(
         { createConnection, method, path, ...askingForNames(headers), ...(signal && { signal }) },
         (response) => {
@@ -105,6 +106,14 @@ export async function connectIfRemote(
   signal: AbortSignal | undefined,
 ): Promise<RemoteConnection | undefined> {
   if (!isRemote(socket)) return undefined
+  if (socket.startsWith(BRIDGE_PREFIX)) {
+    const [, name = '', local = ''] = /^[^:]*:([^:]*):(.*)$/s.exec(socket) ?? []
+    const { connectBridge } = await import('./bridge-connection.ts')
+    return await connectBridge({ name, local }, signal).catch((error: Error) => {
+      signal?.throwIfAborted()
+      throw error instanceof RemoteError ? error : unansweredBy(local, error)
+    })
+  }
   return await (await import('./remote-connection.ts')).connectRemote(socket, signal)
 }
 

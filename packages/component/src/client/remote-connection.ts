@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
+import type { Duplex } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
 import { connect, type TLSSocket } from 'node:tls'
 import { codeOf, NotReadyError } from '../errors.ts'
@@ -23,7 +24,7 @@ const ATTEMPT_DELAY_MS = 250
 const CONNECT_MS_MAX = 10_000
 
 export interface RemoteConnection {
-  readonly socket: TLSSocket
+  readonly socket: Duplex
   /** The request headers, which hold the key. */
   readonly headers: Readonly<Record<string, string>>
   /** Remembers which addresses the next command should try first. It never rejects. */

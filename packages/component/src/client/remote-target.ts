@@ -3,6 +3,8 @@ import { channel } from 'node:diagnostics_channel'
 
 /** A client's `socket` with this prefix names the directory of a context instead of a socket. */
 export const REMOTE_PREFIX = 'context:'
+/** With this prefix, it is `BRIDGE:SOCKET`: the other side of a bridge, through a local daemon. */
+export const BRIDGE_PREFIX = 'bridge:'
 /** The name in the certificate of every full node, so that it is valid at any address. */
 export const API_HOST_NAME = 'mycelium-api.internal'
 /** The response header that lists the addresses of all full nodes, separated by commas. */
@@ -13,7 +15,7 @@ export const STALE_CHANNEL = 'mycelium:stale-answer'
 
 /** Returns whether a client's `socket` leads to a remote network. */
 export function isRemote(socket: string): boolean {
-  return socket.startsWith(REMOTE_PREFIX)
+  return socket.startsWith(REMOTE_PREFIX) || socket.startsWith(BRIDGE_PREFIX)
 }
 
 /** Calls `listener` for each response of a node without a majority, until it is disposed of. */

@@ -1,0 +1,23 @@
+import { type Component, defineComponent, EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
+import { addBridge } from './cli.ts'
+import { BRIDGE_COMMANDS } from './commands.ts'
+import { BRIDGES_KEY } from './constants.ts'
+import { HISTORY } from './words.ts'
+
+/** The component that shares chosen services with independent networks. */
+export const bridgesComponent: Component = defineComponent({
+  name: 'bridges',
+  needs: ['links', 'state', 'vms', 'network-address', 'access'],
+  records: BRIDGES_KEY,
+  commands: BRIDGE_COMMANDS,
+  cli: addBridge,
+  words: {
+    history: HISTORY,
+    exitCodes: {
+      ERR_BRIDGE_TOKEN: EXIT_USAGE,
+      ERR_BRIDGE_UNREACHABLE: EXIT_NOT_READY,
+      ERR_BRIDGE_DOWN: EXIT_NOT_READY,
+    },
+  },
+  load: async () => (await import('./running.ts')).createBridges,
+})

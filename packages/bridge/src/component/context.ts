@@ -1,0 +1,19 @@
+import type { AccessContext } from '@mycelium/access/component'
+import type { Links, NodeContext } from '@mycelium/component'
+import type { PrimaryState } from '@mycelium/spores/component'
+import type { GatewayOfNode, NetworkAddressContext, VmsOfNode } from '@mycelium/vms'
+import type { BridgeStore } from './store.ts'
+
+/** The node, with what the components in `needs` provide. */
+export type BridgesDeps = NodeContext &
+  Links &
+  PrimaryState &
+  GatewayOfNode &
+  VmsOfNode &
+  NetworkAddressContext &
+  AccessContext
+
+/** The dependencies that all parts of the component share. */
+export interface Context extends BridgesDeps {
+  readonly store: BridgeStore
+}

@@ -1,0 +1,72 @@
+/** Describes bridges for a terminal. */
+import { inOneLine, renderTable } from '@mycelium/component/cli'
+import type { BridgeView } from './commands.ts'
+import { COMMANDS } from './constants.ts'
+
+type ExportView = BridgeView['exports'][number]
+type ImportView = BridgeView['imports'][number]
+
+const nameOf = ({ node, name }: ImportView['nodes'][number]): string => name ?? node
+
+export function bridgeLines(view: BridgeView): string[] {
+  const { name, kind, state, problem, holder, streams } = view
+  const facts = [kind, ...(holder ? [`run by ${nameOf(holder)}`] : []), `connections: ${streams}`]
+  const exports = view.exports.map((one) => [one.name, one.target, limitsOf(one), healthOf(one)])
+  const tables = [
+    [['EXPORT', 'TARGET', 'LIMITS', 'HEALTH'], exports],
+    [['OFFER', 'PORT', 'HEALTH', 'IMPORTED'], offerRows(view)],
+  ] as const
+  return [
+    `${name}: ${state} (${facts.join(', ')})`,
+    ...[
+      ...(problem ? [inOneLine(problem)] : []),
+      listeningLine(view),
+      ...tables.flatMap(([head, rows]) => (rows.length > 0 ? renderTable(head, rows) : [])),
+    ].map((line) => `  ${line}`),
+  ]
+}
+
+/** Says who dials whom. */
+export function listeningLine({ addresses, port, shared }: BridgeView): string {
+  const dialed = inOneLine(addresses.join(', '))
+  if (port === undefined) return `This network dials ${dialed}.`
+  const more = shared ? `, or to ${shared}, which moves between them` : ''
+  return `The other network dials ${dialed}. That must lead to TCP port ${port} of a full node${more}.`
+}
+
+export function healthOf({ isHealthy, problem }: ExportView): string {
+  if (isHealthy) return 'healthy'
+  return problem ? `failing (${inOneLine(problem)})` : 'not checked yet'
+}
+
+/** Says who may use an import, in words that follow "is open". */
+export function usersOf(bridge: string, view: ImportView): string {
+  const { name, projects, internal, listen, nodes } = view
+  if (name === COMMANDS) return `to commands with --context bridge:${bridge}`
+  const users = [
+    ...(internal ? [`to ${projects.join(', ')} at ${internal}`] : []),
+    ...(listen ? [`at ${listen} on ${nodes.map(nameOf).join(', ')}`] : []),
+  ]
+  return users.join(', and ') || 'to no project and at no address'
+}
+
+function limitsOf({ mbit, streams }: ExportView): string {
+  const limits = [mbit && `${mbit} Mbit/s`, streams && `${streams} streams`]
+  return limits.filter(Boolean).join(', ') || '-'
+}
+
+function offerRows({ name: bridge, state, offers, imports }: BridgeView): string[][] {
+  const names = new Set([...offers, ...imports].map(({ name }) => name))
+  return [...names].map((name) => {
+    const offer = offers.find((one) => one.name === name)
+    const imported = imports.find((one) => one.name === name)
+    const absent = state === 'connected' ? 'withdrawn' : 'unknown'
+    const health = offer ? (offer.isHealthy ? 'healthy' : 'failing') : absent
+    return [
+      inOneLine(name),
+      `${offer?.port ?? '-'}`,
+      offer?.isConnectable === false ? `${health}, read-only` : health,
+      imported ? usersOf(bridge, imported) : 'no',
+    ]
+  })
+}

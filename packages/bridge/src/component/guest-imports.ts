@@ -1,0 +1,109 @@
+import type { Fault } from '@mycelium/component'
+import type { BridgeAddress } from '../addresses.ts'
+import type { Context } from './context.ts'
+import { Forwarder } from './forwarder.ts'
+import { isGuest } from './guests.ts'
+import type { ImportName, Supervisors } from './supervisors.ts'
+
+type Gateway = NonNullable<Context['vms']['own']['gateway']>
+
+/** An import as one gateway serves it. */
+interface Route {
+  readonly imported: ImportName
+  /** The address and port to which its name leads. They are the same at all gateways. */
+  readonly target: BridgeAddress
+  /** The addresses of the guests that may use it, by name. */
+  readonly guests: ReadonlyMap<string, string>
+}
+
+/** Returns the name at which projects reach an import. */
+export const internalNameOf = ({ bridge, name }: ImportName): string => `${name}.${bridge}.internal`
+
+/**
+ * Opens imports to projects, on each of their gateways. The gateway answers the internal name, and
+ * redirects its address to a local listener. That knows the guest by its address, which a guest
+ * cannot forge.
+ */
+export class GuestImports implements Disposable {
+  faults: readonly Fault[] = []
+  readonly #context: Context
+  readonly #supervisors: Supervisors
+  readonly #forwarders = new Map<string, Forwarder>()
+  /** The routes, by internal name. */
+  #routes = new Map<string, Route>()
+  #removeResolver: (() => void) | undefined
+
+  constructor(context: Context, supervisors: Supervisors) {
+    this.#context = context
+    this.#supervisors = supervisors
+  }
+
+  async reconcile(): Promise<void> {
+    const { gateway } = this.#context.vms.own
+    if (!gateway) return
+    const routes = this.#routesAt(gateway)
+    this.faults = gateway.hasInterface || routes.size === 0 ? [] : [NO_INTERFACE]
+    if (!gateway.hasInterface || routes.size + this.#routes.size === 0) return
+    this.#routes = routes
+    this.#removeResolver ??= gateway.names.add(({ name, asker }) => {
+      const route = this.#routes.get(name)
+      return route && (clientsOf(route).includes(asker) ? [route.target.host] : [])
+    })
+    for (const [name, forwarder] of this.#forwarders) {
+      forwarder.retain(clientsOf(routes.get(name)))
+      if (routes.has(name)) continue
+      forwarder[Symbol.dispose]()
+      this.#forwarders.delete(name)
+    }
+    const redirects = []
+    for (const [name, { imported, target, guests }] of routes) {
+      const forwarder = this.#forwarders.get(name) ?? this.#create(gateway, imported)
+      this.#forwarders.set(name, forwarder)
+      await forwarder.listen()
+      const [{ host: address, port }, localPort = 0] = [target, forwarder.port]
+      redirects.push({ address, port, localPort, vms: [...guests.keys()] })
+    }
+    gateway.redirect(redirects)
+  }
+
+  [Symbol.dispose](): void {
+    this.#removeResolver?.()
+    this.#context.vms.own.gateway?.redirect([])
+    for (const forwarder of this.#forwarders.values()) forwarder[Symbol.dispose]()
+  }
+
+  #routesAt(gateway: Gateway): Map<string, Route> {
+    const routes = new Map<string, Route>()
+    for (const { name: bridge, imports } of this.#context.store.bridges) {
+      for (const { name, internal } of imports) {
+        if (!internal) continue
+        const served = gateway.guests.filter(({ definition }) =>
+          internal.guests.some((guest) => isGuest(guest, definition)),
+        )
+        const guests = new Map(served.map(({ definition, address }) => [definition.name, address]))
+        const route = { imported: { bridge, name }, target: internal.address, guests }
+        if (guests.size > 0) routes.set(internalNameOf(route.imported), route)
+      }
+    }
+    return routes
+  }
+
+  #create(gateway: Gateway, imported: ImportName): Forwarder {
+    return new Forwarder({
+      host: gateway.address.replace(/\/.*/, ''),
+      port: 0,
+      admit: (_, client) => clientsOf(this.#routes.get(internalNameOf(imported))).includes(client),
+      open: (_, options) => this.#supervisors.connect(imported, options),
+    })
+  }
+}
+
+const NO_INTERFACE: Fault = {
+  name: 'bridge-gateway',
+  message: 'projects reach no import through this node, because its gateway has no TAP interface',
+  fix: 'run its daemon as root',
+}
+
+function clientsOf(route: Route | undefined): string[] {
+  return [...(route?.guests.values() ?? [])]
+}

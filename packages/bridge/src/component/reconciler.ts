@@ -1,0 +1,116 @@
+import { type Fault, isFullNode, NotReadyError, ReconcileLoop } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import type { Context } from './context.ts'
+import { GuestImports } from './guest-imports.ts'
+import { Listeners } from './listeners.ts'
+import { serveHolder } from './peer-rpc.ts'
+import { Supervisors } from './supervisors.ts'
+import { stateOf } from './views.ts'
+
+/** How often ports that are taken are tried again, and the guests of a gateway are read. */
+const POLL_INTERVAL_MS = 1_000
+/** How often the keys are sealed for new full nodes. */
+const SEAL_INTERVAL_MS = 2_000
+/** How long a bridge may be down before that is a warning. It outlasts a takeover. */
+const DOWN_MS_MAX = 20_000
+
+/** Makes this node do what the records of bridges say. Without a bridge, it has no timer. */
+export class Reconciler implements AsyncDisposable {
+  readonly supervisors: Supervisors
+  readonly #context: Context
+  readonly #listeners: Listeners
+  readonly #guests: GuestImports
+  readonly #loop: ReconcileLoop
+  readonly #sealing: ReconcileLoop
+  readonly #stopped = new AbortController()
+  readonly #ends = new AsyncDisposableStack()
+  /** Since when each bridge has been down, by name. */
+  #downSince = new Map<string, number>()
+  #passes = 0
+
+  constructor(context: Context) {
+    const every = (ms: number) => ({
+      ...{ name: 'bridges', signal: this.#stopped.signal },
+      intervalMs: () => (context.store.bridges.length > 0 ? ms : Infinity),
+    })
+    this.#context = context
+    this.#loop = new ReconcileLoop(context, every(POLL_INTERVAL_MS))
+    this.#sealing = new ReconcileLoop(context, {
+      ...every(SEAL_INTERVAL_MS),
+      failureLevel: 'debug',
+    })
+    this.supervisors = this.#ends.use(new Supervisors(context, () => this.#loop.wake()))
+    this.#listeners = this.#ends.use(new Listeners(context, this.supervisors))
+    this.#guests = this.#ends.use(new GuestImports(context, this.supervisors))
+  }
+
+  start(): void {
+    const [context, { signal }] = [this.#context, this.#stopped]
+    const changed = (): void => {
+      if (!signal.aborted) this.supervisors.update()
+      for (const loop of [this.#loop, this.#sealing]) loop.wake()
+    }
+    this.#ends.use(context.store.follow(changed))
+    const loops = Promise.all([
+      serveHolder(context, this.supervisors.service, signal),
+      this.#loop.run(() => this.#reconcile()),
+      this.#sealing.run(() => (isFullNode(context) ? context.store.reseal({ signal }) : undefined)),
+    ])
+    this.#ends.defer(async () => void (await loops))
+  }
+
+  get faults(): readonly Fault[] {
+    return [...this.#listeners.faults, ...this.#guests.faults]
+  }
+
+  /** The bridges that are down, which each node finds by itself. */
+  get warnings(): readonly (Fault & { readonly subject: string })[] {
+    const { store, clock } = this.#context
+    return store.bridges.flatMap((bridge) => {
+      const { name } = bridge
+      if (clock.now() - (this.#downSince.get(name) ?? Infinity) < DOWN_MS_MAX) return []
+      const { problem } = stateOf(clock, bridge, this.supervisors.of(name))
+      const [why, fix = ''] = problem?.split('. To do: ') ?? []
+      const message = `the bridge ${name} is down: ${why}`
+      return why ? [{ name: 'bridge', subject: name, message, fix }] : []
+    })
+  }
+
+  /** Waits for a condition, which is checked after each pass. Returns false after `withinMs`. */
+  until(
+    holds: () => boolean | Promise<boolean>,
+    options: AbortOptions & { readonly withinMs: number },
+  ): Promise<boolean> {
+    return this.#loop.until(holds, options)
+  }
+
+  /** Waits until this node's listeners agree with its copy of the records. */
+  async settle(options: AbortOptions): Promise<void> {
+    // The pass that is running may have read the former records.
+    const wanted = this.#passes + 2
+    await this.#loop.until(() => {
+      this.#loop.wake()
+      return this.#passes >= wanted
+    }, options)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort(new NotReadyError('the node is stopping'))
+    await this.#ends.disposeAsync()
+  }
+
+  async #reconcile(): Promise<void> {
+    const { store, clock } = this.#context
+    this.#passes++
+    this.supervisors.update()
+    const down = store.bridges.filter(
+      (bridge) => stateOf(clock, bridge, this.supervisors.of(bridge.name)).state === 'down',
+    )
+    this.#downSince = new Map(
+      down.map(({ name }) => [name, this.#downSince.get(name) ?? clock.now()]),
+    )
+    await this.#listeners.reconcile()
+    await this.#guests.reconcile()
+  }
+}

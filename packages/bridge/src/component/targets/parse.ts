@@ -1,0 +1,51 @@
+/** Converts between the targets that users type and those in records. */
+import { type InputOf, UsageError } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import type { Commands } from '../commands.ts'
+import { COMMANDS } from '../constants.ts'
+import type { Context } from '../context.ts'
+import { findGuest } from '../guests.ts'
+import type { ExportRecord, ExportTarget } from '../store.ts'
+
+/**
+ * Returns a target with its default name. No target leads to an import, so nothing passes on to a
+ * third network. Rejects with `ERR_NODE_USAGE`.
+ */
+export async function resolveTarget(
+  context: Context,
+  { target: text, grants }: InputOf<Commands['bridge.export']>,
+  options: AbortOptions,
+): Promise<Pick<ExportRecord, 'name' | 'target'>> {
+  if (text === COMMANDS) {
+    if (!grants) throw new UsageError('give the role of the other side, as --grant shop=operate')
+    // An admin of the network could invite a person, whose login would outlast the bridge.
+    if (grants.includes('network=admin'))
+      throw new UsageError('the other side of a bridge cannot be admin of the network')
+    await context.access.checkScopes(grants, options)
+    return { name: COMMANDS, target: { type: 'commands', grants } }
+  }
+  if (grants) throw new UsageError(`--grant is only for the target ${COMMANDS}`)
+  const [, name, digits] = /^([^:]+):([1-9]\d{0,4})$/.exec(text) ?? []
+  const port = Number(digits)
+  if (name !== undefined && port <= 65_535) {
+    const guest = await findGuest(context, { name, port }, options)
+    return { name, target: { type: 'vm', guest, port } }
+  }
+  const [, service] = /^service:([a-z0-9][a-z0-9.-]{0,62})$/.exec(text) ?? []
+  if (service === undefined)
+    throw new UsageError(`a target must be PROJECT:PORT, VM:PORT, service:NAME or ${COMMANDS}`)
+  if (service.startsWith('mycelium-') || context.directory.offersOf(service).length === 0)
+    throw new UsageError(`no node has ${service} in its setting services`)
+  return { name: service, target: { type: 'service', service } }
+}
+
+export function formatTarget(target: ExportTarget): string {
+  switch (target.type) {
+    case 'vm':
+      return `${target.guest.name}:${target.port}`
+    case 'service':
+      return `service:${target.service}`
+    case 'commands':
+      return `${COMMANDS} (${target.grants.join(', ')})`
+  }
+}
