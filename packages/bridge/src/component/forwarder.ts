@@ -62,8 +62,14 @@ export class Forwarder implements Disposable {
     for (const [socket, client] of this.#clients) if (!clients.includes(client)) cutOff(socket)
   }
 
-  [Symbol.dispose](): void {
+  /** Stops listening, and leaves the connections open. Returns whether there are any. */
+  stopListening(): boolean {
     this.#server.close()
+    return this.#clients.size > 0
+  }
+
+  [Symbol.dispose](): void {
+    this.stopListening()
     this.retain([])
   }
 }

@@ -1,6 +1,13 @@
 import { ConnectionSet } from '@mycelium/access/component'
+import { pause } from '@mycelium/interface/system'
 import type { Context } from './context.ts'
 import { Forwarder, type ForwarderInit } from './forwarder.ts'
+
+/**
+ * How long connections outlast the port. The holder's last message must pass, or the other side
+ * would take a removal for an outage, and keep its streams open.
+ */
+const LINGER_MS = 1_000
 
 /**
  * The port at which the other side dials a bridge. Every full node listens there, also at the
@@ -33,6 +40,8 @@ export class LinkPort implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    const { clock } = this.#context
+    if (this.#forwarder.stopListening()) await pause(LINGER_MS, new AbortController().signal, clock)
     this.#forwarder[Symbol.dispose]()
     await this.#shared?.[Symbol.asyncDispose]()
   }

@@ -4,6 +4,7 @@ import { formatBridgeAddress } from '../addresses.ts'
 import type { Context } from './context.ts'
 import { Forwarder } from './forwarder.ts'
 import { LinkPort } from './link-port.ts'
+import { readServices, serviceLeadingTo } from './passed-on.ts'
 import type { BridgeRecord } from './store.ts'
 import type { Supervisors } from './supervisors.ts'
 
@@ -13,6 +14,8 @@ interface Wanted {
   /** Describes the listener, and identifies it. */
   readonly what: string
   readonly create: () => Listener
+  /** The exported service that leads to it. It then stays closed. */
+  readonly passedOnBy?: string | undefined
 }
 
 /** This node's ports for the other sides of bridges, and for imports with a local address. */
@@ -21,6 +24,7 @@ export class Listeners implements AsyncDisposable {
   readonly #context: Context
   readonly #supervisors: Supervisors
   readonly #open = new Map<string, Listener>()
+  #services: readonly string[] | undefined
 
   constructor(context: Context, supervisors: Supervisors) {
     this.#context = context
@@ -28,13 +32,19 @@ export class Listeners implements AsyncDisposable {
   }
 
   async reconcile(): Promise<void> {
+    this.#services ??= await readServices(this.#context)
     const wanted = this.#context.store.bridges.flatMap((bridge) => [
       ...this.#linkPortOf(bridge),
       ...this.#importPortsOf(bridge),
     ])
-    await this.#retain(wanted)
+    await this.#retain(wanted.filter(({ passedOnBy }) => passedOnBy === undefined))
     const faults: Fault[] = []
-    for (const { what, create } of wanted) {
+    for (const { what, create, passedOnBy } of wanted) {
+      if (passedOnBy !== undefined) {
+        const message = `${what} is closed, because the exported service ${passedOnBy} leads to it`
+        faults.push({ name: 'bridge-chain', message, fix: 'withdraw that export, or the import' })
+        continue
+      }
       const listener = this.#open.get(what) ?? create()
       this.#open.set(what, listener)
       await listener.listen().catch((error: unknown) => {
@@ -76,7 +86,13 @@ export class Listeners implements AsyncDisposable {
           ...listen.address,
           open: (_, options) => this.#supervisors.connect({ bridge, name }, options),
         })
-      return { what: `${name} of ${bridge} at ${formatBridgeAddress(listen.address)}`, create }
+      const what = `${name} of ${bridge} at ${formatBridgeAddress(listen.address)}`
+      const { bridges } = this.#context.store
+      return {
+        what,
+        create,
+        passedOnBy: serviceLeadingTo(listen.address, this.#services ?? [], bridges),
+      }
     })
   }
 }

@@ -40,9 +40,11 @@ export class Reconciler implements AsyncDisposable {
       ...every(SEAL_INTERVAL_MS),
       failureLevel: 'debug',
     })
-    this.supervisors = this.#ends.use(new Supervisors(context, () => this.#loop.wake()))
+    this.supervisors = new Supervisors(context, () => this.#loop.wake())
     this.#listeners = this.#ends.use(new Listeners(context, this.supervisors))
     this.#guests = this.#ends.use(new GuestImports(context, this.supervisors))
+    // The bridges stop before the ports through which they tell the other side.
+    this.#ends.use(this.supervisors)
   }
 
   start(): void {

@@ -37,7 +37,7 @@ export class Supervisor implements AsyncDisposable {
   #holder: Holder | undefined
   /** Aborts this node's wait for the lease, or its term. */
   #term = new AbortController()
-  /** The streams through another node, which end when that node loses the lease. */
+  /** The streams to imports through another node, which end when that node loses the lease. */
   readonly #relayed = new Set<Duplex>()
 
   constructor(context: Context, record: BridgeRecord, changed: () => void) {
@@ -82,6 +82,7 @@ export class Supervisor implements AsyncDisposable {
       if (holder) return await holder.bridge.connect(request.subject, options)
       const node = this.#otherHolder(given.isHere)
       const stream = await openStream(this.#context, node, request, options)
+      if (request.type === 'link') return stream // the other side ends it when it is silent
       this.#relayed.add(stream.once('close', () => this.#relayed.delete(stream)))
       return stream
     })
@@ -191,5 +192,5 @@ export class Supervisor implements AsyncDisposable {
 function stateOf({ bridge: { state, lastError } }: Holder): string {
   if (state === 'connected') return CONNECTED
   const cause = lastError ? messageOf(lastError) : 'the other network has not connected'
-  return cause.slice(0, CAUSE_CHARS_MAX)
+  return cause.replace('the bridge is down: ', '').slice(0, CAUSE_CHARS_MAX)
 }

@@ -34,6 +34,7 @@ const redis = { image: 'mycelium-redis:1', ports: [`${PUBLISHED}:${REDIS}`] }
 writeFileSync(file, JSON.stringify({ name: 'cache', services: { redis } }))
 const { archivePath } = await prepareContainerArchive('redis')
 await garden.ask('namespace.create', { name: 'shop' })
+await garden.ask('house.range', { range: '10.204.0.248-249' })
 const options = '--namespace shop --cpus 1 --standbys 0 --ttl 60000'.split(' ')
 await garden.node.type(['deploy', '-f', file, '--archive', archivePath, ...options], '', 900_000)
 

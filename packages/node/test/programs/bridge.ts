@@ -29,7 +29,8 @@ function offer(name: string): object {
     socket.pipe(socket)
   }
   createServer({ allowHalfOpen: true }, serve).listen(path)
-  return { vms: false, services: [`${name}=unix:${path}`, `absent=unix:${path}.absent`] }
+  const others = [`absent=unix:${path}.absent`, `onward=127.0.0.1:${PORT}`]
+  return { vms: false, services: [`${name}=unix:${path}`, ...others] }
 }
 
 const { parents, garden } = await createTwoNetworks({
@@ -117,6 +118,10 @@ await untilBothWays()
 assert.match(await bridge(garden), /absent +- +failing +no\n +photos +- +healthy +at 0.0.0.0:9000/)
 const onward = { bridge: 'parents', target: 'photos.parents.internal:9000' }
 await assert.rejects(garden.ask('bridge.export', onward), /there is no project or VM/)
+await garden.ask('bridge.export', { ...onward, target: 'service:onward' })
+await assert.rejects(echo(garden), /ECONNREFUSED/)
+await garden.ask('bridge.unexport', { bridge: 'parents', name: 'onward' })
+await untilBothWays()
 
 console.log('every node carries streams, and both sides audit them under one id')
 const BULK_BYTES = 1_000_003
@@ -215,9 +220,14 @@ if (IS_LONG_FORM) {
 console.log('removal ends connections, and the other side finds the bridge down')
 await ends(garden, garden.node, 'remove', () => parents.ask('bridge.remove', { name: 'garden' }))
 assert.match(await bridge(parents), /There is no bridge/)
+const brief = (index: number) => ({ name: `b${index}`, at: [`a.example:${8_000 + index}`] })
+for (let index = 0; index < 16; index++) await parents.ask('bridge.invite', brief(index))
+await assert.rejects(parents.ask('bridge.invite', brief(16)), /at most 16 bridges/)
 await garden.until('down', async () => (await garden.bridge()).state, 'down')
 await garden.until('a warning', async () =>
   JSON.stringify(await garden.ask('status', {}, lightNode)).includes('the bridge parents is down'),
 )
-assert.match(await garden.node.type(['overview']).catch(String), /The bridge parents is down/)
+await garden.until('the verdict', async () =>
+  JSON.stringify(await garden.ask('overview.show')).includes('The bridge parents is down'),
+)
 process.exit(0)

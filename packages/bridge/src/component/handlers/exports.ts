@@ -20,6 +20,7 @@ export function exportHandlers(deps: HandlerDeps): HandlersOf<'export' | 'unexpo
       const { name, target } = await resolveTarget(deps, input, options)
       const record = { name: input.as ?? name, target, mbit, streams }
       await store.change(bridge, (now) => withExport(now, record), options)
+      await reconciler.settle(options)
       const supervisor = reconciler.supervisors.of(bridge)
       const show = async () =>
         exportViewOf(record, await supervisor.report(options).catch(() => undefined))

@@ -1,10 +1,10 @@
 /** The one place at which the record of a target becomes something to connect to. */
 import { NotReadyError } from '@mycelium/component'
-import { createServiceClient } from '@mycelium/endpoints'
 import type { Context } from '../context.ts'
 import { isGuest } from '../guests.ts'
 import type { BridgeRecord, ExportTarget, GuestRecord } from '../store.ts'
 import { commandsTarget } from './commands.ts'
+import { serviceTarget } from './service.ts'
 import { type Target, tcpTarget } from './target.ts'
 
 export function openTarget(context: Context, bridge: BridgeRecord, target: ExportTarget): Target {
@@ -27,22 +27,4 @@ function guestTarget(context: Context, guest: GuestRecord, port: number): Target
     return await connectVmPort(guest.name, port, { signal })
   })
   return { ...target, port }
-}
-
-function serviceTarget(context: Context, service: string): Target {
-  const client = createServiceClient(context, { service })
-  const target = tcpTarget(context.clock, async (signal) => {
-    let failure: unknown = new NotReadyError(`no reachable node has a healthy ${service}`)
-    for (const { node, isReached, health } of context.directory.offersOf(service)) {
-      if (!isReached || health === 'failing') continue
-      try {
-        return await client.connect(node, { signal })
-      } catch (error) {
-        signal.throwIfAborted()
-        failure = error
-      }
-    }
-    throw failure
-  })
-  return { ...target, [Symbol.asyncDispose]: () => client[Symbol.asyncDispose]() }
 }
