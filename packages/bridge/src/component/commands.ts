@@ -57,7 +57,7 @@ const bridgeView = z.lazy(() =>
     /** Why it is down, and what to do. */
     problem: z.string().optional(),
     holder: z.object({ node: nodeId, name: nameOfNode }).optional(),
-    /** The addresses of the inviting side, and the port at which it listens if that is this side. */
+    /** The addresses of the inviting side. Only that side has `port`, at which it listens. */
     addresses: texts,
     port: z.int().optional(),
     /** The `ADDRESS:PORT` on the LAN that moves between full nodes, if there is one. */

@@ -31,7 +31,8 @@ export function listeningLine({ addresses, port, shared }: BridgeView): string {
   const dialed = inOneLine(addresses.join(', '))
   if (port === undefined) return `This network dials ${dialed}.`
   const more = shared ? `, or to ${shared}, which moves between them` : ''
-  return `The other network dials ${dialed}. That must lead to TCP port ${port} of a full node${more}.`
+  const target = `TCP port ${port} of a full node${more}`
+  return `The other network dials ${dialed}. That must lead to ${target}.`
 }
 
 export function healthOf({ isHealthy, problem }: ExportView): string {

@@ -63,7 +63,8 @@ export class Listeners implements AsyncDisposable {
     for (const [what, listener] of this.#open) {
       if (wanted.some((one) => one.what === what)) continue
       this.#open.delete(what)
-      await using _closed = listener
+      if (listener instanceof Forwarder) listener[Symbol.dispose]()
+      else await listener[Symbol.asyncDispose]()
     }
   }
 

@@ -1,6 +1,7 @@
 import { access, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isAnswering } from '../client/answering.ts'
+import { BRIDGE_PREFIX } from '../client/remote-target.ts'
 import { chooseNode } from '../core/choose-node.ts'
 import { decodeText, unquoted } from '../core/typed-text.ts'
 import type { Paths } from '../paths.ts'
@@ -21,6 +22,11 @@ export async function findNode<Options extends NodeOptions>(
   options: Options,
   { hint }: Pick<CommandContext, 'hint'>,
 ): Promise<Options> {
+  if (options.loginContext?.startsWith(BRIDGE_PREFIX)) {
+    // A bridge is reached through a node on this machine.
+    const { dataDir } = await findNode<NodeOptions>(withoutContext(options), { hint })
+    return dataDir === undefined ? options : { ...options, dataDir }
+  }
   if ((options.loginContext ?? options.dataDir) !== undefined) return options
   const variable = unquoted(process.env['MYCELIUM_CONTEXT'] ?? '')
   if (variable !== '') return { ...options, loginContext: variable }
@@ -58,6 +64,10 @@ export async function currentContext(options: NodeOptions): Promise<string | und
 /** Returns whether `init` or `join` has created a network member in this directory. */
 export async function hasMember(dataFolder: string): Promise<boolean> {
   return await isThere(access(join(dataFolder, 'identity/certificate')))
+}
+
+function withoutContext({ loginContext: _, ...others }: NodeOptions): NodeOptions {
+  return others
 }
 
 function isNamed({ dataDir, configDir }: NodeOptions): boolean {
