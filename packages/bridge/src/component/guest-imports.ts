@@ -5,6 +5,9 @@ import { Forwarder } from './forwarder.ts'
 import { isGuest } from './guests.ts'
 import type { ImportName, Supervisors } from './supervisors.ts'
 
+/** How long a redirect outlasts its import, so that the resets of its connections reach guests. */
+const LINGER_MS = 10_000
+
 type Gateway = NonNullable<Context['vms']['own']['gateway']>
 
 /** An import as one gateway serves it. */
@@ -28,7 +31,7 @@ export class GuestImports implements Disposable {
   faults: readonly Fault[] = []
   readonly #context: Context
   readonly #supervisors: Supervisors
-  readonly #forwarders = new Map<string, Forwarder>()
+  readonly #served = new Map<string, { forwarder: Forwarder; route: Route; wantedAt: number }>()
   /** The routes, by internal name. */
   #routes = new Map<string, Route>()
   #removeResolver: (() => void) | undefined
@@ -43,25 +46,30 @@ export class GuestImports implements Disposable {
     if (!gateway) return
     const routes = this.#routesAt(gateway)
     this.faults = gateway.hasInterface || routes.size === 0 ? [] : [NO_INTERFACE]
-    if (!gateway.hasInterface || routes.size + this.#routes.size === 0) return
-    this.#routes = routes
+    if (!gateway.hasInterface || routes.size + this.#served.size === 0) return
     this.#removeResolver ??= gateway.names.add(({ name, asker }) => {
       const route = this.#routes.get(name)
       return route && (clientsOf(route).includes(asker) ? [route.target.host] : [])
     })
-    for (const [name, forwarder] of this.#forwarders) {
-      forwarder.retain(clientsOf(routes.get(name)))
-      if (routes.has(name)) continue
-      forwarder[Symbol.dispose]()
-      this.#forwarders.delete(name)
+    this.#routes = routes
+    const now = this.#context.clock.now()
+    for (const route of routes.values()) {
+      const key = keyOf(route)
+      const forwarder = this.#served.get(key)?.forwarder ?? this.#create(gateway, route)
+      this.#served.set(key, { forwarder, route, wantedAt: now })
     }
     const redirects = []
-    for (const [name, { imported, target, guests }] of routes) {
-      const forwarder = this.#forwarders.get(name) ?? this.#create(gateway, imported)
-      this.#forwarders.set(name, forwarder)
+    for (const [key, { forwarder, route, wantedAt }] of this.#served) {
+      const current = this.#currentOf(route)
+      forwarder.retain(clientsOf(current))
+      if (now - wantedAt > LINGER_MS) {
+        forwarder[Symbol.dispose]()
+        this.#served.delete(key)
+        continue
+      }
       await forwarder.listen()
-      const [{ host: address, port }, localPort = 0] = [target, forwarder.port]
-      redirects.push({ address, port, localPort, vms: [...guests.keys()] })
+      const [{ host: address, port }, localPort = 0] = [route.target, forwarder.port]
+      redirects.push({ address, port, localPort, vms: [...(current?.guests.keys() ?? [])] })
     }
     gateway.redirect(redirects)
   }
@@ -69,7 +77,13 @@ export class GuestImports implements Disposable {
   [Symbol.dispose](): void {
     this.#removeResolver?.()
     this.#context.vms.own.gateway?.redirect([])
-    for (const forwarder of this.#forwarders.values()) forwarder[Symbol.dispose]()
+    for (const { forwarder } of this.#served.values()) forwarder[Symbol.dispose]()
+  }
+
+  /** Returns a route with its present guests, unless it has been withdrawn or moved. */
+  #currentOf(route: Route): Route | undefined {
+    const current = this.#routes.get(internalNameOf(route.imported))
+    return current && keyOf(current) === keyOf(route) ? current : undefined
   }
 
   #routesAt(gateway: Gateway): Map<string, Route> {
@@ -88,12 +102,12 @@ export class GuestImports implements Disposable {
     return routes
   }
 
-  #create(gateway: Gateway, imported: ImportName): Forwarder {
+  #create(gateway: Gateway, route: Route): Forwarder {
     return new Forwarder({
       host: gateway.address.replace(/\/.*/, ''),
       port: 0,
-      admit: (_, client) => clientsOf(this.#routes.get(internalNameOf(imported))).includes(client),
-      open: (_, options) => this.#supervisors.connect(imported, options),
+      admit: (_, client) => clientsOf(this.#currentOf(route)).includes(client),
+      open: (_, options) => this.#supervisors.connect(route.imported, options),
     })
   }
 }
@@ -106,4 +120,8 @@ const NO_INTERFACE: Fault = {
 
 function clientsOf(route: Route | undefined): string[] {
   return [...(route?.guests.values() ?? [])]
+}
+
+function keyOf({ imported, target }: Route): string {
+  return `${internalNameOf(imported)} ${target.host}:${target.port}`
 }
