@@ -136,6 +136,9 @@ importers:
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
+      '@mycelium/storage':
+        specifier: workspace:^
+        version: link:../storage
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support

@@ -1,6 +1,6 @@
 import { accessComponent } from '@mycelium/access/component'
-import { backupComponents } from '@mycelium/backup/component'
-import { bridgesComponent } from '@mycelium/bridge/component'
+import { backupComponentsWith } from '@mycelium/backup/component'
+import { bridgesComponent, joinBridge } from '@mycelium/bridge/component'
 import { cniComponent } from '@mycelium/cni/component'
 import type { Component } from '@mycelium/component'
 import { projectsComponent, sharesComponent } from '@mycelium/compose/component'
@@ -55,7 +55,7 @@ export const COMPONENTS: readonly Component[] = [
   networksComponent,
   sharesComponent,
   projectsComponent,
-  ...backupComponents,
+  ...backupComponentsWith(joinBridge),
   kubernetesComponent,
   ...managementComponents,
   drillsComponent,

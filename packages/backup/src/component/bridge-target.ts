@@ -35,17 +35,20 @@ interface Deps {
 
 export const isAcrossBridge = (url: string): boolean => url.startsWith(BRIDGE_SCHEME)
 
-/** Returns the way to a target across a bridge, and undefined for any other target. */
+/**
+ * Returns the way to a target across a bridge, and undefined for any other target. With `accept`,
+ * it imports the store if that has not been done.
+ */
 export async function tunnelTo(
   { call }: Deps,
   url: string,
-  { signal }: AbortOptions,
+  { signal, accept }: AbortOptions & { readonly accept?: boolean },
 ): Promise<StoreTunnel | undefined> {
   if (!isAcrossBridge(url)) return undefined
   const { bridge, name } = bridgeAddressOf(url)
   // SAFETY: the bridges' handler returns this type, which it imports from here.
   const open = call as (name: string, input: object, options: object) => Promise<StoreTunnel>
-  return await open('bridge.tunnel', { bridge, name }, { signal })
+  return await open('bridge.tunnel', { bridge, name, accept }, { signal })
 }
 
 /** Asks a store across a bridge how full it is. Returns undefined for any other target. */

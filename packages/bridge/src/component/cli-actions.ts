@@ -6,6 +6,7 @@ import {
   pathsOf,
   readPassword,
 } from '@mycelium/component/cli'
+import { STORE_ACTIONS } from './backups/cli-actions.ts'
 import { BRIDGE_COMMANDS, type BridgeView } from './commands.ts'
 import { bridgeLines, healthOf, listeningLine, usersOf } from './describe.ts'
 
@@ -25,7 +26,9 @@ interface Options extends NodeOptions {
   readonly grant?: string[]
   readonly for?: string[]
   readonly listen?: string
-  readonly node?: string[]
+  readonly node?: string | string[]
+  readonly size?: number
+  readonly dir?: string
 }
 
 /** Returns its result for programs, and its lines for people. */
@@ -56,7 +59,7 @@ const accept: Action = async (options, context) => {
   return [view, bridgeLines(view).map((line) => context.typed(line))]
 }
 
-export const ACTIONS = {
+const OWN_ACTIONS = {
   invite,
   accept,
   list: async (options, context) => {
@@ -67,7 +70,12 @@ export const ACTIONS = {
   },
   export: async (options, context) => {
     const { bridge, subject: target, as, mbit, streams, grant: grants } = options
-    const input = { bridge, target, as, mbit, streams, grants }
+    const store = {
+      sizeMebibytes: options.size,
+      node: options.node?.toString(),
+      folder: options.dir,
+    }
+    const input = { bridge, target, as, mbit, streams, grants, ...store }
     const view = await run('bridge.export', input, via(options, context))
     return [view, [`${view.target} is exported to ${bridge} as ${view.name}: ${healthOf(view)}.`]]
   },
@@ -77,8 +85,8 @@ export const ACTIONS = {
     return [result, [`The export ${name} is withdrawn from ${bridge}.`]]
   },
   import: async (options, context) => {
-    const { bridge, subject: name, for: projects, port, listen, node: nodes } = options
-    const input = { bridge, name, projects, port, listen, nodes }
+    const { bridge, subject: name, for: projects, port, listen, node = [] } = options
+    const input = { bridge, name, projects, port, listen, nodes: [node].flat() }
     const view = await run('bridge.import', input, via(options, context))
     return [view, [`${name} of ${bridge} is open ${usersOf(bridge, view)}.`]]
   },
@@ -97,3 +105,5 @@ export const ACTIONS = {
     [`The bridge ${options.bridge} is removed. The other network should remove its side too.`],
   ],
 } satisfies Record<string, Action>
+
+export const ACTIONS = { ...OWN_ACTIONS, ...STORE_ACTIONS }

@@ -5,10 +5,12 @@ import {
   addNodeOptions,
   duration,
   integer,
+  mebibytes,
   repeated,
 } from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
 import { STREAMS_MAX } from '../constants.ts'
+import { DELETION_SECONDS_MAX, SIZE_MEBIBYTES_MAX } from './backups/commands.ts'
 import type { ACTIONS } from './cli-actions.ts'
 import { BRIDGE_COMMANDS } from './commands.ts'
 import { KINDS, TOKEN_SECONDS_MAX } from './constants.ts'
@@ -24,7 +26,8 @@ export const addBridge: AddCommand = (program, act) => {
   const group = program.command('bridge').description('Share services with another network')
   const add = (verb: keyof typeof ACTIONS): Command => {
     const command = verb === 'list' ? addDefaultCommand(group, verb) : group.command(verb)
-    if (verb !== 'list') command.argument('<bridge>', 'your name for the other network')
+    if (verb !== 'list' && verb !== 'backups')
+      command.argument('<bridge>', 'your name for the other network')
     return addNodeOptions(command.description(BRIDGE_COMMANDS[`bridge.${verb}`].summary)).action(
       act(async (options: object, context) => {
         const { ACTIONS } = await import('./cli-actions.ts')
@@ -54,11 +57,14 @@ export const addBridge: AddCommand = (program, act) => {
     .addOption(kind())
     .option(...REPLACE)
   add('export')
-    .argument('<target>', 'PROJECT:PORT, VM:PORT, service:NAME or commands')
+    .argument('<target>', 'PROJECT:PORT, VM:PORT, service:NAME, backups or commands')
     .option('--as <name>', 'name that the other side sees (default: that of the target)')
     .option('--mbit <rate>', 'limit in Mbit/s, in each direction', integer(1, 100_000))
     .option('--streams <count>', 'most connections at once (default: 64)', integer(1, STREAMS_MAX))
     .option('--grant <scope=role>', 'role of the other side in commands (repeatable)', repeated)
+    .option('--size <size>', 'most space for backups, as 50G', mebibytes(1, SIZE_MEBIBYTES_MAX))
+    .option('--node <node>', 'node that keeps the backups (default: this one)')
+    .option('--dir <path>', 'their directory there (default: in its data directory)')
   add('unexport').argument('<export>', 'name of the export')
   add('import')
     .argument('<export>', 'name under which the other side exports it')
@@ -71,4 +77,9 @@ export const addBridge: AddCommand = (program, act) => {
     .addOption(kind(''))
     .option(...AT, repeated)
   add('remove')
+  add('backups')
+  add('allow-deletion')
+    .argument('[export]', 'name of the backup store (default: backups)')
+    .option('--for <time>', 'how long it may delete (default: 2h)', duration(DELETION_SECONDS_MAX))
+    .addOption(new Option('--end', 'make the store append-only again now').conflicts('for'))
 }

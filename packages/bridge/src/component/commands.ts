@@ -10,6 +10,7 @@ import {
 } from '@mycelium/component'
 import * as z from 'zod'
 import { ADDRESSES_MAX, STREAMS_MAX } from '../constants.ts'
+import { STORE_COMMANDS, STORE_FIELDS } from './backups/commands.ts'
 import { KINDS, LISTED_MAX, TOKEN_SECONDS_DEFAULT, TOKEN_SECONDS_MAX } from './constants.ts'
 
 /** The name of a bridge or an export. Both are labels of a DNS name. */
@@ -86,7 +87,7 @@ const CHANGE = {
   isAudited: true,
   auditedFields: [
     ...['name', 'bridge', 'kind', 'at', 'port', 'replace', 'target', 'as', 'mbit', 'streams'],
-    ...['grants', 'projects', 'listen', 'nodes'],
+    ...['grants', 'projects', 'listen', 'nodes', ...Object.keys(STORE_FIELDS)],
   ],
   // Several of them wait for a holder, or for the other side.
   silenceMs: 90_000,
@@ -152,6 +153,7 @@ export const BRIDGE_COMMANDS = {
         mbit: wholeNumber(1, 100_000).optional(),
         streams: wholeNumber(1, STREAMS_MAX).optional(),
         grants: grants.optional(),
+        ...STORE_FIELDS,
       }),
     ),
     output: exportView,
@@ -190,6 +192,7 @@ export const BRIDGE_COMMANDS = {
     input: z.lazy(() => z.object({ name: label })),
     output: nothing,
   },
+  ...STORE_COMMANDS,
 } as const satisfies CommandSpecs
 
 export type Commands = typeof BRIDGE_COMMANDS

@@ -1,4 +1,7 @@
+import { existsSync } from 'node:fs'
+import type { BridgeRecovery } from '@mycelium/backup/component'
 import { type Component, defineComponent, EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
+import { recoveryPathOf } from './backups/recovery-file.ts'
 import { addBridge } from './cli.ts'
 import { BRIDGE_COMMANDS } from './commands.ts'
 import { BRIDGES_KEY } from './constants.ts'
@@ -9,6 +12,7 @@ export const bridgesComponent: Component = defineComponent({
   name: 'bridges',
   needs: ['links', 'state', 'vms', 'network-address', 'access'],
   records: BRIDGES_KEY,
+  isWantedAtStart: (_, paths) => existsSync(recoveryPathOf(paths)),
   commands: BRIDGE_COMMANDS,
   cli: addBridge,
   words: {
@@ -21,3 +25,7 @@ export const bridgesComponent: Component = defineComponent({
   },
   load: async () => (await import('./running.ts')).createBridges,
 })
+
+/** Joins a bridge for `recover`. Give it to `backupComponentsWith`. */
+export const joinBridge: BridgeRecovery = async (...given) =>
+  await (await import('./backups/recover.ts')).joinBridge(...given)

@@ -2,6 +2,7 @@ import type { AccessContext } from '@mycelium/access/component'
 import type { Links, NodeContext } from '@mycelium/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 import type { GatewayOfNode, NetworkAddressContext, VmsOfNode } from '@mycelium/vms'
+import type { Stores } from './backups/peer-rpc.ts'
 import type { BridgeStore } from './store.ts'
 
 /** The node, with what the components in `needs` provide. */
@@ -16,4 +17,5 @@ export type BridgesDeps = NodeContext &
 /** The dependencies that all parts of the component share. */
 export interface Context extends BridgesDeps {
   readonly store: BridgeStore
+  readonly stores: Stores
 }

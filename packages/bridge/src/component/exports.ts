@@ -53,7 +53,10 @@ export class Exports implements AsyncDisposable {
     }
     for (const [name, record] of wanted) {
       if (this.#open.has(name)) continue
-      const [revision, target] = [JSON.stringify(record), openTarget(this.#context, bridge, record)]
+      const [revision, target] = [
+        JSON.stringify(record),
+        openTarget(this.#context, bridge, name, record),
+      ]
       const open = { revision, target, withdrawn: new AbortController(), health: { name } }
       this.#open.set(name, open)
       const checking = this.#watch(open).finally(() => this.#checking.delete(checking))

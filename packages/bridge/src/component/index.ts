@@ -1,3 +1,3 @@
 /** Bridges as a component of a node. */
 export { BRIDGE_COMMANDS, type BridgeView } from './commands.ts'
-export { bridgesComponent } from './component.ts'
+export { bridgesComponent, joinBridge } from './component.ts'

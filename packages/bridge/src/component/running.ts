@@ -1,5 +1,7 @@
 import { onFullNode } from '@mycelium/access/component'
 import type { RunningComponent } from '@mycelium/component'
+import { Stores } from './backups/peer-rpc.ts'
+import { createBackupsPart } from './backups/running.ts'
 import type { Commands } from './commands.ts'
 import type { BridgesDeps } from './context.ts'
 import { bridgeHandlers } from './handlers/bridges.ts'
@@ -10,15 +12,24 @@ import { BridgeStore } from './store.ts'
 
 /** Creates the running component. */
 export function createBridges(node: BridgesDeps): RunningComponent<Commands> {
-  const context = { ...node, store: new BridgeStore(node) }
+  const store = new BridgeStore(node)
+  const context = { ...node, store, stores: new Stores({ ...node, store }) }
   const reconciler = new Reconciler(context)
   const deps = { ...context, reconciler }
+  const backups = createBackupsPart(deps)
   const handlers = { ...bridgeHandlers(deps), ...exportHandlers(deps), ...importHandlers(deps) }
   return {
-    handlers: onFullNode<Commands>(context, handlers, 'bridges'),
-    start: () => reconciler.start(),
+    handlers: onFullNode<Commands>(context, { ...handlers, ...backups.handlers }, 'bridges'),
+    start: () => {
+      reconciler.start()
+      backups.start()
+    },
+    irreplaceable: backups.irreplaceable,
     faults: () => reconciler.faults,
     status: () => ({ fields: {}, warnings: reconciler.warnings }),
-    [Symbol.asyncDispose]: () => reconciler[Symbol.asyncDispose](),
+    [Symbol.asyncDispose]: async () => {
+      await backups[Symbol.asyncDispose]()
+      await reconciler[Symbol.asyncDispose]()
+    },
   }
 }

@@ -26,6 +26,14 @@ const exportTarget = z.discriminatedUnion('type', [
   z.looseObject({ type: z.literal('vm'), guest, port: z.int() }),
   z.looseObject({ type: z.literal('service'), service: z.string() }),
   z.looseObject({ type: z.literal('commands'), grants: z.array(z.string()) }),
+  z.looseObject({
+    type: z.literal('backups'),
+    node: z.string(),
+    /** Without it, the store is in the node's data directory. */
+    folder: z.string().optional(),
+    sizeBytes: z.int(),
+    deletableUntil: z.int().optional(),
+  }),
 ])
 
 const exportRecord = z.looseObject({

@@ -5,6 +5,7 @@ import { codeOf, ConflictError, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { type Access, openAccess, sealAccess } from '../access.ts'
 import { addressOf } from '../address.ts'
+import { tunnelTo } from '../bridge-target.ts'
 import type { Input, Result } from '../commands.ts'
 import { NETWORK_KEY } from '../constants.ts'
 import type { Context, Job } from '../context.ts'
@@ -36,6 +37,7 @@ export async function setTarget(
   const isGenerated = given === undefined && known === undefined
   const opened = { url, passphrase, login: login ?? known?.login }
   job.onProgress(`opening ${url}`)
+  await tunnelTo(context, url, { signal: job.signal, accept: true })
   // An empty directory at the known URL is more likely a missing mount than a wish to start anew.
   const isNew = await openOrCreate(context, opened, {
     ...job,

@@ -90,7 +90,7 @@ async function accept(
 }
 
 /** Returns the bridges with a new one, or with a new link for an existing one. Throws to refuse. */
-function withLink(
+export function withLink(
   all: readonly BridgeRecord[],
   { name, kind, replace }: Wanted,
   link: LinkRecord,

@@ -1,8 +1,8 @@
 import { createServer } from 'node:http'
-import { duplexPair } from 'node:stream'
 import { NotReadyError, STALE_HEADER } from '@mycelium/component'
 import { COMMANDS } from '../constants.ts'
 import type { Context } from '../context.ts'
+import { streamPair } from '../stream-pair.ts'
 import type { Target } from './target.ts'
 
 /** How often the time limit of requests is checked. */
@@ -27,10 +27,7 @@ export function commandsTarget(context: Context, bridge: string, grants: string[
   return {
     type: COMMANDS,
     connect: ({ id }) => {
-      const [near, far] = duplexPair()
-      // The two ends of a pair do not close each other.
-      near.on('close', () => far.destroy())
-      far.on('close', () => near.destroy())
+      const [near, far] = streamPair()
       ids.set(far, id)
       server.emit('connection', far)
       return Promise.resolve(near)

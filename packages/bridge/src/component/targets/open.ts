@@ -1,5 +1,6 @@
 /** The one place at which the record of a target becomes something to connect to. */
 import { NotReadyError } from '@mycelium/component'
+import { storeTarget } from '../backups/target.ts'
 import type { Context } from '../context.ts'
 import { isGuest } from '../guests.ts'
 import type { BridgeRecord, ExportTarget, GuestRecord } from '../store.ts'
@@ -7,12 +8,19 @@ import { commandsTarget } from './commands.ts'
 import { serviceTarget } from './service.ts'
 import { type Target, tcpTarget } from './target.ts'
 
-export function openTarget(context: Context, bridge: BridgeRecord, target: ExportTarget): Target {
+export function openTarget(
+  context: Context,
+  bridge: BridgeRecord,
+  name: string,
+  target: ExportTarget,
+): Target {
   switch (target.type) {
     case 'vm':
       return guestTarget(context, target.guest, target.port)
     case 'service':
       return serviceTarget(context, target.service)
+    case 'backups':
+      return storeTarget(context, { bridge: bridge.name, name }, target)
     case 'commands':
       return commandsTarget(context, bridge.name, target.grants)
   }

@@ -1,6 +1,8 @@
 /** Converts between the targets that users type and those in records. */
 import { type InputOf, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
+import { BACKUPS } from '../backups/commands.ts'
+import { resolveStore } from '../backups/target.ts'
 import type { Commands } from '../commands.ts'
 import { COMMANDS } from '../constants.ts'
 import type { Context } from '../context.ts'
@@ -13,9 +15,12 @@ import type { ExportRecord, ExportTarget } from '../store.ts'
  */
 export async function resolveTarget(
   context: Context,
-  { target: text, grants }: InputOf<Commands['bridge.export']>,
+  input: InputOf<Commands['bridge.export']>,
   options: AbortOptions,
 ): Promise<Pick<ExportRecord, 'name' | 'target'>> {
+  const { target: text, grants } = input
+  if (text !== BACKUPS && (input.sizeMebibytes ?? input.node ?? input.folder) !== undefined)
+    throw new UsageError(`--size, --node and --dir are only for the target ${BACKUPS}`)
   if (text === COMMANDS) {
     if (!grants) throw new UsageError('give the role of the other side, as --grant shop=operate')
     // An admin of the network could invite a person, whose login would outlast the bridge.
@@ -25,6 +30,8 @@ export async function resolveTarget(
     return { name: COMMANDS, target: { type: 'commands', grants } }
   }
   if (grants) throw new UsageError(`--grant is only for the target ${COMMANDS}`)
+  if (text === BACKUPS)
+    return { name: BACKUPS, target: await resolveStore(context, input, options) }
   const [, name, digits] = /^([^:]+):([1-9]\d{0,4})$/.exec(text) ?? []
   const port = Number(digits)
   if (name !== undefined && port <= 65_535) {
@@ -33,7 +40,9 @@ export async function resolveTarget(
   }
   const [, service] = /^service:([a-z0-9][a-z0-9.-]{0,62})$/.exec(text) ?? []
   if (service === undefined)
-    throw new UsageError(`a target must be PROJECT:PORT, VM:PORT, service:NAME or ${COMMANDS}`)
+    throw new UsageError(
+      `a target must be PROJECT:PORT, VM:PORT, service:NAME, ${BACKUPS} or ${COMMANDS}`,
+    )
   if (service.startsWith('mycelium-') || context.directory.offersOf(service).length === 0)
     throw new UsageError(`no node has ${service} in its setting services`)
   return { name: service, target: { type: 'service', service } }
@@ -45,6 +54,8 @@ export function formatTarget(target: ExportTarget): string {
       return `${target.guest.name}:${target.port}`
     case 'service':
       return `service:${target.service}`
+    case 'backups':
+      return BACKUPS
     case 'commands':
       return `${COMMANDS} (${target.grants.join(', ')})`
   }
