@@ -5,7 +5,7 @@ import * as z from 'zod'
 /** The target, the type and the default name of the export of a backup store. */
 export const BACKUPS = 'backups'
 export const SIZE_MEBIBYTES_MAX = 2 ** 30
-export const DELETION_SECONDS_DEFAULT = 7_200
+const DELETION_SECONDS_DEFAULT = 7_200
 export const DELETION_SECONDS_MAX = 7 * 86_400
 
 const name = z.lazy(() => z.string().max(63))
