@@ -73,6 +73,9 @@ const GATEWAY_BUGS: Readonly<Record<string, Changes>> = {
 /** The known bugs of the host's core. */
 const HOST_BUGS: Readonly<Record<string, Changes>> = {
   'all frames belong to the first checkpoint': [[`this.#checkpoint++`, ``]],
+  'joined frames wait for a later checkpoint': [
+    [`const effects = this.#flush()`, `const effects = []`],
+  ],
   'what QEMU had at a checkpoint counts as the guest’s': [
     [`mark.checkpoint < checkpoint`, `mark.checkpoint <= checkpoint`],
   ],
@@ -82,13 +85,13 @@ const HOST_BUGS: Readonly<Record<string, Changes>> = {
 
 /** The seeds that find the rare bugs. The search for such a bug starts there. */
 const FIRST_SEEDS: Readonly<Record<string, number>> = {
-  'a takeover shows all that its checkpoint contains': 23,
-  'a takeover drops what its checkpoint does not contain': 59,
-  'checkpoints of different hosts are compared by number': 18,
-  'an older host is not fenced': 26,
-  'a gateway stays open for the next host': 25,
+  'a takeover shows all that its checkpoint contains': 121,
+  'a takeover drops what its checkpoint does not contain': 430,
+  'checkpoints of different hosts are compared by number': 25,
+  'an older host is not fenced': 34,
+  'a gateway stays open for the next host': 59,
   'frames of the host before wait for their old numbers': 25,
-  'a host that returns makes a gateway forget': 17,
+  'a host that returns makes a gateway forget': 62,
 }
 
 /** Loads a class from `file` with a bug patched in. */

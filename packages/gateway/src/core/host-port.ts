@@ -4,7 +4,7 @@
  * current state.
  */
 import type { CheckpointName, FencingEpoch, VmPortActivation } from '@mycelium/interface'
-import type { FrameBatch } from './frame-batch.ts'
+import { type FrameBatch, join } from './frame-batch.ts'
 import type { GatewayMessage, HostMessage } from './gateway-port.ts'
 
 export type HostPortInput<Gateway> =
@@ -30,6 +30,12 @@ export type HostPortEffect<Gateway> =
  */
 export const MARKS_MAX = 64
 
+/**
+ * The most held output that is joined into one message. Larger messages wake the gateways less
+ * often. Smaller ones leave less to send during the pause, and are smoother for a rate limit.
+ */
+export const JOINED_BYTES_MAX: number = 64 * 1024
+
 /** The last frame that was received from a gateway when a checkpoint was captured. */
 interface Mark {
   readonly checkpoint: number
@@ -52,6 +58,11 @@ export class HostPort<Gateway> {
   /** The number of the next checkpoint. */
   #checkpoint = 1
   #isOpen = false
+  /** True if the guest has sent frames since the last capture. */
+  #hasSent = false
+  /** The frames of the next checkpoint that no gateway has yet. */
+  readonly #unsent: FrameBatch[] = []
+  #unsentBytes = 0
 
   /**
    * True if a connected gateway has acknowledged. One is enough, because another may have died with
@@ -76,8 +87,7 @@ export class HostPort<Gateway> {
       case 'activate':
         return this.#activate(input)
       case 'capture':
-        this.#capture()
-        return []
+        return this.#capture()
       case 'send':
       case 'hold':
       case 'release':
@@ -92,11 +102,8 @@ export class HostPort<Gateway> {
     if (this.#active === undefined) return []
     const { fencing } = this.#active
     switch (input.type) {
-      case 'send': {
-        const { frames } = input
-        const message: HostMessage = { type: 'sent', fencing, checkpoint: this.#checkpoint, frames }
-        return this.#tellAll(() => message)
-      }
+      case 'send':
+        return this.#send(input.frames)
       case 'hold':
         this.#isOpen = false
         // No standby could take over until now, so any takeover will use a later checkpoint.
@@ -105,13 +112,43 @@ export class HostPort<Gateway> {
         })
       case 'open':
         this.#isOpen = true
-        return this.#tellAll(() => ({ type: 'open', fencing }))
+        return [...this.#flush(), ...this.#tellAll(() => ({ type: 'open', fencing }))]
       case 'release':
         return this.#tellAll((connection) => this.#release(fencing, connection, input.checkpoint))
     }
   }
 
+  /**
+   * Joins frames that the gateways would only hold, because each message wakes all of them. The
+   * first ones of a checkpoint leave at once: a lone response then adds nothing to the pause.
+   */
+  #send(frames: FrameBatch): HostPortEffect<Gateway>[] {
+    const isJoined = this.#hasSent && !this.#isOpen
+    const isFull = this.#unsentBytes + frames.bytes.length > JOINED_BYTES_MAX
+    const effects = isFull ? this.#flush() : []
+    this.#unsent.push(frames)
+    this.#unsentBytes += frames.bytes.length
+    this.#hasSent = true
+    return isJoined ? effects : [...effects, ...this.#flush()]
+  }
+
+  #flush(): HostPortEffect<Gateway>[] {
+    const batches = this.#unsent.splice(0)
+    this.#unsentBytes = 0
+    if (batches.length === 0 || this.#active === undefined) return []
+    const frames = {
+      bytes: join(batches.map(({ bytes }) => bytes)),
+      count: batches.reduce((sum, { count }) => sum + count, 0),
+    }
+    const { fencing } = this.#active
+    const message: HostMessage = { type: 'sent', fencing, checkpoint: this.#checkpoint, frames }
+    return this.#tellAll(() => message)
+  }
+
   #activate({ fencing, from }: VmPortActivation): HostPortEffect<Gateway>[] {
+    this.#unsent.length = 0
+    this.#unsentBytes = 0
+    this.#hasSent = false
     this.#active = { fencing, ...(from && { from }) }
     this.#checkpoint = 1
     this.#isOpen = false
@@ -163,12 +200,15 @@ export class HostPort<Gateway> {
   }
 
   /** Records a checkpoint. The guest is paused meanwhile. */
-  #capture(): void {
+  #capture(): HostPortEffect<Gateway>[] {
+    const effects = this.#flush()
+    this.#hasSent = false
     for (const connection of this.#connections.values()) {
       connection.marks.push({ checkpoint: this.#checkpoint, received: connection.received })
       if (connection.marks.length > MARKS_MAX) connection.marks.shift()
     }
     this.#checkpoint++
+    return effects
   }
 
   /**

@@ -1,7 +1,12 @@
 import { expect, test } from 'vitest'
 import { readBatch } from '../../src/core/frame-batch.ts'
 import type { HostMessage } from '../../src/core/gateway-port.ts'
-import { HostPort, type HostPortInput, MARKS_MAX } from '../../src/core/host-port.ts'
+import {
+  HostPort,
+  type HostPortInput,
+  JOINED_BYTES_MAX,
+  MARKS_MAX,
+} from '../../src/core/host-port.ts'
 import { batch, packet } from '../frames.ts'
 
 const frames = readBatch(batch(packet()))
@@ -23,6 +28,20 @@ class Harness {
 
   agree(gateway: string, fencing = 7n): void {
     this.step({ type: 'told', gateway, message: { type: 'activated', fencing } })
+  }
+
+  send(times: number): void {
+    for (let sent = 0; sent < times; sent++) this.step({ type: 'send', frames })
+  }
+
+  /** Returns the checkpoint and the number of frames of each message with frames. */
+  sent(gateway: string): (readonly [number, number])[] {
+    return (this.told[gateway] ?? [])
+      .filter((message) => message.type === 'sent')
+      .map(({ checkpoint, frames: { bytes, count } }) => {
+        expect(readBatch(bytes).count).toBe(count)
+        return [checkpoint, count]
+      })
   }
 
   last(gateway: string): HostMessage | undefined {
@@ -95,6 +114,46 @@ test('each gateway is told how many of its frames the previous checkpoint contai
   expect(harness.last('b')).toEqual({ ...release, received: 501 })
   harness.step({ type: 'send', frames })
   expect(harness.last('a')).toMatchObject({ type: 'sent', checkpoint: 3 })
+})
+
+test('held frames after the first of a checkpoint are joined, and leave at its capture', () => {
+  const harness = active('a')
+  harness.send(4)
+  expect(harness.sent('a')).toEqual([[1, 1]])
+  harness.step({ type: 'capture' })
+  harness.send(2)
+  expect(harness.sent('a')).toEqual([
+    [1, 1],
+    [1, 3],
+    [2, 1],
+  ])
+})
+
+test('joined frames leave when the next would exceed the limit', () => {
+  const harness = active('a')
+  const fitting = Math.floor(JOINED_BYTES_MAX / frames.bytes.length)
+  harness.send(1 + fitting)
+  expect(harness.sent('a')).toHaveLength(1)
+  harness.send(1)
+  expect(harness.sent('a').slice(1)).toEqual([[1, fitting]])
+})
+
+test('joined frames leave when the port opens, and an open port joins none', () => {
+  const harness = active('a')
+  harness.send(3)
+  harness.step({ type: 'open' })
+  expect(harness.sent('a').map(([, count]) => count)).toEqual([1, 2])
+  harness.send(2)
+  expect(harness.sent('a').map(([, count]) => count)).toEqual([1, 2, 1, 1])
+})
+
+test('joined frames of an earlier lease are never sent', () => {
+  const harness = active('a')
+  harness.send(3)
+  harness.step({ type: 'activate', fencing: 9n })
+  harness.step({ type: 'capture' })
+  harness.step({ type: 'open' })
+  expect(harness.sent('a')).toEqual([[1, 1]])
 })
 
 test('a reconnecting gateway is sent the fencing epoch, received count and open state', () => {
