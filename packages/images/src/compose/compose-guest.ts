@@ -29,6 +29,9 @@ const KERNEL_SETTINGS = [
   'transparent_hugepage=madvise',
   // The self-tests add seconds to each boot under emulation.
   'cryptomgr.notests',
+  // Checkpoints make round trips vary. HyStart takes that for congestion, and would end TCP's slow
+  // start at a window of about 60 segments (ADR 112).
+  'tcp_cubic.hystart=0',
 ]
 
 /**
