@@ -19,9 +19,10 @@ const viewOf = (bytes: Uint8Array): DataView =>
 /** Returns the delta that turns `base` into `next`. */
 export function encodeStateDifference(base: Uint8Array, next: Uint8Array): Uint8Array {
   const runs: { start: number; end: number }[] = []
+  const [before, after] = [viewOf(base), viewOf(next)]
   for (let start = 0; start < next.byteLength; start += BLOCK_BYTES) {
     const end = Math.min(start + BLOCK_BYTES, next.byteLength)
-    if (isEqual(base, next, start, end)) continue
+    if (isEqual(before, after, start, end)) continue
     const last = runs.at(-1)
     if (last?.end === start) last.end = end
     else runs.push({ start, end })
@@ -40,11 +41,14 @@ export function encodeStateDifference(base: Uint8Array, next: Uint8Array): Uint8
   return difference
 }
 
-function isEqual(base: Uint8Array, next: Uint8Array, start: number, end: number): boolean {
+/** Compares by words, because every response of a guest waits for this. */
+function isEqual(base: DataView, next: DataView, start: number, end: number): boolean {
   if (end > base.byteLength) return false
-  for (let index = start; index < end; index++) {
-    if (base[index] !== next[index]) return false
+  let at = start
+  for (; at + 4 <= end; at += 4) {
+    if (base.getInt32(at, true) !== next.getInt32(at, true)) return false
   }
+  for (; at < end; at++) if (base.getUint8(at) !== next.getUint8(at)) return false
   return true
 }
 

@@ -107,7 +107,10 @@ export class StateTrialCore {
   }
 
   #isKnown({ head, tail }: DeviceState): boolean {
-    return isSame(head, this.#head) && partsOf(tail).every((part) => this.#parts.has(part))
+    if (!isSame(head, this.#head)) return false
+    // A resync brings an equal head in a new array. Keeping it saves the comparison next time.
+    this.#head = head
+    return partsOf(tail).every((part) => this.#parts.has(part))
   }
 }
 
