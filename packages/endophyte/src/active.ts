@@ -134,10 +134,14 @@ export class ActiveVm {
     const { machine, lease, port, clock } = this.#deps
     const { signal } = this.#stopping
     const loseLease = (): void => this.#deposed()
+    const send = (frames: Uint8Array): void => {
+      this.#epochs.carried(frames)
+      this.#commit.send(frames)
+    }
     forwardFrames({
       machine,
       port,
-      commit: this.#commit,
+      commit: { send },
       lines: this.#lines,
       signal,
       fenced: loseLease,
@@ -154,7 +158,10 @@ export class ActiveVm {
     this.#emitMoved(clock.now())
     // The record is updated only once the guest runs. Until then other hosts may resume it.
     this.#commit.protect({ type: 'begin' })
-    port?.receive((frames) => machine.deliver(frames))
+    port?.receive((frames) => {
+      this.#epochs.carried(frames)
+      machine.deliver(frames)
+    })
     const primary =
       this.#primary ??
       (await startPrimary(this.#deps, this.#config, { fencing: lease.epoch, signal }))

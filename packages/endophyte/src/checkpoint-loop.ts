@@ -134,6 +134,11 @@ export class CheckpointLoop {
     }
   }
 
+  /** Reports frames to or from the guest. */
+  carried(frames: Uint8Array): void {
+    this.#pacing.carried(frames.length)
+  }
+
   /** Makes the loop reconsider when the next checkpoint is due. */
   wake(): void {
     this.#wake()
@@ -222,7 +227,7 @@ export class CheckpointLoop {
   async #run(primary: RamPrimary): Promise<void> {
     const { signal } = this.#deps
     while (!signal.aborted) {
-      await this.#untilDue(primary)
+      const isIdle = await this.#untilDue(primary)
       if (signal.aborted) return
       if (this.#isShutDown || this.#isPausedByOther || primary.backups().length === 0) {
         this.#missing()
@@ -232,7 +237,7 @@ export class CheckpointLoop {
         continue
       }
       await this.#precopy(primary)
-      await this.#epoch(primary)
+      await this.#epoch(primary, isIdle)
     }
   }
 
@@ -246,8 +251,8 @@ export class CheckpointLoop {
     }
   }
 
-  async #epoch(primary: RamPrimary): Promise<void> {
-    const taken = await this.#taker.take(primary)
+  async #epoch(primary: RamPrimary, isIdle: boolean): Promise<void> {
+    const taken = await this.#taker.take(primary, isIdle)
     const lines = this.#captured
     this.#captured = undefined
     if (taken === undefined) return this.#missing()
@@ -323,8 +328,11 @@ export class CheckpointLoop {
     return { name, dirtyPages, by }
   }
 
-  /** Waits until a checkpoint is due, or until the VM ends here. */
-  async #untilDue(primary: RamPrimary): Promise<void> {
+  /**
+   * Waits until a checkpoint is due, or until the VM ends here.
+   * @returns true if it is due because the guest is idle
+   */
+  async #untilDue(primary: RamPrimary): Promise<boolean> {
     const { clock, machine, signal } = this.#deps
     let isIdle = false
     const idle = (): void => {
@@ -335,7 +343,7 @@ export class CheckpointLoop {
       const isJoining = primary.backups().some(({ phase }) => phase !== 'in-sync')
       const isAwaited = isJoining || this.#leaving !== undefined || this.#taker.isHashing
       const at = this.#pacing.nextEpochAt(isAwaited)
-      if (clock.now() >= at) return
+      if (clock.now() >= at) break
       const woken = this.#woken()
       const cancel = clock.schedule(at, () => this.wake())
       const unwatch = this.#pacing.isDueWhenIdle ? machine.whenIdle(idle) : undefined
@@ -343,6 +351,7 @@ export class CheckpointLoop {
       unwatch?.()
       cancel()
     }
+    return isIdle
   }
 
   #woken(): Promise<void> {

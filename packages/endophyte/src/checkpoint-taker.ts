@@ -75,8 +75,11 @@ export class CheckpointTaker {
     this.#resumptions++
   }
 
-  /** Captures one checkpoint. Returns undefined if that was not possible. */
-  async take(primary: RamPrimary): Promise<TakenCheckpoint | undefined> {
+  /**
+   * Captures one checkpoint. Returns undefined if that was not possible.
+   * @param isIdle - true if the guest has nothing to do, so that only the total time counts
+   */
+  async take(primary: RamPrimary, isIdle: boolean): Promise<TakenCheckpoint | undefined> {
     const { machine, clock } = this.#deps
     if (!this.#deps.mayTake()) return undefined
     try {
@@ -91,7 +94,7 @@ export class CheckpointTaker {
     const mayBeMany =
       this.#pages > PAUSE_PAGES_MAX || clock.now() - this.#startedAt > PAUSE_GAP_MS_MAX
     // Copy a large dirty set while the guest runs, so that the pause covers only a few pages.
-    if (mayBeMany && !scansOnce) await capture.precopy()
+    if (mayBeMany && !scansOnce && !isIdle) await capture.precopy()
     // The steps above may have taken a long time.
     if (!this.#deps.mayTake()) {
       capture.abandon()

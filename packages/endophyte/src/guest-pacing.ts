@@ -19,6 +19,7 @@ import {
 } from './constants.ts'
 import { Convergence } from './core/convergence.ts'
 import { IdleBackoff } from './core/idle-backoff.ts'
+import { TransferDetector } from './core/transfer-detector.ts'
 import type { EndophyteEvents, VmConfig } from './host-types.ts'
 import type { Throttleable } from './machine.ts'
 import type { OutputCommit } from './output-commit.ts'
@@ -65,6 +66,7 @@ export class GuestPacing {
   readonly #idleBackoff: IdleBackoff | undefined
   /** True if the output interval is configured, and so does not adapt to the guest. */
   readonly #hasOutputInterval: boolean
+  readonly #transfer = new TransferDetector()
   #reported: Pacing
   /** The highest intensity since the last capture. */
   #peak = 0
@@ -100,7 +102,9 @@ export class GuestPacing {
   /** @param isAwaited - whether a joining standby, a migration or a hash comparison needs one */
   nextEpochAt(isAwaited: boolean): MonotonicMs {
     const { isWaiting, isHeld } = this.#deps.commit
-    const at = this.#pacer.checkpointAt(isWaiting)
+    const last = { resumedAt: this.#ranSince, pauseMs: this.#pauseMs }
+    const transferAt = this.isDueWhenIdle ? this.#transfer.checkpointAt(last) : Infinity
+    const at = Math.min(this.#pacer.checkpointAt(isWaiting), transferAt)
     const isUrgent = isAwaited || isWaiting || !isHeld || this.#isBehind
     return isUrgent ? at : Math.max(at, this.#idleBackoff?.until ?? at)
   }
@@ -108,6 +112,11 @@ export class GuestPacing {
   /** True if the next checkpoint should be taken as soon as the guest is idle, when it is free. */
   get isDueWhenIdle(): boolean {
     return !this.#hasOutputInterval && this.#deps.commit.isAwaited
+  }
+
+  /** Reports frames to or from the guest. */
+  carried(bytes: number): void {
+    this.#transfer.carried(bytes, this.#deps.clock.now())
   }
 
   /** Starts throttling the guest progressively for a migration. Returns the deadline. */
@@ -129,6 +138,7 @@ export class GuestPacing {
 
   /** Reports a capture. Returns whether the guest may resume at once. */
   captured(startedAt: MonotonicMs): boolean {
+    this.#transfer.captured()
     const ranMs = startedAt - this.#ranSince
     const share = this.#canThrottle ? 0 : this.#peak
     this.#peak = this.pacing.intensity
@@ -152,9 +162,8 @@ export class GuestPacing {
     if (trips.length === 0) return
     // Output waits for the most distant standby.
     const { profile } = this.#pacer.step({ type: 'round-trip', ms: Math.max(...trips) }, now)
-    const compression = this.#idleBackoff?.isWorthCompressing
-      ? 'zstd'
-      : COMPRESSIONS[LATENCY_PROFILES[profile].compression]
+    const hasTime = this.#idleBackoff?.isWorthCompressing && !this.#transfer.isTransferring
+    const compression = hasTime ? 'zstd' : COMPRESSIONS[LATENCY_PROFILES[profile].compression]
     if (this.#compression === undefined) primary.setCompression(compression)
   }
 

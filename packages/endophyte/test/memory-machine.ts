@@ -176,6 +176,11 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
     this.#ending = 'flushed'
   }
 
+  /** Makes the guest send frames with these numbers. */
+  send(numbers: readonly number[]): void {
+    this.emit('frames', { frames: Buffer.concat(numbers.map(frameOf)) })
+  }
+
   deliver(frames: Uint8Array): void {
     this.delivered.push(...numbersIn(frames))
   }
@@ -297,7 +302,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
     view.setFloat64(PAGE_BYTES - 8, count)
     this.#writeToDisk(page, count)
     if (!this.isSilent) this.print(`tick ${count}`)
-    this.emit('frames', { frames: frameOf(count) })
+    this.send([count])
   }
 
   #words(page: number): readonly number[] {

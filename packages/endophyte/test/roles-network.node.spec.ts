@@ -6,6 +6,7 @@ import type { NodeId } from '@mycelium/interface'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 import { expect, onTestFinished, test } from 'vitest'
 import { BUSY_PAUSES } from '../src/constants.ts'
+import { TRANSFER_BYTES_MIN } from '../src/core/transfer-detector.ts'
 import { frameOf, GUEST_NETWORK, numbersIn } from './number-frames.ts'
 import { makeRoleWorld, type RoleWorld, VM } from './role-kit.ts'
 
@@ -28,8 +29,8 @@ class Outside implements Segment {
     this.#deliver = () => {}
   }
 
-  arrive(number: number): void {
-    this.#deliver(frameOf(number))
+  arrive(...numbers: readonly number[]): void {
+    this.#deliver(Buffer.concat(numbers.map(frameOf)))
   }
 }
 
@@ -134,3 +135,32 @@ test('outgoing frames trigger a checkpoint sooner when the guest is idle', async
   active.machine.isIdle = true
   await active.until('a short rest', () => (rests().at(-1) ?? Infinity) < busyMs)
 })
+
+test.each(['download', 'upload'])(
+  "a busy guest's %s is checkpointed at the first gap in its frames",
+  async (direction) => {
+    const { world, outside } = await makeNetwork()
+    world.config = { intervalMs: 2_000 }
+    const { active } = await world.pair()
+    const { machine } = active
+    const pauseMs = 20
+    const window = Array.from({ length: TRANSFER_BYTES_MIN / frameOf(0).length }, () => 0)
+    machine.onSave = () => delay(pauseMs)
+    // The guest sends nothing of its own, and each acknowledgement lets one window pass.
+    machine.throttle = () => true
+    machine.intensity = 1
+    const pass = (): void => {
+      if (direction === 'upload') outside.arrive(...window)
+      machine.send(direction === 'upload' ? [0] : window)
+    }
+    active.host.addEventListener('epoch', pass)
+    pass()
+    const isShort = (): boolean => {
+      const [before, last] = active.told('epoch').slice(-2)
+      if (!before || !last || before.pauseMs < pauseMs - 1) return false
+      return last.startedAt - before.startedAt < BUSY_PAUSES * (pauseMs - 1)
+    }
+    const first = active.told('epoch').length
+    await active.until('a short rest', () => active.told('epoch').length > first + 8 && isShort())
+  },
+)

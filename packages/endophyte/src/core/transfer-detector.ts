@@ -1,0 +1,45 @@
+/**
+ * Recognises a bulk transfer by the volume of a guest's frames. TCP sends one window and then waits
+ * for acknowledgements, which wait for a checkpoint. So a gap in the frames is the time for one,
+ * whether or not the guest is busy with other work. ADR 112 has the measurement.
+ */
+import type { MonotonicMs } from '@mycelium/interface'
+
+/**
+ * The bytes between two checkpoints that count as a transfer. A lower value recognises TCP's slow
+ * start sooner. A higher one pauses a guest that computes between small responses less often.
+ */
+export const TRANSFER_BYTES_MIN: number = 32 * 1024
+/** The gap, in pauses. A shorter one splits a window, and a longer one delays the next. */
+const GAP_PAUSES = 0.5
+
+export class TransferDetector {
+  #bytes = 0
+  #bytesBefore = 0
+  #carriedAt: MonotonicMs = -Infinity
+
+  /** True if enough has moved since the last checkpoint, or just before it. */
+  get isTransferring(): boolean {
+    return Math.max(this.#bytes, this.#bytesBefore) >= TRANSFER_BYTES_MIN
+  }
+
+  /** Records frames to or from the guest. */
+  carried(bytes: number, now: MonotonicMs): void {
+    this.#bytes += bytes
+    this.#carriedAt = now
+  }
+
+  captured(): void {
+    this.#bytesBefore = this.#bytes
+    this.#bytes = 0
+  }
+
+  /**
+   * Returns when the transfer needs a checkpoint, unless more frames come. The guest first runs for
+   * as long as it was paused.
+   */
+  checkpointAt(last: { readonly resumedAt: MonotonicMs; readonly pauseMs: number }): MonotonicMs {
+    if (!this.isTransferring) return Infinity
+    return Math.max(this.#carriedAt + GAP_PAUSES * last.pauseMs, last.resumedAt + last.pauseMs)
+  }
+}
