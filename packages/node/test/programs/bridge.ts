@@ -220,9 +220,11 @@ if (IS_LONG_FORM) {
 console.log('removal ends connections, and the other side finds the bridge down')
 await ends(garden, garden.node, 'remove', () => parents.ask('bridge.remove', { name: 'garden' }))
 assert.match(await bridge(parents), /There is no bridge/)
-const brief = (index: number) => ({ name: `b${index}`, at: [`a.example:${8_000 + index}`] })
-for (let index = 0; index < 16; index++) await parents.ask('bridge.invite', brief(index))
-await assert.rejects(parents.ask('bridge.invite', brief(16)), /at most 16 bridges/)
+if (IS_LONG_FORM) {
+  const brief = (index: number) => ({ name: `b${index}`, at: [`a.example:${8_000 + index}`] })
+  for (let index = 0; index < 16; index++) await parents.ask('bridge.invite', brief(index))
+  await assert.rejects(parents.ask('bridge.invite', brief(16)), /at most 16 bridges/)
+}
 await garden.until('down', async () => (await garden.bridge()).state, 'down')
 await garden.until('a warning', async () =>
   JSON.stringify(await garden.ask('status', {}, lightNode)).includes('the bridge parents is down'),
@@ -230,4 +232,6 @@ await garden.until('a warning', async () =>
 await garden.until('the verdict', async () =>
   JSON.stringify(await garden.ask('overview.show')).includes('The bridge parents is down'),
 )
+// A daemon that is killed reports no coverage.
+await Promise.all([...parents.living, ...garden.living].map((node) => node.stopDaemon()))
 process.exit(0)
