@@ -2,14 +2,12 @@
  * Bundles the command `mycelium` from the sources, so nothing else has to be built first. `bin.js`
  * loads the parts (chunks) that `import()` requests from one file (ADR 0028).
  */
-import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { renameSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { build, type BuildOptions, type OutputChunk, type Plugin } from 'rolldown'
 import { parseSync } from 'rolldown/utils'
 import {
-  bytecodeName,
   DLOPEN_NAME,
   IMPORT_NAME,
   PACK_FILE,
@@ -19,6 +17,7 @@ import {
   writePack,
 } from '../../packages/node/src/packed/format.ts'
 import { root } from '../../test-support/system.ts'
+import { collectBytecode } from './bytecode.ts'
 import { bundlePage } from './page.ts'
 
 const sources = join(root, 'packages/node/src')
@@ -170,21 +169,6 @@ function pack(entries: ReadonlyMap<string, Buffer>): Buffer {
   return writePack(entries, hash.digest('hex').slice(0, 16))
 }
 
-/**
- * Collects the bytecode of a command that calls a daemon, by running one without a daemon. The
- * bytecode saves a quarter of a command's time.
- */
-function bytecodeOf(parts: readonly string[]): ReadonlyMap<string, Buffer> {
-  const keeper = new URL('keep-bytecode.ts', import.meta.url).href
-  const nowhere = ['--data-dir', '/dev/null/none', '--config-dir', '/dev/null/none']
-  const args = ['--import', keeper, join(dist, 'bin.js'), 'nodes', ...nowhere, '-o', 'json']
-  const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', env: {} })
-  if (!stdout.includes('mycelium.error/1')) throw new Error(`the command does not run: ${stderr}`)
-  const pathOf = (name: string): string => join(dist, PARTS_FOLDER, name)
-  const names = parts.map(bytecodeName).filter((name) => existsSync(pathOf(name)))
-  return new Map(names.map((name) => [name, readFileSync(pathOf(name))]))
-}
-
 async function bundleBin(): Promise<OutputChunk> {
   const { output } = await build({
     ...common,
@@ -211,4 +195,4 @@ const bin = await bundleBin()
 replace(PACK_FILE, pack(parts))
 replace('bin.js', bin.code, 0o755)
 replace('bin.js.map', JSON.stringify(bin.map))
-replace(PACK_FILE, pack(new Map([...parts, ...bytecodeOf([...parts.keys()])])))
+replace(PACK_FILE, pack(new Map([...parts, ...(await collectBytecode(dist))])))

@@ -27,10 +27,13 @@ const RESTART_DAEMON = preload(`const { argv, env, execArgv, execPath } = proces
 
 /**
  * Lets the heaps of daemons and their child processes grow further between full collections, which
- * saves a tenth of their CPU time. With this flag, V8 would reject the bytecode of a command.
+ * saves a tenth of their CPU time. V8 rejects packed bytecode once this flag is set, so a command
+ * never gets it, and a daemon only after its start.
  */
-const GROW_HEAP = preload(`if (${IS_DAEMON} || process.argv.includes('internal'))
-  process.getBuiltinModule('node:v8').setFlagsFromString('--heap-growing-percent=400')`)
+const GROW_HEAP = preload(`const grow = () =>
+    process.getBuiltinModule('node:v8').setFlagsFromString('--heap-growing-percent=400')
+  if (${IS_DAEMON}) setTimeout(grow, 5000).unref()
+  else if (process.argv.includes('internal')) grow()`)
 
 const file = relative('.', expect.getState().testPath ?? '')
 const isMeasured = !UNMEASURED_CHILDREN.some((pattern) => matchesGlob(file, pattern))

@@ -7,6 +7,18 @@ const LOAD_INTERVAL_MS = 1_000
 const GROWTH_INTERVAL_MS = 20
 /** The size at which the young generation stops growing. V8's own limit is 128 MiB. */
 const YOUNG_BYTES_MAX = 16 * 2 ** 20
+/** How often an idle daemon considers a full collection. By the first time, it has started. */
+const COLLECT_INTERVAL_MS = 30_000
+/** The growth of the old generation that is worth a full collection, which takes 50 to 100 ms. */
+const GARBAGE_BYTES_MIN = 2 * 2 ** 20
+/**
+ * These give a new context the function `gc`, which then drops the bytecode that has not run since
+ * the last collection. `after` is V8's default, without which it would reject packed bytecode.
+ */
+const COLLECT_FLAGS = [
+  { during: '--expose-gc', after: '--no-expose-gc' },
+  { during: '--bytecode-old-age=1', after: '--bytecode-old-age=6' },
+] as const
 
 /** The JIT compilers use 10 MB once they have run. `busy` is V8's default. */
 const FLAGS = [
@@ -19,6 +31,12 @@ const MAGLEV_FLAGS = [
   // Without Maglev, V8 reconsiders a function after this many calls, even if Maglev is on again.
   { idle: '--invocation-count-for-turbofan=200', busy: '--invocation-count-for-turbofan=3000' },
 ] as const
+
+/** Returns true for `up`, and for `join` at a terminal, which may go on to run the node. */
+export function mayRunDaemon(): boolean {
+  const { argv, stdout } = process
+  return argv.includes('up') || (argv.includes('join') && stdout.isTTY)
+}
 
 /**
  * Turns the JIT compilers off until the daemon gets busy. Call it before loading other modules,
@@ -41,12 +59,35 @@ export function tuneEngine(): void {
   const flags = hasMaglev ? [...FLAGS, ...MAGLEV_FLAGS] : FLAGS
   for (const { idle } of flags) setFlagsFromString(idle)
   const meter = new BusyMeter()
+  const collecting = collectWhileIdle()
   const timer = setInterval(() => {
     if (!meter.isBusy(read())) return
     clearInterval(timer)
+    clearInterval(collecting)
     for (const { busy } of flags) setFlagsFromString(busy)
     growUnderLoad()
   }, POLL_INTERVAL_MS).unref()
+}
+
+/**
+ * Frees the garbage and the bytecode that startup and later bursts of work leave behind. An idle
+ * daemon allocates so little that V8 would keep them for many minutes.
+ */
+function collectWhileIdle(): NodeJS.Timeout {
+  const { getHeapSpaceStatistics, setFlagsFromString } = process.getBuiltinModule('node:v8')
+  const oldBytes = (): number =>
+    getHeapSpaceStatistics().reduce(
+      (sum, space) => sum + (space.space_name === 'new_space' ? 0 : space.space_used_size),
+      0,
+    )
+  let liveBytes = 0
+  return setInterval(() => {
+    if (oldBytes() < liveBytes + GARBAGE_BYTES_MIN) return
+    for (const { during } of COLLECT_FLAGS) setFlagsFromString(during)
+    process.getBuiltinModule('node:vm').runInNewContext('gc()')
+    for (const { after } of COLLECT_FLAGS) setFlagsFromString(after)
+    liveBytes = oldBytes()
+  }, COLLECT_INTERVAL_MS).unref()
 }
 
 /**
@@ -77,5 +118,6 @@ function growUnderLoad(): void {
 
 function read(): Reading {
   const { user, system } = process.cpuUsage()
-  return { nowMs: process.uptime() * 1_000, usedMs: (user + system) / 1_000 }
+  const { events } = performance.nodeTiming.uvMetricsInfo
+  return { nowMs: process.uptime() * 1_000, usedMs: (user + system) / 1_000, events }
 }

@@ -15,6 +15,15 @@ it('V8 optimises nothing at first, then optimises hot code once the process is b
   })
 }, 70_000)
 
+it('an idle process frees old garbage, but only once there is enough of it', () => {
+  const program = fileURLToPath(new URL('programs/idle-garbage.ts', import.meta.url))
+  const options = { encoding: 'utf8', timeout: 60_000 } as const
+  expect(spawnSync(process.execPath, ['--no-warnings', program], options)).toMatchObject({
+    stdout: 'after the start: true\nwithout garbage: false\nafter a burst: true\n',
+    stderr: '',
+  })
+}, 70_000)
+
 it('the young generation grows only under load, and its collections free dead buffers', () => {
   const program = fileURLToPath(new URL('programs/garbage.ts', import.meta.url))
   const options = { encoding: 'utf8', timeout: 60_000 } as const

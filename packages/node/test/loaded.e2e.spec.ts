@@ -70,7 +70,11 @@ it('a command and an idle daemon load only what they use', async () => {
   expectLean(command, [...NEVER, ...NOT_IN_A_COMMAND], COMMAND_BYTES_MAX)
   expect(command.parts.filter(({ hadBytecode }) => !hadBytecode)).toEqual([])
   daemon.child.kill('SIGTERM')
-  expectLean(await daemon.loaded(), NEVER, DAEMON_BYTES_MAX)
+  const idle = await daemon.loaded()
+  expectLean(idle, NEVER, DAEMON_BYTES_MAX)
+  // On a slow machine the daemon may count as busy, and compile its last parts from source.
+  const cachedParts = idle.parts.filter(({ hadBytecode }) => hadBytecode)
+  expect(cachedParts.length).toBeGreaterThan(command.parts.length)
 
   // VMs need the volumes component, but not its engine.
   const withVms = start('up', '--listen', '/ip4/127.0.0.1/tcp/0')

@@ -30,11 +30,14 @@ export const PARAMETERS: readonly string[] = [
   URL_NAME,
 ]
 
+/** The kinds of process that have their own bytecode, because their V8 flags differ. */
+export type ProcessKind = 'command' | 'daemon'
+
 /**
  * Returns the name of a part's bytecode entry. It is specific to this architecture and V8 version.
  */
-export function bytecodeName(part: string): string {
-  return `${part}.${process.arch}-${process.versions.v8}.bytecode`
+export function bytecodeName(part: string, kind: ProcessKind): string {
+  return `${part}.${kind}-${process.arch}-${process.versions.v8}.bytecode`
 }
 
 const HEAD_BYTES = 10

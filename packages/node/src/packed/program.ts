@@ -1,4 +1,4 @@
-import { bytecodeName, PACK_FILE, PARTS_FOLDER, readPack } from './format.ts'
+import { bytecodeName, PACK_FILE, PARTS_FOLDER, type ProcessKind, readPack } from './format.ts'
 
 // Importing a built-in module would evaluate all its exports and load their dependencies.
 const { existsSync, openSync, readdirSync, readSync } = process.getBuiltinModule('node:fs')
@@ -16,7 +16,7 @@ interface Module {
  * @param url - the URL of a file next to the pack file
  * @returns a `require` function for parts, such as `./cli.js`
  */
-export function openProgram(url: string): (name: string) => unknown {
+export function openProgram(url: string, kind: ProcessKind): (name: string) => unknown {
   const pack = openSync(new URL(PACK_FILE, url), 'r')
   const entry = readPack((start, size) => {
     const bytes = Buffer.allocUnsafe(size)
@@ -32,9 +32,9 @@ export function openProgram(url: string): (name: string) => unknown {
   function compile(file: string): (...parameters: readonly unknown[]) => void {
     const code = entry(file)?.toString()
     if (code === undefined) throw new Error(`${file} is not part of this program`)
-    const cachedData = takesBytecode ? entry(bytecodeName(file)) : undefined
+    const cachedData = takesBytecode ? entry(bytecodeName(file, kind)) : undefined
     const script = new Script(code, { filename: `${partsUrl}/${file}`, cachedData })
-    // V8 rejects the bytecode if its flags differ from those of the build, as in a daemon.
+    // V8 rejects the bytecode if its flags differ from those of the build, as in a busy daemon.
     if (script.cachedDataRejected === true) takesBytecode = false
     return script.runInThisContext() as ReturnType<typeof compile>
   }
