@@ -167,4 +167,6 @@ export interface KnownOffer extends Offer {
 export interface Directory {
   node(node: NodeId): NodeDescription | undefined
   offersOf(service: string): readonly KnownOffer[]
+  /** Calls `changed` after each change of a node's or a service's record, until `signal` aborts. */
+  watch?(changed: () => void, signal: AbortSignal): void
 }

@@ -103,6 +103,7 @@ export class Registry implements AsyncDisposable {
   readonly #byService = new Map<string, Map<string, KnownService>>()
   readonly #own = new Map<string, KnownService>()
   readonly #mirrors: readonly Mirror[]
+  readonly #listeners = new Set<() => void>()
   #lastAt: UnixMs = 0
   #droppedCount = 0
 
@@ -138,6 +139,13 @@ export class Registry implements AsyncDisposable {
   services(service?: string): readonly KnownService[] {
     const records = service === undefined ? this.#services : this.#byService.get(service)
     return [...(records?.values() ?? [])]
+  }
+
+  /** Calls `changed` after each change of a node or an instance, until `signal` aborts. */
+  watch(changed: () => void, signal: AbortSignal): void {
+    if (signal.aborted) return
+    this.#listeners.add(changed)
+    signal.addEventListener('abort', () => this.#listeners.delete(changed))
   }
 
   /** The instances of this node. */
@@ -224,6 +232,7 @@ export class Registry implements AsyncDisposable {
     if (known === undefined) this.#nodes.delete(node)
     else this.#nodes.set(node, { node, ...known })
     this.#init.onNode?.(node, this.#nodes.get(node))
+    for (const listener of this.#listeners) listener()
   }
 
   #serviceChanged(key: string, current: KeyValue | undefined): void {
@@ -236,6 +245,7 @@ export class Registry implements AsyncDisposable {
     }
     if (ofService.size > 0) this.#byService.set(service, ofService)
     else this.#byService.delete(service)
+    for (const listener of this.#listeners) listener()
   }
 
   #readInstance(item: KeyValue, drop: Drop): KnownService | undefined {

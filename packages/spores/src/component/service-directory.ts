@@ -44,6 +44,10 @@ export class ServiceDirectory implements Directory, AsyncDisposable {
       .map((offer) => ({ ...offer, isReached: isReachable(this.#deps, offer.node) }))
   }
 
+  watch(changed: () => void, signal: AbortSignal): void {
+    this.#deps.registry()?.watch(changed, signal)
+  }
+
   /** The services that this node's components last offered. */
   get offered(): readonly Offer[] {
     return this.#offered ?? []

@@ -133,7 +133,7 @@ export class LocalHost {
         this.pid = message.pid
         this.publicKey = message.publicKey
         this.release = message.release
-        return
+        break
       case 'ask':
         void this.#ask(message)
         return

@@ -46,12 +46,16 @@ export class VmStore implements AsyncDisposable {
   readonly #state: SignedRecordStoreDeps['state']
   /** It starts with the first question about a namespace, since most networks have none. */
   #namespacesMirror: Mirror | undefined
+  readonly #changed: () => void
   readonly #listeners = new Set<() => void>()
   /** Resolves when all existing definitions have been read. */
   readonly whole: Promise<void>
   isWhole = false
 
-  constructor(deps: SignedRecordStoreDeps) {
+  /** @param changed - is called after each change of the cached definitions and namespaces */
+  constructor(deps: SignedRecordStoreDeps, changed: () => void = () => {}) {
+    this.#changed = changed
+    this.#listeners.add(changed)
     this.#records = new SignedRecordStore(deps, {
       codec,
       onUnreadable: (error) =>
@@ -65,6 +69,7 @@ export class VmStore implements AsyncDisposable {
     })
     this.whole = this.#mirror.whole.then(() => {
       this.isWhole = true
+      changed()
     })
   }
 
@@ -195,7 +200,7 @@ export class VmStore implements AsyncDisposable {
 
   /** Returns whether a namespace's guests may reach the LAN. It is false until that is known. */
   reachesLan(namespace: string): boolean {
-    this.#namespacesMirror ??= this.#namespaces.follow({ prefix: NAMESPACES_PREFIX })
+    this.#namespacesMirror ??= this.#namespaces.follow({ prefix: NAMESPACES_PREFIX }, this.#changed)
     return this.#namespaces.cached.get(NAMESPACES_PREFIX + namespace)?.value.reachesLan === true
   }
 

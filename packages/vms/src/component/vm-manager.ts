@@ -6,9 +6,8 @@ import {
   type KnownOffer,
   type NodeContext,
   NotReadyError,
-  ReconcileLoop,
 } from '@mycelium/component'
-import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
+import type { AbortOptions, BulkChannel, MonotonicMs, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
@@ -31,7 +30,7 @@ import { diskFolderOf, hostFolderOf } from './folders.ts'
 import { OwnGateway } from './gateway/own-gateway.ts'
 import { gatewaysIn } from './gateway/gateway-offers.ts'
 import type { ServiceGateway } from './gateway/service-gateway.ts'
-import { VmHealth } from './health/vm-health.ts'
+import { nextCheckAt, VmHealth } from './health/vm-health.ts'
 import { acceptHosts } from './host-channels.ts'
 import { listenForReleases } from './host-folder.ts'
 import { HostSurvey } from './host-survey.ts'
@@ -43,15 +42,15 @@ import { HostRepair } from './reconciler/repair.ts'
 import { MergedChannels } from './merged-channels.ts'
 import { Placement, type VmToPlace } from './placement.ts'
 import type { VmsShape } from './settings.ts'
+import { POLL_INTERVAL_MS, SettlingLoop } from './settling-loop.ts'
 import { screenPurpose, snapshotsPurpose } from './purposes.ts'
 import { IdleDisks } from './snapshots/idle-disks.ts'
 import { LocalTuning } from './tuning/local-tuning.ts'
 import { VmLeases } from './vm-leases.ts'
 import { serveDisk } from './volume/serve-disk.ts'
 import { VmVolumes } from './volume/vm-volumes.ts'
+import { watchNetwork } from './watch-network.ts'
 
-/** The interval of the reconcile loop, and so how late a host process learns of changes. */
-const POLL_INTERVAL_MS = 250
 /** How long the offer of a newly started gateway or host may take to become known. */
 const OFFER_MS_MAX = 5_000
 const SWEEP_MS = 600_000
@@ -89,6 +88,9 @@ export class VmManager implements AsyncDisposable {
   readonly #near: UnixChannels
   readonly #ends = new AsyncDisposableStack()
   readonly #stopped = new AbortController()
+  readonly #loop: SettlingLoop
+  /** The loops that a change of the VMs or of the network wakes. */
+  readonly loops: Set<Pick<SettlingLoop, 'changed'>> = new Set()
   #definitions: VmStore | undefined
   #hosts: LocalHosts | undefined
   #consoles: Consoles | undefined
@@ -98,12 +100,16 @@ export class VmManager implements AsyncDisposable {
   #sweepAt = 0
   /** True if there may be disks here that still have to be removed. */
   #hasDisks = false
+  /** True if the last pass has skipped a VM because its disk was open. */
+  #awaitsDisk = false
 
   constructor(deps: VmManagerDeps, init: VmManagerInit) {
     const { clock, random, membership, paths } = deps
     this.#deps = deps
     this.#init = init
     this.#self = membership.node
+    const timing = { dueAt: () => this.#dueAt, firstDelayMs: POLL_INTERVAL_MS }
+    this.#loop = new SettlingLoop(deps, { name: 'VMs', ...timing, signal: this.#stopped.signal })
     const folder = hostFolderOf(paths.socket)
     this.#near = createUnixChannels({ clock, random }, { local: DAEMON, folder, ...CHANNEL_TIMES })
     const channels = new MergedChannels([this.#near, deps.channels])
@@ -206,7 +212,8 @@ export class VmManager implements AsyncDisposable {
 
   async start(): Promise<void> {
     const { clock, logger, links, primary, leaseDoor, transport, hosting, paths } = this.#deps
-    const definitions = new VmStore(this.#deps)
+    const changed = (): void => this.loops.forEach((loop) => loop.changed())
+    const definitions = new VmStore(this.#deps, changed)
     this.#definitions = this.#ends.use(definitions)
     await this.#near.start()
     this.#ends.use(this.#near)
@@ -226,6 +233,7 @@ export class VmManager implements AsyncDisposable {
         bootImage: ({ image }) => this.ensureImage(image),
         hasEnded: async (definition) => await this.#hasEnded(definition),
         stateChanged: (vm, state) => this.health.hostChanged(vm, state),
+        changed,
         notMoved: (vm, { attempt, why }) => {
           definitions.refuseMove(vm, attempt, why, this.#stopped).catch((error: unknown) => {
             logger.log('debug', 'failed migration not recorded', { vm, error: String(error) })
@@ -258,9 +266,10 @@ export class VmManager implements AsyncDisposable {
     void acceptHosts({ channels: this.#near, logger }, (one) => hosts.serve(one), this.#stopped)
     this.#ends.use(this.own)
     if (this.#init.gateway !== '') await this.own.open({ address: this.#init.gateway })
-    const timing = { intervalMs: POLL_INTERVAL_MS, firstDelayMs: POLL_INTERVAL_MS }
-    const init = { name: 'VMs', ...timing, signal: this.#stopped.signal }
-    void new ReconcileLoop(this.#deps, init).run(() => this.#reconcile())
+    this.loops.add(this.#loop)
+    this.own.whenOpen(changed)
+    watchNetwork(this.#deps, changed, this.#stopped.signal)
+    void this.#loop.run(() => this.#reconcile())
   }
 
   /**
@@ -373,6 +382,15 @@ export class VmManager implements AsyncDisposable {
     )
   }
 
+  /** When the next pass is due if nothing changes. */
+  get #dueAt(): MonotonicMs {
+    const { clock, mesh } = this.#deps
+    const isWaiting = this.#awaitsDisk || this.own.firstPlan?.isPending === true
+    // In a partial mesh, a member without a link comes and goes without an event.
+    if (isWaiting || this.#hosts?.isSettled !== true || mesh?.isPartial() === true) return 0
+    return Math.min(nextCheckAt(clock.now()), this.#repair?.dueAt ?? Infinity)
+  }
+
   #reconcile(): void {
     const [definitions, hosts] = [this.#definitions, this.#hosts]
     if (definitions?.isWhole !== true || hosts === undefined) return
@@ -386,8 +404,9 @@ export class VmManager implements AsyncDisposable {
     void this.#tuning.reconcile(hosted, hosts)
     this.#deps.hosting.files = this.health.reports
     let surroundingsOf: ((definition: VmDefinition) => Surroundings) | undefined
-    for (const definition of all) {
-      if (this.idleDisks.isOpen(definition) || this.health.isDiskOpen(definition)) continue
+    const free = all.filter((one) => !this.idleDisks.isOpen(one) && !this.health.isDiskOpen(one))
+    this.#awaitsDisk = free.length < all.length
+    for (const definition of free) {
       if (hosted.includes(definition) && !definition.isStopped) {
         surroundingsOf ??= this.#surveyNetwork()
         hosts.want(definition, surroundingsOf(definition))

@@ -12,6 +12,9 @@ import { QemuCheck } from './qemu-check.ts'
 /** The interval between checks of a VM's files. Each reads one small file and checks a few more. */
 export const CHECK_MS = 2_000
 
+/** Returns when the next checks are due. All VMs share these times, so one pass serves them all. */
+export const nextCheckAt = (now: MonotonicMs): MonotonicMs => now - (now % CHECK_MS) + CHECK_MS
+
 export interface VmHealthDeps
   extends Omit<DiskCheckDeps, 'copies'>, DiskCopiesDeps, ImageCheckDeps {
   /** Returns true if the VM's definition was last changed before this daemon started. */
@@ -59,7 +62,7 @@ export class VmHealth implements AsyncDisposable {
     )
   }
 
-  /** Begins the checks that are due. Call it several times a second. */
+  /** Begins the checks that are due. Call it at each change, and at {@link nextCheckAt}. */
   reconcile(hosted: readonly VmDefinition[]): void {
     const { clock, hostState } = this.#deps
     this.#copies.follow(hosted)
@@ -72,7 +75,7 @@ export class VmHealth implements AsyncDisposable {
       const checks = this.#checks.get(vm.id) ?? this.#add(vm)
       checks.qemu.follow(hostState(vm.name))
       if (checks.isChecking || (checks.vm === vm && clock.now() < checks.checkAt)) continue
-      Object.assign(checks, { vm, isChecking: true, checkAt: clock.now() + CHECK_MS })
+      Object.assign(checks, { vm, isChecking: true, checkAt: nextCheckAt(clock.now()) })
       void Promise.all([checks.disk?.check(vm), checks.image.check(vm)]).finally(() => {
         checks.isChecking = false
       })

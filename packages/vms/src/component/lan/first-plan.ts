@@ -33,6 +33,11 @@ export class FirstPlan implements AsyncDisposable {
     return this.#clock.now() < this.#until
   }
 
+  /** True until the wait has ended. Unlike {@link isAwaited}, it does not start the timeout. */
+  get isPending(): boolean {
+    return this.#clock.now() < (this.#until ?? Infinity)
+  }
+
   followed(): void {
     this.#until = -Infinity
   }

@@ -17,7 +17,7 @@ import { DHCP_REMEDY, type Found } from './describe.ts'
 import { gatewaysWith, leaseNameOf, statusCodec } from './gateway-state.ts'
 import { type LanDeps, namesIn, type Publisher } from './publisher.ts'
 import type { DatedPlan } from './store.ts'
-import { POLL_INTERVAL_MS } from './virtual-ip-lease.ts'
+import { POLL_INTERVAL_MS } from '../settling-loop.ts'
 
 /** How long gateways may show no progress in taking one address. */
 const PUBLISH_MS_MAX = 60_000

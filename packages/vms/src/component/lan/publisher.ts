@@ -1,10 +1,4 @@
-import {
-  type Fault,
-  isDrained,
-  type NodeContext,
-  type Offer,
-  ReconcileLoop,
-} from '@mycelium/component'
+import { type Fault, isDrained, type NodeContext, type Offer } from '@mycelium/component'
 import { type OpenPort, whyNoVirtualIp } from '@mycelium/gateway'
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
@@ -26,13 +20,9 @@ import { eachPort, isLocal } from '../../core/lan/ports.ts'
 import { HTTPS_PORT, routerOf, routesOf } from '../../core/lan/routes.ts'
 import { hostOf } from '../definition.ts'
 import type { ServiceGateway } from '../gateway/service-gateway.ts'
+import { SettlingLoop } from '../settling-loop.ts'
 import type { VmManager } from '../vm-manager.ts'
-import {
-  type Duty,
-  VirtualIpLease,
-  type VirtualIpLeaseInit,
-  POLL_INTERVAL_MS,
-} from './virtual-ip-lease.ts'
+import { type Duty, VirtualIpLease, type VirtualIpLeaseInit } from './virtual-ip-lease.ts'
 import { bestLink, type ChosenLink, linksTo } from './link.ts'
 import { DHCP_REMEDY } from './describe.ts'
 import { type Ability, cutOffAt, gatewaysWith, offerOf } from './gateway-state.ts'
@@ -53,6 +43,8 @@ import type { DatedPlan } from './store.ts'
 
 /** How long a gateway that can offer only its own ports waits for one that can hold virtual IPs. */
 const DEFER_MS = 3_000
+/** The longest time between passes, for a gateway that begins to serve a VM after a timeout. */
+const REST_MS = 5_000
 
 export interface LanDeps extends NodeContext, NodeLinks, PrimaryState {
   readonly vms: VmManager
@@ -96,7 +88,8 @@ export class Publisher implements AsyncDisposable {
   #applied: Resolved = { plan: { publications: [] }, at: 0, all: [], routed: [] }
   #published = ''
   #shownToGuests = ''
-  wanted: DatedPlan | undefined
+  #wanted: DatedPlan | undefined
+  readonly loop: SettlingLoop
   /** The write time of the plan that is in effect here. */
   planAt = 0
   offers: readonly Offer[] = []
@@ -108,12 +101,27 @@ export class Publisher implements AsyncDisposable {
     this.#router = new NameRouter(deps, gateway)
     this.#addresses = new SlotAddresses(deps)
     this.#machines = new MachineWatches(deps.links)
-    this.#running = new ReconcileLoop(deps, {
+    this.loop = new SettlingLoop(deps, {
       name: 'LAN',
-      intervalMs: POLL_INTERVAL_MS,
+      dueAt: () => (this.#mustPoll ? 0 : deps.clock.now() + REST_MS),
       failureLevel: 'debug',
       signal: this.#stopped.signal,
-    }).run(() => this.wanted && this.#reconcile(this.wanted))
+    })
+    this.#running = this.loop.run(() => this.#wanted && this.#reconcile(this.#wanted))
+  }
+
+  /** Sets the plan that is to take effect here. */
+  want(plan: DatedPlan): void {
+    this.#wanted = plan
+    this.loop.changed()
+  }
+
+  /**
+   * True while a relay is retried, or the plan has addresses on the LAN. Their failover depends on
+   * the interfaces, whose changes raise no event in Node.
+   */
+  get #mustPoll(): boolean {
+    return this.#local.problems.size > 0 || poolsOf(this.#applied.plan).length > 0
   }
 
   /** The problems with ports on this machine's loopback, by VM. */

@@ -22,7 +22,9 @@ export function createLan(deps: LanDeps): RunningComponent<typeof HOUSE_COMMANDS
     start: () => {
       const forget = deps.vms.own.whenOpen((gateway) => {
         const started = ends.use(new Publisher(deps, gateway))
-        ends.use(stored.follow((plan) => (started.wanted = plan)))
+        ends.use(stored.follow((plan) => started.want(plan)))
+        deps.vms.loops.add(started.loop)
+        ends.defer(() => void deps.vms.loops.delete(started.loop))
         publisher = started
       })
       stop.signal.addEventListener('abort', forget)

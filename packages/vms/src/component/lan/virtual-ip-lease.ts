@@ -4,13 +4,13 @@ import type { FencingLease, Logger } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { dhcpNameOf } from '../../core/lan/plan.ts'
 import { hostOf } from '../definition.ts'
+import { POLL_INTERVAL_MS } from '../settling-loop.ts'
 import { DhcpSlot } from './dhcp-slot.ts'
 import { LeaseContest, type LeaseContestDeps, type Won } from './lease-contest.ts'
 import { NameResponder } from './name-responder.ts'
 import { type DhcpStatus, leaseNameOf, type VirtualIpStatus, statusCodec } from './gateway-state.ts'
 import { type Relay, Relays } from './relays.ts'
 
-export const POLL_INTERVAL_MS = 250
 const RETRY_MS = 1_000
 /** The timeout for releasing a lease. After that it is left to expire. */
 const RELEASE_MS_MAX = 1_000

@@ -72,6 +72,8 @@ export interface LocalHostsDeps {
   readonly failures: FailedStarts
   /** Called when a host process reports its state. */
   readonly stateChanged: (vm: string, state: HostState) => void
+  /** Called when a host process has come or gone, has a new QEMU or role, or has failed to move. */
+  readonly changed: () => void
   /** Called when a migration has failed and the guest keeps running here. */
   readonly notMoved: (vm: string, notMoved: NonNullable<HostState['notMoved']>) => void
 }
@@ -142,6 +144,13 @@ export class LocalHosts implements AsyncDisposable {
   /** The states of the attached host processes. */
   get states(): readonly (readonly [string, HostState])[] {
     return [...this.#attached].map(([vm, { state }]) => [vm, state])
+  }
+
+  /** True if every wanted host process is set up and has its role, and no other is attached. */
+  get isSettled(): boolean {
+    const isSteady = ({ definition, host, setUpAt }: Wanted): boolean =>
+      hasRole(host?.state) && host === this.#attached.get(definition.name) && setUpAt !== NEVER
+    return this.#wanted.size === this.#attached.size && [...this.#wanted.values()].every(isSteady)
   }
 
   isHosting(vm: string): boolean {
@@ -307,8 +316,15 @@ export class LocalHosts implements AsyncDisposable {
 
   async #attach(vm: string, channel: BulkChannel): Promise<void> {
     const { logger } = this.#deps
-    const host = new LocalHost(channel, {
-      changed: (message) => this.#changed(vm, message),
+    let known = ''
+    const host: LocalHost = new LocalHost(channel, {
+      changed: (message) => {
+        this.#changed(vm, message)
+        // The figures in its state change every second, and no pass reads them.
+        const now = [host.pid, host.qemuPid, host.state.role, host.state.notMoved?.attempt].join()
+        if (now !== known) this.#deps.changed()
+        known = now
+      },
       ask: async ({ of, to, question }) => {
         if (of === 'node') return await this.#deps.askNode(to, question)
         const name = Buffer.from(vm)
@@ -323,6 +339,7 @@ export class LocalHosts implements AsyncDisposable {
       logger.log('info', 'the host of a VM is gone', { vm, error: String(error) })
     } finally {
       if (this.#attached.get(vm) === host) this.#attached.delete(vm)
+      this.#deps.changed()
       // Remove the socket that a killed host left behind, if no new host will replace it.
       const socket = this.#deps.near.socketPath(hostSocketName(vm))
       if (!this.isHosting(vm)) await rm(socket, { force: true })
@@ -363,7 +380,7 @@ export class LocalHosts implements AsyncDisposable {
       if (alert === undefined) logger.log('info', 'VM is well again', { vm, role })
       else logger.log('warn', 'VM is in danger', { vm, why: alert })
     }
-    if (!wanted || (role !== 'active' && role !== 'backup')) return
+    if (!wanted || !hasRole(message.state)) return
     // Only the active role proves success. A standby has its role before the initial copy, which
     // may still fill its disk.
     if (role === 'active') failures.delete(wanted.definition)
@@ -382,4 +399,8 @@ async function endChild(child: ChildProcess): Promise<void> {
 
 function isAlive(child: ChildProcess | undefined): boolean {
   return child?.pid !== undefined && child.exitCode === null && child.signalCode === null
+}
+
+function hasRole(state: HostState | undefined): boolean {
+  return state?.role === 'active' || state?.role === 'backup'
 }

@@ -68,6 +68,11 @@ export class HostRepair implements AsyncDisposable {
     this.#deps = deps
   }
 
+  /** When `reconcile` is needed next. That is at once while a host is unreachable. */
+  get dueAt(): MonotonicMs {
+    return this.#away.size > 0 ? 0 : this.#pollAt
+  }
+
   reconcile(all: readonly VmDefinition[]): void {
     this.#noteAway(all)
     if (this.#isEnded) return

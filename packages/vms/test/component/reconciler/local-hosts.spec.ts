@@ -12,6 +12,7 @@ import {
   encodeControl,
   type FromHost,
   hostSocketName,
+  type HostState,
   type Surroundings,
   type ToHost,
 } from '../../../src/component/host-wire.ts'
@@ -34,12 +35,14 @@ let hosts: LocalHosts
 let leaseDoor: LeaseDoor
 const warnings: string[] = []
 let refusals: string[][]
+let changeCount: number
 let refused: FailedStarts
 let failed: FailedStarts
 let askOther: (message: Uint8Array) => Promise<Uint8Array>
 
 beforeEach(() => {
   refusals = []
+  changeCount = 0
   unixMs = Date.UTC(2026, 5)
   const steady = createVirtualClock()
   const clock: Clock = {
@@ -76,6 +79,7 @@ beforeEach(() => {
       bootImage: async () => await Promise.resolve(files),
       hasEnded: async () => await Promise.resolve(true),
       stateChanged: () => {},
+      changed: () => void changeCount++,
       notMoved: (vm, { attempt, why }) => void refusals.push([vm, attempt, why]),
     },
     {
@@ -141,6 +145,26 @@ it('a host that connects is set up once, gets updates, and is told to exit', asy
   expect(await next(messages)).toEqual({ type: 'end', what: 'guest' })
   await channel.close()
   await vi.waitFor(() => expect(hosts.vms).toEqual([]))
+})
+
+it('reports what the next pass must act on, and is settled only in between', async () => {
+  const channel = come(controlPurpose('db'))
+  const report = async (state: HostState): Promise<void> => {
+    await channel.send(encodeControl({ type: 'state', state }))
+    await vi.waitFor(() => expect(hosts.get('db')?.state).toEqual(state))
+  }
+  const pem = generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'pem' })
+  await channel.send(encodeControl({ type: 'hello', pid: 7, publicKey: pem.toString() }))
+  await vi.waitFor(() => expect(changeCount).toBe(1))
+  hosts.want(db, surroundings)
+  expect(hosts.isSettled).toBe(false)
+  await report({ role: 'active', text: 'runs it', lagMs: 1 })
+  await report({ role: 'active', text: 'runs it', lagMs: 2 })
+  expect([changeCount, hosts.isSettled]).toEqual([2, true])
+  await report({ role: 'active', text: 'runs it', notMoved: { attempt: 'a', why: 'too fast' } })
+  expect(changeCount).toBe(3)
+  await channel.close()
+  await vi.waitFor(() => expect([changeCount, hosts.isSettled]).toEqual([4, false]))
 })
 
 it('a host gets a currently valid certificate after each clock correction', async () => {

@@ -109,7 +109,7 @@ const verbs = {
     const membership = { node: self, status: () => ({ network: { name: 'garden' } }) }
     const node = { ...deps, membership, leases: { watch: () => [] }, vms: { definitions, own: {} } }
     const entrance = new Publisher(node as never, gateway)
-    entrance.wanted = { plan, at: 1 }
+    entrance.want({ plan, at: 1 })
     const lease = { validUntil: Infinity, lost: new AbortController().signal }
     for (const [index, { address = '' }] of plan.publications.entries()) {
       const first = parseIpv4(address) ?? 0

@@ -61,7 +61,7 @@ const verbs = {
   },
   async update(next: View) {
     view = next
-    publisher.wanted = next.plan
+    publisher.want(next.plan)
     if (publisher.planAt > 0) {
       process.seteuid?.(0)
       gateway.serve(next.vms, [])
