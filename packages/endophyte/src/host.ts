@@ -292,6 +292,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
       return
     }
     await this.#resume(outcome)
+    await backup.unmap()
   }
 
   /** Resumes the guest here. Never rejects: on failure this host ends. */

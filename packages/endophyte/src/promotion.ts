@@ -1,7 +1,7 @@
-/** The steps of a takeover between the grant of the lease and the loaded, paused guest. */
+/** The steps of a takeover that lead from a standby to a loaded, paused guest. */
 import type { Clock, MonotonicMs, NodeId, VmPort } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
-import type { EpochName, RamBackup, RamPrimary } from '@mycelium/ram'
+import type { EpochName, RamBackup, RamPrimary, Version } from '@mycelium/ram'
 import type { DeviceState } from './core/state-difference.ts'
 import type { DiskReplica } from './disk/disk-replica.ts'
 import { NotInSyncError, StateError } from './errors.ts'
@@ -38,35 +38,56 @@ export interface Promotion {
   readonly continuation: Continuation | undefined
 }
 
-/**
- * Ends a standby's replication, and loads its last checkpoint into the waiting machine.
- * @param standbys - the other standbys that are to go on from that checkpoint
- */
-export async function promote(
-  deps: PromotionDeps,
-  config: VmConfig,
-  { lease, standbys }: { readonly lease: HeldLease; readonly standbys: readonly NodeId[] },
-): Promise<Promotion> {
-  const { machine, clock, port, replica, disk, signal } = deps
+/** The last checkpoint of a standby whose replication has ended. */
+export interface LastCheckpoint {
+  readonly version: Version
+  readonly hashes: Uint8Array
+  /** Counts the pages that loading has changed, if the configuration asks for that check. */
+  readonly compare: (() => Promise<number>) | undefined
+  /** Loads it into the waiting machine. Further calls wait for the same load. */
+  load(): Promise<void>
+}
+
+/** Ends a standby's replication. Neither this nor the load needs a lease: no guest runs yet. */
+export async function endReplication(
+  { machine, replica, disk, ...deps }: PromotionDeps,
+  { verify }: VmConfig,
+): Promise<LastCheckpoint> {
   if (replica === undefined) throw new NotInSyncError('the standby is not started')
-  const version = await replica.promote()
+  const version = await replica.promote({ staysMapped: true })
   await disk?.promote()
   // The last checkpoint may still have been on its way to the disk while the lease was requested.
   if (disk?.isWhole === false) throw new NotInSyncError('its disk lacks the last checkpoint')
-  machine.bind(lease)
   const state = deps.state()
   if (state === undefined) throw new StateError('there is no device state')
-  const [hashes, fencing, from] = [replica.hashes(), lease.epoch, version.name]
-  const compare =
-    config.verify === true ? prepareComparison(machine, hashes, state.tail) : undefined
+  const hashes = replica.hashes()
+  const compare = verify === true ? prepareComparison(machine, hashes, state.tail) : undefined
+  let loaded: Promise<void> | undefined
+  const load = (): Promise<void> => (loaded ??= machine.load(state.head, state.tail, state.memory))
+  return { version, hashes, compare, load }
+}
+
+export interface PromotionInit {
+  readonly lease: HeldLease
+  readonly last: LastCheckpoint
+  /** The other standbys that are to go on from that checkpoint, which must not be loaded yet. */
+  readonly standbys: readonly NodeId[]
+}
+
+/** Ties the machine and the network port to the lease, and has the last checkpoint loaded. */
+export async function promote(
+  deps: PromotionDeps,
+  config: VmConfig,
+  { lease, last: { version, hashes, compare, load }, standbys }: PromotionInit,
+): Promise<Promotion> {
+  const { machine, clock, port, signal } = deps
+  machine.bind(lease)
+  const [fencing, from] = [lease.epoch, version.name]
   // Tracking starts first, because loading the state may write to the memory.
   const start = { fencing, base: { version, hashes, backups: standbys }, signal }
   const primary = standbys.length > 0 ? await startPrimary(deps, config, start) : undefined
   try {
-    await Promise.all([
-      machine.load(state.head, state.tail, state.memory),
-      port?.activate({ fencing, from }, { signal }),
-    ])
+    await Promise.all([load(), port?.activate({ fencing, from }, { signal })])
     const loadedAt = clock.now()
     const verified = compare && { mismatchPages: await compare() }
     signal.throwIfAborted()

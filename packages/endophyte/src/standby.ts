@@ -15,7 +15,7 @@ import { RECONNECT_MS } from './constants.ts'
 import { machineTypeIn } from './core/migration-stream.ts'
 import { applyStateChanges, decodeFullState } from './core/state-attachment.ts'
 import type { DeviceState } from './core/state-difference.ts'
-import { maySeize, standbysKept } from './core/succession.ts'
+import { isSoleTarget, maySeize, standbysKept } from './core/succession.ts'
 import { decodeVmRecord, type VmRecord } from './core/vm-record.ts'
 import type { DiskReplica } from './disk/disk-replica.ts'
 import { GuestEndedError, NotInSyncError, OtherMachineError, StateError } from './errors.ts'
@@ -29,7 +29,14 @@ import type {
 } from './host-types.ts'
 import { isLasting, requestAfter, TRANSIENT_REFUSALS } from './lease-request.ts'
 import type { Machine } from './machine.ts'
-import { type Continuation, promote, type Promotion } from './promotion.ts'
+import {
+  type Continuation,
+  endReplication,
+  type LastCheckpoint,
+  promote,
+  type Promotion,
+  type PromotionDeps,
+} from './promotion.ts'
 import { sleep } from './sleep.ts'
 import { StateTrials } from './state-trials.ts'
 import { StatusLines } from './status-lines.ts'
@@ -78,6 +85,10 @@ export class StandbyVm {
   /** When contact with the active host was lost. */
   #missedAt: MonotonicMs | undefined
   #isTakingOver = false
+  /** True if the active host has closed its channel in good order, as it does after a handover. */
+  #hasActiveLeft = false
+  /** Set once replication has ended, which a migration's target does before it has the lease. */
+  #last: Promise<LastCheckpoint> | undefined
   /** True if this standby has lost the active host and found that it may not take over. */
   #isRefused = false
   /** The latest known state of the lease. */
@@ -115,6 +126,8 @@ export class StandbyVm {
     machine.addEventListener(
       'exited',
       ({ detail }) => {
+        // The lease is on its way here. Taking and releasing it lets the source resume at once.
+        if (this.#last !== undefined && !this.#isTakingOver) return
         this.#outcome.resolve(new GuestEndedError(`the waiting QEMU ended: ${detail.reason}`))
       },
       { signal: this.#stopping.signal },
@@ -136,6 +149,7 @@ export class StandbyVm {
     this.#replica.addEventListener(
       'detached',
       ({ detail }) => {
+        this.#hasActiveLeft = detail.reason === undefined
         this.#onContactLost(detail.reason?.message ?? 'the active closed the channel')
       },
       { signal: this.#stopping.signal },
@@ -176,6 +190,11 @@ export class StandbyVm {
     await this.#trials.stop()
     await this.#deps.machine.stop()
     await this.#contention
+    await this.unmap()
+  }
+
+  /** Frees this role's mapping of the memory. After a takeover, call it once the guest runs. */
+  async unmap(): Promise<void> {
     await this.#replica?.stop()
   }
 
@@ -206,6 +225,12 @@ export class StandbyVm {
       channel.abort(new NotInSyncError(`this standby does not accept ${channel.purpose}`))
       return
     }
+    if (this.#last !== undefined) {
+      const error = new NotInSyncError('it has loaded the guest for a move that did not happen')
+      channel.abort(error)
+      return this.#outcome.resolve(error)
+    }
+    this.#hasActiveLeft = false
     channel.addEventListener('suspended', () => {
       this.#onContactLost('the link is down')
     })
@@ -406,14 +431,17 @@ export class StandbyVm {
     const active = { followed: this.#followed, isDown: this.#isActiveDown && !this.isLeaseRequired }
     const seize = maySeize({ epoch: view.epoch, record }, active)
     const missedAt = this.#missedAt ?? clock.now()
-    // Checkpoints are still acknowledged meanwhile, and `#promote` ends that.
-    const lease = await leases.acquire(this.#config.vm, { ...init, seize }, { signal })
+    const { vm, self, holderOf = (id) => id } = this.#config
+    const acceptsTransfer = isSoleTarget(record, self)
+    if (acceptsTransfer && this.#hasActiveLeft) await this.#loadEarly()
+    // Checkpoints are still acknowledged meanwhile, and `endReplication` ends that.
+    const lease = await leases.acquire(vm, { ...init, seize, acceptsTransfer }, { signal })
     const grantedAt = clock.now()
     this.#isTakingOver = true
     void this.#trials.stop()
     this.#deps.emit('lease', { epoch: lease.epoch, at: grantedAt })
-    const { self, holderOf = (id) => id } = this.#config
-    const standbys = standbysKept(record, { self, isTransferred: view.holder === holderOf(self) })
+    const isTransferred = view.holder === holderOf(self) && this.#last === undefined
+    const standbys = standbysKept(record, { self, isTransferred })
     const { from, continuation, ...loaded } = await this.#promote(lease, standbys)
     const times = { missedAt, grantedAt, ...loaded }
     this.#deps.emit('takeover', { epoch: formatName(from), fencing: lease.epoch, ...times })
@@ -425,11 +453,23 @@ export class StandbyVm {
     await giveBack(lease, clock)
   }
 
+  get #promotionDeps(): PromotionDeps {
+    const own = { replica: this.#replica, disk: this.#disk, state: () => this.#state }
+    return { ...this.#deps, ...own, signal: this.#stopping.signal }
+  }
+
+  /** Starts the load, which takes longer than getting the lease. `#promote` reports a failure. */
+  async #loadEarly(): Promise<void> {
+    this.#last ??= endReplication(this.#promotionDeps, this.#config)
+    const last = await this.#last.catch(() => {})
+    last?.load().catch(() => {})
+  }
+
   async #promote(lease: HeldLease, standbys: readonly NodeId[]): Promise<Promotion> {
-    const { signal } = this.#stopping
-    const own = { replica: this.#replica, disk: this.#disk, state: () => this.#state, signal }
+    const deps = this.#promotionDeps
     try {
-      return await promote({ ...this.#deps, ...own }, this.#config, { lease, standbys })
+      const last = await (this.#last ??= endReplication(deps, this.#config))
+      return await promote(deps, this.#config, { lease, last, standbys })
     } catch (error) {
       // The guest never ran here, so another standby may take over at once.
       await this.#deps.machine.stop()

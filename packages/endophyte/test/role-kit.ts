@@ -68,6 +68,8 @@ export class RoleNode {
   watches = 0
   /** Awaited before each update of the record. */
   onUpdate: () => Promise<void> | undefined = () => undefined
+  /** Awaited before each request for the lease. */
+  onAcquire: () => Promise<void> | undefined = () => undefined
 
   constructor(
     world: RoleWorld,
@@ -84,7 +86,10 @@ export class RoleNode {
       { local: this.id, folder, keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 },
     )
     const leases: HeldLeases = {
-      acquire: async (...args) => this.#wrap(await this.leases.acquire(...args)),
+      acquire: async (...args) => {
+        await this.onAcquire()
+        return this.#wrap(await this.leases.acquire(...args))
+      },
       read: async (...args) => {
         if (!this.isFailingReads) return this.onRead(await this.leases.read(...args))
         this.failedReads++

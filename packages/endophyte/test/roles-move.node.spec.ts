@@ -1,6 +1,7 @@
 /** Planned migrations, and the ways in which they can fail. */
 import { PAGE_BYTES } from '@mycelium/ram'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
+import type { VmConfig } from '../src/host-types.ts'
 import { PAGES } from './memory-machine.ts'
 import { type Blockade, makeRoleWorld, type RoleNode } from './role-kit.ts'
 
@@ -33,6 +34,56 @@ describe('a running guest', () => {
     await active.host.handOver(b)
     await world.nodes.find(({ id }) => id === b)?.shows(5)
     expect(await world.holder()).toBe('b')
+  })
+})
+
+describe('the target loads the guest before it has the lease', () => {
+  /** Starts a move, and resolves when the target has loaded but has not yet asked for the lease. */
+  async function moveUntilLoaded(config: Partial<VmConfig> = { ttlMs: 60_000 }) {
+    const world = await makeRoleWorld()
+    world.config = config
+    world.hasDisk = true
+    const { active, backup: target } = await world.pair()
+    const [loaded, asks] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    const load = target.machine.load.bind(target.machine)
+    target.machine.load = (...args) => load(...args).then(loaded.resolve)
+    target.machine.addEventListener('exited', () => asks.resolve())
+    target.onAcquire = () => asks.promise
+    // The target reads the lease, because its watch may not have shown the departure yet.
+    world.isFollowed = false
+    const moving = active.host.handOver(b)
+    moving.catch(() => {})
+    await loaded.promise
+    return { world, active, target, moving, ask: asks.resolve }
+  }
+
+  it('and runs it only once it has', async () => {
+    const { world, target, moving, ask } = await moveUntilLoaded()
+    await vi.waitFor(async () => expect(await world.holder()).toBe('b'))
+    expect(target.machine).toMatchObject({ isRunning: false, isBound: false })
+    ask()
+    await moving
+    await target.shows(5)
+    expect(target.machine.errors).toBe(0)
+    world.checkOutput()
+  })
+
+  it('and passes the lease back if its QEMU has ended meanwhile', async () => {
+    const { world, active, target, moving } = await moveUntilLoaded()
+    target.machine.die('SIGKILL')
+    await expect(moving).rejects.toMatchObject(NOT_MOVED)
+    expect(target.told('lease')).toHaveLength(1)
+    await active.shows(5)
+    world.checkOutput()
+  })
+
+  it('and is no standby any more if the guest returns to the source', async () => {
+    const { world, active, target, moving } = await moveUntilLoaded({}) // the lease expires
+    await expect(moving).rejects.toMatchObject(NOT_MOVED)
+    expect(await target.over()).toMatchObject(NOT_IN_SYNC)
+    expect(target.told('takeover')).toEqual([])
+    await active.shows(5)
+    world.checkOutput()
   })
 })
 

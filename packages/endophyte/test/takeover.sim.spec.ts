@@ -16,6 +16,7 @@ const RARE = [
   'move: a standby is given up',
   'move: a standby is kept',
   'move: handed over',
+  'move: the target loads early',
   'output: released under a late lease',
   'repair: withdraws its order',
   'return: after a failed move',

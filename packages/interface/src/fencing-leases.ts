@@ -34,6 +34,13 @@ export interface LeaseInit {
    * @default false
    */
   readonly seize?: boolean
+  /**
+   * Lets `expectVersion` also match if the only change since is a transfer to this node, which
+   * keeps the record. A request that waits is then granted together with the transfer. At a grantor
+   * of an older version, this is an ordinary request.
+   * @default false
+   */
+  readonly acceptsTransfer?: boolean
 }
 /**
  * Grants exclusive, time-limited leases with fencing epochs.

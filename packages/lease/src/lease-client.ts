@@ -208,7 +208,7 @@ class LinkedLeaseClient implements LeaseClient {
         request: {
           name,
           holder: this.#self,
-          token: tokenWith({ lasts, seize }, this.#random.bytes(LEASE_TOKEN_BYTES)),
+          token: tokenWith({ ...init, lasts, seize }, this.#random.bytes(LEASE_TOKEN_BYTES)),
           ttlMs,
           record: record.slice(),
           wait,

@@ -103,13 +103,13 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
     this.#isOpen = true
   }
 
-  async promote(): Promise<Version> {
+  async promote({ staysMapped = false } = {}): Promise<Version> {
     this.#checkOpen()
     this.#isStopped = true
     await this.#detach(new RamClosedError('the standby was promoted'))
     const { applied } = this.#core
     if (applied !== undefined) this.#promotedHashes = this.#image.hashes()
-    this.#image.close()
+    if (applied === undefined || !staysMapped) this.#image.close()
     if (applied === undefined) {
       throw new NotPromotableError('the standby holds no complete checkpoint')
     }
@@ -117,6 +117,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
   }
 
   async stop(): Promise<void> {
+    if (this.#promotedHashes !== undefined) this.#image.close()
     if (this.#isStopped) return
     this.#isStopped = true
     await this.#detach(new RamClosedError('the standby is stopped'))

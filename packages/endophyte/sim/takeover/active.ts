@@ -97,7 +97,8 @@ export class Active {
     const { clock, id: node } = this.#host
     if (move !== undefined) {
       move.phase = 'sent'
-      const departure = { node, stoppedAt: clock.now(), bootId: node }
+      const target = !this.#host.isReleased && { to: move.to }
+      const departure = { node, ...target, stoppedAt: clock.now(), bootId: node }
       this.#commit.protect({ type: 'depart', departure })
     }
     this.links.send(this.#guest.memory, (by) => {

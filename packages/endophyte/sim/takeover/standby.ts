@@ -35,6 +35,9 @@ export class Standby {
   #isSuspended = false
   #isActiveDown = false
   #isTakingOver = false
+  #hasActiveLeft = false
+  /** True if it has loaded the guest before it got the lease. */
+  #hasLoaded = false
 
   constructor(host: Host) {
     this.#host = host
@@ -81,6 +84,7 @@ export class Standby {
     if (message.type === 'opened') this.#attach(channel, message.fencing)
     else if (message.type === 'closed') {
       channel.close()
+      this.#hasActiveLeft = true
       this.#contactLost()
     } else if (this.#isTakingOver) {
       if (message.type === 'checkpoint') channel.send({ ...message, type: 'acknowledged' })
@@ -92,6 +96,11 @@ export class Standby {
 
   #attach(channel: ChannelEnd, fencing: FencingEpoch): void {
     if (this.#isTakingOver || fencing < (this.#followed ?? 0n)) return channel.close()
+    if (this.#hasLoaded) {
+      channel.close()
+      return this.#host.end('it has loaded the guest for a move that did not happen')
+    }
+    this.#hasActiveLeft = false
     this.#channel?.close()
     this.#channel = channel
     this.#followed = fencing
@@ -161,15 +170,24 @@ export class Standby {
     const active = { followed: this.#followed, isDown: this.#isActiveDown && !mustWait }
     const seize = code.maySeize({ epoch, record }, active)
     const request = host.requestAfter({ epoch, record }, version)
-    const isTransferred = holder === host.id && !host.isReleased
+    const isTransferred = holder === host.id && !host.isReleased && !this.#hasLoaded
+    const acceptsTransfer = code.isSoleTarget(record, host.id) && !host.isReleased
+    if (acceptsTransfer && this.#hasActiveLeft) this.#loadEarly()
     const kept = code.standbysKept(record, { self: host.id, isTransferred })
     note(host.scenario, host.id, seize ? 'standby: tries to seize' : 'standby: asks for the lease')
     contention.request = host.leases.acquire({
       ...request,
       seize,
+      acceptsTransfer,
       granted: (lease) => this.#takeOver(lease, request.record, kept),
       refused: () => this.#contend(contention),
     })
+  }
+
+  #loadEarly(): void {
+    note(this.#host.scenario, this.#host.id, 'move: the target loads early')
+    this.#hasLoaded = true
+    this.close()
   }
 
   #awaitChange(contention: Contention): void {

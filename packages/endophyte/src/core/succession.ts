@@ -46,6 +46,15 @@ export function standbysKept(
 }
 
 /**
+ * Returns true if the guest is being migrated to `self`, and no other standby goes on from its last
+ * checkpoint. The target then need not know whether it gets the lease by the transfer, and it need
+ * not track its memory before it loads the checkpoint. So both can happen at the same time.
+ */
+export function isSoleTarget({ departure, inSync }: VmRecord, self: NodeId): boolean {
+  return departure?.to === self && inSync.every((id) => id === self)
+}
+
+/**
  * Returns true if a host that has given up or lost the lease, and has kept the guest, may take the
  * lease back. That is so until a successor has committed an update, before which it releases
  * nothing.

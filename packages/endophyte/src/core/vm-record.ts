@@ -9,6 +9,8 @@ export type VmState = 'running' | 'stopped'
 export interface VmDeparture {
   /** The source host. Like the in-sync standbys, it still has the paused guest's state. */
   readonly node: NodeId
+  /** The target host. Older versions name none. */
+  readonly to?: NodeId
   /** The time of the pause, on the monotonic clock of the boot that `bootId` names. */
   readonly stoppedAt: MonotonicMs
   readonly bootId: string

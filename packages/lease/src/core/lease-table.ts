@@ -121,6 +121,13 @@ function isSeized({ token }: LeaseEntry, request: AcquireRequest): boolean {
   return request.expectVersion !== undefined && termsOf(request.token).seize && termsOf(token).lasts
 }
 
+/** Returns true if a request's condition holds. Only a transfer leaves a holder without a token. */
+function isExpected(entry: LeaseEntry, { expectVersion, holder, token }: AcquireRequest): boolean {
+  if (expectVersion === undefined || expectVersion === entry.version) return true
+  const isTransferred = entry.holder === holder && entry.token.length === 0
+  return isTransferred && expectVersion + 1n === entry.version && !!termsOf(token).acceptsTransfer
+}
+
 /** Returns the view for a read. An expired lease reads as free even if nobody has acquired it. */
 function readOf({ entry, expiresAt }: Lease, now: MonotonicMs): LeaseView {
   const { holder: _, ...free } = viewOf(entry)
@@ -248,7 +255,7 @@ export class LeaseTable {
       this.#names.delete(lease.waiters[waiting]?.key ?? key)
       this.#names.set(key, entry.name)
       lease.waiters[waiting] = { key, request }
-    } else if (request.expectVersion !== undefined && request.expectVersion !== entry.version) {
+    } else if (!isExpected(entry, request)) {
       this.#refuse(key, entry.name, 'changed')
     } else if (entry.holder === undefined || now >= lease.expiresAt || isSeized(entry, request)) {
       this.#grant(lease, { key, request }, this.#nextEpoch(entry), now)
@@ -443,8 +450,7 @@ export class LeaseTable {
     const view = viewOf(lease.entry)
     for (const key of lease.watchers) this.#effects.push({ type: 'view', key, view })
     lease.waiters = lease.waiters.filter((waiter) => {
-      const { expectVersion } = waiter.request
-      if (expectVersion === undefined || expectVersion === view.version) return true
+      if (isExpected(lease.entry, waiter.request)) return true
       this.#refuseWaiter(waiter, view.name, 'changed')
       return false
     })

@@ -13,18 +13,23 @@ export interface LeaseTerms {
   readonly lasts: boolean
   /** The request does not wait for a holder whose lease lasts. */
   readonly seize: boolean
+  /** The request's version also matches after a transfer to its node. @default false */
+  readonly acceptsTransfer?: boolean
 }
 
 /** The bytes with which a token that has terms begins: `lease-terms` in ASCII. */
 const MARKER = [0x6c, 0x65, 0x61, 0x73, 0x65, 0x2d, 0x74, 0x65, 0x72, 0x6d, 0x73]
 const LASTS = 1
 const SEIZE = 2
+const ACCEPTS_TRANSFER = 4
 
 /** Returns a token that states `terms`. Without any, it is `random` itself. */
-export function tokenWith({ lasts, seize }: LeaseTerms, random: Uint8Array): Uint8Array {
-  if (!lasts && !seize) return random
+export function tokenWith(terms: LeaseTerms, random: Uint8Array): Uint8Array {
+  const { lasts, seize, acceptsTransfer } = terms
+  const flags = (lasts ? LASTS : 0) | (seize ? SEIZE : 0) | (acceptsTransfer ? ACCEPTS_TRANSFER : 0)
+  if (flags === 0) return random
   const token = random.slice()
-  token.set([...MARKER, (lasts ? LASTS : 0) | (seize ? SEIZE : 0)])
+  token.set([...MARKER, flags])
   return token
 }
 
@@ -32,5 +37,6 @@ export function tokenWith({ lasts, seize }: LeaseTerms, random: Uint8Array): Uin
 export function termsOf(token: Uint8Array): LeaseTerms {
   const isMarked = MARKER.every((byte, at) => token[at] === byte)
   const flags = isMarked ? (token[MARKER.length] ?? 0) : 0
-  return { lasts: (flags & LASTS) !== 0, seize: (flags & SEIZE) !== 0 }
+  const transfer = (flags & ACCEPTS_TRANSFER) !== 0 && { acceptsTransfer: true }
+  return { lasts: (flags & LASTS) !== 0, seize: (flags & SEIZE) !== 0, ...transfer }
 }

@@ -86,3 +86,37 @@ test('a request to seize an ordinary lease waits for its time', () => {
   grantor.elapse(1)
   expect(grantor.replies.get(waiting)).toEqual({ kind: 'granted', epoch: 2n })
 })
+
+describe('a request that accepts a transfer', () => {
+  const accepting = tokenWith({ lasts: false, seize: false, acceptsTransfer: true }, token(2))
+  const request = acquireOf(b, 2, { token: accepting, expectVersion: 1n })
+  const transfer = { op: 'transfer', ...claim, to: b } as const
+  const GRANTED = { kind: 'granted', epoch: 2n }
+  const CHANGED = { kind: 'refused', why: 'changed' }
+
+  test('is granted together with the transfer if it waits', () => {
+    const grantor = grantedTo(lasting)
+    const waiting = grantor.ask(request)
+    expect(grantor.reply(transfer)).toEqual({ kind: 'transferred', epoch: 2n })
+    expect(grantor.replies.get(waiting)).toEqual(GRANTED)
+  })
+
+  test('is granted after the transfer, unlike an ordinary request with that version', () => {
+    const grantor = grantedTo(lasting)
+    grantor.ask(transfer)
+    expect(grantor.reply(acquireOf(b, 3, { expectVersion: 1n }))).toEqual(CHANGED)
+    expect(grantor.reply(request)).toEqual(GRANTED)
+  })
+
+  test('is refused after any other change', () => {
+    const update = { op: 'update', ...claim, sequence: 1, record: Uint8Array.of(9) } as const
+    const release = { op: 'release', ...claim } as const
+    const seizure = acquireOf(b, 3, { token: seizing(3), expectVersion: 1n })
+    const others = [[update], [update, transfer], [release], [seizure], [{ ...transfer, to: c }]]
+    for (const changes of others) {
+      const grantor = grantedTo(lasting)
+      for (const change of changes) grantor.ask(change)
+      expect(grantor.reply(request)).toEqual(CHANGED)
+    }
+  })
+})
