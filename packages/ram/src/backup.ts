@@ -103,7 +103,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
     this.#isOpen = true
   }
 
-  async promote({ staysMapped = false } = {}): Promise<Version> {
+  async promote({ staysMapped }: { readonly staysMapped?: boolean } = {}): Promise<Version> {
     this.#checkOpen()
     this.#isStopped = true
     await this.#detach(new RamClosedError('the standby was promoted'))
