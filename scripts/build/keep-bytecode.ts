@@ -1,6 +1,6 @@
 /**
- * bytecode.ts preloads this with `--import` before the built command. On exit it writes the bytecode
- * of the code that has run beside each loaded part.
+ * bytecode.ts preloads this with `--import` before the built command. On exit it writes the
+ * bytecode of the code that has run beside each loaded part.
  */
 import { writeFileSync } from 'node:fs'
 import v8 from 'node:v8'

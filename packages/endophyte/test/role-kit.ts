@@ -86,10 +86,7 @@ export class RoleNode {
       { local: this.id, folder, keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 },
     )
     const leases: HeldLeases = {
-      acquire: async (...args) => {
-        await this.onAcquire()
-        return this.#wrap(await this.leases.acquire(...args))
-      },
+      acquire: (...args) => this.#acquire(...args),
       read: async (...args) => {
         if (!this.isFailingReads) return this.onRead(await this.leases.read(...args))
         this.failedReads++
@@ -252,7 +249,9 @@ export class RoleNode {
     await this.port?.[Symbol.asyncDispose]()
   }
 
-  #wrap(lease: HeldLease): HeldLease {
+  async #acquire(...args: Parameters<HeldLeases['acquire']>): Promise<HeldLease> {
+    await this.onAcquire()
+    const lease = await this.leases.acquire(...args)
     const update: HeldLease['update'] = async (record, options) => {
       await this.onUpdate()
       if (this.failingUpdates !== 'not done') await lease.update(record, options)

@@ -17,18 +17,16 @@ import type { PrimaryState } from '@mycelium/spores/component'
 import type { VolumesOfNode } from '@mycelium/storage/component'
 import { Consoles } from './consoles.ts'
 import { VMS_PREFIX } from '../constants.ts'
-import { isSameNetwork, parseIpv4Interface } from '../core/ipv4.ts'
 import { chooseLeaseServers } from '../core/lease-servers.ts'
 import { NodeVersions } from '../core/node-versions.ts'
 import type { GatewayOffer } from '../core/plan-vm-network.ts'
-import { conflictOf } from '../core/vm-gateways.ts'
-import { afterEnd, usedBy, type VmDefinition } from './definition.ts'
+import { afterEnd, type VmDefinition } from './definition.ts'
 import { VmStore } from './store.ts'
 import { sweepDisks, wantedDiskNamesOf } from './disk-folders.ts'
 import type { KnownHost } from './fit-hosts.ts'
 import { diskFolderOf, hostFolderOf } from './folders.ts'
 import { OwnGateway } from './gateway/own-gateway.ts'
-import { gatewaysIn } from './gateway/gateway-offers.ts'
+import { gatewaysIn, usableGateways } from './gateway/gateway-offers.ts'
 import type { ServiceGateway } from './gateway/service-gateway.ts'
 import { nextCheckAt, VmHealth } from './health/vm-health.ts'
 import { acceptHosts } from './host-channels.ts'
@@ -374,7 +372,7 @@ export class VmManager implements AsyncDisposable {
         withDrains: (definition, lost) => this.placement.withDrains(definition, lost),
         unfitFor: (definition) => this.placement.unfitFor(definition),
         canBoot: (definition) => this.health.canBoot(definition),
-        gatewaysOf: (definition) => this.#gatewaysOf(definition),
+        gatewaysOf: (vm) => usableGateways(vm, this.gateways, this.#definitions?.all ?? []),
         placeVolume: (definition) => this.volumes.follow(definition, this.#stopped),
         resume: this.#init.resume,
         change: (name, change) => definitions.change(name, change, this.#stopped),
@@ -435,18 +433,6 @@ export class VmManager implements AsyncDisposable {
       (count) => void (this.#hasDisks = count > 0),
       (error: unknown) => logger.log('warn', 'old disks not removed', { error: String(error) }),
     )
-  }
-
-  /** Returns the usable gateways of the VM's subnet. */
-  #gatewaysOf({ network }: VmDefinition): readonly NodeId[] {
-    const own = parseIpv4Interface(network?.address ?? '')
-    if (own === undefined) return []
-    const used = usedBy(this.#definitions?.all ?? [])
-    const gateways = this.gateways
-    return gateways
-      .filter(({ address }) => isSameNetwork(address, own))
-      .filter((gateway) => conflictOf(gateway, gateways, used) === undefined)
-      .map(({ node }) => node)
   }
 
   /** Collects what the surroundings of all VMs have in common, which is the costly part. */

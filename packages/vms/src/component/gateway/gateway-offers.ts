@@ -1,10 +1,19 @@
 /** Decodes the service offers by which gateways advertise themselves. */
 import type { Directory, KnownOffer } from '@mycelium/component'
+import type { NodeId } from '@mycelium/interface'
 import { parseIpv4 } from '@mycelium/interface/ipv4'
 import { GATEWAY_SERVICE } from '../../constants.ts'
-import { firstOf, formatIpv4Interface, isOverlapping, parseIpv4Interface } from '../../core/ipv4.ts'
+import {
+  firstOf,
+  formatIpv4Interface,
+  isOverlapping,
+  isSameNetwork,
+  parseIpv4Interface,
+} from '../../core/ipv4.ts'
 import type { GatewayOffer } from '../../core/plan-vm-network.ts'
+import { conflictOf } from '../../core/vm-gateways.ts'
 import { knowsNewVms } from '../abilities.ts'
+import { usedBy, type VmDefinition } from '../definition.ts'
 
 /** The form in which a gateway advertises its address and prefix length. */
 const ENDPOINT = /^\/ip4\/([\d.]+)\/ipcidr\/(\d{1,2})$/
@@ -58,4 +67,19 @@ export function traitsOf(traits: readonly string[] = []): Partial<GatewayOffer> 
     ...(traits.includes('automatic') && { isAutomatic: true }),
     ...(traits.includes('no-passt') && { lacksPasst: true }),
   }
+}
+
+/** Returns the gateways of a VM's subnet whose addresses conflict with no other gateway or VM. */
+export function usableGateways(
+  { network }: VmDefinition,
+  gateways: readonly GatewayOffer[],
+  all: readonly VmDefinition[],
+): readonly NodeId[] {
+  const own = parseIpv4Interface(network?.address ?? '')
+  if (own === undefined) return []
+  const used = usedBy(all)
+  return gateways
+    .filter(({ address }) => isSameNetwork(address, own))
+    .filter((gateway) => conflictOf(gateway, gateways, used) === undefined)
+    .map(({ node }) => node)
 }
