@@ -63,8 +63,8 @@ export const BUGS_OF_THE_MODEL: readonly KnownBug[] = [
   ]),
   inShell('output does not wait for the own flush', { breaks: DIVERGES, seed: 4 }),
   inCore('a seizure does not compare the version', { breaks: DIVERGES, seed: 115 }, LEASE_TABLE, [
-    `request.expectVersion !== entry.version`,
-    `request.expectVersion !== entry.version && !isSeized(entry, request)`,
+    `!isExpected(entry, request)`,
+    `!isExpected(entry, request) && !isSeized(entry, request)`,
   ]),
   inShell('the winner goes on acknowledging', { breaks: DIVERGES, seed: 18 }),
   inCore('the winner speaks before its update', { breaks: ALIVE, seed: 18 }, PROTECTION, [
