@@ -113,13 +113,13 @@ export const BUGS_OF_THE_MODEL: readonly KnownBug[] = [
 export const BUGS_BEYOND_THE_MODEL: readonly KnownBug[] = [
   inCore(
     'a standby replaces time while its removal is under way',
-    { breaks: OFF, seed: 518 },
+    { breaks: OFF, seed: 1_200 },
     PROTECTION,
     [`this.#mayNameNobody ||= record.inSync.length === 0`, ``],
   ),
   inCore(
     'a record that waits for a standby forgets a move',
-    { breaks: ALIVE, seed: 1010 },
+    { breaks: ALIVE, seed: 2879 },
     PROTECTION,
     [`isWaiting: true, ...departure,`, `isWaiting: true,`],
   ),
