@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream'
-import type { BulkChannelProvider, Clock, Defaulted, NodeId } from '@mycelium/interface'
+import type { BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
 import { withClock } from '@mycelium/interface/system'
 import { PURPOSE_PREFIX_DEFAULT } from './constants.ts'
 import { InstanceLinks } from './instance-links.ts'
@@ -12,7 +12,7 @@ export interface ServiceClient extends AsyncDisposable {
 
 /** Creates a client for the instances that `serveInstances` serves. Disposal ends its streams. */
 export function createServiceClient(
-  deps: Defaulted<{ readonly channels: BulkChannelProvider; readonly clock: Clock }>,
+  deps: { readonly channels: BulkChannelProvider; readonly clock?: Clock },
   { service }: { readonly service: string },
 ): ServiceClient {
   const links = new InstanceLinks(
