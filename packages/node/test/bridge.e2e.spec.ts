@@ -24,3 +24,9 @@ it.skipIf(why)(
     await runContained('bridge-projects', signal)
   },
 )
+
+it.skipIf(why)(
+  `floods over one bridge disturb neither the network nor another bridge${why}`,
+  { timeout: 600_000 },
+  async ({ signal }) => console.log(await runContained('bridge-floods', signal)),
+)
