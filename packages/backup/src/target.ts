@@ -29,7 +29,7 @@ const REMEDIES: Readonly<Record<BackupTargetError['reason'], string>> = {
 /** Only the other owner can change a store across a bridge. */
 const BRIDGE_REMEDIES: typeof REMEDIES = {
   unavailable: '',
-  denied: '. Its host can lift that for a while with: mycelium bridge allow-deletion',
+  denied: '. Its host can lift that for a while with "bridge allow-deletion NAME"',
   full: '. Ask its host for more space, or to allow deletion and then run: mycelium backup prune',
 }
 

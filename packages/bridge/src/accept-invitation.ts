@@ -1,18 +1,19 @@
 /** The dialing side of pairing: it exchanges a token for a pinned key. */
 import { once } from 'node:events'
-import { connect } from 'node:net'
+import { connect } from 'node:tls'
 import type { AbortOptions, Clock } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { createSystemClock, withTimeout } from '@mycelium/interface/system'
+import { fingerprintOf } from '@mycelium/rhizomorph'
 import { type BridgeAddress, formatBridgeAddress } from './addresses.ts'
 import { createDialingChannels, DIALER, type DialingInit, INVITEE, LISTENER } from './channels.ts'
 import { ANSWER_MS } from './constants.ts'
 import { BridgeInvitationError, BridgeUnreachableError } from './errors.ts'
-import { fingerprintOfKey } from './keys.ts'
+import { createBridgeKey, credentialsOf, fingerprintOfKey } from './keys.ts'
 import { decodeToken } from './token.ts'
 import { PAIRING_RESULTS, type PairingResult, PURPOSES } from './wire.ts'
 
-/** How long a plain connection may take that only tells whether anything listens. */
+/** How long a handshake may take that only tells who listens. */
 const PROBE_MS = 3_000
 
 const REFUSALS: Readonly<Record<Exclude<PairingResult, 'paired'>, string>> = {
@@ -46,24 +47,24 @@ export async function acceptInvitation(
     withTimeout({ clock, ms: ANSWER_MS, signal }, (limited) =>
       pair(clock, { ...who, peer: fingerprint, addresses }, own, limited),
     )
-  let result: PairingResult
-  try {
-    // If an earlier call has paired, the other side knows only the lasting key.
-    result = await pairAs({ local: INVITEE, key: temporaryKey }).catch(() =>
-      pairAs({ local: DIALER, key }),
-    )
-  } catch (cause) {
-    const reached = await findListening(addresses, signal)
+  // If an earlier call has paired, the other side knows only the lasting key.
+  const attempt = (): Promise<PairingResult> =>
+    pairAs({ local: INVITEE, key: temporaryKey }).catch(() => pairAs({ local: DIALER, key }))
+  const result = await attempt().catch(async (cause: unknown) => {
+    const found = await findFingerprints(addresses, signal)
     signal.throwIfAborted()
-    if (clock.unixMs() >= expiresAt) throw new BridgeInvitationError(REFUSALS.expired, { cause })
-    if (reached === undefined) {
-      const all = addresses.map(formatBridgeAddress).join(', ')
-      throw new BridgeUnreachableError(`nothing answers at ${all} (${messageOf(cause)})`, { cause })
+    if (clock.unixMs() >= expiresAt) return 'expired'
+    // The inviting side answers now, so only a refused key can make a second attempt fail.
+    if (found.includes(fingerprint)) return await attempt().catch(() => 'used' as const)
+    const all = addresses.map(formatBridgeAddress).join(', ')
+    if (found.length === 0) {
+      const why = `nothing answers at ${all} (${messageOf(cause)}); the token stays valid`
+      throw new BridgeUnreachableError(why, { cause })
     }
-    const why = 'the token was already used or replaced, or that port leads to another service'
-    const at = formatBridgeAddress(reached)
-    throw new BridgeInvitationError(`${at} answers, but ${why}; ask for a new token`, { cause })
-  }
+    const why = 'the token was replaced, or that port leads to another service'
+    throw new BridgeInvitationError(`${all} answers with another key: ${why}`, { cause })
+  })
+  signal.throwIfAborted()
   if (result !== 'paired') throw new BridgeInvitationError(REFUSALS[result])
   return { fingerprint, addresses }
 }
@@ -86,18 +87,29 @@ async function pair(
   }
 }
 
-/** Returns an address that accepts TCP connections. A channel's error does not tell that. */
-async function findListening(
+/** Returns the keys with which the addresses answer TLS. A channel's error does not tell that. */
+async function findFingerprints(
   addresses: readonly BridgeAddress[],
   signal: AbortSignal,
-): Promise<BridgeAddress | undefined> {
+): Promise<readonly string[]> {
   const limited = AbortSignal.any([signal, AbortSignal.timeout(PROBE_MS)])
-  const sockets = addresses.map((address) => connect(address).on('error', () => {}))
-  const probes = sockets.map(async (socket, index) => {
-    await once(socket, 'connect', { signal: limited })
-    return addresses[index]
+  // The inviting side asks for a certificate, and this one tells it nothing.
+  const { certificate: cert, privateKey: key } = credentialsOf(createBridgeKey())
+  const probes = addresses.map(async ({ host, port }) => {
+    const socket = connect({ host, port, cert, key, rejectUnauthorized: false })
+    try {
+      await once(
+        socket.on('error', () => {}),
+        'secureConnect',
+        { signal: limited },
+      )
+      const certificate = socket.getPeerX509Certificate()
+      return certificate === undefined ? [] : [fingerprintOf(certificate)]
+    } catch {
+      return []
+    } finally {
+      socket.destroy()
+    }
   })
-  const reached = await Promise.any(probes).catch(() => undefined)
-  for (const socket of sockets) socket.destroy()
-  return reached
+  return (await Promise.all(probes)).flat()
 }

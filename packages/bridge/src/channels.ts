@@ -4,11 +4,11 @@ import { type ChannelInit, createTlsChannels, type TlsChannels } from '@mycelium
 import type { BridgeAddress } from './addresses.ts'
 import { credentialsOf } from './keys.ts'
 
-/** The names of the parties on the wire. They are fixed, so that no node's name crosses. */
-export const LISTENER = 'listener' as NodeId
-export const DIALER = 'dialer' as NodeId
+/** The parties' names, on the wire and in errors. They are fixed, so no node's name crosses. */
+export const LISTENER = 'the inviting side' as NodeId
+export const DIALER = 'the accepting side' as NodeId
 /** The dialing side while it uses the temporary key of a token. */
-export const INVITEE = 'invitee' as NodeId
+export const INVITEE = 'the holder of the token' as NodeId
 
 const CHANNEL_INIT: ChannelInit = {
   // A message is one frame of a stream, which has 64 KiB of data.

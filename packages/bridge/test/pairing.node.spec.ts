@@ -1,3 +1,5 @@
+import { connect, type Socket } from 'node:net'
+import { createSystemClock } from '@mycelium/interface/system'
 import { describe, expect, it } from 'vitest'
 import { createDialingChannels, INVITEE, LISTENER } from '../src/channels.ts'
 import {
@@ -8,8 +10,6 @@ import {
 } from '../src/index.ts'
 import { decodeToken } from '../src/token.ts'
 import { PURPOSES } from '../src/wire.ts'
-import { createSystemClock } from '@mycelium/interface/system'
-import { connect } from 'node:net'
 import { addressOf, ANY_PORT, startBridge, startService, until } from './bridge-kit.ts'
 
 /** Starts an inviting side behind a forwarded port, which is known before the token is made. */
@@ -107,6 +107,26 @@ describe('a token', () => {
       code: 'ERR_BRIDGE_UNREACHABLE',
       message: expect.stringContaining(`127.0.0.1:${router.address.port}`) as string,
     })
+  })
+
+  it('is not reported as used when the inviting side is silent', async () => {
+    const { token, router } = await invite()
+    const forward = router.server.listeners('connection')[0] as () => void
+    const silent = (socket: Socket): void => void socket.on('error', () => {}).end()
+    router.server.off('connection', forward).on('connection', silent)
+    const use = () => acceptInvitation({ token, key: createBridgeKey() })
+    await expect(use()).rejects.toMatchObject({ code: 'ERR_BRIDGE_UNREACHABLE' })
+    router.server.off('connection', silent).on('connection', forward)
+    await use()
+  })
+
+  it('is reported as replaced when its address has another key', async () => {
+    const { router } = await invite()
+    const init = { key: createBridgeKey(), addresses: [router.address] }
+    const { token } = createInvitation({ ...init, expiresAt: Date.now() + 3_600_000 })
+    await expect(acceptInvitation({ token, key: createBridgeKey() })).rejects.toMatchObject(
+      notAccepted('replaced'),
+    )
   })
 
   it('gives its holder nothing but the pairing', async () => {

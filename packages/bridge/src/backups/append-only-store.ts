@@ -28,6 +28,8 @@ import {
 } from './layout.ts'
 import { Refusal } from './refusal.ts'
 
+const DISK_FULL = "its host's disk is nearly full"
+
 /** What the host allows. */
 export interface StorePolicy {
   readonly sizeBytes: number
@@ -62,6 +64,8 @@ export class AppendOnlyStore {
   /** What the uploads in progress will take. */
   readonly #reserved: Tally = { bytes: 0, locks: 0 }
   #countedAt: number | undefined
+  /** The size of the last upload for which the disk had no room. */
+  #refusedBytes = 0
 
   constructor(clock: Pick<Clock, 'now' | 'unixMs'>, init: AppendOnlyStoreInit) {
     this.#clock = clock
@@ -73,6 +77,11 @@ export class AppendOnlyStore {
     const { folder, owner } = this.#init
     if ((await ownerOf(folder)) === owner) return
     throw new Refusal(503, 'the directory of the store is missing: its disk may not be mounted')
+  }
+
+  /** Rejects while the disk is nearly full, or has no room for the upload that it last refused. */
+  async checkRoom(): Promise<void> {
+    if ((await this.#diskRoom()) < this.#refusedBytes) throw new Refusal(507, DISK_FULL)
   }
 
   /** `deletableUntil` is present only while the guest may delete. */
@@ -157,14 +166,21 @@ export class AppendOnlyStore {
 
   async #reserve(cost: Tally): Promise<void> {
     await this.#countIfOlder(this.#lackOf(cost) === undefined ? Infinity : RECOUNT_MS)
-    const { bavail, blocks, bsize } = await statfs(this.#init.folder)
+    const roomBytes = await this.#diskRoom()
     // Nothing is awaited from here on, so concurrent uploads cannot both take the last space.
     const lack = this.#lackOf(cost)
     if (lack !== undefined) throw new Refusal(507, lack)
-    const reserve = Math.min(DISK_RESERVE_BYTES, DISK_RESERVE_SHARE * blocks * bsize)
-    if (cost.bytes > 0 && bavail * bsize - this.#reserved.bytes - cost.bytes < reserve)
-      throw new Refusal(507, "its host's disk is nearly full")
+    if (cost.bytes > 0 && roomBytes < this.#reserved.bytes + cost.bytes) {
+      this.#refusedBytes = cost.bytes
+      throw new Refusal(507, DISK_FULL)
+    }
     count(this.#reserved, cost, 1)
+  }
+
+  /** Returns the free bytes of the disk beyond those that are left to the host. */
+  async #diskRoom(): Promise<number> {
+    const { bavail, blocks, bsize } = await statfs(this.#init.folder)
+    return bavail * bsize - Math.min(DISK_RESERVE_BYTES, DISK_RESERVE_SHARE * blocks * bsize)
   }
 
   /** Returns why there is no room for a new file, if there is none. */

@@ -46,7 +46,9 @@ const invite: Action = async (options, context) => {
     const until = new Date(result.expiresAtMs).toISOString().replace(/T(.{5}).*/, ' $1 UTC')
     context.note(listeningLine(result.bridge))
     context.note(`The token works once, until ${until}. Send it by a private channel.`)
-    context.note('The other network enters it with: mycelium bridge accept NAME')
+    // Without the program's name, a command does not get this node's options.
+    const command = replace ? '"bridge accept NAME --replace" or "recover"' : '"bridge accept NAME"'
+    context.note(`The other network enters it with its command ${command}.`)
   }
   return [result, [result.token]]
 }

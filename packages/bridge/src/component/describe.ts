@@ -1,5 +1,6 @@
 /** Describes bridges for a terminal. */
 import { inOneLine, renderTable } from '@mycelium/component/cli'
+import { BACKUPS } from './backups/commands.ts'
 import type { BridgeView } from './commands.ts'
 import { COMMANDS } from './constants.ts'
 
@@ -41,13 +42,14 @@ export function healthOf({ isHealthy, problem }: ExportView): string {
 }
 
 /** Says who may use an import, in words that follow "is open". */
-export function usersOf(bridge: string, view: ImportView): string {
+export function usersOf(bridge: string, view: ImportView, type?: string): string {
   const { name, projects, internal, listen, nodes } = view
-  if (name === COMMANDS) return `to commands with --context bridge:${bridge}`
+  if (name === COMMANDS) return `at --context bridge:${bridge}`
   const users = [
     ...(internal ? [`to ${projects.join(', ')} at ${internal}`] : []),
     ...(listen ? [`at ${listen} on ${nodes.map(nameOf).join(', ')}`] : []),
   ]
+  if (type === BACKUPS) users.push(`to backups at bridge:${bridge}/${name}`)
   return users.join(', and ') || 'to no project and at no address'
 }
 
@@ -61,13 +63,13 @@ function offerRows({ name: bridge, state, offers, imports }: BridgeView): string
   return [...names].map((name) => {
     const offer = offers.find((one) => one.name === name)
     const imported = imports.find((one) => one.name === name)
-    const absent = state === 'connected' ? 'withdrawn' : 'unknown'
-    const health = offer ? (offer.isHealthy ? 'healthy' : 'failing') : absent
+    const reported = offer ? (offer.isHealthy ? 'healthy' : 'failing') : 'withdrawn'
+    const health = state === 'connected' ? reported : 'unknown'
     return [
       inOneLine(name),
       `${offer?.port ?? '-'}`,
       offer?.isConnectable === false ? `${health}, read-only` : health,
-      imported ? usersOf(bridge, imported) : 'no',
+      imported ? usersOf(bridge, imported, offer?.type) : 'no',
     ]
   })
 }

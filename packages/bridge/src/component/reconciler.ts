@@ -1,6 +1,7 @@
 import { type Fault, isFullNode, NotReadyError, ReconcileLoop } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { storesIn } from './backups/hosted-stores.ts'
 import type { Context } from './context.ts'
 import { GuestImports } from './guest-imports.ts'
 import { Listeners } from './listeners.ts'
@@ -64,6 +65,16 @@ export class Reconciler implements AsyncDisposable {
 
   get faults(): readonly Fault[] {
     return [...this.#listeners.faults, ...this.#guests.faults]
+  }
+
+  /** The backup stores that fail, on the node that runs their bridge. Only the host can help. */
+  get storeWarnings(): readonly Fault[] {
+    return storesIn(this.#context.store.bridges).flatMap(({ bridge, name }) => {
+      const problem = this.supervisors.problemOf({ bridge, name })
+      if (problem === undefined) return []
+      const message = `the store ${name} takes no backups of ${bridge}: ${problem}`
+      return [{ name: 'bridge-store', message, fix: 'see mycelium bridge backups' }]
+    })
   }
 
   /** The bridges that are down, which each node finds by itself. */

@@ -26,7 +26,7 @@ export function createBridges(node: BridgesDeps): RunningComponent<Commands> {
     },
     irreplaceable: backups.irreplaceable,
     faults: () => reconciler.faults,
-    status: () => ({ fields: {}, warnings: reconciler.warnings }),
+    status: () => ({ fields: {}, warnings: [...reconciler.warnings, ...reconciler.storeWarnings] }),
     [Symbol.asyncDispose]: async () => {
       await backups[Symbol.asyncDispose]()
       await reconciler[Symbol.asyncDispose]()

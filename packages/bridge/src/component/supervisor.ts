@@ -68,6 +68,11 @@ export class Supervisor implements AsyncDisposable {
     return text === CONNECTED ? undefined : text || 'it is starting'
   }
 
+  /** The health of the exports, if this node runs the bridge. */
+  get exportHealth(): Report['exports'] {
+    return this.#holder?.report.exports ?? []
+  }
+
   update(record: BridgeRecord): void {
     this.#record = record
     if (!this.#mayRun || this.#holder?.fits(record) === false) this.#term.abort()

@@ -41,6 +41,12 @@ export class Supervisors implements AsyncDisposable {
     }
   }
 
+  /** Returns why an export fails, if it does and this node runs its bridge. */
+  problemOf({ bridge, name }: ImportName): string | undefined {
+    const supervisor = this.#all.get(this.#context.store.find(bridge)?.id ?? '')
+    return supervisor?.exportHealth.find((one) => one.name === name)?.problem
+  }
+
   /** @throws {UsageError} there is no such bridge */
   of(name: string): Supervisor {
     const found = this.#all.get(bridgeIn(this.#context.store.bridges, name).id)
@@ -58,8 +64,9 @@ export class Supervisors implements AsyncDisposable {
   ): Promise<Duplex> {
     const { bridge, name } = imported
     const supervisor = this.of(bridge)
-    const refusal = (): Error =>
-      new UsageError(`${name} is not imported. To do: mycelium bridge import ${bridge} ${name}`)
+    // A command with the program's name would get the --context that has just failed.
+    const fix = `run "bridge import ${bridge} ${name}" in this network`
+    const refusal = (): Error => new UsageError(`${name} is not imported. To do: ${fix}`)
     if (!this.#importOf(imported)) throw refusal()
     const stream = await supervisor.open({ type: 'import', bridge, subject: name }, options)
     stream.on('error', () => {}).once('close', () => this.#streams.delete(stream))

@@ -17,11 +17,12 @@ export function stateOf(
   const down = (why: string, fix: string) =>
     ({ state: 'down', problem: `${why}. To do: ${fix}` }) as const
   if (problem === undefined) return { state: 'connected' }
-  if (holderNode === undefined) return down(problem, 'start or resume a full node')
+  if (holderNode === undefined)
+    return down(problem, 'start or resume a full node. After a recovery, wait for a minute')
   if (peer !== undefined) {
     const fix = `check that the other network runs, still has the bridge, and ${
       inviter ? `reaches port ${inviter.port} here` : 'can be reached'
-    }`
+    }. If it has made a new token, accept that with --replace`
     return down(problem, fix)
   }
   if (clock.unixMs() < (inviter?.invitation.expiresAt ?? 0)) return { state: 'invited' }

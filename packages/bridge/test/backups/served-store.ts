@@ -32,6 +32,7 @@ export class ServedStore {
   readonly folder: string
   readonly policy: { sizeBytes: number; deletableUntil?: number }
   tunnel!: Tunnel
+  files!: AppendOnlyStore
   #server: RestServer
   #port = 0
   #time = 0
@@ -106,7 +107,8 @@ export class ServedStore {
 
   #newServer(): RestServer {
     const init = { folder: this.folder, owner: OWNER, policy: () => this.policy }
-    return new RestServer({ clock: this.#clock }, new AppendOnlyStore(this.#clock, init))
+    this.files = new AppendOnlyStore(this.#clock, init)
+    return new RestServer({ clock: this.#clock }, this.files)
   }
 }
 

@@ -165,7 +165,9 @@ describe('the size limit', { timeout: 60_000 }, () => {
     onTestFinished(() => void execFileSync('umount', ['--lazy', folder]))
     const store = await ServedStore.start(100 * MEBIBYTE, folder)
     const nearlyFull = { status: 507, text: "its host's disk is nearly full" }
+    await store.files.checkRoom()
     expect(await store.add('data', randomBytes(3.875 * MEBIBYTE))).toEqual(nearlyFull)
+    await expect(store.files.checkRoom()).rejects.toThrow(nearlyFull.text)
 
     const content = randomBytes(8_193)
     const upload = await beginUpload(store, `/data/${idOf(content)}`, content)

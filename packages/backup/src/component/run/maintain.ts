@@ -51,7 +51,7 @@ export async function checkDeletable(run: Run): Promise<void> {
   if (usage === undefined || usage.deletableUntil !== undefined) return
   throw new ConflictError(
     `${run.target.url} is append-only. To do: ask its host to run ` +
-      'mycelium bridge allow-deletion, and then repeat this command',
+      '"bridge allow-deletion NAME", and then repeat this command',
   )
 }
 

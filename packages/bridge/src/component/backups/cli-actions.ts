@@ -38,7 +38,7 @@ export const STORE_ACTIONS = {
     const view = await run('bridge.allow-deletion', input, { paths: pathsOf(options), signal })
     const next =
       `Any full node of ${bridge} can now delete its backups. ` +
-      'To prune, it runs: mycelium backup prune'
+      'To prune, it runs "backup prune".'
     return [view, [...tableOf([view]), ...(end ? [] : [next])]]
   },
 } satisfies Record<string, Action>

@@ -59,12 +59,14 @@ export class HostedStores implements AsyncDisposable {
     await createStoreFolder(this.#folderOf(named, folder), ownerOf(named))
   }
 
-  /** Rejects unless this node has the store, and its directory is there. */
+  /** Rejects unless this node has the store, its directory is there, and its disk has room. */
   async check(named: StoreName, options: AbortOptions): Promise<void> {
     const { store, membership } = this.#deps
     // The first check may arrive before the record of the export.
     if (findStore(store.bridges, named)?.node !== membership.node) await store.read(options)
-    await this.#of(named).store.checkPresent()
+    const { store: hosted } = this.#of(named)
+    await hosted.checkPresent()
+    await hosted.checkRoom()
   }
 
   /** When it resolves, this node obeys the newest record of the store. */

@@ -11,6 +11,6 @@ export function checkOffered(
   const remedy =
     stores.length > 0
       ? `use ${stores.map((one) => `bridge:${bridge}/${one}`).join(' or ')}`
-      : 'ask its owner to run mycelium bridge export NAME backups --size SIZE'
+      : 'ask its owner to run "bridge export NAME backups --size SIZE"'
   throw new UsageError(`${bridge} exports no backup store named ${name}. To do: ${remedy}`)
 }

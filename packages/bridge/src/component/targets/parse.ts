@@ -1,6 +1,7 @@
 /** Converts between the targets that users type and those in records. */
 import { type InputOf, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
+import { renderSize } from '@mycelium/storage/component'
 import { BACKUPS } from '../backups/commands.ts'
 import { resolveStore } from '../backups/target.ts'
 import type { Commands } from '../commands.ts'
@@ -55,7 +56,7 @@ export function formatTarget(target: ExportTarget): string {
     case 'service':
       return `service:${target.service}`
     case 'backups':
-      return BACKUPS
+      return `${BACKUPS} (up to ${renderSize(target.sizeBytes)})`
     case 'commands':
       return `${COMMANDS} (${target.grants.join(', ')})`
   }
