@@ -7,6 +7,7 @@ import {
   readPassword,
 } from '@mycelium/component/cli'
 import { STORE_ACTIONS } from './backups/cli-actions.ts'
+import { BACKUPS } from './backups/commands.ts'
 import { BRIDGE_COMMANDS, type BridgeView } from './commands.ts'
 import { bridgeLines, healthOf, listeningLine, usersOf } from './describe.ts'
 
@@ -79,7 +80,10 @@ const OWN_ACTIONS = {
     }
     const input = { bridge, target, as, mbit, streams, grants, ...store }
     const view = await run('bridge.export', input, via(options, context))
-    return [view, [`${view.target} is exported to ${bridge} as ${view.name}: ${healthOf(view)}.`]]
+    const line = `${view.target} is exported to ${bridge} as ${view.name}: ${healthOf(view)}.`
+    // The directory and its usage tell whether this is the former store or a new one.
+    const [, stores = []] = target === BACKUPS ? await STORE_ACTIONS.backups(options, context) : []
+    return [view, [line, ...stores]]
   },
   unexport: async (options, context) => {
     const { bridge, subject: name } = options
