@@ -64,11 +64,13 @@ export interface RamBackup extends AsyncDisposable, TypedEvents<RamBackupEvents>
    * Ends replication and hands the region to the caller. It finishes the checkpoint being applied
    * and drops an incomplete one. Without a complete checkpoint, it stops the backup and rejects
    * with `ERR_RAM_NOT_PROMOTABLE`.
-   *
+   */
+  promote(): Promise<Version>
+  /**
    * With `staysMapped`, the backup's own mapping of the region lasts until `stop`. Unmapping it
    * stalls this process for milliseconds, which would delay the resumption of a guest.
    */
-  promote(options?: { readonly staysMapped?: boolean }): Promise<Version>
+  promote(options: { readonly staysMapped?: boolean }): Promise<Version>
   /**
    * Returns the recorded page hashes of the applied or promoted image, for comparison with
    * {@link Region.hashPages}. Throws `ERR_RAM_ORDER` before the first `attach`, and `ERR_RAM_BUSY`
