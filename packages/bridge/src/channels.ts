@@ -2,7 +2,9 @@
 import type { Clock, NodeId } from '@mycelium/interface'
 import { type ChannelInit, createTlsChannels, type TlsChannels } from '@mycelium/rhizomorph'
 import type { BridgeAddress } from './addresses.ts'
+import { LINK_FRAMES_PER_SECOND } from './constants.ts'
 import { credentialsOf } from './keys.ts'
+import { RateLimiter } from './rate-limiter.ts'
 
 /** The parties' names, on the wire and in errors. They are fixed, so no node's name crosses. */
 export const LISTENER = 'the inviting side' as NodeId
@@ -20,6 +22,11 @@ const CHANNEL_INIT: ChannelInit = {
   connectMs: 4_000,
 }
 
+function depsOf(clock: Clock): Parameters<typeof createTlsChannels>[0] {
+  const limiter = new RateLimiter(clock, LINK_FRAMES_PER_SECOND)
+  return { clock, paceFrames: (frames) => limiter.take(frames) }
+}
+
 export interface DialingInit {
   readonly local: NodeId
   readonly key: Uint8Array
@@ -33,7 +40,13 @@ export function createDialingChannels(clock: Clock, init: DialingInit): TlsChann
   const paths = init.addresses.map(({ host, port }) => ({ host, port }))
   const peers = [{ node: LISTENER, fingerprint: init.peer, paths }]
   const { local } = init
-  return createTlsChannels({ clock }, { ...CHANNEL_INIT, local, certificate, privateKey, peers })
+  return createTlsChannels(depsOf(clock), {
+    ...CHANNEL_INIT,
+    local,
+    certificate,
+    privateKey,
+    peers,
+  })
 }
 
 /** Creates a provider that accepts nobody until `setPeers` is called. */
@@ -43,5 +56,5 @@ export function createListeningChannels(
 ): TlsChannels {
   const { certificate, privateKey } = credentialsOf(key)
   const init = { local: LISTENER, certificate, privateKey, peers: [], listen }
-  return createTlsChannels({ clock }, { ...CHANNEL_INIT, ...init })
+  return createTlsChannels(depsOf(clock), { ...CHANNEL_INIT, ...init })
 }

@@ -34,6 +34,9 @@ export const ANSWER_MS = 15_000
  */
 export const FRAMES_PER_SECOND = 20_000
 
+/** The same limit for the frames below those, which include acknowledgements and keep-alives. */
+export const LINK_FRAMES_PER_SECOND: number = 2 * FRAMES_PER_SECOND
+
 /** The cost of opening a stream, in frames. It allows 200 new streams per second. */
 export const FRAMES_PER_OPEN = 100
 

@@ -4,7 +4,12 @@ import { Duplex } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { acceptStreams, type MultiplexedStream, openStreams } from '@mycelium/endpoints'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { FRAMES_PER_OPEN, FRAMES_PER_SECOND, STREAMS_MAX } from '../src/constants.ts'
+import {
+  FRAMES_PER_OPEN,
+  FRAMES_PER_SECOND,
+  LINK_FRAMES_PER_SECOND,
+  STREAMS_MAX,
+} from '../src/constants.ts'
 import { PURPOSES } from '../src/wire.ts'
 import { addressOf, record, startBridge, startListener, startService, until } from './bridge-kit.ts'
 import { endOf, linkHeader, streamFrame, UntrustedPeer } from './untrusted-peer.ts'
@@ -160,6 +165,18 @@ describe('a peer with a valid key', () => {
     await once(stalled, 'finish')
     expect(Buffer.concat(chunks).equals(bytes)).toBe(true)
     expect(chunks.length).toBeLessThan(20)
+  })
+
+  it('has its keep-alive frames read no faster than the limit', async () => {
+    const { peer } = await start()
+    const link = await peer.connect(PURPOSES.toListener)
+    const ping = Buffer.concat([linkHeader('ping', 8), Buffer.alloc(8)])
+    const startMs = performance.now()
+    link.write(Buffer.alloc(2 * LINK_FRAMES_PER_SECOND * ping.length, ping))
+    link.write(linkHeader('data', 2 ** 32 - 1))
+    await bytesUntilClosed(link)
+    // Of the 2 s, a burst and the last two reads are free. A busy machine cannot break this bound.
+    expect(performance.now() - startMs).toBeGreaterThan(1_000)
   })
 
   it('keeps one channel for each direction, however many it opens', async () => {

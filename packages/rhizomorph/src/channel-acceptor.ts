@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
 import type { AbortOptions, Clock, NodeId, Random } from '@mycelium/interface'
 import type { ChannelConfig } from './channel-config.ts'
-import { ChannelLink } from './channel-link.ts'
+import { ChannelLink, type FramePacer } from './channel-link.ts'
 import { encodeRefusal, type Hello } from './channel-wire.ts'
 import type { RefusalReason } from './core/session-types.ts'
 import { DuplexChannel } from './duplex-channel.ts'
@@ -32,6 +32,7 @@ interface Listener {
 export class ChannelAcceptor {
   readonly #clock: Clock
   readonly #random: Random
+  readonly #paceFrames: FramePacer | undefined
   readonly #local: NodeId
   readonly #config: ChannelConfig
   readonly #greeting = new Set<ChannelLink>()
@@ -42,12 +43,13 @@ export class ChannelAcceptor {
   #isStopped = false
 
   constructor(
-    deps: { readonly clock: Clock; readonly random: Random },
+    deps: { readonly clock: Clock; readonly random: Random; readonly paceFrames?: FramePacer },
     local: NodeId,
     config: ChannelConfig,
   ) {
     this.#clock = deps.clock
     this.#random = deps.random
+    this.#paceFrames = deps.paceFrames
     this.#local = local
     this.#config = config
   }
@@ -63,7 +65,7 @@ export class ChannelAcceptor {
       duplex.destroy()
       return
     }
-    const link = new ChannelLink(duplex, name)
+    const link = new ChannelLink(duplex, name, this.#paceFrames)
     this.#greeting.add(link)
     const late = (): void => {
       this.#greeting.delete(link)

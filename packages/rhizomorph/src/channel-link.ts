@@ -14,6 +14,12 @@ const UNWRITTEN_BYTES_LEAST: number = 512 * 1024
 const UNWRITTEN_BYTES_MAX: number = 4 * UNWRITTEN_BYTES_LEAST
 const UNWRITTEN_MS = 2
 
+/**
+ * Is told the number of frames in each read from a link. If it returns a promise, that link is not
+ * read until the promise resolves.
+ */
+export type FramePacer = (frames: number) => Promise<void> | undefined
+
 export interface LinkListener {
   /** Handles a frame. Its memory is reused after this returns. */
   frame(frame: WireFrame): void
@@ -38,6 +44,7 @@ export class ChannelLink {
   readonly name: string
   readonly #duplex: Duplex
   readonly #decoder = new ChannelDecoder()
+  readonly #paceFrames: FramePacer | undefined
   #listener: LinkListener = NOBODY
   #unwrittenBytes = 0
   #unwrittenBytesMax = UNWRITTEN_BYTES_LEAST
@@ -49,8 +56,9 @@ export class ChannelLink {
   readonly #writes = new Set<() => void>()
 
   /** Starts reading at once, so call {@link listen} in the same tick. */
-  constructor(duplex: Duplex, name: string) {
+  constructor(duplex: Duplex, name: string, paceFrames?: FramePacer) {
     this.#duplex = duplex
+    this.#paceFrames = paceFrames
     this.name = name
     this.#closed = new Promise((resolve) => {
       if (duplex.closed) resolve()
@@ -145,10 +153,14 @@ export class ChannelLink {
   #read(chunk: Uint8Array, isOurs = false): void {
     if (this.#gone) return
     try {
+      let frames = 0
       this.#decoder.push(chunk, (frame) => {
+        frames++
         if (!this.#gone) this.#listener.frame(frame)
       })
       if (!this.#gone) this.#listener.read()
+      const delay = this.#paceFrames?.(frames)
+      if (delay !== undefined) holdUntil(delay, new WeakRef(this.#duplex))
       // A socket allocates 64 KiB for each chunk, so we can free it. Other streams may pass on
       // buffers that belong to their writer.
       if (isOurs) freeBuffer(chunk)
@@ -163,6 +175,17 @@ export class ChannelLink {
     this.#gone = true
     this.#listener.gone(why)
   }
+}
+
+/** Stops reading a stream for a while. The delay must not keep a closed stream's buffers alive. */
+function holdUntil(delay: Promise<void>, stream: WeakRef<Duplex>): void {
+  const setHeld = (isHeld: boolean): void => {
+    const duplex = stream.deref()
+    if (duplex instanceof NativeSocket) duplex.setHeld(isHeld)
+    else duplex?.[isHeld ? 'pause' : 'resume']()
+  }
+  setHeld(true)
+  void delay.then(() => setHeld(false))
 }
 
 /** Frees a buffer without waiting for garbage collection (see `bench channel`), emptying it. */

@@ -1,5 +1,6 @@
 import type { AbortOptions, Clock, NodeId, Random } from '@mycelium/interface'
 import type { ChannelConfig } from './channel-config.ts'
+import type { FramePacer } from './channel-link.ts'
 import type { ChannelPath } from './channel-links.ts'
 import { NODE_ID_BYTES_MAX, PURPOSE_BYTES_MAX, SESSION_ID_BYTES } from './core/session-constants.ts'
 import { DuplexChannel } from './duplex-channel.ts'
@@ -7,6 +8,7 @@ import { DuplexChannel } from './duplex-channel.ts'
 export interface OpenChannelDeps {
   readonly clock: Clock
   readonly random: Random
+  readonly paceFrames?: FramePacer
 }
 
 export interface OpenChannelInit {

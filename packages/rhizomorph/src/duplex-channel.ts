@@ -14,7 +14,7 @@ import {
 import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { ChannelConfig } from './channel-config.ts'
-import { ChannelLink } from './channel-link.ts'
+import { ChannelLink, type FramePacer } from './channel-link.ts'
 import { type ChannelIdentity, ChannelLinks, type ChannelPath } from './channel-links.ts'
 import type { WireFrame } from './channel-wire.ts'
 import { Session } from './core/session.ts'
@@ -34,6 +34,7 @@ import { ReceiveQueue } from './receive-queue.ts'
 import { SendTicket } from './send-ticket.ts'
 
 export interface DuplexChannelDeps {
+  readonly paceFrames?: FramePacer
   readonly clock: Clock
   readonly random: Random
 }
@@ -418,7 +419,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     }
     this.#links.connect(number, target, {
       connected: (duplex) => {
-        this.#listen(number, new ChannelLink(duplex, target.key))
+        this.#listen(number, new ChannelLink(duplex, target.key, this.#deps.paceFrames))
         this.#step({ type: 'connected', link: number })
       },
       failed: ({ message: why, code }) =>

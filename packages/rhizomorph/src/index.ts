@@ -6,6 +6,7 @@
  * @packageDocumentation
  */
 export type { ChannelInit } from './channel-config.ts'
+export type { FramePacer } from './channel-link.ts'
 export type { Strategy } from './core/link-scheduler.ts'
 export type { LinkReport } from './core/session-types.ts'
 export {

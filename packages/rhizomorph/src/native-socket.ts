@@ -45,6 +45,7 @@ export class NativeSocket extends Duplex {
   #filled: number[] = []
   #hasEnded = false
   #isWanted = false
+  #isHeld = false
   /** The parts that the next {@link uncork} submits together. */
   #parts: Uint8Array[] = []
   /** The pending writes, kept alive because the addon reads their memory. */
@@ -99,6 +100,12 @@ export class NativeSocket extends Duplex {
       this.resume() // so that the stream emits `end`
       this.#deliver()
     })
+  }
+
+  /** Stops or resumes reading. Unlike `pause`, it also applies to {@link readInPlace}. */
+  setHeld(isHeld: boolean): void {
+    this.#isHeld = isHeld
+    if (!isHeld) this.#deliver()
   }
 
   /** Writes `parts` without copying. `onWritten` releases them, exactly once, even on failure. */
@@ -175,7 +182,7 @@ export class NativeSocket extends Duplex {
 
   #deliver(): void {
     while (this.#filled.length > 0 && !this.destroyed) {
-      if (this.#read === undefined && !this.#isWanted) return
+      if (this.#isHeld || (this.#read === undefined && !this.#isWanted)) return
       const [block = 0, bytes = 0] = this.#filled.splice(0, 2)
       const view = new Uint8Array(this.#native.memory, block * BLOCK_BYTES, bytes)
       if (this.#read !== undefined) this.#read(view)

@@ -14,6 +14,7 @@ import { BulkRefusedError, BulkUnreachableError } from '@mycelium/interface'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { ChannelAcceptor, GREETING_MAX, SESSIONS_MAX } from './channel-acceptor.ts'
 import { type ChannelConfig, type ChannelInit, resolveChannelConfig } from './channel-config.ts'
+import type { FramePacer } from './channel-link.ts'
 import type { ChannelPath } from './channel-links.ts'
 import { openChannel } from './channel-opener.ts'
 import { LINKS_MAX } from './core/session-constants.ts'
@@ -36,6 +37,8 @@ const FINGERPRINT = /^[0-9a-f]{64}$/
 export interface TlsChannelsDeps {
   readonly clock: Clock
   readonly random: Random
+  /** Slows down the reading of all links, to bound the CPU time that an untrusted peer takes. */
+  readonly paceFrames?: FramePacer
 }
 
 /** One path to a peer. */

@@ -26,7 +26,7 @@ type Action = (
 const run = clientOf(STORE_COMMANDS)
 
 export const STORE_ACTIONS = {
-  backups: async (options, { signal, typed }) => {
+  backups: async (options: NodeOptions, { signal, typed }) => {
     const result = await run('bridge.backups', {}, { paths: pathsOf(options), signal })
     const none =
       'There is no backup store. To create one: mycelium bridge export NAME backups --size 50G'
