@@ -114,11 +114,16 @@ note('the limit has held, and is raised')
 const kept = snapshots()
 await assert.rejects(run(garden.node, 'backup prune --yes'), /is append-only.*allow-deletion/)
 assert.deepEqual(snapshots(), kept)
+assert.match(await run(parents.node, 'bridge allow-deletion garden --for 1h'), /allowed for/)
+assert.match(await run(parents.node, 'bridge allow-deletion garden --end'), /refused/)
 note('deletion is refused')
 if (isLong) for (const step of [prune, keepEachOthers, replaceKeys]) await step()
 
 const content = await volume.read(garden.node)
-for (const node of garden.nodes) await node.loseEverything()
+for (const node of garden.nodes) {
+  await node.stopDaemon()
+  await node.loseEverything()
+}
 const recover = `recover ${URL} --passphrase-file -`
 const withToken = `${recover} --token-file ${fileWith(await newToken())}`
 await assert.rejects(run(garden.node, withToken, 'wrong'), /the passphrase does not open/)
@@ -133,4 +138,6 @@ note('the volume has its former data')
 const count = snapshots().length
 await garden.ask('backup.pause', { isPaused: false })
 await garden.until('a further backup', () => snapshots().length > count)
+// A daemon that is killed reports no coverage.
+await Promise.all([...parents.nodes, garden.node].map((node) => node.stopDaemon()))
 process.exit(0)

@@ -192,10 +192,7 @@ assert.deepEqual(refusals, [{ caller: 'bridge:garden' }])
 console.log('new keys keep the exports and imports')
 await pair(parents, garden, '--replace')
 await untilBothWays()
-await assert.rejects(
-  garden.ask('bridge.accept', { name: 'old', token }),
-  /already used or replaced/,
-)
+await assert.rejects(garden.ask('bridge.accept', { name: 'old', token }), /the token was replaced/)
 
 console.log('another full node takes over')
 for (const side of IS_LONG_FORM ? [parents, garden, parents, garden] : [parents]) {
