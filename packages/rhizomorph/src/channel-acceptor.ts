@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream'
 import type { AbortOptions, Clock, NodeId, Random } from '@mycelium/interface'
-import type { ChannelConfig } from './channel-config.ts'
+import type { ChannelConfig, ChannelDeps } from './channel-config.ts'
 import { ChannelLink, type FramePacer } from './channel-link.ts'
 import { encodeRefusal, type Hello } from './channel-wire.ts'
 import type { RefusalReason } from './core/session-types.ts'
@@ -42,11 +42,7 @@ export class ChannelAcceptor {
   readonly #listeners = new Set<Listener & { stop(): void }>()
   #isStopped = false
 
-  constructor(
-    deps: { readonly clock: Clock; readonly random: Random; readonly paceFrames?: FramePacer },
-    local: NodeId,
-    config: ChannelConfig,
-  ) {
+  constructor(deps: ChannelDeps, local: NodeId, config: ChannelConfig) {
     this.#clock = deps.clock
     this.#random = deps.random
     this.#paceFrames = deps.paceFrames

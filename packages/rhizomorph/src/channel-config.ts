@@ -1,7 +1,15 @@
-import { checkRealRange } from '@mycelium/interface'
+import { checkRealRange, type Clock, type Random } from '@mycelium/interface'
+import type { FramePacer } from './channel-link.ts'
 import { STRATEGIES, type Strategy } from './core/link-scheduler.ts'
 import { windowBytes } from './core/session-lanes.ts'
 import { BUFFER_BYTES_MIN } from './core/session-constants.ts'
+
+/** What a channel gets from its provider. */
+export interface ChannelDeps {
+  readonly clock: Clock
+  readonly random: Random
+  readonly paceFrames?: FramePacer
+}
 
 /** The limits and timeouts of a channel. Both ends use the smaller of their size limits. */
 export interface ChannelInit {

@@ -1,15 +1,8 @@
-import type { AbortOptions, Clock, NodeId, Random } from '@mycelium/interface'
-import type { ChannelConfig } from './channel-config.ts'
-import type { FramePacer } from './channel-link.ts'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { ChannelConfig, ChannelDeps } from './channel-config.ts'
 import type { ChannelPath } from './channel-links.ts'
 import { NODE_ID_BYTES_MAX, PURPOSE_BYTES_MAX, SESSION_ID_BYTES } from './core/session-constants.ts'
 import { DuplexChannel } from './duplex-channel.ts'
-
-export interface OpenChannelDeps {
-  readonly clock: Clock
-  readonly random: Random
-  readonly paceFrames?: FramePacer
-}
 
 export interface OpenChannelInit {
   readonly local: NodeId
@@ -26,7 +19,7 @@ export interface OpenChannelInit {
 
 /** Opens a channel as {@link BulkChannelProvider.open} says. */
 export async function openChannel(
-  deps: OpenChannelDeps,
+  deps: ChannelDeps,
   init: OpenChannelInit,
   options: AbortOptions,
 ): Promise<DuplexChannel> {

@@ -7,14 +7,12 @@ import {
   type BulkSendOptions,
   type BulkStats,
   type Bytes,
-  type Clock,
   type NodeId,
-  type Random,
 } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
-import type { ChannelConfig } from './channel-config.ts'
-import { ChannelLink, type FramePacer } from './channel-link.ts'
+import type { ChannelConfig, ChannelDeps } from './channel-config.ts'
+import { ChannelLink } from './channel-link.ts'
 import { type ChannelIdentity, ChannelLinks, type ChannelPath } from './channel-links.ts'
 import type { WireFrame } from './channel-wire.ts'
 import { Session } from './core/session.ts'
@@ -33,19 +31,13 @@ import { MessagePool } from './message-pool.ts'
 import { ReceiveQueue } from './receive-queue.ts'
 import { SendTicket } from './send-ticket.ts'
 
-export interface DuplexChannelDeps {
-  readonly paceFrames?: FramePacer
-  readonly clock: Clock
-  readonly random: Random
-}
-
 /** The I/O shell of a {@link Session}: streams, one timer, promises and events. */
 export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements LinkedChannel {
   readonly local: NodeId
   readonly remote: NodeId
   readonly purpose: string
   readonly isOpener: boolean
-  readonly #deps: DuplexChannelDeps
+  readonly #deps: ChannelDeps
   readonly #session: Session<SendTicket>
   readonly #queue: ReceiveQueue
   readonly #pool: MessagePool
@@ -70,7 +62,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   #consumer: 'none' | 'active' | 'gone' = 'none'
 
   constructor(
-    deps: DuplexChannelDeps,
+    deps: ChannelDeps,
     identity: ChannelIdentity,
     config: ChannelConfig & { readonly role: 'opener' | 'acceptor' },
   ) {
