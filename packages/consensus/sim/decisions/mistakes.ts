@@ -23,8 +23,8 @@ export const MISTAKES: readonly Mistake[] = [
     file: 'core/round',
     right: 'void this.#quorums.set(placeOf(kind, view), note.quorum)',
     wrong: '',
-    foundAs: 'L1',
-    firstSeed: 82,
+    foundAs: 'S1',
+    firstSeed: 92,
   },
   {
     name: 'a vote leaves before it is durable',
@@ -48,7 +48,7 @@ export const MISTAKES: readonly Mistake[] = [
     right: 'batch.value === proof[0].vote.value',
     wrong: 'batch.entries.length === 0 || batch.value === proof[0].vote.value',
     foundAs: 'S1',
-    firstSeed: 57,
+    firstSeed: 58,
   },
   {
     name: 'nullify and finalize',
@@ -111,7 +111,7 @@ export const MISTAKES: readonly Mistake[] = [
     right: ' || !isTimely',
     wrong: '',
     foundAs: 'time',
-    firstSeed: 39,
+    firstSeed: 45,
   },
   {
     name: 'evidence that is not signed',
