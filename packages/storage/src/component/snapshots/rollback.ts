@@ -19,6 +19,12 @@ import type { HandlersDeps } from '../deps.ts'
 import { AGAIN_MS, PATIENCE_MS } from '../lease-holder-client.ts'
 import { nodesToRead, snapshotsByNode } from './locations.ts'
 
+/**
+ * How long a volume may seem in use after its rollback. Each full node that has set out to finish
+ * it holds the volume for a moment, also if another was faster.
+ */
+const FINISHERS_MS_MAX = 10_000
+
 /** What a user gets if it finds a rollback after it has acquired the lease. */
 class RollingBackError extends NotReadyError {
   constructor(name: string) {
@@ -46,10 +52,16 @@ export async function afterRollback<Result>(
 ): Promise<Result> {
   const { self, clock, definitions, members } = deps
   const since = clock.now()
+  let rollingAt = -Infinity
   for (let volume = found; ; volume = await definitions.find(found.name, { signal })) {
     try {
       if (volume.rollback === undefined) return await attach()
     } catch (error) {
+      const isRecent = clock.now() - rollingAt < FINISHERS_MS_MAX
+      if (isRecent && codeOf(error) === 'ERR_NODE_CONFLICT') {
+        await pause(AGAIN_MS, signal, clock)
+        continue
+      }
       if (!(error instanceof RollingBackError)) throw error
     }
     if (!wait && clock.now() - since > PATIENCE_MS) throw new RollingBackError(found.name)
@@ -59,6 +71,7 @@ export async function afterRollback<Result>(
         // A conflict means that another node has just begun to finish it.
         if (!wait && codeOf(error) !== 'ERR_NODE_CONFLICT') throw error
       }))
+    rollingAt = clock.now()
     if (isFinished !== true) await pause(AGAIN_MS, signal, clock)
   }
 }
