@@ -35,9 +35,10 @@ import { root } from '../../test-support/system.ts'
 type Count = (output: string) => Counts | undefined
 
 /**
- * The time limit of one command. It is far above the slowest, and only turns a hang into a failure.
+ * The time limit of one command, which only turns a hang into a failure. A check at the lowest
+ * priority may get almost no CPU time until all tests have ended.
  */
-const COMMAND_TIMEOUT_MS = 40 * 60_000
+const COMMAND_TIMEOUT_MS = 75 * 60_000
 
 /**
  * The number of checks of one priority that run at once. Most use one CPU, or wait.
