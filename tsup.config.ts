@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { defineConfig, type Options } from 'tsup'
+import { embedThread, THREAD_ENTRY_PATH } from './scripts/build/program-thread.ts'
 
 /** The libraries. Each is bundled from its own sources, and imports of packages stay external. */
 const libraries = [
@@ -21,6 +22,7 @@ const libraries = [
   'ram',
   'spores',
   'tasks',
+  'processes',
   'endpoints',
   'gateway',
   'cni',
@@ -67,6 +69,18 @@ const WITH_SSH2: Options = {
   },
 }
 
+const WITH_PROGRAM_THREAD: Options = {
+  esbuildPlugins: [
+    {
+      name: 'with-program-thread',
+      setup: (build) =>
+        build.onLoad({ filter: THREAD_ENTRY_PATH }, async ({ path }) => ({
+          contents: await embedThread(path),
+        })),
+    },
+  ],
+}
+
 export default defineConfig(
   libraries.map((name): Options => ({
     format: 'esm',
@@ -79,5 +93,6 @@ export default defineConfig(
     outDir: `packages/${name}/dist`,
     skipNodeModulesBundle: true,
     ...(name === 'ssh' && WITH_SSH2),
+    ...(name === 'processes' && WITH_PROGRAM_THREAD),
   })),
 )

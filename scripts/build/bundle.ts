@@ -19,6 +19,7 @@ import {
 import { root } from '../../test-support/system.ts'
 import { collectBytecode } from './bytecode.ts'
 import { bundlePage } from './page.ts'
+import { embedThread, THREAD_ENTRY_PATH } from './program-thread.ts'
 
 const sources = join(root, 'packages/node/src')
 const dist = join(root, 'packages/node/dist')
@@ -58,6 +59,11 @@ const withoutSshAddons: Plugin = {
   load: { filter: { id: /no-addon$/ }, handler: () => 'module.exports = undefined' },
 }
 
+const withProgramThread: Plugin = {
+  name: 'with-program-thread',
+  load: { filter: { id: THREAD_ENTRY_PATH }, handler: embedThread },
+}
+
 const common: BuildOptions = {
   cwd: root,
   platform: 'node',
@@ -86,7 +92,7 @@ async function split(slices: readonly Slice[]): Promise<readonly OutputChunk[]> 
     ...common,
     input: join(sources, 'cli.ts'),
     preserveEntrySignatures: 'allow-extension',
-    plugins: [polyfillInPlace, withoutSshAddons],
+    plugins: [polyfillInPlace, withoutSshAddons, withProgramThread],
     external: ['bufferutil', 'utf-8-validate'],
     transform: { target, define: { 'import.meta.url': URL_NAME, 'process.dlopen': DLOPEN_NAME } },
     output: {
