@@ -17,6 +17,7 @@ export type {
   ServiceTarget,
 } from './instance-server.ts'
 export { cutOff, joinStreams } from './join-streams.ts'
+export { listenOn } from './listener.ts'
 export { createServiceClient, type ServiceClient } from './service-client.ts'
 export type { StreamPacer } from './mux-stream.ts'
 export { acceptStreams, openStreams } from './stream-multiplexer.ts'

@@ -1,4 +1,5 @@
 import { connect, type Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import {
   type BulkChannel,
   type BulkChannelProvider,
@@ -36,6 +37,8 @@ export interface InstanceServerInit {
   readonly services: Readonly<Record<string, ServiceTarget>>
   /** Looks up dynamic services. It is called for each stream whose name is not in `services`. */
   readonly targetOf?: (service: string) => ServiceTarget | undefined
+  /** Opens a stream to a service that has no target, because it runs inside this program. */
+  readonly streamTo?: (service: string) => Duplex | undefined
   /**
    * Decides which members may use which service.
    * @default all may use every service
@@ -91,6 +94,7 @@ const CONNECT_MS_DEFAULT = 5_000
 class ChannelInstances implements InstanceServer {
   readonly #deps: InstanceServerDeps
   readonly #targetOf: (service: string) => ServiceTarget | undefined
+  readonly #streamTo: InstanceServerInit['streamTo']
   readonly #mayUse: (node: NodeId, service: string) => boolean
   readonly #rights: EventTarget | undefined
   readonly #prefix: string
@@ -106,6 +110,7 @@ class ChannelInstances implements InstanceServer {
     const targets = new Map(Object.entries(init.services))
     for (const name of targets.keys()) checkService(name)
     this.#targetOf = (service) => targets.get(service) ?? init.targetOf?.(service)
+    this.#streamTo = init.streamTo
     this.#mayUse = init.mayUse ?? ((): boolean => true)
     this.#rights = init.rights
     this.#prefix = init.purposePrefix ?? PURPOSE_PREFIX_DEFAULT
@@ -184,8 +189,14 @@ class ChannelInstances implements InstanceServer {
       stream.destroy()
     }
     const target = this.#targetOf(service)
-    if (target === undefined) return refuse('unknown-service')
-    if (!this.#mayUse(connection.channel.remote, service)) return refuse('not-allowed')
+    const mayUse = (): boolean => this.#mayUse(connection.channel.remote, service)
+    if (target === undefined) {
+      const inner = this.#streamTo && mayUse() && this.#streamTo(service)
+      if (!inner) return refuse('unknown-service')
+      joinStreams(inner, stream)
+      return connection.accept(stream)
+    }
+    if (!mayUse()) return refuse('not-allowed')
     const onread = this.#buffers.into(stream)
     const socket = connect({ ...target, allowHalfOpen: true, noDelay: true, onread })
     const fail = (error: Error): void => {

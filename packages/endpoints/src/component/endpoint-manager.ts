@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream'
 import {
   type Links,
   type NodeContext,
@@ -28,6 +29,18 @@ export interface EndpointManagerInit {
   readonly nextId: () => string
 }
 
+/** Services that every node can reach by itself, so that they need no other node as an instance. */
+export interface InnerServices {
+  has(service: string): boolean
+  connect(service: string): Duplex
+}
+
+/** What `needs: ['endpoints']` adds to a component's context. */
+export interface WithEndpoints {
+  /** The component adds its services while it runs. An offered service of the same name wins. */
+  readonly innerServices: Set<InnerServices>
+}
+
 export interface Opened {
   readonly endpoint: Endpoint
   readonly init: EndpointInit
@@ -35,6 +48,7 @@ export interface Opened {
 
 /** Serves this node's services to other members, and owns its open endpoints. */
 export class EndpointManager implements AsyncDisposable {
+  readonly innerServices = new Set<InnerServices>()
   readonly #deps: EndpointManagerDeps
   readonly #init: EndpointManagerInit
   readonly #targets: ReadonlyMap<string, ServiceTarget>
@@ -51,7 +65,14 @@ export class EndpointManager implements AsyncDisposable {
         return parsed === undefined ? [] : [[parsed.service, parsed.target] as const]
       }),
     )
-    this.#server = serveInstances(deps, { services: Object.fromEntries(this.#targets) })
+    this.#server = serveInstances(deps, {
+      services: Object.fromEntries(this.#targets),
+      streamTo: (service) => this.#innerOf(service)?.connect(service),
+    })
+  }
+
+  #innerOf(service: string): InnerServices | undefined {
+    return [...this.innerServices].find((one) => one.has(service))
   }
 
   async start(): Promise<void> {
@@ -88,6 +109,9 @@ export class EndpointManager implements AsyncDisposable {
   #instancesOf(service: string): Instance[] {
     const { fabric, directory } = this.#deps
     const offers = directory.offersOf(service)
+    if (offers.length === 0 && this.#innerOf(service)) {
+      return [{ node: fabric.nodeId, isHealthy: true }]
+    }
     const nodes = new Map(
       offers.map((one) => [one.node, one.isReached && one.health !== 'failing']),
     )

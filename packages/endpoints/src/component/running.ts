@@ -16,6 +16,7 @@ export function createEndpoints(
   return {
     start: () => manager.start(),
     handlers: endpointHandlers(manager),
+    provides: { innerServices: manager.innerServices },
     isBusy: () => manager.isBusy(),
     offers: () => manager.offers(),
     [Symbol.asyncDispose]: () => manager[Symbol.asyncDispose](),
