@@ -66,6 +66,8 @@ export interface RunningComponent<Specs extends CommandSpecs = CommandSpecs>
   readonly placer?: Placer
   /** Checks the services that it runs in the whole network, for the verdict. It changes nothing. */
   survey?(options: AbortOptions): Promise<readonly ServiceReport[]>
+  /** Returns true for a node that it has seen miscompute. `trust` then ranks that `unproven`. */
+  distrusts?(node: NodeId): boolean
   checks?(): readonly Check[]
   /**
    * Returns the faults that `status` shows on every member. It is called once a second and must not

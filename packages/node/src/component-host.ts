@@ -110,6 +110,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     return this.#slots.find(({ component }) => component.isJudge)?.running?.judge
   }
 
+  distrusts(node: NodeId): boolean {
+    return this.#local.some(({ running }) => running?.distrusts?.(node))
+  }
+
   get hasLog(): boolean {
     return this.#slots.some(({ component, hasRecords }) => component.isJudge && hasRecords)
   }

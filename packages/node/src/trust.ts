@@ -1,5 +1,6 @@
 import type { Judge, Trust } from '@mycelium/component'
 import type { TrustSource } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
 
 /** Gives access to the judge: the component that maintains trust scores and evaluates evidence. */
 export interface JudgeSource {
@@ -7,16 +8,22 @@ export interface JudgeSource {
   readonly judge: Judge | undefined
   /** Whether the shared state says that some member follows a decision log. */
   readonly hasLog: boolean
+  /** Returns true if a component has seen the node miscompute, without evidence for the judge. */
+  distrusts(node: NodeId): boolean
   /** Starts the judge if necessary, and keeps it running during `work`. */
   withJudge<Result>(work: (judge: Judge) => Promise<Result>): Promise<Result>
 }
 
 /**
- * Creates the `Trust` that components use. Every node is trusted while the judge is not running.
+ * Creates the `Trust` that components use. No node is barred while the judge is not running.
  */
 export function trustBy(source: JudgeSource): Trust {
   return {
-    standingOf: (node) => source.judge?.standingOf(node) ?? { rank: 'trusted' },
+    standingOf: (node) => {
+      const standing = source.judge?.standingOf(node) ?? { rank: 'trusted' }
+      const isDoubted = standing.rank === 'trusted' && source.distrusts(node)
+      return isDoubted ? { ...standing, rank: 'unproven' } : standing
+    },
     policy: (name) => source.judge?.policy(name),
     approvalOf: (subject) =>
       source.judge?.approvalOf?.(subject) ?? (source.hasLog ? 'unknown' : 'unneeded'),
