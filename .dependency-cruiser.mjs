@@ -7,7 +7,7 @@ const layers = [
   ['component'],
   ['rhizomorph', 'consensus'],
   ['ram', 'spores', 'tasks', 'endpoints', 'gateway', 'nbd'],
-  ['storage'],
+  ['processes', 'storage'],
   ['etcd', 'cni', 'csi'],
   ['endophyte'],
   ['vms'],

@@ -929,6 +929,9 @@ importers:
       '@mycelium/page':
         specifier: workspace:^
         version: link:../page
+      '@mycelium/processes':
+        specifier: workspace:^
+        version: link:../processes
       '@mycelium/ram':
         specifier: workspace:^
         version: link:../ram
@@ -1063,6 +1066,49 @@ importers:
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
+
+  packages/processes:
+    dependencies:
+      '@mycelium/consensus':
+        specifier: workspace:^
+        version: link:../consensus
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../disk
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@mycelium/tasks':
+        specifier: workspace:^
+        version: link:../tasks
+    devDependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/endpoints':
+        specifier: workspace:^
+        version: link:../endpoints
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+      commander:
+        specifier: 15.1.0
+        version: 15.1.0
+      fast-check:
+        specifier: 4.10.2
+        version: 4.10.2
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/raft:
     dependencies:

@@ -15,6 +15,7 @@ import { kubernetesComponent } from '@mycelium/kubernetes/component'
 import { managementComponents } from '@mycelium/management/component'
 import { networksComponent } from '@mycelium/names/component'
 import { pageComponents } from '@mycelium/page/component'
+import { processesComponent } from '@mycelium/processes/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
 import {
   gossipComponent,
@@ -47,6 +48,7 @@ export const COMPONENTS: readonly Component[] = [
   servicesComponent,
   endpointsComponent,
   tasksComponent,
+  processesComponent,
   volumesComponent,
   etcdComponent,
   cniComponent,

@@ -30,6 +30,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'lan',
     'service',
     'endpoint',
+    'process',
     'task',
     'kubernetes',
   ],

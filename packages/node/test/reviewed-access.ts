@@ -24,14 +24,15 @@ const REVIEWED = {
     project.deploy-text project.plan-text snapshot.rollback vm.delete vm.protect vm.rules`,
   'network=read': `
     alerts.list bridge.list backup.show domain.show events.list load.show overview.show
-    bridge.backups
+    bridge.backups process.list
     component.list image.list links.list machines.show members.list nodes placement.capacity
     placement.plan settings.rollout status upgrades.status volume.list volume.show`,
   'network=operate': `
-    backup.run placement.move vm.failover vm.migrate`,
+    backup.run placement.move process.logs process.move vm.failover vm.migrate`,
   'network=admin': `
     bridge.accept bridge.commands bridge.export bridge.import bridge.invite bridge.remove
     bridge.allow-deletion bridge.set bridge.unexport bridge.unimport
+    process.attach process.change process.kill process.pipe
     vpn.add vpn.disable vpn.enable vpn.list vpn.remove
     code.create domain.remove page.invite page.off page.on ssh.off ssh.on
     audit.show audit.verify house.range image.remove image.upload machines.cancel-reboots
@@ -41,6 +42,7 @@ const REVIEWED = {
   both: `
     vm.create vm.plan`,
   local: `
+    process.run
     alerts.add alerts.remove alerts.test domain.set
     approve backup.check backup.list backup.off backup.passphrase backup.pause backup.read
     backup.prune backup.remove backup.restore backup.test backup.to bench.net bridge.tunnel

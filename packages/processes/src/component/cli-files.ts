@@ -1,0 +1,51 @@
+/** Reads the files that `--copy` names. */
+import { readdir, stat } from 'node:fs/promises'
+import { basename, join, posix, resolve } from 'node:path'
+import { UsageError } from '@mycelium/component'
+import { readBounded } from '@mycelium/component/cli'
+import { messageOf } from '@mycelium/interface/errors'
+import { START_FILES_BYTES_MAX, START_FILES_MAX } from '../constants.ts'
+import type { ProgramFile } from '../core/program.ts'
+
+/**
+ * Reads each `PATH` or `PATH:/TARGET`. Symbolic links are followed, and a later file replaces an
+ * earlier one.
+ *
+ * @throws {UsageError} if one cannot be read, or they are too many or too large
+ */
+export async function readStartFiles(copies: readonly string[]): Promise<ProgramFile[]> {
+  const files = new Map<string, ProgramFile>()
+  let totalBytes = 0
+  const add = async (source: string, path: string): Promise<void> => {
+    const found = await stat(source)
+    if (found.isFile()) totalBytes += found.size
+    if (files.size >= START_FILES_MAX || totalBytes > START_FILES_BYTES_MAX) {
+      throw new Error(
+        `a process starts with at most ${START_FILES_MAX} files and ${START_FILES_BYTES_MAX / 2 ** 20} MiB`,
+      )
+    }
+    if (found.isDirectory()) {
+      if (path !== '/') files.set(posix.resolve(path), { path: posix.resolve(path) })
+      for (const name of await readdir(source))
+        await add(join(source, name), posix.join(path, name))
+    } else if (found.isFile()) {
+      const target = path.endsWith('/') ? path + basename(source) : path
+      const bytes = await readBounded({
+        file: source,
+        what: 'a file',
+        bytesMax: START_FILES_BYTES_MAX,
+      })
+      files.set(target, { path: target, bytes })
+    } else throw new Error(`${source} is neither a file nor a directory`)
+  }
+  for (const copy of copies) {
+    const [, source = copy, target = `/${basename(resolve(copy))}`] =
+      /^(.+):(\/.*)$/s.exec(copy) ?? []
+    try {
+      await add(resolve(source), posix.normalize(target))
+    } catch (cause) {
+      throw new UsageError(`--copy ${copy}: ${messageOf(cause)}`, { cause })
+    }
+  }
+  return [...files.values()]
+}

@@ -1,0 +1,54 @@
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import {
+  type Component,
+  defineComponent,
+  EXIT_CONFLICT,
+  EXIT_NOT_READY,
+  EXIT_USAGE,
+  wholeNumber,
+} from '@mycelium/component'
+import { commandEvents } from '@mycelium/component/core'
+import { PROCESSES_PREFIX, REPLICAS_PER_NODE_MAX } from '../constants.ts'
+import { addProcess } from './cli.ts'
+import { PROCESS_COMMANDS } from './commands.ts'
+
+/** The component that runs WASI programs on three nodes in lock-step. */
+export const processesComponent: Component = defineComponent({
+  name: 'processes',
+  needs: ['state', 'endpoints'],
+  records: PROCESSES_PREFIX,
+  // The last process may have been killed while this node was off, and its files must still go.
+  isWantedAtStart: async (_, { dataFolder }) =>
+    (await readdir(join(dataFolder, 'components', 'processes')).catch(() => [])).length > 0,
+  settings: {
+    shape: {
+      /** The most replicas of processes on this node. With 0 it runs none. */
+      processReplicas: wholeNumber(0, REPLICAS_PER_NODE_MAX).default(REPLICAS_PER_NODE_MAX),
+    },
+    sharing: {
+      processReplicas: { localBecause: "it is the owner's limit on what others run on a machine" },
+    },
+  },
+  commands: PROCESS_COMMANDS,
+  cli: addProcess,
+  words: {
+    exitCodes: {
+      ERR_PROCESS_MODULE: EXIT_USAGE,
+      ERR_PROCESS_NOT_FOUND: EXIT_USAGE,
+      ERR_PROCESS_CONFLICT: EXIT_CONFLICT,
+      ERR_PROCESS_TOOL: EXIT_NOT_READY,
+      ERR_PROCESS_UNAVAILABLE: EXIT_NOT_READY,
+    },
+    history: {
+      ...commandEvents('process', { 'process.run': 'started', 'process.kill': 'killed' }),
+      'a replica was replaced': ({ process = '', from, to, generation }) => ({
+        type: 'process.replaced',
+        subject: process,
+        message: `A replica of the process ${process} moved from ${from} to ${to}.`,
+        occurrence: `${generation} ${to}`,
+      }),
+    },
+  },
+  load: async () => (await import('./running.ts')).createProcesses,
+})

@@ -1,0 +1,120 @@
+/** Describes processes for `process list`, the verdict, `status` and drains. */
+import type {
+  ComponentStatus,
+  Departure,
+  Duty,
+  ServiceReport,
+  ServiceState,
+} from '@mycelium/component'
+import { formatTarget } from '@mycelium/endpoints/component'
+import type { NodeId } from '@mycelium/interface'
+import { DISTRUST_MS, QUORUM, REPLICA_COUNT } from '../constants.ts'
+import type { ProcessDefinition } from '../core/definition.ts'
+import type { ProcessReport } from '../core/process-report.ts'
+import type { ProcessView } from './commands.ts'
+import type { Finding } from './store.ts'
+
+export function viewOf(report: ProcessReport, all: readonly ProcessDefinition[]): ProcessView {
+  const { definition, state, statuses, exit, outvoted } = report
+  const { name, address, pipe, memoryBytesMax, computeMsMax } = definition
+  const pipeTo = pipe && all.find(({ id }) => id === pipe.to)?.name
+  const most = (field: 'memoryBytes' | 'connectionCount'): number =>
+    Math.max(0, ...[...statuses.values()].map((status) => status[field]))
+  return {
+    name,
+    state,
+    message: summaryOf(report),
+    exit,
+    listen: address && { address: formatTarget(address), node: address.node },
+    pipeTo,
+    isPipeBroken: pipe !== undefined && pipeTo === undefined,
+    memoryBytes: most('memoryBytes'),
+    memoryBytesMax,
+    cpuSeconds: computeMsMax / 1_000,
+    connections: most('connectionCount'),
+    replicas: definition.replicas.map(({ node, role }) => {
+      const status = statuses.get(node)
+      const voting = status?.isLeader ? 'leader' : 'follower'
+      return {
+        node,
+        role: role === 'voter' ? voting : role,
+        state: status?.state ?? 'unreachable',
+        position: status?.position,
+        snapshotPosition: status?.snapshotPosition,
+      }
+    }),
+    outvoted: outvoted.map(({ node, atMs, subject }) => ({ node, atMs, subject })),
+  }
+}
+
+function summaryOf({ exit, state, problems, definition }: ProcessReport): string {
+  if (exit) return exit.trap ? `it has trapped: ${exit.trap}` : `it has exited with ${exit.code}`
+  if (state === 'running') return 'any one of its nodes may fail or miscompute'
+  if (definition.replicas.length === 0) return 'it has no nodes yet'
+  return problems.join('; ') || 'a replica is being replaced'
+}
+
+export function surveyOf(report: ProcessReport): ServiceReport {
+  const exited: ServiceState = report.exit?.code === 0 ? 'stopped' : 'down'
+  const state = report.state === 'degraded' ? 'unprotected' : report.state
+  return {
+    kind: 'process',
+    name: report.definition.name,
+    state: state === 'exited' ? exited : state,
+    message: summaryOf(report),
+    details: 'mycelium process list',
+  }
+}
+
+export function warningOf({
+  node,
+  process,
+  atMs,
+}: Finding): NonNullable<ComponentStatus['warnings']>[number] {
+  const until = new Date(atMs + DISTRUST_MS).toISOString().slice(0, 16).replace('T', ' ')
+  return {
+    name: 'process-outvoted',
+    subject: node,
+    message: `${node} has miscomputed the process ${process}, and is chosen last for new work until ${until} UTC`,
+    fix: 'test the memory of that machine',
+  }
+}
+
+/** A machine that will return keeps its replicas, so the process only has to go on without it. */
+export function dutiesOf(
+  { definition: { name, replicas, address }, ready }: ProcessReport,
+  { node, state }: Departure,
+  spares: readonly NodeId[],
+): Duty[] {
+  const duties: Duty[] = []
+  const isForGood = state === 'for-good'
+  const slot = replicas.find((one) => one.node === node)
+  if (slot) {
+    duties.push({
+      // Until Raft has removed the old replica, the new one does not stand in for it.
+      holders: slot.role === 'leaving' ? [node] : ready,
+      needed: isForGood ? REPLICA_COUNT : QUORUM,
+      candidates: [...replicas.map((one) => one.node), ...spares],
+      waitsFor: `a replica of the process ${name} to catch up`,
+      loss: {
+        name: 'process',
+        message: `the process ${name} ${isForGood ? 'lacks a replica' : 'stops'}`,
+      },
+    })
+  }
+  if (address?.node === node) {
+    duties.push({
+      holders: [node],
+      needed: 1,
+      candidates: [],
+      waitsFor: `the address of the process ${name}`,
+      loss: {
+        name: 'address',
+        message: `the process ${name} is not reached at ${formatTarget(address)} of that machine`,
+        fix: `run mycelium endpoint open ${name} on another node, and send the clients there`,
+        isBrief: !isForGood,
+      },
+    })
+  }
+  return duties
+}

@@ -1,0 +1,3 @@
+/** The daemon component of this package. It needs the optional peer dependencies. */
+export { PROCESS_COMMANDS, type ProcessView } from './commands.ts'
+export { processesComponent } from './component.ts'

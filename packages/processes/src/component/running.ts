@@ -1,0 +1,144 @@
+import { type Fault, ReconcileLoop, type RunningComponent } from '@mycelium/component'
+import type { InnerServices } from '@mycelium/endpoints/component'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { QUORUM } from '../constants.ts'
+import { nodesOf, type ProcessDefinition } from '../core/definition.ts'
+import { rankCandidates } from '../core/placement.ts'
+import { createDiskStorage } from '../disk-storage.ts'
+import type { NodePolicy } from '../host-deps.ts'
+import { createProcessHost, type ProcessHost } from '../process-host.ts'
+import type { PROCESS_COMMANDS } from './commands.ts'
+import type { Context } from './context.ts'
+import { dutiesOf, surveyOf, warningOf } from './describe.ts'
+import { processHandlers } from './handlers.ts'
+import { Listeners } from './listeners.ts'
+import { createPolicy, isRecent, offerOf, type PolicyDeps, wasOutvoted } from './members.ts'
+import { createFindingStore, ProcessStore } from './store.ts'
+
+/** The queue holds the windows of 32 busy streams, and the handlers one request for each replica. */
+const TRANSPORT = { queueBytesMax: 8 * 2 ** 20, handlersMax: 256 }
+/** How often an address that is in use is tried again, and old findings are deleted. */
+const RETRY_INTERVAL_MS = 5_000
+
+interface Parts extends PolicyDeps {
+  readonly host: ProcessHost
+  readonly store: ProcessStore
+  readonly policy: NodePolicy
+  readonly listeners: Listeners
+}
+
+/** Creates the running component. */
+export function createProcesses(
+  context: Context,
+  { processReplicas: replicasMax }: { readonly processReplicas: number },
+): RunningComponent<typeof PROCESS_COMMANDS> {
+  const { clock, random, logger, fabric, innerServices } = context
+  const [stopped, ends] = [new AbortController(), new AsyncDisposableStack()]
+  const { signal } = stopped
+  const [store, findings] = [new ProcessStore(context), createFindingStore(context)]
+  const deps = { ...context, findings, replicasMax, signal }
+  const policy = createPolicy(deps)
+  const transport = context.transport('processes', TRANSPORT)
+  const storage = createDiskStorage(context.folder)
+  const host = ends.use(
+    createProcessHost(
+      { clock, random, logger, transport, table: store, storage, policy },
+      { replicasMax },
+    ),
+  )
+  const services: InnerServices = {
+    has: (name) => store.named(name)?.listens === true,
+    connect: (name) => host.connect(name),
+  }
+  const listeners = ends.use(new Listeners(fabric.nodeId, services))
+  const parts = { ...deps, host, store, policy, listeners }
+  return {
+    ...reportsOf(parts),
+    handlers: processHandlers(parts),
+    start: async () => {
+      await host.start()
+      ends.use(store.follow())
+      ends.use(findings.follow())
+      innerServices.add(services)
+      const loop = new ReconcileLoop(context, {
+        name: 'processes',
+        intervalMs: RETRY_INTERVAL_MS,
+        signal,
+      })
+      store.watch(() => loop.wake(), signal)
+      const running = loop.run(() => reconcile(parts))
+      ends.defer(() => running)
+    },
+    isBusy: () => !store.isRead,
+    [Symbol.asyncDispose]: async () => {
+      stopped.abort(new Error('the node stops'))
+      innerServices.delete(services)
+      await ends.disposeAsync()
+    },
+  }
+}
+
+async function reconcile(parts: Parts): Promise<void> {
+  const { listeners, store, findings, policy, signal } = parts
+  await listeners.reconcile(store.list())
+  for (const finding of findings.all) {
+    if (isRecent(parts, finding) || !policy.isManager()) continue
+    await findings.replace(finding.node, (now) => (now && isRecent(parts, now) ? now : undefined), {
+      signal,
+    })
+  }
+}
+
+/** Returns the hooks by which the node learns about processes. */
+function reportsOf(parts: Parts): Partial<RunningComponent> {
+  const { host, store, listeners, findings, policy, fabric } = parts
+  const own = (): ProcessDefinition[] =>
+    store.list().filter((one) => nodesOf(one).includes(fabric.nodeId))
+  const faultOf = ({ id, name }: ProcessDefinition): Fault[] => {
+    const status = host.replicaOf(id)
+    if (status?.state !== 'failed') return []
+    const message = `the replica of the process ${name} has failed: ${status.message}`
+    return [{ name: 'process-replica', message, fix: 'see mycelium process list' }]
+  }
+  return {
+    offers: () => [offerOf(parts)],
+    distrusts: (node) => wasOutvoted(parts, node),
+    work: () => own().map(({ name }) => `a replica of the process ${name}`),
+    partners: () =>
+      own()
+        .flatMap(nodesOf)
+        .filter((node) => node !== fabric.nodeId),
+    faults: () => [...listeners.faults.values(), ...own().flatMap(faultOf)],
+    status: () => ({
+      fields: {},
+      warnings: findings.all.filter((one) => isRecent(parts, one)).map(warningOf),
+    }),
+    survey: async (options) => {
+      await store.catchUp(undefined, options)
+      return (await host.list()).map(surveyOf)
+    },
+    lostWith: async (node) =>
+      (await host.list())
+        .filter(({ definition, statuses }) => {
+          const others = [...statuses.keys()].filter((one) => one !== node)
+          return nodesOf(definition).includes(node) && others.length < QUORUM
+        })
+        .map(
+          ({ definition }) => `the process ${definition.name}, unless its other replicas return`,
+        ),
+    beforeLeaving: async (departure, options) => {
+      if (departure.scope !== 'network') return []
+      await store.catchUp(undefined, options)
+      return (await host.list()).flatMap((report) => {
+        const spares = rankCandidates(policy.candidates(), report.definition, store.list())
+        return report.exit
+          ? []
+          : dutiesOf(
+              report,
+              departure,
+              spares.map(({ node }) => node),
+            )
+      })
+    },
+  }
+}
