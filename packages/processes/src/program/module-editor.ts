@@ -9,7 +9,7 @@ import {
 } from '@mycelium/tasks/core'
 import { MODULE_BYTES_MAX } from '../constants.ts'
 
-/** The largest prepared module. Asyncify makes a module up to twice as large. */
+/** The largest prepared module. Asyncify adds less than the size of a typical module. */
 export const PREPARED_BYTES_MAX: number = 2 * MODULE_BYTES_MAX
 
 const ORDER = [

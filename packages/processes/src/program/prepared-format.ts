@@ -13,7 +13,7 @@ export const PAGE_BYTES = 65_536
  * unwound stack. The engine's memory is never smaller, whatever size the program sees.
  */
 export const STACK_BYTES: number = 4 * 2 ** 20
-/** The most table elements. They lie in the thread's heap, and a large Go program has 100,000. */
+/** The most table elements. They lie in the thread's heap, and Go's HTTP server has 9,500. */
 const TABLE_ELEMENTS_MAX = 500_000
 const OUTLINE_LIMITS = { typesMax: 100_000, functionsMax: 500_000, exportsMax: 100_000 }
 
