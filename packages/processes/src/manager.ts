@@ -1,17 +1,13 @@
 /** Watches the replicas of all processes, and changes their definitions to replace lost ones. */
-import { decode } from '@mycelium/consensus/core'
 import type { AbortOptions, MonotonicMs, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { DISTRUST_MS } from './constants.ts'
 import { nodesOf, type ProcessDefinition } from './core/definition.ts'
-import type { ReplicaStatus } from './core/messages.ts'
 import { type Candidate, planStep, rankCandidates } from './core/placement.ts'
 import { type ProcessReport, reportOn } from './core/process-report.ts'
 import type { HostContext } from './host-context.ts'
-import { STATUS } from './wire.ts'
 
 const POLL_INTERVAL_MS = 1_000
-const STATUS_MS_MAX = 1_500
 /** After this gap between two checks of a process, earlier faults no longer count. */
 const UNWATCHED_MS_MAX = 10_000
 
@@ -50,15 +46,13 @@ export class Manager {
   /** Asks each replica for its status. One that does not answer in time is left out. */
   async inspect(definition: ProcessDefinition): Promise<ProcessReport> {
     const { network, signal } = this.#context
-    const answers = await Promise.allSettled(
-      nodesOf(definition).map(async (node): Promise<[NodeId, ReplicaStatus]> => {
-        const to = { node, id: definition.id }
-        const bytes = await network.request(to, { type: 'status' }, { ms: STATUS_MS_MAX, signal })
-        return [node, decode(STATUS, bytes, bytes.length)]
+    const answers = await Promise.all(
+      nodesOf(definition).map(async (node) => {
+        const status = await network.statusOf(node, definition.id, signal)
+        return status ? [[node, status] as const] : []
       }),
     )
-    const given = answers.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
-    return reportOn(definition, new Map(given))
+    return reportOn(definition, new Map(answers.flat()))
   }
 
   sparesFor(definition: ProcessDefinition): Candidate[] {

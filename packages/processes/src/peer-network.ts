@@ -16,9 +16,9 @@ import { messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withTimeout } from '@mycelium/interface/system'
 import { ByteReader, ByteWriter } from '@mycelium/raft/core'
-import type { Message, Request } from './core/messages.ts'
+import type { Message, ReplicaStatus, Request } from './core/messages.ts'
 import { ProcessUnavailableError } from './errors.ts'
-import { MESSAGE, REQUEST } from './wire.ts'
+import { MESSAGE, REQUEST, STATUS } from './wire.ts'
 
 const KIND_RAFT = 0
 /** The content is a request, or messages with their lengths. */
@@ -26,6 +26,7 @@ const KIND_OWN = 1
 const HEADER_BYTES = 17
 /** The room for a frame's header and a length, or for the fields of a response. */
 const OVERHEAD_BYTES = 64
+const STATUS_MS_MAX = 1_500
 
 type RequestHandler = Parameters<MessageTransport['handle']>[0]
 
@@ -112,6 +113,22 @@ export class PeerNetwork {
     return await withTimeout({ clock, ...limit }, (signal) =>
       transport.request(node, frame, { signal }),
     )
+  }
+
+  /** Asks a replica how it is. Returns `undefined` if it does not answer in time. */
+  async statusOf(
+    node: NodeId,
+    id: string,
+    signal: AbortSignal,
+  ): Promise<ReplicaStatus | undefined> {
+    try {
+      const limit = { ms: STATUS_MS_MAX, signal }
+      const bytes = await this.request({ node, id }, { type: 'status' }, limit)
+      return decode(STATUS, bytes, bytes.length)
+    } catch (error) {
+      this.#deps.logger.log('trace', 'a replica gives no status', { node, error: messageOf(error) })
+      return undefined
+    }
   }
 
   #transmit(to: NodeId, id: string, messages: readonly Message[]): void {

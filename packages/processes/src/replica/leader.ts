@@ -82,7 +82,7 @@ export class Leader {
     this.#timer?.cancel()
     this.#timer = undefined
     if (deadlineMs === undefined) return
-    const delayMs = Math.max(TIMER_MS_MIN, deadlineMs - clock.unixMs())
+    const delayMs = Math.max(TIMER_MS_MIN, deadlineMs - this.#deps.proposer.now())
     const cancel = clock.schedule(clock.now() + delayMs, () => {
       this.#timer = undefined
       this.#propose({ type: 'time' })
@@ -116,7 +116,7 @@ export class Leader {
     this.#handoverAt = successor ? (this.#handoverAt ?? clock.now() + HANDOVER_MS) : undefined
     if (successor && (isLeaving || clock.now() >= this.#handoverAt!)) {
       this.#handoverAt = undefined
-      return member.transferLeadership(successor)
+      void this.#handOver(successor)
     }
     const change = membershipChangeFor(replicas, member.status().membership)
     if (change === undefined || isLeaving) return
@@ -125,18 +125,26 @@ export class Leader {
     })
   }
 
-  /** Returns the Raft id of a voter that should lead instead. */
-  #successor(canStay: boolean): string | undefined {
+  /** Transfers the leadership, unless that replica is silent or its program does not run. */
+  async #handOver(successor: NodeId): Promise<void> {
+    const { network, member, id, signal } = this.#deps
+    const status = await network.statusOf(successor, id, signal)
+    if (status?.state !== 'ready' || member.state.role !== 'leader') return
+    member.transferLeadership(`${successor}/${status.disk}`)
+  }
+
+  /** Returns the node of a voter that should lead instead. */
+  #successor(canStay: boolean): NodeId | undefined {
     const { member, self, random } = this.#deps
     const { progress, lastIndex } = member.status()
-    const able = new Map<NodeId, string>()
+    const able: NodeId[] = []
     for (const { node, disk, role } of this.#deps.definition().replicas) {
-      const id = `${node}/${disk}`
-      const peer = progress.get(id)
+      const peer = progress.get(`${node}/${disk}`)
       const isCurrent = peer?.state === 'replicate' && lastIndex - peer.match <= HANDOVER_LAG_MAX
-      if (isCurrent && !peer.isLearner && role === 'voter' && node !== self) able.set(node, id)
+      if (isCurrent && !peer.isLearner && role === 'voter' && node !== self) able.push(node)
     }
-    if (!canStay) return [...able.values()][random.below(Math.max(1, able.size))]
-    return able.get(busiestOf(this.#deps.state(), [self, ...able.keys()])!)
+    if (!canStay) return able[random.below(Math.max(1, able.length))]
+    const busiest = busiestOf(this.#deps.state(), [self, ...able])
+    return busiest === self ? undefined : busiest
   }
 }

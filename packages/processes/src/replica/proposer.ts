@@ -1,5 +1,5 @@
 /** Decides on the leader which requests become log entries. */
-import type { NodeId } from '@mycelium/interface'
+import type { NodeId, UnixMs } from '@mycelium/interface'
 import { WINDOW_BYTES } from '../constants.ts'
 import { nodesOf } from '../core/definition.ts'
 import type { Command, Refusal, SessionKind } from '../core/log-entry.ts'
@@ -15,15 +15,27 @@ const RECHECK_MS_MIN = 10_000
 export class Proposer {
   readonly #context: GroupContext
   #recheckedAt = -Infinity
+  #aheadMs = 0
 
   constructor(context: GroupContext) {
     this.#context = context
   }
 
+  /**
+   * Returns the time for an entry. If the process's clock is ahead of this node's, it stays ahead,
+   * because it cannot go back, and its timers would stop if it waited.
+   */
+  now(): UnixMs {
+    const own = Math.floor(this.#context.clock.unixMs())
+    const reached = Math.max(this.#context.state().header.atMs, this.#context.definition().startMs)
+    this.#aheadMs = Math.max(this.#aheadMs, reached - own)
+    return own + this.#aheadMs
+  }
+
   /** Proposes an entry. `done` is also called if the entry was lost, and the caller repeats it. */
   submit(from: NodeId, command: Command, done?: (applied: Applied) => void): void {
-    const { member, clock } = this.#context
-    member.submit(encodeEntry({ atMs: Math.floor(clock.unixMs()), from, command }), (outcome) => {
+    const { member } = this.#context
+    member.submit(encodeEntry({ atMs: this.now(), from, command }), (outcome) => {
       done?.(outcome.kind === 'applied' ? outcome.result : undefined)
     })
   }
