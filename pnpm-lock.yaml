@@ -81,6 +81,9 @@ importers:
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
+      '@mycelium/processes':
+        specifier: workspace:^
+        version: link:../processes
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores

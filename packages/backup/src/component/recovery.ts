@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { codeOf, ConflictError, readStateFile } from '@mycelium/component'
 import { PROJECTS_PREFIX } from '@mycelium/compose/component'
 import { publicKeyOf } from '@mycelium/identity'
+import { PROCESSES_PREFIX } from '@mycelium/processes/component'
 import { VOLUMES_PREFIX } from '@mycelium/storage/component'
 import { ADDRESSES_PREFIX, VMS_PREFIX } from '@mycelium/vms'
 import * as z from 'zod'
@@ -46,7 +47,7 @@ export async function beginRecovery(context: Context, job: Job): Promise<void> {
     ...recovery
   } = handover.parse(JSON.parse(Buffer.from(bytes).toString()))
   // These records name copies on the lost machines, and would pass for data that exists.
-  const prefixes = [PROJECTS_PREFIX, VMS_PREFIX, ADDRESSES_PREFIX, VOLUMES_PREFIX]
+  const prefixes = [PROJECTS_PREFIX, VMS_PREFIX, ADDRESSES_PREFIX, VOLUMES_PREFIX, PROCESSES_PREFIX]
   const mutations = prefixes.map((prefix) => ({ type: 'delete', range: { prefix } }) as const)
   await primary.state.transact({ compare: [], success: mutations }, job)
   // A machine that has survived must not join in, since it would delete what is no longer listed.

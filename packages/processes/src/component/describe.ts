@@ -1,10 +1,11 @@
-/** Describes processes for `process list`, the verdict, `status` and drains. */
+/** Describes processes for `process list`, the verdict, `status`, `capacity` and drains. */
 import type {
   ComponentStatus,
   Departure,
   Duty,
   ServiceReport,
   ServiceState,
+  Shortfall,
 } from '@mycelium/component'
 import { formatTarget } from '@mycelium/endpoints/component'
 import type { NodeId } from '@mycelium/interface'
@@ -80,21 +81,39 @@ export function warningOf({
   }
 }
 
+/** A process that has not exited, and the nodes that have room for a further replica. */
+export interface Placed extends ProcessReport {
+  readonly spares: readonly NodeId[]
+}
+
+/** Returns what a process lacks after machines have failed, and its replicas were replaced. */
+export function shortfallsOf(
+  { definition, ready, spares }: Placed,
+  gone: ReadonlySet<NodeId>,
+): Shortfall[] {
+  const left = (nodes: readonly NodeId[]): number => nodes.filter((node) => !gone.has(node)).length
+  const subject = `the process ${definition.name}`
+  if (left(ready) === ready.length) return []
+  if (left(ready) < QUORUM) return [{ severity: 'stopped', message: `${subject} stops` }]
+  if (left(ready) + left(spares) >= REPLICA_COUNT) return []
+  return [{ severity: 'weakened', message: `${subject} has only two replicas` }]
+}
+
 /** A machine that will return keeps its replicas, so the process only has to go on without it. */
 export function dutiesOf(
-  { definition: { name, replicas, address }, ready }: ProcessReport,
+  { definition: { name, replicas, address }, ready, spares, statuses }: Placed,
   { node, state }: Departure,
-  spares: readonly NodeId[],
 ): Duty[] {
   const duties: Duty[] = []
   const isForGood = state === 'for-good'
   const slot = replicas.find((one) => one.node === node)
   if (slot) {
+    const working = [...statuses].flatMap(([one, status]) => (status.state === 'failed' ? [] : one))
     duties.push({
       // Until Raft has removed the old replica, the new one does not stand in for it.
       holders: slot.role === 'leaving' ? [node] : ready,
       needed: isForGood ? REPLICA_COUNT : QUORUM,
-      candidates: [...replicas.map((one) => one.node), ...spares],
+      candidates: [...working, ...spares],
       waitsFor: `a replica of the process ${name} to catch up`,
       loss: {
         name: 'process',

@@ -21,12 +21,17 @@ export interface PolicyDeps extends Context {
 }
 
 /** Returns this node's offer. One without room also counts, so that nobody waits for it. */
-export function offerOf({ workload, replicasMax }: PolicyDeps): Offer {
+export function offerOf({ workload, replicasMax, fabric }: PolicyDeps): Offer {
   const replicas = workload?.takesWork() === false ? 0 : replicasMax
+  const wantsNone = replicas === 0 && !isDrained(workload?.drainOf?.(fabric.nodeId))
   const memoryBytes = Math.floor(totalmem() * MEMORY_SHARE)
   return {
     service: SERVICE,
-    details: { replicas: [`${replicas}`], memoryBytes: [`${memoryBytes}`] },
+    details: {
+      replicas: [`${replicas}`],
+      memoryBytes: [`${memoryBytes}`],
+      wantsNone: [`${wantsNone}`],
+    },
   }
 }
 
@@ -58,7 +63,10 @@ export function createPolicy(deps: PolicyDeps): NodePolicy {
     absenceOf: (node) => {
       const drain = workload?.drainOf?.(node)
       if (drain === 'maintenance') return 'returning'
-      return drain === 'for-good' ? 'leaving' : undefined
+      const offer = directory.offersOf(SERVICE).find((one) => one.node === node)
+      return drain === 'for-good' || offer?.details?.['wantsNone']?.[0] === 'true'
+        ? 'leaving'
+        : undefined
     },
     report: async (process, { node, atMs, subject }) => {
       if (findings.all.some((one) => one.node === node && one.atMs >= atMs)) return

@@ -1,5 +1,6 @@
 import { type Fault, ReconcileLoop, type RunningComponent } from '@mycelium/component'
 import type { InnerServices } from '@mycelium/endpoints/component'
+import type { AbortOptions } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { QUORUM } from '../constants.ts'
 import { nodesOf, type ProcessDefinition } from '../core/definition.ts'
@@ -9,7 +10,7 @@ import type { NodePolicy } from '../host-deps.ts'
 import { createProcessHost, type ProcessHost } from '../process-host.ts'
 import type { PROCESS_COMMANDS } from './commands.ts'
 import type { Context } from './context.ts'
-import { dutiesOf, surveyOf, warningOf } from './describe.ts'
+import { dutiesOf, type Placed, shortfallsOf, surveyOf, warningOf } from './describe.ts'
 import { processHandlers } from './handlers.ts'
 import { Listeners } from './listeners.ts'
 import { createPolicy, isRecent, offerOf, type PolicyDeps, wasOutvoted } from './members.ts'
@@ -91,7 +92,7 @@ async function reconcile(parts: Parts): Promise<void> {
 
 /** Returns the hooks by which the node learns about processes. */
 function reportsOf(parts: Parts): Partial<RunningComponent> {
-  const { host, store, listeners, findings, policy, fabric } = parts
+  const { host, store, listeners, findings, fabric } = parts
   const own = (): ProcessDefinition[] =>
     store.list().filter((one) => nodesOf(one).includes(fabric.nodeId))
   const faultOf = ({ id, name }: ProcessDefinition): Fault[] => {
@@ -128,17 +129,24 @@ function reportsOf(parts: Parts): Partial<RunningComponent> {
         ),
     beforeLeaving: async (departure, options) => {
       if (departure.scope !== 'network') return []
-      await store.catchUp(undefined, options)
-      return (await host.list()).flatMap((report) => {
-        const spares = rankCandidates(policy.candidates(), report.definition, store.list())
-        return report.exit
-          ? []
-          : dutiesOf(
-              report,
-              departure,
-              spares.map(({ node }) => node),
-            )
-      })
+      return (await placedOf(parts, options)).flatMap((one) => dutiesOf(one, departure))
+    },
+    placer: {
+      forecast: async (options) => {
+        const all = await placedOf(parts, options)
+        return { without: (gone) => all.flatMap((one) => shortfallsOf(one, gone)) }
+      },
     },
   }
+}
+
+async function placedOf({ store, host, policy }: Parts, options: AbortOptions): Promise<Placed[]> {
+  await store.catchUp(undefined, options)
+  const [reports, candidates, all] = [await host.list(), policy.candidates(), store.list()]
+  return reports
+    .filter(({ exit }) => exit === undefined)
+    .map((report) => {
+      const spares = rankCandidates(candidates, report.definition, all).map(({ node }) => node)
+      return { ...report, spares }
+    })
 }

@@ -57,7 +57,7 @@ export function ServiceScreen(route: {
           mayOperate && kind === 'project' && [`${path}/logs`, 'Logs'],
           mayOperate && [`${path}/console`, 'Console'],
           hasScreen && [`${path}/screen`, 'Screen'],
-          [`${path}/backups`, 'Backups'],
+          kind !== 'process' && [`${path}/backups`, 'Backups'],
         ]}
       />
       <Loaded query={services}>{() => <Tab {...service} />}</Loaded>

@@ -20,7 +20,7 @@ export function Summary({ kind, name, node, urls, vm, project, namespace = '' }:
   const [measured] = error ? [] : (data?.projects ?? [])
   const { memory, disk, volumesDisk = disk } = measured?.usage ?? {}
   const facts = {
-    Machine: node ? <MachineLink node={node} /> : 'None',
+    Machine: node ? <MachineLink node={node} /> : kind !== 'process' && 'None',
     'Standbys in sync': vm && (vm.protectedBy.map(nameOf).join(', ') || 'None'),
     Addresses: urls.length > 0 && <Urls urls={urls} />,
     Namespace: namespace,
