@@ -16,6 +16,15 @@ it('there is no consensus score while no judge is running', () => {
 })
 
 it.each([
+  ['trusted', 'unproven'],
+  ['barred', 'barred'],
+])('a %s node that a component has seen miscompute is %s', (before, rank) => {
+  const judge = { standingOf: () => ({ rank: before, points: 100 }) }
+  const trust = trustBy({ judge, distrusts: () => true } as unknown as JudgeSource)
+  expect(trust.standingOf(node)).toEqual({ rank, points: 100 })
+})
+
+it.each([
   [undefined, false, 'unneeded'],
   [undefined, true, 'unknown'],
   [{ approvalOf: () => undefined }, true, 'unknown'],
