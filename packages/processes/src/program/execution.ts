@@ -115,6 +115,7 @@ class Execution {
     this.#exports.load_globals()
     snapshot.memory.copyTo(memory)
     this.#startRewind(snapshot.stack)
+    this.#host.repeatOutputs()
   }
 
   run(): void {

@@ -13,7 +13,8 @@ import {
   skipInstruction,
   smallConstant,
 } from '@mycelium/tasks/core'
-import { encodeName, ModuleEditor, PREPARED_BYTES_MAX } from './module-editor.ts'
+import { PREPARED_BYTES_MAX } from '../constants.ts'
+import { encodeName, ModuleEditor } from './module-editor.ts'
 import { MEMORY_IMPORT, type PreparedExports } from './prepared-format.ts'
 
 const OP = {

@@ -7,10 +7,7 @@ import {
   type ModuleOutline,
   SECTION,
 } from '@mycelium/tasks/core'
-import { MODULE_BYTES_MAX } from '../constants.ts'
-
-/** The largest prepared module. Asyncify adds less than the size of a typical module. */
-export const PREPARED_BYTES_MAX: number = 2 * MODULE_BYTES_MAX
+import { PREPARED_BYTES_MAX } from '../constants.ts'
 
 const ORDER = [
   'type',

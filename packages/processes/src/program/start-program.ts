@@ -202,6 +202,7 @@ function spawnThread(init: ExecutionInit, link: ThreadLink): Worker {
     name: 'mycelium-process',
     eval: isBundled,
     execArgv: isBundled ? [] : ['--conditions=@mycelium/source'],
+    ...(isBundled && { env: {} }), // The sources keep it, for Node's compile cache.
     workerData,
     transferList: [link.port, ...buffers],
     // Nothing writes to these, and piping them would add listeners to the daemon's own streams.

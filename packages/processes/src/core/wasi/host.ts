@@ -45,7 +45,7 @@ export class WasiHost {
   readonly #calls: Calls<CallName>
 
   /**
-   * @param restored - the state from a snapshot, whose outputs are then repeated
+   * @param restored - the state from a snapshot
    * @throws {CallFailure} if the initial files conflict or exceed a limit
    */
   constructor(deps: WasiHostDeps, init: WasiHostInit, restored?: HostState) {
@@ -72,7 +72,6 @@ export class WasiHost {
       fd_write: (fd, at, count, resultAt) => callsFor(fd).fd_write(fd, at, count, resultAt),
     }
     if (restored === undefined) this.#setUp(init)
-    else streams.repeatOutputs()
   }
 
   /** What the files are charged against the memory limit. */
@@ -114,6 +113,11 @@ export class WasiHost {
     if (atNs > this.state.nowNs) this.state.nowNs = atNs
     this.state.missCount = 0
     this.#context.streams.apply(event)
+  }
+
+  /** Repeats the outputs that describe each stream of a restored program. */
+  repeatOutputs(): void {
+    this.#context.streams.repeatOutputs()
   }
 
   /** Closes all streams of a program that has exited, in an order that a snapshot preserves. */

@@ -112,7 +112,8 @@ it("repeats a connection's undelivered output, and the standard output's last wi
   guest.write(1, 1)
   guest.must('fd_close', fd)
   guest.apply({ type: 'reset', stream: 8 })
-  const { outputs } = new Guest({}, guest.host.state)
+  const { host, outputs } = new Guest({}, guest.host.state)
+  host.repeatOutputs()
   expect(outputs[2]).toMatchObject({ type: 'data', stream: 1, offset: 1 })
   expect(outputs.slice(6)).toEqual([
     { type: 'data', stream: 7, offset: 2, bytes: Buffer.from('c') },
