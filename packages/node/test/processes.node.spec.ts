@@ -115,7 +115,8 @@ it('attaches, pipes, moves, and deletes the files of a node that was off at the 
   expect(await type('process run @cat.wasm --name writer --copy @site:/ --env PATH')).toMatch(
     /^writer runs on ., . and \w\./,
   )
-  await type('process run @cat.wasm --name reader --on a,b')
+  await must('process', 'prepare', place.path('cat.wasm'), place.path('Reader.WASM'))
+  await type('process run @Reader.WASM --on a,b')
   expect(await withInput('process attach writer', 'one\n')).toBe('one\n')
   await type('process change writer --cpu-seconds 60')
   await type('process pipe writer reader --close')

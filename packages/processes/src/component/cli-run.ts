@@ -86,7 +86,10 @@ function settingsOf(options: RunOptions) {
   return {
     name,
     args: options.args,
-    env: env.map(variableOf),
+    // The last value of a variable counts. Many programs complain without a home directory.
+    env: [
+      ...new Map(['HOME=/', ...env].map((one) => [one.split('=')[0], variableOf(one)])).values(),
+    ],
     listen: listen === undefined ? undefined : addressOf(listen),
     isEverywhere: everywhere,
     memoryBytesMax: memory === undefined ? MEMORY_BYTES_MAX : memory * MIB,

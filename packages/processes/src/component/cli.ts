@@ -13,6 +13,7 @@ import type { ACTIONS } from './cli-actions.ts'
 import { PROCESS_COMMANDS } from './commands.ts'
 
 const MEMORY_MIB_MAX = MEMORY_BYTES_MAX / 2 ** 20
+const MODULE_HELP = 'a .wasm file for WASI preview 1'
 const CPU_FLAGS = '--cpu-seconds <seconds>'
 const CPU_HELP = 'CPU time that it may use without waiting for input'
 const CLOSE_HELP = "end the reader's input when the output ends"
@@ -37,7 +38,7 @@ export const addProcess: AddCommand = (program, act) => {
   const seconds = integer(1, COMPUTE_MS_MAX / 1_000)
   add('list')
   add('run')
-    .argument('<module>', 'a .wasm file for WASI preview 1')
+    .argument('<module>', MODULE_HELP)
     .argument('[args...]', "the program's arguments; put -- before them")
     .option('--name <name>', "name of the process (default: the file's)")
     .option('--listen <[host:]port>', 'give it a socket, reached at this address of this node')
@@ -53,6 +54,17 @@ export const addProcess: AddCommand = (program, act) => {
     .option('--on <node>', 'a node for one of its first replicas; repeatable', repeated)
     .option('--pipe-to <name>', 'send all of its output to that process')
     .option('--close', `with --pipe-to: ${CLOSE_HELP}`)
+  group
+    .command('prepare')
+    .description('Prepare a module once, so that it starts without the wait')
+    .argument('<module>', MODULE_HELP)
+    .argument('<prepared>', 'the new file')
+    .action((file: string, target: string, ...rest: unknown[]) =>
+      act(async (_, context) => {
+        const { prepareFile } = await import('./cli-prepare.ts')
+        return await prepareFile({ file, target }, context)
+      })(...rest),
+    )
   printVerbatim(named('attach'))
     .option('-f, --follow', 'stay attached after the end of the input')
     .option('--close', "pass the end of the input on, and wait for the process's exit")

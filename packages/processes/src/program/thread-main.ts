@@ -1,14 +1,17 @@
 /** The entry point of a program's thread. */
 import { readlinkSync } from 'node:fs'
-import { constants, getPriority, setPriority } from 'node:os'
+import { getPriority, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
 import { execute } from './execution.ts'
 import { type ThreadData, ThreadPort } from './thread-port.ts'
 
+/** A program gets half of the daemon's share of a core. With much less, a busy guest starves it. */
+const NICE = 3
+
 const { init, ...link } = workerData as ThreadData
 const port = new ThreadPort(link, () => parentPort?.postMessage(undefined))
 // On Linux, a priority belongs to the calling thread, so the daemon keeps its own.
-setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL))
+setPriority(Math.max(getPriority(), NICE))
 port.send({ type: 'started', statPath: `/proc/${readlinkSync('/proc/thread-self')}/stat` })
 // The thread's data lives as long as the thread, so the copies that were loaded are freed by hand.
 execute(init, port, () => {

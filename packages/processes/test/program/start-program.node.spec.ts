@@ -75,7 +75,7 @@ it('runs at a low priority, and reports a timer and a write before an endless lo
   await until(() => seen.progress?.isWaiting)
   expect(seen.progress).toMatchObject({ takenCount: 0, deadlineMs: START_MS + 50 })
   const added = readdirSync('/proc/self/task').filter((id) => !threads.includes(id))
-  expect(added.map((id) => getPriority(Number(id)))).toContain(Math.max(priority, 10))
+  expect(added.map((id) => getPriority(Number(id)))).toContain(Math.max(priority, 3))
   expect(getPriority()).toBe(priority)
   running.push([{ type: 'time', atMs: START_MS + 50 }])
   await until(() => seen.outputs.length)
