@@ -342,6 +342,9 @@ importers:
       '@mycelium/management':
         specifier: workspace:^
         version: link:../management
+      '@mycelium/processes':
+        specifier: workspace:^
+        version: link:../processes
       '@mycelium/ram':
         specifier: workspace:^
         version: link:../ram

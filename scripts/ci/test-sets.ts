@@ -129,6 +129,7 @@ export const UNMEASURED_DAEMONS: readonly string[] = listed(
   'node/test/network.e2e',
   'node/test/pair.e2e',
   'node/test/primary.e2e',
+  'node/test/process-drill.e2e',
   'node/test/unable-machine.e2e',
   'node/test/volume-drill.e2e',
 )

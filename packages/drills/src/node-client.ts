@@ -11,6 +11,7 @@ import {
 import { PROJECT_COMMANDS } from '@mycelium/compose/component'
 import { ENDPOINTS_COMMANDS } from '@mycelium/endpoints/component'
 import { PLACEMENT_COMMANDS, UPGRADE_COMMANDS } from '@mycelium/management/component'
+import { PROCESS_COMMANDS } from '@mycelium/processes/component'
 import { LINKS_COMMANDS } from '@mycelium/rhizomorph/component'
 import { PLACE_COMMANDS, primaryStatus, STATE_COMMANDS } from '@mycelium/spores/component'
 import { VOLUME_COMMANDS } from '@mycelium/storage/component'
@@ -29,6 +30,7 @@ type Commands = Omit<NodeCommands, 'status'> & { readonly status: Status } & typ
   typeof VM_COMMANDS &
   typeof HOUSE_COMMANDS &
   Pick<typeof PROJECT_COMMANDS, 'project.list'> &
+  Pick<typeof PROCESS_COMMANDS, 'process.list' | 'process.move'> &
   Pick<typeof BACKUP_COMMANDS, 'backup.show'> &
   Pick<typeof PLACEMENT_COMMANDS, 'placement.capacity'> &
   Pick<typeof UPGRADE_COMMANDS, 'upgrades.status'>
@@ -44,6 +46,8 @@ const COMMANDS: Commands = {
   ...VM_COMMANDS,
   ...HOUSE_COMMANDS,
   'project.list': PROJECT_COMMANDS['project.list'],
+  'process.list': PROCESS_COMMANDS['process.list'],
+  'process.move': PROCESS_COMMANDS['process.move'],
   'backup.show': BACKUP_COMMANDS['backup.show'],
   'placement.capacity': PLACEMENT_COMMANDS['placement.capacity'],
   'upgrades.status': UPGRADE_COMMANDS['upgrades.status'],

@@ -24,6 +24,7 @@ const COMMANDS: Readonly<Record<string, boolean>> = {
   'drill failover': true,
   'drill volume': false,
   'drill project': true,
+  'drill process': false,
   'drill health': true,
   'drill backup': false,
   'drill upgrade': true,

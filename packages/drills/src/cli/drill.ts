@@ -38,6 +38,7 @@ import {
   WEATHERS,
   WEATHERS_IN_TURN,
 } from '../drill/pair-options.ts'
+import { PROCESS_DEATHS } from '../drill/process/options.ts'
 import { DEATHS_OF_PROJECT } from '../drill/project/options.ts'
 import { VOLUME_DEATHS } from '../drill/volume-options.ts'
 import { addMemoryDrill } from './drill-memory.ts'
@@ -81,6 +82,7 @@ export const addDrill: AddCommand = (program, act) => {
   addFailover(drill, act)
   addVolume(drill, act)
   addProject(drill, act)
+  addProcess(drill, act)
   addHealth(drill, act)
   addBackup(drill, act)
   addMaintenance(drill, act)
@@ -231,6 +233,28 @@ function addFailover(drill: Command, act: Act): void {
       return await failOverProject(name, await findNode(options, context), context)
     }),
   )
+}
+
+function addProcess(drill: Command, act: Act): void {
+  drill
+    .command('process')
+    .description('Fail the replicas of a lock-step process under one client connection')
+    .option('--kills <count>', 'number of failures of followers', integer(0, 10_000), 30)
+    .option('--leader-kills <count>', 'number of failures of the leader', integer(0, 10_000), 6)
+    .addOption(
+      new Option('--deaths <list>', `failure kinds, used in turn: ${namesOf(PROCESS_DEATHS)}`)
+        .argParser(listOf(PROCESS_DEATHS))
+        .default(Object.keys(PROCESS_DEATHS), 'each of them'),
+    )
+    .option(
+      '--seconds <count>',
+      'seconds measured before and after each failure',
+      decimal(0.1, 10),
+      2,
+    )
+    .option('--move', 'replace the dead replica by process move, without waiting for the network')
+    .addOption(slack())
+    .action(act(contained('process')))
 }
 
 function addProject(drill: Command, act: Act): void {

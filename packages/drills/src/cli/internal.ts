@@ -138,6 +138,19 @@ function addServiceRoles(internal: Command, act: Act): void {
       ),
     )
   internal
+    .command('counter-client')
+    .exitOverride()
+    .requiredOption('--host <address>')
+    .requiredOption('--port <port>', '', integer(1, 65_535))
+    .action(
+      act(
+        asChild(async (init: WriterInit, { signal }) => {
+          const { runCounterClient } = await import('../internal/counter-client.ts')
+          return await runCounterClient(init, signal)
+        }),
+      ),
+    )
+  internal
     .command('stream-client')
     .exitOverride()
     .requiredOption('--host <address>')

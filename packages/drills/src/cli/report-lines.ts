@@ -3,6 +3,7 @@ import { describeHealth } from '../drill/health/report.ts'
 import { describeSoak, describeUpgrade } from '../drill/maintenance/report.ts'
 import { describeMajority } from '../drill/majority-report.ts'
 import { describePair } from '../drill/pair-report.ts'
+import { describeProcess } from '../drill/process/report.ts'
 import { describeProject } from '../drill/project/report.ts'
 import { describeReboots } from '../drill/reboot-report.ts'
 import { describeService } from '../drill/service-report.ts'
@@ -21,6 +22,7 @@ export const REPORT_LINES: {
   health: describeHealth,
   majority: describeMajority,
   pair: describePair,
+  process: describeProcess,
   project: describeProject,
   reboot: describeReboots,
   service: describeService,

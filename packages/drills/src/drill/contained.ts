@@ -19,6 +19,8 @@ import type { MajorityReport } from './majority-report.ts'
 import type { MajorityInit } from './majority.ts'
 import type { PairDrillInit } from './pair-options.ts'
 import type { PairReport } from './pair-report.ts'
+import type { ProcessDrillInit } from './process/options.ts'
+import type { ProcessDrillReport } from './process/report.ts'
 import type { ProjectDrillInit } from './project/options.ts'
 import type { ProjectReport } from './project/report.ts'
 import { prepareShop } from './project/shop.ts'
@@ -37,6 +39,7 @@ export interface ContainedDrills {
   readonly health: { readonly init: HealthDrillInit; readonly report: HealthReport }
   readonly majority: { readonly init: MajorityInit; readonly report: MajorityReport }
   readonly pair: { readonly init: PairDrillInit; readonly report: PairReport }
+  readonly process: { readonly init: ProcessDrillInit; readonly report: ProcessDrillReport }
   readonly project: { readonly init: ProjectDrillInit; readonly report: ProjectReport }
   readonly reboot: { readonly init: RebootInit; readonly report: RebootReport }
   readonly service: { readonly init: ServiceDrillInit; readonly report: ServiceReport }

@@ -46,7 +46,7 @@ export class Formation {
     if (!founder) return
     await founder.found('drill')
     founder.up()
-    await this.#waitReady([founder])
+    await this.waitReady([founder])
     for (const node of others) {
       const kind = stateless.includes(node) ? ({ nodeType: 'rhizomorph' } as const) : {}
       const { token } = await founder.command('token.create', kind)
@@ -110,7 +110,8 @@ export class Formation {
     return members.length === this.nodes.length ? undefined : `${members.length} members`
   }
 
-  async #waitReady(nodes: readonly DrillNode[]): Promise<void> {
+  /** Waits until the daemons of these nodes are ready. */
+  async waitReady(nodes: readonly DrillNode[]): Promise<void> {
     await this.wait(async () => {
       const statuses = await Promise.all(nodes.map((node) => node.look()))
       const missing = statuses.find((status) => !status?.isReady)

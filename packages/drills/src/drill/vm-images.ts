@@ -10,6 +10,7 @@ export const VM_IMAGES = {
   health: 'postgres',
   majority: 'postgres',
   pair: undefined,
+  process: undefined,
   project: 'compose',
   reboot: 'postgres',
   service: undefined,

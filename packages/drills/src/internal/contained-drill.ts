@@ -7,6 +7,7 @@ import { drillHealth } from '../drill/health/drill.ts'
 import { drillSoak, drillUpgrade } from '../drill/maintenance/drill.ts'
 import { drillMajority } from '../drill/majority.ts'
 import { drillPair } from '../drill/pair.ts'
+import { drillProcess } from '../drill/process/drill.ts'
 import { drillProject } from '../drill/project/drill.ts'
 import { drillReboot } from '../drill/reboot.ts'
 import { drillService } from '../drill/service.ts'
@@ -52,6 +53,8 @@ async function run(
       return await drillMajority(command.init, deps)
     case 'pair':
       return await drillPair(command.init, deps)
+    case 'process':
+      return await drillProcess(command.init, deps)
     case 'project':
       return await drillProject(command.init, deps)
     case 'reboot':
