@@ -229,6 +229,9 @@ importers:
       '@mycelium/names':
         specifier: workspace:^
         version: link:../names
+      '@mycelium/processes':
+        specifier: workspace:^
+        version: link:../processes
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores

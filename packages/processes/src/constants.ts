@@ -53,3 +53,5 @@ export const BLOB_NAME: RegExp = /^(?:image|snapshot-\d+)-[0-9a-f]{64}$/
 
 /** The prefix of all records of processes in a network's shared state. */
 export const PROCESSES_PREFIX = 'placement/processes/'
+/** The prefix of the process table's records. The rest of a key is the name of its process. */
+export const PROCESS_TABLE_PREFIX: string = `${PROCESSES_PREFIX}table/`

@@ -213,7 +213,13 @@ export const PROJECT_COMMANDS = {
     // The command may be silent while it waits for an unresponsive engine.
     silenceMs: 60_000,
     input: z.lazy(() => z.object({ name: name.optional(), withUsage: z.boolean().optional() })),
-    output: z.lazy(() => z.object({ projects: z.array(project) })),
+    output: z.lazy(() =>
+      z.object({
+        projects: z.array(project),
+        /** True if the network has lock-step processes, which `deploy` starts too. */
+        hasProcesses: z.boolean().optional(),
+      }),
+    ),
   },
   'project.https': {
     summary: "Show the domain and a project's earlier choice of HTTPS, for reading its file",

@@ -1,5 +1,6 @@
 import { type ActorOptions, ForbiddenError, nodeId, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
+import { PROCESS_TABLE_PREFIX } from '@mycelium/processes/component'
 import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
@@ -60,8 +61,11 @@ export type ProjectRecord = z.output<typeof schema>
 
 /** Stores the network's project records, signed by full nodes. */
 export class ProjectStore extends NamedStore<ProjectRecord> {
+  readonly #state: SignedRecordStoreDeps['state']
+
   constructor(deps: SignedRecordStoreDeps) {
     super(deps, PROJECTS_PREFIX, schema)
+    this.#state = deps.state
   }
 
   /**
@@ -77,7 +81,10 @@ export class ProjectStore extends NamedStore<ProjectRecord> {
 
   /** Reads a record. Rejects with `ERR_NODE_USAGE` if it does not exist. */
   async get(name: string, options: AbortOptions): Promise<ProjectRecord> {
-    return (await this.find(name, options)) ?? refuseUnknown(name)
+    const record = await this.find(name, options)
+    if (record) return record
+    if (!(await this.#state.get(PROCESS_TABLE_PREFIX + name, options))) refuseUnknown(name)
+    throw new UsageError(`${name} is a process, not a project. To do: see mycelium process --help`)
   }
 
   /** Stores a record unless its name is taken, and returns the stored one. */

@@ -8,7 +8,7 @@ import {
   readBounded,
 } from '@mycelium/component/cli'
 import { type Caller, converse } from '@mycelium/component/conversation'
-import { parseTarget } from '@mycelium/endpoints/component'
+import { formatTarget, parseTarget } from '@mycelium/endpoints/component'
 import { MEMORY_BYTES_MAX, MODULE_BYTES_MAX, PROCESS_NAME, REPLICA_COUNT } from '../constants.ts'
 import type { ProcessAddress } from '../core/definition.ts'
 import { ProcessConflictError, ProcessNotFoundError, ProcessUnavailableError } from '../errors.ts'
@@ -28,31 +28,37 @@ export interface RunOptions extends NodeOptions {
   readonly env?: readonly string[]
   readonly copy?: readonly string[]
   /** The limit in MiB. */
-  readonly memory?: number
+  readonly memory?: number | undefined
   readonly cpuSeconds?: number
   readonly on?: readonly string[]
   readonly pipeTo?: string
   readonly close?: boolean
 }
 
+/** What a process would start with. */
+export interface ProcessPlan {
+  readonly name: string
+  /** Its address, as `HOST:PORT`. */
+  readonly listen: string | undefined
+  readonly acceptsConnections: boolean
+  readonly initialMemoryBytes: number
+  readonly memoryBytesMax: number
+}
+
+/** Makes those checks of `runProcess` that need neither a daemon nor a tool. */
+export async function planProcess(options: RunOptions): Promise<ProcessPlan> {
+  const { settings, program } = await readInputs(options)
+  const { name, listen, memoryBytesMax } = settings
+  return { name, listen: listen && formatTarget(listen), ...program, memoryBytesMax }
+}
+
 export async function runProcess(
   options: RunOptions,
   context: CommandContext,
 ): Promise<ProcessView> {
-  const { file, copy = [] } = options
+  const { file } = options
   const { signal } = context
-  const settings = settingsOf(options)
-  const source = await readBounded({ file, what: 'the module', bytesMax: MODULE_BYTES_MAX })
-  const { initialMemoryBytes } = inspectProgram(source)
-  const files = await readStartFiles(copy)
-  const contents = files.flatMap(({ bytes }) => (bytes ? [bytes] : []))
-  const neededBytes = contents.reduce((sum, { length }) => sum + length, initialMemoryBytes)
-  if (neededBytes > settings.memoryBytesMax) {
-    throw new UsageError(
-      `${file} starts with ${Math.ceil(neededBytes / MIB)} MiB of memory and files, ` +
-        `but --memory is ${settings.memoryBytesMax / MIB} MiB`,
-    )
-  }
+  const { settings, source, files, contents } = await readInputs(options)
   await checkNetwork(settings.name, options, context)
   if (source.length > MIB)
     context.progress(`Preparing ${file} for snapshots. A large module takes minutes.`)
@@ -69,6 +75,24 @@ export async function runProcess(
   return (await converse(pathsOf(options).socket, command, { signal, onMessage })) as ProcessView
 }
 
+/** Reads the module and the files, and checks them and the options. */
+async function readInputs(options: RunOptions) {
+  const { file, copy = [] } = options
+  const settings = settingsOf(options)
+  const source = await readBounded({ file, what: 'the module', bytesMax: MODULE_BYTES_MAX })
+  const program = inspectProgram(source)
+  const files = await readStartFiles(copy)
+  const contents = files.flatMap(({ bytes }) => (bytes ? [bytes] : []))
+  const neededBytes = contents.reduce((sum, { length }) => sum + length, program.initialMemoryBytes)
+  if (neededBytes > settings.memoryBytesMax) {
+    throw new UsageError(
+      `${file} starts with ${Math.ceil(neededBytes / MIB)} MiB of memory and files, ` +
+        `but --memory is ${settings.memoryBytesMax / MIB} MiB`,
+    )
+  }
+  return { settings, source, program, files, contents }
+}
+
 function settingsOf(options: RunOptions) {
   const { file, listen, everywhere, pipeTo, close, memory, env = [], on = [] } = options
   const name =
@@ -81,6 +105,10 @@ function settingsOf(options: RunOptions) {
     throw new UsageError(`--name must be 1 to 63 of a-z, 0-9 and -, got ${name}`)
   if (everywhere && listen === undefined) throw new UsageError('--everywhere needs --listen')
   if (close && pipeTo === undefined) throw new UsageError('--close needs --pipe-to')
+  if (memory !== undefined && memory * MIB > MEMORY_BYTES_MAX)
+    throw new UsageError(
+      `--memory of a process is at most ${MEMORY_BYTES_MAX / MIB} MiB, got ${memory}`,
+    )
   const nodes = on.flatMap((list) => list.split(','))
   if (nodes.length > REPLICA_COUNT) throw new UsageError('--on takes at most three nodes')
   return {

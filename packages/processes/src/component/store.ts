@@ -9,6 +9,7 @@ import {
   MEMORY_BYTES_MAX,
   PROCESS_ID,
   PROCESS_NAME,
+  PROCESS_TABLE_PREFIX,
   PROCESSES_PREFIX,
   REPLICA_COUNT,
 } from '../constants.ts'
@@ -16,7 +17,6 @@ import type { ProcessDefinition } from '../core/definition.ts'
 import type { ProcessTable } from '../host-deps.ts'
 import type { Context } from './context.ts'
 
-const TABLE_PREFIX = `${PROCESSES_PREFIX}table/`
 const OUTVOTED_PREFIX = `${PROCESSES_PREFIX}outvoted/`
 const CATCH_UP_POLL_MS = 20
 
@@ -76,11 +76,14 @@ export class ProcessStore implements ProcessTable {
   /** Keeps the copy up to date until the result is disposed of. */
   follow(): AsyncDisposable {
     const announce = (): void => void this.#changes.dispatchEvent(new Event('change'))
-    const mirror = this.#records.follow({ prefix: TABLE_PREFIX }, ({ key, isUnreadable }) => {
-      if (isUnreadable) this.#unreadable.add(key)
-      else this.#unreadable.delete(key)
-      if (this.#isRead) announce()
-    })
+    const mirror = this.#records.follow(
+      { prefix: PROCESS_TABLE_PREFIX },
+      ({ key, isUnreadable }) => {
+        if (isUnreadable) this.#unreadable.add(key)
+        else this.#unreadable.delete(key)
+        if (this.#isRead) announce()
+      },
+    )
     void mirror.whole.then(() => {
       this.#isRead = true
       announce()
@@ -93,7 +96,7 @@ export class ProcessStore implements ProcessTable {
   }
 
   named(name: string): ProcessDefinition | undefined {
-    return this.#isRead ? this.#records.cached.get(TABLE_PREFIX + name)?.value : undefined
+    return this.#isRead ? this.#records.cached.get(PROCESS_TABLE_PREFIX + name)?.value : undefined
   }
 
   /**
@@ -103,7 +106,9 @@ export class ProcessStore implements ProcessTable {
   async catchUp(name: string | undefined, options: AbortOptions): Promise<void> {
     const { askState, clock } = this.#context
     while (name === undefined ? !this.#isRead : !this.named(name)) {
-      const stored = await askState(() => this.#records.read(TABLE_PREFIX + (name ?? ''), options))
+      const stored = await askState(() =>
+        this.#records.read(PROCESS_TABLE_PREFIX + (name ?? ''), options),
+      )
       if (this.#isRead && stored === undefined) return
       await new Promise<void>((resolve) => clock.schedule(clock.now() + CATCH_UP_POLL_MS, resolve))
     }
@@ -126,7 +131,7 @@ export class ProcessStore implements ProcessTable {
       const after = decide(current)
       return { value: after && { version: 1, ...after }, isUnchanged: after === current }
     }
-    const update = () => this.#records.update(TABLE_PREFIX + name, write, options)
+    const update = () => this.#records.update(PROCESS_TABLE_PREFIX + name, write, options)
     return (await this.#context.askState(update)).value
   }
 }

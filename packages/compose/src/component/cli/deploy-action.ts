@@ -19,8 +19,10 @@ import { TEXT_BYTES_MAX } from '../../read/stage.ts'
 import { readKubernetes } from './deploy-kubernetes.ts'
 import { choiceLines, optionsOf, warningLine } from './deploy-lines.ts'
 import type { ProjectOptions } from './deploy-options.ts'
+import { deployProcess } from './deploy-process.ts'
 import { DEPLOY_SCHEMA, planAndDeploy, wishesOf } from './deploy-project.ts'
 import { deployAsText } from './deploy-text.ts'
+import { isModule, isModuleFile } from './module-file.ts'
 import { imageIn, isArchiveName } from './run-archive.ts'
 
 export interface DeployOptions extends ProjectOptions {
@@ -31,6 +33,7 @@ export interface DeployOptions extends ProjectOptions {
   readonly image?: string
   readonly replace?: true
   readonly network: boolean
+  readonly listen?: string
 }
 
 const OF_PROJECTS = [
@@ -69,13 +72,19 @@ export async function deployPath(
     ...(options.file ?? []),
   ]
   const found = path === '-' ? undefined : await stat(path).catch(() => undefined)
+  if (await isModuleFile(path, found)) return await deployModule(path, overrides, options, context)
+  if (options.listen !== undefined)
+    throw new UsageError(`--listen is for the file of a WASI module, which ${path} is not`)
   if (found?.isDirectory()) return await deployCompose({ path, overrides }, options, context)
   const isImageName = given !== undefined && referenceOf(path) && !/\.(?:ya?ml|json)$/.test(path)
   if (isArchiveName(path) || (!found && isImageName))
     return await adviseOnImage(path, options, context)
   const what = given === undefined ? 'the manifest' : 'the project'
-  const text = decodeYaml(await readBounded({ file: path, what, bytesMax: TEXT_BYTES_MAX }))
+  const bytes = await readBounded({ file: path, what, bytesMax: TEXT_BYTES_MAX })
   const file = path === '-' ? 'standard input' : path
+  if (isModule(bytes))
+    throw new UsageError(`${file} has a WebAssembly module. To do: give it as a regular file`)
+  const text = decodeYaml(bytes)
   switch (kindOfText(text)) {
     case 'compose': {
       // A pipe can be read only once, and has no directory.
@@ -90,9 +99,7 @@ export async function deployPath(
         context.note(warningLine(`${file} is ignored: only the last manifest is used`))
         return await deployPath(undefined, { ...options, file: overrides }, context)
       }
-      const key =
-        options.start === false ? 'noStart' : OF_PROJECTS.find((one) => options[one] !== undefined)
-      const odd = key?.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)
+      const odd = givenFlagOf(options, OF_PROJECTS)
       if (odd)
         throw new UsageError(`--${odd} is for Compose projects, and ${file} is a VM's manifest`)
       return await deployManifest({ source: file, text }, options, context)
@@ -117,6 +124,40 @@ export async function deployPath(
   }
 }
 
+/** Returns the name of a given option that is `--no-start` or has one of these keys. */
+function givenFlagOf(
+  options: DeployOptions,
+  keys: readonly (keyof DeployOptions)[],
+): string | undefined {
+  const key = options.start === false ? 'noStart' : keys.find((one) => options[one] !== undefined)
+  return key === 'backups'
+    ? 'standbys'
+    : key?.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)
+}
+
+function shouldAsk({ yes, file }: DeployOptions, { isLive }: CommandContext): boolean {
+  return !yes && !file && isLive && process.stdin.isTTY
+}
+
+async function deployModule(
+  file: string,
+  overrides: readonly string[],
+  options: DeployOptions,
+  context: CommandContext,
+): Promise<number> {
+  if (overrides.length > 0)
+    throw new UsageError(`${file} is a WebAssembly module, which cannot be merged with other files`)
+  const keys = [...OF_PROJECTS.filter((key) => key !== 'name'), 'image', 'replace'] as const
+  const odd = options.network ? givenFlagOf(options, keys) : 'no-network'
+  if (odd) {
+    throw new UsageError(
+      `--${odd} is not for ${file}, which runs as a process. ` +
+        'To do: leave it out, or see mycelium process run --help',
+    )
+  }
+  return await deployProcess({ ...options, file, isAsked: shouldAsk(options, context) }, context)
+}
+
 async function deployCompose(
   place: ReadProjectInit,
   options: DeployOptions,
@@ -133,8 +174,7 @@ async function deployCompose(
     envFiles: options.envFile,
     environment: process.env,
   }
-  const isAsked =
-    !options.yes && !options.file && !place.inline && context.isLive && process.stdin.isTTY
+  const isAsked = !place.inline && shouldAsk(options, context)
   const consent = isAsked ? 'ask' : 'given'
   const isConfirmed = isAsked || options.yes === true
   const deploy = process.platform === 'linux' ? planAndDeploy : deployAsText

@@ -6,7 +6,7 @@ import { addProjectOptions } from './deploy-options.ts'
 export const addDeploy: AddCommand = (program, act) => {
   const deploy = program
     .command('deploy')
-    .description('Deploy or update a Compose project or a VM manifest')
+    .description('Deploy a Compose project, VM manifest or WASI module')
     .argument('[path]', 'file or directory; with --plan also an image (default: current directory)')
     .option(
       '-f, --file <file>',
@@ -20,12 +20,17 @@ export const addDeploy: AddCommand = (program, act) => {
       'read variables from this file instead of .env (repeatable)',
       repeated,
     )
-    .option('--memory <size>', 'guest memory, in MiB or with a unit (2g)', mebibytes(64, 1_048_576))
+    .option(
+      '--memory <size>',
+      'guest or process memory, in MiB or with a unit (2g)',
+      mebibytes(64, 1_048_576),
+    )
     .option('--cpus <count>', 'number of guest CPUs', integer(1, 255))
   addProjectOptions(deploy)
     .option('--image <name>', 'boot the VM from this image instead of the one in its manifest')
     .option('--replace', 'change an existing VM to match its manifest, and keep its disk')
     .option('--no-network', 'give the VM no network, only a console')
+    .option('--listen <[host:]port>', "a WASI module's address on this node (default: a free port)")
     .action(
       act(async (options: DeployOptions, context) => {
         const { deployPath } = await import('./deploy-action.ts')

@@ -24,6 +24,7 @@ type Action = (
 ) => Promise<number>
 
 const NONE = 'There are no projects. In a directory with a Compose file, run: mycelium deploy'
+const PROCESSES = 'WASI modules run as processes. To see them, run: mycelium process list'
 
 export function initOf(options: NodeOptions, { signal, note }: CommandContext): ProjectCallInit {
   return { paths: pathsOf(options), signal, onProgress: note }
@@ -36,6 +37,7 @@ const ps: Action = async ([name], options, context) => {
     initOf(options, context),
   )
   const lines = result.projects.length === 0 ? [NONE] : result.projects.flatMap(projectLines)
+  if (result.hasProcesses && name === undefined) lines.push(PROCESSES)
   context.result('mycelium.project.list/1', result, () => lines.map((line) => context.typed(line)))
   return EXIT_OK
 }

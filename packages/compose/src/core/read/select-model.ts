@@ -37,6 +37,18 @@ export interface Selection extends GuestSettings {
   readonly why: string
 }
 
+/** The selection for a WASI module. It has no alternative, because a guest runs Linux programs. */
+export const PROCESS_SELECTION = {
+  why: 'a WASI module runs deterministically, so three nodes can run it at once without a VM',
+  survives: [
+    'any one node may fail or miscompute, and its memory, files and connections go on',
+    'a connection ends with the node at which its client has entered',
+    'after a power cut of all nodes, it has everything that it has answered',
+  ],
+  cost: 'input waits until it is on two disks, and output until two nodes agree',
+  lacks: 'threads, child processes, outgoing connections, and imports beyond WASI preview 1',
+} as const
+
 const MEBIBYTE = 2 ** 20
 /** The memory for the kernel, the engine, and Compose during a deploy. */
 const GUEST_MEBIBYTES = 384
