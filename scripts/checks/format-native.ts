@@ -20,7 +20,10 @@ function reasonToSkip(): string | undefined {
 const reason = reasonToSkip()
 if (reason === undefined) {
   const files = globSync(
-    ['native/{src,test}/**/*.{c,cc,h}', 'packages/{images/guest,cni/shim,storage/fuse}/*.{c,h}'],
+    [
+      'native/{src,test}/**/*.{c,cc,h}',
+      'packages/{images/guest,cni/shim,storage/fuse,node/bench/processes}/*.{c,h}',
+    ],
     {
       cwd: root,
     },
