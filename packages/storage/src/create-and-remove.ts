@@ -11,11 +11,12 @@ import {
   type CopyRecord,
   encodeRecord,
   newUid,
+  type VolumeRecord,
   type VolumeSpec,
 } from './core/record.ts'
 import { copyName } from './data-path.ts'
 import { StorageCopyError, StorageExistsError } from './errors.ts'
-import { acquireUnchanged, giveUp, recordIn } from './volume-leases.ts'
+import { acquireUnchanged, embeddedRecordIn, giveUp } from './volume-leases.ts'
 
 export interface OperationDeps {
   readonly leases: FencingLeases
@@ -25,22 +26,33 @@ export interface OperationDeps {
   ask(node: NodeId, name: string, request: Request, signal?: AbortSignal): Promise<Reply>
 }
 
+/**
+ * Returns the record of a new volume, without replicas.
+ * @throws {RangeError} the size or the key is invalid
+ */
+export function newRecordOf(
+  { sizeBytes, copiesMin = 1, key }: VolumeSpec,
+  random: Random,
+): VolumeRecord {
+  checkSize(sizeBytes)
+  const uid = newUid(random)
+  const encryption = key === undefined ? {} : { keyCheck: keyCheckOf(key, uid) }
+  // Start at a random value, so no user of an earlier volume with this id can resume on this one.
+  const continuity = Number.parseInt(uid.slice(0, 12), 16)
+  return { uid, sizeBytes, copiesMin, continuity, ...encryption, copies: [] }
+}
+
 export async function createVolume(
   deps: OperationDeps,
   { id, spec, on }: { id: string; spec: VolumeSpec; on: readonly NodeId[] },
   signal: AbortSignal,
 ): Promise<void> {
-  const { sizeBytes, copiesMin = 1, key } = spec
-  checkSize(sizeBytes)
+  const base = newRecordOf(spec, deps.random)
+  const { sizeBytes, copiesMin } = base
   checkNodes(on, copiesMin)
   const nodes = [...on]
-  const uid = newUid(deps.random)
-  const encryption = key === undefined ? {} : { keyCheck: keyCheckOf(key, uid) }
   const { lease } = await acquireUnchanged(deps.leases, id, refuseExisting, { signal })
   try {
-    // Start at a random value, so no user of an earlier volume with this id can resume on this one.
-    const continuity = Number.parseInt(uid.slice(0, 12), 16)
-    const base = { uid, sizeBytes, copiesMin, continuity, ...encryption }
     const name = copyName(id, base)
     const hello: Request = { type: 'hello', epoch: lease.epoch, sizeBytes, disk: '', isNew: true }
     const making = nodes.map((node) => copyOf(node, deps.ask(node, name, hello, signal)))
@@ -61,7 +73,7 @@ export async function removeVolume(
   id: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const { lease, found } = await acquireUnchanged(deps.leases, id, recordIn, {
+  const { lease, found } = await acquireUnchanged(deps.leases, id, embeddedRecordIn, {
     signal,
     wait: false,
   })
@@ -73,7 +85,8 @@ export async function removeVolume(
   )
 }
 
-function refuseExisting(id: string, { record }: LeaseView): void {
+/** @throws {StorageExistsError} the lease has a record */
+export function refuseExisting(id: string, { record }: LeaseView): void {
   if (record.length > 0) throw new StorageExistsError(id)
 }
 

@@ -13,7 +13,6 @@ import {
   type Startable,
   type TypedEvents,
   VolumeClosedError,
-  VolumeFencedError,
 } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { createUptimeClock, withClockAndRandom, withTimeout } from '@mycelium/interface/system'
@@ -46,14 +45,21 @@ import { type EmbeddedEngineEvents, OwnerDriver } from './owner-driver.ts'
 import { OwnedVolume, type ReplicatedVolume } from './replicated-volume.ts'
 import { Reserve } from './reserve.ts'
 import { EngineSnapshots } from './snapshots/engine-snapshots.ts'
-import type { ReplicaSnapshots } from './snapshots/types.ts'
 import type {
   AcquireOptions,
   OpenOptions,
+  SnapshotEngine,
   VolumeAttachment,
-  VolumeEngine,
 } from './volume-engine.ts'
-import { acquireUnchanged, giveUp, leaseNameOf, recordIn } from './volume-leases.ts'
+import {
+  acquireUnchanged,
+  checkLeaseName,
+  embeddedRecordIn,
+  giveUp,
+  leaseNameOf,
+  readAsHolder,
+  recordIn,
+} from './volume-leases.ts'
 import { WORD } from './wire.ts'
 
 export interface EmbeddedEngineDeps {
@@ -112,21 +118,11 @@ type Config = EmbeddedEngineInit & { readonly slowMs: number; readonly boot: str
  * A volume engine that stores replicas for all nodes between `start` and `stop`. Stopping ends open
  * volumes at once.
  */
-export interface EmbeddedEngine extends VolumeEngine, Startable, TypedEvents<EmbeddedEngineEvents> {
+export interface EmbeddedEngine
+  extends SnapshotEngine, Startable, TypedEvents<EmbeddedEngineEvents> {
   readonly dataPath: DataPathChoice
   /** The number of NBD requests that the native thread has served without JavaScript. */
   readonly nativeRequests: number
-  readonly snapshots: ReplicaSnapshots
-  open(
-    id: string,
-    init: { readonly writer?: FencingLease },
-    options?: OpenOptions,
-  ): Promise<ReplicatedVolume>
-  attach(
-    id: string,
-    writer: FencingLease,
-    options?: OpenOptions,
-  ): Promise<VolumeAttachment<ReplicatedVolume>>
   /**
    * Lets an owner refill this node's replica of a volume. It closes files that were deleted while
    * they were open, and erases a replica that lacks some of its files. An intact replica is left
@@ -290,7 +286,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     id: string,
     { writer }: { readonly writer?: FencingLease },
     options?: OpenOptions,
-  ): Promise<OwnedVolume> {
+  ): Promise<OwnedVolume<OwnerDriver>> {
     return this.#call(options, async (signal) => {
       const lease = writer ?? (await this.acquire(id, { signal, wait: false }))
       const driver = await this.#own(id, lease, signal, {
@@ -352,7 +348,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
   /**
    * Creates a volume's fast path, unless the thread cannot start for lack of memory or descriptors.
    */
-  #fastPathOf(volume: OwnedVolume, lease: FencingLease): NativeFastPath | undefined {
+  #fastPathOf(volume: OwnedVolume<OwnerDriver>, lease: FencingLease): NativeFastPath | undefined {
     if (this.#thread === undefined) return undefined
     try {
       const deps = { ...this.#deps, thread: this.#thread, driver: volume.driver, lease }
@@ -369,9 +365,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     signal: AbortSignal,
     { resume, key, away = [], isWriter }: OpenOptions & { isWriter: boolean },
   ): Promise<OwnerDriver> {
-    const name = leaseNameOf(id)
-    if (lease.name !== name)
-      throw new RangeError(`writer must be the lease ${name}, got ${lease.name}`)
+    checkLeaseName(id, lease)
     for (const driver of this.#drivers) driver.endIfFenced()
     // Check before reading the record, because an owner that is closing may still change it.
     if (this.#taken.has(id)) throw new StorageBusyError(`volume ${id}`)
@@ -382,12 +376,12 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
       if (driver) this.#drivers.delete(driver)
     }
     try {
-      const view = await this.#deps.leases.read(name, { signal })
-      if (view.epoch !== lease.epoch || lease.lost.aborted) throw new VolumeFencedError(id)
-      if (view.holder !== this.#init.self) {
-        throw new RangeError(`writer must be held by ${this.#init.self}, got one of ${view.holder}`)
-      }
-      const found = recordIn(id, view)
+      const view = await readAsHolder(
+        this.#deps.leases,
+        { id, lease, self: this.#init.self },
+        signal,
+      )
+      const found = embeddedRecordIn(id, view)
       if (key !== undefined) blockKeyOf(id, found, key)
       // After a new user, no earlier one may resume with its cached view of the disk.
       const continuity = found.continuity + (isWriter && resume === undefined ? 1 : 0)

@@ -80,6 +80,15 @@ export class StorageSnapshotError extends KnownError<typeof StorageSnapshotError
   }
 }
 
+/** The network has no Ceph cluster for the engine `ceph`. */
+export class StorageNoEngineError extends KnownError<typeof StorageNoEngineError> {
+  static readonly kind = { name: 'StorageNoEngineError', code: 'ERR_STORAGE_NO_ENGINE' } as const
+
+  constructor(options?: ErrorOptions) {
+    super('this network has no Ceph cluster', options)
+  }
+}
+
 /** `dataPath` is `native`, but the native data path is not available here. */
 export class StorageNoNativeError extends KnownError<typeof StorageNoNativeError> {
   static readonly kind = { name: 'StorageNoNativeError', code: 'ERR_STORAGE_NO_NATIVE' } as const

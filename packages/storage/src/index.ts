@@ -24,6 +24,7 @@ export {
   StorageExistsError,
   StorageFormatError,
   StorageKeyError,
+  StorageNoEngineError,
   StorageNoNativeError,
   StorageNotFoundError,
   StoragePlacementError,
@@ -42,6 +43,7 @@ export type {
 export type {
   AcquireOptions,
   OpenOptions,
+  SnapshotEngine,
   VolumeAttachment,
   VolumeEngine,
 } from './volume-engine.ts'

@@ -4,9 +4,35 @@ import { rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createNbdServer } from '@mycelium/nbd'
 import { RECONNECT_SECONDS } from './constants.ts'
+import type { VolumeRecord } from './core/record.ts'
 import type { NativeFastPath } from './native/fast-path.ts'
 import type { ReplicatedVolume } from './replicated-volume.ts'
 import type { VolumeAttachment } from './volume-engine.ts'
+
+/** Returns a name for an attachment's socket. It is short, because a path has at most 107 bytes. */
+export function socketNameOf({
+  uid,
+  continuity,
+}: Pick<VolumeRecord, 'uid' | 'continuity'>): string {
+  return hash('sha256', `${uid} ${continuity}`, 'base64url').slice(0, 12)
+}
+
+/** Returns how other programs reach an export on an NBD socket. */
+export function nbdAddressOf({
+  path,
+  exportName,
+}: Readonly<Record<'path' | 'exportName', string>>): Pick<VolumeAttachment, 'uri' | 'blockdev'> {
+  return {
+    uri: `nbd+unix:///${exportName}?socket=${path.split('/').map(encodeURIComponent).join('/')}`,
+    blockdev: {
+      driver: 'nbd',
+      server: { type: 'unix', path },
+      export: exportName,
+      discard: 'unmap',
+      'reconnect-delay': RECONNECT_SECONDS,
+    },
+  }
+}
 
 /**
  * Serves a volume on an NBD socket under `folder`. The path changes with the continuity, so a QEMU
@@ -15,11 +41,10 @@ import type { VolumeAttachment } from './volume-engine.ts'
 export async function attachByNbd(
   volume: ReplicatedVolume,
   { folder, uid }: { readonly folder: string; readonly uid: string },
-  fastPath: NativeFastPath | undefined,
+  fastPath?: NativeFastPath,
 ): Promise<VolumeAttachment<ReplicatedVolume>> {
   const { id, continuity } = volume
-  // The name is short, because a socket path is limited to 107 bytes.
-  const name = hash('sha256', `${uid} ${continuity}`, 'base64url').slice(0, 12)
+  const name = socketNameOf({ uid, continuity })
   const server = createNbdServer({
     folder: join(folder, name),
     exports: [{ name: id, volume }],
@@ -31,14 +56,7 @@ export async function attachByNbd(
   return {
     volume,
     continuity,
-    uri: `nbd+unix:///${id}?socket=${path.split('/').map(encodeURIComponent).join('/')}`,
-    blockdev: {
-      driver: 'nbd',
-      server: { type: 'unix', path },
-      export: id,
-      discard: 'unmap',
-      'reconnect-delay': RECONNECT_SECONDS,
-    },
+    ...nbdAddressOf({ path, exportName: id }),
     [Symbol.asyncDispose]: async () => {
       fastPath?.resign()
       await server.stop()

@@ -15,15 +15,14 @@ import { BLOCK_BYTES, PIECE_BYTES, ZEROES_BYTES } from './constants.ts'
 import { partsOf } from './core/messages.ts'
 import type { Outcome, ScrubResult } from './core/owner-state.ts'
 import type { Operation } from './core/owner.ts'
-import { checkNodes, checkSize } from './core/record.ts'
+import { checkNodes, checkSize, type VolumeRecord } from './core/record.ts'
 import { StorageBusyError, StorageSnapshotError } from './errors.ts'
-import type { OwnerDriver } from './owner-driver.ts'
 import { checkSnapshotId } from './snapshots/engine-snapshots.ts'
 import type { ReplicaOptions, SnapshotDisk, VolumeSnapshot } from './snapshots/types.ts'
 import { writeBack } from './snapshots/write-back.ts'
 
 /**
- * An open volume of the embedded engine. An aborted change may still be applied, fully or partly,
+ * An open volume of a snapshot engine. An aborted change may still be applied, fully or partly,
  * but never after one that starts later. Disposing waits for pending operations, which may be
  * waiting for replicas: abort them, or stop the engine.
  */
@@ -63,10 +62,16 @@ export interface ReplicatedVolume extends BlockVolume {
   ): Promise<void>
 }
 
-interface OwnedVolumeInit {
+/** Executes the validated operations of an open volume, on blocks as they are stored. */
+export interface VolumeDriver {
+  readonly record: VolumeRecord
+  run(operation: Operation, signal?: AbortSignal): Promise<Outcome>
+}
+
+export interface OwnedVolumeInit<Driver extends VolumeDriver> {
   readonly id: string
   readonly writer: FencingEpoch | undefined
-  readonly driver: OwnerDriver
+  readonly driver: Driver
   readonly key: Uint8Array | undefined
   /** Opens a snapshot without decrypting it. */
   readonly readSnapshot: (snapshot: VolumeSnapshot, options?: ReplicaOptions) => SnapshotDisk
@@ -78,16 +83,16 @@ type WriteOptions = AbortOptions & { readonly fua?: boolean }
 type Ask = (operation: Operation) => Promise<Outcome>
 
 /** Validates arguments, encrypts, and splits operations to fit in messages. */
-export class OwnedVolume implements ReplicatedVolume {
+export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolume {
   readonly id: string
   readonly blockBytes: number = BLOCK_BYTES
   readonly writer?: FencingEpoch
-  readonly #init: OwnedVolumeInit
+  readonly #init: OwnedVolumeInit<Driver>
   readonly #underWay = new Set<Promise<unknown>>()
   readonly #blockKey: Uint8Array | undefined
   #closing: Promise<void> | undefined
 
-  constructor(init: OwnedVolumeInit) {
+  constructor(init: OwnedVolumeInit<Driver>) {
     this.id = init.id
     if (init.writer !== undefined) this.writer = init.writer
     this.#init = init
@@ -103,7 +108,7 @@ export class OwnedVolume implements ReplicatedVolume {
     return this.#init.driver.record.sizeBytes
   }
 
-  get driver(): OwnerDriver {
+  get driver(): Driver {
     return this.#init.driver
   }
 

@@ -5,10 +5,12 @@ import {
   type FencingLease,
   type FencingLeases,
   type LeaseView,
+  type NodeId,
+  VolumeFencedError,
 } from '@mycelium/interface'
 import { TTL_MS } from './constants.ts'
 import { decodeRecord, type VolumeRecord } from './core/record.ts'
-import { StorageNotFoundError } from './errors.ts'
+import { StorageFormatError, StorageNotFoundError } from './errors.ts'
 import type { AcquireOptions } from './volume-engine.ts'
 
 /** The name of a volume's lease is this prefix and the volume's id. */
@@ -32,6 +34,34 @@ export function leaseNameOf(id: string): string {
 export function recordIn(id: string, { record }: LeaseView): VolumeRecord {
   if (record.length === 0) throw new StorageNotFoundError(id)
   return decodeRecord(record)
+}
+
+/** Works like {@link recordIn}, but throws for a volume of another engine. */
+export function embeddedRecordIn(id: string, view: LeaseView): VolumeRecord {
+  const record = recordIn(id, view)
+  if (record.clients) throw new StorageFormatError(`volume ${id} belongs to another engine`)
+  return record
+}
+
+/** @throws {RangeError} the lease is not that of this volume */
+export function checkLeaseName(id: string, lease: FencingLease): void {
+  const name = leaseNameOf(id)
+  if (lease.name !== name)
+    throw new RangeError(`writer must be the lease ${name}, got ${lease.name}`)
+}
+
+/** Reads a volume's lease. Rejects with `ERR_VOLUME_FENCED` unless `lease` is the current one. */
+export async function readAsHolder(
+  leases: FencingLeases,
+  { id, lease, self }: { readonly id: string; readonly lease: FencingLease; readonly self: NodeId },
+  signal: AbortSignal,
+): Promise<LeaseView> {
+  const view = await leases.read(lease.name, { signal })
+  if (view.epoch !== lease.epoch || lease.lost.aborted) throw new VolumeFencedError(id)
+  if (view.holder !== self) {
+    throw new RangeError(`writer must be held by ${self}, got one of ${view.holder}`)
+  }
+  return view
 }
 
 /**

@@ -11,6 +11,13 @@ const UNFLUSHED_BYTES_MAX = 128 * 2 ** 20
 export interface CopyOptions extends AbortOptions {
   /** Is called after each part of the source, empty or not. */
   readonly onProgress?: (doneBytes: number) => void
+  /** Is called when the target durably has everything before this offset. The copy waits for it. */
+  readonly onFlushed?: (doneBytes: number) => Promise<void>
+  /**
+   * The offset at which to resume, which `onFlushed` gave. The source must not have changed since.
+   * @default 0
+   */
+  readonly fromBytes?: number
 }
 
 /**
@@ -20,14 +27,14 @@ export interface CopyOptions extends AbortOptions {
 export async function copyData(
   source: BlockVolume,
   target: BlockVolume,
-  { onProgress, ...options }: CopyOptions = {},
+  { onProgress, onFlushed, fromBytes = 0, ...options }: CopyOptions = {},
 ): Promise<void> {
   const { sizeBytes } = source
   if (target.sizeBytes < sizeBytes)
     throw new RangeError(`target must have ${sizeBytes} bytes or more, got ${target.sizeBytes}`)
   const [buffer, zeroes] = [Buffer.alloc(COPY_BYTES), Buffer.alloc(COPY_BYTES)]
   let unflushedBytes = 0
-  for (let offset = 0; offset < sizeBytes; onProgress?.(offset)) {
+  for (let offset = fromBytes; offset < sizeBytes; onProgress?.(offset)) {
     const restBytes = sizeBytes - offset
     const [extent] = await source.extents(offset, Math.min(AHEAD_BYTES, restBytes), options)
     if (extent !== undefined && extent.kind !== 'data') {
@@ -42,6 +49,7 @@ export async function copyData(
     unflushedBytes += part.length
     if (unflushedBytes < UNFLUSHED_BYTES_MAX) continue
     await target.flush(options)
+    await onFlushed?.(offset)
     unflushedBytes = 0
   }
   await target.flush(options)

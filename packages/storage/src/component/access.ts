@@ -4,7 +4,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import type { VolumeRecord } from '../core/record.ts'
 import type { OpenOptions } from '../volume-engine.ts'
 import type { VolumeDefinition } from './definition.ts'
-import { describeVolume } from './describe.ts'
+import { describeMove, describeVolume } from './describe.ts'
 import type { HandlersDeps } from './deps.ts'
 import type { InUse } from './open-volumes.ts'
 
@@ -21,7 +21,7 @@ export function asAuthority(deps: HandlersDeps, options: AbortOptions | undefine
 
 /** Reads a volume's definition and record. With `needsCopy`, an in-sync replica must respond. */
 export async function findVolume(
-  { definitions, holders, openVolumes, replicas }: HandlersDeps,
+  { definitions, holders, openVolumes, replicas, ceph }: HandlersDeps,
   name: string,
   signal: AbortSignal,
   { needsCopy } = { needsCopy: true },
@@ -30,10 +30,11 @@ export async function findVolume(
   const leaseState = await holders.leaseState(volume.id, signal)
   if (leaseState.record && needsCopy)
     await replicas.findOne({ id: volume.id, record: leaseState.record }, signal)
+  if (leaseState.record?.clients && needsCopy) await ceph.check(volume.id, signal)
   const { state, message } = describeVolume(
     volume,
     { ...leaseState, ...openVolumes.useOf(volume.id) },
-    replicas,
+    { replicas, ceph },
   )
   if (leaseState.record && !(needsCopy && state === 'unavailable'))
     return { volume, record: leaseState.record }
@@ -65,4 +66,10 @@ export function refuseUnfilled({ name, isFilling }: VolumeDefinition): void {
   throw new NotReadyError(`volume ${name} is incomplete: its content is still being written`, {
     fix: `wait, or if that was cut off, repeat it or run mycelium volume delete ${name}`,
   })
+}
+
+/** @throws {NotReadyError} the volume is being moved to another engine */
+export function refuseMoving(volume: VolumeDefinition): void {
+  if (volume.move)
+    throw new NotReadyError(`volume ${volume.name} is busy: ${describeMove(volume, volume.move)}`)
 }

@@ -1,6 +1,6 @@
 /** The actions and the output of `mycelium volume`. */
 import { resolve } from 'node:path'
-import { type Paths, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
+import { type Paths, EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
 import {
   type Action,
   type CommandContext,
@@ -12,7 +12,7 @@ import {
 } from '@mycelium/component/cli'
 import { describeRules, type PlacementRules } from '@mycelium/component/core'
 import type { DataClass } from '../core/placement.ts'
-import { execute, type VolumeView } from './commands.ts'
+import { type EngineName, execute, type VolumeView } from './commands.ts'
 import { countInSync } from './metrics.ts'
 import { parseSize, renderBehind, renderSize } from './sizes.ts'
 import type { VolumeChange } from './volumes.ts'
@@ -25,6 +25,7 @@ export interface VolumeArguments extends NodeOptions, Omit<VolumeChange, 'rules'
   readonly copiesMin?: number
   readonly class?: DataClass
   readonly encrypt?: boolean
+  readonly engine?: EngineName
   readonly device?: boolean
   readonly socket?: boolean
   readonly wait?: boolean
@@ -71,8 +72,15 @@ export const ACTIONS = {
       on,
       allow,
       rules: rulesIn(typed),
+      engine: typed.engine,
     }
     const view = await execute('volume.create', input, at(typed, context))
+    // A daemon of an older release ignores the field.
+    if (typed.engine === 'ceph' && view.engine !== 'ceph') {
+      throw new NotReadyError(`the daemon's release has no Ceph, so volume ${name} is embedded`, {
+        fix: 'update and restart the daemon',
+      })
+    }
     for (const warning of view.warnings ?? []) context.note(`Warning: ${warning}`)
     const how = view.isEncrypted ? ', encrypted' : ''
     return say(context, 'create', view, [
@@ -86,7 +94,7 @@ export const ACTIONS = {
       view.name,
       renderSize(view.sizeBytes),
       view.state,
-      `${countInSync(view)}/${view.copiesWanted}`,
+      view.engine ?? `${countInSync(view)}/${view.copiesWanted}`,
       view.usedOn ?? '-',
     ])
     const lines =
@@ -100,12 +108,19 @@ export const ACTIONS = {
     return say(context, 'show', view, linesOf(view))
   },
   async change(typed, context) {
-    const { name, copies, on, allow } = typed
+    const { name, copies, on, allow, engine } = typed
     const rules = rulesIn(typed)
     const isChanged = (copies ?? on ?? allow) !== undefined
+    if (engine) {
+      if (isChanged || rules) throw new UsageError('give --engine without other changes')
+      const moved = await execute('volume.change-engine', { name, engine }, at(typed, context))
+      return say(context, 'change', moved, [
+        `volume ${name} has the engine ${engine}: ${moved.message}`,
+      ])
+    }
     if (!isChanged && !rules) {
       throw new UsageError(
-        'specify what to change: --copies, --on, --allow, --require, --prefer or --avoid',
+        'specify what to change: --copies, --on, --allow, --engine, --require, --prefer or --avoid',
       )
     }
     const input = { name, copies, on, allow, rules }
@@ -193,6 +208,12 @@ function linesOf(view: VolumeView): readonly string[] {
   const { scrub, belongsTo } = view
   const ago = renderDuration(Math.max(0, Date.now() - (scrub?.at ?? 0)))
   const [first, ...others] = view.copies.map((copy) => [copy.name ?? copy.node, wordsOf(copy)])
+  const ofReplicas = [
+    ['data path', view.dataPath],
+    ['scrubbed', scrub ? `${ago} ago: ${findingsOf(scrub)}` : 'not yet'],
+    ['replicas', `${view.copiesWanted} wanted, ${view.copiesMin} needed for a write`],
+    ...(first ? renderTable(first, others) : []).map((line) => ['', line]),
+  ]
   return renderTable(
     ['volume', belongsTo === undefined ? view.name : `${view.name}, of ${belongsTo}`],
     [
@@ -202,10 +223,7 @@ function linesOf(view: VolumeView): readonly string[] {
       ['used on', view.usedOn ?? 'no node'],
       ['allowed', ['full nodes', ...view.allow].join(', ')],
       ...(view.rules ? [['rules', describeRules(view.rules)]] : []),
-      ['data path', view.dataPath],
-      ['scrubbed', scrub ? `${ago} ago: ${findingsOf(scrub)}` : 'not yet'],
-      ['replicas', `${view.copiesWanted} wanted, ${view.copiesMin} needed for a write`],
-      ...(first ? renderTable(first, others) : []).map((line) => ['', line]),
+      ...(view.engine === 'ceph' ? [['engine', view.engine]] : ofReplicas),
     ],
   )
 }

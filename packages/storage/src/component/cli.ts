@@ -10,7 +10,7 @@ import {
 } from '@mycelium/component/cli'
 import { COPIES_MAX, VOLUME_BYTES_MAX } from '../constants.ts'
 import type { ACTIONS, VolumeArguments } from './cli-actions.ts'
-import { DATA_CLASSES } from './commands.ts'
+import { DATA_CLASSES, ENGINES } from './commands.ts'
 import type { RelayInit } from './mount/kernel.ts'
 
 type Command = Parameters<AddCommand>[0]
@@ -22,7 +22,7 @@ const DESCRIPTIONS: Readonly<Record<keyof typeof ACTIONS, string>> = {
   list: "List the network's volumes",
   show: 'Show a volume and its replicas',
   resize: 'Grow a volume',
-  change: "Change a volume's replicas and which nodes may use it",
+  change: "Change a volume's engine, its replicas and which nodes may use it",
   scrub: 'Read all replicas of a volume and repair damaged data',
   'accept-loss': 'Continue from a stale replica after the last in-sync one is lost',
   delete: 'Delete a volume and all its data',
@@ -46,6 +46,7 @@ export const addVolume: AddCommand = (program, act) => {
       }),
     )
   }
+  const engine = (help: string) => volume.createOption('--engine <engine>', help).choices(ENGINES)
   addPlacementOptions(add('create').requiredOption('--size <size>', SIZE))
     .option(
       '--copies-min <count>',
@@ -62,10 +63,13 @@ export const addVolume: AddCommand = (program, act) => {
         .default('standard'),
     )
     .option('--encrypt', 'encrypt the volume, so that replicas hold only ciphertext')
+    .addOption(engine('where the data is stored (default: the setting volumeEngine)'))
   add('list')
   add('show')
   add('resize').requiredOption('--size <size>', SIZE)
-  addPlacementOptions(add('change'))
+  addPlacementOptions(add('change')).addOption(
+    engine('move the data to this engine; repeat it to resume'),
+  )
   add('scrub')
   add('accept-loss').option(
     '--from <node>',

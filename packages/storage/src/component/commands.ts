@@ -12,6 +12,8 @@ import * as z from 'zod'
 import { BLOCK_BYTES, COPIES_MAX, TTL_MS, VOLUME_BYTES_MAX } from '../constants.ts'
 
 export const DATA_CLASSES = ['critical', 'sensitive', 'standard', 'public'] as const
+export const ENGINES = ['embedded', 'ceph'] as const
+export type EngineName = (typeof ENGINES)[number]
 /** The maximum length of a list of nodes. */
 const NODES_MAX = 64
 /** The command timeout. It allows for the lease of a failed holder to expire first. */
@@ -53,6 +55,12 @@ const view = z.lazy(() =>
     sizeBytes: z.int(),
     state: z.enum(['healthy', 'degraded', 'waiting', 'damaged', 'unavailable', 'incomplete']),
     message: z.string(),
+    /** It is absent for the embedded engine. A volume on Ceph has no `copies`. */
+    engine: z.enum(ENGINES).optional(),
+    /** The target of an unfinished move between engines. */
+    movesTo: z.enum(ENGINES).optional(),
+    /** The reachable nodes that can open a volume on Ceph. */
+    cephNodes: z.array(nodeId).optional(),
     copiesWanted: z.int(),
     copiesMin: z.int(),
     dataClass: z.enum(DATA_CLASSES),
@@ -110,6 +118,8 @@ export const VOLUME_COMMANDS = {
         copiesMin: z.int().min(1).max(COPIES_MAX).default(1),
         dataClass: z.enum(DATA_CLASSES).default('standard'),
         encrypt: z.boolean().default(false),
+        /** The default is the setting `volumeEngine`. */
+        engine: z.enum(ENGINES).optional(),
       }),
     ),
     output: view,
@@ -132,6 +142,14 @@ export const VOLUME_COMMANDS = {
     summary: "Change a volume's replicas and which nodes may use it",
     ...CHANGES,
     input: z.lazy(() => z.object(changeable())),
+    output: view,
+  },
+  'volume.change-engine': {
+    summary: 'Move a volume to another engine, or resume or cancel such a move',
+    ...CHANGES,
+    waitsFor: 'the data to be copied',
+    silenceMs: WEEK_MS,
+    input: z.lazy(() => z.object({ name: volumeName, engine: z.enum(ENGINES) })),
     output: view,
   },
   'volume.resize': {

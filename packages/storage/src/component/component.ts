@@ -18,6 +18,7 @@ import { VOLUMES_SHAPE } from './settings.ts'
 const REMEDIES: Readonly<Record<string, string>> = {
   ERR_STORAGE_NOT_FOUND: 'see mycelium volume list',
   ERR_STORAGE_EXISTS: 'choose another name',
+  ERR_STORAGE_NO_ENGINE: 'mycelium ceph add, or use the engine embedded',
   ERR_STORAGE_PLACEMENT:
     'ask for a smaller size, fewer replicas or a lower class, or add a machine',
 }
@@ -44,6 +45,7 @@ export const volumesComponent: Component = defineComponent({
       ERR_STORAGE_EXISTS: EXIT_CONFLICT,
       ERR_STORAGE_WRITES_LOST: EXIT_CONFLICT,
       ERR_STORAGE_PLACEMENT: EXIT_NOT_READY,
+      ERR_STORAGE_NO_ENGINE: EXIT_NOT_READY,
       ERR_STORAGE_COPY: EXIT_NOT_READY,
       ERR_STORAGE_SNAPSHOT: EXIT_NOT_READY,
     },

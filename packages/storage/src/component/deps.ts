@@ -1,5 +1,7 @@
 import type { Clock, Logger, NodeId, Random } from '@mycelium/interface'
-import type { EmbeddedEngine } from '../embedded-engine.ts'
+import type { NodeEngine } from './node-engine.ts'
+import type { CephAccess } from './ceph-provider.ts'
+import type { EngineName } from './commands.ts'
 import type { KeyHolder } from './definition.ts'
 import type { LeaseHolderClient } from './lease-holder-client.ts'
 import type { Members } from './members.ts'
@@ -14,7 +16,9 @@ export interface HandlersDeps extends KeyHolder {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  readonly engine: EmbeddedEngine
+  readonly engine: NodeEngine
+  readonly ceph: CephAccess
+  readonly defaultEngine: EngineName
   readonly rpc: PeerRpc
   readonly definitions: VolumeStore
   readonly holders: LeaseHolderClient

@@ -3,15 +3,22 @@ import { type CheckedCopy, type CheckedRecord, fallbacksOf, isAnswering } from '
 import type { WaitReason } from '../core/owner-state.ts'
 import { type CopyState, isInSync } from '../core/record.ts'
 import type { PeerResponse } from './peer-rpc.ts'
+import type { CephProvider } from './ceph-provider.ts'
 import type { VolumeView } from './commands.ts'
 import type { VolumeDefinition } from './definition.ts'
 import { countInSync } from './metrics.ts'
 import type { ReplicaChecks } from './replica-checks.ts'
 import { renderBehind, renderSize } from './sizes.ts'
 import type { LeaseState } from './lease-state.ts'
+import { engineOf, isOnCeph } from './volume-id.ts'
 
 type Facts = Omit<VolumeView, 'state' | 'message'>
 type DrainOf = NonNullable<Workload['drainOf']>
+
+interface Checks {
+  readonly replicas: Pick<ReplicaChecks, 'checked'>
+  readonly ceph: CephProvider
+}
 
 const WAITS: Readonly<Record<WaitReason, string>> = {
   full: 'writes wait because a disk is full. To do: free space on the nodes with its replicas',
@@ -28,23 +35,13 @@ const TROUBLES: Readonly<Record<CopyState, readonly string[]>> = {
 
 /** Builds a volume's status from its definition, its lease and the replica checks. */
 export function describeVolume(
-  {
-    name,
-    id,
-    copies,
-    dataClass,
-    keys,
-    allow,
-    rules,
-    belongsTo,
-    scrub,
-    isFilling,
-    rollback,
-  }: VolumeDefinition,
+  volume: VolumeDefinition,
   { record, holder, isUsed, isOpening, dataPath, waitsFor }: LeaseState & PeerResponse<'use'>,
-  replicas: Pick<ReplicaChecks, 'checked'>,
+  { replicas, ceph }: Checks,
   drainOf: DrainOf = () => undefined,
 ): VolumeView {
+  const { name, id, copies, dataClass, keys, allow, rules, belongsTo, scrub } = volume
+  const { isFilling, rollback, move } = volume
   const checked = record && replicas.checked({ id, record })
   const facts = {
     name,
@@ -60,6 +57,8 @@ export function describeVolume(
     ...(isUsed && { usedOn: holder }),
     ...(isOpening && { isOpening }),
     dataPath,
+    ...(isOnCeph(id) && { engine: engineOf(id), cephNodes: [...ceph.nodes], dataPath: 'rbd' }),
+    ...(move && { movesTo: engineOf(move.id) }),
     ...(waitsFor && { waitsFor }),
     ...(scrub && { scrub }),
     copies: (checked?.copies ?? []).map((copy) => ({
@@ -72,16 +71,32 @@ export function describeVolume(
       ...(copy.behind && !isInSync(copy) && { behind: copy.behind }),
     })),
   }
-  const [state, message] = judge(facts, checked, drainOf)
+  const condition = record?.clients && ceph.conditionOf(id)
+  const [state, message] = condition
+    ? [condition.state, condition.message]
+    : judge(facts, checked, drainOf)
   if (record === undefined || state === 'unavailable') return { ...facts, state, message }
   if (isFilling) {
     const remedy = `if that was cut off: mycelium volume delete ${name}`
     return { ...facts, state: 'incomplete', message: `its content is being written; ${remedy}` }
   }
+  if (move) return { ...facts, state: 'waiting', message: describeMove(volume, move) }
   // This must not count as `incomplete`, because the owners of such volumes replace them.
   if (rollback && holder === undefined)
     return { ...facts, state: 'waiting', message: 'its users wait for an unfinished rollback' }
   return { ...facts, state, message }
+}
+
+export function describeMove(
+  { name, id }: VolumeDefinition,
+  move: NonNullable<VolumeDefinition['move']>,
+): string {
+  const to = engineOf(move.id)
+  return (
+    `its move to the engine ${to} has reached ${renderSize(move.copiedBytes)}. To do: if that ` +
+    `was cut off, mycelium volume change ${name} --engine ${to}, or --engine ${engineOf(id)} ` +
+    'to cancel it'
+  )
 }
 
 function judge(

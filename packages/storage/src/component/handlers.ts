@@ -9,26 +9,29 @@ import {
 } from '@mycelium/component'
 import type { AbortOptions, FencingLease, NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
-import { chooseFit, COPIES_DEFAULT } from '../core/placement.ts'
-import type { KnownNode } from '../core/plan-volume.ts'
+import { COPIES_DEFAULT } from '../core/placement.ts'
 import type { ScrubResult } from '../core/owner-state.ts'
 import { copyOn, isInSync, type VolumeRecord } from '../core/record.ts'
+import { StorageExistsError, StorageNotFoundError, StorageWritesLostError } from '../errors.ts'
 import {
-  StorageExistsError,
-  StorageNotFoundError,
-  StoragePlacementError,
-  StorageWritesLostError,
-} from '../errors.ts'
-import { asAuthority, findVolume, holdVolume, refuseUnfilled, signalOf } from './access.ts'
-import { findCandidates } from './candidates.ts'
-import { scrubResult, VOLUME_COMMANDS, type VolumeView } from './commands.ts'
-import { keyOf, sealedFor, type VolumeDefinition, withRules } from './definition.ts'
+  asAuthority,
+  findVolume,
+  holdVolume,
+  refuseMoving,
+  refuseUnfilled,
+  signalOf,
+} from './access.ts'
+import { type EngineName, scrubResult, VOLUME_COMMANDS, type VolumeView } from './commands.ts'
+import { idsOf, keyOf, sealedFor, type VolumeDefinition, withRules } from './definition.ts'
 import type { HandlersDeps } from './deps.ts'
 import { describeVolume } from './describe.ts'
+import { changeEngine } from './engine-move.ts'
+import { placeFirstReplicas } from './first-replicas.ts'
 import { promoteStaleReplica, lostWith } from './losses.ts'
 import { renderSize } from './sizes.ts'
-import { afterRollback, refuseRollingBack } from './snapshots/rollback.ts'
+import { afterRollback, refuseRewriting } from './snapshots/rollback.ts'
 import type { FillDisk } from './snapshots/types.ts'
+import { isOnCeph, newVolumeId } from './volume-id.ts'
 import type { AttachOptions, NewVolume, UsedVolume, VolumeChange, Volumes } from './volumes.ts'
 
 /**
@@ -80,7 +83,8 @@ export class Handlers implements Volumes {
     if ((await definitions.list({ signal })).length >= VOLUMES_MAX) {
       throw new NotReadyError(`a network has at most ${VOLUMES_MAX} volumes`, { fix: 'delete one' })
     }
-    const id = `${name.slice(0, 51)}-${randomBytes(6).toString('hex')}`
+    const id = newVolumeId(name, input.engine ?? this.#deps.defaultEngine)
+    if (isOnCeph(id)) await this.#deps.ceph.requireWritable(signal)
     const createdAt = Math.floor(clock.unixMs())
     const plain = withRules(
       { version: 1, name, id, createdAt, copies, dataClass, on, allow, belongsTo },
@@ -91,7 +95,7 @@ export class Handlers implements Volumes {
     const volume = key ? sealedFor(plain, key, members.usersOf(plain)) : plain
     await definitions.create({ ...volume, ...(fill && { isFilling: true }) }, { signal })
     try {
-      const nodes = await this.#place(volume, { sizeBytes, needed }, signal)
+      const nodes = await placeFirstReplicas(this.#deps, volume, { sizeBytes, needed }, signal)
       await engine.create(id, { sizeBytes, copiesMin, ...(key && { key }) }, nodes, { signal })
       if (await definitions.wasDeleted(id, { signal })) throw new StorageNotFoundError(name)
       if (fill) await this.#fill(volume, fill, signal)
@@ -147,9 +151,18 @@ export class Handlers implements Volumes {
       await definitions.change(volume, changed, { signal })
   }
 
+  async changeEngine(
+    { name, engine }: { readonly name: string; readonly engine: EngineName },
+    options: AbortOptions,
+  ): Promise<VolumeView> {
+    await changeEngine(this.#deps, name, engine, asAuthority(this.#deps, options))
+    return await this.show(name, options)
+  }
+
   async resize(name: string, sizeBytes: number, options: AbortOptions): Promise<VolumeView> {
     const signal = asAuthority(this.#deps, options)
     const { volume, record } = await findVolume(this.#deps, name, signal)
+    refuseMoving(volume)
     if (sizeBytes < record.sizeBytes) {
       throw new UsageError(`volume ${name} has ${renderSize(record.sizeBytes)}, and can only grow`)
     }
@@ -161,6 +174,8 @@ export class Handlers implements Volumes {
   async scrub(name: string, options: AbortOptions): Promise<ScrubResult> {
     const signal = asAuthority(this.#deps, options)
     const { volume } = await findVolume(this.#deps, name, signal)
+    if (isOnCeph(volume.id))
+      throw new UsageError(`volume ${name} is on Ceph, which scrubs its own data`)
     const { scrubbed } = await this.#deps.holders.performWithRetry(
       volume,
       { type: 'scrub' },
@@ -196,6 +211,7 @@ export class Handlers implements Volumes {
       needsCopy: options.wait !== true,
     })
     refuseUnfilled(volume)
+    refuseMoving(volume)
     if (!members.usersOf(volume).includes(self)) {
       const allow = [...volume.allow, self].join()
       throw new NotReadyError(`this node may not use volume ${name}`, {
@@ -207,7 +223,7 @@ export class Handlers implements Volumes {
     const key = keyOf(volume, this.#deps)
     const acquire = (until: AbortSignal) => holders.acquire(volume, options, until)
     const open = async (lease: FencingLease, until: AbortSignal): Promise<UsedVolume> => {
-      await refuseRollingBack(this.#deps, volume, until)
+      await refuseRewriting(this.#deps, volume, until)
       const opening = { ...options, ...(key && { key }), signal: until }
       return { ...(await engine.attach(volume.id, lease, opening)), lease }
     }
@@ -256,7 +272,7 @@ export class Handlers implements Volumes {
     const { id } = volume
     const leaseState = await holders.leaseState(id, signal)
     if (leaseState.record) replicas.noteCreated({ id, record: leaseState.record })
-    const view = describeVolume(volume, { ...leaseState, ...openVolumes.useOf(id) }, replicas)
+    const view = describeVolume(volume, { ...leaseState, ...openVolumes.useOf(id) }, this.#deps)
     const asking = (leaseState.record?.copies ?? []).map(async ({ node }) => {
       // Nodes of older releases do not answer this.
       const room = await rpc.ask(node, { type: 'room' }, signal).catch(() => undefined)
@@ -322,30 +338,8 @@ export class Handlers implements Volumes {
 
   /** Deletes the definition last, so an interrupted deletion stays visible and can be repeated. */
   async #remove(volume: VolumeDefinition, signal: AbortSignal): Promise<void> {
-    await this.#deps.holders.remove(volume, signal)
+    for (const id of idsOf(volume)) await this.#deps.holders.remove({ ...volume, id }, signal)
     await this.#deps.definitions.delete(volume, { signal: this.#deps.stopped })
-  }
-
-  async #place(
-    volume: VolumeDefinition,
-    { sizeBytes, needed }: { readonly sizeBytes: number; readonly needed: number },
-    signal: AbortSignal,
-  ): Promise<NodeId[]> {
-    const { members } = this.#deps
-    const { copies, dataClass, on, rules } = volume
-    const wish = { sizeBytes, copies, dataClass, prefer: on as NodeId[] }
-    const judge = (nodes: KnownNode[]): KnownNode[] => members.judge(volume, nodes)
-    const candidates = await findCandidates({ ...this.#deps, judge }, wish, signal)
-    const nodes = chooseFit(wish, candidates, members.trust)
-    if (nodes.length >= needed) return nodes
-    const meeting = candidates.filter(({ unmet }) => unmet === undefined)
-    const roomy = meeting.filter(({ freeBytes }) => freeBytes >= sizeBytes)
-    throw new StoragePlacementError(
-      `nodes needed: ${needed}, reachable: ${candidates.length}, ` +
-        (rules?.require ? `meeting --require: ${meeting.length}, ` : '') +
-        `with ${renderSize(sizeBytes)} free: ${roomy.length}, ` +
-        `and eligible for ${dataClass} data: ${nodes.length}`,
-    )
   }
 
   /** @param silent - nodes that did not answer, and are not waited for again */
@@ -365,7 +359,8 @@ export class Handlers implements Volumes {
         : undefined
     const use = said ?? { ...openVolumes.useOf(id), isUsed: holder !== undefined }
     await checking
-    return describeVolume(volume, { ...leaseState, ...use }, replicas, this.#deps.members.drainOf)
+    if (record?.clients) await this.#deps.ceph.check(id, signal)
+    return describeVolume(volume, { ...leaseState, ...use }, this.#deps, members.drainOf)
   }
 
   #check({ copies, on = [], allow = [] }: VolumeChange, copiesMin: number): void {

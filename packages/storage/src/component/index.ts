@@ -1,7 +1,8 @@
 /** The node component of this package. It needs the optional peer dependencies. */
-export { VOLUME_COMMANDS, type VolumeView } from './commands.ts'
+export { type EngineName, ENGINES, VOLUME_COMMANDS, type VolumeView } from './commands.ts'
 export { volumesComponent } from './component.ts'
-export { VOLUMES_PREFIX, ZONE_SERVICE } from './paths.ts'
+export type { CephProvider, CephRegistry, StorageCondition } from './ceph-provider.ts'
+export { CEPH_KEY, VOLUMES_PREFIX, ZONE_SERVICE } from './paths.ts'
 export { parseSize, renderSize } from './sizes.ts'
 export {
   keptSnapshots,

@@ -4,7 +4,7 @@ import type { NodeId } from '@mycelium/interface'
 import { acceptLoss } from '../core/accept-loss.ts'
 import { type CheckedCopy, type CheckedRecord, fallbacksOf, isAnswering } from '../core/findings.ts'
 import { encodeRecord, isInSync } from '../core/record.ts'
-import type { EmbeddedEngine } from '../embedded-engine.ts'
+import type { NodeEngine } from './node-engine.ts'
 import { giveUp } from '../volume-leases.ts'
 import type { VolumeDefinition } from './definition.ts'
 import type { VolumeStore } from './store.ts'
@@ -13,7 +13,7 @@ import type { Members } from './members.ts'
 import type { ReplicaChecks } from './replica-checks.ts'
 
 interface LossDeps {
-  readonly engine: EmbeddedEngine
+  readonly engine: NodeEngine
   readonly definitions: VolumeStore
   readonly holders: LeaseHolderClient
   readonly members: Members

@@ -76,7 +76,12 @@ export class Members {
     const keepsCopies = isDrained(state) && state !== 'for-good' ? volumeCopies : this.#takesCopies
     return {
       service: SERVICE,
-      details: { ...(zone !== '' && { zone: [zone] }), copies: [String(keepsCopies)], rules: [] },
+      details: {
+        ...(zone !== '' && { zone: [zone] }),
+        copies: [String(keepsCopies)],
+        rules: [],
+        engines: [],
+      },
     }
   }
 
@@ -122,7 +127,8 @@ export class Members {
   /** Returns the nodes whose release cannot read the volume's definition. */
   outdatedFor({ version }: Pick<VolumeDefinition, 'version'>): readonly NodeId[] {
     const offers = version === 1 ? [] : this.#deps.directory.offersOf(SERVICE)
-    return offers.filter(({ details }) => !details?.['rules']).map(({ node }) => node)
+    const feature = version === 2 ? 'rules' : 'engines'
+    return offers.filter(({ details }) => !details?.[feature]).map(({ node }) => node)
   }
 
   /** Adds to each node what the volume's rules say of it. */

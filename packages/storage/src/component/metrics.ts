@@ -5,18 +5,33 @@ export const countInSync = ({ copies }: Pick<VolumeView, 'copies'>): number =>
   copies.filter(({ state, isReached }) => state === 'in-sync' && isReached).length
 
 export function volumeMetrics(views: readonly VolumeView[], nativeRequests = 0): Metric[] {
-  const gauge = (name: string, help: string, of: (view: VolumeView) => number): Metric => ({
+  const gauge = (
+    name: string,
+    help: string,
+    of: (view: VolumeView) => number,
+    those = views,
+  ): Metric => ({
     name: `mycelium_volume_${name}`,
     type: 'gauge',
     help,
-    values: views.map((view) => ({ value: of(view), labels: { volume: view.name } })),
+    values: those.map((view) => ({ value: of(view), labels: { volume: view.name } })),
   })
+  const embedded = views.filter(({ engine }) => engine !== 'ceph')
   return [
     gauge('size_bytes', 'Size of a volume.', (view) => view.sizeBytes),
-    gauge('copies_wanted', 'Desired number of replicas.', (view) => view.copiesWanted),
-    gauge('copies_in_sync', 'Replicas that are in sync and reachable from this node.', countInSync),
+    gauge('copies_wanted', 'Desired number of replicas.', (view) => view.copiesWanted, embedded),
+    gauge(
+      'copies_in_sync',
+      'Replicas that are in sync and reachable from this node.',
+      countInSync,
+      embedded,
+    ),
     gauge('waiting', '1 while writes on this node are blocked.', (view) =>
-      Number(view.waitsFor !== undefined),
+      Number(
+        view.engine === 'ceph'
+          ? ['waiting', 'unavailable'].includes(view.state)
+          : view.waitsFor !== undefined,
+      ),
     ),
     gauge(
       'lost_bytes',

@@ -2,7 +2,7 @@ import { ConflictError } from '@mycelium/component'
 import type { Logger, NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
 import type { WaitReason } from '../core/owner-state.ts'
-import type { EmbeddedEngine } from '../embedded-engine.ts'
+import type { NodeEngine } from './node-engine.ts'
 import { StorageBusyError, StorageSnapshotError } from '../errors.ts'
 import type { ReplicatedVolume } from '../replicated-volume.ts'
 import type { PeerResponse, VolumeJob } from './peer-rpc.ts'
@@ -17,7 +17,7 @@ const CLOSE_MS = { maintenance: 200, use: 5_000 }
 
 interface OpenVolumesDeps {
   readonly logger: Logger
-  readonly engine: EmbeddedEngine
+  readonly engine: NodeEngine
 }
 
 export interface InUse extends AsyncDisposable {

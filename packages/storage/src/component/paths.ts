@@ -20,3 +20,6 @@ export const listCopies = (folder: string): Promise<string[]> =>
 
 /** The service by which a node announces its zone, even while its engine does not run. */
 export const ZONE_SERVICE = 'mycelium-zone'
+
+/** The key of the record of the network's Ceph cluster, which another component manages. */
+export const CEPH_KEY = 'config/ceph'

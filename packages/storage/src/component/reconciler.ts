@@ -114,13 +114,14 @@ export class Reconciler {
 
   /** The volume's status, from cached data only. */
   get view(): VolumeView | undefined {
-    const { openVolumes, replicas, members } = this.#deps
+    const { openVolumes, replicas, members, ceph } = this.#deps
+    const assumed = { checked: (volume: RecordedVolume) => replicas.assumed(volume) }
     return (
       this.#leaseState &&
       describeVolume(
         this.volume,
         { ...this.#leaseState, ...openVolumes.useOf(this.volume.id) },
-        this.#isMonitoring ? replicas : { checked: (volume) => replicas.assumed(volume) },
+        { replicas: this.#isMonitoring ? replicas : assumed, ceph },
         members.drainOf,
       )
     )
@@ -187,6 +188,7 @@ export class Reconciler {
     const { self, engine, replicas, openVolumes } = this.#deps
     const { recorded } = this
     if (recorded === undefined) return
+    if (recorded.record.clients) return await this.#deps.ceph.check(recorded.id, signal)
     await replicas.poll(recorded, signal)
     const { copies } = replicas.checked(recorded)
     const isWaiting = openVolumes.useOf(recorded.id).waitsFor !== undefined
@@ -240,7 +242,8 @@ export class Reconciler {
       )
       .map(({ node }) => node)
     const isAuthority = members.authorities.includes(self)
-    const able = isAuthority ? this.#maintainers.filter(answers) : []
+    // Ceph repairs and scrubs its own data.
+    const able = isAuthority && !record.clients ? this.#maintainers.filter(answers) : []
     const maintenance =
       maintainerOf(record, able) === self ? await this.#plan(record, overdue, signal) : undefined
     if (this.#job && this.#job.plan !== JSON.stringify(maintenance)) {

@@ -5,13 +5,15 @@ import {
   type DrainHooks,
   type Fault,
   type RunningComponent,
+  UsageError,
 } from '@mycelium/component'
 import type { ServiceReport } from '@mycelium/component/core'
 import { changeRules, type PlacementRules } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
 import { Mirror } from '@mycelium/spores'
 import { StorageClosedError } from '../errors.ts'
-import type { VOLUME_COMMANDS } from './commands.ts'
+import { CephAccess, type CephRegistry } from './ceph-provider.ts'
+import type { EngineName, VOLUME_COMMANDS } from './commands.ts'
 import { diskFault, HUNG_MS, startFault } from './faults.ts'
 import { volumeMetrics } from './metrics.ts'
 import { listCopies, VOLUMES_PREFIX } from './paths.ts'
@@ -40,12 +42,14 @@ class LazyManager implements AsyncDisposable {
    * disk.
    */
   #startingSince: number | undefined
+  readonly ceph: CephAccess
   manager: VolumeManager | undefined
   failure: string | undefined
 
   constructor(context: VolumeManagerDeps, config: VolumesConfig) {
     this.#context = context
     this.#config = config
+    this.ceph = new CephAccess(context)
   }
 
   async start(): Promise<void> {
@@ -111,7 +115,7 @@ class LazyManager implements AsyncDisposable {
     this.#loading ??= import('./volume-manager.ts')
       .then(async ({ VolumeManager }) => {
         this.#startingSince = this.#context.clock.now()
-        return (this.manager = await VolumeManager.start(this.#context, this.#config))
+        return (this.manager = await VolumeManager.start(this.#context, this.#config, this.ceph))
       })
       .catch((error: unknown) => {
         this.#loading = this.#startingSince = undefined
@@ -121,8 +125,9 @@ class LazyManager implements AsyncDisposable {
   }
 }
 
-function providedBy(lazy: LazyManager): VolumesOfNode {
+function providedBy(lazy: LazyManager): VolumesOfNode & CephRegistry {
   return {
+    provideCeph: (provider) => void (lazy.ceph.provider = provider),
     volumes: {
       create: (...given) => lazy.use(({ handlers }) => handlers.create(...given)),
       show: (...given) => lazy.use(({ handlers }) => handlers.show(...given)),
@@ -153,46 +158,66 @@ function drainHooksOf(lazy: LazyManager): DrainHooks {
   }
 }
 
+function refuseReplicaOptions(engine: EngineName | undefined): void {
+  if (engine !== 'ceph') return
+  throw new UsageError(
+    'Ceph places its own replicas: --copies, --copies-min, --on and rules need --engine embedded',
+  )
+}
+
+function handlersOf(
+  lazy: LazyManager,
+  context: VolumeManagerDeps,
+  config: VolumesConfig,
+): RunningComponent<typeof VOLUME_COMMANDS>['handlers'] {
+  const { volumes } = providedBy(lazy)
+  const rulesAfter = (before?: PlacementRules, change?: PlacementRules) =>
+    change && { rules: changeRules(before, change, context.members()) ?? {} }
+  return {
+    'volume.create': async (input, options) => {
+      if (input.copies ?? input.on ?? input.rules ?? input.copiesMin > 1)
+        refuseReplicaOptions(input.engine ?? config.volumeEngine)
+      return await volumes.create({ ...input, ...rulesAfter({}, input.rules) }, options)
+    },
+    'volume.list': (_, options) =>
+      lazy.use(async ({ handlers }) => ({ volumes: await handlers.list(options) })),
+    'volume.show': ({ name }, options) => volumes.show(name, options),
+    'volume.change': async ({ name, ...change }, options) => {
+      const { rules, belongsTo } = change.rules ? await volumes.show(name, options) : {}
+      if (belongsTo !== undefined)
+        throw new ConflictError(`volume ${name} has the rules of ${belongsTo}: change those`)
+      if (change.copies ?? change.on ?? change.rules)
+        refuseReplicaOptions((await volumes.show(name, options)).engine)
+      await volumes.change(name, { ...change, ...rulesAfter(rules, change.rules) }, options)
+      return await volumes.show(name, options)
+    },
+    'volume.change-engine': (input, options) =>
+      lazy.use(({ handlers }) => handlers.changeEngine(input, options)),
+    'volume.resize': ({ name, sizeBytes }, options) =>
+      lazy.use(({ handlers }) => handlers.resize(name, sizeBytes, options)),
+    'volume.scrub': ({ name }, options) =>
+      lazy.use(({ handlers }) => handlers.scrub(name, options)),
+    'volume.accept-loss': (input, options) =>
+      lazy.use(({ handlers }) => handlers.acceptLoss(input, options)),
+    'volume.delete': async ({ name }, options) => {
+      await lazy.use(({ handlers }) => handlers.refuseOwned(name, options))
+      await volumes.remove(name, options)
+      return {}
+    },
+    'volume.attach': (input, options) => lazy.use(({ sockets }) => sockets.attach(input, options)),
+    'volume.detach': ({ name }) => lazy.use(({ sockets }) => sockets.detach(name)),
+  }
+}
+
 export function createVolumes(
   context: VolumeManagerDeps,
   config: VolumesConfig,
 ): RunningComponent<typeof VOLUME_COMMANDS> {
   const lazy = new LazyManager(context, config)
-  const provides = providedBy(lazy)
-  const { volumes } = provides
-  const rulesAfter = (before?: PlacementRules, change?: PlacementRules) =>
-    change && { rules: changeRules(before, change, context.members()) ?? {} }
   return {
     start: () => lazy.start(),
-    provides,
-    handlers: {
-      'volume.create': (input, options) =>
-        volumes.create({ ...input, ...rulesAfter({}, input.rules) }, options),
-      'volume.list': (_, options) =>
-        lazy.use(async ({ handlers }) => ({ volumes: await handlers.list(options) })),
-      'volume.show': ({ name }, options) => volumes.show(name, options),
-      'volume.change': async ({ name, ...change }, options) => {
-        const { rules, belongsTo } = change.rules ? await volumes.show(name, options) : {}
-        if (belongsTo !== undefined)
-          throw new ConflictError(`volume ${name} has the rules of ${belongsTo}: change those`)
-        await volumes.change(name, { ...change, ...rulesAfter(rules, change.rules) }, options)
-        return await volumes.show(name, options)
-      },
-      'volume.resize': ({ name, sizeBytes }, options) =>
-        lazy.use(({ handlers }) => handlers.resize(name, sizeBytes, options)),
-      'volume.scrub': ({ name }, options) =>
-        lazy.use(({ handlers }) => handlers.scrub(name, options)),
-      'volume.accept-loss': (input, options) =>
-        lazy.use(({ handlers }) => handlers.acceptLoss(input, options)),
-      'volume.delete': async ({ name }, options) => {
-        await lazy.use(({ handlers }) => handlers.refuseOwned(name, options))
-        await volumes.remove(name, options)
-        return {}
-      },
-      'volume.attach': (input, options) =>
-        lazy.use(({ sockets }) => sockets.attach(input, options)),
-      'volume.detach': ({ name }) => lazy.use(({ sockets }) => sockets.detach(name)),
-    },
+    provides: providedBy(lazy),
+    handlers: handlersOf(lazy, context, config),
     irreplaceable: async () =>
       lazy.isWanted ? await lazy.use(({ handlers }) => handlers.irreplaceable({})) : [],
     lostWith: async (node, options) =>

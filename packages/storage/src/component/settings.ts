@@ -1,8 +1,11 @@
 import { type ConfigOf, wholeNumber, yesOrNo } from '@mycelium/component'
 import * as z from 'zod'
 import { SLOW_MS } from '../constants.ts'
+import { ENGINES } from './commands.ts'
 
 export const VOLUMES_SHAPE = {
+  /** The engine of new volumes for which none is given, including the disks of guests. */
+  volumeEngine: z.enum(ENGINES).default('embedded'),
   /** Whether this node stores volume replicas. */
   volumeCopies: yesOrNo.default(true),
   /**

@@ -53,11 +53,12 @@ export class Sockets {
     // A relay that names no release cannot replace itself.
     else this.#oldRelays.set(used, release === undefined ? -Infinity : clock.now() + RENEW_MS_MAX)
     const { uri, continuity, volume } = used
-    const socket = new URL(uri).searchParams.get('socket') ?? ''
+    const { searchParams, pathname } = new URL(uri)
+    const socket = searchParams.get('socket') ?? ''
     const result = {
       uri,
       socket,
-      exportName: volume.id,
+      exportName: pathname.slice(1),
       continuity,
       sizeBytes: volume.sizeBytes,
       version,

@@ -7,7 +7,7 @@ import {
 } from '@mycelium/spores/component'
 import { encodeJson } from '../core/record.ts'
 import { StorageExistsError, StorageFormatError, StorageNotFoundError } from '../errors.ts'
-import { definitionCodec, type VolumeDefinition } from './definition.ts'
+import { definitionCodec, idsOf, type VolumeDefinition, withVersion } from './definition.ts'
 import { DELETED_PREFIX, VOLUMES_PREFIX } from './paths.ts'
 
 /**
@@ -67,18 +67,30 @@ export class VolumeStore implements AsyncDisposable {
   }
 
   async delete(volume: VolumeDefinition, options: AbortOptions): Promise<void> {
-    const forgotten = (await readPrefix(this.#state, DELETED_PREFIX, options))
-      .sort((one, other) => Number(other.modRevision - one.modRevision))
-      .slice(DELETED_MAX - 1)
-    const alongside = [
-      this.#records.signedPut(DELETED_PREFIX + volume.id, encodeJson({})),
-      ...forgotten.map(({ key }): Mutation => ({ type: 'delete', range: { key } })),
-    ]
+    const alongside = await this.#tombstones(idsOf(volume), options)
     await this.#update(volume, () => ({ value: undefined, alongside }), options)
+  }
+
+  /** Records that the data under `unusedId` is deleted, also for nodes that are unreachable. */
+  async forgetUnused(volume: VolumeDefinition, id: string, options: AbortOptions): Promise<void> {
+    const alongside = await this.#tombstones([id], options)
+    const without = (now: VolumeDefinition): VolumeDefinition =>
+      now.unusedId === id ? withVersion({ ...now, unusedId: undefined }) : now
+    await this.#update(volume, (now) => ({ value: without(now), alongside }), options)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#mirror.stop()
+  }
+
+  async #tombstones(ids: readonly string[], options: AbortOptions): Promise<Mutation[]> {
+    const forgotten = (await readPrefix(this.#state, DELETED_PREFIX, options))
+      .sort((one, other) => Number(other.modRevision - one.modRevision))
+      .slice(DELETED_MAX - ids.length)
+    return [
+      ...ids.map((id) => this.#records.signedPut(DELETED_PREFIX + id, encodeJson({}))),
+      ...forgotten.map(({ key }): Mutation => ({ type: 'delete', range: { key } })),
+    ]
   }
 
   /** Updates this volume, and never a later one of the same name. */

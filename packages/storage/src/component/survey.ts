@@ -23,7 +23,7 @@ export async function surveyVolumes(
   for (const definition of await definitions.list({ signal })) {
     const { id } = definition
     const { record } = await holders.leaseState(id, signal)
-    if (record === undefined) continue
+    if (record === undefined || record.clients) continue
     await replicas.check({ id, record }, signal, silent)
     found.push({ definition, record: replicas.checked({ id, record }) })
   }
@@ -47,7 +47,7 @@ export async function surveyVolumes(
       nodes: members.judge(definition, [...holding, ...others]),
       writtenBytes: Math.ceil(share * record.sizeBytes),
       isOwned: belongsTo !== undefined,
-      isChanging: Boolean(isFilling ?? rollback) || own.some(members.drainOf),
+      isChanging: Boolean(isFilling ?? rollback ?? definition.move) || own.some(members.drainOf),
     }
   })
 }

@@ -2,6 +2,7 @@ import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isLeftBehind } from '../core/plan-volume.ts'
 import { isCopyName } from '../data-path.ts'
+import { idsOf } from './definition.ts'
 import type { HandlersDeps } from './deps.ts'
 import { describeCopy } from './local-replicas.ts'
 import { copiesFolderOf, listCopies } from './paths.ts'
@@ -83,7 +84,8 @@ export class Sweeper {
     const { record } = await holders.leaseState(id, signal)
     // Reading in this order keeps a volume that is being deleted from looking like a stray.
     const isDefined =
-      record !== undefined || (await definitions.list({ signal })).some((one) => one.id === id)
+      record !== undefined ||
+      (await definitions.list({ signal })).some((one) => idsOf(one).includes(id))
     if (await definitions.wasDeleted(id, { signal })) return true
     // An owner on this node uses no channel, so barring access does not stop it.
     if (record)

@@ -18,8 +18,10 @@ import { createEmbeddedEngine, type EmbeddedEngine } from '../embedded-engine.ts
 import { StorageClosedError } from '../errors.ts'
 import { LEASE_NAME_PREFIX } from '../volume-leases.ts'
 import { type PeerResponse, PeerRpc, type PeerRequest } from './peer-rpc.ts'
+import type { CephAccess } from './ceph-provider.ts'
 import type { VolumeView } from './commands.ts'
 import { replicaWaits, volumeDuties } from './drain.ts'
+import { eraseAllUnused } from './engine-move.ts'
 import { VolumeStore } from './store.ts'
 import type { HandlersDeps } from './deps.ts'
 import { Handlers } from './handlers.ts'
@@ -30,6 +32,7 @@ import { LeaseHolderClient } from './lease-holder-client.ts'
 import { OpenVolumes } from './open-volumes.ts'
 import { LocalReplicas } from './local-replicas.ts'
 import { Members } from './members.ts'
+import { combineEngines } from './node-engine.ts'
 import { copiesFolderOf } from './paths.ts'
 import { ReplicaChecks } from './replica-checks.ts'
 import type { VolumesConfig } from './settings.ts'
@@ -51,6 +54,7 @@ export class VolumeManager implements AsyncDisposable {
   readonly sockets: Sockets
   readonly snapshots: VolumeSnapshots
   readonly #deps: HandlersDeps & { readonly folder: string }
+  readonly #embedded: EmbeddedEngine
   readonly #sweeper: Sweeper
   readonly #snapshotKeeper: SnapshotKeeper
   readonly #local: LocalReplicas
@@ -63,7 +67,11 @@ export class VolumeManager implements AsyncDisposable {
   readonly #leaseChanges: Mirror
   #fingerprint = ''
 
-  static async start(context: VolumeManagerDeps, config: VolumesConfig): Promise<VolumeManager> {
+  static async start(
+    context: VolumeManagerDeps,
+    config: VolumesConfig,
+    ceph: CephAccess,
+  ): Promise<VolumeManager> {
     const { fabric, folder, links } = context
     const lanes = {
       hosts: links.hosts.listen,
@@ -82,11 +90,11 @@ export class VolumeManager implements AsyncDisposable {
       },
     )
     await engine.start()
-    return new VolumeManager({ ...context, engine }, channels, config)
+    return new VolumeManager({ ...context, engine, ceph }, channels, config)
   }
 
   private constructor(
-    context: VolumeManagerDeps & { readonly engine: EmbeddedEngine },
+    context: VolumeManagerDeps & { readonly engine: EmbeddedEngine; readonly ceph: CephAccess },
     guarded: GuardedChannels,
     config: VolumesConfig,
   ) {
@@ -94,7 +102,19 @@ export class VolumeManager implements AsyncDisposable {
     const { signal } = this.#stop
     const self = context.fabric.nodeId
     const rpc = new PeerRpc({ ...context, self, answer: (...given) => this.#answer(...given) })
-    const base = { ...context, self, rpc, definitions: new VolumeStore(context), stopped: signal }
+    this.#embedded = engine
+    const engines = {
+      engine: combineEngines(engine, context.ceph, signal),
+      defaultEngine: config.volumeEngine,
+    }
+    const base = {
+      ...context,
+      ...engines,
+      self,
+      rpc,
+      definitions: new VolumeStore(context),
+      stopped: signal,
+    }
     const parts = {
       ...base,
       holders: new LeaseHolderClient(base),
@@ -135,6 +155,7 @@ export class VolumeManager implements AsyncDisposable {
       async () => void (await this.#local.inventory()),
       () => this.#deps.replicas.prune(),
       () => this.#snapshotKeeper.pass(this.#local.volumes),
+      () => eraseAllUnused(this.#deps),
     ]
     // Each has a loop of its own, so that a slow one does not delay the others.
     const init = { ...VOLUME_LOOP, signal }
@@ -154,7 +175,7 @@ export class VolumeManager implements AsyncDisposable {
   }
 
   get nativeRequests(): number {
-    return this.#deps.engine.nativeRequests
+    return this.#embedded.nativeRequests
   }
 
   get views(): readonly VolumeView[] {
@@ -225,14 +246,14 @@ export class VolumeManager implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const { openVolumes, engine, definitions } = this.#deps
+    const { openVolumes, definitions } = this.#deps
     this.#stop.abort(new StorageClosedError())
     await this.#running
     await this.#leaseChanges.stop()
     await Promise.all([...this.#reconcilers.values()].map((reconciler) => reconciler.stop()))
     await openVolumes[Symbol.asyncDispose]()
     await this.#snapshotKeeper.idle()
-    await engine.stop()
+    await this.#embedded.stop()
     await definitions[Symbol.asyncDispose]()
   }
 

@@ -60,9 +60,15 @@ export interface VolumeRecord extends Required<Omit<VolumeSpec, 'key'>> {
    */
   readonly continuity: number
   readonly copies: readonly CopyRecord[]
+  /**
+   * The addresses of the clients that may still write, which the next owner must fence. Only a
+   * volume in external storage has this list, and it has no `copies`.
+   */
+  readonly clients?: readonly string[]
 }
 
-const VERSION = 1
+/** Version 2 is for external storage. A release that cannot fence its clients refuses it. */
+const versionOf = ({ clients }: VolumeRecord): number => (clients ? 2 : 1)
 const STATES: readonly CopyState[] = ['in-sync', 'joining', 'stale', 'full', 'failed']
 
 /** @throws {RangeError} */
@@ -98,24 +104,25 @@ export const encodeJson = (value: unknown): Uint8Array =>
   new TextEncoder().encode(JSON.stringify(value))
 
 export const encodeRecord = (record: VolumeRecord): Uint8Array =>
-  encodeJson({ version: VERSION, ...record })
+  encodeJson({ version: versionOf(record), ...record })
 
 /** @throws {StorageFormatError} `ERR_STORAGE_FORMAT` */
 export function decodeRecord(bytes: Uint8Array): VolumeRecord {
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
     const { version, ...record } = JSON.parse(text) as VolumeRecord & { version: number }
-    if (version !== VERSION) throw new RangeError(`version must be ${VERSION}, got ${version}`)
-    const { copies, uid, continuity, keyCheck = uid } = record
+    const expected = versionOf(record)
+    if (version !== expected) throw new RangeError(`version must be ${expected}, got ${version}`)
+    const { copies, clients, uid, continuity, keyCheck = uid } = record
     checkSize(record.sizeBytes)
-    checkNodes(
-      copies.map(({ node }) => node),
-      record.copiesMin,
-      2 * COPIES_MAX,
-    )
+    const nodes = copies.map(({ node }) => node)
+    if (!clients) checkNodes(nodes, record.copiesMin, 2 * COPIES_MAX)
     const isWhole =
       [uid, keyCheck].every((hex) => /^[0-9a-f]{32}$/.test(hex)) && Number.isSafeInteger(continuity)
-    if (isWhole && copies.every(isCopy) && copies.some(isInSync)) return record
+    const isLocated = clients
+      ? copies.length === 0 && clients.every((one) => typeof one === 'string')
+      : copies.every(isCopy) && copies.some(isInSync)
+    if (isWhole && isLocated) return record
     throw new RangeError('a field is missing or wrong')
   } catch (cause) {
     throw new StorageFormatError(`the record of a volume: ${(cause as Error).message}`, { cause })

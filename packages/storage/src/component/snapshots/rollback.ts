@@ -13,7 +13,7 @@ import type { SnapshotEntry } from '../../core/snapshot-list.ts'
 import type { VolumeRecord } from '../../core/record.ts'
 import type { ReplicatedVolume } from '../../replicated-volume.ts'
 import type { VolumeSnapshot } from '../../snapshots/types.ts'
-import { findVolume, holdVolume } from '../access.ts'
+import { findVolume, holdVolume, refuseMoving } from '../access.ts'
 import type { VolumeDefinition } from '../definition.ts'
 import type { HandlersDeps } from '../deps.ts'
 import { AGAIN_MS, PATIENCE_MS } from '../lease-holder-client.ts'
@@ -34,13 +34,16 @@ class RollingBackError extends NotReadyError {
   }
 }
 
-/** Rejects if the volume has an unfinished rollback. Call it with the lease held. */
-export async function refuseRollingBack(
+/** Rejects if the volume has an unfinished rollback or move. Call it with the lease held. */
+export async function refuseRewriting(
   { definitions }: HandlersDeps,
-  { name }: VolumeDefinition,
+  { name, id }: VolumeDefinition,
   signal: AbortSignal,
 ): Promise<void> {
-  if ((await definitions.find(name, { signal })).rollback) throw new RollingBackError(name)
+  const now = await definitions.find(name, { signal })
+  if (now.rollback) throw new RollingBackError(name)
+  refuseMoving(now)
+  if (now.id !== id) throw new NotReadyError(`volume ${name} has just moved`, { fix: 'try again' })
 }
 
 /** Runs `attach` once the volume has no unfinished rollback. A full node finishes it itself. */
@@ -155,8 +158,10 @@ export async function cancelRollback(
   await definitions.change(volume, cancel, { signal })
 }
 
-/** @throws {ConflictError} the volume has an unfinished rollback */
-export function refuseSecondChange({ name, rollback, snapshots }: VolumeDefinition): void {
+/** Throws if the volume has an unfinished rollback or move. */
+export function refuseSecondChange(volume: VolumeDefinition): void {
+  const { name, rollback, snapshots } = volume
+  refuseMoving(volume)
   if (rollback === undefined) return
   const undo = snapshots?.find((one) => one.id === rollback.undo && isTaken(one))
   const state = undo

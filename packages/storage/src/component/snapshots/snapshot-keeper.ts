@@ -2,10 +2,16 @@ import { keptSnapshots } from '../../core/snapshot-list.ts'
 import type { EmbeddedEngineEvents } from '../../owner-driver.ts'
 import type { VolumeDefinition } from '../definition.ts'
 import type { HandlersDeps } from '../deps.ts'
+import { isOnCeph } from '../volume-id.ts'
 import { resumeRollback } from './rollback.ts'
 
 /** The delay before work on a volume is tried again, after a failure. */
 const RETRY_MS = 5_000
+
+interface Listed {
+  readonly definition: VolumeDefinition
+  ids?: readonly string[]
+}
 
 /**
  * The background work for snapshots. It deletes this node's snapshots that no definition lists,
@@ -14,7 +20,7 @@ const RETRY_MS = 5_000
 export class SnapshotKeeper {
   readonly #deps: HandlersDeps
   /** The snapshots of each local replica, by the volume's id. Absent if they must be listed. */
-  readonly #local = new Map<string, { ids?: readonly string[] }>()
+  readonly #local = new Map<string, Listed>()
   readonly #jobs = new Map<string, Promise<void>>()
   readonly #failures = new Map<string, { readonly at: number; readonly why: string }>()
 
@@ -30,14 +36,15 @@ export class SnapshotKeeper {
   pass(withFiles: ReadonlySet<string>): void {
     const { self, clock, definitions, members, stopped } = this.#deps
     const { all } = definitions
-    for (const id of this.#local.keys()) if (!withFiles.has(id)) this.#local.delete(id)
+    const swept = new Set([...withFiles, ...this.#sweptOnCeph()])
+    for (const id of this.#local.keys()) if (!swept.has(id)) this.#local.delete(id)
     for (const id of this.#failures.keys())
       if (!all.some((volume) => volume.id === id)) this.#failures.delete(id)
     for (const volume of all) {
       const { id, rollback } = volume
       const failedAt = this.#failures.get(id)?.at ?? -Infinity
       if (this.#jobs.has(id) || clock.now() - failedAt < RETRY_MS) continue
-      const mustSweep = withFiles.has(id) && this.#mayHaveUnlisted(volume)
+      const mustSweep = swept.has(id) && this.#mayHaveUnlisted(volume)
       const mustResume = rollback !== undefined && members.authorities.includes(self)
       if (!mustSweep && !mustResume) continue
       this.#start(volume, async () => {
@@ -52,6 +59,13 @@ export class SnapshotKeeper {
     await Promise.all(this.#jobs.values())
   }
 
+  /** Returns the ids of the volumes on Ceph, if this is the first node that can open them. */
+  #sweptOnCeph(): string[] {
+    const { self, ceph, definitions } = this.#deps
+    if (ceph.nodes.toSorted()[0] !== self) return []
+    return definitions.all.map(({ id }) => id).filter(isOnCeph)
+  }
+
   #note({ id, snapshot, change }: EmbeddedEngineEvents['snapshot']): void {
     const { definitions, logger } = this.#deps
     this.#local.delete(id)
@@ -64,7 +78,9 @@ export class SnapshotKeeper {
   }
 
   #mayHaveUnlisted(volume: VolumeDefinition): boolean {
-    const ids = this.#local.get(volume.id)?.ids
+    const { ids, definition } = this.#local.get(volume.id) ?? {}
+    // Ceph announces no snapshots, but each one changes the definition.
+    if (isOnCeph(volume.id) && definition !== volume) return true
     return ids === undefined || this.#unlisted(ids, volume).length > 0
   }
 
@@ -74,10 +90,11 @@ export class SnapshotKeeper {
   }
 
   /** Lists the files first: each had its entry by then, so one without is not just too new. */
-  async #sweep({ id, name }: VolumeDefinition): Promise<void> {
+  async #sweep(definition: VolumeDefinition): Promise<void> {
+    const { id, name } = definition
     const { self, engine, definitions, stopped: signal } = this.#deps
     // A snapshot that is taken meanwhile detaches this object, so the next pass lists again.
-    const known: { ids?: readonly string[] } = {}
+    const known: Listed = { definition }
     this.#local.set(id, known)
     const ids = (await engine.snapshots.list(id, { on: [self], signal })).get(self)
     if (ids === undefined) throw new Error('the replica on this node does not list its snapshots')

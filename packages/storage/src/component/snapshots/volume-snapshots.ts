@@ -211,6 +211,7 @@ export class VolumeSnapshots implements Snapshots {
   /** Rejects if the chunks that the rollback saves would push its target off every disk. */
   async #refuseFullDisks(target: Located, undo: string, signal: AbortSignal): Promise<void> {
     const { members } = this.#deps
+    if (target.record.clients) return // A full Ceph makes writes wait, and drops no snapshot.
     await using snapshot = await this.#open(target, signal)
     const changes = (await snapshot.changesSince(undo, { signal })) ?? []
     const neededBytes = changes.reduce((sum, { length }) => sum + length, 0)

@@ -1,4 +1,4 @@
-/** A minimal NBD client for our own server: simple replies and one export. */
+/** A minimal NBD client: simple replies and one export. */
 import { connect, type Socket } from 'node:net'
 
 const COMMANDS = { read: 0, write: 1, flush: 3, trim: 4, zero: 6 } as const

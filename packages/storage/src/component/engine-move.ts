@@ -1,0 +1,151 @@
+/**
+ * Moves a volume to another engine, where it gets a new id.
+ *
+ * The definition names the move before anything is copied, and nobody uses the volume while it
+ * does. So the source cannot change, and any full node can resume from the recorded offset. One
+ * update of the definition then switches to the target, and only after that is the source erased.
+ */
+import { ConflictError, NotReadyError } from '@mycelium/component'
+import { copyData } from '@mycelium/volume'
+import { copyOn, type VolumeRecord } from '../core/record.ts'
+import { takenSnapshots } from '../core/snapshot-list.ts'
+import { findVolume, holdVolume, refuseUnfilled } from './access.ts'
+import type { EngineName } from './commands.ts'
+import { keyOf, sealedFor, type VolumeDefinition, withVersion } from './definition.ts'
+import type { HandlersDeps } from './deps.ts'
+import { placeFirstReplicas } from './first-replicas.ts'
+import { refuseSecondChange } from './snapshots/rollback.ts'
+import { engineOf, newVolumeId } from './volume-id.ts'
+
+type Move = NonNullable<VolumeDefinition['move']>
+
+/** Starts or resumes a move. If the volume has that engine already, it cancels its move. */
+export async function changeEngine(
+  deps: HandlersDeps,
+  name: string,
+  engine: EngineName,
+  signal: AbortSignal,
+): Promise<void> {
+  const { definitions, logger } = deps
+  const volume = await definitions.find(name, { signal })
+  if (engineOf(volume.id) !== engine) {
+    await eraseUnused(deps, volume, signal)
+    await moveVolume(deps, name, engine, signal)
+  } else if (volume.move) {
+    const cancel = ({ move, ...now }: VolumeDefinition): VolumeDefinition =>
+      move ? { ...now, unusedId: move.id } : now
+    await definitions.change(volume, cancel, { signal })
+  }
+  await eraseUnused(deps, await definitions.find(name, { signal }), signal).catch((why: unknown) =>
+    logger.log('info', 'unused data of a volume will be erased later', { name, why: String(why) }),
+  )
+}
+
+/** Erases what moves have left, if this is the first full node that can. */
+export async function eraseAllUnused(deps: HandlersDeps): Promise<void> {
+  const { self, ceph, definitions, members, stopped } = deps
+  for (const volume of definitions.all.filter(({ unusedId }) => unusedId !== undefined)) {
+    const able = members.maintainers.filter((node) => ceph.nodes.includes(node))
+    if ((able.toSorted()[0] ?? self) === self && members.authorities.includes(self))
+      await eraseUnused(deps, volume, stopped)
+  }
+}
+
+async function eraseUnused(
+  { holders, definitions }: HandlersDeps,
+  volume: VolumeDefinition,
+  signal: AbortSignal,
+): Promise<void> {
+  if (volume.unusedId === undefined) return
+  await holders.remove({ ...volume, id: volume.unusedId }, signal)
+  await definitions.forgetUnused(volume, volume.unusedId, { signal })
+}
+
+async function moveVolume(
+  deps: HandlersDeps,
+  name: string,
+  engine: EngineName,
+  signal: AbortSignal,
+): Promise<void> {
+  const { volume, record } = await findVolume(deps, name, signal)
+  await refuseUnmovable(deps, volume, record, signal)
+  const key = keyOf(volume, deps)
+  const opening = { ...(key && { key }), signal }
+  await using source = await holdVolume(deps, volume, opening)
+  const { sizeBytes } = source.volume
+  const { copiesMin } = record
+  const move = volume.move ?? { id: newVolumeId(name, engine), copiedBytes: 0 }
+  const moved = withVersion({ ...volume, id: move.id, move: undefined })
+  const exists = (await deps.holders.leaseState(move.id, signal)).record !== undefined
+  const needed = Math.max(copiesMin, deps.members.copiesLeast)
+  const nodes = exists ? [] : await placeFirstReplicas(deps, moved, { sizeBytes, needed }, signal)
+  if (!volume.move) await begin(deps, volume, move, signal)
+  const update = (change: (now: VolumeDefinition) => VolumeDefinition): Promise<void> => {
+    const unlessCancelled = (now: VolumeDefinition): VolumeDefinition => {
+      if (now.move?.id === move.id) return change(now)
+      throw new ConflictError(`the move of volume ${name} was cancelled`)
+    }
+    return deps.definitions.change(volume, unlessCancelled, { signal })
+  }
+  const onFlushed = (copiedBytes: number): Promise<void> =>
+    update((now) => ({ ...now, move: { ...move, copiedBytes } }))
+  if (!exists) {
+    await onFlushed(0)
+    await deps.engine.create(move.id, { sizeBytes, copiesMin, ...(key && { key }) }, nodes, {
+      signal,
+    })
+  }
+  {
+    await using target = await holdVolume(deps, moved, opening)
+    const fromBytes = exists ? move.copiedBytes : 0
+    await copyData(source.volume, target.volume, { fromBytes, onFlushed, signal })
+  }
+  await update(({ move: _, snapshots: __, scrub: ___, keys, ...now }) => {
+    const next = { ...now, id: move.id, unusedId: now.id }
+    // A sealed key is bound to the id.
+    return key ? sealedFor(next, key, Object.keys(keys ?? {})) : next
+  })
+}
+
+async function refuseUnmovable(
+  deps: HandlersDeps,
+  volume: VolumeDefinition,
+  record: VolumeRecord,
+  signal: AbortSignal,
+): Promise<void> {
+  const { ceph, holders, members } = deps
+  const { id, name, belongsTo, move } = volume
+  refuseUnfilled(volume)
+  await ceph.requireWritable(signal)
+  const outdated = members
+    .outdatedFor({ version: 3 })
+    .find((node) => copyOn(record, node) !== undefined || members.usersOf(volume).includes(node))
+  if (outdated !== undefined)
+    throw new NotReadyError(`${outdated} runs a release without Ceph`, {
+      fix: 'update mycelium there',
+    })
+  const { holder } = await holders.leaseState(id, signal)
+  const use = holder && (await deps.rpc.ask(holder, { type: 'use', id }, signal).catch(() => {}))
+  if (!use || !use.isUsed) return
+  if (move) throw new ConflictError(`${holder} is moving volume ${name} already`)
+  if (belongsTo !== undefined)
+    throw new ConflictError(`volume ${name} is in use. To do: stop the ${belongsTo}`)
+}
+
+async function begin(
+  { clock, definitions }: HandlersDeps,
+  volume: VolumeDefinition,
+  move: Move,
+  signal: AbortSignal,
+): Promise<void> {
+  const withMove = (now: VolumeDefinition): VolumeDefinition => {
+    refuseSecondChange(now)
+    const kept = takenSnapshots(now, clock.unixMs()).find(({ reason }) => reason === 'user')
+    if (kept === undefined) return withVersion({ ...now, move })
+    throw new ConflictError(
+      `snapshots cannot move to another engine, and volume ${now.name} has ${kept.name}. ` +
+        'To do: clone it if you need it, and delete it with mycelium snapshot rm',
+    )
+  }
+  await definitions.change(volume, withMove, { signal })
+}
