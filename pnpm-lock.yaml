@@ -152,6 +152,40 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  packages/ceph:
+    dependencies:
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../disk
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/storage':
+        specifier: workspace:^
+        version: link:../storage
+      '@mycelium/volume':
+        specifier: workspace:^
+        version: link:../volume
+    devDependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/lease':
+        specifier: workspace:^
+        version: link:../lease
+      '@mycelium/rhizomorph':
+        specifier: workspace:^
+        version: link:../rhizomorph
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+
   packages/cni:
     dependencies:
       '@mycelium/disk':
@@ -309,6 +343,9 @@ importers:
       '@mycelium/backup':
         specifier: workspace:^
         version: link:../backup
+      '@mycelium/ceph':
+        specifier: workspace:^
+        version: link:../ceph
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
@@ -866,6 +903,9 @@ importers:
       '@mycelium/bridge':
         specifier: workspace:^
         version: link:../bridge
+      '@mycelium/ceph':
+        specifier: workspace:^
+        version: link:../ceph
       '@mycelium/cni':
         specifier: workspace:^
         version: link:../cni

@@ -27,6 +27,7 @@ const libraries = [
   'csi',
   'nbd',
   'storage',
+  'ceph',
   'etcd',
   'endophyte',
   'vms',

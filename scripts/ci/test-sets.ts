@@ -30,6 +30,7 @@ export const COMMANDS = 'packages/*/test/**/*.e2e.spec.ts'
 export const SMOKE: readonly string[] = listed(
   'backup/test/repository.node',
   'bridge/test/pairing.node',
+  'ceph/test/client.node',
   'cni/test/hubs.node',
   'component/test/lifetime.node',
   'compose/test/component/handlers/deploy.node',
@@ -88,11 +89,12 @@ export const LONG_SEARCHES: readonly string[] = listed(
  */
 export const BUSY_SYSTEM: readonly string[] = listed(
   '{endophyte,images,ram}/test/**/*.node',
+  'ceph/test/ceph-engine.node',
   'compose/test/engine/*.node',
   'fabric/test/{peer-clocks,processes}.node',
   'kubernetes/test/component/supervisor.node',
   'lease/test/*.node',
-  'node/test/{leave,maintenance,silent-guest,volumes,volumes-released}.node',
+  'node/test/{ceph,leave,maintenance,silent-guest,volumes,volumes-released}.node',
   'rhizomorph/test/links.node',
   'storage/test/faults.node',
   'storage/test/processes.node',
@@ -137,6 +139,7 @@ export const UNMEASURED_DAEMONS: readonly string[] = listed(
 export const UNMEASURED_CHILDREN: readonly string[] = listed(
   '{disk,endophyte,identity,lease,places,raft,ram,rhizomorph,volume}/test/**/*',
   'backup/test/*.node',
+  'ceph/test/ceph-engine.node',
   'cni/test/{hubs,machine}.node',
   'compose/test/component/handlers/text.node',
   'compose/test/engine/*.node',

@@ -1,6 +1,7 @@
 /**
  * Benchmarks volumes over NBD against Ceph and qemu-nbd, in turn, all on the disk of `TMPDIR`. CPU
- * time is that of the servers; Ceph's client in fio is not counted.
+ * time is that of the servers; Ceph's client in fio is not counted. With `STORAGE_ENGINE=ceph`,
+ * only the engine `ceph` is measured.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -10,6 +11,7 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { cpuSecondsOf } from '@mycelium/test-support/cpu-time'
 import { median, spread } from '@mycelium/test-support/statistics'
 import { missingTools } from '@mycelium/test-support/system'
+import { whyNoLocalCeph } from '../src/testing.ts'
 import { startCeph } from './storage/ceph.ts'
 import type { Contender, Site } from './storage/contender.ts'
 import { startEngines } from './storage/engines.ts'
@@ -37,7 +39,13 @@ interface Row {
 }
 
 async function startRows(site: () => Site): Promise<Row[]> {
-  const ceph = await startCeph(site())
+  const [write, read] = [small('write', 16), small('read', 16)]
+  const alone = [write, read, large('write'), large('read')]
+  const beside = (ours: Contender, peer: Contender, loads: readonly Load[]): Row[] =>
+    loads.map((load) => ({ ours: [ours, load], peer: [peer, load], unit: RATE }))
+  const { ceph, onCeph, rbd } = await startCeph(site())
+  const ofCeph = beside(onCeph, rbd, [small('write', 1), ...alone])
+  if (process.env['STORAGE_ENGINE'] === 'ceph') return ofCeph
   const direct = await startQemuNbd(site(), 'none')
   const cached = await startQemuNbd(site(), 'writeback')
   const one = await startEngines(site(), { copies: 1 })
@@ -45,11 +53,8 @@ async function startRows(site: () => Site): Promise<Row[]> {
   const encrypted = await startEngines(site(), { copies: 3, isEncrypted: true })
   const fallback = await startEngines(site(), { copies: 3, dataPath: 'typescript' })
   const snapshotted = await startEngines(site(), { copies: 3 })
-  const [write, read] = [small('write', 16), small('read', 16)]
-  const alone = [write, read, large('write'), large('read')]
-  const beside = (ours: Contender, peer: Contender, loads: readonly Load[]): Row[] =>
-    loads.map((load) => ({ ours: [ours, load], peer: [peer, load], unit: RATE }))
   return [
+    ...ofCeph,
     ...beside(three, ceph, [small('write', 1), write, small('write', 64), read, durable]),
     ...beside(three, ceph, [write, durable]).map((row): Row => ({ ...row, unit: COST })),
     ...beside(one, direct, alone),
@@ -106,10 +111,7 @@ async function measure(rows: readonly Row[], folder: string): Promise<object[]> 
 }
 
 export async function bench(): Promise<readonly object[]> {
-  const lack = missingTools(
-    ['fio', 'qemu-nbd', 'ceph-mon', 'ceph-osd', 'rbd'],
-    'fio qemu-utils ceph-mon ceph-osd ceph-common',
-  )
+  const lack = missingTools(['fio'], 'fio') ?? whyNoLocalCeph()
   if (lack !== undefined) throw new Error(lack)
   const root = mkdtempSync(join(tmpdir(), 'storage-bench-'))
   await using stack = new AsyncDisposableStack()

@@ -1,7 +1,7 @@
 /** The `provisioner` of a StorageClass, and the `driver` of a PersistentVolume. */
 export const DRIVER = 'csi.mycelium.network'
 
-/** The objects to apply once per cluster: the CSIDriver and a default StorageClass. */
+/** The objects to apply once per cluster: the CSIDriver and the StorageClasses. */
 export const DRIVER_OBJECTS: readonly {
   readonly apiVersion: string
   readonly kind: string
@@ -22,6 +22,14 @@ export const DRIVER_OBJECTS: readonly {
       annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' },
     },
     provisioner: DRIVER,
+    allowVolumeExpansion: true,
+  },
+  {
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    metadata: { name: 'mycelium-ceph' },
+    provisioner: DRIVER,
+    parameters: { engine: 'ceph' },
     allowVolumeExpansion: true,
   },
 ]

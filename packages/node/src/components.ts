@@ -1,6 +1,7 @@
 import { accessComponent } from '@mycelium/access/component'
 import { backupComponentsWith } from '@mycelium/backup/component'
 import { bridgesComponent, joinBridge } from '@mycelium/bridge/component'
+import { cephComponent } from '@mycelium/ceph/component'
 import { cniComponent } from '@mycelium/cni/component'
 import type { Component } from '@mycelium/component'
 import { projectsComponent, sharesComponent } from '@mycelium/compose/component'
@@ -48,6 +49,7 @@ export const COMPONENTS: readonly Component[] = [
   endpointsComponent,
   tasksComponent,
   volumesComponent,
+  cephComponent,
   etcdComponent,
   cniComponent,
   csiComponent,

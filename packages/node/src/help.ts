@@ -23,6 +23,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'vm',
     'image',
     'volume',
+    'ceph',
     'domain',
     'https',
     'share',

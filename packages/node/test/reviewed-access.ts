@@ -24,7 +24,7 @@ const REVIEWED = {
     project.deploy-text project.plan-text snapshot.rollback vm.delete vm.protect vm.rules`,
   'network=read': `
     alerts.list bridge.list backup.show domain.show events.list load.show overview.show
-    bridge.backups
+    bridge.backups ceph.show
     component.list image.list links.list machines.show members.list nodes placement.capacity
     placement.plan settings.rollout status upgrades.status volume.list volume.show`,
   'network=operate': `
@@ -55,7 +55,7 @@ const REVIEWED = {
     settings.history settings.rollback settings.set settings.unset snapshot.clone task.run trust
     upgrades.apply upgrades.finish upgrades.pause upgrades.resume upgrades.skip upgrades.undo
     vm.change vm.verify volume.accept-loss volume.attach volume.change volume.create volume.delete
-    volume.detach volume.resize volume.scrub`,
+    volume.detach volume.resize volume.scrub volume.change-engine ceph.add ceph.remove`,
 }
 
 export type Level = keyof typeof REVIEWED

@@ -1,5 +1,6 @@
+import { whyNoLocalCeph } from '@mycelium/ceph/testing'
 import { type VolumeReport, whyNotContained } from '@mycelium/drills/testing'
-import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, it, vi } from 'vitest'
 import { DRILL_MS_MAX, runDrill } from './drill-kit.ts'
 
@@ -23,6 +24,23 @@ describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX, concurrent: true }, (
     )
     expect(report, report.problem).toMatchObject({ ok: true, missing: 0, errors: 0, exitCode: 0 })
     expect(report.kills.map(({ how }) => how)).toEqual(deaths)
+    expect(report.flushes).toBeGreaterThan(0)
+  })
+
+  it('loses nothing on Ceph', async ({ expect, signal, skip }) => {
+    const lack = whyNoLocalCeph()
+    skip(lack !== undefined, lack)
+    const kills = shortOrLong(
+      ['--two', '--kills', '1', '--deaths', 'owner-freeze'],
+      ['--kills', '6'],
+    )
+    const report = await drill(['--engine', 'ceph', ...kills], signal)
+    expect(report, report.problem).toMatchObject({
+      ok: true,
+      engine: 'ceph',
+      missing: 0,
+      exitCode: 0,
+    })
     expect(report.flushes).toBeGreaterThan(0)
   })
 

@@ -28,6 +28,7 @@ export class Machine {
   /** The settings for the daemon's next start. */
   settings: {
     readonly zone?: string
+    readonly volumeEngine?: 'ceph'
     readonly volumeReplaceSeconds?: number
     readonly volumeSlowMs?: number
   } = {}

@@ -1,5 +1,5 @@
 /** Creates a project, a VM or a volume with the content of a snapshot or a backup. */
-import { UsageError, withRemedy } from '@mycelium/component'
+import { codeOf, UsageError, withRemedy } from '@mycelium/component'
 import { describeRules, restoreRules } from '@mycelium/component/core'
 import { type DiskContent, VM_COMMANDS, type VmTemplate } from '@mycelium/vms'
 import type { Result } from './commands.ts'
@@ -37,11 +37,12 @@ export async function create(
     const name = given.name.replace(VOLUME_KEY_PREFIX, '')
     const { sizeBytes, fill } = content!
     // A new volume needs a machine for each replica, so `complete` sets their number.
-    await context.createVolumeFrom(
-      { ...subject.volume, copies: undefined, name, sizeBytes, rules },
-      fill,
-      job,
-    )
+    const volume = { ...subject.volume, copies: undefined, name, sizeBytes, rules }
+    await context.createVolumeFrom(volume, fill, job).catch(async (error: unknown) => {
+      if (codeOf(error) !== 'ERR_STORAGE_NO_ENGINE') throw error
+      await context.createVolumeFrom({ ...volume, engine: 'embedded' }, fill, job)
+      ruleNotes.push('This network has no Ceph cluster, so the volume has the embedded engine.')
+    })
     await complete(context, name, subject, job)
     return { kind, name, isIsolated: false, notes: ruleNotes }
   }

@@ -36,8 +36,9 @@ export async function listSubjects(context: Context, options: ActorOptions): Pro
           dataClass,
           isEncrypted: encrypt,
           rules,
+          engine,
         }) => {
-          const volume = { name, sizeBytes, copies, copiesMin, dataClass, encrypt, rules }
+          const volume = { name, sizeBytes, copies, copiesMin, dataClass, encrypt, rules, engine }
           return { version: 1, kind: 'volume', id, volume } as const
         },
       ),

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import type { NodeId } from '@mycelium/interface'
 import { createLeaseClient } from '@mycelium/lease'
 import { type createNodeCertificate, createTlsChannels } from '@mycelium/rhizomorph'
-import { createEmbeddedEngine } from '../../src/index.ts'
+import { createEmbeddedEngine } from '@mycelium/storage'
 import { SIZE_BYTES } from './contender.ts'
 
 export interface Plan {

@@ -10,6 +10,7 @@ export interface VolumeWish {
   readonly copiesMin?: number
   readonly dataClass?: string
   readonly encrypt?: boolean
+  readonly engine?: string
 }
 
 const BLOCK_BYTES = 4_096
@@ -48,11 +49,13 @@ function partOf(key: string, value: string): Partial<VolumeWish> | string {
       return /^\d+$/.test(value) ? { [key]: Number(value) } : must('a number')
     case 'class':
       return { dataClass: value }
+    case 'engine':
+      return /^(?:embedded|ceph)$/.test(value) ? { engine: value } : must('embedded or ceph')
     case 'encrypt':
       return /^(?:true|false)$/.test(value) ? { encrypt: value === 'true' } : must('true or false')
     case 'csi.storage.k8s.io/fstype':
       return value === 'ext4' ? {} : must('ext4')
     default:
-      return 'is not one of copies, copiesMin, class and encrypt'
+      return 'is not one of copies, copiesMin, class, encrypt and engine'
   }
 }

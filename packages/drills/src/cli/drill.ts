@@ -12,6 +12,7 @@ import {
   pathsOf,
   RenamedOption,
 } from '@mycelium/component/cli'
+import { ENGINES } from '@mycelium/storage/component'
 import { failOverProject } from '@mycelium/compose/component'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import type { ContainedDrills } from '../drill/contained.ts'
@@ -39,7 +40,7 @@ import {
   WEATHERS_IN_TURN,
 } from '../drill/pair-options.ts'
 import { DEATHS_OF_PROJECT } from '../drill/project/options.ts'
-import { VOLUME_DEATHS } from '../drill/volume-options.ts'
+import { DEATHS_ON_CEPH, VOLUME_DEATHS, type VolumeDrillInit } from '../drill/volume-options.ts'
 import { addMemoryDrill } from './drill-memory.ts'
 import type { DescribedDrill } from './report-lines.ts'
 
@@ -265,7 +266,21 @@ function addVolume(drill: Command, act: Act): void {
     .option('--ttl <ms>', "duration of the volume's lease", integer(3_000, 30_000), 3_500)
     .option('--seed <number>', 'random seed for writes, targets and timing', integer(0), 1)
     .addOption(slack())
-    .action(act(contained('volume')))
+    .addOption(
+      new Option('--engine <engine>', 'engine of the volume; ceph starts a local cluster').choices(
+        ENGINES,
+      ),
+    )
+    .action(
+      act(async (init: VolumeDrillInit, context) => {
+        const deaths = init.deaths.filter(
+          (one) => init.engine !== 'ceph' || DEATHS_ON_CEPH.includes(one),
+        )
+        if (init.deaths !== kinds && deaths.length < init.deaths.length)
+          throw new UsageError(`with Ceph, --deaths accepts only ${DEATHS_ON_CEPH.join(', ')}`)
+        return await contained('volume')({ ...init, deaths }, context)
+      }),
+    )
 }
 
 interface FailoverOptions extends Omit<FailoverInit, 'deaths'>, NodeOptions {

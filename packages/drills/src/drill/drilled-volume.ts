@@ -1,4 +1,5 @@
 import { codeOf } from '@mycelium/component'
+import type { EngineName } from '@mycelium/storage/component'
 import { BLOCK_BYTES } from '../core/block-ledger.ts'
 import type { CommandResult } from '../node-client.ts'
 import { DISK_BYTES, type DiskWorkload } from './disk-workload.ts'
@@ -14,25 +15,30 @@ interface DrilledVolumeDeps {
   readonly user: DiskWorkload
 }
 
-/** The volume under test, with a replica on each node. The workload follows its owner. */
+/** The volume under test, on Ceph or with a replica on each node. The workload follows its owner. */
 export class DrilledVolume {
   owner: DrillNode
   readonly #formation: Formation
   readonly #user: DiskWorkload
   readonly #ttlMs: number
+  readonly #isOnCeph: boolean
   #attached: CommandResult<'volume.attach'> | undefined
 
-  constructor({ formation, user }: DrilledVolumeDeps, ttlMs: number) {
+  constructor({ formation, user }: DrilledVolumeDeps, ttlMs: number, engine?: EngineName) {
     const [first] = formation.nodes
     if (first === undefined) throw new TypeError('formation must have nodes')
     this.owner = first
     this.#formation = formation
     this.#user = user
     this.#ttlMs = ttlMs
+    this.#isOnCeph = engine === 'ceph'
   }
 
   async create(): Promise<void> {
-    const wanted = { name, sizeBytes: DISK_BYTES, copies: this.#formation.nodes.length }
+    const where = this.#isOnCeph
+      ? { engine: 'ceph' as const }
+      : { copies: this.#formation.nodes.length }
+    const wanted = { name, sizeBytes: DISK_BYTES, ...where }
     await this.#bounded('making the volume', this.owner.command('volume.create', wanted))
     await this.takeOver(this.owner)
   }
@@ -105,6 +111,12 @@ export class DrilledVolume {
   /** Checks that all replicas catch up and are equal, and that every block reads correctly. */
   async check(): Promise<void> {
     await this.waitInSync()
+    if (!this.#isOnCeph) await this.#compareReplicas()
+    this.#user.readAll()
+    await this.waitFlushes()
+  }
+
+  async #compareReplicas(): Promise<void> {
     const { repairedBytes, lostBytes } = await this.#bounded(
       'comparing the replicas',
       this.owner.command('volume.scrub', { name }),
@@ -112,8 +124,6 @@ export class DrilledVolume {
     if (repairedBytes + lostBytes > 0) {
       throw new DrillFailedError(`in-sync replicas differ in ${repairedBytes + lostBytes} bytes`)
     }
-    this.#user.readAll()
-    await this.waitFlushes()
   }
 
   #connect(): NbdDisk {

@@ -1,3 +1,5 @@
+import type { EngineName } from '@mycelium/storage/component'
+
 /** The kinds of failure that can hit a volume's machines, with their descriptions. */
 export const VOLUME_DEATHS = {
   'owner-kill': 'the owner is killed',
@@ -17,7 +19,19 @@ export const VOLUME_DEATHS = {
 
 export type VolumeDeath = keyof typeof VOLUME_DEATHS
 
+/** The failures that apply to a volume on Ceph, which has no replicas on the nodes. */
+export const DEATHS_ON_CEPH: readonly VolumeDeath[] = [
+  'owner-kill',
+  'owner-freeze',
+  'owner-cut',
+  'owner-mute',
+  'owner-stop',
+  'all',
+]
+
 export interface VolumeDrillInit {
+  /** With `ceph`, a further machine runs a cluster with one OSD. */
+  readonly engine?: EngineName
   readonly kills: number
   /** The kinds of failure, used in rotation. */
   readonly deaths: readonly VolumeDeath[]

@@ -1,3 +1,4 @@
+import type { EngineName } from '@mycelium/storage/component'
 import type { BlockFinding } from '../core/block-ledger.ts'
 import { medianOf } from './report.ts'
 import type { VolumeDeath } from './volume-options.ts'
@@ -19,6 +20,7 @@ export interface VolumeKill {
 /** The result of `drill volume`, which stops at the first violated guarantee. */
 export interface VolumeReport extends Readonly<DiskCounts> {
   readonly ok: boolean
+  readonly engine?: EngineName
   readonly seed: number
   readonly ttlMs: number
   readonly slowMs: number
@@ -38,7 +40,9 @@ export function describeVolume(report: VolumeReport): readonly string[] {
   return [
     row('failure', 'times', 'median wait', 'longest wait'),
     ...kinds,
-    `the lease lasts ${report.ttlMs} ms; a silent replica is dropped after ${report.slowMs} ms`,
+    report.engine === 'ceph'
+      ? `the lease lasts ${report.ttlMs} ms; the volume is on Ceph`
+      : `the lease lasts ${report.ttlMs} ms; a silent replica is dropped after ${report.slowMs} ms`,
     `${writes} blocks written, ${flushes} flushes, ${reads} blocks read and checked`,
     ok
       ? 'ok: nothing is missing, no stale replica was read, and no healthy owner returned an error'

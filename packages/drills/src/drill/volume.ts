@@ -1,8 +1,10 @@
 import { setTimeout } from 'node:timers/promises'
+import type { LocalCeph } from '@mycelium/ceph/testing'
 import type { Random } from '@mycelium/interface'
 import { createSeededRandom } from '@mycelium/simulator'
 import { DiskWorkload } from './disk-workload.ts'
 import { DrillBucket } from './drill-bucket.ts'
+import { addCeph, startDrillCeph } from './drill-ceph.ts'
 import { DrillNode } from './drill-node.ts'
 import { DrilledVolume } from './drilled-volume.ts'
 import type { FailoverDeps } from './failover.ts'
@@ -26,9 +28,11 @@ type VolumeDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'>
  * into the report. Rejects if the drill is aborted or cannot continue.
  */
 export async function drillVolume(init: VolumeDrillInit, deps: VolumeDeps): Promise<VolumeReport> {
-  await using wire = await createWire(3, deps.signal)
+  await using wire = await createWire(init.engine === 'ceph' ? 4 : 3, deps.signal)
+  const [, , , fourth] = wire.places
+  await using ceph = fourth && (await startDrillCeph(fourth, deps.folder))
   await using drill = new VolumeDrill(init, deps, wire)
-  return await drill.run()
+  return await drill.run(ceph)
 }
 
 class VolumeDrill implements AsyncDisposable {
@@ -63,16 +67,22 @@ class VolumeDrill implements AsyncDisposable {
       random: this.#random.fork('user'),
       onFailed: (error) => this.#failed.abort(error),
     })
-    this.#volume = new DrilledVolume({ formation: this.#formation, user: this.#user }, init.ttl)
+    this.#volume = new DrilledVolume(
+      { formation: this.#formation, user: this.#user },
+      init.ttl,
+      init.engine,
+    )
   }
 
-  async run(): Promise<VolumeReport> {
+  async run(ceph: LocalCeph | undefined): Promise<VolumeReport> {
     const { kills, deaths } = this.#init
     let doing = 'forming'
     try {
       await (this.#bucket?.form(this.#formation) ?? this.#formation.form())
+      if (ceph) await addCeph(this.#formation, ceph)
       await this.#volume.create()
-      this.#note(`a volume has ${this.#formation.nodes.length} replicas, and is in use over NBD`)
+      const where = ceph ? 'is on Ceph' : `has ${this.#formation.nodes.length} replicas`
+      this.#note(`a volume ${where}, and is in use over NBD`)
       for (let index = 0; index < kills; index++) {
         const how = deaths[index % deaths.length] ?? 'all'
         doing = `failure ${index + 1} (${VOLUME_DEATHS[how]})`
@@ -115,7 +125,15 @@ class VolumeDrill implements AsyncDisposable {
   }
 
   #report(): VolumeReport {
-    const { seed, ttl: ttlMs } = this.#init
-    return { ok: true, seed, ttlMs, slowMs: SLOW_MS, ...this.#user.counts, kills: this.#kills }
+    const { seed, ttl: ttlMs, engine } = this.#init
+    return {
+      ok: true,
+      ...(engine && { engine }),
+      seed,
+      ttlMs,
+      slowMs: SLOW_MS,
+      ...this.#user.counts,
+      kills: this.#kills,
+    }
   }
 }

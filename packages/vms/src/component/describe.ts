@@ -11,7 +11,7 @@ import { describeFiles, lacksFiles } from './health/describe-files.ts'
 import { hostWarnings } from './host-warnings.ts'
 import { stateOf, type VmState, type VmView } from './vm-view.ts'
 import type { VmManager } from './vm-manager.ts'
-import { spareCopies, diskMessage, type DiskView } from './volume/describe-disk.ts'
+import { standbysWithDisk, diskMessage, type DiskView } from './volume/describe-disk.ts'
 
 /** With fewer voters, one failure may leave no majority to grant the lease to a standby. */
 const VOTERS_MIN = 3
@@ -43,8 +43,8 @@ export function describeVm(
   const { hosts, network, accelerator, pacing, survive, volume } = definition
   const { active, view } = now
   const state = stateOf(definition, now)
-  const copies = volume ? spareCopies(disk) : Infinity
-  const protectedBy = state === 'running' ? standbysWithFiles(now, candidates).slice(0, copies) : []
+  const standbys = state === 'running' ? standbysWithFiles(now, candidates) : []
+  const protectedBy = volume ? standbysWithDisk(standbys, disk) : [...standbys]
   const diskBytes = (volume ?? definition.disk)?.bytes
   const missing = hosts.filter((node) => node !== active && !protectedBy.includes(node))
   const failures = candidates.flatMap(({ node, failure }) =>

@@ -79,17 +79,21 @@ function Replicas({ name }: { readonly name: string }): VNode {
   return (
     <Card title="Replicas">
       <Loaded query={useCommand('volume.show', { name })}>
-        {({ copies, sizeBytes }) => (
-          <Table
-            head={['Machine', 'State', 'Size']}
-            rows={copies.map(({ node, state, isReached, isMissing }): Row => [
-              node,
-              <MachineLink node={node} />,
-              <Badge state={isMissing ? 'lost' : isReached ? state : 'unreachable'} />,
-              bytesText(sizeBytes),
-            ])}
-          />
-        )}
+        {({ engine, copies, sizeBytes }) =>
+          engine === 'ceph' ? (
+            <p>Ceph keeps the replicas of this volume.</p>
+          ) : (
+            <Table
+              head={['Machine', 'State', 'Size']}
+              rows={copies.map(({ node, state, isReached, isMissing }): Row => [
+                node,
+                <MachineLink node={node} />,
+                <Badge state={isMissing ? 'lost' : isReached ? state : 'unreachable'} />,
+                bytesText(sizeBytes),
+              ])}
+            />
+          )
+        }
       </Loaded>
     </Card>
   )

@@ -3,15 +3,28 @@ import type { VolumeView } from '@mycelium/storage/component'
 import type { VmDefinition } from '../definition.ts'
 import type { VmState } from '../vm-view.ts'
 
-export type DiskView = Pick<VolumeView, 'sizeBytes' | 'state' | 'message' | 'copies' | 'usedOn'>
+export type DiskView = Pick<
+  VolumeView,
+  'sizeBytes' | 'state' | 'message' | 'copies' | 'usedOn' | 'cephNodes'
+>
 
 /**
  * Returns how many in-sync replicas can be lost. The last one never counts, even on a machine that
  * does not run the VM.
  */
-export function spareCopies(disk: DiskView | undefined): number {
+function spareCopies(disk: DiskView | undefined): number {
   const inSync = disk?.copies.filter(({ state, isReached }) => state === 'in-sync' && isReached)
   return Math.max(0, (inSync?.length ?? 0) - 1)
+}
+
+/** Returns the standbys that could boot from the volume if the VM's machine failed. */
+export function standbysWithDisk<Node extends string>(
+  standbys: readonly Node[],
+  disk: DiskView | undefined,
+): Node[] {
+  const able = disk?.cephNodes
+  if (able === undefined) return standbys.slice(0, spareCopies(disk))
+  return isUsable(disk) ? standbys.filter((node) => able.includes(node)) : []
 }
 
 export function isUsable(disk: DiskView | undefined): boolean {
@@ -20,7 +33,12 @@ export function isUsable(disk: DiskView | undefined): boolean {
 
 /** Returns a status message about the volume, or undefined if the general message applies. */
 export function diskMessage(
-  { name, volume, conversion }: Pick<VmDefinition, 'name' | 'volume' | 'conversion'>,
+  {
+    name,
+    volume,
+    conversion,
+    hosts = [],
+  }: Pick<VmDefinition, 'name' | 'volume' | 'conversion'> & Partial<Pick<VmDefinition, 'hosts'>>,
   state: VmState,
   disk: DiskView | undefined,
 ): string | undefined {
@@ -32,6 +50,8 @@ export function diskMessage(
   }
   if (state === 'stopped') return undefined
   if (disk && !isUsable(disk)) return `its disk: ${disk.message}`
+  const unable = hosts.find((node) => disk?.cephNodes?.includes(node) === false)
+  if (unable) return `its host ${unable} is unreachable or cannot use Ceph: see mycelium ceph show`
   if (state === 'running' && disk?.usedOn === undefined)
     return 'waits for its daemon to serve its disk'
   return state === 'lost' ? 'no node runs it: it boots when one of its hosts can' : undefined

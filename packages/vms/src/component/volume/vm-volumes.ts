@@ -106,7 +106,8 @@ export class VmVolumes {
   /** Rejects unless that volume has as many complete replicas as the VM has hosts. */
   async checkUnused(vm: VmDefinition, options: AbortOptions): Promise<void> {
     const name = volumeNameOf({ ...vm, volumeId: vm.unusedVolumeId })
-    const { copies, message } = await this.#deps.volumes.show(name, options)
+    const { engine, copies, message } = await this.#deps.volumes.show(name, options)
+    if (engine === 'ceph') return // Ceph has replicated each write before it confirmed it.
     if (copies.filter(({ state }) => state === 'in-sync').length >= vm.hosts.length) return
     throw new NotReadyError(`a replica of the new volume is incomplete: ${message}`)
   }

@@ -1,0 +1,29 @@
+import { nodeNameOrId } from '@mycelium/component'
+import { type AddCommand, addNodeOptions, checkArgument } from '@mycelium/component/cli'
+import type { ACTIONS, CephOptions } from './cli-actions.ts'
+import { CEPH_COMMANDS } from './commands.ts'
+
+const listOf = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean)
+
+/** Adds `mycelium ceph`. */
+export const addCeph: AddCommand = (program, act) => {
+  const ceph = program.command('ceph').description('Store volumes in an existing Ceph cluster')
+  const add = (verb: keyof typeof ACTIONS) =>
+    addNodeOptions(ceph.command(verb).description(CEPH_COMMANDS[`ceph.${verb}`].summary)).action(
+      act(async (options: CephOptions, context) =>
+        (await import('./cli-actions.ts')).ACTIONS[verb](options, context),
+      ),
+    )
+  add('add')
+    .requiredOption('--monitors <hosts>', 'comma-separated monitors, as HOST or HOST:PORT', listOf)
+    .requiredOption('--pool <name>', 'RBD pool for the volumes')
+    .option('--user <name>', "Ceph user (default: the keyring's only user, or else mycelium)")
+    .option('--key-file <file>', "file with the user's key or keyring, or - for standard input")
+    .option(
+      '--allow <nodes>',
+      'comma-separated list of all nodes that get the key besides full nodes',
+      (text) => listOf(text).map((node) => checkArgument(node, nodeNameOrId)),
+    )
+  add('show')
+  add('remove').option('--force', 'remove it although it has volumes, whose images stay in Ceph')
+}

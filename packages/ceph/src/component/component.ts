@@ -1,0 +1,26 @@
+import { type Component, defineComponent, EXIT_NOT_READY } from '@mycelium/component'
+import { CEPH_KEY } from '@mycelium/storage/component'
+import * as z from 'zod'
+import { addCeph } from './cli.ts'
+import { CEPH_COMMANDS } from './commands.ts'
+
+/** The component that gives volumes the engine `ceph`. It runs while the network has a cluster. */
+export const cephComponent: Component = defineComponent({
+  name: 'ceph',
+  needs: ['state', 'volumes'],
+  records: CEPH_KEY,
+  commands: CEPH_COMMANDS,
+  cli: addCeph,
+  status: {
+    fields: { ceph: z.string().optional() },
+    lines: ({ ceph }: { readonly ceph?: string }) => (ceph === undefined ? [] : [['ceph', ceph]]),
+  },
+  words: {
+    exitCodes: {
+      ERR_CEPH_PROGRAM: EXIT_NOT_READY,
+      ERR_CEPH_DENIED: EXIT_NOT_READY,
+      ERR_CEPH_UNREACHABLE: EXIT_NOT_READY,
+    },
+  },
+  load: async () => (await import('./running.ts')).createCeph,
+})
