@@ -199,7 +199,9 @@ async function check(readme: string, program: Program): Promise<void> {
     typeErrors.filter((error) => error.startsWith(name)),
     [],
   )
-  await installed.run(installed.node, [file], { cwd: dirname(file) })
+  // That example first starts a Ceph cluster.
+  const limit = readme === 'ceph' && { timeoutMs: 600_000 }
+  await installed.run(installed.node, [file], { cwd: dirname(file), ...limit })
 }
 
 describe(

@@ -13,7 +13,7 @@ const REMOVED_SUFFIX = '.removed'
 export const isMissing = (error: unknown): boolean =>
   error instanceof CephCommandError && error.exitCode === constants.errno.ENOENT
 
-export function ignoreMissing(error: unknown): void {
+export function ignoreMissing(error: unknown): undefined {
   if (!isMissing(error)) throw error
 }
 
@@ -53,7 +53,11 @@ export class RbdImage {
 
   /** Removes the image with its snapshots, if it exists. */
   async remove(signal: AbortSignal): Promise<void> {
-    await this.#run(['snap', 'purge', this.name, '--no-progress'], signal).catch(ignoreMissing)
+    // Both `snap rm` and `rm` are let through by a full cluster.
+    for (const one of (await this.snapshots(signal).catch(ignoreMissing)) ?? [])
+      await this.#run(['snap', 'rm', `${this.name}@${one}`, '--no-progress'], signal).catch(
+        ignoreMissing,
+      )
     await this.#run(['rm', this.name, '--no-progress'], signal).catch(ignoreMissing)
   }
 
@@ -98,7 +102,7 @@ export class RbdImage {
     )
   }
 
-  /** Returns what was written or discarded between two snapshots: by default, ever and until now. */
+  /** Returns what changed between two snapshots, by default from the creation until now. */
   async changes(
     { from, to }: Partial<Record<'from' | 'to', string | undefined>>,
     signal: AbortSignal,

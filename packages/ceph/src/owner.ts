@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { link, rm } from 'node:fs/promises'
 import {
   type Clock,
@@ -50,6 +51,7 @@ export class ImageOwner implements VolumeDriver {
   constructor(deps: ImageOwnerDeps, fence: Fence) {
     const { image, lease } = fence
     const { signal } = this.#end
+    setMaxListeners(0, signal) // Each pending request listens to it.
     this.signal = signal
     this.#deps = deps
     this.#fence = fence
@@ -105,6 +107,8 @@ export class ImageOwner implements VolumeDriver {
       return DONE
     }
     if (operation.type === 'end-continuity') {
+      // A rollback opens its snapshot after this, and so that client is not fenced.
+      await this.connect(signal)
       await fence.update({ continuity: this.record.continuity + 1 }, signal)
       return DONE
     }
@@ -114,7 +118,7 @@ export class ImageOwner implements VolumeDriver {
       return { type: 'taken', nodes: [this.#deps.self], sizeBytes }
     }
     if (operation.type === 'extents' && this.#publicSocket !== undefined) {
-      // Others write unseen. A new listing pays only for the whole volume, and `data` is never wrong.
+      // Others write unseen. `data` is never wrong, so only the whole volume is listed.
       const { length } = operation
       if (length < this.record.sizeBytes)
         return { type: 'layout', extents: [{ length, kind: 'data' }] }

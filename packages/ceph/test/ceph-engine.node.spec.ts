@@ -86,7 +86,7 @@ describe.skipIf(lack)(`on Ceph${lack ? ` (not tried: ${lack})` : ''}`, { timeout
     },
   )
 
-  test('a server that is killed or blocklisted is replaced, and a clean close leaves no client', async () => {
+  test('a killed or blocklisted server is replaced, and a close leaves no client', async () => {
     const { one, root } = await withVolume()
     {
       await using attached = await one.attach(ID, await one.acquire(ID))
@@ -107,7 +107,7 @@ describe.skipIf(lack)(`on Ceph${lack ? ` (not tried: ${lack})` : ''}`, { timeout
     expect((await one.status(ID)).clients).toEqual([])
   })
 
-  test('an encrypted volume stores ciphertext, and has snapshots, changes and rollbacks', async () => {
+  test('an encrypted volume stores ciphertext, and has snapshots and rollbacks', async () => {
     const key = randomBytes(64)
     const { one, other, image } = await withVolume({ key })
     await using attached = await one.attach(ID, await one.acquire(ID), { key })

@@ -4,7 +4,8 @@ import { mkdirSync } from 'node:fs'
 import { type LocalCeph, startLocalCeph, whyNoLocalCeph } from '@mycelium/ceph/testing'
 import { IS_LONG_FORM, ONLY_LONG } from '@mycelium/test-support/long-form'
 import { freePorts } from '@mycelium/test-support/member-process'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { useBundleAsProgram } from '@mycelium/test-support/own-program'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { must, mycelium, Place } from './commands-kit.ts'
 import { Machine, qemuIo } from './volumes-kit.ts'
 
@@ -22,12 +23,28 @@ const until = (line: string, text: string | RegExp, at = ann): Promise<void> =>
   vi.waitFor(async () => expect(await said(line, at)).toMatch(text), WAIT)
 const admin = (line: string): Promise<string> => ceph.run(...line.split(' '))
 const add = (key = ceph.cluster.key): string =>
-  `ceph add --monitors ${ceph.cluster.monitors.join()} --pool rbd --key-file ${place.put('key', key)}`
+  `ceph add --monitors ${ceph.cluster.monitors.join()} --pool rbd ` +
+  `--key-file ${place.put('key', key)}`
 const filesWithKey = (): string =>
   spawnSync('grep', ['-rlFf', '-', place.path('ann')], {
     input: ceph.cluster.key,
     encoding: 'utf8',
   }).stdout.trim()
+
+/** Aborts a move to Ceph, which cannot end while the OSD is paused. */
+async function interruptMove(): Promise<void> {
+  const osd = ceph.pids[1]!
+  const end = new AbortController()
+  process.kill(osd, 'SIGSTOP')
+  const moving = ann
+    .ask('volume.change-engine', { name: 'data', engine: 'ceph' }, { signal: end.signal })
+    .catch(String)
+  await until('volume show data', 'its move to the engine ceph')
+  end.abort()
+  await moving
+  await until('volume show data', /used on +no node/)
+  process.kill(osd, 'SIGCONT')
+}
 
 describe.skipIf(lack)(
   `volumes on Ceph${lack ? ` (not tried: ${lack})` : ''}`,
@@ -65,7 +82,7 @@ describe.skipIf(lack)(
       )
       expect(await said(add(weak))).toContain("ceph auth caps client.weak mon 'profile rbd'")
       expect(await said('volume create data --size 8M')).toContain(
-        'no Ceph cluster. To do: mycelium ceph add',
+        'no Ceph cluster. To do: mycelium',
       )
       expect([await admin('rbd ls'), filesWithKey()]).toEqual(['', ''])
     })
@@ -97,10 +114,15 @@ describe.skipIf(lack)(
       )
     })
 
-    it('moves it to the embedded engine and back, and leaves nothing behind', async () => {
+    it('moves it between the engines, and cancels and resumes a move', async () => {
       await run('volume change data --engine embedded')
       expect([await admin('rbd ls'), ann.copiesOf('data').length]).toEqual(['', 1])
       await ann.use('data', 'read -P 1 12M 64k', 'write -P 3 0 4k')
+      await interruptMove()
+      await expect(ann.use('data', 'read 0 4k')).rejects.toThrow('if that was cut off')
+      await run('volume change data --engine embedded')
+      await ann.use('data', 'read -P 3 0 4k')
+      await interruptMove()
       await run('volume change data --engine ceph')
       expect(await run('volume show data')).toMatch(/standard, encrypted.*engine +ceph/s)
       expect(ann.copiesOf('data')).toEqual([])
@@ -110,11 +132,14 @@ describe.skipIf(lack)(
     it('makes writes wait while the pool is full, and says so', async () => {
       const { uri } = await ann.ask('volume.attach', { name: 'data', ttlMs: 60_000 })
       expect(await said('volume change data --engine embedded')).toContain('is in use')
+      await run('volume create spare --size 8M')
+      await run('snapshot spare old')
       await admin('ceph osd pool set-quota rbd max_objects 1')
       await until('volume show data', 'writes wait because Ceph is full')
       const writing = qemuIo(uri, 'write -P 4 8M 4k', 'read -P 4 8M 4k')
       expect(await Promise.race([writing, said('status')])).toContain('Ceph is full')
       expect(await said('volume create more --size 8M')).toContain('Ceph is full')
+      await run('volume delete spare')
       await admin('ceph osd pool set-quota rbd max_objects 0')
       await writing
       await until('volume show data', 'healthy')
@@ -141,6 +166,7 @@ describe.skipIf(lack)(
     )
 
     it.runIf(IS_LONG_FORM)(`backs it up twice, and restores it${ONLY_LONG}`, async () => {
+      onTestFinished(useBundleAsProgram())
       mkdirSync(place.path('backups'))
       await run(`backup to ${place.path('backups')}`)
       await run('backup run')

@@ -18,6 +18,7 @@ const NEVER = [
   /node_modules\/(yaml|ws|@peculiar|@opentelemetry|nodemailer)\//,
   /\/(gateway|nbd|volume)\/src\//,
   /\/(tasks|endpoints)\/src\/(?!component\/|constants|errors)/,
+  /\/ceph\/src\/(?!component\/(cli|commands|component|index)\.|constants|core\/cluster)/,
   /\/images\/src\/(guest|import|store)\//,
   /\/ram\/src\/core\//,
   /\/vms\/src\/component\/(running|host\/)/,

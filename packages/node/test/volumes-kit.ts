@@ -4,7 +4,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { promisify } from 'node:util'
 import { clientOf, type NodeStatus, type OptionsOf, type ResultOf } from '@mycelium/component'
 import { pathsOf } from '@mycelium/component/cli'
-import type { Clock } from '@mycelium/interface'
+import type { AbortOptions, Clock } from '@mycelium/interface'
 import { VOLUME_COMMANDS, type VolumeView } from '@mycelium/storage/component'
 import { expect, vi } from 'vitest'
 import type { Daemon } from '../src/daemon.ts'
@@ -79,9 +79,10 @@ export class Machine {
   ask<Name extends keyof Commands>(
     name: Name,
     input: OptionsOf<Commands[Name]>,
+    options?: AbortOptions,
   ): Promise<ResultOf<Commands[Name]>> {
     const paths = pathsOf({ dataDir: this.#place.path(this.#name) })
-    return clientOf(VOLUME_COMMANDS)(name, input, { paths })
+    return clientOf(VOLUME_COMMANDS)(name, input, { ...options, paths })
   }
 
   /** Attaches a volume, runs `qemu-io` commands on it, and detaches it. */

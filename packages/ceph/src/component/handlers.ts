@@ -45,8 +45,8 @@ export async function addCluster(
   const decide = (now: ClusterRecord | undefined) => {
     if (now && (now.fsid !== fsid || now.pool !== given.pool)) {
       throw new ConflictError(
-        `this network uses the pool ${now.pool} of the cluster ${now.fsid}, and can have only one. ` +
-          'To do: mycelium ceph remove',
+        `this network uses the pool ${now.pool} of the cluster ${now.fsid}. ` +
+          'To do: to use another one, first mycelium ceph remove',
       )
     }
     // A node that was revoked has lost its copy, and must not get the new key.

@@ -28,6 +28,7 @@ export function credentialsIn(
   throw new UsageError(
     users.length > 0
       ? `the keyring has no key of client.${user}: give --user with one of ${users.join(', ')}`
-      : `that is neither a complete key nor a keyring: give the output of ceph auth get client.${user}`,
+      : 'that is neither a complete key nor a keyring: ' +
+          `give the output of ceph auth get client.${user}`,
   )
 }

@@ -68,15 +68,8 @@ export class ClusterMonitor {
     const client = this.#client
     const { pool } = client.cluster
     try {
-      const isWritable = await this.#within(WRITE_MS_MAX, (until) =>
-        writeProbe(client, until).then(
-          () => true,
-          (error: unknown) => {
-            if (!until.aborted) throw error
-            return false
-          },
-        ),
-      )
+      // One slow write is no outage yet.
+      const isWritable = (await this.#tryWrite()) || (this.isWritable && (await this.#tryWrite()))
       const isOld = this.#clock.now() - this.#reportedAt >= REPORT_AGE_MS_MAX
       if (!this.report || isOld || !isWritable || !this.isWritable) {
         this.report = await this.#within(REPORT_MS_MAX, (until) => readReport(client, until))
@@ -91,6 +84,19 @@ export class ClusterMonitor {
       this.condition = { state: 'unavailable', message: prefix + messageOf(error) }
       this.report = undefined
     }
+  }
+
+  /** Returns false if the test write takes too long. */
+  #tryWrite(): Promise<boolean> {
+    return this.#within(WRITE_MS_MAX, (until) =>
+      writeProbe(this.#client, until).then(
+        () => true,
+        (error: unknown) => {
+          if (!until.aborted) throw error
+          return false
+        },
+      ),
+    )
   }
 
   #within<Result>(ms: number, work: (until: AbortSignal) => Promise<Result>): Promise<Result> {

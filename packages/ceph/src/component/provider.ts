@@ -140,8 +140,9 @@ export class NodeProvider implements CephProvider, AsyncDisposable {
     const self = context.membership.node
     if (record === undefined) throw new StorageNoEngineError()
     if (!this.isHolder) {
+      const allow = [...record.allow, self].join()
       throw new NotReadyError('this node may not use Ceph', {
-        fix: `on a full node, repeat mycelium ceph add with --allow ${[...record.allow, self].join()}`,
+        fix: `on a full node, repeat mycelium ceph add with --allow ${allow}`,
       })
     }
     const cluster = clusterOf(record, context)

@@ -23,6 +23,7 @@ it('a claim first gets a volume as its class specifies, then a PersistentVolume'
     copiesMin: '2',
     class: 'critical',
     encrypt: 'true',
+    engine: 'embedded',
     'csi.storage.k8s.io/fstype': 'ext4',
   }
   const kind = { parameters, reclaimPolicy: 'Retain', mountOptions: ['noatime'] }
@@ -32,6 +33,7 @@ it('a claim first gets a volume as its class specifies, then a PersistentVolume'
     copiesMin: 2,
     dataClass: 'critical',
     encrypt: true,
+    engine: 'embedded',
   }
   const spec = {
     capacity: { storage: '1G' },
@@ -64,6 +66,7 @@ it.each([
   [{ selector: {} }, {}, 'a selector'],
   [{}, { replicas: '3' }, 'parameter replicas of class safe is not one of'],
   [{}, { copies: 'two' }, 'must be a number, got "two"'],
+  [{}, { engine: 'nfs' }, 'must be embedded or ceph'],
   [{}, { encrypt: 'yes' }, 'must be true or false'],
   [{}, { 'csi.storage.k8s.io/fstype': 'xfs' }, 'must be ext4'],
 ])('%j with %j is refused', (spec, parameters, why) => {

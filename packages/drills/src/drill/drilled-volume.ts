@@ -15,7 +15,7 @@ interface DrilledVolumeDeps {
   readonly user: DiskWorkload
 }
 
-/** The volume under test, on Ceph or with a replica on each node. The workload follows its owner. */
+/** The volume under test, on Ceph or on all nodes. The workload follows its owner. */
 export class DrilledVolume {
   owner: DrillNode
   readonly #formation: Formation

@@ -38,7 +38,7 @@ await addCeph(formation, ceph)
 const sql = async (at: DrillNode, text: string): Promise<string> =>
   (await at.type(['exec', 'shop', 'db', 'psql', '-At', '-c', text], undefined, STEP_MS_MAX)).trim()
 
-await one.type(['config', 'set', '--network', 'volumeEngine', 'ceph'])
+await one.type(['config', 'set', 'volumeEngine', 'ceph'])
 const project = join(folder, 'shop')
 mkdirSync(project)
 writeFileSync(join(project, 'compose.yaml'), COMPOSE)

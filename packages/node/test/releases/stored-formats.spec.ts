@@ -16,6 +16,7 @@ const NUMBERED = {
   'backup-record': 'backup/src/component/store.ts',
   'backup-repository': 'backup/src/master-key.ts',
   'bridge-record': 'bridge/src/component/store.ts',
+  'ceph-record': 'ceph/src/component/store.ts',
   'discovery-record': 'spores/src/discovery/signed-json.ts',
   'domain-record': 'https/src/component/store.ts',
   'identity-log': 'identity/src/disk/frame-log.ts',

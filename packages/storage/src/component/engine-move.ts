@@ -98,6 +98,9 @@ async function moveVolume(
   {
     await using target = await holdVolume(deps, moved, opening)
     const fromBytes = exists ? move.copiedBytes : 0
+    // This fails if another node has finished the move meanwhile, and the target may have new data.
+    await onFlushed(fromBytes)
+    if (target.volume.sizeBytes < sizeBytes) await target.volume.resize(sizeBytes, { signal })
     await copyData(source.volume, target.volume, { fromBytes, onFlushed, signal })
   }
   await update(({ move: _, snapshots: __, scrub: ___, keys, ...now }) => {

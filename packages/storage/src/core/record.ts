@@ -67,8 +67,10 @@ export interface VolumeRecord extends Required<Omit<VolumeSpec, 'key'>> {
   readonly clients?: readonly string[]
 }
 
-/** Version 2 is for external storage. A release that cannot fence its clients refuses it. */
-const versionOf = ({ clients }: VolumeRecord): number => (clients ? 2 : 1)
+const VERSION = 1
+/** The version for external storage. A release that cannot fence its clients refuses it. */
+const VERSION_EXTERNAL = 2
+const versionOf = ({ clients }: VolumeRecord): number => (clients ? VERSION_EXTERNAL : VERSION)
 const STATES: readonly CopyState[] = ['in-sync', 'joining', 'stale', 'full', 'failed']
 
 /** @throws {RangeError} */

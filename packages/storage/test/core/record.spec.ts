@@ -42,3 +42,13 @@ test('the largest record fits in a lease', () => {
     expect(() => checkNodes(nodes, 1)).toThrow(RangeError)
   }
 })
+
+test('a record with clients has version 2, which older releases refuse', () => {
+  const external = { ...record, copies: [], clients: ['10.0.0.1:0/1'] }
+  expect(encodeRecord(external)).toEqual(encodeJson({ version: 2, ...external }))
+  expect(decodeRecord(encodeRecord(external))).toEqual(external)
+  for (const change of [{ version: 1 }, { clients: [1] }, { copies: [copy] }])
+    expect(() => decodeRecord(encodeJson({ version: 2, ...external, ...change }))).toThrow(
+      StorageFormatError,
+    )
+})
