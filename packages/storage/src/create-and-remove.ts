@@ -3,6 +3,7 @@
  * before the record and erased after it.
  */
 import type { FencingLeases, LeaseView, Logger, NodeId, Random } from '@mycelium/interface'
+import { createSystemRandom } from '@mycelium/interface/system'
 import { keyCheckOf } from './cipher.ts'
 import { isFault, type Reply, type Request } from './core/messages.ts'
 import {
@@ -32,7 +33,7 @@ export interface OperationDeps {
  */
 export function newRecordOf(
   { sizeBytes, copiesMin = 1, key }: VolumeSpec,
-  random: Random,
+  random: Random = createSystemRandom(),
 ): VolumeRecord {
   checkSize(sizeBytes)
   const uid = newUid(random)

@@ -45,11 +45,12 @@ import { type EmbeddedEngineEvents, OwnerDriver } from './owner-driver.ts'
 import { OwnedVolume, type ReplicatedVolume } from './replicated-volume.ts'
 import { Reserve } from './reserve.ts'
 import { EngineSnapshots } from './snapshots/engine-snapshots.ts'
+import type { ReplicaSnapshots } from './snapshots/types.ts'
 import type {
   AcquireOptions,
   OpenOptions,
-  SnapshotEngine,
   VolumeAttachment,
+  VolumeEngine,
 } from './volume-engine.ts'
 import {
   acquireUnchanged,
@@ -118,11 +119,21 @@ type Config = EmbeddedEngineInit & { readonly slowMs: number; readonly boot: str
  * A volume engine that stores replicas for all nodes between `start` and `stop`. Stopping ends open
  * volumes at once.
  */
-export interface EmbeddedEngine
-  extends SnapshotEngine, Startable, TypedEvents<EmbeddedEngineEvents> {
+export interface EmbeddedEngine extends VolumeEngine, Startable, TypedEvents<EmbeddedEngineEvents> {
   readonly dataPath: DataPathChoice
   /** The number of NBD requests that the native thread has served without JavaScript. */
   readonly nativeRequests: number
+  readonly snapshots: ReplicaSnapshots
+  open(
+    id: string,
+    init: { readonly writer?: FencingLease },
+    options?: OpenOptions,
+  ): Promise<ReplicatedVolume>
+  attach(
+    id: string,
+    writer: FencingLease,
+    options?: OpenOptions,
+  ): Promise<VolumeAttachment<ReplicatedVolume>>
   /**
    * Lets an owner refill this node's replica of a volume. It closes files that were deleted while
    * they were open, and erases a replica that lacks some of its files. An intact replica is left
@@ -130,6 +141,9 @@ export interface EmbeddedEngine
    */
   discardBrokenCopy(id: string, options?: AbortOptions): Promise<void>
 }
+
+/** An engine whose volumes have snapshots. A node needs this of each of its engines. */
+export type SnapshotEngine = Pick<EmbeddedEngine, keyof VolumeEngine | 'snapshots'>
 
 /**
  * Creates an engine that needs no external storage: each node keeps full replicas in a directory.

@@ -16,7 +16,12 @@ export type { Behind, CopyRecord, CopyState, VolumeRecord, VolumeSpec } from './
 export type { CopyRecord as ReplicaRecord, CopyState as ReplicaState } from './core/record.ts'
 export type { DataPathChoice, LanesInit } from './data-path.ts'
 export { createEmbeddedEngine } from './embedded-engine.ts'
-export type { EmbeddedEngine, EmbeddedEngineDeps, EmbeddedEngineInit } from './embedded-engine.ts'
+export type {
+  EmbeddedEngine,
+  EmbeddedEngineDeps,
+  EmbeddedEngineInit,
+  SnapshotEngine,
+} from './embedded-engine.ts'
 export {
   StorageBusyError,
   StorageClosedError,
@@ -43,7 +48,6 @@ export type {
 export type {
   AcquireOptions,
   OpenOptions,
-  SnapshotEngine,
   VolumeAttachment,
   VolumeEngine,
 } from './volume-engine.ts'

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { BlockVolume } from '@mycelium/interface'
 import { createNbdServer } from '@mycelium/nbd'
 import { RECONNECT_SECONDS } from './constants.ts'
 import type { VolumeRecord } from './core/record.ts'
 import type { NativeFastPath } from './native/fast-path.ts'
-import type { ReplicatedVolume } from './replicated-volume.ts'
 import type { VolumeAttachment } from './volume-engine.ts'
 
 /** Returns a name for an attachment's socket. It is short, because a path has at most 107 bytes. */
@@ -38,11 +38,11 @@ export function nbdAddressOf({
  * Serves a volume on an NBD socket under `folder`. The path changes with the continuity, so a QEMU
  * that reconnects finds either the disk as it left it or no socket.
  */
-export async function attachByNbd(
-  volume: ReplicatedVolume,
+export async function attachByNbd<Volume extends BlockVolume & { readonly continuity: number }>(
+  volume: Volume,
   { folder, uid }: { readonly folder: string; readonly uid: string },
   fastPath?: NativeFastPath,
-): Promise<VolumeAttachment<ReplicatedVolume>> {
+): Promise<VolumeAttachment<Volume>> {
   const { id, continuity } = volume
   const name = socketNameOf({ uid, continuity })
   const server = createNbdServer({

@@ -7,8 +7,6 @@ import type {
   NodeId,
 } from '@mycelium/interface'
 import type { VolumeRecord, VolumeSpec } from './core/record.ts'
-import type { ReplicatedVolume } from './replicated-volume.ts'
-import type { ReplicaSnapshots } from './snapshots/types.ts'
 
 export interface AcquireOptions extends AbortOptions {
   /**
@@ -92,19 +90,4 @@ export interface VolumeEngine extends BlockVolumeProvider {
   ): Promise<BlockVolume>
   /** Opens a volume and serves it to other programs. */
   attach(id: string, writer: FencingLease, options?: OpenOptions): Promise<VolumeAttachment>
-}
-
-/** An engine whose volumes have snapshots. A node needs this of each of its engines. */
-export interface SnapshotEngine extends VolumeEngine {
-  readonly snapshots: ReplicaSnapshots
-  open(
-    id: string,
-    init: { readonly writer?: FencingLease },
-    options?: OpenOptions,
-  ): Promise<ReplicatedVolume>
-  attach(
-    id: string,
-    writer: FencingLease,
-    options?: OpenOptions,
-  ): Promise<VolumeAttachment<ReplicatedVolume>>
 }

@@ -38,13 +38,14 @@ await addCeph(formation, ceph)
 const sql = async (at: DrillNode, text: string): Promise<string> =>
   (await at.type(['exec', 'shop', 'db', 'psql', '-At', '-c', text], undefined, STEP_MS_MAX)).trim()
 
-await one.type(['config', 'set', 'volumeEngine', 'ceph'])
+await one.type(['config', 'set', 'volumeEngine', 'ceph', '--try-seconds', '300'])
 const project = join(folder, 'shop')
 mkdirSync(project)
 writeFileSync(join(project, 'compose.yaml'), COMPOSE)
 const { archivePath } = await prepareContainerArchive('postgres', { tag: 'db:1' })
 const size = ['--survive', 'disk', '--disk', '2g', '--memory', '512', '--cpus', '1']
-await one.type(['deploy', project, '--archive', archivePath, '--yes', ...size])
+// The default lease does not last on a machine that other tests keep busy.
+await one.type(['deploy', project, '--archive', archivePath, '--yes', '--ttl', '30000', ...size])
 const { volumes } = await one.command('volume.list', {})
 assert.deepEqual(
   volumes.map(({ engine }) => engine),

@@ -4,7 +4,7 @@ import type { Clock, KeyValueState, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { RETRY_MS } from '../constants.ts'
 import { StorageNoEngineError } from '../errors.ts'
-import type { SnapshotEngine } from '../volume-engine.ts'
+import type { SnapshotEngine } from '../embedded-engine.ts'
 import { CEPH_KEY } from './paths.ts'
 
 /** How long a request waits for the provider, which starts after the volumes do. */
