@@ -78,12 +78,14 @@ osd crush update on start = false
 osd pool default pg autoscale mode = off
 osd pool default size = ${osdCount}
 osd pool default min size = ${osdCount}
+# A lone OSD that was paused beyond its read lease can block requests for good.
+osd pool default read lease ratio = 100
 # Else the client answers writes that no OSD has.
 rbd cache = false
 [mgr]
 public addr = ${address}
 mgr data = ${folder}
-# Statistics need none of the Python modules, which take many seconds to load.
+# Statistics need none of the Python modules, which load slowly. The health reports them.
 mgr module path = ${folder}/modules
 [osd]
 public addr = ${address}

@@ -18,9 +18,16 @@ interface Verdict {
   readonly message: string
 }
 
-/** The health checks that say why a write waits for space, and those of lost redundancy. */
+/** The health checks that say why a write waits for space, and those of data at risk or stuck. */
 const FULL = ['OSD_FULL', 'POOL_FULL']
-const DEGRADED = ['OSD_DOWN', 'PG_AVAILABILITY', 'PG_DEGRADED', 'PG_DAMAGED', 'OBJECT_UNFOUND']
+const DEGRADED = [
+  'OSD_DOWN',
+  'PG_AVAILABILITY',
+  'PG_DEGRADED',
+  'PG_DAMAGED',
+  'OBJECT_UNFOUND',
+  'SLOW_OPS',
+]
 const CHECKS_SHOWN_MAX = 3
 
 /** Returns Ceph's own words, such as `HEALTH_WARN: 1 osds down`. */

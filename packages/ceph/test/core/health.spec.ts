@@ -10,6 +10,7 @@ test.for([
   ['POOL_FULL', true, 'healthy'],
   ['POOL_FULL', false, 'waiting'],
   ['OSD_FULL', false, 'waiting'],
+  ['SLOW_OPS', true, 'degraded'],
   ['OSD_DOWN', true, 'degraded'],
   ['OSD_DOWN', false, 'unavailable'],
 ] as const)('with %s, and a test write that works: %s, it is %s', ([check, isWritable, state]) => {
