@@ -55,6 +55,8 @@ const { runner } = await house.waitProtected('shop')
 const survivor = house.otherThan(runner)
 note(`${runner.name} runs the project on Ceph`)
 
+// The image appends to postgresql.conf without a flush, which no power failure may follow at once.
+await runner.type(['exec', 'shop', 'db', 'sync'])
 await sql(runner, 'create table items (n int primary key)')
 let committed = 0
 const insert = async (): Promise<void> => {
