@@ -29,6 +29,7 @@ const libraries = [
   'csi',
   'nbd',
   'storage',
+  'ceph',
   'etcd',
   'endophyte',
   'vms',

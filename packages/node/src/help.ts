@@ -23,6 +23,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'vm',
     'image',
     'volume',
+    'ceph',
     'domain',
     'https',
     'share',
@@ -30,8 +31,8 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'lan',
     'service',
     'endpoint',
-    'process',
     'task',
+    'process',
     'kubernetes',
   ],
   'Network:': [

@@ -13,7 +13,6 @@ import {
   type Startable,
   type TypedEvents,
   VolumeClosedError,
-  VolumeFencedError,
 } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { createUptimeClock, withClockAndRandom, withTimeout } from '@mycelium/interface/system'
@@ -53,7 +52,15 @@ import type {
   VolumeAttachment,
   VolumeEngine,
 } from './volume-engine.ts'
-import { acquireUnchanged, giveUp, leaseNameOf, recordIn } from './volume-leases.ts'
+import {
+  acquireUnchanged,
+  checkLeaseName,
+  embeddedRecordIn,
+  giveUp,
+  leaseNameOf,
+  readAsHolder,
+  recordIn,
+} from './volume-leases.ts'
 import { WORD } from './wire.ts'
 
 export interface EmbeddedEngineDeps {
@@ -134,6 +141,9 @@ export interface EmbeddedEngine extends VolumeEngine, Startable, TypedEvents<Emb
    */
   discardBrokenCopy(id: string, options?: AbortOptions): Promise<void>
 }
+
+/** An engine whose volumes have snapshots. A node needs this of each of its engines. */
+export type SnapshotEngine = Pick<EmbeddedEngine, keyof VolumeEngine | 'snapshots'>
 
 /**
  * Creates an engine that needs no external storage: each node keeps full replicas in a directory.
@@ -290,7 +300,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     id: string,
     { writer }: { readonly writer?: FencingLease },
     options?: OpenOptions,
-  ): Promise<OwnedVolume> {
+  ): Promise<OwnedVolume<OwnerDriver>> {
     return this.#call(options, async (signal) => {
       const lease = writer ?? (await this.acquire(id, { signal, wait: false }))
       const driver = await this.#own(id, lease, signal, {
@@ -352,7 +362,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
   /**
    * Creates a volume's fast path, unless the thread cannot start for lack of memory or descriptors.
    */
-  #fastPathOf(volume: OwnedVolume, lease: FencingLease): NativeFastPath | undefined {
+  #fastPathOf(volume: OwnedVolume<OwnerDriver>, lease: FencingLease): NativeFastPath | undefined {
     if (this.#thread === undefined) return undefined
     try {
       const deps = { ...this.#deps, thread: this.#thread, driver: volume.driver, lease }
@@ -369,9 +379,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     signal: AbortSignal,
     { resume, key, away = [], isWriter }: OpenOptions & { isWriter: boolean },
   ): Promise<OwnerDriver> {
-    const name = leaseNameOf(id)
-    if (lease.name !== name)
-      throw new RangeError(`writer must be the lease ${name}, got ${lease.name}`)
+    checkLeaseName(id, lease)
     for (const driver of this.#drivers) driver.endIfFenced()
     // Check before reading the record, because an owner that is closing may still change it.
     if (this.#taken.has(id)) throw new StorageBusyError(`volume ${id}`)
@@ -382,12 +390,12 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
       if (driver) this.#drivers.delete(driver)
     }
     try {
-      const view = await this.#deps.leases.read(name, { signal })
-      if (view.epoch !== lease.epoch || lease.lost.aborted) throw new VolumeFencedError(id)
-      if (view.holder !== this.#init.self) {
-        throw new RangeError(`writer must be held by ${this.#init.self}, got one of ${view.holder}`)
-      }
-      const found = recordIn(id, view)
+      const view = await readAsHolder(
+        this.#deps.leases,
+        { id, lease, self: this.#init.self },
+        signal,
+      )
+      const found = embeddedRecordIn(id, view)
       if (key !== undefined) blockKeyOf(id, found, key)
       // After a new user, no earlier one may resume with its cached view of the disk.
       const continuity = found.continuity + (isWriter && resume === undefined ? 1 : 0)

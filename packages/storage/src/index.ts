@@ -16,7 +16,12 @@ export type { Behind, CopyRecord, CopyState, VolumeRecord, VolumeSpec } from './
 export type { CopyRecord as ReplicaRecord, CopyState as ReplicaState } from './core/record.ts'
 export type { DataPathChoice, LanesInit } from './data-path.ts'
 export { createEmbeddedEngine } from './embedded-engine.ts'
-export type { EmbeddedEngine, EmbeddedEngineDeps, EmbeddedEngineInit } from './embedded-engine.ts'
+export type {
+  EmbeddedEngine,
+  EmbeddedEngineDeps,
+  EmbeddedEngineInit,
+  SnapshotEngine,
+} from './embedded-engine.ts'
 export {
   StorageBusyError,
   StorageClosedError,
@@ -24,6 +29,7 @@ export {
   StorageExistsError,
   StorageFormatError,
   StorageKeyError,
+  StorageNoEngineError,
   StorageNoNativeError,
   StorageNotFoundError,
   StoragePlacementError,
