@@ -17,7 +17,7 @@ const NEVER = [
   /^NativeModule (internal\/deps\/undici|http2$|https$)/,
   /node_modules\/(yaml|ws|@peculiar|@opentelemetry|nodemailer)\//,
   /\/(gateway|nbd|volume)\/src\//,
-  /\/(tasks|endpoints)\/src\/(?!component\/|constants|errors)/,
+  /\/(tasks|endpoints|processes)\/src\/(?!component\/|constants|errors)/,
   /\/ceph\/src\/(?!component\/(cli|commands|component|index)\.|constants|core\/cluster)/,
   /\/images\/src\/(guest|import|store)\//,
   /\/ram\/src\/core\//,

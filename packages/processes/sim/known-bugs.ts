@@ -46,7 +46,7 @@ export const KNOWN_BUGS: readonly (Patch & { readonly name: string; readonly see
   },
   {
     name: 'one replica decides the snapshot',
-    seed: 1,
+    seed: 13,
     file: 'processes/src/core/state-votes.ts',
     right: ' && isSeconded(votes.snapshotVotes, vote)',
     wrong: '',

@@ -27,6 +27,7 @@ export function createSimStorage(deps: Deps, disk: SimDisk): ProcessStorage {
     disk.set(id, folder)
     return {
       openLog: async () => openLog(deps, folder),
+      hasLog: async () => true,
       save: async (name, bytes) => void (deps.signal.aborted || blobs.set(name, bytes)),
       read: async (name, offset, length) => blobs.get(name)?.subarray(offset, offset + length),
       prune: async (isObsolete) => {

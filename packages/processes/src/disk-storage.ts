@@ -31,6 +31,7 @@ function filesIn(folder: string): ReplicaFiles {
   }
   return {
     openLog: () => openLog(join(folder, 'log')),
+    hasLog: async () => (await namesIn(join(folder, 'log'))).length > 0,
     save: async (name, bytes) => {
       await openPrivateFolder(blobs)
       await replaceFile(pathOf(name), bytes)

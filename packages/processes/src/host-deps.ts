@@ -36,6 +36,8 @@ export interface ProcessTable {
 export interface ReplicaFiles {
   /** Opens or creates the log. A damaged one is set aside, and replaced by one with a new id. */
   openLog(): Promise<MemberLog & AsyncDisposable>
+  /** Returns false if the log's files were deleted, which an open log does not notice. */
+  hasLog(): Promise<boolean>
   save(name: string, bytes: Uint8Array): Promise<void>
   /** Reads up to `length` bytes of a blob. Returns `undefined` if there is no such blob. */
   read(name: string, offset: number, length: number): Promise<Uint8Array | undefined>
@@ -56,7 +58,10 @@ export interface ProcessStorage {
 export interface NodePolicy {
   /** @default this node and its peers, each with room for 32 replicas */
   candidates(): readonly Candidate[]
-  /** Returns true while reachable nodes have yet to say whether they are candidates. @default false */
+  /**
+   * Returns true while reachable nodes have yet to say whether they are candidates.
+   * @default false
+   */
   expectsCandidates(): boolean
   /**
    * Returns true if this node replaces lost replicas. It is safe for several to do so at once.

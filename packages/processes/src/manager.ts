@@ -82,6 +82,11 @@ export class Manager {
     const decide = ({ generation }: ProcessDefinition): typeof change | undefined =>
       generation === definition.generation ? change : undefined
     const { name, replicas, generation } = await definitions.change(definition, decide, options)
+    const added = replicas.find(({ node }) => !nodesOf(definition).includes(node))
+    if (added) {
+      const fields = { process: name, node: added.replaces, problems: report.problems }
+      logger.log('warn', 'a replica will be replaced', fields)
+    }
     const joined = definition.replicas.find(({ role }) => role === 'joining')
     if (joined && replicas.some(({ role }) => role === 'leaving')) {
       const fields = { process: name, from: joined.replaces, to: joined.node, generation }

@@ -68,7 +68,8 @@ export class Operations {
     await table.update(name, create, options)
     this.images.set(definition.id, image)
     try {
-      return await this.#start(await this.#place(definition, spec.nodes ?? [], options), options)
+      const { nodes = [] } = spec
+      return await this.#start(await this.#place(definition, nodes, options), nodes, options)
     } catch (error) {
       await this.#withdraw(definition)
       throw error
@@ -162,25 +163,40 @@ export class Operations {
       if (waitedMs < PLACE_MS_MAX && this.#context.policy.expectsCandidates()) return undefined
       if (unfit) throw noRoomError(definition.name, unfit)
       throw new ProcessUnavailableError(
-        `${definition.name} needs three reachable nodes with room for a replica, and found ${spares.length}`,
+        `${definition.name} needs three reachable nodes with room for a replica, ` +
+          `and found ${spares.length}`,
       )
     })
     const replicas = nodes.slice(0, REPLICA_COUNT).map((node) => ({ node, role: 'voter' as const }))
     return await this.#context.definitions.change(definition, () => ({ replicas }), options)
   }
 
-  async #start(placed: ProcessDefinition, options: AbortOptions): Promise<ProcessReport> {
-    return await this.#manage(
-      placed,
-      options,
-      ({ definition, ready, statuses, problems }, waitedMs) => {
-        if (ready.length >= REPLICA_COUNT) return true
-        const isSlow = definition.founders.length > 0 && statuses.size >= REPLICA_COUNT
-        const hasFailed = [...statuses.values()].some(({ state }) => state === 'failed')
-        if (!hasFailed && waitedMs < (isSlow ? CHANGE_MS_MAX : FOUND_MS_MAX)) return false
+  /** Waits for three ready replicas. A node that cannot open a log gives its place to a spare. */
+  async #start(
+    placed: ProcessDefinition,
+    wanted: readonly NodeId[],
+    options: AbortOptions,
+  ): Promise<ProcessReport> {
+    const tried = new Set<NodeId>()
+    for (let current = placed; ;) {
+      const report = await this.#manage(current, options, isStartOver)
+      const { definition, ready, problems } = report
+      if (ready.length >= REPLICA_COUNT) return report
+      const failed = failedNodeOf(report)
+      const spare = this.#manager.sparesFor(definition).find(({ node }) => !tried.has(node))
+      if (!failed || !spare || wanted.includes(failed) || definition.founders.length > 0) {
         throw new ProcessUnavailableError(`${placed.name} has not started: ${problems.join('; ')}`)
-      },
-    )
+      }
+      tried.add(failed)
+      const replicas = definition.replicas.map((slot) =>
+        slot.node === failed ? { ...slot, node: spare.node } : slot,
+      )
+      current = await this.#context.definitions.change(
+        definition,
+        ({ founders }) => (founders.length === 0 ? { replicas } : undefined),
+        options,
+      )
+    }
   }
 
   /** Removes a process that has not started, also if its caller has gone. */
@@ -199,7 +215,9 @@ export class Operations {
     }
   }
 
-  /** Manages a process from the given generation on, more often than the manager, until `isDone`. */
+  /**
+   * Manages a process from the given generation on, more often than the manager, until `isDone`.
+   */
   async #manage(
     { id, name, generation }: ProcessDefinition,
     options: AbortOptions,
@@ -238,4 +256,15 @@ function noRoomError(name: string, node: NodeId | undefined): Error {
       ? `${node} is unreachable, takes no replicas, or has no room for one of ${name}`
       : `no other reachable node has room for a replica of ${name}`,
   )
+}
+
+function failedNodeOf({ statuses }: ProcessReport): NodeId | undefined {
+  return [...statuses].find(([, { state }]) => state === 'failed')?.[0]
+}
+
+function isStartOver(report: ProcessReport, waitedMs: number): boolean {
+  const { definition, ready, statuses } = report
+  if (ready.length >= REPLICA_COUNT || failedNodeOf(report)) return true
+  const isSlow = definition.founders.length > 0 && statuses.size >= REPLICA_COUNT
+  return waitedMs >= (isSlow ? CHANGE_MS_MAX : FOUND_MS_MAX)
 }

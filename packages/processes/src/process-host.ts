@@ -45,7 +45,9 @@ export interface ProcessHost extends Startable {
   run(spec: ProcessSpec, options?: AbortOptions): Promise<ProcessReport>
   /** Asks the replicas of all processes how they are. */
   list(): Promise<ProcessReport[]>
-  /** Connects to a process's listening socket. The stream outlives any replica, but not this host. */
+  /**
+   * Connects to a process's listening socket. The stream outlives any replica, but not this host.
+   */
   connect(name: string): Duplex
   /** Uses a process's standard streams, one client at a time. Resolves with its exit, if any. */
   attach(name: string, options: AttachOptions): Promise<ProcessExit | undefined>

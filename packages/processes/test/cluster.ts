@@ -36,7 +36,10 @@ interface ClusterInit {
   readonly depsOf?: (node: NodeId) => Partial<ProcessHostDeps>
 }
 
-/** Starts hosts. A stopped one is replaced only after `giveUp`, so that a busy machine moves nothing. */
+/**
+ * Starts hosts. A stopped one is replaced only after `giveUp`, so that a busy machine moves
+ * nothing.
+ */
 export async function startCluster(nodes: readonly NodeId[], { depsOf }: ClusterInit = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'mycelium-processes-'))
   const network = createMemoryTransports({}, nodes, {

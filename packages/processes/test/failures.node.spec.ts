@@ -1,5 +1,5 @@
 /** Real programs through the failures of their nodes and disks. */
-import { readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { type ProcessReport, type StartProgram, startProgram } from '../src/index.ts'
 import {
@@ -20,7 +20,9 @@ import { noBinaryen, program } from './program/kit/modules.ts'
 /** A line that causes a snapshot. */
 const LONG_LINE = 'x'.repeat(4 * 2 ** 20)
 
-/** It serves one connection at a time and counts to 9, but reads long lines faster than the sample. */
+/**
+ * It serves one connection at a time and counts to 9, but reads long lines faster than the sample.
+ */
 const COUNTER = `(loop $connections
   (drop (call $sock_accept #3 #0 #12))
   (loop $reads
@@ -100,6 +102,18 @@ describe('a process', () => {
     expect(await asker(cluster.on(A).connect('counter'))()).toBe('count 3')
   })
 
+  it('avoids a node without a usable disk, and rebuilds files that are deleted', async () => {
+    const cluster = await startCluster([A, B, C, D])
+    writeFileSync(cluster.pathOf(B), 'not a directory')
+    const { ready, statuses } = await cluster.on(A).run(await counter())
+    expect(ready).toEqual([A, D, C])
+    renameSync(cluster.pathOf(C), cluster.pathOf(E))
+    await cluster.until(
+      'counter',
+      (one) => isSettled(one) && one.statuses.get(C)?.disk !== statuses.get(C)?.disk,
+    )
+  })
+
   it('is down, and does not start afresh, when two nodes have lost their disks', async () => {
     const cluster = await startCluster([A, B, C])
     const before = await cluster.on(A).run(await counter())
@@ -145,7 +159,7 @@ describe('a process', () => {
     expect(await answer).toBe('count 1')
   })
 
-  it('delivers each line once through a pipeline of three while nodes fail and replicas move', async () => {
+  it('pipes each line once while nodes fail and replicas move', async () => {
     const cluster = await startCluster([A, B, C, D, E])
     const [host, module] = [cluster.on(A), await sample('cat')]
     await host.run({ name: 'third', module, nodes: [C, D, E] })

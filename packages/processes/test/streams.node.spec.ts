@@ -16,7 +16,7 @@ async function logsOf(host: ProcessHost, name: string, follows = false) {
   return logs
 }
 
-it('serves connections from any node, through the loss of the leader, until it is killed', async () => {
+it('serves connections from any node, through the loss of the leader', async () => {
   const cluster = await startCluster([A, B, C, D])
   const host = cluster.on(A)
   const spec = { name: 'counter', module: await sample('counter'), listens: true, nodes: [B, C, D] }
@@ -37,7 +37,7 @@ it('serves connections from any node, through the loss of the leader, until it i
   await expect(host.kill('counter')).rejects.toThrow('there is no process counter')
 })
 
-it('gives the standard streams to one client at a time, and keeps the output for the logs', async () => {
+it('gives the standard streams to one client at a time, and keeps logs', async () => {
   const cluster = await startCluster([A, B, C, D], {
     depsOf: () => ({ policy: { mayControl: (node) => node !== D } }),
   })
@@ -59,7 +59,7 @@ it('gives the standard streams to one client at a time, and keeps the output for
   expect(await followed).toEqual({ stdout: 'one\ntwo\nthree\n', stderr: '' })
 })
 
-it('fires timers although the clock was ahead, drops unread output, and reports a trap', async () => {
+it('fires timers after a wrong clock, drops unread output, and reports a trap', async () => {
   const system = createSystemClock()
   const clock = { ...system, unixMs: () => system.unixMs() + 86_400_000 }
   const cluster = await startCluster([A, B, C, D], {

@@ -18,7 +18,7 @@ export interface AttachOptions extends AbortOptions {
   /** Receives the output that no earlier client has received, and all new output. */
   readonly output: OutputSink
   /**
-   * What follows the end of `input`. `detach` resolves when the program has read it and waits again.
+   * What follows the end of `input`. `detach` resolves when the program has read it and waits.
    * `follow` waits for the exit, and `close` does so after ending the standard input for good.
    * @default 'detach'
    */

@@ -36,7 +36,8 @@ export async function readLogs(
       const chunk = await agreedTail(context, definition, { stream, offset })
       if (chunk === undefined && !follows) throw sessionError(name, 'no-answer')
       if (chunk?.bytes.length) {
-        await output(chunk.bytes, stream === STDOUT ? 'stdout' : 'stderr')
+        const bytes = follows ? chunk.bytes : chunk.bytes.subarray(0, WINDOW_BYTES - total)
+        await output(bytes, stream === STDOUT ? 'stdout' : 'stderr')
         offset = chunk.offset + chunk.bytes.length
         total += chunk.bytes.length
       } else if (!follows || chunk?.isEnded) return

@@ -42,7 +42,8 @@ export const ACTIONS = {
   run: async ([file, ...args], options, context) => {
     const { runProcess } = await import('./cli-run.ts')
     const view = await runProcess({ ...options, file, args }, context)
-    return done(context, 'run', view, [renderPlace(view)])
+    done(context, 'run', view, [renderPlace(view)])
+    return view.exit?.code ? EXIT_FAILED : EXIT_OK
   },
   attach: async ([name], options, context) => {
     const atEnd = options.close ? 'close' : options.follow ? 'follow' : 'detach'

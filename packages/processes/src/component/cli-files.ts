@@ -21,7 +21,8 @@ export async function readStartFiles(copies: readonly string[]): Promise<Program
     if (found.isFile()) totalBytes += found.size
     if (files.size >= START_FILES_MAX || totalBytes > START_FILES_BYTES_MAX) {
       throw new Error(
-        `a process starts with at most ${START_FILES_MAX} files and ${START_FILES_BYTES_MAX / 2 ** 20} MiB`,
+        `a process starts with at most ${START_FILES_MAX} files ` +
+          `and ${START_FILES_BYTES_MAX / 2 ** 20} MiB`,
       )
     }
     if (found.isDirectory()) {
@@ -29,7 +30,9 @@ export async function readStartFiles(copies: readonly string[]): Promise<Program
       for (const name of await readdir(source))
         await add(join(source, name), posix.join(path, name))
     } else if (found.isFile()) {
-      const target = path.endsWith('/') ? path + basename(source) : path
+      const known = files.get(path)
+      const isDirectory = path.endsWith('/') || path === '/tmp' || (known && !known.bytes)
+      const target = isDirectory ? posix.join(path, basename(source)) : path
       const bytes = await readBounded({
         file: source,
         what: 'a file',

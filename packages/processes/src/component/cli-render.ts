@@ -29,7 +29,7 @@ export function renderList(views: readonly ProcessView[]): readonly string[] {
     view.state,
     view.replicas
       .map((one) => {
-        const mark = one.state === 'ready' || one.role === 'joining' ? one.role : one.state
+        const mark = one.state === 'ready' ? one.role : one.state
         return mark === 'follower' ? nameOf(one) : `${nameOf(one)} (${mark})`
       })
       .join(', '),

@@ -1,4 +1,6 @@
-/** Starts a process from a file. All quick checks come first, because preparing a module is slow. */
+/**
+ * Starts a process from a file. All quick checks come first, because preparing a module is slow.
+ */
 import { basename } from 'node:path'
 import { clientOf, NODE_COMMANDS, UsageError } from '@mycelium/component'
 import {
@@ -12,8 +14,9 @@ import { formatTarget, parseTarget } from '@mycelium/endpoints/component'
 import { MEMORY_BYTES_MAX, MODULE_BYTES_MAX, PROCESS_NAME, REPLICA_COUNT } from '../constants.ts'
 import type { ProcessAddress } from '../core/definition.ts'
 import { ProcessConflictError, ProcessNotFoundError, ProcessUnavailableError } from '../errors.ts'
-import { inspectProgram, prepareModule } from '../program/prepare-module.ts'
+import { inspectProgram } from '../program/prepare-module.ts'
 import { readStartFiles } from './cli-files.ts'
+import { prepareAloud } from './cli-prepare.ts'
 import { PROCESS_COMMANDS, type ProcessView } from './commands.ts'
 
 const MIB = 2 ** 20
@@ -56,13 +59,10 @@ export async function runProcess(
   options: RunOptions,
   context: CommandContext,
 ): Promise<ProcessView> {
-  const { file } = options
   const { signal } = context
   const { settings, source, files, contents } = await readInputs(options)
   await checkNetwork(settings.name, options, context)
-  if (source.length > MIB)
-    context.progress(`Preparing ${file} for snapshots. A large module takes minutes.`)
-  const module = await prepareModule(source, { signal })
+  const module = await prepareAloud(source, context)
   const input = {
     ...settings,
     moduleBytes: module.length,

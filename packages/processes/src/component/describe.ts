@@ -52,7 +52,16 @@ function summaryOf({ exit, state, problems, definition }: ProcessReport): string
   if (exit) return exit.trap ? `it has trapped: ${exit.trap}` : `it has exited with ${exit.code}`
   if (state === 'running') return 'any one of its nodes may fail or miscompute'
   if (definition.replicas.length === 0) return 'it has no nodes yet'
-  return problems.join('; ') || 'a replica is being replaced'
+  const summary = problems.join('; ') || 'a replica is being replaced'
+  return state === 'down' ? summary + remedyFor(definition.name, summary) : summary
+}
+
+function remedyFor(name: string, problems: string): string {
+  if (problems.includes('without waiting')) {
+    return `. To do: raise the limit with mycelium process change ${name} --cpu-seconds SECONDS`
+  }
+  if (!problems.includes('has its module')) return ''
+  return `. To do: if its start was interrupted, run mycelium process kill ${name}, and start again`
 }
 
 export function surveyOf(report: ProcessReport): ServiceReport {
@@ -76,7 +85,9 @@ export function warningOf({
   return {
     name: 'process-outvoted',
     subject: node,
-    message: `${node} has miscomputed the process ${process}, and is chosen last for new work until ${until} UTC`,
+    message:
+      `${node} has miscomputed the process ${process}, ` +
+      `and is chosen last for new work until ${until} UTC`,
     fix: 'test the memory of that machine',
   }
 }

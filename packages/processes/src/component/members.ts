@@ -74,7 +74,9 @@ export function createPolicy(deps: PolicyDeps): NodePolicy {
       deps.history?.record({
         type: 'process.outvoted',
         subject: process,
-        message: `The replica of ${process} on ${node} was outvoted: its ${subject} differed from two others.`,
+        message:
+          `The replica of ${process} on ${node} was outvoted: ` +
+          `its ${subject} differed from two others.`,
         isTrouble: true,
         occurrence: `${node} ${atMs}`,
       })

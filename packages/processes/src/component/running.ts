@@ -16,7 +16,9 @@ import { Listeners } from './listeners.ts'
 import { createPolicy, isRecent, offerOf, type PolicyDeps, wasOutvoted } from './members.ts'
 import { createFindingStore, ProcessStore } from './store.ts'
 
-/** The queue holds the windows of 32 busy streams, and the handlers one request for each replica. */
+/**
+ * The queue holds the windows of 32 busy streams, and the handlers one request for each replica.
+ */
 const TRANSPORT = { queueBytesMax: 8 * 2 ** 20, handlersMax: 256 }
 /** How often an address that is in use is tried again, and old findings are deleted. */
 const RETRY_INTERVAL_MS = 5_000

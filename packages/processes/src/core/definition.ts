@@ -12,7 +12,9 @@ export interface ReplicaSlot {
   readonly replaces?: NodeId | undefined
 }
 
-/** A row of the process table. It has no secrets: those are in the image, which only replicas get. */
+/**
+ * A row of the process table. It has no secrets: those are in the image, which only replicas get.
+ */
 export interface ProcessDefinition {
   /** 32 random hexadecimal digits, which tell processes of the same name apart. */
   readonly id: string

@@ -56,7 +56,9 @@ export type Message = ClientMessage | ReplicaMessage
 export type Request =
   | { readonly type: 'status' }
   | { readonly type: 'blob'; readonly name: string; readonly offset: number }
-  /** Asks for the retained output of a standard stream, from an offset or the oldest byte after it. */
+  /**
+   * Asks for the retained output of a standard stream, from an offset or the oldest byte after it.
+   */
   | { readonly type: 'tail'; readonly stream: StreamId; readonly offset: number }
 
 /** What a replica says about itself. */

@@ -29,7 +29,14 @@ export function reportOn(
   const { replicas, founders } = definition
   const members = [...raftIdsOf(replicas, 'voter'), ...raftIdsOf(replicas, 'leaving')]
   const ready = [...statuses]
-    .filter(([node, { state, disk }]) => state === 'ready' && members.includes(`${node}/${disk}`))
+    .filter(([node, { state, disk, voters }]) => {
+      const id = `${node}/${disk}`
+      return (
+        state === 'ready' &&
+        members.includes(id) &&
+        (replicas.length > REPLICA_COUNT || voters.includes(id))
+      )
+    })
     .map(([node]) => node)
   const problems = replicas.flatMap(({ node }) => {
     const status = statuses.get(node)

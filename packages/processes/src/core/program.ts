@@ -26,7 +26,9 @@ export type ProgramEvent =
   /** Only time has passed. */
   | { readonly type: 'time' }
 
-/** An event with the leader's Unix time, or a request for a snapshot, which the program cannot see. */
+/**
+ * An event with the leader's Unix time, or a request for a snapshot, which the program cannot see.
+ */
 export type ProgramInput =
   | (ProgramEvent & { readonly atMs: number })
   | { readonly type: 'snapshot' }

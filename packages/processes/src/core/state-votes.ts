@@ -1,4 +1,6 @@
-/** The votes of the replicas on snapshots and on the exit. They are part of the replicated state. */
+/**
+ * The votes of the replicas on snapshots and on the exit. They are part of the replicated state.
+ */
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import type { Claim, Command, ProcessExit } from './log-entry.ts'
 

@@ -153,7 +153,9 @@ const HEADER = versioned(
   }),
 )
 
-/** Yields the header and each input with their lengths. The state may change after the first part. */
+/**
+ * Yields the header and each input with their lengths. The state may change after the first part.
+ */
 export function* encodeState(state: ProcessState): Iterable<Uint8Array> {
   const writer = new ByteWriter()
   writer.bytes(encode(HEADER, state.header))

@@ -31,6 +31,8 @@ const RAFT_SETTINGS = {
   keptEntries: 2_000,
 } as const
 const TICK_MS = 200
+/** The ticks between two checks that the log is still on the disk. */
+const LOG_CHECK_TICKS = 15
 
 export class Group {
   readonly #context: GroupContext
@@ -89,16 +91,18 @@ export class Group {
 
   /** Serves until the replica stops. Rejects if the log fails. */
   async serve(): Promise<void> {
-    const { member, signal, clock } = this.#context
+    const { member, signal, clock, files } = this.#context
     let running: Promise<void> | undefined
     try {
       await member.start()
       this.#isStarted = true
       running = this.#supervisor.run()
-      while (!signal.aborted) {
+      for (let ticks = 1; !signal.aborted; ticks++) {
         this.#supervisor.tick()
         this.#leader?.tick()
         await pause(TICK_MS, signal, clock)
+        if (ticks % LOG_CHECK_TICKS === 0 && !(await files.hasLog()))
+          throw new Error('its log was deleted')
       }
       member.failed.throwIfAborted()
     } finally {

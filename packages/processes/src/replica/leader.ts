@@ -90,7 +90,9 @@ export class Leader {
     this.#timer = { deadlineMs, cancel }
   }
 
-  /** Drops the older half of a full window. Once per tick, this limits the rate of unread output. */
+  /**
+   * Drops the older half of a full window. Once per tick, this limits the rate of unread output.
+   */
   #discardUnread(): void {
     const [state, run] = [this.#deps.state(), this.#deps.run()]
     for (const stream of [STDOUT, STDERR]) {

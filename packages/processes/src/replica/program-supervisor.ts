@@ -56,6 +56,7 @@ export class ProgramSupervisor {
       this.#attempt = new AbortController()
       const signal = AbortSignal.any([this.#context.signal, this.#attempt.signal])
       const { name, computeMsMax } = this.#context.definition()
+      if (computeMsMax !== this.#computeMsMax) this.#failure = undefined
       this.#computeMsMax = computeMsMax
       try {
         const reason = await this.#execute(signal)
