@@ -1,6 +1,6 @@
 /** The commands for volumes on a real Ceph, whose user has only `profile rbd`. */
 import { spawnSync } from 'node:child_process'
-import { mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync } from 'node:fs'
 import { type LocalCeph, startLocalCeph, whyNoLocalCeph } from '@mycelium/ceph/testing'
 import { IS_LONG_FORM, ONLY_LONG } from '@mycelium/test-support/long-form'
 import { freePorts } from '@mycelium/test-support/member-process'
@@ -99,17 +99,21 @@ describe.skipIf(lack)(
       expect(await run('volume create data --size 8M --encrypt')).toContain('in the Ceph pool rbd')
       await run('volume resize data --size 16M')
       await ann.use('data', 'write -P 1 12M 64k')
+      const image = (await admin('rbd ls')).trim()
+      await admin(`rbd snap create ${image}@foreign --no-progress`)
       await run('snapshot data good')
       await ann.use('data', 'write -P 2 12M 64k')
       await run('rollback data --to good --yes')
       expect(await said('volume change data --engine embedded')).toContain('snapshots cannot move')
       const { id } = await ann.ask('volume.show', { name: 'data' })
-      const image = (await admin('rbd ls')).trim()
       expect(image).toContain(id)
       await run('snapshot rm data good')
       await vi.waitFor(
         async () =>
-          expect(JSON.parse(await admin(`rbd snap ls ${image} --format json`))).toHaveLength(1),
+          expect(JSON.parse(await admin(`rbd snap ls ${image} --format json`))).toMatchObject([
+            { name: 'foreign' },
+            {},
+          ]),
         WAIT,
       )
     })
@@ -197,6 +201,10 @@ describe.skipIf(lack)(
       await run('ceph remove --force')
       await run('volume delete data')
       expect([await admin('rbd ls'), filesWithKey()]).toEqual(['lost\n', ''])
+      await ann.stop()
+      const leftOver = place.put('ann/components/ceph/key', 'of a daemon that was killed')
+      await ann.start()
+      await vi.waitFor(() => expect(existsSync(leftOver)).toBe(false), WAIT)
     })
   },
 )

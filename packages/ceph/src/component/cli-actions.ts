@@ -1,5 +1,5 @@
 /** The actions and the output of `mycelium ceph`. */
-import { EXIT_OK } from '@mycelium/component'
+import { EXIT_OK, UsageError } from '@mycelium/component'
 import {
   type Action,
   type CommandContext,
@@ -8,6 +8,7 @@ import {
   readPassword,
   renderTable,
 } from '@mycelium/component/cli'
+import { KEY } from '../core/cluster.ts'
 import { execute } from './commands.ts'
 import { describeCluster } from './describe.ts'
 import { credentialsIn } from './keyring.ts'
@@ -27,6 +28,7 @@ const at = (typed: CephOptions, { signal }: CommandContext) => ({ paths: pathsOf
 export const ACTIONS = {
   async add(typed, context) {
     const { monitors, pool, allow, keyFile: file } = typed
+    if (KEY.test(file ?? '')) throw new UsageError('--key-file takes a path, not the key itself')
     const secret = await readPassword({ what: 'key', flag: '--key-file', file }, context)
     const input = { monitors, pool, allow, ...credentialsIn(secret.reveal(), typed.user) }
     const view = await execute('ceph.add', input, at(typed, context))
@@ -59,6 +61,7 @@ export const ACTIONS = {
     await execute('ceph.remove', { force: typed.force }, at(typed, context))
     context.result('mycelium.ceph.remove/1', {}, () => [
       'Ceph is removed from this network. Its key stays valid until you run ceph auth rm.',
+      'Its images stay in the pool. If the setting volumeEngine is ceph, unset it.',
     ])
     return EXIT_OK
   },

@@ -4,6 +4,9 @@ import type { ACTIONS, CephOptions } from './cli-actions.ts'
 import { CEPH_COMMANDS } from './commands.ts'
 
 const listOf = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean)
+/** Also reads the notation of `ceph mon dump`, such as `[v2:HOST:3300/0,v1:HOST:6789/0]`. */
+const monitorsOf = (text: string): string[] =>
+  listOf(text).map((one) => one.replace(/^\[?(v[12]:.*:\d+)(?:\/0)?\]?$/, '$1'))
 
 /** Adds `mycelium ceph`. */
 export const addCeph: AddCommand = (program, act) => {
@@ -15,7 +18,11 @@ export const addCeph: AddCommand = (program, act) => {
       ),
     )
   add('add')
-    .requiredOption('--monitors <hosts>', 'comma-separated monitors, as HOST or HOST:PORT', listOf)
+    .requiredOption(
+      '--monitors <hosts>',
+      'comma-separated monitors, as HOST or HOST:PORT',
+      monitorsOf,
+    )
     .requiredOption('--pool <name>', 'RBD pool for the volumes')
     .option('--user <name>', "Ceph user (default: the keyring's only user, or else mycelium)")
     .option('--key-file <file>', "file with the user's key or keyring, or - for standard input")

@@ -1,6 +1,9 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { type Component, defineComponent, EXIT_NOT_READY } from '@mycelium/component'
 import { CEPH_KEY } from '@mycelium/storage/component'
 import * as z from 'zod'
+import { KEY_FILE } from '../constants.ts'
 import { addCeph } from './cli.ts'
 import { CEPH_COMMANDS } from './commands.ts'
 
@@ -9,6 +12,8 @@ export const cephComponent: Component = defineComponent({
   name: 'ceph',
   needs: ['state', 'volumes'],
   records: CEPH_KEY,
+  isWantedAtStart: (_, { dataFolder }) =>
+    existsSync(join(dataFolder, 'components', 'ceph', KEY_FILE)),
   commands: CEPH_COMMANDS,
   cli: addCeph,
   status: {

@@ -1,8 +1,11 @@
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { type Fault, ReconcileLoop, type RunningComponent } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { StorageClosedError } from '@mycelium/storage'
 import { CEPH_KEY } from '@mycelium/storage/component'
+import { KEY_FILE } from '../constants.ts'
 import type { CEPH_COMMANDS } from './commands.ts'
 import { describeCluster } from './describe.ts'
 import { addCluster, removeCluster, showCluster } from './handlers.ts'
@@ -32,6 +35,8 @@ export function createCeph(context: Context): RunningComponent<typeof CEPH_COMMA
     context.askState(() => work(AbortSignal.any([signal, options.signal ?? signal])))
   return {
     start: async () => {
+      // A daemon that was killed has left the key, to which this node may have lost its right.
+      await rm(join(context.folder, KEY_FILE), { force: true })
       const init = { name: 'ceph', intervalMs: INTERVAL_MS, failureLevel: 'debug', signal } as const
       const [changes, checks] = [new ReconcileLoop(context, init), new ReconcileLoop(context, init)]
       const mirror = store.follow({ key: CEPH_KEY }, () => changes.wake())

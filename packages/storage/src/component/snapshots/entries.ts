@@ -22,6 +22,8 @@ const STEMS: Partial<Record<SnapshotEntry['reason'], string>> = {
 type Named = SnapshotList & { readonly name: string }
 
 export const newSnapshotId = (): string => randomBytes(8).toString('hex')
+/** Returns false for a snapshot that someone else has named, such as Ceph's administrator. */
+export const isOwnSnapshotId = (id: string): boolean => /^[0-9a-f]{16}$/.test(id)
 
 /** Returns the entries that have not expired, and one more that is not taken yet. */
 export function withNewSnapshot(

@@ -3,6 +3,7 @@ import type { EmbeddedEngineEvents } from '../../owner-driver.ts'
 import type { VolumeDefinition } from '../definition.ts'
 import type { HandlersDeps } from '../deps.ts'
 import { isOnCeph } from '../volume-id.ts'
+import { isOwnSnapshotId } from './entries.ts'
 import { resumeRollback } from './rollback.ts'
 
 /** The delay before work on a volume is tried again, after a failure. */
@@ -86,7 +87,8 @@ export class SnapshotKeeper {
 
   #unlisted(ids: readonly string[], volume: VolumeDefinition): string[] {
     const kept = keptSnapshots(volume, this.#deps.clock.unixMs())
-    return ids.filter((id) => !kept.some((entry) => entry.id === id))
+    const own = isOnCeph(volume.id) ? ids.filter(isOwnSnapshotId) : ids
+    return own.filter((id) => !kept.some((entry) => entry.id === id))
   }
 
   /** Lists the files first: each had its entry by then, so one without is not just too new. */
