@@ -14,7 +14,7 @@ import {
 } from '@mycelium/component/cli'
 import { ENGINES } from '@mycelium/storage/component'
 import { failOverProject } from '@mycelium/compose/component'
-import { type Command, InvalidArgumentError, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import type { ContainedDrills } from '../drill/contained.ts'
 import {
   type Death,
@@ -43,6 +43,7 @@ import { PROCESS_DEATHS } from '../drill/process/options.ts'
 import { DEATHS_OF_PROJECT } from '../drill/project/options.ts'
 import { DEATHS_ON_CEPH, VOLUME_DEATHS, type VolumeDrillInit } from '../drill/volume-options.ts'
 import { addMemoryDrill } from './drill-memory.ts'
+import { decimal, listOf, namesOf, slack } from './drill-options.ts'
 import type { DescribedDrill } from './report-lines.ts'
 
 const OF_OWN_VM = [
@@ -370,33 +371,6 @@ function checkRunning({ deaths, delay, loss, qemu }: FailoverInit): void {
   if (loss) throw new UsageError('--loss cannot be used with --running')
 }
 
-/** The name that users type for a key. Reports keep the released key `backup`. */
-function nameOf(key: string): string {
-  return key === 'backup' ? 'standby' : key
-}
-
-function namesOf(known: object): string {
-  return Object.keys(known).map(nameOf).join(', ')
-}
-
-/** Returns a parser for a comma-separated list of the keys of `known`. */
-function listOf(known: object): (text: string) => readonly string[] {
-  return (text) => {
-    const keys = new Map(Object.keys(known).map((key) => [nameOf(key), key]))
-    const names = text.split(',').map((name) => keys.get(name.trim()) ?? name.trim())
-    const unknown = names.find((name) => !Object.hasOwn(known, name))
-    if (unknown === undefined) return names
-    throw new InvalidArgumentError(`There is no "${unknown}"; there are ${namesOf(known)}.`)
-  }
-}
-
-function slack(): Option {
-  return new Option('--slack <factor>', 'multiply the promised time limits by this factor')
-    .argParser(decimal(0, 100))
-    .default(1)
-    .hideHelp()
-}
-
 interface StateOptions extends Omit<PrimaryDrillInit, 'nodes'>, PairDrillInit {
   readonly two?: boolean
   readonly nodes: '3' | '5'
@@ -433,12 +407,4 @@ async function network(init: NetworkDrillInit, context: CommandContext): Promise
   const report = await drillNetwork(init, context)
   context.result('mycelium.drill.network/1', report, () => renderNetworkReport(report))
   return report.ok ? EXIT_OK : EXIT_FAILED
-}
-
-function decimal(min: number, max: number): (text: string) => number {
-  return (text) => {
-    const value = Number(text)
-    if (text.trim() !== '' && value >= min && value <= max) return value
-    throw new InvalidArgumentError(`It must be a number from ${min} to ${max}.`)
-  }
 }
