@@ -83,7 +83,8 @@ it('a VM is created, shown, verified and migrated', { timeout: TEST_MS_MAX }, as
   const before = await nameOfActive()
   await until('vm show box', /^here: active[^]*^pace: /m, before)
   await until('vm verify box --checkpoints 1', /every page is equal/, before)
-  await until('vm console box', /READY/, 'b')
+  // A host that has taken over on a busy machine lacks the lines of the boot.
+  await until('vm console box', /^tick \d+ err 0/m, 'b')
   const [other = ''] = [...names].find(([, name]) => name !== before) ?? []
   await vi.waitUntil(async () => {
     await type(`vm migrate box --to ${other}`)
