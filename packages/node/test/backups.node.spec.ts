@@ -30,12 +30,14 @@ const backups = async (name: string) =>
 
 /** Waits until the schedule has saved something after this time, and has nothing more to do. */
 function untilSavedAfter(time: number): Promise<BackupOverview> {
+  // The worker has the lowest priority, so it gets little time beside other tests.
+  const patience = { ...PATIENCE, timeout: 0.9 * TEST_MS_MAX }
   return vi.waitFor(async () => {
     const now = await overview()
     expect(now.items.map(({ saved }) => (saved?.time ?? 0) > time)).not.toContain(false)
     expect(now.activity).toBeUndefined()
     return now
-  }, PATIENCE)
+  }, patience)
 }
 
 function untilRecovered(at: Machine): Promise<void> {
