@@ -3,12 +3,14 @@ import { once } from 'node:events'
 import { closeSync, existsSync, readFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import type { Clock, Logger } from '@mycelium/interface'
-import { batchOf, framesIn } from './core/frame-batch.ts'
+import { batchOf, type FrameBatch, framesIn, selectFrames } from './core/frame-batch.ts'
 import { arpFrame } from './core/ethernet.ts'
+import { PasstHandshakes } from './core/passt-handshakes.ts'
 import { runAsArguments } from './core/passt-user.ts'
 import { Switchboard, SWITCHED_PORT } from './core/switchboard.ts'
 import { PasstSocket } from './passt-socket.ts'
 import type { LeadPort, PasstGuest, PasstInit, PasstLine } from './passt-types.ts'
+import { PasstWatchdog } from './passt-watchdog.ts'
 
 export const PASST = 'passt'
 /** The delay before passt is started again after it exited or one of its ports was in use. */
@@ -24,21 +26,28 @@ export interface PasstProcessDeps {
   deliver(frames: Uint8Array): void
 }
 
-/** The passt process of one guest. It is restarted whenever it exits, until {@link end}. */
+/** The connection to one run of passt. */
+interface Link {
+  readonly socket: PasstSocket
+  readonly handshakes: PasstHandshakes
+  readonly watchdog: PasstWatchdog
+}
+
+/** The passt process of one guest. It is restarted if it exits or hangs, until {@link end}. */
 export class PasstProcess {
   readonly #deps: PasstProcessDeps
   readonly #guest: PasstGuest
   readonly #args: readonly string[]
   /**
-   * The first frame sent to passt. passt broadcasts until it has seen a frame from the guest, and
-   * guests ignore TCP that is broadcast.
+   * An ARP request, which is the first frame sent to passt and the watchdog's probe. passt
+   * broadcasts until it has seen a frame from the guest, and guests ignore TCP that is broadcast.
    */
   readonly #introduction: Uint8Array
   readonly #switchboard: Switchboard
   #linePort: number | undefined
   #isEnded = false
   #child: ChildProcess | undefined
-  #socket: PasstSocket | undefined
+  #link: Link | undefined
   #cancelRetry: (() => void) | undefined
   #problem: string | undefined
 
@@ -77,17 +86,24 @@ export class PasstProcess {
     return { host: this.#guest.reachedAt, port: this.#linePort, announce }
   }
 
-  send(frames: Uint8Array): void {
+  send({ bytes, count }: FrameBatch): void {
+    if (this.#link === undefined) return
+    const { socket, handshakes, watchdog } = this.#link
     const board = this.#switchboard
-    this.#socket?.send(
-      board.isUsed ? batchOf([...framesIn(frames)].map((one) => board.fromGuest(one))) : frames,
-    )
+    const switched = board.isUsed
+      ? batchOf([...framesIn(bytes)].map((one) => board.fromGuest(one)))
+      : bytes
+    const now = this.#deps.clock.now()
+    const admitted = selectFrames({ bytes: switched, count }, (one) => handshakes.admits(one, now))
+    if (admitted) socket.send(admitted.bytes)
+    watchdog.noteSent()
   }
 
   /** Kills passt, which ends its connections. */
   end(): void {
     this.#isEnded = true
     this.#cancelRetry?.()
+    this.#link?.watchdog.stop()
     this.#child?.kill('SIGKILL')
   }
 
@@ -118,18 +134,31 @@ export class PasstProcess {
       const last = code === null ? undefined : lastLineOf(stderr)
       if (this.#child === child) this.#failed(last ?? 'its passt process has exited')
     })
-    this.send(this.#introduction)
+    this.send({ bytes: this.#introduction, count: 1 })
   }
 
   #receive(frames: Uint8Array): void {
     this.#problem = undefined // passt has replied, so it works
-    for (const frame of framesIn(frames)) this.#switchboard.toGuest(frame)
+    this.#link?.watchdog.noteReceived()
+    for (const frame of framesIn(frames)) {
+      this.#link?.handshakes.noteAnswer(frame)
+      this.#switchboard.toGuest(frame)
+    }
     this.#deps.deliver(frames)
   }
 
   #spawn(args: readonly string[]): ChildProcess {
-    this.#socket = new PasstSocket((frames) => this.#receive(frames))
-    const { descriptor } = this.#socket
+    const socket = new PasstSocket((frames) => this.#receive(frames))
+    const watchdog = new PasstWatchdog({
+      clock: this.#deps.clock,
+      probe: () => socket.send(this.#introduction),
+      onSilent: () => {
+        this.#child?.kill('SIGKILL')
+        this.#failed('its passt process has stopped answering')
+      },
+    })
+    this.#link = { socket, watchdog, handshakes: new PasstHandshakes() }
+    const { descriptor } = socket
     try {
       return spawn(PASST, args, { stdio: ['ignore', 'ignore', 'pipe', descriptor] })
     } finally {
@@ -139,7 +168,9 @@ export class PasstProcess {
 
   #failed(why: string): void {
     this.#child = undefined
-    this.#socket?.close()
+    this.#link?.socket.close()
+    this.#link?.watchdog.stop()
+    this.#link = undefined
     if (this.#isEnded) return
     const { clock, logger } = this.#deps
     const { address } = this.#guest

@@ -114,7 +114,7 @@ class PasstGateway implements PasstWay {
     if (ours === undefined) return
     for (const { mac, process } of this.#guests.values()) {
       const own = selectFrames(ours, (frame) => isTo(frame.subarray(SOURCE_AT), mac))
-      if (own) process.send(own.bytes)
+      if (own) process.send(own)
     }
   }
 

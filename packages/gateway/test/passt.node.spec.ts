@@ -1,15 +1,17 @@
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { connect, createServer } from 'node:net'
+import { connect, createServer, type Socket } from 'node:net'
 import { networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createSystemClock } from '@mycelium/identity'
-import type { Logger } from '@mycelium/interface'
+import type { Clock, Logger } from '@mycelium/interface'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { openPasst, type PasstGuest, type PasstSegment } from '../src/index.ts'
-import { arpFrame } from '../src/core/ethernet.ts'
+import { arpFrame, parseMac } from '../src/core/ethernet.ts'
+import { ACK, segmentFrame, SYN } from '../src/core/tcp-segment.ts'
 import { batch, packet } from './frames.ts'
+import { read } from './packets.ts'
 
 const OWN = { mac: '52:54:0a:4d:00:01', address: '10.77.0.1/24' }
 const MAC = '52:54:0a:4d:00:02'
@@ -51,12 +53,12 @@ interface Opened {
   readonly whys: unknown[]
 }
 
-function open(): Opened {
+function open(clock: Clock = createSystemClock()): Opened {
   const whys: unknown[] = []
   const logger: Logger = {
     log: (_, __, fields) => whys.push((fields as { why?: string } | undefined)?.why),
   }
-  const segment = openPasst({ clock: createSystemClock(), logger }, OWN)
+  const segment = openPasst({ clock, logger }, OWN)
   onTestFinished(() => segment.close())
   const frames: Buffer[] = []
   segment.receive(
@@ -72,16 +74,18 @@ function open(): Opened {
 }
 
 /** Retries until a connection succeeds. It is closed when the test ends. */
-async function connected(port: number): Promise<void> {
-  await vi.waitFor(async () => {
+function connected(port: number): Promise<Socket> {
+  return vi.waitFor(async () => {
     const socket = connect(port, '127.77.0.2')
     socket.on('error', () => {}) // passt resets it if it exits before accepting.
     onTestFinished(() => void socket.destroy())
     await once(socket, 'connect')
+    return socket
   }, PATIENCE)
 }
 
-const isSyn = (frame: Buffer): boolean => frame.readUInt16BE(12) === 0x0800 && frame[23] === 6
+const isArp = (frame: Buffer): boolean => frame.readUInt16BE(12) === 0x0806
+const isTcp = (frame: Buffer): boolean => frame.readUInt16BE(12) === 0x0800 && frame[23] === 6
 
 describe.skipIf(why !== '')(`rootless access to guests through passt${why}`, () => {
   it('forwards a port of this machine to a port of the guest', async () => {
@@ -89,8 +93,8 @@ describe.skipIf(why !== '')(`rootless access to guests through passt${why}`, () 
     const guest = await newGuest()
     segment.setGuests([guest])
     await connected(guest.own)
-    await vi.waitFor(() => expect(frames.some(isSyn)).toBe(true), PATIENCE)
-    const syn = frames.find(isSyn)
+    await vi.waitFor(() => expect(frames.some(isTcp)).toBe(true), PATIENCE)
+    const syn = frames.find(isTcp)
     expect([...(syn?.subarray(26, 34) ?? [])]).toEqual([10, 77, 0, 1, 10, 77, 0, 2])
     expect(syn?.readUInt16BE(36)).toBe(80)
     expect(segment.problemOf(MAC)).toBeUndefined()
@@ -104,9 +108,9 @@ describe.skipIf(why !== '')(`rootless access to guests through passt${why}`, () 
     await vi.waitFor(() => {
       segment.send(question('10.77.0.9'))
       segment.send(question('10.77.0.1'))
-      expect(frames.some((frame) => frame.readUInt16BE(12) === 0x0806)).toBe(true)
+      expect(frames.some(isArp)).toBe(true)
     }, PATIENCE)
-    const answers = frames.filter((frame) => frame.readUInt16BE(12) === 0x0806)
+    const answers = frames.filter(isArp)
     const senders = answers.map((frame) => [...frame.subarray(28, 32)].join('.'))
     expect(new Set(senders)).toEqual(new Set(['10.77.0.1']))
   })
@@ -139,6 +143,51 @@ describe.skipIf(why !== '')(`rootless access to guests through passt${why}`, () 
     await vi.waitFor(() => {
       expect(pidsWith(line)).toEqual([])
     }, PATIENCE)
+  })
+
+  it('restarts a passt that has stopped answering', async () => {
+    const system = createSystemClock()
+    let speed = 1
+    const { segment, whys } = open({
+      ...system,
+      schedule: (at, run) => system.schedule(system.now() + (at - system.now()) / speed, run),
+    })
+    const guest = await newGuest()
+    segment.setGuests([guest])
+    await connected(guest.own)
+    const [pid = 0] = pidsWith(`${guest.own}:80`)
+    expect(pid).toBeGreaterThan(1)
+    process.kill(pid, 'SIGSTOP')
+    speed = 100
+    await vi.waitFor(() => {
+      segment.send(question('10.77.0.1'))
+      expect(whys).toEqual(['its passt process has stopped answering'])
+    }, PATIENCE)
+    speed = 1
+    await vi.waitFor(() => expect(segment.problemOf(MAC)).toBeUndefined(), PATIENCE)
+    expect(pidsWith(`${guest.own}:80`)).not.toContain(pid)
+    await connected(guest.own)
+  })
+
+  it('keeps passt working when a repeated SYN arrives together with the first', async () => {
+    const { segment, frames, whys } = open()
+    const guest = await newGuest()
+    segment.setGuests([guest])
+    const client = await connected(guest.own)
+    client.write('hello')
+    await vi.waitFor(() => expect(frames.some(isTcp)).toBe(true), PATIENCE)
+    const { from, to, frame, bodyAt } = read(frames.find(isTcp))
+    const ack = (Buffer.from(frame).readUInt32BE(bodyAt + 4) + 1) >>> 0
+    const fields = { flags: SYN | ACK, sequence: 1, ack, window: 1_000 }
+    const answer = segmentFrame({ from: to, to: from }, fields)
+    answer.set([...parseMac(OWN.mac), ...parseMac(MAC)])
+    segment.send(batch(answer, answer))
+    await vi.waitFor(() => expect(frames.some((one) => one.includes('hello'))).toBe(true), PATIENCE)
+
+    frames.length = 0
+    segment.send(question('10.77.0.1'))
+    await vi.waitFor(() => expect(frames.some(isArp)).toBe(true), PATIENCE)
+    expect(whys).toEqual([])
   })
 
   it('gives passt no frames addressed to this machine or to another MAC address', async () => {
