@@ -63,6 +63,8 @@ class LongFirst extends BaseSequencer {
 }
 
 const common = {
+  // The last lines of CI show only an assertion's message, so it must hold the values.
+  chaiConfig: { truncateThreshold: 500 },
   isolate: false, // A process for each file would cost more than most of the tests.
   // Node loads the files itself. Vite would transform them in each run, bypass the compile cache,
   // and turn each use of an import into a call.
