@@ -63,6 +63,7 @@ export const STATUS: Codec<ReplicaStatus> = struct<ReplicaStatus>({
   disk: optional(NAME),
   state: oneOf('starting', 'ready', 'failed'),
   message: SENTENCE,
+  cause: optional(oneOf('cpu-time', 'no-module')),
   isLeader: FLAG,
   voters: list(NAME, 8),
   memoryBytes: COUNT,

@@ -1,6 +1,7 @@
 /** Real programs through the failures of their nodes and disks. */
 import { readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
+import { surveyOf } from '../src/component/describe.ts'
 import { type ProcessReport, type StartProgram, startProgram } from '../src/index.ts'
 import {
   A,
@@ -127,6 +128,18 @@ describe('a process', () => {
     await expect(cluster.on(A).logs('counter', { output: () => {} })).rejects.toThrow(
       'fewer than two',
     )
+  })
+
+  it('names the remedy when an input takes more CPU time than it may', async () => {
+    const cluster = await startCluster([A, B, C])
+    const module = await program('(drop (call $sock_accept #3 #0 #12)) (loop $spin (br $spin))')
+    await cluster.on(A).run({ name: 'spin', module, listens: true, computeMsMax: 100 })
+    cluster
+      .on(A)
+      .connect('spin')
+      .on('error', () => {})
+    const report = await cluster.until('spin', ({ state }) => state === 'down')
+    expect(surveyOf(report).message).toContain('mycelium process change spin --cpu-seconds')
   })
 
   it.each([

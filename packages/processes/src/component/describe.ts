@@ -48,19 +48,21 @@ export function viewOf(report: ProcessReport, all: readonly ProcessDefinition[])
   }
 }
 
-function summaryOf({ exit, state, problems, definition }: ProcessReport): string {
+function summaryOf(report: ProcessReport): string {
+  const { exit, state, problems, definition } = report
   if (exit) return exit.trap ? `it has trapped: ${exit.trap}` : `it has exited with ${exit.code}`
   if (state === 'running') return 'any one of its nodes may fail or miscompute'
   if (definition.replicas.length === 0) return 'it has no nodes yet'
   const summary = problems.join('; ') || 'a replica is being replaced'
-  return state === 'down' ? summary + remedyFor(definition.name, summary) : summary
+  return state === 'down' ? summary + remedyFor(report) : summary
 }
 
-function remedyFor(name: string, problems: string): string {
-  if (problems.includes('without waiting')) {
+function remedyFor({ definition: { name }, statuses }: ProcessReport): string {
+  const causes = new Set([...statuses.values()].map(({ cause }) => cause))
+  if (causes.has('cpu-time')) {
     return `. To do: raise the limit with mycelium process change ${name} --cpu-seconds SECONDS`
   }
-  if (!problems.includes('has its module')) return ''
+  if (!causes.has('no-module')) return ''
   return `. To do: if its start was interrupted, run mycelium process kill ${name}, and start again`
 }
 

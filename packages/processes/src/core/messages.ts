@@ -69,6 +69,8 @@ export interface ReplicaStatus {
   readonly state: 'starting' | 'ready' | 'failed'
   /** What it waits for, or why it has failed. */
   readonly message: string
+  /** The cause of a failure that an administrator can remedy. */
+  readonly cause?: 'cpu-time' | 'no-module' | undefined
   readonly isLeader: boolean
   /** The sorted Raft ids of the voters. It is empty while they change. */
   readonly voters: readonly string[]

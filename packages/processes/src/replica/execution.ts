@@ -46,11 +46,14 @@ export class Execution implements AsyncDisposable {
         progressed(progress)
       },
       captured: (snapshot) => this.#store(this.#requested.shift()!, snapshot),
-      failed: (_, message) => this.#over.reject(new Error(message)),
+      failed: (cause, message) => this.#over.reject(new Error(message, { cause })),
     })
   }
 
-  /** Resolves with the reason to start again from the checkpoint. Rejects if the run has failed. */
+  /**
+   * Resolves with the reason to start again from the checkpoint. Rejects if the run has failed,
+   * with the `ProgramFailure` as the error's `cause` if the program itself has.
+   */
   get over(): Promise<string> {
     return this.#over.promise
   }

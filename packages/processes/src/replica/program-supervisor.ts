@@ -24,7 +24,7 @@ export class ProgramSupervisor {
   /** The position at which the program has caught up, once the leader has confirmed the log. */
   #target: number | undefined
   #isCaughtUp = false
-  #failure: string | undefined
+  #failure: Pick<ReplicaStatus, 'message' | 'cause'> | undefined
   #retryMs = RETRY_MS_MIN
 
   /** @param progressed - gets `undefined` before the first report of each run */
@@ -37,9 +37,9 @@ export class ProgramSupervisor {
     return this.#execution
   }
 
-  get condition(): Pick<ReplicaStatus, 'state' | 'message'> {
+  get condition(): Pick<ReplicaStatus, 'state' | 'message' | 'cause'> {
     if (this.#isCaughtUp) return { state: 'ready', message: '' }
-    if (this.#failure !== undefined) return { state: 'failed', message: this.#failure }
+    if (this.#failure !== undefined) return { state: 'failed', ...this.#failure }
     const isLoaded = this.#execution?.run.progress !== undefined
     return { state: 'starting', message: isLoaded ? 'it catches up' : 'it loads the program' }
   }
@@ -63,8 +63,10 @@ export class ProgramSupervisor {
         logger.log('warn', 'a replica restarts from its snapshot', { process: name, reason })
       } catch (error) {
         if (signal.aborted) continue
-        this.#failure = messageOf(error)
-        logger.log('error', 'a replica has failed', { process: name, error: this.#failure })
+        const message = messageOf(error)
+        const isTooSlow = error instanceof Error && error.cause === 'cpu-time'
+        this.#failure = { message, cause: isTooSlow ? 'cpu-time' : undefined }
+        logger.log('error', 'a replica has failed', { process: name, error: message })
         await pause(this.#retryMs, signal, clock)
         this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS_MAX)
       }
@@ -106,7 +108,9 @@ export class ProgramSupervisor {
         return { program, start: checkpoint?.position ?? 0 }
       }
       if (tries >= FETCH_TRIES_MAX) {
-        this.#failure = `no reachable node has its ${image ? 'snapshot' : 'module'}`
+        this.#failure = image
+          ? { message: 'no reachable node has its snapshot' }
+          : { message: 'no reachable node has its module', cause: 'no-module' }
       }
       await pause(RETRY_MS_MIN, signal, context.clock)
     }
