@@ -163,7 +163,7 @@ export const ACTIONS = {
   async delete(typed, context) {
     const { name } = typed
     await execute('volume.delete', { name }, at(typed, context))
-    return say(context, 'delete', { name }, [`volume ${name} is deleted, with its data`])
+    return say(context, 'delete', { name }, [`volume ${name} is deleted`])
   },
   async mount(typed, context) {
     const { name, folder, device, socket, wait = false } = typed
