@@ -116,7 +116,9 @@ it('attaches, pipes, moves, and deletes the files of a node that was off at the 
     /^writer runs on ., . and \w\./,
   )
   await must('process', 'prepare', place.path('cat.wasm'), place.path('Reader.WASM'))
-  await type('process run @Reader.WASM --on a,b')
+  // A replica on the node that was outvoted above would be replaced at once.
+  const [name, trusted] = (await type('status')).includes('b has miscomputed') ? ['c', c] : ['b', b]
+  await type(`process run @Reader.WASM --on a,${name}`)
   expect(await withInput('process attach writer', 'one\n')).toBe('one\n')
   await type('process change writer --cpu-seconds 60')
   await type('process pipe writer reader --close')
@@ -125,11 +127,11 @@ it('attaches, pipes, moves, and deletes the files of a node that was off at the 
   expect(await withInput('process logs reader --follow')).toBe('two\n')
   await shows('process', /reader: it has exited with 0/)
   expect(await type('process move reader --from a')).toContain('exited')
-  await b.stop()
-  for (const name of ['reader', 'writer']) await type(`process kill ${name}`)
-  await b.start()
+  await trusted.stop()
+  for (const process of ['reader', 'writer']) await type(`process kill ${process}`)
+  await trusted.start()
   await vi.waitFor(
-    () => expect(readdirSync(place.path('b/components/processes'))).toEqual([]),
+    () => expect(readdirSync(place.path(`${name}/components/processes`))).toEqual([]),
     PATIENCE,
   )
 })
