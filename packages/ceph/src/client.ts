@@ -26,6 +26,11 @@ const KEPT_LENGTH_MAX = 8_192
 const SHOWN_LENGTH_MAX = 300
 /** The exit code of setpriv(1) if it does not find the program. */
 const NOT_FOUND = 127
+/**
+ * These make glibc keep up to 16 MiB of freed memory in each arena. By default it returns the
+ * buffers of large reads to the kernel, which must zero new pages for the next ones.
+ */
+const KEEP_BUFFERS = 'glibc.malloc.mmap_threshold=4194304:glibc.malloc.trim_threshold=16777216'
 
 type Program = keyof typeof PACKAGES
 
@@ -68,7 +73,7 @@ export class CephClient {
     const child = spawn('setpriv', ['--pdeathsig=KILL', '--', program, ...args], {
       cwd: this.folder,
       // Variables such as CEPH_ARGS would override the configuration.
-      env: { PATH: process.env['PATH'], LC_ALL: 'C' },
+      env: { PATH: process.env['PATH'], LC_ALL: 'C', GLIBC_TUNABLES: KEEP_BUFFERS },
       // Ctrl-C must reach only this process, which then closes its volumes in order.
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
