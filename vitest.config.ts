@@ -21,6 +21,16 @@ const SET_UP = [
   ...(IS_MEASURED ? ['scripts/ci/worker-coverage-setup.ts'] : []),
 ]
 
+/**
+ * These V8 flags make full collections rare. A worker has all packages in its heap, and would mark
+ * it again after every 64 MiB of new buffers, which took a sixth of the workers' CPU time.
+ */
+const FEW_COLLECTIONS = [
+  '--external-memory-accounted-in-global-limit',
+  '--initial-old-space-size=512',
+  '--no-memory-reducer',
+]
+
 /** The time limit of a test with real processes. An emulated guest boots in seconds. */
 const SYSTEM_TEST_TIMEOUT_MS = 120_000
 /** The time limit of a test in memory. */
@@ -38,10 +48,14 @@ const FIRST = [
   'health-drill',
   'pair',
   'backups',
-  'pods',
+  'bridge-backups',
   'tutorial',
-  'lan',
+  'pods',
   'https',
+  'lan',
+  'bridge',
+  'vpn',
+  'survive-disk',
   'primary',
 ]
 /** These files start early, so that a project does not end with one of them running alone. */
@@ -70,7 +84,7 @@ const common = {
   // and turn each use of an import into a call.
   experimental: { viteModuleRunner: false, nodeLoader: false },
   // Tests run on the sources, never on a stale build.
-  execArgv: ['--conditions=@mycelium/source'],
+  execArgv: ['--conditions=@mycelium/source', ...FEW_COLLECTIONS],
   setupFiles: SET_UP,
   // The cache has one entry for each path, so sources with line markers need their own.
   env: { NODE_COMPILE_CACHE: IS_MEASURED ? `${COMPILE_CACHE}-measured` : COMPILE_CACHE },
