@@ -1,7 +1,7 @@
 import type { Clock } from '@mycelium/interface'
 
 /** The time between two probes of a passt that has received frames and sent none since. */
-export const PROBE_INTERVAL_MS = 1_000
+const PROBE_INTERVAL_MS = 1_000
 /**
  * This many probes in a row must go unanswered. A count cannot expire during a pause of this
  * process, as a deadline would, and a restart ends the guest's connections.

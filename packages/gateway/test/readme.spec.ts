@@ -21,6 +21,7 @@ import * as errors from '../src/errors.ts'
 import * as api from '../src/index.ts'
 import { QUESTIONS_MAX } from '../src/name-service.ts'
 import { QUEUED_BYTES_MAX } from '../src/passt-socket.ts'
+import { PROBES_MAX } from '../src/passt-watchdog.ts'
 
 const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
 const mebibyte = 2 ** 20
@@ -46,6 +47,7 @@ it('the limits in the README match the constants', () => {
     `at least ${LEASE_SECONDS_MIN} s, in the subnet of \`link\`; others are ignored`,
     `${QUEUED_BYTES_MAX / mebibyte} MiB, and without root at most \`net.core.wmem_max\`; ` +
       'passt drops the excess',
+    expect.stringContaining(`${PROBES_MAX} probes, one each second;`),
     `${QUESTIONS_MAX}; more are dropped`,
     `${ORIGINS_MAX}, then what was held before them is dropped`,
   ])
