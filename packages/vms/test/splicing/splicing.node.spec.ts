@@ -88,6 +88,7 @@ describe.skipIf(!mayRun).each(shortOrLong(['192.168.1.240-243'], ['192.168.1.240
       expect(await outside.ask('open', address, 'photos.test')).toBe('photos greets 198.51.100.2')
       await outside.ask('echo', BYTES)
       await route('photos', ['photos.test'])
+      await site.settle()
       await expect(outside.ask('echo', 1)).rejects.toThrow('ECONNRESET')
     })
 

@@ -18,6 +18,8 @@ function greetingOf(socket: net.Socket): Promise<string> {
 }
 
 async function echo(socket: net.Socket, bytes: number): Promise<void> {
+  // A reset may have arrived before this call.
+  if (socket.errored) throw socket.errored
   assert(!socket.destroyed, 'the connection has ended')
   let expected = randomBytes(bytes)
   socket.write(expected)
