@@ -172,6 +172,19 @@ describe('a process', () => {
     expect(await answer).toBe('count 1')
   })
 
+  it('has no logs to show while the two replicas that are left differ', async () => {
+    const depsOf = (node: string) => (node === B ? { startProgram: flippedOnce() } : {})
+    const cluster = await startCluster([A, B, C], { depsOf })
+    const module = await program(
+      `(i32.store #0 #16) (i32.store #4 #8) (drop (call $fd_write #1 #0 #1 #8))
+      (drop (call $sock_accept #3 #0 #12))`,
+      '(memory 1) (data #16 "count 0\\n")',
+    )
+    await cluster.on(A).run({ name: 'once', module, listens: true })
+    await cluster.stop(C)
+    await expect(cluster.on(A).logs('once', { output: () => {} })).rejects.toThrow('fewer than two')
+  })
+
   it('pipes each line once while nodes fail and replicas move', async () => {
     const cluster = await startCluster([A, B, C, D, E])
     const [host, module] = [cluster.on(A), await sample('cat')]

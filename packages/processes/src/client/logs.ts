@@ -13,6 +13,7 @@ import { sessionError } from './session-error.ts'
 
 const POLL_INTERVAL_MS = 250
 const ANSWER_MS_MAX = 3_000
+const AGREE_MS_MAX = 2_000
 
 export interface LogsOptions extends AbortOptions {
   readonly output: OutputSink
@@ -33,7 +34,7 @@ export async function readLogs(
       signal.throwIfAborted()
       const definition = context.definitions.get(id)
       if (definition === undefined) throw sessionError(name, 'removed')
-      const chunk = await agreedTail(context, definition, { stream, offset })
+      const chunk = await awaitTail(context, definition, { stream, offset }, signal)
       if (chunk === undefined && !follows) throw sessionError(name, 'no-answer')
       if (chunk?.bytes.length) {
         const bytes = follows ? chunk.bytes : chunk.bytes.subarray(0, WINDOW_BYTES - total)
@@ -47,11 +48,30 @@ export async function readLogs(
   await Promise.all([copy(STDOUT), copy(STDERR)])
 }
 
-/** Returns the first output from an offset on which two replicas agree, if two answer. */
+interface Position {
+  readonly stream: number
+  readonly offset: number
+}
+
+/** Repeats {@link agreedTail} for a moment, since one replica may be a little behind the other. */
+async function awaitTail(
+  context: HostContext,
+  definition: ProcessDefinition,
+  from: Position,
+  signal: AbortSignal,
+): Promise<OutputChunk | undefined> {
+  const { clock } = context
+  for (const since = clock.now(); ; await pause(POLL_INTERVAL_MS, signal, clock)) {
+    const chunk = await agreedTail(context, definition, from)
+    if (chunk || clock.now() - since >= AGREE_MS_MAX) return chunk
+  }
+}
+
+/** Returns the first output from an offset, or the lack of it, if two replicas agree on that. */
 async function agreedTail(
   { network }: HostContext,
   definition: ProcessDefinition,
-  from: { readonly stream: number; readonly offset: number },
+  from: Position,
 ): Promise<OutputChunk | undefined> {
   const answers = new Map<NodeId, OutputChunk>()
   await Promise.allSettled(
@@ -71,5 +91,7 @@ async function agreedTail(
       const bytes = Buffer.concat([...answers].map(([node, one]) => vote.add(node, one).agreed))
       return { offset, bytes, isEnded: vote.isEnded }
     })
-  return chunks.find(({ bytes }) => bytes.length > 0) ?? chunks[0]
+  const emptyCount = [...answers.values()].filter(({ bytes }) => bytes.length === 0).length
+  const agreed = chunks.find(({ bytes }) => bytes.length > 0)
+  return agreed ?? (emptyCount >= QUORUM ? chunks[0] : undefined)
 }

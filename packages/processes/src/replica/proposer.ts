@@ -54,6 +54,8 @@ export class Proposer {
       if (session?.node !== from) return
       if (command.type === 'input' && command.bytes.length > 0) {
         const freshBytes = command.offset + command.bytes.length - session.acceptedBytes
+        // A client repeats its window for as long as no program runs, which must not fill the log.
+        if (freshBytes <= 0 && (session.isEnded || !command.isEnded)) return
         const unreadBytes = run ? unreadBytesOf({ state, run }, session) : 0
         // The second window allows for a leader whose program is behind the other two.
         if (state.isFull || unreadBytes + freshBytes > 2 * WINDOW_BYTES) return

@@ -35,8 +35,9 @@ export function pollCall(context: CallContext): Calls<'poll_oneoff'> {
             : pollDescriptor(context, list.getUint32(at + 16, true), type === EVENT.read)
         if (readiness) ready.push({ readiness, type, userData: list.getBigUint64(at, true) })
       }
-      const hasOnlyTimedOut = ready.every(({ type }) => type === EVENT.clock)
-      if (ready.length === 0 || (hasOnlyTimedOut && miss(context) === WAIT)) {
+      // Timeouts, room for output and hang-ups stay ready, so a loop over them would take no input.
+      const hasInput = ready.some(({ type, readiness }) => type === EVENT.read && readiness.size)
+      if (ready.length === 0 || (!hasInput && miss(context) === WAIT)) {
         state.pollStartNs ??= state.nowNs
         return WAIT
       }

@@ -75,8 +75,11 @@ it('reports files and bad subscriptions at once', () => {
   ]).toEqual(['inval', 'inval', 'wait', 'inval'])
 })
 
-it('makes a program that polls without a timeout take an input', () => {
+it.each<[string, Subscription]>([
+  ['without a timeout', [CLOCK, 1]],
+  ['for room that it always has', [WRITE, 1]],
+])('makes a program that polls %s take an input', (_, ready) => {
   const guest = new Guest()
-  const answers = Array.from({ length: MISSES_MAX + 1 }, () => poll(guest, [READ, 0], [CLOCK, 1]))
+  const answers = Array.from({ length: MISSES_MAX + 1 }, () => poll(guest, [READ, 0], ready))
   expect(answers.indexOf('wait')).toBe(MISSES_MAX)
 })
