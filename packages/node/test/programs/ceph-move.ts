@@ -34,11 +34,12 @@ async function until(at: DrillNode, wanted: RegExp): Promise<void> {
   await formation.wait(() => check().catch(String), String(wanted))
 }
 
-async function killMove(engine: string): Promise<void> {
+async function killMove(engine: string, whileOff = async () => {}): Promise<void> {
   const moving = assert.rejects(volume(one, `change data --engine ${engine}`))
   await until(one, /has reached \d+ MiB/)
   await one.failMachine()
   await moving
+  await whileOff()
   one.up()
   await formation.waitVoters()
   await assert.rejects(volume(other, `mount data ${mounted}`), /if that was cut off/)
@@ -53,7 +54,11 @@ await writeFile(join(mounted, 'data'), data, { flush: true })
 await volume(one, 'unmount data')
 note('the mount has outlasted its daemon')
 
-await killMove('embedded')
+await killMove('embedded', async () => {
+  await assert.rejects(volume(other, 'change data --engine embedded'), /new replica .* is unusable/)
+  assert.notEqual(await ceph.run('rbd', 'ls'), '')
+  note('a move does not end with one replica')
+})
 await volume(other, 'change data --engine embedded')
 assert.equal(await ceph.run('rbd', 'ls'), '')
 await until(one, /2 replicas in sync/)

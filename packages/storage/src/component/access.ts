@@ -7,6 +7,7 @@ import type { VolumeDefinition } from './definition.ts'
 import { describeMove, describeVolume } from './describe.ts'
 import type { HandlersDeps } from './deps.ts'
 import type { InUse } from './open-volumes.ts'
+import type { AttachOptions } from './volumes.ts'
 
 /** Returns a signal that also aborts when the component stops. */
 export function signalOf({ stopped }: HandlersDeps, { signal }: AbortOptions = {}): AbortSignal {
@@ -41,16 +42,20 @@ export async function findVolume(
   throw new NotReadyError(`volume ${name} is ${state}: ${message}`)
 }
 
+interface HoldOptions extends OpenOptions, Pick<AttachOptions, 'ttlMs'> {
+  readonly signal: AbortSignal
+}
+
 /** Opens a volume as its user, but without a socket that an earlier user could reconnect to. */
 export function holdVolume(
   { engine, holders, openVolumes }: HandlersDeps,
   definition: VolumeDefinition,
-  options: OpenOptions & { readonly signal: AbortSignal },
+  { ttlMs, ...options }: HoldOptions,
 ): Promise<InUse> {
   return openVolumes.use(
     definition,
     {
-      acquire: (signal) => holders.acquire(definition, {}, signal),
+      acquire: (signal) => holders.acquire(definition, { ...(ttlMs && { ttlMs }) }, signal),
       open: async (writer, signal) => {
         const volume = await engine.open(definition.id, { writer }, { ...options, signal })
         return { volume, [Symbol.asyncDispose]: () => volume[Symbol.asyncDispose]() }

@@ -6,7 +6,10 @@
  * update of the definition then switches to the target, and only after that is the source erased.
  */
 import { ConflictError, NotReadyError } from '@mycelium/component'
+import type { NodeId } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import { copyData } from '@mycelium/volume'
+import { checkMoveTarget, type MoveTargetInit } from '../core/move-target.ts'
 import { copyOn, type VolumeRecord } from '../core/record.ts'
 import { takenSnapshots } from '../core/snapshot-list.ts'
 import { findVolume, holdVolume, refuseUnfilled } from './access.ts'
@@ -15,9 +18,15 @@ import { keyOf, sealedFor, type VolumeDefinition, withVersion } from './definiti
 import type { HandlersDeps } from './deps.ts'
 import { placeFirstReplicas } from './first-replicas.ts'
 import { refuseSecondChange } from './snapshots/rollback.ts'
-import { engineOf, newVolumeId } from './volume-id.ts'
+import { engineOf, isOnCeph, newVolumeId } from './volume-id.ts'
 
 type Move = NonNullable<VolumeDefinition['move']>
+
+/** The leases of a move outlast a busy machine's stalls, since nobody waits for a takeover. */
+const MOVE_TTL_MS = 30_000
+const POLL_INTERVAL_MS = 500
+/** By this time after the copy, the owner has tried a full or failed disk again. */
+const DISKS_TRIED_MS = 30_000
 
 /** Starts or resumes a move. If the volume has that engine already, it cancels its move. */
 export async function changeEngine(
@@ -70,7 +79,7 @@ async function moveVolume(
   const { volume, record } = await findVolume(deps, name, signal)
   await refuseUnmovable(deps, volume, record, signal)
   const key = keyOf(volume, deps)
-  const opening = { ...(key && { key }), signal }
+  const opening = { ...(key && { key }), ttlMs: MOVE_TTL_MS, signal }
   await using source = await holdVolume(deps, volume, opening)
   const { sizeBytes } = source.volume
   const { copiesMin } = record
@@ -96,17 +105,55 @@ async function moveVolume(
     })
   }
   {
+    // Opening a target whose replicas are gone would wait for ever.
+    await isTargetComplete(deps, moved, { least: needed, wereDisksTried: false }, signal)
     await using target = await holdVolume(deps, moved, opening)
     const fromBytes = exists ? move.copiedBytes : 0
     // This fails if another node has finished the move meanwhile, and the target may have new data.
     await onFlushed(fromBytes)
     if (target.volume.sizeBytes < sizeBytes) await target.volume.resize(sizeBytes, { signal })
     await copyData(source.volume, target.volume, { fromBytes, onFlushed, signal })
+    await awaitReplicas(deps, moved, needed, signal)
   }
   await update(({ move: _, snapshots: __, scrub: ___, keys, ...now }) => {
     const next = { ...now, id: move.id, unusedId: now.id }
     // A sealed key is bound to the id.
     return key ? sealedFor(next, key, Object.keys(keys ?? {})) : next
+  })
+}
+
+/** Waits while the replicas of the open target catch up. */
+async function awaitReplicas(
+  deps: HandlersDeps,
+  target: VolumeDefinition,
+  least: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const { clock } = deps
+  for (const since = clock.now(); ; await pause(POLL_INTERVAL_MS, signal, clock)) {
+    const wereDisksTried = clock.now() - since > DISKS_TRIED_MS
+    if (await isTargetComplete(deps, target, { least, wereDisksTried }, signal)) return
+  }
+}
+
+/**
+ * Returns whether enough replicas of the target are in sync to erase the source.
+ * @throws {NotReadyError} they cannot catch up
+ */
+async function isTargetComplete(
+  { holders, members }: HandlersDeps,
+  { id, name }: VolumeDefinition,
+  init: Omit<MoveTargetInit, 'isReached'>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (isOnCeph(id)) return true
+  const { record } = await holders.leaseState(id, signal)
+  if (record === undefined) throw new ConflictError(`the move of volume ${name} was cancelled`)
+  const isReached = (node: NodeId): boolean => members.isReached(node)
+  const { state, lost } = checkMoveTarget(record.copies, { ...init, isReached })
+  if (state !== 'stuck') return state === 'complete'
+  throw new NotReadyError(`the new replica of volume ${name} on ${lost.join(', ')} is unusable`, {
+    fix: 'start that node or free its disk, and repeat this; or cancel with --engine ceph',
   })
 }
 
