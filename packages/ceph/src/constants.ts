@@ -17,3 +17,7 @@ export const KEY_FILE = 'key'
  * zeroes and no error, so a removal first renames it and waits twice this long.
  */
 export const SNAPSHOT_VALID_MS = 3_000
+/** The directory of the client with which `ceph add` tests a cluster, in that of the component. */
+export const TRIAL_FOLDER = 'trial'
+/** The files in the component's directory that hold a key while a client runs. */
+export const KEY_FILES: readonly string[] = [KEY_FILE, `${TRIAL_FOLDER}/${KEY_FILE}`]

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type Component, defineComponent, EXIT_NOT_READY } from '@mycelium/component'
 import { CEPH_KEY } from '@mycelium/storage/component'
 import * as z from 'zod'
-import { KEY_FILE } from '../constants.ts'
+import { KEY_FILES } from '../constants.ts'
 import { addCeph } from './cli.ts'
 import { CEPH_COMMANDS } from './commands.ts'
 
@@ -13,7 +13,7 @@ export const cephComponent: Component = defineComponent({
   needs: ['state', 'volumes'],
   records: CEPH_KEY,
   isWantedAtStart: (_, { dataFolder }) =>
-    existsSync(join(dataFolder, 'components', 'ceph', KEY_FILE)),
+    KEY_FILES.some((file) => existsSync(join(dataFolder, 'components', 'ceph', file))),
   commands: CEPH_COMMANDS,
   cli: addCeph,
   status: {

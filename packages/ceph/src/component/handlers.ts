@@ -14,6 +14,7 @@ import { CEPH_KEY, type VolumeView } from '@mycelium/storage/component'
 import { RbdEngine } from '../ceph-engine.ts'
 import { CephClient } from '../client.ts'
 import { readReport, tryVolume } from '../cluster-checks.ts'
+import { TRIAL_FOLDER } from '../constants.ts'
 import type { CephCluster } from '../core/cluster.ts'
 import { isMissing } from '../image.ts'
 import { type CEPH_COMMANDS, type CephView, TRIAL_MS_MAX } from './commands.ts'
@@ -109,7 +110,7 @@ async function testCluster(
   const { folder, clock, membership } = context
   const { pool } = cluster
   await openPrivateFolder(folder)
-  const client = new CephClient(join(folder, 'trial'), cluster)
+  const client = new CephClient(join(folder, TRIAL_FOLDER), cluster)
   await using engine = new RbdEngine({ ...context, self: membership.node }, client)
   await engine.start()
   const createError = (): Error =>

@@ -4,7 +4,12 @@ import { errorOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import { unlessAborted } from '@mycelium/interface/system'
 import { StorageClosedError, StorageNoEngineError } from '@mycelium/storage'
-import { CEPH_KEY, type CephProvider, type StorageCondition } from '@mycelium/storage/component'
+import {
+  CEPH_KEY,
+  CEPH_UNCHECKED,
+  type CephProvider,
+  type StorageCondition,
+} from '@mycelium/storage/component'
 import { RbdEngine } from '../ceph-engine.ts'
 import { CephClient } from '../client.ts'
 import { describeHealth } from '../core/health.ts'
@@ -91,7 +96,7 @@ export class NodeProvider implements CephProvider, AsyncDisposable {
     const found = this.monitor?.condition ?? (this.record && this.#findings[0])
     if (found) return { state: found.state, message: found.message }
     if (this.failure !== undefined) return { state: 'unavailable', message: this.failure.message }
-    return { state: 'degraded', message: 'Ceph has not been checked yet' }
+    return CEPH_UNCHECKED
   }
 
   async check(id: string | undefined, signal: AbortSignal): Promise<void> {

@@ -5,7 +5,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { StorageClosedError } from '@mycelium/storage'
 import { CEPH_KEY } from '@mycelium/storage/component'
-import { KEY_FILE } from '../constants.ts'
+import { KEY_FILES } from '../constants.ts'
 import type { CEPH_COMMANDS } from './commands.ts'
 import { describeCluster } from './describe.ts'
 import { addCluster, removeCluster, showCluster } from './handlers.ts'
@@ -36,7 +36,7 @@ export function createCeph(context: Context): RunningComponent<typeof CEPH_COMMA
   return {
     start: async () => {
       // A daemon that was killed has left the key, to which this node may have lost its right.
-      await rm(join(context.folder, KEY_FILE), { force: true })
+      for (const file of KEY_FILES) await rm(join(context.folder, file), { force: true })
       const init = { name: 'ceph', intervalMs: INTERVAL_MS, failureLevel: 'debug', signal } as const
       const [changes, checks] = [new ReconcileLoop(context, init), new ReconcileLoop(context, init)]
       const mirror = store.follow({ key: CEPH_KEY }, () => changes.wake())

@@ -16,6 +16,12 @@ export interface StorageCondition {
   readonly message: string
 }
 
+/** The condition before a starting node has checked the cluster. */
+export const CEPH_UNCHECKED: StorageCondition = {
+  state: 'degraded',
+  message: 'Ceph has not been checked yet',
+}
+
 /** What the volumes of a node need of Ceph. */
 export interface CephProvider {
   /** The reachable nodes that have the key and the programs, and reach the cluster. */
@@ -43,6 +49,8 @@ interface CephAccessDeps {
 export class CephAccess implements CephProvider {
   readonly #deps: CephAccessDeps
   provider: CephProvider | undefined
+  /** True if the last read found no cluster. Until then, the provider may only be starting. */
+  #hasNoCluster = false
 
   constructor(deps: CephAccessDeps) {
     this.#deps = deps
@@ -59,8 +67,10 @@ export class CephAccess implements CephProvider {
   }
 
   conditionOf(id?: string): StorageCondition {
+    if (this.provider) return this.provider.conditionOf(id)
+    if (!this.#hasNoCluster) return CEPH_UNCHECKED
     const message = 'no Ceph cluster is connected. To do: see mycelium ceph show'
-    return this.provider?.conditionOf(id) ?? { state: 'unavailable', message }
+    return { state: 'unavailable', message }
   }
 
   async check(id: string | undefined, signal: AbortSignal): Promise<void> {
@@ -79,7 +89,8 @@ export class CephAccess implements CephProvider {
   async #find(signal: AbortSignal): Promise<CephProvider | undefined> {
     const { clock, state } = this.#deps
     for (const since = clock.now(); !this.provider; await pause(RETRY_MS, signal, clock)) {
-      if ((await state.get(CEPH_KEY, { signal })) === undefined) return undefined
+      this.#hasNoCluster = (await state.get(CEPH_KEY, { signal })) === undefined
+      if (this.#hasNoCluster) return undefined
       if (clock.now() - since > START_MS_MAX)
         throw new NotReadyError('Ceph has not started on this node', { fix: 'see mycelium status' })
     }

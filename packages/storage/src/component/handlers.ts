@@ -31,7 +31,7 @@ import { promoteStaleReplica, lostWith } from './losses.ts'
 import { renderSize } from './sizes.ts'
 import { afterRollback, refuseRewriting } from './snapshots/rollback.ts'
 import type { FillDisk } from './snapshots/types.ts'
-import { isOnCeph, newVolumeId } from './volume-id.ts'
+import { engineOf, isOnCeph, newVolumeId } from './volume-id.ts'
 import type { AttachOptions, NewVolume, UsedVolume, VolumeChange, Volumes } from './volumes.ts'
 
 /**
@@ -232,6 +232,12 @@ export class Handlers implements Volumes {
     )
   }
 
+  /** Returns the engine of a volume, if this node has heard of it. */
+  engineOf(name: string | undefined): EngineName | undefined {
+    const volume = this.#deps.definitions.all.find((one) => one.name === name)
+    return volume && engineOf(volume.id)
+  }
+
   /** Rejects if the volume belongs to another resource, such as a VM. */
   async refuseOwned(name: string, options: AbortOptions): Promise<void> {
     const { belongsTo } = await this.#deps.definitions.find(name, options)
@@ -338,6 +344,10 @@ export class Handlers implements Volumes {
 
   /** Deletes the definition last, so an interrupted deletion stays visible and can be repeated. */
   async #remove(volume: VolumeDefinition, signal: AbortSignal): Promise<void> {
+    // A move that is resumed after an interrupted deletion must not trust a half-erased target.
+    const fromStart = (now: VolumeDefinition): VolumeDefinition =>
+      now.move ? { ...now, move: { ...now.move, copiedBytes: 0 } } : now
+    if (volume.move) await this.#deps.definitions.change(volume, fromStart, { signal })
     for (const id of idsOf(volume)) await this.#deps.holders.remove({ ...volume, id }, signal)
     await this.#deps.definitions.delete(volume, { signal: this.#deps.stopped })
   }

@@ -1,6 +1,7 @@
 /** The node component of this package. It needs the optional peer dependencies. */
 export { type EngineName, ENGINES, VOLUME_COMMANDS, type VolumeView } from './commands.ts'
 export { volumesComponent } from './component.ts'
+export { CEPH_UNCHECKED } from './ceph-provider.ts'
 export type { CephProvider, CephRegistry, StorageCondition } from './ceph-provider.ts'
 export { CEPH_KEY, VOLUMES_PREFIX, ZONE_SERVICE } from './paths.ts'
 export { parseSize, renderSize } from './sizes.ts'

@@ -83,6 +83,11 @@ class LazyManager implements AsyncDisposable {
     return (await this.#context.state.range(range, { ...options, limit: 1 })).items.length > 0
   }
 
+  cephNodesFor(name: string | undefined): readonly string[] | undefined {
+    const engine = this.manager?.handlers.engineOf(name) ?? this.#config.volumeEngine
+    return engine === 'ceph' ? this.ceph.nodes : undefined
+  }
+
   async survey(options: AbortOptions): Promise<ServiceReport[]> {
     if (!(await this.hasVolumes(options))) return []
     return serviceReportsOf(await this.use(({ handlers }) => handlers.list(options)))
@@ -128,6 +133,7 @@ class LazyManager implements AsyncDisposable {
 function providedBy(lazy: LazyManager): VolumesOfNode & CephRegistry {
   return {
     provideCeph: (provider) => void (lazy.ceph.provider = provider),
+    cephNodesFor: (name) => lazy.cephNodesFor(name),
     volumes: {
       create: (...given) => lazy.use(({ handlers }) => handlers.create(...given)),
       show: (...given) => lazy.use(({ handlers }) => handlers.show(...given)),

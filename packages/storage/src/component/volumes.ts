@@ -61,6 +61,11 @@ export interface VolumesOfNode {
   /** The snapshots of volumes, including those that belong to another resource. */
   readonly volumeSnapshots: Snapshots
   /**
+   * Returns the nodes that can open the named volume, or a new one without a name. It is undefined
+   * unless that volume is on Ceph.
+   */
+  readonly cephNodesFor: (name?: string) => readonly string[] | undefined
+  /**
    * Creates a volume with the content that `fill` writes. Until then it is `incomplete`, and cannot
    * be attached. If `fill` fails, the volume is removed. If its node dies, the next call with that
    * name replaces the volume.

@@ -10,11 +10,11 @@ import { brokenRules, judgeNode, type LabeledNode } from '@mycelium/component/co
 import type { Fabric } from '@mycelium/fabric'
 import type { Clock, NodeId } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
-import { ZONE_SERVICE } from '@mycelium/storage/component'
+import { type VolumesOfNode, ZONE_SERVICE } from '@mycelium/storage/component'
 import { abilitiesIn, readsVersion } from './abilities.ts'
 import { GATEWAY_SERVICE, VMS_SERVICE } from '../constants.ts'
 import { planVmHosts } from '../core/plan-vm-hosts.ts'
-import { versionOf, type VmDefinition } from './definition.ts'
+import { versionOf, type VmDefinition, volumeNameOf } from './definition.ts'
 import { drainedLast, mayBeOff, standbysWanted } from './drained-hosts.ts'
 import { dependsOnActive, judgeHosts, type KnownHost, TOO_OLD } from './fit-hosts.ts'
 import { reportIn } from './health/file-reports.ts'
@@ -24,11 +24,14 @@ import { refusalIn } from './failed-starts.ts'
 /** How long the lease holders are cached, since hosts may be planned many times a second. */
 const HOLDERS_MS = 5_000
 
+const NO_CEPH = 'it cannot use Ceph: see mycelium ceph show'
 const DRAINED = { isDemoted: true, isDrained: true } as const
 
 /** What the choice of hosts needs to know of a VM that may not exist yet. */
 export type VmToPlace = Pick<VmDefinition, 'name' | 'apartFrom' | 'rules' | 'tuning'> &
-  Partial<Pick<VmDefinition, 'version'>>
+  Partial<Pick<VmDefinition, 'version' | 'id' | 'volumeId'>> & {
+    readonly survive?: VmDefinition['survive'] | 'memory'
+  }
 
 /** What the versions of definitions have added, for those that all of a VM's nodes must read. */
 const FEATURES: ReadonlyMap<number, string> = new Map([
@@ -40,6 +43,7 @@ const FEATURES: ReadonlyMap<number, string> = new Map([
 export interface PlacementDeps
   extends Pick<PrimaryState, 'directory' | 'listLeases'>, Pick<NodeContext, 'members' | 'labels'> {
   readonly clock: Clock
+  readonly cephNodesFor?: VolumesOfNode['cephNodesFor']
   readonly workload?: Pick<Workload, 'drainOf'>
   readonly trust: Pick<Trust, 'standingOf'>
   readonly fabric: Pick<Fabric, 'nodeId' | 'roundTripMs' | 'checkPeers'>
@@ -174,8 +178,11 @@ export class Placement {
     )
     const labels = this.#deps.labels?.()
     const zones = new Map(offersOf(ZONE_SERVICE).map((one) => [one.node, one.details?.['zone']]))
+    const able = this.#cephNodesFor(vm)
     return hosts.map((host) => ({
       ...host,
+      // An outage of Ceph must not remove standbys, so such a host is not `unfit`.
+      ...(able.length > 0 && !able.includes(host.node) && { unmet: NO_CEPH }),
       ...judgeNode(vm.rules, { node: host.node, labels: labels?.get(host.node) }),
       ...(outdated.some(({ node }) => node === host.node) && { unfit: TOO_OLD }),
       ...trust.standingOf(host.node),
@@ -211,6 +218,13 @@ export class Placement {
   async unfitFor(definition: VmDefinition): Promise<ReadonlySet<NodeId>> {
     const candidates = await this.candidates(definition)
     return new Set(candidates.flatMap(({ node, unfit }) => (unfit === undefined ? [] : node)))
+  }
+
+  /** Returns the nodes that can open the VM's volume, or none if that is not on Ceph. */
+  #cephNodesFor({ id, survive = 'memory', ...vm }: VmToPlace): readonly string[] {
+    if (survive === 'memory') return []
+    const name = id === undefined ? undefined : volumeNameOf({ ...vm, id })
+    return this.#deps.cephNodesFor?.(name) ?? []
   }
 
   async #readHolders(): Promise<Holders> {

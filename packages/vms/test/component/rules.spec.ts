@@ -24,7 +24,10 @@ const ids = (nodes: string): NodeId[] => [...nodes] as NodeId[]
 const ruled = (hosts: string): VmDefinition =>
   withVersion(someVm({ hosts: ids(hosts), rules: { require: ['ssd'], avoid: ['loud'] } }))
 
-function nodesOf(vm: VmDefinition, { old = '', architecture = 'x86_64' } = {}): VmManager {
+function nodesOf(
+  vm: VmDefinition,
+  { old = '', architecture = 'x86_64', ceph = '' } = {},
+): VmManager {
   const details = detailsOf({ architecture, machineTypes: ['pc-q35-7.2', 'virt-7.2'] } as never)
   const placement = new Placement({
     clock: createVirtualClock(),
@@ -39,6 +42,7 @@ function nodesOf(vm: VmDefinition, { old = '', architecture = 'x86_64' } = {}): 
         node,
         details: { ...details, ...(node === old && { definitions: ['1', '2', '3', '4'] }) },
       })),
+    cephNodesFor: () => ids(ceph),
     gateways: () => [],
     definitions: () => [],
     activeOf: () => undefined,
@@ -97,4 +101,13 @@ it('only require needs a version that older daemons leave alone', async () => {
 
 it('snapshots and backups keep the rules', () => {
   expect(templateOf(ruled('bd')).settings.rules).toEqual({ require: ['ssd'], avoid: ['loud'] })
+})
+
+it('a VM on Ceph gets only new hosts that can use it, and keeps those that it has', async () => {
+  const vm = someVm({ hosts: ids('ax'), survive: 'disk' })
+  const planWith = (ceph: string, one = vm) =>
+    nodesOf(one, { ceph }).placement.plan(one, new Set(ids('x')))
+  expect(await planWith('d')).toEqual(['a', 'd'])
+  expect(await planWith('')).toEqual(['a', 'b'])
+  expect(await planWith('d', someVm({ hosts: ids('ax') }))).toEqual(['a', 'b'])
 })

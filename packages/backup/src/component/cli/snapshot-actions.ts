@@ -4,12 +4,17 @@ import { renderMoment } from '../../core/moment.ts'
 import type { Result } from '../commands.ts'
 import { type Action, agrees, call } from './client.ts'
 
+function placeOf({ nodes, isOnCeph }: Result<'snapshot.take'>['snapshot']): string {
+  if (nodes.length === 0) return 'no reachable machine'
+  return isOnCeph ? 'Ceph' : nodes.join(', ')
+}
+
 const snapshots: Action = async ([name], options, context) => {
   const result = await call('snapshot.list', { name }, options, context)
   const rows = result.disks.flatMap((disk) =>
     disk.snapshots.map((one) => [
       ...[disk.name, one.name, renderMoment(one.time), renderDuration(Date.now() - one.time)],
-      one.nodes.join(', ') || 'no reachable machine',
+      placeOf(one),
     ]),
   )
   context.result('mycelium.snapshot.list/1', result, () =>
@@ -23,9 +28,9 @@ const snapshots: Action = async ([name], options, context) => {
 const take: Action = async ([name, snapshot], options, context) => {
   if (name === undefined) return await snapshots([], options, context)
   const result = await call('snapshot.take', { name, snapshot }, options, context)
-  const { name: label, nodes } = result.snapshot
+  const label = result.snapshot.name
   context.result('mycelium.snapshot.take/1', result, () => [
-    `The snapshot ${label} of ${name} is on ${nodes.join(', ')}.`,
+    `The snapshot ${label} of ${name} is on ${placeOf(result.snapshot)}.`,
     ...result.notes,
     context.typed(`To return to it: mycelium rollback ${name} --to ${label}`),
   ])

@@ -36,6 +36,8 @@ export const snapshotView = z.lazy(() =>
     sizeBytes: z.int(),
     /** The machines that have just confirmed that they have it. Without one, it cannot be used. */
     nodes: z.array(nodeId),
+    /** It is true if the data is in Ceph, and the machines only reach it. */
+    isOnCeph: z.literal(true).optional(),
     details: z.unknown().optional(),
   }),
 )

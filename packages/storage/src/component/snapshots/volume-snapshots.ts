@@ -11,6 +11,7 @@ import type { HandlersDeps } from '../deps.ts'
 import { AGAIN_MS, PATIENCE_MS } from '../lease-holder-client.ts'
 import type { InUse } from '../open-volumes.ts'
 import { renderSize } from '../sizes.ts'
+import { isOnCeph } from '../volume-id.ts'
 import {
   findSnapshot,
   newSnapshotId,
@@ -36,7 +37,11 @@ interface Located {
   readonly nodes: readonly NodeId[]
 }
 
-function viewOf(entry: TakenEntry, nodes: readonly string[]): SnapshotView {
+function viewOf(
+  volume: VolumeDefinition,
+  entry: TakenEntry,
+  nodes: readonly string[],
+): SnapshotView {
   const { id, name, time, reason, sizeBytes, details } = entry
   return {
     id,
@@ -45,6 +50,7 @@ function viewOf(entry: TakenEntry, nodes: readonly string[]): SnapshotView {
     reason,
     sizeBytes,
     nodes: [...nodes],
+    ...(isOnCeph(volume.id) && { isOnCeph: true }),
     ...(details !== undefined && { details }),
   }
 }
@@ -70,7 +76,7 @@ export class VolumeSnapshots implements Snapshots {
     if (entries.length === 0) return []
     const { record } = await deps.holders.leaseState(volume.id, signal)
     const byNode = record && (await snapshotsByNode(deps, { id: volume.id, record }, signal))
-    return entries.map((entry) => viewOf(entry, byNode ? nodesWith(byNode, entry.id) : []))
+    return entries.map((entry) => viewOf(volume, entry, byNode ? nodesWith(byNode, entry.id) : []))
   }
 
   /** Retries until a failed holder's lease has expired, each time with a new id. */
@@ -166,7 +172,7 @@ export class VolumeSnapshots implements Snapshots {
     )
     const entry = entries.find((one) => one.id === id)
     assert(entry)
-    return viewOf({ ...entry, sizeBytes }, nodes)
+    return viewOf(volume, { ...entry, sizeBytes }, nodes)
   }
 
   /** Records the rollback, and takes its undo snapshot. After a failure, nothing has changed. */

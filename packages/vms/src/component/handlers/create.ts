@@ -284,7 +284,7 @@ async function platformFor(
   for (const other of apartFrom) await definitionOf(vms, other)
   const { namespace, firmware, tuning, rules, growsRoot = false } = input
   const version = versionOf({ namespace, tuning, growsRoot, ...(firmware && { firmware }) })
-  const known = await vms.findHosts({ name, apartFrom, rules, tuning, version }, options)
+  const known = await vms.findHosts({ name, apartFrom, rules, tuning, version, survive }, options)
   if (known.length === 0) {
     throw new NotReadyError('no reachable node can host VMs', {
       fix: 'install QEMU on some: sudo apt-get install qemu-system-x86 passt',
