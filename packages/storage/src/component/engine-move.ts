@@ -9,7 +9,7 @@ import { ConflictError, NotReadyError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { copyData } from '@mycelium/volume'
-import { checkMoveTarget, type MoveTargetInit } from '../core/move-target.ts'
+import { checkMoveTarget } from '../core/move-target.ts'
 import { copyOn, type VolumeRecord } from '../core/record.ts'
 import { takenSnapshots } from '../core/snapshot-list.ts'
 import { findVolume, holdVolume, refuseUnfilled } from './access.ts'
@@ -25,8 +25,8 @@ type Move = NonNullable<VolumeDefinition['move']>
 /** The leases of a move outlast a busy machine's stalls, since nobody waits for a takeover. */
 const MOVE_TTL_MS = 30_000
 const POLL_INTERVAL_MS = 500
-/** By this time after the copy, the owner has tried a full or failed disk again. */
-const DISKS_TRIED_MS = 30_000
+/** How long a move waits for a replica's node to start, or for its disk to work again. */
+const STUCK_MS_MAX = 30_000
 
 /** Starts or resumes a move. If the volume has that engine already, it cancels its move. */
 export async function changeEngine(
@@ -106,14 +106,14 @@ async function moveVolume(
   }
   {
     // Opening a target whose replicas are gone would wait for ever.
-    await isTargetComplete(deps, moved, { least: needed, wereDisksTried: false }, signal)
+    await awaitReplicas(deps, moved, { least: needed, isOpen: false }, signal)
     await using target = await holdVolume(deps, moved, opening)
     const fromBytes = exists ? move.copiedBytes : 0
     // This fails if another node has finished the move meanwhile, and the target may have new data.
     await onFlushed(fromBytes)
     if (target.volume.sizeBytes < sizeBytes) await target.volume.resize(sizeBytes, { signal })
     await copyData(source.volume, target.volume, { fromBytes, onFlushed, signal })
-    await awaitReplicas(deps, moved, needed, signal)
+    await awaitReplicas(deps, moved, { least: needed, isOpen: true }, signal)
   }
   await update(({ move: _, snapshots: __, scrub: ___, keys, ...now }) => {
     const next = { ...now, id: move.id, unusedId: now.id }
@@ -122,39 +122,30 @@ async function moveVolume(
   })
 }
 
-/** Waits while the replicas of the open target catch up. */
+/**
+ * Waits until the target's replicas can be opened, or if it is open, until enough are in sync.
+ * @throws {NotReadyError} too few of them work
+ */
 async function awaitReplicas(
-  deps: HandlersDeps,
-  target: VolumeDefinition,
-  least: number,
+  { clock, holders, members }: HandlersDeps,
+  { id, name }: VolumeDefinition,
+  { least, isOpen }: { readonly least: number; readonly isOpen: boolean },
   signal: AbortSignal,
 ): Promise<void> {
-  const { clock } = deps
-  for (const since = clock.now(); ; await pause(POLL_INTERVAL_MS, signal, clock)) {
-    const wereDisksTried = clock.now() - since > DISKS_TRIED_MS
-    if (await isTargetComplete(deps, target, { least, wereDisksTried }, signal)) return
-  }
-}
-
-/**
- * Returns whether enough replicas of the target are in sync to erase the source.
- * @throws {NotReadyError} they cannot catch up
- */
-async function isTargetComplete(
-  { holders, members }: HandlersDeps,
-  { id, name }: VolumeDefinition,
-  init: Omit<MoveTargetInit, 'isReached'>,
-  signal: AbortSignal,
-): Promise<boolean> {
-  if (isOnCeph(id)) return true
-  const { record } = await holders.leaseState(id, signal)
-  if (record === undefined) throw new ConflictError(`the move of volume ${name} was cancelled`)
+  if (isOnCeph(id)) return
   const isReached = (node: NodeId): boolean => members.isReached(node)
-  const { state, lost } = checkMoveTarget(record.copies, { ...init, isReached })
-  if (state !== 'stuck') return state === 'complete'
-  throw new NotReadyError(`the new replica of volume ${name} on ${lost.join(', ')} is unusable`, {
-    fix: 'start that node or free its disk, and repeat this; or cancel with --engine ceph',
-  })
+  const init = { least, isReached, wereDisksTried: isOpen }
+  for (let since = clock.now(); ; await pause(POLL_INTERVAL_MS, signal, clock)) {
+    const { record } = await holders.leaseState(id, signal)
+    if (record === undefined) throw new ConflictError(`the move of volume ${name} was cancelled`)
+    const { state, lost } = checkMoveTarget(record.copies, init)
+    if (state === 'complete' || (state === 'catching-up' && !isOpen)) return
+    if (state === 'catching-up') since = clock.now()
+    if (clock.now() - since < STUCK_MS_MAX) continue
+    throw new NotReadyError(`the new replica of volume ${name} on ${lost.join(', ')} is unusable`, {
+      fix: 'start that node or free its disk, and repeat this; or cancel with --engine ceph',
+    })
+  }
 }
 
 async function refuseUnmovable(
