@@ -78,17 +78,20 @@ it('places replicas on joining machines, and gives the key only to allowed nodes
   await rae.join(ann, '--type', 'rhizomorph')
   await ann.untilHealthyOn('secret', [ann, bob, rae])
   await vi.waitFor(() => bob.use('secret', 'read -P 65 0 1M'), PATIENCE)
-  const files = readdirSync(rae.copiesFolder, { recursive: true, withFileTypes: true }).filter(
-    (one) => one.isFile(),
-  )
-  const stored = Buffer.concat(files.map((one) => readFileSync(`${one.parentPath}/${one.name}`)))
+  // A temporary file may be renamed between the listing and the read.
+  const stored = await vi.waitFor(() => {
+    const all = readdirSync(rae.copiesFolder, { recursive: true, withFileTypes: true })
+    const files = all.filter((one) => one.isFile())
+    return Buffer.concat(files.map((one) => readFileSync(`${one.parentPath}/${one.name}`)))
+  }, PATIENCE)
   expect([stored.length > 2 ** 20, stored.includes('A'.repeat(64))]).toEqual([true, false])
   await expect(rae.use('secret')).rejects.toThrow('may not use')
   const copy = basename(ann.copiesOf('secret')[0]!)
   const knocked = await mycelium('knock', 'at', '--node', ann.node, '--copy', copy, ...rae.at)
   expect(knocked.stderr).toContain('aborted by ann')
   expect((await rae.type('delete secret')).stderr).toContain('only full nodes')
-  await ann.type('change secret --allow rae')
+  // Ann may not have heard Rae's name yet.
+  await vi.waitFor(() => must('volume', 'change', 'secret', '--allow', 'rae', ...ann.at), PATIENCE)
   await rae.use('secret', 'read -P 65 0 1M')
 })
 
