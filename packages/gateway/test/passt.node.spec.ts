@@ -147,10 +147,12 @@ describe.skipIf(why !== '')(`rootless access to guests through passt${why}`, () 
 
   it('restarts a passt that has stopped answering', async () => {
     const system = createSystemClock()
-    let speed = 1
+    let isFrozen = false
+    // Only the probes are hurried. The killed passt needs the full delay to release its port.
+    const speed = () => (isFrozen && whys.length === 0 ? 100 : 1)
     const { segment, whys } = open({
       ...system,
-      schedule: (at, run) => system.schedule(system.now() + (at - system.now()) / speed, run),
+      schedule: (at, run) => system.schedule(system.now() + (at - system.now()) / speed(), run),
     })
     const guest = await newGuest()
     segment.setGuests([guest])
@@ -158,12 +160,11 @@ describe.skipIf(why !== '')(`rootless access to guests through passt${why}`, () 
     const [pid = 0] = pidsWith(`${guest.own}:80`)
     expect(pid).toBeGreaterThan(1)
     process.kill(pid, 'SIGSTOP')
-    speed = 100
+    isFrozen = true
     await vi.waitFor(() => {
       segment.send(question('10.77.0.1'))
       expect(whys).toEqual(['its passt process has stopped answering'])
     }, PATIENCE)
-    speed = 1
     await vi.waitFor(() => expect(segment.problemOf(MAC)).toBeUndefined(), PATIENCE)
     expect(pidsWith(`${guest.own}:80`)).not.toContain(pid)
     await connected(guest.own)
