@@ -4,9 +4,9 @@
 #include <napi.h>
 
 #include "ram/js_error.h"
+#include "storage/borrowed_image.h"
 #include "storage/front.h"
 #include "storage/lane.h"
-#include "storage/loan.h"
 
 namespace mycelium::storage {
 namespace {
@@ -66,33 +66,34 @@ void AddOwnerLane(Loop& loop, Info info) {
 }
 
 void AddLoan(Loop& loop, Info info) {
-  loop.Add(WholeOf(info[0]), std::make_shared<Loan>(loop, Duplicate(info[1]), WholeOf(info[2]),
-                                                    info[3].As<Napi::String>()));
+  loop.Add(WholeOf(info[0]),
+           std::make_shared<BorrowedImage>(loop, Duplicate(info[1]), WholeOf(info[2]),
+                                           info[3].As<Napi::String>()));
 }
 
 Value TakeWants(Loop& loop, Info info) {
-  return ArrayOf(info.Env(), Named<Loan>(loop, info[0])->TakeWants());
+  return ArrayOf(info.Env(), Named<BorrowedImage>(loop, info[0])->TakeWants());
 }
 
 void Grant(Loop& loop, Info info) {
-  Named<Loan>(loop, info[0])
+  Named<BorrowedImage>(loop, info[0])
       ->Grant(static_cast<uint32_t>(WholeOf(info[1])), SpanOf<uint32_t>(info[2]),
               SpanOf<uint32_t>(info[3]));
 }
 
 bool EndLoan(Loop& loop, Info info) {
-  const auto loan = Named<Loan>(loop, info[0]);
+  const auto loan = Named<BorrowedImage>(loop, info[0]);
   loan->Close();
   return loan->is_over();
 }
 
 bool HasFlushFailed(Loop& loop, Info info) {
-  return Named<Loan>(loop, info[0])->has_flush_failed();
+  return Named<BorrowedImage>(loop, info[0])->has_flush_failed();
 }
 
 Value SumsOf(Loop& loop, Info info) {
   const auto& page =
-      Named<Loan>(loop, info[0])->pages().at(static_cast<uint32_t>(WholeOf(info[1])));
+      Named<BorrowedImage>(loop, info[0])->pages().at(static_cast<uint32_t>(WholeOf(info[1])));
   auto sums = Napi::Uint32Array::New(info.Env(), page.size());
   std::copy(page.begin(), page.end(), sums.Data());
   return sums;
@@ -103,32 +104,32 @@ void Hold(Loop& loop, Info info) { Named<Front>(loop, info[0])->Hold(); }
 
 const char* StateOf(Loop& loop, Info info) {
   const auto front = Named<Front>(loop, info[0]);
-  if (front->mandate() != nullptr) return "serving";
+  if (front->delegation() != nullptr) return "serving";
   return front->IsDrained() ? "drained" : front->is_busy() ? "busy" : "quiet";
 }
 
 void Serve(Loop& loop, Info info) {
   const auto terms = info[1].As<Napi::Object>();
-  MandateInit init{.loan = WholeOf(terms["loan"]),
-                   .size_bytes = WholeOf(terms["sizeBytes"]),
-                   .piece_bytes = WholeOf(terms["pieceBytes"]),
-                   .log_bytes_max = WholeOf(terms["logBytesMax"]),
-                   .until_ms = terms.Get("untilMs").As<Napi::Number>(),
-                   .keepers = {},
-                   .key = SpanOf<uint8_t>(terms["key"])};
-  const auto keepers = terms.Get("keepers").As<Napi::Array>();
-  for (uint32_t at = 0; at < keepers.Length(); at++) {
-    init.keepers.push_back(Named<Keeper>(loop, keepers[at]));
+  DelegationInit init{.loan = WholeOf(terms["loan"]),
+                      .size_bytes = WholeOf(terms["sizeBytes"]),
+                      .piece_bytes = WholeOf(terms["pieceBytes"]),
+                      .log_bytes_max = WholeOf(terms["logBytesMax"]),
+                      .until_ms = terms.Get("untilMs").As<Napi::Number>(),
+                      .replicas = {},
+                      .key = SpanOf<uint8_t>(terms["key"])};
+  const auto replicas = terms.Get("replicas").As<Napi::Array>();
+  for (uint32_t at = 0; at < replicas.Length(); at++) {
+    init.replicas.push_back(Named<Replica>(loop, replicas[at]));
   }
   Named<Front>(loop, info[0])->Serve(init);
 }
 
 double Extend(Loop& loop, Info info) {
-  Mandate* mandate = Named<Front>(loop, info[0])->mandate();
-  if (mandate == nullptr) return 0;
-  mandate->Extend(info[1].As<Napi::Number>());
+  Delegation* delegation = Named<Front>(loop, info[0])->delegation();
+  if (delegation == nullptr) return 0;
+  delegation->Extend(info[1].As<Napi::Number>());
   double waited_ms = 0;
-  for (const auto& copy : mandate->copies()) waited_ms = std::max(waited_ms, copy.WaitedMs());
+  for (const auto& copy : delegation->copies()) waited_ms = std::max(waited_ms, copy.WaitedMs());
   return waited_ms;
 }
 
@@ -136,9 +137,9 @@ double Extend(Loop& loop, Info info) {
 // small ones would take ten times as long.
 Value Recall(Loop& loop, Info info) {
   const Napi::Env env = info.Env();
-  const auto mandate = Named<Front>(loop, info[0])->Recall();
-  if (mandate == nullptr) return env.Undefined();
-  const auto& log = mandate->log();
+  const auto delegation = Named<Front>(loop, info[0])->Recall();
+  if (delegation == nullptr) return env.Undefined();
+  const auto& log = delegation->log();
   size_t size = 0;
   for (const auto& change : log) size += change.bytes.size;
   const auto bytes = Napi::Buffer<uint8_t>::New(env, size);
@@ -148,11 +149,11 @@ Value Recall(Loop& loop, Info info) {
   account.Set("bytes", bytes);
   account.Set("offsets", ArrayOf(env, log, [](const auto& change) { return change.offset; }));
   account.Set("lengths", ArrayOf(env, log, [](const auto& change) { return change.bytes.size; }));
-  account.Set("regions", ArrayOf(env, mandate->touched()));
-  account.Set("copies", ArrayOf(env, mandate->copies(), [&](const Mandate::Copy& copy) {
+  account.Set("regions", ArrayOf(env, delegation->touched()));
+  account.Set("copies", ArrayOf(env, delegation->copies(), [&](const Delegation::Copy& copy) {
                 Napi::Object one = Napi::Object::New(env);
-                one.Set("applied", copy.applied - mandate->forgotten());
-                one.Set("durable", copy.durable - mandate->forgotten());
+                one.Set("applied", copy.applied - delegation->forgotten());
+                one.Set("durable", copy.durable - delegation->forgotten());
                 one.Set("waitedMs", copy.WaitedMs());
                 return one;
               }));

@@ -35,7 +35,7 @@ constexpr size_t kReadingBytesMax = 4 << 20;
 constexpr size_t kPassedBytesMax = 1 << 20;
 // The consecutive ordinary requests that justify a delegation. It costs each replica two flushes,
 // so a mostly idle volume goes without.
-constexpr size_t kWorthMandate = 16;
+constexpr size_t kWorthDelegation = 16;
 
 // Enlarges the send buffer, as far as the system allows, so that a reply fits in one send.
 UniqueFd Widened(UniqueFd socket) {
@@ -63,17 +63,17 @@ bool Front::IsDrained() const {
          });
 }
 
-void Front::Serve(const MandateInit& init) {
-  if (mandate_ != nullptr || !IsDrained()) throw std::invalid_argument("front must be drained");
+void Front::Serve(const DelegationInit& init) {
+  if (delegation_ != nullptr || !IsDrained()) throw std::invalid_argument("front must be drained");
   // Capturing `this` is safe: the delegation is closed first, and then calls nothing.
-  mandate_ = std::make_shared<Mandate>(loop_, init, [this] { Changed(); });
+  delegation_ = std::make_shared<Delegation>(loop_, init, [this] { Changed(); });
   is_holding_ = false;
   Changed();
 }
 
-std::shared_ptr<const Mandate> Front::Recall() {
-  if (mandate_ != nullptr) mandate_->Close();
-  auto ended = std::exchange(mandate_, nullptr);
+std::shared_ptr<const Delegation> Front::Recall() {
+  if (delegation_ != nullptr) delegation_->Close();
+  auto ended = std::exchange(delegation_, nullptr);
   is_holding_ = false;
   ordinary_in_a_row_ = 0;
   Changed();
@@ -85,7 +85,7 @@ void Front::Run() {
 }
 
 void Front::Changed() {
-  const bool has_ended = mandate_ != nullptr && mandate_->has_ended();
+  const bool has_ended = delegation_ != nullptr && delegation_->has_ended();
   if (has_ended) Tell();
   for (const auto& weak : clients_) {
     const auto client = weak.lock();
@@ -97,11 +97,11 @@ void Front::Changed() {
   if (!clients_.empty()) std::rotate(clients_.begin(), clients_.begin() + 1, clients_.end());
 }
 
-bool Front::is_busy() const { return ordinary_in_a_row_ >= kWorthMandate; }
+bool Front::is_busy() const { return ordinary_in_a_row_ >= kWorthDelegation; }
 
 void Front::CountPassed(bool is_ordinary) {
   ordinary_in_a_row_ = is_ordinary ? ordinary_in_a_row_ + 1 : 0;
-  if (is_ordinary && ordinary_in_a_row_ % kWorthMandate == 0) Tell();
+  if (is_ordinary && ordinary_in_a_row_ % kWorthDelegation == 0) Tell();
 }
 
 bool Client::Head::IsOrdinary() const {
@@ -161,11 +161,11 @@ bool Client::TakeRequest() {
     if (!Fill(payload_, payload_filled_)) return false;
   }
   if (front_->is_holding_) return false;
-  Mandate* mandate = front_->mandate();
-  if (mandate != nullptr && is_ordinary && mandate->Covers(be64toh(head_.offset), length)) {
-    if (!Begin(*mandate)) return false;
+  Delegation* delegation = front_->delegation();
+  if (delegation != nullptr && is_ordinary && delegation->Covers(be64toh(head_.offset), length)) {
+    if (!Begin(*delegation)) return false;
   } else {
-    if (mandate != nullptr) mandate->Close();
+    if (delegation != nullptr) delegation->Close();
     Pass(head_);
     passed_.insert(passed_.end(), payload_.data(), payload_.data() + payload_.size);
     if (is_write && !is_ordinary) passing_bytes_ = length;
@@ -186,8 +186,8 @@ bool Client::PassPayload() {
   return true;
 }
 
-bool Client::Begin(Mandate& mandate) {
-  if (open_.size() >= kOpenMax || !mandate.HasRoom(payload_.size)) return false;
+bool Client::Begin(Delegation& delegation) {
+  if (open_.size() >= kOpenMax || !delegation.HasRoom(payload_.size)) return false;
   if (reading_bytes_ + unsent_bytes() >= kReadingBytesMax) return false;
   open_.emplace_hint(open_.end(), ++last_, head_);
   auto answer = [this, weak = weak_from_this(), number = last_](const Bytes& bytes) {
@@ -197,13 +197,13 @@ bool Client::Begin(Mandate& mandate) {
   switch (be16toh(head_.command)) {
     case kRead:
       reading_bytes_ += be32toh(head_.length);
-      mandate.Read(offset, be32toh(head_.length), std::move(answer));
+      delegation.Read(offset, be32toh(head_.length), std::move(answer));
       break;
     case kWrite:
-      mandate.Write(offset, payload_, be16toh(head_.flags) == kFua, std::move(answer));
+      delegation.Write(offset, payload_, be16toh(head_.flags) == kFua, std::move(answer));
       break;
     default:
-      mandate.Flush(std::move(answer));
+      delegation.Flush(std::move(answer));
   }
   return true;
 }

@@ -1,11 +1,11 @@
 // The NBD front end of one volume, which serves its clients after their handshake. During a
-// delegation (Mandate), it handles ordinary reads, writes and flushes natively. Any other request
+// delegation, it handles ordinary reads, writes and flushes natively. Any other request
 // ends the delegation. Without one, all requests are passed to JavaScript unchanged.
 #pragma once
 
 #include <optional>
 
-#include "storage/mandate.h"
+#include "storage/delegation.h"
 #include "storage/stream.h"
 
 namespace mycelium::storage {
@@ -25,13 +25,15 @@ class Front : public Actor {
   // True if requests are held back and JavaScript has answered all earlier ones.
   bool IsDrained() const;
   // Starts a delegation. Throws unless the front end is drained.
-  void Serve(const MandateInit& init);
+  void Serve(const DelegationInit& init);
   // Ends and returns the delegation, if any. Requests go to JavaScript again, unanswered ones
   // first.
-  std::shared_ptr<const Mandate> Recall();
+  std::shared_ptr<const Delegation> Recall();
   void Close() override { Recall(); }
   // Returns the active delegation, or null.
-  Mandate* mandate() const { return mandate_ && !mandate_->has_ended() ? mandate_.get() : nullptr; }
+  Delegation* delegation() const {
+    return delegation_ && !delegation_->has_ended() ? delegation_.get() : nullptr;
+  }
 
  private:
   friend class Client;
@@ -40,7 +42,7 @@ class Front : public Actor {
   void CountPassed(bool is_ordinary);
 
   std::vector<std::weak_ptr<Client>> clients_;
-  std::shared_ptr<Mandate> mandate_;
+  std::shared_ptr<Delegation> delegation_;
   size_t ordinary_in_a_row_ = 0;
   bool is_holding_ = false;
 };
@@ -86,7 +88,7 @@ class Client : public Stream {
   // Each of these returns true if it made progress.
   bool TakeRequest();
   bool PassPayload();
-  bool Begin(Mandate& mandate);
+  bool Begin(Delegation& delegation);
   void Answer(uint64_t number, const Bytes& bytes);
   void Pass(const Head& head);
   void PassOpen();

@@ -1,6 +1,6 @@
 #include "storage/lane.h"
 
-#include "storage/loan.h"
+#include "storage/borrowed_image.h"
 
 namespace mycelium::storage {
 
@@ -57,7 +57,7 @@ void CopyLane::Handle(const Frame& frame, Bytes bytes) {
     const uint32_t kind = is_done ? Frame::kDone : Frame::kRefused;
     Post({kind, static_cast<uint32_t>(read.size), frame.id, 0, 0}, read);
   };
-  const auto loan = loop_.Find<Loan>(frame.loan);
+  const auto loan = loop_.Find<BorrowedImage>(frame.loan);
   if (loan == nullptr || loan->copy() != copy_) return done(false, {});
   loan->Ask(
       {Order::Kind{frame.kind}, frame.loan, frame.offset, frame.length, std::move(bytes), done});

@@ -4,7 +4,7 @@
 #include <string>
 #include <unordered_map>
 
-#include "storage/keeper.h"
+#include "storage/replica.h"
 #include "storage/tls.h"
 
 namespace mycelium::storage {
@@ -42,7 +42,7 @@ class Lane : public Tls {
   size_t bytes_filled_ = 0;
 };
 
-class OwnerLane : public Lane, public Keeper {
+class OwnerLane : public Lane, public Replica {
  public:
   OwnerLane(Loop& loop, UniqueFd socket, std::span<const uint8_t> key)
       : Lane(loop, std::move(socket), key, false) {}

@@ -1,4 +1,4 @@
-// Loans, and the lanes to them.
+// Tests borrowed images, and the lanes to them.
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -25,30 +25,33 @@ class Babbler : public Tls {
   }
 };
 
-TEST("loan: nothing is written before both marks, and a flush waits for it") {
-  for (const uint32_t first : {Loan::kToWrite, Loan::kMark}) {
+TEST("borrowed image: nothing is written before both marks, and a flush waits for it") {
+  for (const uint32_t first : {BorrowedImage::kToWrite, BorrowedImage::kMark}) {
     Rig rig;
-    const auto loan = rig.Add<Loan>(NewImage(), kSizeBytes, "copy");
+    const auto loan = rig.Add<BorrowedImage>(NewImage(), kSizeBytes, "copy");
     const auto write = Ask(*loan, Order::kWrite, 0, rig.Filled(kBlockBytes, 1));
     const auto flush = Ask(*loan, Order::kFlush);
-    CHECK_EQ(loan->TakeWants(), (std::vector<uint32_t>{Loan::kToWrite, Loan::kMark}));
-    for (const uint32_t want : {uint32_t{Loan::kToRead}, first}) loan->Grant(want, Loan::Page{});
+    CHECK_EQ(loan->TakeWants(),
+             (std::vector<uint32_t>{BorrowedImage::kToWrite, BorrowedImage::kMark}));
+    for (const uint32_t want : {uint32_t{BorrowedImage::kToRead}, first})
+      loan->Grant(want, BorrowedImage::Page{});
     rig.Settle();
     loan->Close();
     CHECK(loan->is_over() && !IsDone(rig, write) && !IsDone(rig, flush));
   }
 }
 
-TEST("loan: a chunk that a snapshot needs is not written before it is saved") {
+TEST("borrowed image: a chunk that a snapshot needs is not written before it is saved") {
   Rig rig;
-  const auto loan = rig.Add<Loan>(NewImage(), kSizeBytes, "copy");
+  const auto loan = rig.Add<BorrowedImage>(NewImage(), kSizeBytes, "copy");
   const auto free = Ask(*loan, Order::kWrite, 0, rig.Filled(kBlockBytes, 1));
   const auto first = Ask(*loan, Order::kWrite, kChunkBytes, rig.Filled(kBlockBytes, 1));
   const auto second = Ask(*loan, Order::kWrite, 3 * kChunkBytes, rig.Filled(kBlockBytes, 1));
   loan->TakeWants();
-  loan->Grant(Loan::kMark, {});
-  loan->Grant(Loan::kToWrite, Loan::Page{}, std::vector<uint32_t>{1, 2, 3});
-  const std::vector<uint32_t> saves{Loan::kWants + Loan::kSave, 3 * Loan::kWants + Loan::kSave};
+  loan->Grant(BorrowedImage::kMark, {});
+  loan->Grant(BorrowedImage::kToWrite, BorrowedImage::Page{}, std::vector<uint32_t>{1, 2, 3});
+  const std::vector<uint32_t> saves{BorrowedImage::kWants + BorrowedImage::kSave,
+                                    3 * BorrowedImage::kWants + BorrowedImage::kSave};
   CHECK_EQ(loan->TakeWants(), saves);
   CHECK(IsDone(rig, free));
   loan->Grant(saves[0], {});
@@ -57,9 +60,9 @@ TEST("loan: a chunk that a snapshot needs is not written before it is saved") {
   CHECK(!IsDone(rig, second));
 }
 
-TEST("loan: orders that overlap take effect in turn, and a flush comes after them") {
+TEST("borrowed image: orders that overlap take effect in turn, and a flush comes after them") {
   Rig rig;
-  const auto loan = rig.Add<Loan>(NewImage(), kSizeBytes, "copy");
+  const auto loan = rig.Add<BorrowedImage>(NewImage(), kSizeBytes, "copy");
   GrantAll(*loan);
   std::vector<std::shared_ptr<Outcome>> reads;
   for (uint8_t value = 0; value < 200; value++) {
@@ -72,24 +75,24 @@ TEST("loan: orders that overlap take effect in turn, and a flush comes after the
     CHECK(reads[value]->bytes == Data(kBlockBytes, value));
 }
 
-TEST("loan: a write that fails keeps the old sums, and nothing follows it") {
+TEST("borrowed image: a write that fails keeps the old sums, and nothing follows it") {
   Rig rig;
   UniqueFd image = NewImage();
   CHECK(fcntl(image.get(), F_ADD_SEALS, F_SEAL_WRITE) == 0);
-  const auto loan = rig.Add<Loan>(std::move(image), kSizeBytes, "copy");
+  const auto loan = rig.Add<BorrowedImage>(std::move(image), kSizeBytes, "copy");
   GrantAll(*loan);
   const auto write = Ask(*loan, Order::kWrite, 0, rig.Filled(kBlockBytes, 1));
   CHECK(!IsDone(rig, Ask(*loan, Order::kFlush)) && !IsDone(rig, write));
-  CHECK(loan->pages().at(0) == Loan::Page{} && !loan->has_flush_failed());
+  CHECK(loan->pages().at(0) == BorrowedImage::Page{} && !loan->has_flush_failed());
 }
 
-TEST("loan: a flush that fails is remembered") {
+TEST("borrowed image: a flush that fails is remembered") {
   Rig rig;
-  const auto loan = rig.Add<Loan>(SocketPair().first, kSizeBytes, "copy");
+  const auto loan = rig.Add<BorrowedImage>(SocketPair().first, kSizeBytes, "copy");
   CHECK(!IsDone(rig, Ask(*loan, Order::kFlush)) && loan->has_flush_failed() && loan->is_over());
 }
 
-TEST("loan: a flush for which no thread can be had is no failure of the disk") {
+TEST("borrowed image: a flush for which no thread can be had is no failure of the disk") {
   Rig();  // skips here, if at all
   const pid_t child = fork();
   if (child == 0) {
@@ -98,7 +101,7 @@ TEST("loan: a flush for which no thread can be had is no failure of the disk") {
       Rig rig;
       const rlimit none{};
       CHECK(setrlimit(RLIMIT_NPROC, &none) == 0);
-      const auto loan = rig.Add<Loan>(NewImage(), kSizeBytes, "copy");
+      const auto loan = rig.Add<BorrowedImage>(NewImage(), kSizeBytes, "copy");
       IsDone(rig, Ask(*loan, Order::kFlush));
       _exit(loan->has_flush_failed());
     }();
@@ -129,7 +132,7 @@ TEST("lane: reaches a loan only with the key, and only that of its copy") {
   for (const auto& [key, copy] :
        {std::pair{kKey, "copy"}, {Data(32, 8), "copy"}, {kKey, "other"}}) {
     Rig rig;
-    GrantAll(*rig.Add<Loan>(NewImage(), kSizeBytes, "copy"));
+    GrantAll(*rig.Add<BorrowedImage>(NewImage(), kSizeBytes, "copy"));
     auto [near, far] = SocketPair();
     const auto lane = rig.Add<OwnerLane>(std::move(near), key);
     rig.Add<CopyLane>(std::move(far), kKey, copy);
@@ -152,7 +155,7 @@ TEST("lane: fuzzed frames end it, answer each order, and never reach beyond the 
   for (int round = 0; round < 200; round++) {
     Rig rig;
     const UniqueFd image = NewImage();
-    const auto loan = rig.Add<Loan>(UniqueFd(dup(image.get())), kSizeBytes, "copy");
+    const auto loan = rig.Add<BorrowedImage>(UniqueFd(dup(image.get())), kSizeBytes, "copy");
     GrantAll(*loan);
     auto [near, far] = SocketPair();
     const int fd = near.get();

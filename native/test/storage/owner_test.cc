@@ -1,4 +1,4 @@
-// Mandates, and the NBD clients before them.
+// Tests delegations, and their NBD clients.
 #include <random>
 
 #include "rig.h"
@@ -7,7 +7,7 @@ namespace mycelium::storage {
 namespace owner_test {
 
 // Answers when the test says so.
-struct SlowCopy : Keeper {
+struct SlowCopy : Replica {
   void Ask(Order order) override { orders.push_back(std::move(order)); }
   std::vector<Order> orders;
 };
@@ -28,7 +28,7 @@ Data operator+(Data one, const Data& other) {
   return one;
 }
 
-// A client under a mandate over two copies.
+// A client under a delegation over two copies.
 struct Served : Rig {
   Served() {
     auto [near, far] = SocketPair();
@@ -62,7 +62,7 @@ struct Served : Rig {
   UniqueFd socket;
 };
 
-TEST("mandate: a write is answered when all have it and all before it") {
+TEST("delegation: a write is answered when all have it and all before it") {
   Served rig;
   rig.Send(Request(0, 1, 1, 0, 4096) + Request(0, 1, 2, 4096, 4096));
   rig.Confirm(*rig.one, 0);
@@ -72,7 +72,7 @@ TEST("mandate: a write is answered when all have it and all before it") {
   CHECK_EQ(rig.front->Recall()->log().size(), 2U);
 }
 
-TEST("mandate: FUA waits for a flush of all that began after the write") {
+TEST("delegation: FUA waits for a flush of all that began after the write") {
   Served rig;
   rig.Send(Request(1, 1, 1, 0, 4096));
   for (const auto& copy : {rig.one, rig.two}) CHECK_EQ(rig.Confirm(*copy, 0), 0U);
@@ -86,12 +86,12 @@ TEST("mandate: FUA waits for a flush of all that began after the write") {
   CHECK(account->copies()[0].durable == 2 && account->copies()[1].durable == 1);
 }
 
-TEST("mandate: after a refusal, or its time, it answers nothing and passes on what is open") {
+TEST("delegation: after a refusal, or its time, it answers nothing and passes on what is open") {
   for (const bool is_late : {false, true}) {
     Served rig;
     rig.Send(Request(0, 0, 1, 0, 4096) + Request(0, 1, 2, 0, 4096));
     rig.Confirm(*rig.one, 1);
-    if (is_late) rig.front->mandate()->Extend(NowMs());
+    if (is_late) rig.front->delegation()->Extend(NowMs());
     rig.Confirm(*rig.two, 0, is_late);
     CHECK_EQ(rig.Confirm(*rig.one, 0), 0U);
     CHECK(rig.client->TakePassed() == Request(0, 0, 1, 0, 4096) + Request(0, 3, 2, 0, 0));
@@ -105,7 +105,7 @@ TEST("mandate: after a refusal, or its time, it answers nothing and passes on wh
   }
 }
 
-TEST("mandate: a full log holds writes up until it has flushed by itself") {
+TEST("delegation: a full log holds writes up until it has flushed by itself") {
   Served rig;
   rig.Send(Request(0, 1, 1, 0, kRequestBytesMax));
   for (const auto& copy : {rig.one, rig.two}) rig.Confirm(*copy, 0);

@@ -6,9 +6,9 @@
 #include <condition_variable>
 
 #include "../harness.h"
+#include "storage/borrowed_image.h"
 #include "storage/front.h"
 #include "storage/lane.h"
-#include "storage/loan.h"
 
 namespace mycelium::storage {
 
@@ -43,7 +43,7 @@ class Rig {
   template <typename T, typename... Args>
   std::shared_ptr<T> Add(Args&&... args) {
     const auto actor = std::make_shared<T>(*loop, std::forward<Args>(args)...);
-    loop->Add(std::is_same_v<T, Loan> ? kLoan : ++last_, actor);
+    loop->Add(std::is_same_v<T, BorrowedImage> ? kLoan : ++last_, actor);
     return actor;
   }
 
@@ -80,8 +80,9 @@ class Rig {
   uint64_t last_ = kLoan;
 };
 
-inline void GrantAll(Loan& loan) {
-  for (uint32_t want = 0; want < 3 * Loan::kWants; want++) loan.Grant(want, Loan::Page{});
+inline void GrantAll(BorrowedImage& loan) {
+  for (uint32_t want = 0; want < 3 * BorrowedImage::kWants; want++)
+    loan.Grant(want, BorrowedImage::Page{});
 }
 
 struct Outcome {
@@ -89,13 +90,13 @@ struct Outcome {
   Data bytes;
 };
 
-inline std::shared_ptr<Outcome> Ask(Keeper& keeper, Order::Kind kind, uint64_t offset = 0,
+inline std::shared_ptr<Outcome> Ask(Replica& replica, Order::Kind kind, uint64_t offset = 0,
                                     const Bytes& bytes = {}) {
   const auto outcome = std::make_shared<Outcome>();
   const auto length = static_cast<uint32_t>(kind == Order::kRead ? kBlockBytes : bytes.size);
-  keeper.Ask({kind, kLoan, offset, length, bytes, [outcome](bool is_done, const Bytes& read) {
-                *outcome = {is_done, Data(read.data(), read.data() + read.size)};
-              }});
+  replica.Ask({kind, kLoan, offset, length, bytes, [outcome](bool is_done, const Bytes& read) {
+                 *outcome = {is_done, Data(read.data(), read.data() + read.size)};
+               }});
   return outcome;
 }
 

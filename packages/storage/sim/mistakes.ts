@@ -34,7 +34,7 @@ export const MISTAKES: readonly Mistake[] = [
     'DONE',
   ),
   mistake(
-    '3: a mandate leaves a copy out',
+    '3: a delegation leaves a copy out',
     'delegation',
     'isSteady ?',
     "state.sessions('current').length > 0 ?",

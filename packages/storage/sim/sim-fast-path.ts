@@ -1,5 +1,6 @@
 /**
- * A model of native/src/storage/mandate.cc. Its lanes are not ordered with the owner's connections.
+ * A model of native/src/storage/delegation.cc. Its lanes are not ordered with the owner's
+ * connections.
  */
 import type { Account } from '../src/core/delegation.ts'
 import { type Change, type Query, regionsOf, type Reply } from '../src/core/messages.ts'

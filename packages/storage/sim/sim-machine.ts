@@ -106,7 +106,7 @@ export class SimMachine {
     this.#alarm.set(core.nextDeadline())
   }
 
-  /** Mirrors native/src/storage/loan.cc. */
+  /** Mirrors native/src/storage/borrowed_image.cc. */
   obey(loan: number, order: DeputyOrder): Reply {
     const lent = this.#lent
     if (lent?.loan !== loan) {

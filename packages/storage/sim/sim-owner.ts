@@ -86,7 +86,7 @@ export class SimOwner {
    * Requests a delegation at any moment, since the core must know when to refuse.
    * @returns whether it made the request
    */
-  askForMandate(): boolean {
+  askForDelegation(): boolean {
     if (this.#fastPath || !this.isOpen) return false
     const cancel = this.begin({ type: 'lend', loan: ++this.#cluster.lastSession })
     this.#cluster.clock.schedule(this.#cluster.clock.now() + SLOW_MS / 4, cancel)

@@ -88,7 +88,7 @@ class Run {
     const calm = this.#pick([4, 12, 30])
     for (let step = 0; step < STEPS; step++) {
       if (this.#owner.isDead) this.#failOver()
-      if (this.#hasDeputies && random.below(4) === 0 && this.#owner.askForMandate())
+      if (this.#hasDeputies && random.below(4) === 0 && this.#owner.askForDelegation())
         clock.advanceSync(random.below(SLOW_MS / 4))
       if (faults.length > 0 && random.below(calm) === 0) this.#inflict(this.#pick(faults))
       if (this.#owner.isOpen && this.#owner.unanswered < 12) this.#work(this.#owner)

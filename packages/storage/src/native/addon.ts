@@ -5,7 +5,7 @@ import type { Account } from '../core/delegation.ts'
 export interface NativeTerms {
   readonly loan: number
   /** The id of each replica's lane, or the loan number for the local one. Reads go to the first. */
-  readonly keepers: readonly number[]
+  readonly replicas: readonly number[]
   readonly sizeBytes: number
   readonly pieceBytes: number
   readonly logBytesMax: number

@@ -1,7 +1,7 @@
 import type { ImageLoan } from '@mycelium/volume'
 import type { NativeThread } from './thread.ts'
 
-/** The values of `Loan::Want` in native/src/storage/loan.h. */
+/** The values of `BorrowedImage::Want` in native/src/storage/borrowed_image.h. */
 const WANTS = ['read', 'write', 'mark', 'save'] as const
 const NONE = new Uint32Array()
 

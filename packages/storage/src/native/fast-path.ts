@@ -90,11 +90,11 @@ export class NativeFastPath implements FastPath {
     const { loan, nodes, sizeBytes } = delegation
     this.#endTry()
     this.#delegation = delegation
-    const keepers = this.#replicaIdsOf(nodes, loan)
-    if (!keepers?.every((name) => thread.has(name))) return false
+    const replicas = this.#replicaIdsOf(nodes, loan)
+    if (!replicas?.every((name) => thread.has(name))) return false
     thread.loop.serve(this.#front, {
       loan,
-      keepers,
+      replicas,
       sizeBytes,
       pieceBytes: PIECE_BYTES,
       logBytesMax: LOG_BYTES_MAX,

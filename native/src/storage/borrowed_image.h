@@ -10,8 +10,8 @@
 #include <unordered_map>
 #include <unordered_set>
 
-#include "storage/keeper.h"
 #include "storage/loop.h"
+#include "storage/replica.h"
 
 namespace mycelium::storage {
 
@@ -20,13 +20,13 @@ inline constexpr size_t kPageBlocks = 1023;
 // The unit in which a snapshot saves old data: CHUNK_BYTES of packages/volume.
 inline constexpr uint64_t kChunkBytes = 64 << 10;
 
-class Loan : public Actor, public Keeper {
+class BorrowedImage : public Actor, public Replica {
  public:
   // The kinds of grants. A grant is requested as (page, mark or chunk) * `kWants` + kind.
   enum Want : uint32_t { kToRead, kToWrite, kMark, kSave, kWants };
   using Page = std::array<uint32_t, kPageBlocks>;
 
-  Loan(Loop& loop, UniqueFd image, uint64_t size_bytes, std::string copy);
+  BorrowedImage(Loop& loop, UniqueFd image, uint64_t size_bytes, std::string copy);
 
   // The name of the replica. Only lanes for that replica may use this image.
   const std::string& copy() const { return copy_; }

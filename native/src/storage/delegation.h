@@ -5,23 +5,23 @@
 #pragma once
 
 #include "storage/cipher.h"
-#include "storage/keeper.h"
 #include "storage/loop.h"
+#include "storage/replica.h"
 
 namespace mycelium::storage {
 
-struct MandateInit {
+struct DelegationInit {
   uint64_t loan;
   uint64_t size_bytes;
   size_t piece_bytes;
   size_t log_bytes_max;
   double until_ms;
   // The replicas. Reads go to the first.
-  std::vector<std::shared_ptr<Keeper>> keepers;
+  std::vector<std::shared_ptr<Replica>> replicas;
   std::span<const uint8_t> key;
 };
 
-class Mandate : public Actor {
+class Delegation : public Actor {
  public:
   // The reply callback. It is never called after the delegation has ended.
   using Answer = std::function<void(const Bytes&)>;
@@ -30,7 +30,7 @@ class Mandate : public Actor {
     Bytes bytes;
   };
   struct Copy {
-    std::shared_ptr<Keeper> keeper;
+    std::shared_ptr<Replica> replica;
     // The last writes up to which the replica has applied and flushed all. They are numbered from
     // 1.
     uint64_t applied = 0;
@@ -45,7 +45,7 @@ class Mandate : public Actor {
   };
 
   // `changed` is called when the delegation ends or its log has room again.
-  Mandate(Loop& loop, const MandateInit& init, std::function<void()> changed);
+  Delegation(Loop& loop, const DelegationInit& init, std::function<void()> changed);
 
   bool Covers(uint64_t offset, size_t length) const { return offset + length <= size_bytes_; }
   bool HasRoom(size_t length) const { return log_bytes_ + length <= log_bytes_max_; }

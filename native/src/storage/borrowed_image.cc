@@ -1,4 +1,4 @@
-#include "storage/loan.h"
+#include "storage/borrowed_image.h"
 
 #include <fcntl.h>
 
@@ -18,10 +18,10 @@ constexpr uint64_t kWriteBackBytes = 2 << 20;
 
 }  // namespace
 
-Loan::Loan(Loop& loop, UniqueFd image, uint64_t size_bytes, std::string copy)
+BorrowedImage::BorrowedImage(Loop& loop, UniqueFd image, uint64_t size_bytes, std::string copy)
     : Actor(loop), image_(std::move(image)), size_bytes_(size_bytes), copy_(std::move(copy)) {}
 
-void Loan::Ask(Order order) {
+void BorrowedImage::Ask(Order order) {
   const bool is_flush = order.kind == Order::kFlush;
   if (!is_flush && order.offset + order.length > size_bytes_) Close();
   if (is_closed_) return order.done(false, {});
@@ -30,7 +30,8 @@ void Loan::Ask(Order order) {
   Wake();
 }
 
-void Loan::Grant(uint32_t want, std::span<const uint32_t> sums, std::span<const uint32_t> unsaved) {
+void BorrowedImage::Grant(uint32_t want, std::span<const uint32_t> sums,
+                          std::span<const uint32_t> unsaved) {
   if (want % kWants <= kToWrite) {
     if (sums.size() != kPageBlocks) throw std::invalid_argument("sums must be those of a page");
     const auto [page, is_new] = pages_.try_emplace(want / kWants);
@@ -47,12 +48,12 @@ void Loan::Grant(uint32_t want, std::span<const uint32_t> sums, std::span<const 
   Wake();
 }
 
-void Loan::Close() {
+void BorrowedImage::Close() {
   if (std::exchange(is_closed_, true)) return;
   Wake();
 }
 
-bool Loan::IsGranted(const Order& order) {
+bool BorrowedImage::IsGranted(const Order& order) {
   bool is_granted = true;
   const auto need = [&](Want kind, uint64_t unit) {
     for (uint64_t at = order.offset / unit; at * unit < order.offset + order.length; at++) {
@@ -70,7 +71,7 @@ bool Loan::IsGranted(const Order& order) {
   return is_granted;
 }
 
-bool Loan::MustWait(const Order& order) const {
+bool BorrowedImage::MustWait(const Order& order) const {
   return running_.size() >= kRunningMax ||
          std::any_of(running_.begin(), running_.end(), [&](const Job& other) {
            return (order.kind == Order::kWrite || other.kind == Order::kWrite) &&
@@ -79,7 +80,7 @@ bool Loan::MustWait(const Order& order) const {
          });
 }
 
-void Loan::Run() {
+void BorrowedImage::Run() {
   if (is_closed_) {
     waiting_.splice(waiting_.end(), flushes_);
     for (const Job& job : std::exchange(waiting_, {})) job.done(false, {});
@@ -99,7 +100,7 @@ void Loan::Run() {
   Flush();
 }
 
-void Loan::Start(std::list<Job>::iterator job) {
+void BorrowedImage::Start(std::list<Job>::iterator job) {
   const bool is_read = job->kind == Order::kRead;
   if (is_read) job->bytes = loop_.pool.Take(job->length);
   const auto ended = [this, self = shared_from_this(), job, is_read](int result) {
@@ -118,7 +119,7 @@ void Loan::Start(std::list<Job>::iterator job) {
 
 // Verifies the checksums of a read, or updates those of the blocks that a write completed. Returns
 // false on a mismatch or a short result.
-bool Loan::Settle(const Job& job, int result) {
+bool BorrowedImage::Settle(const Job& job, int result) {
   const size_t count = std::max(result, 0);
   for (size_t at = 0; at + kBlockBytes <= count; at += kBlockBytes) {
     const uint64_t block = (job.offset + at) / kBlockBytes;
@@ -133,7 +134,7 @@ bool Loan::Settle(const Job& job, int result) {
 // Starts the writeback of sequential writes, so that the next flush has less to wait for. This
 // makes nothing durable. It does not wait for the disk, so errors are left for that flush to
 // report.
-void Loan::WriteBack(const Job& job) {
+void BorrowedImage::WriteBack(const Job& job) {
   if (job.offset != run_end_) run_start_ = job.offset;
   run_end_ = job.offset + job.length;
   if (run_end_ - run_start_ < kWriteBackBytes || std::exchange(is_writing_back_, true)) return;
@@ -148,7 +149,7 @@ void Loan::WriteBack(const Job& job) {
   run_start_ = run_end_;
 }
 
-void Loan::Flush() {
+void BorrowedImage::Flush() {
   if (is_flushing_ || flushes_.empty()) return;
   for (const Job& job : running_) {
     if (job.kind == Order::kWrite && job.number < flushes_.front().number) return;

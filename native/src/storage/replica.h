@@ -1,4 +1,4 @@
-// The interface through which a delegation (Mandate) reaches a local or remote replica.
+// The interface through which a delegation reaches a local or remote replica.
 #pragma once
 
 #include <functional>
@@ -24,7 +24,7 @@ struct Order {
   using Done = std::function<void(bool is_done, const Bytes&)>;
 
   Kind kind;
-  // The id under which every replica has lent its disk image (see Loan).
+  // The id under which every replica has lent its disk image (see BorrowedImage).
   uint64_t loan;
   uint64_t offset;
   uint32_t length;
@@ -32,9 +32,9 @@ struct Order {
   Done done;
 };
 
-class Keeper {
+class Replica {
  public:
-  virtual ~Keeper() = default;
+  virtual ~Replica() = default;
   // Submits a request. Overlapping ones take effect in order; a flush covers all earlier writes.
   virtual void Ask(Order order) = 0;
 };

@@ -1,8 +1,8 @@
-#include "storage/mandate.h"
+#include "storage/delegation.h"
 
 namespace mycelium::storage {
 
-Mandate::Mandate(Loop& loop, const MandateInit& init, std::function<void()> changed)
+Delegation::Delegation(Loop& loop, const DelegationInit& init, std::function<void()> changed)
     : Actor(loop),
       loan_(init.loan),
       size_bytes_(init.size_bytes),
@@ -12,16 +12,16 @@ Mandate::Mandate(Loop& loop, const MandateInit& init, std::function<void()> chan
       decrypt_(init.key, Cipher::kDecrypt),
       changed_(std::move(changed)),
       until_ms_(init.until_ms) {
-  if (init.keepers.empty() || !IsOrdinaryRange(0, piece_bytes_) ||
+  if (init.replicas.empty() || !IsOrdinaryRange(0, piece_bytes_) ||
       log_bytes_max_ < 2 * kRequestBytesMax) {
     throw std::invalid_argument(
         "delegation must have a replica, whole-block pieces and a larger log");
   }
-  for (const auto& keeper : init.keepers) copies_.push_back({keeper});
+  for (const auto& replica : init.replicas) copies_.push_back({replica});
 }
 
 template <typename Then>
-void Mandate::Ask(Copy& copy, Order::Kind kind, const Change& change, size_t length, Then then) {
+void Delegation::Ask(Copy& copy, Order::Kind kind, const Change& change, size_t length, Then then) {
   const auto asked = copy.asked_ms.insert(copy.asked_ms.end(), NowMs());
   auto done = [this, weak = weak_from_this(), &copy, asked, then = std::move(then)](
                   bool is_done, const Bytes& bytes) {
@@ -31,11 +31,11 @@ void Mandate::Ask(Copy& copy, Order::Kind kind, const Change& change, size_t len
     if (is_done) then(bytes);
     Wake();
   };
-  copy.keeper->Ask(
+  copy.replica->Ask(
       {kind, loan_, change.offset, static_cast<uint32_t>(length), change.bytes, std::move(done)});
 }
 
-void Mandate::Read(uint64_t offset, uint32_t length, Answer answer) {
+void Delegation::Read(uint64_t offset, uint32_t length, Answer answer) {
   Ask(copies_.front(), Order::kRead, {offset, {}}, length,
       [this, offset, answer = std::move(answer)](const Bytes& bytes) {
         decrypt_.Apply(offset, bytes);
@@ -43,7 +43,7 @@ void Mandate::Read(uint64_t offset, uint32_t length, Answer answer) {
       });
 }
 
-void Mandate::Write(uint64_t offset, const Bytes& bytes, bool is_durable, Answer answer) {
+void Delegation::Write(uint64_t offset, const Bytes& bytes, bool is_durable, Answer answer) {
   encrypt_.Apply(offset, bytes);
   for (uint64_t at = offset / kMarkBytes; at * kMarkBytes < offset + bytes.size; at++) {
     touched_.insert(static_cast<uint32_t>(at));
@@ -67,13 +67,13 @@ void Mandate::Write(uint64_t offset, const Bytes& bytes, bool is_durable, Answer
   until_applied_.emplace_back(last_, std::move(answer));
 }
 
-void Mandate::Flush(Answer answer) {
+void Delegation::Flush(Answer answer) {
   wanted_durable_ = last_;
   until_durable_.emplace_back(last_, std::move(answer));
   Wake();
 }
 
-void Mandate::Close() {
+void Delegation::Close() {
   if (std::exchange(has_ended_, true)) return;
   until_applied_.clear();
   until_durable_.clear();
@@ -81,14 +81,14 @@ void Mandate::Close() {
   changed_();
 }
 
-void Mandate::Release(Waiters& waiters, uint64_t sequence) {
+void Delegation::Release(Waiters& waiters, uint64_t sequence) {
   for (; !waiters.empty() && waiters.front().first <= sequence; waiters.pop_front()) {
     waiters.front().second({});
   }
 }
 
 // Sends all replies, so that each is preceded by the deadline check.
-void Mandate::Run() {
+void Delegation::Run() {
   if (has_ended_ || was_refused_ || !(NowMs() < until_ms_)) return Close();
   uint64_t applied = last_;
   uint64_t durable = last_;
