@@ -5,7 +5,7 @@
  */
 export type { ServiceStatus } from './core/service-status.ts'
 export type { CopySource, DataPath } from './core/copy-plan.ts'
-export type { HttpsWish } from './core/https/plan-site.ts'
+export type { HttpsRequest } from './core/https/plan-site.ts'
 export type { CertificateKind } from './core/https/proxy-scripts.ts'
 export type { HttpsChoice, HttpsRoute, HttpsSetting, HttpsSite } from './core/https/site.ts'
 export type { ProxyCertificates } from './engine/proxy.ts'

@@ -41,7 +41,7 @@ import {
   SupersededError,
 } from './errors.ts'
 import { decisionOf, proposalOf } from './history.ts'
-import { Opinions } from './opinions.ts'
+import { ApproveCalls } from './approve-calls.ts'
 import type { VerifyOptions } from './verifier-types.ts'
 import { PeerVerifier, type Finality } from './verifier.ts'
 import { Waiters } from './waiters.ts'
@@ -75,7 +75,7 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
   readonly #genesis: LogGenesis
   readonly #driver: Driver
   readonly #verifier: PeerVerifier
-  readonly #opinions: Opinions
+  readonly #approveCalls: ApproveCalls
   readonly #entries = new Waiters<Outcome>()
   readonly #readers = new Waiters<void>()
   #state: 'new' | 'running' | 'stopped' = 'new'
@@ -96,7 +96,7 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
     this.#deps = deps
     this.#crypto = platform.crypto
     this.#genesis = genesis
-    this.#opinions = new Opinions(deps.approve)
+    this.#approveCalls = new ApproveCalls(deps.approve)
     const listener = { hear: this.#hear.bind(this), fail: this.#fail.bind(this) }
     this.#driver = new Driver(deps, { genesis, viewMs }, platform, listener)
     const finality: Finality = {
@@ -126,7 +126,7 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
 
   async stop(): Promise<void> {
     this.#state = 'stopped'
-    this.#opinions.cancelAll()
+    this.#approveCalls.cancelAll()
     this.#entries.rejectAll(new ConsensusClosedError(this.#failure))
     this.#readers.resolve('height', () => {})
     await Promise.allSettled([this.#driver.stop(), this.#verifier.stop(), this.#starting])
@@ -314,16 +314,16 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
   #execute(news: News): void {
     switch (news.type) {
       case 'consider':
-        return void this.#opinions.ask(proposalOf(news.id, news.entry), (isApproved) =>
+        return void this.#approveCalls.ask(proposalOf(news.id, news.entry), (isApproved) =>
           this.#driver.step({ type: 'opinion', id: news.id, isApproved }),
         )
       case 'decided':
         return news.decided.batch.leaves.forEach(({ id }, index) => {
-          this.#opinions.cancel(id)
+          this.#approveCalls.cancel(id)
           this.#entries.resolve(id, () => certificateOf(news.decided, index))
         })
       case 'dropped':
-        this.#opinions.cancel(news.id)
+        this.#approveCalls.cancel(news.id)
         return this.#entries.resolve(news.id, () => news)
       case 'evidence':
         return this.emit('evidence', news.evidence)

@@ -10,7 +10,7 @@ import {
 } from './core/links.ts'
 import { PeerChecks } from './peer-checks.ts'
 import { pingConnection } from './ping.ts'
-import type { TwinPair } from './duplicate-identity.ts'
+import type { DuplicatePair } from './duplicate-identity.ts'
 
 export interface ConnectionTableDeps {
   readonly self: NodeId
@@ -34,7 +34,7 @@ export interface ConnectionTableListener {
   /**
    * Called when two processes share an identity. The listener must cut the younger's connection.
    */
-  twins(pair: TwinPair): void
+  twins(pair: DuplicatePair): void
 }
 
 /** Tracks libp2p connections and executes the effects of `core/links.ts` on them. */

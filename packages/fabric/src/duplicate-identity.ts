@@ -54,7 +54,7 @@ export interface Twin {
   readonly life: string
 }
 
-export interface TwinPair {
+export interface DuplicatePair {
   readonly older: Twin
   readonly younger: Twin
 }
@@ -92,7 +92,7 @@ export class DuplicateIdentities {
   }
 
   /** As the witness, notifies both twins and cuts the younger one's connection. Never rejects. */
-  async part({ older, younger }: TwinPair): Promise<void> {
+  async part({ older, younger }: DuplicatePair): Promise<void> {
     const { clock, self: witness } = this.#deps
     const hosts = { olderHost: hostOf(older), youngerHost: hostOf(younger) }
     this.#deps.found({ node: peerOf(older.connection), witness, role: 'witness', ...hosts })
@@ -140,7 +140,7 @@ function hostOf({ connection }: Twin): string | undefined {
   return connection.direct && isIP(host) !== 0 ? host : undefined
 }
 
-function statementOf({ older, younger }: Record<keyof TwinPair, string>): Uint8Array {
+function statementOf({ older, younger }: Record<keyof DuplicatePair, string>): Uint8Array {
   return Buffer.from(`mycelium/twins/1 ${older} ${younger}`)
 }
 

@@ -28,7 +28,7 @@ import { type PeerClock, PeerClocks } from './peer-clocks.ts'
 import { heartbeatHandlers } from './ping.ts'
 import { resolveTransport, type TransportInit } from './transport-config.ts'
 import { type FabricTransport, ProtocolTransport } from './transport.ts'
-import { type TwinPair, DuplicateIdentities, type TwinsFound } from './duplicate-identity.ts'
+import { type DuplicatePair, DuplicateIdentities, type TwinsFound } from './duplicate-identity.ts'
 import type { FabricDeps, FabricEvents, FabricService, PeerView } from './types.ts'
 
 const SILENT: Logger = { log: () => {} }
@@ -316,7 +316,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   }
 
   /** Resolves a duplicate identity. Never rejects. */
-  async #part(pair: TwinPair): Promise<void> {
+  async #part(pair: DuplicatePair): Promise<void> {
     await this.#twins.part(pair)
     // The younger twin's addresses may have replaced the older one's, so fetch those again.
     await this.#host?.identify(pair.older.connection).catch(() => {})

@@ -136,7 +136,7 @@ class Site {
   #tick(): void {
     const { clock, coverage, trace } = this.#world
     for (const [index, gateway] of this.#gateways.entries()) {
-      this.#carryOut(gateway.tick(index === this.#holder, clock.now()))
+      this.#execute(gateway.tick(index === this.#holder, clock.now()))
       if (this.#fetched.get(gateway) !== gateway.stats.missed) this.#fetch(gateway)
     }
     for (const [port, { client, server, isExcused }] of this.connections) {
@@ -195,7 +195,7 @@ class Site {
     const effects = this.#gateways[this.#holder]?.fromLan(segment.packet, LINK, now) ?? []
     if (isIntact(segment))
       for (const { frame } of effects) assert(isIntact(segmentOf(frame)), 'a checksum is wrong')
-    this.#carryOut(effects)
+    this.#execute(effects)
   }
 
   /** Shows a frame to the gateways in order, after the output commit. One of them may miss it. */
@@ -206,11 +206,11 @@ class Site {
       const { packet } = segmentOf(frame)
       for (const [index, gateway] of this.#gateways.entries())
         if (index !== blind)
-          this.#carryOut(gateway.fromGuest(packet, index === this.#holder, clock.now()) ?? [])
+          this.#execute(gateway.fromGuest(packet, index === this.#holder, clock.now()) ?? [])
     })
   }
 
-  #carryOut(effects: readonly SpliceEffect[]): void {
+  #execute(effects: readonly SpliceEffect[]): void {
     for (const { type, frame } of effects) {
       if (type === 'to-client') this.#cross(frame, (segment) => this.#atClient(segment))
       else if (!this.#fails()) this.#after(1, () => this.#atGuest(segmentOf(frame)))

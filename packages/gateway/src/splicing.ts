@@ -96,13 +96,13 @@ export class SegmentSplicing implements Splicing {
   /** Returns the frames for guests, or undefined if the packet is not for a spliced port. */
   fromLan(packet: Packet, link: SpliceLink, now: MonotonicMs): readonly Uint8Array[] | undefined {
     const effects = this.#core?.fromLan(packet, link, now)
-    return effects && this.#carryOut(effects)
+    return effects && this.#execute(effects)
   }
 
   /** Returns true if the packet came from a spliced port. */
   fromGuest(packet: Packet, now: MonotonicMs): boolean {
     const effects = this.#core?.fromGuest(packet, this.#isHeld(now), now)
-    if (effects) this.#deliver(this.#carryOut(effects))
+    if (effects) this.#deliver(this.#execute(effects))
     return effects !== undefined
   }
 
@@ -119,11 +119,11 @@ export class SegmentSplicing implements Splicing {
   #tick(): void {
     const now = this.#deps.clock.now()
     this.#cancelTick = this.#deps.clock.schedule(now + TICK_MS, () => this.#tick())
-    this.#deliver(this.#carryOut(this.#core?.tick(this.#isHeld(now), now) ?? []))
+    this.#deliver(this.#execute(this.#core?.tick(this.#isHeld(now), now) ?? []))
   }
 
   /** @returns the last frames for guests, which the caller may batch with others */
-  #carryOut(effects: readonly SpliceEffect[]): Uint8Array[] {
+  #execute(effects: readonly SpliceEffect[]): Uint8Array[] {
     const frames: Uint8Array[] = []
     for (const effect of effects) {
       if (effect.type === 'to-client')

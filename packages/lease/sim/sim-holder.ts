@@ -173,7 +173,7 @@ export class HolderLife {
     const isLate = this.#bug === 'sent-at-after-sending' && input.type !== 'reply'
     const stallMs = isLate ? this.#below(STALL_MS_MAX) : 0
     for (const effect of holder.step(input, this.#clock.now() + stallMs)) {
-      if (this.#holder === holder) this.#carryOut(effect)
+      if (this.#holder === holder) this.#execute(effect)
     }
     if (this.#holder !== holder) return
     this.#cancelTimer?.()
@@ -184,7 +184,7 @@ export class HolderLife {
         : this.#clock.schedule(deadline, () => this.#awake(() => this.#step({ type: 'tick' })))
   }
 
-  #carryOut(effect: LeaseHolderEffect): void {
+  #execute(effect: LeaseHolderEffect): void {
     const { coverage } = this.#world
     switch (effect.type) {
       case 'send':

@@ -16,7 +16,7 @@ import {
   megabytesOn,
   pidsOf,
   rateOf,
-} from './house/kit.ts'
+} from './lan/kit.ts'
 
 const BLOCKS = 3
 /** The time for the writes of a deploy or a load to reach the disk and the standby. */

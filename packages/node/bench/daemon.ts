@@ -15,7 +15,7 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { useBundleAsProgram } from '@mycelium/test-support/own-program'
-import { interruption } from './house/kit.ts'
+import { interruption } from './lan/kit.ts'
 import { inNetwork, megabytesOf, VOTERS } from './scale/network.ts'
 
 const SAMPLES = 5

@@ -24,7 +24,7 @@ import {
   megabytesOn,
   pidsOf,
   rateOf,
-} from './house/kit.ts'
+} from './lan/kit.ts'
 
 const PROJECT = `name: ${SHOP}
 services:

@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 import { PROXY_IMAGE } from '@mycelium/compose/testing'
 import { type House, SHOP } from '@mycelium/drills/testing'
 import { prepareContainerArchive, prepareProxyArchive } from '@mycelium/images'
-import { figure, type HouseFiles, inHouse } from './house/kit.ts'
+import { figure, type HouseFiles, inHouse } from './lan/kit.ts'
 
 const ROUNDS = 12
 const CLIENTS = 16

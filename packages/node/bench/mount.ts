@@ -10,7 +10,7 @@ import { carryOut } from '@mycelium/drills/testing'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { fio } from '@mycelium/test-support/fio'
 import { missingTools } from '@mycelium/test-support/system'
-import { figure } from './house/kit.ts'
+import { figure } from './lan/kit.ts'
 import { createMyceliumContender, directoryOptions, socketOf } from './primary/mycelium.ts'
 import { createDiskFolder } from './primary/setting.ts'
 

@@ -8,13 +8,13 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { type House, SHOP } from '@mycelium/drills/testing'
-import { figure, inHouse } from './house/kit.ts'
+import { figure, inHouse } from './lan/kit.ts'
 
 const BLOCKS = 3
 const POLL_MS = 100
 const WAIT_MS_MAX = 60_000
 const DIRECTIONS = ['download', 'upload'] as const
-const LOAD = fileURLToPath(new URL('house/transfer-load.ts', import.meta.url))
+const LOAD = fileURLToPath(new URL('lan/transfer-load.ts', import.meta.url))
 
 type Rates = Record<(typeof DIRECTIONS)[number], number[]>
 

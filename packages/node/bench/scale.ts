@@ -6,7 +6,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { cpuSecondsOf } from '@mycelium/test-support/cpu-time'
 import { useBundleAsProgram } from '@mycelium/test-support/own-program'
-import { figure, interruption, kilobytesOf, rateOf } from './house/kit.ts'
+import { figure, interruption, kilobytesOf, rateOf } from './lan/kit.ts'
 import {
   addMember,
   addVm,

@@ -191,11 +191,11 @@ export class Group {
     const { raw } = this.#member(id)
     for (let round = 0; raw.hasReady; round++) {
       if (round > ROUNDS_MAX) throw new Error(`${id}: ready finds no end`)
-      this.#carryOut(this.#member(id), raw.ready())
+      this.#execute(this.#member(id), raw.ready())
     }
   }
 
-  #carryOut(member: Member, ready: Ready): void {
+  #execute(member: Member, ready: Ready): void {
     const { raw, storage } = member
     storage.persist(ready)
     if (ready.snapshot !== undefined) {

@@ -162,7 +162,7 @@ export class Holder {
     const holder = this.#holder
     if (holder === undefined) return
     for (const effect of holder.step(input, this.#now)) {
-      if (this.#holder === holder) this.#carryOut(effect)
+      if (this.#holder === holder) this.#execute(effect)
     }
     if (this.#holder !== holder) return
     this.#cancelTimer?.()
@@ -173,7 +173,7 @@ export class Holder {
         : this.#deps.host.clock.schedule(Math.ceil(deadline), () => this.#step({ type: 'tick' }))
   }
 
-  #carryOut(effect: LeaseHolderEffect): void {
+  #execute(effect: LeaseHolderEffect): void {
     const { coverage, judge, lease, send } = this.#deps
     switch (effect.type) {
       case 'send':

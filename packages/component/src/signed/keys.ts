@@ -14,7 +14,8 @@ import { type ArchiveHead, parseHead } from './manifest.ts'
 const PREFIX = 'ed25519-'
 
 /** The prefix keeps a signature from being valid for anything else that the key may sign. */
-const messageOf = ({ id }: ArchiveHead): Buffer => Buffer.from(`mycelium signed archive 1\n${id}`)
+const signedBytesOf = ({ id }: ArchiveHead): Buffer =>
+  Buffer.from(`mycelium signed archive 1\n${id}`)
 
 /** Makes a key pair. The private key is PKCS #8 in PEM, as `openssl genpkey` writes it. */
 export function createKey(): { readonly privateKey: string; readonly publicKey: string } {
@@ -31,7 +32,7 @@ export function publicKeyIn(privateKey: string): string {
 /** Adds the signature of a private key in PEM. Throws `UsageError` for any other text. */
 export function withSignature(head: ArchiveHead, privateKey: string): ArchiveHead {
   const key = privateKeyIn(privateKey)
-  const signature = sign(null, messageOf(head), key).toString('hex')
+  const signature = sign(null, signedBytesOf(head), key).toString('hex')
   const signatures = { ...head.signatures, [publicTextOf(key)]: signature }
   return parseHead(head.text, JSON.stringify(signatures))
 }
@@ -59,7 +60,7 @@ function isSignedBy(head: ArchiveHead, publicKey: string): boolean {
   if (typeof signature !== 'string') return false
   const x = Buffer.from(publicKey.slice(PREFIX.length), 'hex').toString('base64url')
   const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
-  return verify(null, messageOf(head), key, Buffer.from(signature, 'hex'))
+  return verify(null, signedBytesOf(head), key, Buffer.from(signature, 'hex'))
 }
 
 function publicTextOf(privateKey: KeyObject): string {

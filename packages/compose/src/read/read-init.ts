@@ -1,6 +1,6 @@
 import type { ImageReference, RegistryLogin } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
-import type { HttpsWish } from '../core/https/plan-site.ts'
+import type { HttpsRequest } from '../core/https/plan-site.ts'
 import type { HttpsSetting } from '../core/https/site.ts'
 import type { RegistrySettings } from '../core/project-source.ts'
 import type { KnownShare } from '../core/shares/share-mount.ts'
@@ -83,7 +83,7 @@ export interface ReadProjectInit extends AbortOptions {
    * The routes to serve by HTTPS.
    * @default those of the last deploy; for a new project in a domain, those of its file
    */
-  readonly https?: HttpsWish | undefined
+  readonly https?: HttpsRequest | undefined
   /**
    * Returns the network's domain, and the project's choice at its last deploy.
    * @default a new project without a domain, in a network called `network`

@@ -3,12 +3,12 @@ import { expect, it } from 'vitest'
 import { httpsLines } from '../../src/component/cli/deploy-https.ts'
 import { withProxy } from '../../src/core/https/proxy-service.ts'
 import { reachWarnings } from '../../src/core/read/reach.ts'
-import type { HttpsSetting, HttpsWish } from '../../src/index.ts'
+import type { HttpsSetting, HttpsRequest } from '../../src/index.ts'
 import { read } from './folder-kit.ts'
 
 const NO_DOMAIN = { domain: undefined }
 
-async function siteOf(services: string, https?: HttpsWish, setting?: Partial<HttpsSetting>) {
+async function siteOf(services: string, https?: HttpsRequest, setting?: Partial<HttpsSetting>) {
   const known = {
     domain: 'example.org',
     localNames: ['shop.garden.local'],

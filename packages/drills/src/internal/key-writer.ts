@@ -9,12 +9,12 @@ export async function runKeyWriter(init: WriterInit, signal: AbortSignal): Promi
   const started = writer.start(ended)
   started.catch(failed.reject)
   process.on('message', ({ type }: WriterCommand) => {
-    const carryOut = async (): Promise<void> => {
+    const execute = async (): Promise<void> => {
       await started
       if (type === 'report') writer.report()
       else await writer.check(ended)
     }
-    carryOut().catch(failed.reject)
+    execute().catch(failed.reject)
   })
   await Promise.race([aborted(ended), failed.promise])
   return 0

@@ -35,7 +35,7 @@ export function alertMessage(
   const common = { id, network, state: step.type }
   if (step.type === 'ended') {
     const text = `This trouble in ${network} is over: ${title}\n\nNow: ${verdict}`
-    return messageOf({ ...common, title: `Resolved in ${network}: ${title}`, text })
+    return buildAlert({ ...common, title: `Resolved in ${network}: ${title}`, text })
   }
   const findings = step.findings.slice(0, FINDINGS_MAX)
   const more = step.findings.length - findings.length
@@ -45,15 +45,15 @@ export function alertMessage(
     ...(more > 0 ? [`mycelium overview lists ${more} more.`] : []),
   ].join('\n\n')
   const severity = findings[0]?.severity === 'critical' ? 'critical' : 'warning'
-  return { ...messageOf({ ...common, title: `${network}: ${title}`, text }), severity, findings }
+  return { ...buildAlert({ ...common, title: `${network}: ${title}`, text }), severity, findings }
 }
 
 export function testMessage({ network, verdict }: Occasion): AlertMessage {
   const text = `This is a test of the alerts of ${network}.\n\nNow: ${verdict}`
-  return messageOf({ id: 'test', network, state: 'test', title: `${network}: test alert`, text })
+  return buildAlert({ id: 'test', network, state: 'test', title: `${network}: test alert`, text })
 }
 
-function messageOf(fields: Omit<AlertMessage, 'schema' | 'severity' | 'findings'>): AlertMessage {
+function buildAlert(fields: Omit<AlertMessage, 'schema' | 'severity' | 'findings'>): AlertMessage {
   const title = fields.title.replaceAll(/\s+/g, ' ').slice(0, TITLE_CHARS_MAX).toWellFormed()
   return { schema: 'mycelium.alert/1', ...fields, title, severity: 'none', findings: [] }
 }

@@ -129,7 +129,7 @@ export function dhcpFrame(identity: DhcpIdentity, request: DhcpRequest): Uint8Ar
   const { xid, seconds = 0, own = '0.0.0.0', to } = request
   const mac = parseMac(identity.mac)
   const client = { xid, own, clientMac: identity.mac }
-  const payload = messageOf(BOOTREQUEST, client, optionsOf(identity, request))
+  const payload = encodeDhcp(BOOTREQUEST, client, optionsOf(identity, request))
   viewOf(payload).setUint16(AT.secs, Math.min(seconds, 0xffff))
   const frame = datagramFrame({
     from: { mac, address: ipv4Bytes(own), port: DHCP_CLIENT_PORT },
@@ -143,7 +143,7 @@ export function dhcpFrame(identity: DhcpIdentity, request: DhcpRequest): Uint8Ar
   return seal(frame.subarray(LENGTH_BYTES))
 }
 
-function messageOf(
+function encodeDhcp(
   operation: number,
   { xid, own, clientMac }: Pick<DhcpQuestion, 'xid' | 'own' | 'clientMac'>,
   options: readonly number[],
@@ -186,7 +186,7 @@ export function dhcpAnswerOf(question: DhcpQuestion, answer: DhcpAnswer): Uint8A
     if (settings.isRouter) options.push(server(OPTION.router), server(OPTION.nameServer))
   }
   const own = type === 'ack' ? question.own : '0.0.0.0'
-  const payload = messageOf(BOOTREPLY, { ...question, own }, [...options.flat(), OPTION.end])
+  const payload = encodeDhcp(BOOTREPLY, { ...question, own }, [...options.flat(), OPTION.end])
   if (question.wantsBroadcast) viewOf(payload).setUint16(FLAGS_AT, BROADCAST_FLAG)
   if (lease) payload.set(ipv4Bytes(lease.address), AT.yiaddr)
   return payload

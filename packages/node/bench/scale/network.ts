@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createWire, DrillNode, Formation } from '@mycelium/drills/testing'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { kibibytesIn } from '../house/kit.ts'
+import { kibibytesIn } from '../lan/kit.ts'
 
 export const VOTERS = 3
 /** A boot sector that halts: `cli`, `hlt`, and a jump back to it. */

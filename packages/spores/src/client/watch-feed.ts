@@ -19,7 +19,7 @@ export interface WatchPorts {
   /** Returns the state's current revision. */
   newest(signal: AbortSignal): Promise<Revision>
   /** Returns the changes from a revision on, without waiting. */
-  look(from: Revision, signal: AbortSignal): Promise<Changes>
+  read(from: Revision, signal: AbortSignal): Promise<Changes>
   /** Returns the changes from a revision on as soon as there are any, or none after a timeout. */
   wait(from: Revision, signal: AbortSignal): Promise<Changes>
   /** Backs off before a retry. */
@@ -128,7 +128,7 @@ export class WatchFeed {
         this.#wakeFeed = resolve
       })
     } else {
-      const changes = await this.#ports.look(this.#next, signal)
+      const changes = await this.#ports.read(this.#next, signal)
       this.#isLive = changes.batches.length === 0 && changes.next === this.#next
       this.#add(changes)
     }

@@ -59,7 +59,7 @@ export class WatchPoller implements WatchPorts {
     return answer.type === 'range' ? answer.revision : 0n
   }
 
-  async look(from: Revision, signal: AbortSignal): Promise<Changes> {
+  async read(from: Revision, signal: AbortSignal): Promise<Changes> {
     const answer = await this.#caller.askAny({
       request: { type: 'poll', range: this.#range, from, waitMs: 0 },
       bytes: REQUEST_HEAD_BYTES + this.#rangeBytes,
@@ -78,7 +78,7 @@ export class WatchPoller implements WatchPorts {
     if (node === self) return await this.#poll(node, from, signal)
     if (!this.#slots.take()) {
       await this.#slots.untilNextPoll(signal)
-      return await this.look(from, signal)
+      return await this.read(from, signal)
     }
     try {
       return await this.#poll(node, from, signal)

@@ -131,7 +131,7 @@ function hasNewcomer(input: Pick<PlanInput, 'membership' | 'replicas'>): boolean
 function addLearner(input: PlanInput): Plan | undefined {
   if (input.membership.learners.length >= LEARNERS_MAX) return undefined
   const [first] = newcomers(input)
-  return first && change('new keeper', { type: 'add-learner', id: first.raftId })
+  return first && change('new learner', { type: 'add-learner', id: first.raftId })
 }
 
 /** Orders replicas: promoted ones first, then by longest uptime, then by id. */

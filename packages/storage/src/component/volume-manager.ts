@@ -36,7 +36,7 @@ import { combineEngines } from './node-engine.ts'
 import { copiesFolderOf } from './paths.ts'
 import { ReplicaChecks } from './replica-checks.ts'
 import type { VolumesConfig } from './settings.ts'
-import { SnapshotKeeper } from './snapshots/snapshot-keeper.ts'
+import { SnapshotReconciler } from './snapshots/reconciler.ts'
 import { VolumeSnapshots } from './snapshots/volume-snapshots.ts'
 import { surveyMounts } from './renewal.ts'
 import { Sockets } from './sockets.ts'
@@ -56,7 +56,7 @@ export class VolumeManager implements AsyncDisposable {
   readonly #deps: HandlersDeps & { readonly folder: string }
   readonly #embedded: EmbeddedEngine
   readonly #sweeper: Sweeper
-  readonly #snapshotKeeper: SnapshotKeeper
+  readonly #snapshotReconciler: SnapshotReconciler
   readonly #local: LocalReplicas
   readonly #probe: DiskProbe
   readonly #reconcilers = new Map<string, Reconciler>()
@@ -130,7 +130,7 @@ export class VolumeManager implements AsyncDisposable {
     this.handlers = new Handlers(this.#deps)
     this.sockets = new Sockets(this.handlers, context)
     this.snapshots = new VolumeSnapshots(this.#deps)
-    this.#snapshotKeeper = new SnapshotKeeper(this.#deps)
+    this.#snapshotReconciler = new SnapshotReconciler(this.#deps)
     this.#sweeper = new Sweeper(this.#deps, context.folder)
     guarded.mayOpen = (node, id) => this.#mayUse(node, id) && this.#sweeper.barred !== id
     engine.addEventListener('damaged', ({ detail }) =>
@@ -154,7 +154,7 @@ export class VolumeManager implements AsyncDisposable {
       () => unlessAborted(this.#probe.poll(), signal),
       async () => void (await this.#local.inventory()),
       () => this.#deps.replicas.prune(),
-      () => this.#snapshotKeeper.pass(this.#local.volumes),
+      () => this.#snapshotReconciler.pass(this.#local.volumes),
       () => eraseAllUnused(this.#deps),
     ]
     // Each has a loop of its own, so that a slow one does not delay the others.
@@ -252,7 +252,7 @@ export class VolumeManager implements AsyncDisposable {
     await this.#leaseChanges.stop()
     await Promise.all([...this.#reconcilers.values()].map((reconciler) => reconciler.stop()))
     await openVolumes[Symbol.asyncDispose]()
-    await this.#snapshotKeeper.idle()
+    await this.#snapshotReconciler.idle()
     await this.#embedded.stop()
     await definitions[Symbol.asyncDispose]()
   }

@@ -40,13 +40,13 @@ export interface HostCandidate extends RuleVerdict {
 }
 
 /** The part of a VM's tuning that placement depends on. */
-export interface HostWishes {
+export interface HostRequest {
   readonly selection?: 'latency-optimized' | 'trust' | 'spread'
   readonly isDedicated?: true
 }
 
 export interface VmHostsPlan extends GuestSize {
-  readonly tuning?: HostWishes | undefined
+  readonly tuning?: HostRequest | undefined
   /** The current hosts. The first one boots the VM. */
   readonly hosts: readonly NodeId[]
   /** The desired number of standbys. */
@@ -103,7 +103,7 @@ const byRank: HostOrder = (one, other) =>
   Number(one.rank === 'unproven') - Number(other.rank === 'unproven')
 const byRoundTrip: HostOrder = (one, other) => (one.rttMs ?? Infinity) - (other.rttMs ?? Infinity)
 
-function orderOfHosts(wishes: HostWishes | undefined, peers: readonly HostCandidate[]): HostOrder {
+function orderOfHosts(wishes: HostRequest | undefined, peers: readonly HostCandidate[]): HostOrder {
   const { selection } = wishes ?? {}
   const bySelection = lastingOrderOf(wishes, peers)
   return (one, other) =>
@@ -126,7 +126,7 @@ function orderOfHosts(wishes: HostWishes | undefined, peers: readonly HostCandid
  * @param peers - the VM's other hosts
  */
 export function lastingOrderOf(
-  { selection }: HostWishes = {},
+  { selection }: HostRequest = {},
   peers: readonly HostCandidate[] = [],
 ): HostOrder {
   if (selection === 'trust') return byRank

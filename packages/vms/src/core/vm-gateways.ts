@@ -12,7 +12,7 @@ import type { GatewayOffer } from './plan-vm-network.ts'
  *
  * @param gateways - the reachable gateways, including `self` once it is advertised
  */
-export function routersToStandInFor(
+export function routersToProxy(
   self: GatewayOffer,
   routers: ReadonlySet<string>,
   gateways: readonly GatewayOffer[],

@@ -1,13 +1,13 @@
 /** A model of where all VMs are, on which failures and moves are tried out. */
 import type { NodeId } from '@mycelium/interface'
-import type { HostCandidate, HostWishes } from './plan-vm-hosts.ts'
+import type { HostCandidate, HostRequest } from './plan-vm-hosts.ts'
 import { type HostedVm, memoryTaken } from './vm-memory.ts'
 
 /** The fields of a VM that anti-affinity depends on. */
 export interface NamedVm {
   readonly name: string
   readonly apartFrom: readonly string[]
-  readonly tuning?: HostWishes | undefined
+  readonly tuning?: HostRequest | undefined
 }
 
 /** A VM as it is now. `active` is absent unless it runs. */

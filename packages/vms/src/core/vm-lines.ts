@@ -30,7 +30,7 @@ export function newVmLines({ vm, endpoints, answers }: NewVmView): readonly stri
   return [...safety, `${addressOf(vm)}; its console: ${hint}`]
 }
 
-interface LoginWishes {
+interface LoginRequest {
   readonly ports?: readonly { readonly guest: number }[] | undefined
   readonly sshKeys?: readonly string[]
   readonly cloudInit?: string
@@ -39,7 +39,7 @@ interface LoginWishes {
 /** Says how to log in to a cloud image. Its endpoints are in the order of its ports. */
 export function loginLines(
   { vm, endpoints }: NewVmView,
-  { ports = [], sshKeys, cloudInit }: LoginWishes,
+  { ports = [], sshKeys, cloudInit }: LoginRequest,
 ): readonly string[] {
   const endpoint = endpoints[ports.findIndex(({ guest }) => guest === 22)] ?? vm.address
   if (endpoint === undefined || (sshKeys ?? cloudInit) === undefined) return []

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import {
   carriesBetween,
   conflictOf,
-  routersToStandInFor,
+  routersToProxy,
   type UsedByVms,
 } from '../../src/core/vm-gateways.ts'
 import { gateway } from './gateway-offer.ts'
@@ -17,15 +17,15 @@ describe('the default router address of VMs', () => {
 
   it('is taken over by the first remaining gateway in its network', () => {
     const third = gateway('uno', '10.79.0.5/24')
-    expect(routersToStandInFor(twin, routers, [twin, third, other])).toEqual(['10.79.0.1'])
-    expect(routersToStandInFor(third, routers, [twin, third, other])).toEqual([])
-    expect(routersToStandInFor(third, routers, [third])).toEqual(['10.79.0.1', '10.79.0.3'])
+    expect(routersToProxy(twin, routers, [twin, third, other])).toEqual(['10.79.0.1'])
+    expect(routersToProxy(third, routers, [twin, third, other])).toEqual([])
+    expect(routersToProxy(third, routers, [third])).toEqual(['10.79.0.1', '10.79.0.3'])
   })
 
   it('is not taken over while its gateway is up, or by a gateway not yet registered', () => {
-    expect(routersToStandInFor(one, routers, [one, twin])).toEqual([])
-    expect(routersToStandInFor(twin, routers, [one, twin])).toEqual([])
-    expect(routersToStandInFor(twin, routers, [])).toEqual([])
+    expect(routersToProxy(one, routers, [one, twin])).toEqual([])
+    expect(routersToProxy(twin, routers, [one, twin])).toEqual([])
+    expect(routersToProxy(twin, routers, [])).toEqual([])
   })
 })
 

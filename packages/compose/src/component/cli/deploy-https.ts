@@ -1,7 +1,7 @@
 /** Asks the node about HTTPS for a deploy, and describes the routes in its plan. */
 import { clientOf, codeOf, NotReadyError } from '@mycelium/component'
 import { type CommandContext, pathsOf } from '@mycelium/component/cli'
-import type { HttpsWish } from '../../core/https/plan-site.ts'
+import type { HttpsRequest } from '../../core/https/plan-site.ts'
 import { urlOf } from '../../core/https/site.ts'
 import type { ProjectSource } from '../../core/project-source.ts'
 import type { ReadProjectInit } from '../../read/read-init.ts'
@@ -9,7 +9,7 @@ import { PROJECT_COMMANDS } from '../commands.ts'
 import { rows } from './deploy-lines.ts'
 import type { ProjectOptions } from './deploy-options.ts'
 
-export function httpsWishOf(options: ProjectOptions): HttpsWish {
+export function httpsWishOf(options: ProjectOptions): HttpsRequest {
   return { routes: options.https === false ? [] : options.https, isPublic: options.public }
 }
 

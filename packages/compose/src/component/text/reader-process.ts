@@ -3,7 +3,7 @@ import { buffer, json } from 'node:stream/consumers'
 import { EXIT_OK } from '@mycelium/component'
 import { decodeYaml } from '@mycelium/component/yaml'
 import { messageOf } from '@mycelium/interface/errors'
-import type { HttpsWish } from '../../core/https/plan-site.ts'
+import type { HttpsRequest } from '../../core/https/plan-site.ts'
 import type { HttpsSetting } from '../../core/https/site.ts'
 import type { ProjectSource } from '../../core/project-source.ts'
 import { type Finding, findingLine } from '../../core/read/outline.ts'
@@ -20,7 +20,7 @@ export interface ReadRequest {
   readonly compose: string
   readonly env?: string | undefined
   readonly plainHttp?: readonly string[] | undefined
-  readonly https?: HttpsWish | undefined
+  readonly https?: HttpsRequest | undefined
   readonly setting?: HttpsSetting
   readonly shares: {
     readonly known: readonly KnownShare[]

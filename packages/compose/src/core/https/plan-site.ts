@@ -25,14 +25,14 @@ import {
 const TLS_PORTS = [HTTPS_PORT, 8_443, 9_443]
 
 /** The options of one deploy. What is absent stays as it was. */
-export interface HttpsWish {
+export interface HttpsRequest {
   /** The values of `--https`. An empty list switches HTTPS off. */
   readonly routes?: readonly string[] | undefined
   readonly isPublic?: boolean | undefined
 }
 
 interface SiteInit {
-  readonly wish: HttpsWish
+  readonly wish: HttpsRequest
   readonly setting: HttpsSetting
   /** The routes of an app store's template. */
   readonly ofStore: readonly WantedRoute[]
@@ -66,7 +66,7 @@ export function planSite(model: ComposeModel, init: SiteInit): HttpsSite | undef
   return { choice, domain, routes, isPassedThrough }
 }
 
-function choiceOf(wish: HttpsWish, { choice, domain, isNew }: HttpsSetting): HttpsChoice {
+function choiceOf(wish: HttpsRequest, { choice, domain, isNew }: HttpsSetting): HttpsChoice {
   return {
     routes: wish.routes ?? choice?.routes ?? (isNew && domain ? [FROM_FILE] : []),
     isPublic: wish.isPublic ?? choice?.isPublic ?? false,

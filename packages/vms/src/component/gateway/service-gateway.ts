@@ -34,7 +34,7 @@ import {
 } from '../../core/ipv4.ts'
 import { answerWith, NameTable } from '../../core/name-table.ts'
 import type { GatewayOffer } from '../../core/plan-vm-network.ts'
-import { carriesBetween, conflictOf, routersToStandInFor } from '../../core/vm-gateways.ts'
+import { carriesBetween, conflictOf, routersToProxy } from '../../core/vm-gateways.ts'
 import { hostOf, usedBy, type VmDefinition } from '../definition.ts'
 import { clientSubnets } from '../lan/link.ts'
 import { STREAM } from '../lan/relays.ts'
@@ -339,7 +339,7 @@ export class ServiceGateway implements AsyncDisposable {
     const own = formatIpv4(this.#address.host)
     if (hasNewVms && routers.has(own)) this.#segment.announce(own)
     const self = { node: this.#self, address: this.#address }
-    this.#segment.standInFor(routersToStandInFor(self, routers, offers))
+    this.#segment.standInFor(routersToProxy(self, routers, offers))
   }
 
   /**

@@ -19,7 +19,13 @@ import {
 import { type VmDefinition, volumeNameOf, withVersion } from '../definition.ts'
 import { definitionOf, startAgain, stoppedOn, writeOff } from '../handlers/lifecycle.ts'
 import { type VmLockDeps, withVmLock } from '../vm-lock.ts'
-import { askStopped, completeHostsOf, holdersOf, holdingsOf, type Outcomes } from './holdings.ts'
+import {
+  askStopped,
+  completeHostsOf,
+  holdersOf,
+  snapshotsByHost,
+  type Outcomes,
+} from './host-snapshots.ts'
 import type { CopyRpcDeps } from './peer-rpc.ts'
 import { snapshotAway } from './snapshot-reader.ts'
 import { checkUsable, takeListed } from './take.ts'
@@ -128,7 +134,7 @@ async function finishOnHosts(
     }
   }
   const attempt = async (): Promise<Outcomes> => {
-    const nodes = holdersOf(await holdingsOf(deps, vm, signal), id)
+    const nodes = holdersOf(await snapshotsByHost(deps, vm, signal), id)
     return await askStopped(deps, { vm, nodes }, { type: 'roll-back', id }, signal)
   }
   // A host that has failed midway finishes when it opens the disk again, and then says so.

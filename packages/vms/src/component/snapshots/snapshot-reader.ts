@@ -10,7 +10,7 @@ import {
 } from '@mycelium/storage/component'
 import { DiskMap } from '@mycelium/storage/core'
 import type { VmDefinition } from '../definition.ts'
-import { holdersOf, holdingsOf } from './holdings.ts'
+import { holdersOf, snapshotsByHost } from './host-snapshots.ts'
 import { connectCopy, type CopyLink, type CopyRpcDeps } from './peer-rpc.ts'
 import { changeBytesOf, type SnapshotRequest } from './requests.ts'
 
@@ -30,7 +30,7 @@ export async function openSnapshot(
   { id, name, sizeBytes }: Taken,
   signal: AbortSignal,
 ): Promise<OpenSnapshot> {
-  const nodes = holdersOf(await holdingsOf(deps, vm, signal), id)
+  const nodes = holdersOf(await snapshotsByHost(deps, vm, signal), id)
   if (nodes.length === 0) throw snapshotAway(vm, name)
   // A standby's disk and CPU are less busy, and the local copy needs no network.
   const { active } = await deps.vms.leases.view(vm.name)
@@ -54,7 +54,7 @@ export async function openSnapshot(
   return {
     ...disk,
     changesSince: async (from, { signal: until = signal } = {}) => {
-      const holders = holdersOf(await holdingsOf(deps, vm, until), from)
+      const holders = holdersOf(await snapshotsByHost(deps, vm, until), from)
       const both = new Sources(
         deps,
         vm,

@@ -12,7 +12,7 @@ import {
 import * as z from 'zod'
 import type { VmDefinition } from '../definition.ts'
 import { diskNameOf } from '../disk-folders.ts'
-import { askStopped, completeHostsOf, holdersOf, holdingsOf } from './holdings.ts'
+import { askStopped, completeHostsOf, holdersOf, snapshotsByHost } from './host-snapshots.ts'
 import { askCopy, type CopyRpcDeps, isTransient } from './peer-rpc.ts'
 
 /** How long attempts are repeated while a guest starts, stops or is taken over. */
@@ -99,7 +99,7 @@ async function takeOfRunning(
   const until = clock.now() + STANDBY_MS_MAX
   for (; clock.now() < until; await pause(POLL_INTERVAL_MS, signal, clock)) {
     const hosts: NodeId[] = [...((await vms.leases.view(vm.name)).record?.inSync ?? [])]
-    const holders = holdersOf(await holdingsOf(deps, { ...vm, hosts }, signal), id)
+    const holders = holdersOf(await snapshotsByHost(deps, { ...vm, hosts }, signal), id)
     if (holders.length === hosts.length) break
   }
   return size

@@ -14,7 +14,7 @@ import { definitionOf } from '../handlers/lifecycle.ts'
 import type { ImageRef } from '../images/image-manager.ts'
 import type { VmDisks } from '../vms-of-node.ts'
 import { createVmFrom, type DiskContent, eraseVm } from './create-from.ts'
-import { holdersOf, holdingsOf } from './holdings.ts'
+import { holdersOf, snapshotsByHost } from './host-snapshots.ts'
 import { rollBack, type RollbackDeps } from './rollback.ts'
 import { openSnapshot } from './snapshot-reader.ts'
 import { changeSnapshots, checkUsable, takeSnapshot } from './take.ts'
@@ -32,9 +32,9 @@ export class NetworkVmDisks implements VmDisks {
     const { vm, signal } = await this.#find(name, options)
     if (vm.volume) return await this.#deps.volumeSnapshots.list(volumeNameOf(vm), { signal })
     const taken = takenSnapshots(vm, this.#deps.clock.unixMs())
-    const holdings = taken.length > 0 ? await holdingsOf(this.#deps, vm, signal) : new Map()
+    const byHost = taken.length > 0 ? await snapshotsByHost(this.#deps, vm, signal) : new Map()
     return taken.map(({ id, name, time, reason, sizeBytes, details }) => {
-      return { id, name, time, reason, sizeBytes, details, nodes: holdersOf(holdings, id) }
+      return { id, name, time, reason, sizeBytes, details, nodes: holdersOf(byHost, id) }
     })
   }
 

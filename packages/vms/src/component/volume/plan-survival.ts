@@ -9,14 +9,14 @@ const MEBIBYTE = 2 ** 20
 /** The default size of the blank disk next to a system disk or an ISO. It is sparse. */
 const BLANK_MEBIBYTES = 16_384
 
-type Wishes = Pick<
+type SurvivalRequest = Pick<
   CommandInput<'vm.create'>,
   'image' | 'survive' | 'diskMebibytes' | 'encrypt' | 'unprotected' | 'systemDisk'
 > &
   Pick<VmDefinition, 'firmware' | 'tuning' | 'pacing'>
 
 /** @throws {UsageError} an option does not apply to the chosen `survive` mode */
-export function checkSurvival(wishes: Wishes): void {
+export function checkSurvival(wishes: SurvivalRequest): void {
   const { survive = 'memory', encrypt, unprotected, pacing, systemDisk } = wishes
   if (survive === 'restart' && !systemDisk)
     throw new UsageError('restart is for a VM with a system disk: take --survive disk')
@@ -37,7 +37,14 @@ export function checkSurvival(wishes: Wishes): void {
  * @throws {UsageError} the image has no disk, or it does not fit
  */
 export function planSurvival(
-  { image, survive = 'memory', diskMebibytes, encrypt = false, systemDisk, firmware }: Wishes,
+  {
+    image,
+    survive = 'memory',
+    diskMebibytes,
+    encrypt = false,
+    systemDisk,
+    firmware,
+  }: SurvivalRequest,
   diskBytes: number | undefined,
 ): Pick<VmDefinition, 'version' | 'survive' | 'disk' | 'volume' | 'isStopped' | 'growsRoot'> {
   const isBlank = systemDisk === true || (firmware && diskBytes === undefined)

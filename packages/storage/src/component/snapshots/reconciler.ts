@@ -18,7 +18,7 @@ interface Listed {
  * The background work for snapshots. It deletes this node's snapshots that no definition lists,
  * and finishes rollbacks that were cut off. A pass that finds neither works from memory only.
  */
-export class SnapshotKeeper {
+export class SnapshotReconciler {
   readonly #deps: HandlersDeps
   /** The snapshots of each local replica, by the volume's id. Absent if they must be listed. */
   readonly #local = new Map<string, Listed>()

@@ -2,7 +2,7 @@
 import type { ConsensusDeps, Proposal } from './consensus-types.ts'
 import type { Hash } from './wire.ts'
 
-export class Opinions {
+export class ApproveCalls {
   readonly #approve: ConsensusDeps['approve']
   readonly #open = new Map<Hash, AbortController>()
 

@@ -13,7 +13,7 @@ const LIST_MS_MAX = 10_000
 const STOPPING_MS_MAX = 30_000
 
 /** Returns the ids of the snapshots on each host that answers. */
-export async function holdingsOf(
+export async function snapshotsByHost(
   deps: CopyRpcDeps,
   vm: VmDefinition,
   signal: AbortSignal,
@@ -29,8 +29,8 @@ export async function holdingsOf(
   return new Map(found)
 }
 
-export const holdersOf = (holdings: ReadonlyMap<NodeId, readonly string[]>, id: string): NodeId[] =>
-  [...holdings].flatMap(([node, ids]) => (ids.includes(id) ? node : []))
+export const holdersOf = (byHost: ReadonlyMap<NodeId, readonly string[]>, id: string): NodeId[] =>
+  [...byHost].flatMap(([node, ids]) => (ids.includes(id) ? node : []))
 
 /** The responses of the hosts that succeeded, and a description of each failure. */
 export interface Outcomes {
