@@ -14,6 +14,11 @@ import type { StreamId } from './program.ts'
 export const SESSION_TICK_MS = 200
 /** The ticks between two requests for a view. They recover lost output. */
 const SYNC_TICKS = 5
+/**
+ * How often an outvoted replica is reported, once in each {@link SYNC_TICKS}. A report is lost
+ * while there is no leader, and each one that arrives is a log entry.
+ */
+export const DISSENTS_MAX = 10
 /** Taken output is acknowledged in steps of this size, because each step is a log entry. */
 const DELIVERY_STEP_BYTES = WINDOW_BYTES / 4
 
@@ -48,6 +53,8 @@ export class ClientSession {
   readonly #listener: SessionListener
   readonly #open: Extract<Command, { type: 'open' }>
   readonly #views = new Map<NodeId, SessionView>()
+  /** How often each outvoted replica has been reported in its current run. */
+  readonly #dissents = new Map<NodeId, number>()
   readonly #input = new OffsetBuffer()
   #outputs: readonly Output[] = []
   #id: number | undefined
@@ -105,7 +112,9 @@ export class ClientSession {
   }
 
   get exit(): ProcessExit | undefined {
-    return [...this.#views.values()].find(({ exit }) => exit)?.exit
+    const exit = [...this.#views.values()].find((view) => view.exit)?.exit
+    // The view of a replica on this node is not encoded, so it has the state's further fields.
+    return exit && { code: exit.code, trap: exit.trap }
   }
 
   /** Queues input. The caller should wait while {@link unacceptedBytes} exceeds a window. */
@@ -158,7 +167,9 @@ export class ClientSession {
       this.#leader = undefined
       this.#repeat()
     }
-    if (++this.#ticks % SYNC_TICKS !== 0 && !isStalled) return
+    const isDue = ++this.#ticks % SYNC_TICKS === 0
+    if (isDue) for (const node of this.#dissents.keys()) this.#dissent(node)
+    if (!isDue && !isStalled) return
     for (const node of replicas) this.#sync(node)
     // The next reader of a standard stream starts where this one has stopped.
     const isBehind = this.#outputs.some(({ taken, announced }) => taken > announced)
@@ -208,14 +219,20 @@ export class ClientSession {
   #count(from: NodeId, { stream, vote }: Output, chunk: OutputChunk): void {
     const { offset, isEnded: wasEnded } = vote
     const { agreed, outvoted } = vote.add(from, chunk)
-    for (const node of outvoted) {
-      this.#proposeToAll({ type: 'dissent', node, run: this.#views.get(node)!.run })
-    }
+    for (const node of outvoted) this.#dissent(node)
     if (agreed.length === 0 && vote.isEnded === wasEnded) return
     this.#listener.output(stream, { offset, bytes: agreed, isEnded: vote.isEnded })
   }
 
+  #dissent(node: NodeId): void {
+    const count = this.#dissents.get(node) ?? 0
+    if (count === DISSENTS_MAX) return
+    this.#dissents.set(node, count + 1)
+    this.#proposeToAll({ type: 'dissent', node, run: this.#views.get(node)!.run })
+  }
+
   #forget(node: NodeId): void {
+    this.#dissents.delete(node)
     this.#views.delete(node)
     for (const { vote } of this.#outputs) vote.forget(node)
   }
