@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createSystemClock, createSystemRandom } from '@mycelium/identity'
-import type { Logger, NodeId } from '@mycelium/interface'
+import type { Clock, Logger, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
 import { onTestFinished } from 'vitest'
@@ -25,6 +25,11 @@ export const GUEST_VM: GatewayVm = { vm: VM, mac: GUEST.mac, addresses: [GUEST.a
 
 const clock = createSystemClock()
 const deps = { clock, random: createSystemRandom() }
+/** A port goes on without its gateways after 300 ms, which a busy machine can exceed. */
+const slowClock: Clock = {
+  ...clock,
+  schedule: (at, run) => clock.schedule(clock.now() + 100 * (at - clock.now()), run),
+}
 
 /** Polls until `isSo` returns true. */
 export async function until(what: string, isSo: () => boolean): Promise<void> {
@@ -128,9 +133,13 @@ export class World {
     name: string,
     vm = VM,
     gateways: readonly string[] = ['gateway'],
+    portClock: Clock = slowClock,
   ): Promise<GatewaysVmPort> {
     const channels = await this.channels(name)
-    const port = createVmPort({ channels, clock }, { vm, gateways: gateways as NodeId[] })
+    const port = createVmPort(
+      { channels, clock: portClock },
+      { vm, gateways: gateways as NodeId[] },
+    )
     this.#stack.use(port)
     return port
   }

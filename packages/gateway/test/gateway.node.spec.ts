@@ -37,8 +37,9 @@ describe('a guest with one gateway', () => {
   it('keeps its network when the gateway restarts', async () => {
     const world = await makeWorld()
     const before = await world.gateway()
-    const port = await world.host('a')
+    const port = await world.host('a', VM, ['gateway'], createSystemClock())
     await port.activate({ fencing: 1n })
+    await until('it is active', () => before.gateway.reaches(VM))
     port.open()
     send(port, 1)
     await before.segment.shows(1)
@@ -54,7 +55,7 @@ describe('a guest with one gateway', () => {
 
   it('runs without a network until a gateway responds', async () => {
     const world = await makeWorld()
-    const port = await world.host('a')
+    const port = await world.host('a', VM, ['gateway'], createSystemClock())
     await port.activate({ fencing: 1n })
     port.open()
     const { segment } = await world.gateway()
@@ -70,6 +71,7 @@ it('both gateways of a guest forward its outbound and inbound frames', async () 
   const [left, right] = [await world.gateway('left'), await world.gateway('right')]
   const port = await world.host('a', VM, ['left', 'right'])
   await port.activate({ fencing: 1n })
+  await until('both have it', () => left.gateway.reaches(VM) && right.gateway.reaches(VM))
   port.open()
   send(port, 1)
   await left.segment.shows(1)

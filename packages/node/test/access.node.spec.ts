@@ -1,6 +1,6 @@
 /** Tests people, keys, roles and the remote command line, on three full nodes without guests. */
 import { once } from 'node:events'
-import { globSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import { type AddressInfo, connect, createServer } from 'node:net'
@@ -26,6 +26,7 @@ import { must, mycelium, Place } from './commands-kit.ts'
 import { commandsOf, type Level, LEVELS } from './reviewed-access.ts'
 import { loginBySsh } from './ssh/calls.ts'
 import { PATIENCE, TEST_MS_MAX } from './volumes-kit.ts'
+import { filesContaining } from './stored-files.ts'
 
 vi.setConfig({ testTimeout: TEST_MS_MAX, hookTimeout: TEST_MS_MAX })
 
@@ -291,8 +292,7 @@ it('audits callers and refusals, and stores no secret', async () => {
     expect(audit).toMatch(/project-remove .*caller=ann .*namespace=shop/)
   }, PATIENCE)
   const { secret } = await loginOf('ann')
-  const files = globSync(place.path('a/**')).filter((path) => statSync(path).isFile())
-  expect(files.filter((path) => readFileSync(path).includes(secret))).toEqual([])
+  expect(filesContaining(place.path('a'), secret)).toEqual([])
 })
 
 it('a key never has more than its maker has now', async () => {

@@ -1,11 +1,11 @@
 /** Tests the verdict, the history and alerts on three real daemons. */
-import { execFileSync } from 'node:child_process'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { startMailReceiver, startWebReceiver } from './receivers.ts'
 import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 import { KillableMachine } from './killable-machine.ts'
 import { Machine, PATIENCE, TEST_MS_MAX } from './volumes-kit.ts'
+import { filesContaining } from './stored-files.ts'
 
 vi.setConfig({ testTimeout: TEST_MS_MAX, hookTimeout: TEST_MS_MAX })
 
@@ -59,14 +59,14 @@ it('a receiver gets a test message, and its URL and token are stored only sealed
   await run(`alert add webhook --url-file ${url} --token-file ${token}`, ann)
   expect(web.at(HOOK)).toMatchObject([{ authorization: 'Bearer secret-token' }])
   await until('alert list', /^webhook +webhook +127[\d.:]+\n\nann sends now/m, ann)
-  const search = () => execFileSync('grep', ['-rE', 'secret-(path|token)', place.path('ann')])
-  expect(search).toThrow(expect.objectContaining({ status: 1 }))
+  expect(filesContaining(place.path('ann'), 'secret-path', 'secret-token')).toEqual([])
 })
 
 it('three machines are well, and each may fail', async () => {
   await bob.join(ann)
   await cat.join(ann)
-  await run('volume create data --size 4M --copies 3')
+  // Bob may not be connected to Cat yet.
+  await vi.waitFor(() => run('volume create data --size 4M --copies 3'), PATIENCE)
   await until('overview', new RegExp(`^${WELL}[^]*^data +volume +running [^]*^cat +up +yes `, 'm'))
   await until('alert test', 'webhook: delivered', cat)
 })

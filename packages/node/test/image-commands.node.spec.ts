@@ -1,14 +1,14 @@
 import { execFile, execFileSync, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { packTar } from '@mycelium/interface/tar'
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest'
 import { must, mycelium, type Outcome, Place } from './commands-kit.ts'
+import { readFilesIn } from './stored-files.ts'
 
 const PASSWORD = 'correct horse'
 const AUTH = btoa(`ada:${PASSWORD}`)
@@ -143,10 +143,7 @@ it('pulls a container with credentials, which the node does not store', async ()
   place.put('auth.json', json({ auths: { [host]: { auth: AUTH } } }))
   const second = await image('pull', source, '--as', 'again', '--plain-http')
   expect(second.stdout).toMatch(/^again +\d+ MiB/m)
-  const kept = readdirSync(place.path('a'), { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map((entry) => readFileSync(join(entry.parentPath, entry.name)))
-  const all = Buffer.concat([...kept, json([first, second])])
+  const all = Buffer.concat([...readFilesIn(place.path('a')).values(), json([first, second])])
   expect([PASSWORD, AUTH].filter((secret) => all.includes(secret))).toEqual([])
 })
 

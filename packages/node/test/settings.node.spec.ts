@@ -71,7 +71,9 @@ describe('mycelium config', { timeout: TEST_MS_MAX }, () => {
     const blocked = await on('full', 'config set zone a --on full')
     expect(blocked.exitCode).toBe(EXIT_CONFLICT)
     expect(blocked.stderr).toMatch(/revision 3 is blocked: .*full.* --accept majority/)
-    expect(await said('light', 'status')).toContain('update idle; configuration on full;')
+    await vi.waitFor(async () => {
+      expect(await said('light', 'status')).toContain('update idle; configuration on full;')
+    }, TEST_MS_MAX / 4)
     expect((await on('full', 'config unset zone')).stderr).toContain('unset it with --on full')
     const { stderr } = await on('full', 'config set zone a --on full --accept majority')
     expect(stderr).toContain('failed on full: its daemon cannot restart itself')

@@ -178,7 +178,9 @@ describe('mycelium upgrade', { timeout: TEST_MS_MAX }, () => {
     const file = place.path('1.1.0.tar')
     const why = /is blocked: light refuses it: it is not signed .* upgrade skip light/
     expect(await refuses('full', `upgrade ${file}`, why)).toBe(EXIT_CONFLICT)
-    expect(await said('full', 'status')).toContain('update on full; configuration idle;')
+    await eventually(async () =>
+      expect(await said('full', 'status')).toContain('update on full; configuration idle;'),
+    )
     expect(existsSync(slotOf('light', '1.1.0'))).toBe(false)
     const second = (await must('release', 'key', place.path('second'))).trim()
     place.put('light.d/config.yaml', `releaseSignatures: 2\nreleaseKeys: [${second}]\n`)

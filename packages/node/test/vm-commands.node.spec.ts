@@ -11,7 +11,7 @@ import {
 import { missingQemu } from '@mycelium/test-support/system'
 import type { VM_COMMANDS } from '@mycelium/vms'
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest'
-import { must, mycelium, Place } from './commands-kit.ts'
+import { must, mycelium, Place, untilNamed } from './commands-kit.ts'
 
 const PATIENCE = { timeout: 150_000, interval: 100 }
 const TEST_MS_MAX = 300_000
@@ -56,9 +56,9 @@ beforeAll(async () => {
   const store = await openImageStore({ folder: place.path('a/images') })
   await store.importImage('small', { format: 'raw', diskPath: place.put('disk', DISK), kernel })
   await store.stop()
-  await place.start('a')
+  const first = await place.start('a')
   await run(`join --token-file ${place.put('token', await run('token create'))}`, 'b')
-  await place.start('b')
+  await untilNamed(first, await place.start('b'))
   for (const name of ['a', 'b']) {
     const status = await run('status --wait --timeout 120 -o json', name)
     names.set((JSON.parse(status) as NodeStatus).node, name)

@@ -1,9 +1,10 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { ask, socketIn } from '@mycelium/component'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { must, mycelium, Place } from './commands-kit.ts'
 import { Machine, PATIENCE, qemuIo, TEST_MS_MAX } from './volumes-kit.ts'
+import { readFilesIn } from './stored-files.ts'
 
 vi.setConfig({ testTimeout: TEST_MS_MAX, hookTimeout: TEST_MS_MAX })
 
@@ -78,12 +79,7 @@ it('places replicas on joining machines, and gives the key only to allowed nodes
   await rae.join(ann, '--type', 'rhizomorph')
   await ann.untilHealthyOn('secret', [ann, bob, rae])
   await vi.waitFor(() => bob.use('secret', 'read -P 65 0 1M'), PATIENCE)
-  // A temporary file may be renamed between the listing and the read.
-  const stored = await vi.waitFor(() => {
-    const all = readdirSync(rae.copiesFolder, { recursive: true, withFileTypes: true })
-    const files = all.filter((one) => one.isFile())
-    return Buffer.concat(files.map((one) => readFileSync(`${one.parentPath}/${one.name}`)))
-  }, PATIENCE)
+  const stored = Buffer.concat([...readFilesIn(rae.copiesFolder).values()])
   expect([stored.length > 2 ** 20, stored.includes('A'.repeat(64))]).toEqual([true, false])
   await expect(rae.use('secret')).rejects.toThrow('may not use')
   const copy = basename(ann.copiesOf('secret')[0]!)

@@ -1,6 +1,5 @@
 /** Tests `mycelium witness` on one network. Each test continues from the previous one's state. */
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { ask } from '@mycelium/component'
 import type { CommandResult } from '@mycelium/drills/testing'
@@ -9,6 +8,7 @@ import type { Daemon } from '../src/daemon.ts'
 import { createLogger } from '../src/logger.ts'
 import { TestStore } from './bucket-kit.ts'
 import { mycelium, Place, untilNamed } from './commands-kit.ts'
+import { filesContaining } from './stored-files.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 100 }
 /** A marker that both halves of every credential contain. */
@@ -179,11 +179,7 @@ it('no output, log, audit log, support bundle or node file contains the credenti
   const bundle = gunzipSync(readFileSync(home.path('bundle'))).toString()
   expect(bundle).toContain(store.urlOf('garden'))
   expect(`${said}\n${bundle}`.split('\n').filter((line) => line.includes(SECRET))).toEqual([])
-  const files = ['a', 'b', 'c']
-    .flatMap((name) => readdirSync(home.path(name), { recursive: true, withFileTypes: true }))
-    .filter((entry) => entry.isFile() && !/\.(?:new|tmp)$/.test(entry.name))
-    .map(({ parentPath, name }) => join(parentPath, name))
-  expect(files.filter((file) => readFileSync(file).includes(SECRET))).toEqual([])
+  expect(['a', 'b', 'c'].flatMap((name) => filesContaining(home.path(name), SECRET))).toEqual([])
 })
 
 it('the vote of a removed witness passes to the next one', async () => {

@@ -138,7 +138,12 @@ describe('a process', () => {
       .on(A)
       .connect('spin')
       .on('error', () => {})
-    const report = await cluster.until('spin', ({ state }) => state === 'down')
+    // A process is also down during an election.
+    const report = await cluster.until(
+      'spin',
+      ({ state, statuses }) =>
+        state === 'down' && [...statuses.values()].some((one) => one.state === 'failed'),
+    )
     expect(surveyOf(report).message).toContain('mycelium process change spin --cpu-seconds')
   })
 

@@ -21,9 +21,10 @@ afterEach(() => network[Symbol.asyncDispose]())
 
 async function begin(
   on: NodeId[],
-  { isInMemory = false, copiesMin = 1, sizeBytes = SIZE } = {},
+  { isInMemory = false, copiesMin = 1, sizeBytes = SIZE, isPatient = false } = {},
 ): Promise<ReplicatedVolume> {
   network = await Network.of([A, B, C], isInMemory ? SIZE : undefined)
+  if (isPatient) await network.makePatient(A)
   await network.engine(A).create(ID, { sizeBytes, copiesMin }, on)
   return await network.open(A)
 }
@@ -179,7 +180,7 @@ test.each([
 })
 
 test('reads and scrubs repair corruption, and report blocks lost on every replica', async () => {
-  const volume = await begin([A, B])
+  const volume = await begin([A, B], { isPatient: true })
   await volume.write(0, data, { fua: true })
   await network.until(BOTH)
   await Promise.all([network.spoil(A, 0), network.spoil(B, 4096)])
@@ -199,7 +200,7 @@ test('reads and scrubs repair corruption, and report blocks lost on every replic
 })
 
 test('corruption in zeroed blocks is repaired too', async () => {
-  const volume = await begin([A, B], { sizeBytes: MIB })
+  const volume = await begin([A, B], { sizeBytes: MIB, isPatient: true })
   await volume.write(0, Buffer.alloc(MIB), { fua: true })
   await network.until(BOTH)
   await network.spoil(A, 0)

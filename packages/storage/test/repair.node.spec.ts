@@ -4,6 +4,7 @@ import { A, B, holds, ID, MIB, Network } from './storage-kit.ts'
 
 test('reads that hit the same corruption share one repair', async () => {
   await using network = await Network.of([A, B])
+  await network.makePatient(A)
   await network.engine(A).create(ID, { sizeBytes: MIB, copiesMin: 2 }, [A, B])
   const volume = await network.open(A)
   const data = randomBytes(8192)

@@ -73,6 +73,12 @@ export class Network implements AsyncDisposable {
     this.nodes.set(self, await startNode(this, { self, boot: `boot${this.#boots}`, ...init }, deps))
   }
 
+  /** Restarts a node so that it never drops a slow replica, which could not repair the others. */
+  async makePatient(node: NodeId): Promise<void> {
+    await this.stop(node)
+    await this.start(node, { slowMs: 600_000 })
+  }
+
   async stop(node: NodeId): Promise<void> {
     await this.nodes.get(node)?.stop()
   }

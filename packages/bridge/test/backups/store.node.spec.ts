@@ -133,18 +133,16 @@ describe('the size limit', { timeout: 60_000 }, () => {
     expect(await store.add('index', 'still more')).toEqual(full)
   })
 
-  it('counts uploads in progress, until they are cut off or stall', async () => {
+  it.for(['cut', 'stall'])('counts an upload in progress until its end: %s', async (end) => {
     const store = await ServedStore.start(TWENTY_UNITS)
     const content = randomBytes(19 * FILE_UNIT_BYTES)
-    for (const end of ['cut', 'stall']) {
-      const { socket } = await beginUpload(store, `/data/${idOf(content)}`, content)
-      expect((await store.add('data', 'tiny')).status).toBe(507)
-      if (end === 'cut') socket.destroy()
-      await vi.waitFor(() => {
-        if (end === 'stall') store.advance(IDLE_MS)
-        expect(unfinishedOf(store)).toEqual([])
-      }, PATIENCE)
-    }
+    const { socket } = await beginUpload(store, `/data/${idOf(content)}`, content)
+    expect((await store.add('data', 'tiny')).status).toBe(507)
+    if (end === 'cut') socket.destroy()
+    await vi.waitFor(() => {
+      if (end === 'stall') store.advance(IDLE_MS)
+      expect(unfinishedOf(store)).toEqual([])
+    }, PATIENCE)
     await vi.waitFor(async () => expect(await store.add('data', content)).toEqual(OK), PATIENCE)
   })
 

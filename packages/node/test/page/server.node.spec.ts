@@ -1,6 +1,5 @@
 /** Tests the server of the web page on two full nodes. tour.ts uses it with a browser. */
 import { once } from 'node:events'
-import { globSync, readFileSync, statSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
@@ -10,6 +9,7 @@ import type { Daemon } from '../../src/daemon.ts'
 import { must, Place } from '../commands-kit.ts'
 import { PATIENCE } from '../volumes-kit.ts'
 import { type Client, createAuthenticator, post, send } from './client.ts'
+import { filesContaining } from '../stored-files.ts'
 
 const password = 'caf\u00e9 au lait'
 const place = new Place()
@@ -179,9 +179,7 @@ it('passes input to a stream, and a code for a forgotten password ends it', asyn
   ann = await logIn('code', { code: await codeOf('page invite ann'), name: 'ann', password })
   expect(await text(lines)).toContain('expired or revoked')
   await expect(post(ann, path, { bytes: 'AAAA' })).rejects.toThrow('has ended')
-  for (const file of globSync(place.path('a/**')).filter((one) => statSync(one).isFile()))
-    for (const secret of [password, ann.secret!])
-      expect(readFileSync(file).includes(secret), file).toBe(false)
+  expect(filesContaining(place.path('a'), password, ann.secret!)).toEqual([])
 })
 
 it('a new full node takes the same logins, and restarts with the same certificate', async () => {
