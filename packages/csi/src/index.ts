@@ -22,7 +22,7 @@ export type {
 export type { VolumeSource } from './core/task.ts'
 export type { KubeletInit, NodePlugin, Provisioner } from './driver-types.ts'
 export type { KubernetesApi } from './kubernetes-api.ts'
-export type { VolumeWish } from './core/volume-request.ts'
+export type { VolumeWish, VolumeWish as VolumeRequest } from './core/volume-request.ts'
 export type { MountsInit } from './mounts.ts'
 export type { NodePluginInit } from './node-plugin.ts'
 export type { ProvisionerDeps } from './provisioner.ts'

@@ -317,7 +317,8 @@ class SpawnedProcess implements GuardedProcess {
   setWill(will: Uint8Array | undefined, heirs: readonly SocketPlace[]): void {
     const length = will?.length ?? 0
     if (length > WILL_BYTES_MAX || heirs.length > HEIRS_MAX) {
-      throw new RangeError(`will is too large: ${length} bytes for ${heirs.length} recipients`)
+      const sizes = `${length} bytes for ${heirs.length} recipients`
+      throw new RangeError(`the lease release is too large: ${sizes}`)
     }
     const places = heirs.map(encodeHeir)
     if (this.#words.length === 0) return

@@ -44,6 +44,7 @@ export function withDoors(
   return new NatSegment(segment, withClock(deps).clock)
 }
 
+/** Translates between the guests' addresses and their virtual IPs, and passes other frames on. */
 class NatSegment implements SplicingSegment {
   readonly splicing: SegmentSplicing
   readonly #segment: Segment
@@ -115,6 +116,7 @@ class NatSegment implements SplicingSegment {
     this.#segment.close()
   }
 
+  /** Handles a guest's frame if it belongs to a virtual IP. Returns false for any other frame. */
   #takes(sent: Uint8Array, now: MonotonicMs): boolean {
     const packet = readPacket(sent)
     const isHeld = (address: number): boolean => this.#virtualIps.get(address)?.isHeld === true

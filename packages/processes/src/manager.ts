@@ -1,4 +1,3 @@
-/** Watches the replicas of all processes, and changes their definitions to replace lost ones. */
 import type { AbortOptions, MonotonicMs, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { DISTRUST_MS } from './constants.ts'
@@ -17,6 +16,10 @@ interface Faults {
   readonly since: ReadonlyMap<NodeId, MonotonicMs>
 }
 
+/**
+ * Replaces the lost replicas of all processes. It has its own loop, because the library also runs
+ * without the component and its `ReconcileLoop`.
+ */
 export class Manager {
   readonly #context: HostContext
   readonly #replaceAfterMs: number

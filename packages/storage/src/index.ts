@@ -11,7 +11,13 @@ export type { DiskWrite } from './core/disk-write.ts'
 export type { Range } from './core/messages.ts'
 export type { ScrubResult, WaitReason } from './core/owner-state.ts'
 export { placeCopies, placeCopies as placeReplicas } from './core/placement.ts'
-export type { DataClass, PlacementWish, StorageCandidate, StorageTrust } from './core/placement.ts'
+export type {
+  DataClass,
+  PlacementWish,
+  PlacementWish as PlacementRequest,
+  StorageCandidate,
+  StorageTrust,
+} from './core/placement.ts'
 export type { Behind, CopyRecord, CopyState, VolumeRecord, VolumeSpec } from './core/record.ts'
 export type { CopyRecord as ReplicaRecord, CopyState as ReplicaState } from './core/record.ts'
 export type { DataPathChoice, LanesInit } from './data-path.ts'

@@ -215,7 +215,7 @@ function requestOf(type: AnyRequest['type'], fields: Fields): AnyRequest {
       return { type, sizeBytes: length }
     case 'lend':
       if (offset < LOAN_MIN || offset >= 2 * LOAN_MIN)
-        throw new StorageFormatError(`a loan of number ${offset}`)
+        throw new StorageFormatError(`${offset} is not an id of a borrowed image`)
       return { type, loan: Number(offset) }
     case 'unmark':
       return { type, keep: decodeRegions(fields) }

@@ -26,7 +26,10 @@ export interface ServiceStatus {
   readonly memoryLimitBytes?: number
 }
 
-/** @throws {NoServiceError} if one of `names` is not in `known` */
+/**
+ * Checks that a project has the services that a command names.
+ * @throws {NoServiceError} if one of `names` is not in `known`
+ */
 export function checkServices(
   names: readonly string[],
   { known }: { known: readonly string[] },

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { codeOf, type Component, defineComponent, EXIT_CONFLICT } from '@mycelium/component'
-import * as z from 'zod'
 import { addConsensus } from './cli.ts'
 import { CONSENSUS_COMMANDS, logStatus, type LogStatus } from './commands.ts'
 import { metricsOf } from './metrics.ts'
-import { RULES, SERVICE } from './terms.ts'
+import { CONSENSUS_SETTINGS } from './settings.ts'
+import { SERVICE } from './terms.ts'
 
 /** The component for the BFT decisions of full nodes, and the trust that follows from them. */
 export const consensusComponent: Component = defineComponent({
@@ -13,17 +13,7 @@ export const consensusComponent: Component = defineComponent({
   isJudge: true,
   records: `services/${SERVICE}/`,
   isWantedAtStart: (_, { dataFolder }) => existsSync(join(dataFolder, 'components/consensus')),
-  settings: {
-    shape: {
-      /** The kinds of proposals that this node approves automatically. */
-      autoApprove: z
-        .array(z.enum(RULES, `must be of ${RULES.join(', ')}`), 'must be a list of texts')
-        .default(['exclude-proven']),
-    },
-    sharing: {
-      autoApprove: { localBecause: 'one authority could make every node approve its proposals' },
-    },
-  },
+  settings: CONSENSUS_SETTINGS,
   commands: CONSENSUS_COMMANDS,
   cli: addConsensus,
   idleMetrics: metricsOf(undefined, 0),

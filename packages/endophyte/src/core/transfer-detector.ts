@@ -1,6 +1,6 @@
 /**
  * Recognises a bulk transfer by the volume of a guest's frames. TCP sends one window and then waits
- * for acknowledgements, which wait for a checkpoint. So a gap in the frames is the time for one,
+ * for acknowledgements, which wait for a checkpoint. So a checkpoint is due when the frames stop,
  * whether or not the guest is busy with other work. ADR 112 has the measurement.
  */
 import type { MonotonicMs } from '@mycelium/interface'
@@ -10,7 +10,10 @@ import type { MonotonicMs } from '@mycelium/interface'
  * start sooner. A higher one pauses a guest that computes between small responses less often.
  */
 export const TRANSFER_BYTES_MIN: number = 32 * 1024
-/** The gap, in pauses. A shorter one splits a window, and a longer one delays the next. */
+/**
+ * How long the frames must stop, as a share of the last checkpoint's pause. A shorter gap splits a
+ * window, and a longer one delays the next window.
+ */
 const GAP_PAUSES = 0.5
 
 export class TransferDetector {
@@ -29,6 +32,7 @@ export class TransferDetector {
     this.#carriedAt = now
   }
 
+  /** Records that a checkpoint was taken. */
   captured(): void {
     this.#bytesBefore = this.#bytes
     this.#bytes = 0

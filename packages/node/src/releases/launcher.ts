@@ -2,6 +2,7 @@
 import type { Paths } from '@mycelium/component'
 import { pathsOf } from '@mycelium/component/cli'
 import { compareVersions } from '@mycelium/component/core'
+import { messageOf } from '@mycelium/interface/errors'
 import { nodeOptionsIn } from '../core/option-order.ts'
 import { commandIn } from '../program.ts'
 import { version } from '../version.ts'
@@ -20,7 +21,7 @@ export async function launch(args: readonly string[]): Promise<void> {
   // With --systemd, `up` installs the unit and runs no daemon itself.
   const isDaemon = commandIn(args) === 'up' && !args.includes('--systemd')
   const program = await verifiedProgram(paths, release, { isDaemon }).catch((error: unknown) => {
-    const why = error instanceof Error ? error.message : String(error)
+    const why = messageOf(error)
     process.stderr.write(`warning: ${version()} runs instead of ${release.version}: ${why}\n`)
   })
   if (program) replaceProcess(program, args, { release })

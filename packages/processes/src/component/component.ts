@@ -6,12 +6,12 @@ import {
   EXIT_CONFLICT,
   EXIT_NOT_READY,
   EXIT_USAGE,
-  wholeNumber,
 } from '@mycelium/component'
 import { commandEvents } from '@mycelium/component/core'
-import { PROCESSES_PREFIX, REPLICAS_PER_NODE_MAX } from '../constants.ts'
+import { PROCESSES_PREFIX } from '../constants.ts'
 import { addProcess } from './cli.ts'
 import { PROCESS_COMMANDS } from './commands.ts'
+import { PROCESSES_SETTINGS } from './settings.ts'
 
 /** The component that runs WASI programs on three nodes in lock-step. */
 export const processesComponent: Component = defineComponent({
@@ -21,15 +21,7 @@ export const processesComponent: Component = defineComponent({
   // The last process may have been killed while this node was off, and its files must still go.
   isWantedAtStart: async (_, { dataFolder }) =>
     (await readdir(join(dataFolder, 'components', 'processes')).catch(() => [])).length > 0,
-  settings: {
-    shape: {
-      /** The most replicas of processes on this node. With 0 it runs none. */
-      processReplicas: wholeNumber(0, REPLICAS_PER_NODE_MAX).default(REPLICAS_PER_NODE_MAX),
-    },
-    sharing: {
-      processReplicas: { localBecause: "it is the owner's limit on what others run on a machine" },
-    },
-  },
+  settings: PROCESSES_SETTINGS,
   commands: PROCESS_COMMANDS,
   cli: addProcess,
   words: {

@@ -1,4 +1,4 @@
-import { type Fault, ReconcileLoop, type RunningComponent } from '@mycelium/component'
+import type { Fault, RunningComponent } from '@mycelium/component'
 import type { InnerServices } from '@mycelium/endpoints/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
@@ -6,28 +6,23 @@ import { QUORUM } from '../constants.ts'
 import { nodesOf, type ProcessDefinition } from '../core/definition.ts'
 import { rankCandidates } from '../core/placement.ts'
 import { createDiskStorage } from '../disk-storage.ts'
-import type { NodePolicy } from '../host-deps.ts'
 import { createProcessHost, type ProcessHost } from '../process-host.ts'
 import type { PROCESS_COMMANDS } from './commands.ts'
 import type { Context } from './context.ts'
 import { dutiesOf, type Placed, shortfallsOf, surveyOf, warningOf } from './describe.ts'
 import { processHandlers } from './handlers.ts'
 import { Listeners } from './listeners.ts'
-import { createPolicy, isRecent, offerOf, type PolicyDeps, wasOutvoted } from './members.ts'
+import { createPolicy, isRecent, offerOf, wasOutvoted } from './members.ts'
+import { type ReconcilerDeps, runReconciler } from './reconciler.ts'
 import { createFindingStore, ProcessStore } from './store.ts'
 
 /**
  * The queue holds the windows of 32 busy streams, and the handlers one request for each replica.
  */
 const TRANSPORT = { queueBytesMax: 8 * 2 ** 20, handlersMax: 256 }
-/** How often an address that is in use is tried again, and old findings are deleted. */
-const RETRY_INTERVAL_MS = 5_000
 
-interface Parts extends PolicyDeps {
+interface Parts extends ReconcilerDeps {
   readonly host: ProcessHost
-  readonly store: ProcessStore
-  readonly policy: NodePolicy
-  readonly listeners: Listeners
 }
 
 /** Creates the running component. */
@@ -63,13 +58,7 @@ export function createProcesses(
       ends.use(store.follow())
       ends.use(findings.follow())
       innerServices.add(services)
-      const loop = new ReconcileLoop(context, {
-        name: 'processes',
-        intervalMs: RETRY_INTERVAL_MS,
-        signal,
-      })
-      store.watch(() => loop.wake(), signal)
-      const running = loop.run(() => reconcile(parts))
+      const running = runReconciler(context, parts)
       ends.defer(() => running)
     },
     isBusy: () => !store.isRead,
@@ -78,17 +67,6 @@ export function createProcesses(
       innerServices.delete(services)
       await ends.disposeAsync()
     },
-  }
-}
-
-async function reconcile(parts: Parts): Promise<void> {
-  const { listeners, store, findings, policy, signal } = parts
-  await listeners.reconcile(store.list())
-  for (const finding of findings.all) {
-    if (isRecent(parts, finding) || !policy.isManager()) continue
-    await findings.replace(finding.node, (now) => (now && isRecent(parts, now) ? now : undefined), {
-      signal,
-    })
   }
 }
 

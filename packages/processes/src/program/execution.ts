@@ -1,5 +1,6 @@
 /** Runs a prepared module against the WASI host, synchronously and on the calling thread. */
 import { createCipheriv } from 'node:crypto'
+import { messageOf } from '@mycelium/interface/errors'
 import type { ProgramFailure, ProgramInput, ProgramOutput, StartProgram } from '../core/program.ts'
 import {
   CallFailure,
@@ -61,7 +62,7 @@ export function execute(init: ExecutionInit, port: ExecutionPort, loaded?: () =>
     loaded?.()
     execution.run()
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error)
+    const message = messageOf(error)
     if (error instanceof CallFailure) {
       port.failed(
         error.errno === ERRNO.nospc ? 'memory' : 'crash',

@@ -1,4 +1,5 @@
 import {
+  checkRange,
   type Clock,
   KeyValueClosedError,
   KeyValueUnavailableError,
@@ -61,9 +62,9 @@ export class GroupCaller implements LeaderSource {
     const { clock, random, transport } = deps
     this.#deps = deps
     this.#timeoutMs = init.timeoutMs ?? CALL_TIMEOUT_MS
-    checkPositive('timeoutMs', this.#timeoutMs)
+    checkRange('timeoutMs', this.#timeoutMs, [1, Number.MAX_SAFE_INTEGER])
     const batchesMax = init.batchesMax ?? BATCHES_UNDER_WAY
-    checkPositive('batchesMax', batchesMax)
+    checkRange('batchesMax', batchesMax, [1, Number.MAX_SAFE_INTEGER])
     this.#timer = new WakeTimer(clock, () => this.#tick())
     const arm = (at: MonotonicMs): void => this.#timer.arm(at)
     this.#finder = new LeaderFinder({
@@ -393,11 +394,5 @@ export class GroupCaller implements LeaderSource {
     const { transport, local } = this.#deps
     if (local !== undefined && node === transport.self) return await local.ask(requests, { signal })
     return decodeAnswers(await transport.request(node, encodeRequests(requests), { signal }))
-  }
-}
-
-function checkPositive(name: string, value: number): void {
-  if (!Number.isSafeInteger(value) || value < 1) {
-    throw new RangeError(`${name} must be a positive integer, got ${value}`)
   }
 }

@@ -30,8 +30,8 @@ class History implements WatchPorts {
     return await Promise.resolve(this.newestRevision)
   }
 
-  async look(from: Revision): Promise<Changes> {
-    this.calls.push(`look ${from}`)
+  async read(from: Revision): Promise<Changes> {
+    this.calls.push(`read ${from}`)
     this.#fail()
     return await Promise.resolve(this.#changes(from))
   }
@@ -140,7 +140,7 @@ describe('a watch from a revision', () => {
     await turn()
     expect(await read(feed, 99)).toEqual(revisions(1, 99))
     await turn()
-    expect(history.calls).toEqual(['look 1'])
+    expect(history.calls).toEqual(['read 1'])
     expect(await read(feed, 3_000 - 99)).toEqual(revisions(100, 3_000 - 99))
     feed.end()
   })
@@ -151,7 +151,7 @@ describe('a watch from a revision', () => {
     const feed = new WatchFeed(history, 1n)
     await read(feed, 2)
     await turn()
-    expect(history.calls).toEqual(['look 1', 'look 3', 'wait 3'])
+    expect(history.calls).toEqual(['read 1', 'read 3', 'wait 3'])
     feed.end()
   })
 
@@ -285,6 +285,6 @@ describe('ending a watch', () => {
     await turn()
     unread.end()
     await turn()
-    expect(history.calls.at(-1)).toBe('look 1')
+    expect(history.calls.at(-1)).toBe('read 1')
   })
 })

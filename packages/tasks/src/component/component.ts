@@ -4,28 +4,17 @@ import {
   defineComponent,
   EXIT_NOT_READY,
   EXIT_USAGE,
-  wholeNumber,
 } from '@mycelium/component'
 import { addTask } from './cli.ts'
-import { taskCapabilities, TASKS_COMMANDS } from './commands.ts'
+import { TASKS_COMMANDS } from './commands.ts'
+import { TASKS_SETTINGS } from './settings.ts'
 
 /** The component that runs tasks for other members and sends tasks to them. */
 export const tasksComponent: Component = defineComponent({
   name: 'tasks',
   needs: ['links', 'state'],
   isWantedAtStart: ({ taskThreads }) => taskThreads > 0,
-  settings: {
-    shape: {
-      /** The number of threads that run tasks for other members. 0 disables them. */
-      taskThreads: wholeNumber(0, 256).default(0),
-      /** The capabilities that this node offers to tasks, such as `ffmpeg@6`. */
-      taskCapabilities: taskCapabilities.default([]),
-    },
-    sharing: {
-      taskThreads: { localBecause: 'one authority could make every machine run its tasks' },
-      taskCapabilities: 'network',
-    },
-  },
+  settings: TASKS_SETTINGS,
   commands: TASKS_COMMANDS,
   cli: addTask,
   words: {
