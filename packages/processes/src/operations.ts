@@ -101,9 +101,10 @@ export class Operations {
     const moving = await definitions.change(definition, addReplica, options)
     let trouble: readonly string[] = []
     return await this.#manage(moving, options, (report, waitedMs) => {
-      const nodes = nodesOf(report.definition)
-      if (!nodes.includes(from)) return true
-      if (nodes.length > REPLICA_COUNT && waitedMs < CHANGE_MS_MAX) {
+      const { replicas } = report.definition
+      // The manager may already be bringing the node back, in place of one that is distrusted.
+      if (!replicas.some(({ node, role }) => node === from && role !== 'joining')) return true
+      if (replicas.length > REPLICA_COUNT && waitedMs < CHANGE_MS_MAX) {
         trouble = report.problems
         return false
       }
