@@ -11,7 +11,8 @@ const POLL_INTERVAL_MS = 250
 const WRITE_OFF_MS = 70_000
 /** The default timeout of `until`, enough to copy a large guest over a slow link. */
 const FILL_MS_MAX = 9 * 60_000
-const WRITE_OFF_TTL_MS = 1_000
+/** The lease must outlast two writes to a slow disk. It is released right after them. */
+const WRITE_OFF_TTL_MS = 5_000
 
 type VmLeasesDeps = Pick<PrimaryState, 'primary'> & { readonly clock: Clock }
 
