@@ -188,16 +188,21 @@ for (const [version, program, noRestic] of [
         const opened = await repository.open(second.id)
         usePrograms(program, ...HELPERS)
 
-        const stop = new AbortController()
-        const stopped = pruneRepository(site.url, { ...init, signal: stop.signal }).catch(
-          (error: unknown) => error,
-        )
-        await expect
-          .poll(() => store.list('locks'), { interval: 5, timeout: 60_000 })
-          .not.toEqual([])
-        const running = children().map(({ pid, command }) => ({ command, nice: getPriority(pid) }))
-        stop.abort(new Error('enough'))
-        expect(await stopped).toBe(stop.signal.reason)
+        // On a busy machine, a prune may end before this process has seen it run.
+        const running = await vi.waitUntil(async () => {
+          const stop = new AbortController()
+          let isOver = false
+          const stopped = pruneRepository(site.url, { ...init, signal: stop.signal })
+            .catch((error: unknown) => error)
+            .finally(() => (isOver = true))
+          const isLocked = async () => isOver || (await store.list('locks')).length > 0
+          await vi.waitUntil(isLocked, { interval: 5, timeout: 60_000 })
+          const seen = children().map(({ pid, command }) => ({ command, nice: getPriority(pid) }))
+          stop.abort(new Error('enough'))
+          if ((await stopped) === undefined) return false
+          expect(await stopped).toBe(stop.signal.reason)
+          return seen.length > 0 && seen
+        }, 100_000)
         expect(running[0]?.nice).toBe(19)
         for (const secret of [passphrase, real.login.password])
           expect(JSON.stringify(running)).not.toContain(secret)

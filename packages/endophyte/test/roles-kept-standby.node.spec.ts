@@ -5,7 +5,8 @@ import { makeRoleWorld } from './role-kit.ts'
 async function threeHosts(hasDisk: boolean) {
   const world = await makeRoleWorld()
   world.hasDisk = hasDisk
-  world.config = { outlastsLease: true }
+  // The others wait for the target's lease, and would get a short one on a busy machine.
+  world.config = { outlastsLease: true, ttlMs: 5_000 }
   const [target, other] = await Promise.all([world.backup('b'), world.backup('c')])
   target.host.setPeers([other.id])
   const source = await world.active('a', ['b', 'c'])

@@ -32,9 +32,14 @@ async function prints(node: RoleNode): Promise<void> {
 
 describe('a standby that is told that the active machine is down', () => {
   it('takes over at once, and a deposed host that still lives ends', async () => {
-    const world = await worldWith(SHORT)
+    // With a short lease, the winner could lose it again to the deposed host on a busy machine.
+    const world = await worldWith(LONG)
     world.hasDisk = true
-    const { active, backup } = await world.pair()
+    const backup = await world.backup('b')
+    world.config = SHORT
+    const active = await world.active('a', ['b'])
+    await active.protectedBy('b')
+    await active.shows(5)
     const takenOver = world.takenOverBy(backup)
     backup.reportPeer(true)
     await takenOver

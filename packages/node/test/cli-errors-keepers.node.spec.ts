@@ -14,7 +14,7 @@ import {
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { damaged, Nodes, STRANGER, table, usage } from './cli-errors-kit.ts'
-import { must, mycelium } from './commands-kit.ts'
+import { must, mycelium, withoutWaiting } from './commands-kit.ts'
 
 const nodes = new Nodes()
 const kv = (...args: string[]): string[] => ['kv', ...args, ...nodes.at('up')]
@@ -103,7 +103,7 @@ describe('kv backup', () => {
       text(child.stderr),
       once(child, 'exit'),
     ])
-    expect(stderr).toMatch(/^mycelium: .*\/backup cannot be written: ENOSPC: .*\n$/)
+    expect(withoutWaiting(stderr)).toMatch(/^mycelium: .*\/backup cannot be written: ENOSPC: .*\n$/)
     expect(stdout).toBe(`${EXIT_FAILED}\n`)
     await must(...kv('del', 'big'))
   })

@@ -22,7 +22,7 @@ export interface Outcome {
 }
 
 /** Removes the "waiting for" note, which any command may print on a busy machine. */
-function withoutWaiting(stderr: string): string {
+export function withoutWaiting(stderr: string): string {
   return stderr.replace(/^waiting for .*\n/m, '')
 }
 

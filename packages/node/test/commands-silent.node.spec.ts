@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { startAdminServer } from '../src/admin/server.ts'
 import { BUILT_IN } from '../src/composition.ts'
 import { BUNDLE } from './bundle.ts'
-import { must, mycelium, Place } from './commands-kit.ts'
+import { must, mycelium, Place, withoutWaiting } from './commands-kit.ts'
 
 let place: Place
 let socket: string
@@ -127,7 +127,8 @@ it('status --wait prints nothing when SIGTERM ends it', async () => {
     response.writeHead(503, { connection: 'close' }).end(JSON.stringify({ error }))
   })
   expect(await once(child, 'exit')).toEqual([EXIT_SIGNAL_BASE + 15, null])
-  expect(await output).toEqual(['', ''])
+  const [stdout, stderr] = await output
+  expect([stdout, withoutWaiting(stderr)]).toEqual(['', ''])
 })
 
 it('kv get reads all pages of a prefix at one revision', async () => {

@@ -103,6 +103,11 @@ it('serves at its address and at endpoints, and names and replaces a flipped bit
   await shows('process', /counter +running +([acd]( \(leader\))?,? ){3} /)
   await shows('capacity', /the process counter has only two replicas/)
   await type('node promote b')
+  // Until a has the new offer of b, the next process could get the node that was outvoted.
+  await vi.waitFor(
+    async () => expect(await type('capacity')).not.toContain('the process counter'),
+    PATIENCE,
+  )
   await type('process kill counter')
   await expect(count(address)).rejects.toThrow('ECONNREFUSED')
 })

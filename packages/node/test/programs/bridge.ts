@@ -44,17 +44,20 @@ const dial = (side: Side, node: DrillNode): Socket =>
   connect({ host: side.cableTo(node), port: PORT, allowHalfOpen: true }).on('error', () => {})
 
 /** Returns the service's name if it has echoed all bytes, through a half-close. */
-async function echo(side: Side, node = side.node, bytes = randomBytes(8)): Promise<string> {
+async function echo(side: Side, node = side.node, bytes = randomBytes(8), silenceMs = 30_000) {
   const socket = dial(side, node).end(bytes)
-  socket.setTimeout(bytes.length > 8 ? 30_000 : 1_000, () => socket.destroy(new Error('silent')))
+  socket.setTimeout(silenceMs, () => socket.destroy(new Error('silent')))
   const answer = await buffer(socket)
   assert(answer.subarray(-bytes.length).equals(bytes), 'the echo differs')
   return answer.subarray(0, -bytes.length).toString()
 }
 
+/** An echo that gives up soon, because its caller repeats it. */
+const probe = (side: Side, node = side.node) => echo(side, node, randomBytes(8), 1_000)
+
 async function untilBothWays(): Promise<void> {
-  await garden.until('photos at garden', () => echo(garden, lightNode), 'photos')
-  await parents.until('notes at parents', () => echo(parents), 'notes')
+  await garden.until('photos at garden', () => probe(garden, lightNode), 'photos')
+  await parents.until('notes at parents', () => probe(parents), 'notes')
 }
 
 /** Checks that a command ends an open connection with a reset. */
@@ -129,7 +132,10 @@ for (const [side, name] of [
   [garden, 'photos'],
   [parents, 'notes'],
 ] as const) {
-  for (const node of side.nodes) assert.equal(await echo(side, node, randomBytes(BULK_BYTES)), name)
+  for (const node of side.nodes) {
+    await side.until(`${name} at ${node.name}`, () => probe(side, node), name)
+    assert.equal(await echo(side, node, randomBytes(BULK_BYTES)), name)
+  }
 }
 const bulkOf = async (side: Side) =>
   (await auditOf(side, 'bridge:closed'))
