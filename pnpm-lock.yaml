@@ -705,9 +705,6 @@ importers:
       '@noble/curves':
         specifier: ^2.4.0
         version: 2.4.0
-      cborg:
-        specifier: ^6.1.5
-        version: 6.1.5
       uint8arrays:
         specifier: ^6.1.1
         version: 6.1.1
@@ -733,6 +730,9 @@ importers:
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
+      cborg:
+        specifier: 6.1.5
+        version: 6.1.5
       fast-check:
         specifier: 4.10.2
         version: 4.10.2

@@ -4,23 +4,23 @@
  * value has exactly one encoding, so a signature or hash identifies a value. This file also encodes
  * bytes as base58btc, base64url and hex.
  */
-import { decode, Tokenizer, Type, type Token } from 'cborg'
 import { compare } from 'uint8arrays/compare'
 import { equals } from 'uint8arrays/equals'
 import { fromString } from 'uint8arrays/from-string'
 import { toString } from 'uint8arrays/to-string'
+import {
+  ARGUMENT_FOLLOWS,
+  type CborMap,
+  type CborValue,
+  headSizeOf,
+  MAJOR,
+  SIMPLE,
+} from './cbor-head.ts'
+import { readCanonical } from './cbor-reader.ts'
 import { CBOR_DEPTH_MAX } from './constants.ts'
 import { DocumentError } from './errors.ts'
 
-export type CborMap = { readonly [key: string]: CborValue }
-export type CborValue =
-  | number
-  | string
-  | boolean
-  | null
-  | Uint8Array
-  | readonly CborValue[]
-  | CborMap
+export type { CborMap, CborValue }
 
 /**
  * Returns the canonical encoding of a value.
@@ -33,19 +33,7 @@ export function encodeCanonical(value: CborValue): Uint8Array {
   return bytes
 }
 
-/** The first byte of each major type, and the three simple values (RFC 8949, section 3). */
-const MAJOR = { unsigned: 0, negative: 0x20, bytes: 0x40, text: 0x60, array: 0x80, map: 0xa0 }
-const SIMPLE = { false: 0xf4, true: 0xf5, null: 0xf6 }
-/** A smaller argument fits in the first byte. From here on, that byte gives the argument's size. */
-const ARGUMENT_FOLLOWS = 24
-
 const isAscii = (text: string): boolean => !/[\u0080-\uffff]/.test(text)
-
-function headSizeOf(argument: number): number {
-  if (argument < ARGUMENT_FOLLOWS) return 1
-  if (argument < 2 ** 16) return argument < 2 ** 8 ? 2 : 3
-  return argument < 2 ** 32 ? 5 : 9
-}
 
 const withHead = (length: number): number => headSizeOf(length) + length
 
@@ -151,20 +139,7 @@ export function decodeCanonical(
   if (input.byteLength > bytesMax) {
     throw new DocumentError(`${input.byteLength} bytes, ${bytesMax} are allowed`)
   }
-  const bytes = plain(input)
-  let value: CborValue
-  let again: Uint8Array
-  try {
-    const tokenizer = new BoundedTokenizer(bytes, itemsMax)
-    value = decode(bytes, { ...STRICT, tokenizer }) as CborValue
-    again = encodeCanonical(value)
-  } catch (cause) {
-    if (cause instanceof DocumentError) throw cause
-    throw new DocumentError(`not canonical CBOR: ${(cause as Error).message}`, { cause })
-  }
-  // Re-encoding catches what the decoder tolerates: unsorted keys and invalid UTF-8.
-  if (!equals(again, bytes)) throw new DocumentError('CBOR that is not canonical')
-  return value
+  return readCanonical(plain(input), itemsMax)
 }
 
 /** Returns a plain `Uint8Array` view, because `slice` on a `Buffer` does not copy. */
@@ -172,48 +147,6 @@ const plain = (bytes: Uint8Array): Uint8Array =>
   bytes.constructor === Uint8Array
     ? bytes
     : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-
-const STRICT = {
-  strict: true,
-  allowIndefinite: false,
-  allowUndefined: false,
-  allowBigInt: false,
-  allowInfinity: false,
-  allowNaN: false,
-  rejectDuplicateMapKeys: true,
-} as const
-
-/** Rejects floats, tags, and excess depth or items before the decoder descends into them. */
-class BoundedTokenizer extends Tokenizer {
-  /** The number of items still expected in each open array or map, outermost first. */
-  readonly #lacking: number[] = []
-  #itemsLeft: number
-
-  constructor(bytes: Uint8Array, itemsMax: number) {
-    super(bytes, STRICT)
-    this.#itemsLeft = itemsMax
-  }
-
-  override next(): Token {
-    if (this.#itemsLeft-- === 0) throw new DocumentError('CBOR with too many items')
-    const token = super.next()
-    const { type } = token
-    if (Type.equals(type, Type.float) || Type.equals(type, Type.tag)) {
-      throw new DocumentError(`CBOR with a ${type.name}`)
-    }
-    const last = this.#lacking.length - 1
-    if (last >= 0) this.#lacking[last] = (this.#lacking[last] ?? 0) - 1
-    const isMap = Type.equals(type, Type.map)
-    if (isMap || Type.equals(type, Type.array)) {
-      this.#lacking.push(token.value * (isMap ? 2 : 1))
-      if (this.#lacking.length > CBOR_DEPTH_MAX) {
-        throw new DocumentError(`CBOR deeper than ${CBOR_DEPTH_MAX}`)
-      }
-    }
-    while (this.#lacking.at(-1) === 0) this.#lacking.pop()
-    return token
-  }
-}
 
 export type TextBase = 'base58btc' | 'base64url' | 'hex'
 

@@ -1,7 +1,12 @@
 /** Every document decoder round-trips valid input and rejects everything else. */
+import assert from 'node:assert/strict'
 import { createSeededRandom } from '@mycelium/simulator'
 import { shortOrLong } from '@mycelium/test-support/long-form'
-import { encode as encodeWithLibrary, rfc8949EncodeOptions } from 'cborg'
+import {
+  decode as decodeWithLibrary,
+  encode as encodeWithLibrary,
+  rfc8949EncodeOptions,
+} from 'cborg'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { GENESIS_BYTES_MAX } from '../src/constants.ts'
@@ -204,6 +209,31 @@ describe('canonical CBOR', () => {
       }),
       { examples },
     )
+  })
+
+  it('accepts exactly what cborg decodes to a value with the same canonical encoding', () => {
+    const attempt = (decode: () => unknown): unknown => {
+      try {
+        return decode()
+      } catch (error) {
+        return error
+      }
+    }
+    const random = createSeededRandom(FUZZ_SEED)
+    const samples = fc.sample(values, { numRuns: 1_000, seed: FUZZ_SEED }).map(encodeCanonical)
+    let accepted = 0
+    for (let count = 0; count < FUZZ_INPUTS; count++) {
+      const input = damaged(samples[random.below(samples.length)] ?? new Uint8Array(), random)
+      const expected = attempt(() => {
+        const value = decodeWithLibrary(Uint8Array.from(input)) as CborValue
+        return Buffer.compare(encodeCanonical(value), input) === 0 ? value : new Error('differs')
+      })
+      const decoded = attempt(() => decodeCanonical(input, { bytesMax: 2 ** 20 }))
+      if (expected instanceof Error) assert.ok(decoded instanceof DocumentError, `input ${count}`)
+      else assert.deepEqual(decoded, expected)
+      if (!(expected instanceof Error)) accepted++
+    }
+    expect(accepted).toBeGreaterThan(FUZZ_INPUTS / 100)
   })
 
   it('round-trips, whatever the order of keys', () => {

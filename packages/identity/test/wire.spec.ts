@@ -44,6 +44,7 @@ describe('canonical CBOR', () => {
     ['an integer that is too long', '1817'],
     ['a length that is too long', '580101'],
     ['an integer beyond 2^53', '1b0020000000000000'],
+    ['an integer of -2^53', '3b001fffffffffffff'],
     ['a half float', 'f93c00'],
     ['a double', 'fb3ff199999999999a'],
     ['infinity', 'f97c00'],
