@@ -232,7 +232,7 @@ export class MuxConnection implements StreamHost {
 
   async #receive(): Promise<void> {
     try {
-      for await (const { bytes } of this.channel.receive()) {
+      for await (const { bytes } of this.channel.receive({ mayDelayAcknowledgments: true })) {
         const frames = this.#take(bytes)
         if (frames === undefined) return
         const delay = this.#init.onFrames?.(frames)

@@ -160,7 +160,7 @@ export class ChannelVmPort extends TypedTarget<VmPortEvents> implements Gateways
     this.#senders.set(gateway, new FrameSender(channel))
     try {
       this.#step({ type: 'connected', gateway })
-      for await (const { bytes } of channel.receive()) {
+      for await (const { bytes } of channel.receive({ mayDelayAcknowledgments: true })) {
         const message = decodeGatewayMessage(bytes)
         // Until the guest runs, its inbound frames wait here, and then back up at the gateway.
         if (message.type === 'arrived') await this.#receiving.promise

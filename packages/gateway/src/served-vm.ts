@@ -75,7 +75,7 @@ export class ServedVm {
     this.#channels.set(host, channel)
     this.#senders.set(host, new FrameSender(channel))
     try {
-      for await (const { bytes } of channel.receive()) {
+      for await (const { bytes } of channel.receive({ mayDelayAcknowledgments: true })) {
         try {
           this.#told(host, decodeHostMessage(bytes))
         } catch (error) {

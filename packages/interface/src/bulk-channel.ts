@@ -27,6 +27,15 @@ export interface BulkSendOptions extends AbortOptions {
    */
   readonly mayWait?: boolean
 }
+export interface BulkReceiveOptions {
+  /**
+   * Allows the acknowledgment of small messages to wait up to 20 ms for a message in the other
+   * direction, so that it does not wake the peer. The peer's `flush`, `close` and `onReleased` may
+   * then take that much longer.
+   * @default false
+   */
+  readonly mayDelayAcknowledgments?: boolean
+}
 /**
  * A reliable message session between two processes. While both run, each accepted message is
  * delivered exactly once and in order within its class, over any number of links and across any
@@ -67,7 +76,7 @@ export interface BulkChannel extends AsyncDisposable, EventSource<BulkChannelEve
    * includes stopping a provider), so a partial transfer never looks complete. Leaving the loop
    * early closes the channel.
    */
-  receive(): AsyncGenerator<BulkMessage, void, undefined>
+  receive(options?: BulkReceiveOptions): AsyncGenerator<BulkMessage, void, undefined>
   /** With `sink`, this makes the channel a duplex for `pipe()` of it-pipe. Each item is one bulk
    * message, and `sink` closes the sending half when its source ends. They are built on `receive`
    * and `send`, so do not use both pairs at once. */

@@ -156,7 +156,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   backups(): readonly BackupStatus[] {
     return [...this.#core.backups()].map(([id, status]) => {
       const roundTripMs = this.#channels.get(id)?.stats().rttMs
-      return { id, ...status, ...(roundTripMs !== undefined && { roundTripMs }) }
+      return Object.assign({ id }, status, roundTripMs === undefined ? {} : { roundTripMs })
     })
   }
 
@@ -213,7 +213,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
 
   stats(): RamPrimaryStats {
     const lastAcknowledged = this.#lastAcknowledged
-    const missing = this.backups().map(({ missingPages }) => missingPages)
+    const missing = Array.from(this.#core.backups().values(), ({ missingPages }) => missingPages)
     return {
       epochs: this.#epochs,
       ...(lastAcknowledged && { lastAcknowledged }),
@@ -247,7 +247,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   async #serve(id: NodeId, channel: BulkChannel): Promise<void> {
     let reason: Error = new RamClosedError('the standby closed the channel')
     try {
-      for await (const { bytes } of channel.receive()) {
+      for await (const { bytes } of channel.receive({ mayDelayAcknowledgments: true })) {
         if (this.#channels.get(id) !== channel) return
         const message = decodeMessage(bytes, this.#deps.region.bytes, this.#addon.hash64)
         await this.#receive(id, channel, message)

@@ -53,8 +53,15 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'progress of a link is not counted',
     seed: 2,
     file: SESSION,
-    right: 'for (const fragment of link.arrived(frame.linkBytes, now))',
+    right: 'for (const fragment of link.arrived(frame.linkBytes, now, this.#isDelaying))',
     wrong: 'for (const fragment of [])',
+  },
+  {
+    name: 'credit always waits for the next acknowledgment',
+    seed: 1,
+    file: SESSION,
+    right: 'this.#owesState ||= this.#lanes.mayBlockPeer(input.priority)',
+    wrong: '',
   },
   {
     name: 'the end is told before the last message',

@@ -54,6 +54,8 @@ export function simulate(seed: number): SimulationResult {
     const config: SessionConfig = { ...LIMITS, ...TIMES, silenceMs, graceMs, role, strategy }
     const allocate = (bytes: number): Uint8Array => user.allocate(bytes)
     const session = new Session<SimMessage>({ random: random.fork(role), allocate }, config)
+    // A fork leaves the other random choices of a seed as they are.
+    session.mayDelayAcknowledgments = random.fork(`${role} delays`).below(2) === 0
     return new SimEnd(world, user.name, session, {
       effect: (effect) => {
         user.on(effect)

@@ -4,6 +4,7 @@ import {
   BulkConsumedError,
   type BulkMessage,
   BulkQueueFullError,
+  type BulkReceiveOptions,
   type BulkSendOptions,
   type BulkStats,
   type Bytes,
@@ -203,9 +204,12 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     await this.#flushes.wait(signal)
   }
 
-  receive(): AsyncGenerator<BulkMessage, void, undefined> {
+  receive(options: BulkReceiveOptions = {}): AsyncGenerator<BulkMessage, void, undefined> {
     const second = this.#consumer !== 'none'
-    if (!second) this.#consumer = 'active'
+    if (!second) {
+      this.#consumer = 'active'
+      this.#session.mayDelayAcknowledgments = options.mayDelayAcknowledgments ?? false
+    }
     return this.#consume(second)
   }
 

@@ -259,7 +259,9 @@ export class DiskSource {
 }
 
 function share(channel: BulkChannel): SharedChannel {
-  return new SharedChannel(channel, () =>
-    Promise.reject(new DiskError('unexpected disk message from a standby after its resync')),
+  return new SharedChannel(
+    channel,
+    () => Promise.reject(new DiskError('unexpected disk message from a standby after its resync')),
+    { mayDelayAcknowledgments: true },
   )
 }

@@ -1,4 +1,4 @@
-import type { BulkChannel, BulkMessage } from '@mycelium/interface'
+import type { BulkChannel, BulkMessage, BulkReceiveOptions } from '@mycelium/interface'
 import { DiskError } from '../errors.ts'
 import { isDiskMessage } from './wire.ts'
 
@@ -19,8 +19,12 @@ export class SharedChannel {
   readonly #early: BulkMessage[] = []
 
   /** @param take - handles each disk message. The next message is read once it resolves. */
-  constructor(channel: BulkChannel, take: (bytes: Uint8Array) => Promise<void>) {
-    this.#messages = channel.receive()
+  constructor(
+    channel: BulkChannel,
+    take: (bytes: Uint8Array) => Promise<void>,
+    options?: BulkReceiveOptions,
+  ) {
+    this.#messages = channel.receive(options)
     const receive = (): ReturnType<BulkChannel['receive']> => this.#receive(take)
     // Other methods are bound to the real channel, whose fields are private.
     this.memory = new Proxy(channel, {

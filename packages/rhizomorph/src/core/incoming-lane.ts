@@ -37,6 +37,8 @@ export class IncomingLane {
   #delivered = 0
   #deliveredBytes = 0
   #consumedBytes = 0
+  /** The consumed bytes that the last report has named. */
+  #reportedBytes = 0
   /** The messages that have started to arrive but are not delivered, including complete ones. */
   readonly #partials = new Map<number, Partial>()
   #partialBytes = 0
@@ -54,6 +56,17 @@ export class IncomingLane {
 
   get state(): ReceivedState {
     return { delivered: this.#delivered, consumedBytes: this.#consumedBytes }
+  }
+
+  /** True if the peer may lack the credit for its next message until it gets another report. */
+  get mayBlockPeer(): boolean {
+    const usedBytes = this.#deliveredBytes + this.#partialBytes - this.#reportedBytes
+    return usedBytes + this.#messageBytesMax > this.#windowBytes
+  }
+
+  /** Records that the peer is sent the current {@link state}. */
+  reported(): void {
+    this.#reportedBytes = this.#consumedBytes
   }
 
   /** Lowers the limits to the negotiated ones. Call it only before the first message. */

@@ -75,12 +75,13 @@ export class LinkGauge {
     return { bytes, sentAt: now, arrivedBefore: this.#arrivedBytes, isLimited }
   }
 
-  /** Records that the peer has acknowledged a fragment. */
-  arrived({ bytes, sentAt, arrivedBefore, isLimited }: Sent, now: MonotonicMs): void {
+  /** Records that the peer has acknowledged a fragment, perhaps after a deliberate delay. */
+  arrived(sent: Sent, now: MonotonicMs, mayBeDelayed = false): void {
+    const { bytes, sentAt, arrivedBefore, isLimited } = sent
     this.#arrivedBytes += bytes
     this.#loss -= this.#loss * LOSS_SMOOTHING
     const elapsedMs = Math.max(now - sentAt, 0.01)
-    this.roundTrip(elapsedMs, now)
+    if (!mayBeDelayed) this.roundTrip(elapsedMs, now)
     const rate = (this.#arrivedBytes - arrivedBefore) / elapsedMs
     if (isLimited && rate <= (this.bandwidth ?? Infinity)) return
     if (this.#rates.push(rate) > SAMPLES) this.#rates.shift()

@@ -21,6 +21,7 @@ export class LinkSet {
   readonly #paths: SessionPaths
   readonly #history = new PathHistory()
   readonly #links = new Map<number, SessionLink>()
+  #all: readonly SessionLink[] = []
   #ready: readonly SessionLink[] = []
   /** The number of the newest connection that this end requested. */
   #attempt = 0
@@ -41,13 +42,16 @@ export class LinkSet {
   get timing(): { readonly rttMs?: number; readonly heardAt?: MonotonicMs } {
     const { ready } = this
     if (ready.length === 0) return {}
-    const times = ready.flatMap(({ roundTripMs }) => roundTripMs ?? [])
-    const heardAt = Math.max(...ready.map((link) => link.heardAt))
-    return { heardAt, ...(times.length > 0 && { rttMs: Math.min(...times) }) }
+    let [rttMs, heardAt] = [Infinity, -Infinity]
+    for (const link of ready) {
+      rttMs = Math.min(rttMs, link.roundTripMs ?? Infinity)
+      heardAt = Math.max(heardAt, link.heardAt)
+    }
+    return rttMs === Infinity ? { heardAt } : { heardAt, rttMs }
   }
 
   get all(): readonly SessionLink[] {
-    return [...this.#links.values()]
+    return this.#all
   }
 
   get size(): number {
@@ -81,6 +85,7 @@ export class LinkSet {
     const init = { number, path, weight, unreliableUntil, fragmentBytes }
     const link = new SessionLink(init, now + connectMs)
     this.#links.set(number, link)
+    this.#changed()
     return link
   }
 
@@ -97,7 +102,7 @@ export class LinkSet {
   /** Marks a link as ready for messages. */
   up(link: SessionLink, now: MonotonicMs): void {
     link.begin(now)
-    this.#readyChanged()
+    this.#changed()
   }
 
   /**
@@ -111,7 +116,7 @@ export class LinkSet {
   ): { readonly wasUp: boolean; readonly isLast: boolean } {
     const { number, path, phase, isFormer, hasWorked } = link
     this.#links.delete(number)
-    this.#readyChanged()
+    this.#changed()
     const how = { wasUp: phase === 'ready', isLast: this.#ready.length === 0 }
     if (how.wasUp && !isFormer) this.#history.broke(path, now)
     const isAlone = !this.#ready.some(({ isMoving }) => isMoving)
@@ -126,8 +131,9 @@ export class LinkSet {
     this.#paths.hurry(now)
   }
 
-  #readyChanged(): void {
-    this.#ready = this.all.filter(({ phase }) => phase === 'ready')
+  #changed(): void {
+    this.#all = [...this.#links.values()]
+    this.#ready = this.#all.filter(({ phase }) => phase === 'ready')
   }
 
   /**
@@ -135,6 +141,7 @@ export class LinkSet {
    * sends nothing else is slow to detect that a path has failed silently.
    */
   get speaker(): SessionLink | undefined {
+    if (this.#ready.length < 2) return this.#ready[0]
     const moving = this.#ready.filter(({ isStalled }) => !isStalled)
     const links = moving.length > 0 ? moving : this.#ready
     const heardAt = Math.max(...links.map((link) => link.heardAt))
@@ -155,6 +162,7 @@ export class LinkSet {
         const stallsAt = link.stallsAt(this.hasOther(link))
         const givenUpAt = Math.min(link.silentAt(this.#init), link.failsAt ?? Infinity)
         at = Math.min(at, link.pingAt, givenUpAt, stallsAt ?? Infinity)
+        at = Math.min(at, link.acknowledgeAt ?? Infinity)
       } else if (role === 'opener') {
         at = Math.min(at, link.readyBy)
       }

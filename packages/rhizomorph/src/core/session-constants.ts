@@ -32,3 +32,9 @@ export const LINKS_MAX = 16
  * lower one needs less memory for reordering.
  */
 export const MESSAGES_AHEAD_MAX = 8_192
+
+/**
+ * How long an acknowledgment may wait for other frames, where the consumer allows that. It is well
+ * below the 50 ms after which the peer counts a link as stalled.
+ */
+export const ACKNOWLEDGMENT_DELAY_MS = 20

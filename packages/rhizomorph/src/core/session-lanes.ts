@@ -87,6 +87,17 @@ export class SessionLanes<Message extends OutgoingMessage> {
     return { control: this.#incoming.control.state, bulk: this.#incoming.bulk.state }
   }
 
+  /** Returns true if the peer may wait for a report before it sends more of this class. */
+  mayBlockPeer(priority: BulkPriority): boolean {
+    return this.#incoming[priority].mayBlockPeer
+  }
+
+  /** Records that the peer is sent {@link received}. */
+  reported(): void {
+    this.#incoming.control.reported()
+    this.#incoming.bulk.reported()
+  }
+
   /** Lowers the limits to the negotiated ones. Call it only before the first message. */
   narrow(limits: SessionLimits): void {
     for (const priority of PRIORITIES) {
@@ -119,7 +130,8 @@ export class SessionLanes<Message extends OutgoingMessage> {
    * @throws {SessionViolation} the acknowledgment is impossible
    */
   acknowledge(state: SessionState): Message[] {
-    return PRIORITIES.flatMap((priority) => this.#outgoing[priority].acknowledge(state[priority]))
+    const { control, bulk } = this.#outgoing
+    return [...control.acknowledge(state.control), ...bulk.acknowledge(state.bulk)]
   }
 
   /** Returns the next fragment to send, the same one until it is {@link taken}. */

@@ -2,6 +2,7 @@ import type { MonotonicMs } from '@mycelium/interface'
 import type { Cursor } from './incoming-lane.ts'
 import { LinkGauge, type Sent } from './link-gauge.ts'
 import type { Choosable } from './link-scheduler.ts'
+import { ACKNOWLEDGMENT_DELAY_MS } from './session-constants.ts'
 import type { Fragment, LinkReport, SessionFrame } from './session-types.ts'
 import { SessionViolation } from './session-violation.ts'
 
@@ -63,6 +64,8 @@ export class SessionLink implements Choosable {
   isFormer = false
   owesGreeting = false
   owesState = false
+  /** When a delayed acknowledgment is sent, unless another frame takes it along earlier. */
+  acknowledgeAt: MonotonicMs | undefined
   owesPing = false
   /** True if an `end` or `close` frame may have been lost and must be repeated. */
   owesEnd = false
@@ -72,6 +75,7 @@ export class SessionLink implements Choosable {
   cursor: Cursor | undefined
   /** The message bytes received over this link. */
   #receivedBytes = 0
+  #reportedBytes = 0
   #reportedAt: MonotonicMs = -Infinity
   /** Duplicates of fragments to send over this link as well. */
   readonly copies: Fragment[] = []
@@ -225,15 +229,23 @@ export class SessionLink implements Choosable {
     return { type: 'ping', token: now }
   }
 
-  /** Records a received piece. `isWhole` is true if it completes a fragment. */
-  received(bytes: number, isWhole: boolean, now: MonotonicMs): void {
+  /**
+   * Records a received piece.
+   * @param isWhole - true if it completes a fragment
+   * @param mayWait - allows a delay of the acknowledgment, for less than a fragment of data
+   */
+  received(bytes: number, isWhole: boolean, now: MonotonicMs, mayWait = false): void {
     this.#receivedBytes += bytes
-    if (isWhole || now >= this.#reportedAt + REPORT_MS_MIN) this.owesState = true
+    if (mayWait && this.#receivedBytes - this.#reportedBytes < this.#fragmentBytes) {
+      this.acknowledgeAt ??= now + ACKNOWLEDGMENT_DELAY_MS
+    } else if (isWhole || now >= this.#reportedAt + REPORT_MS_MIN) this.owesState = true
   }
 
   /** Returns the received byte count for a report, and marks it as reported. */
   takeReceived(now: MonotonicMs): number {
     this.owesState = false
+    this.acknowledgeAt = undefined
+    this.#reportedBytes = this.#receivedBytes
     this.#reportedAt = now
     return this.#receivedBytes
   }
@@ -241,10 +253,11 @@ export class SessionLink implements Choosable {
   /**
    * Applies the peer's count of the message bytes that it has received over this link.
    *
+   * @param mayBeDelayed - true if small fragments say nothing about the round-trip time
    * @returns the newly completed fragments
    * @throws {SessionViolation} the count decreased or exceeds what was sent
    */
-  arrived(bytes: number, now: MonotonicMs): readonly Fragment[] {
+  arrived(bytes: number, now: MonotonicMs, mayBeDelayed = false): readonly Fragment[] {
     if (bytes < this.#arrivedBytes || bytes > this.#sentBytes) {
       throw new SessionViolation(`has got ${bytes} of ${this.#sentBytes} bytes`)
     }
@@ -257,7 +270,7 @@ export class SessionLink implements Choosable {
     for (const { fragment, sent } of this.#flight) {
       if (this.#arrivedWholeBytes + fragment.size > bytes) break
       this.#arrivedWholeBytes += fragment.size
-      this.gauge.arrived(sent, now)
+      this.gauge.arrived(sent, now, mayBeDelayed && fragment.size < this.#fragmentBytes)
       count++
     }
     this.#movedCount = Math.max(0, this.#movedCount - count)

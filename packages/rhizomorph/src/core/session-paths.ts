@@ -41,6 +41,11 @@ export interface SessionPathsConfig {
   readonly isRefusalFinal?: boolean
 }
 
+/** The links that occupy paths. */
+type Links = readonly { readonly path: number }[]
+
+const isFree = (path: number, busy: Links): boolean => !busy.some((link) => link.path === path)
+
 /** Schedules the opener's connection attempts on each path. An acceptor has no paths. */
 export class SessionPaths {
   readonly #random: Random
@@ -66,17 +71,21 @@ export class SessionPaths {
   }
 
   /** Returns the paths without a link whose next attempt is due. */
-  due(busy: Iterable<{ readonly path: number }>, now: MonotonicMs): readonly number[] {
+  due(busy: Links, now: MonotonicMs): readonly number[] {
     return this.#free(busy).flatMap(([path, { nextAt }]) => (nextAt <= now ? path : []))
   }
 
-  nextAttemptAt(busy: Iterable<{ readonly path: number }>): MonotonicMs {
-    return Math.min(Infinity, ...this.#free(busy).map(([, { nextAt }]) => nextAt))
+  /** This runs for each message, so it allocates nothing. */
+  nextAttemptAt(busy: Links): MonotonicMs {
+    let at = Infinity
+    this.#paths.forEach(({ nextAt }, path) => {
+      if (nextAt < at && isFree(path, busy)) at = nextAt
+    })
+    return at
   }
 
-  #free(busy: Iterable<{ readonly path: number }>): [number, Path][] {
-    const taken = new Set([...busy].map(({ path }) => path))
-    return [...this.#paths].filter(([path]) => !taken.has(path))
+  #free(busy: Links): [number, Path][] {
+    return [...this.#paths].filter(([path]) => isFree(path, busy))
   }
 
   /** Makes every path due now, because no link is making progress. */
@@ -108,7 +117,7 @@ export class SessionPaths {
   }
 
   /** Returns the paths that have failed and have no link. */
-  failed(busy: Iterable<{ readonly path: number }>): readonly FailedPath[] {
+  failed(busy: Links): readonly FailedPath[] {
     return this.#free(busy).flatMap(([path, { failures, why }]) =>
       failures === 0 ? [] : { path, failures, why },
     )

@@ -3,7 +3,7 @@ import { LinkSender } from './link-sender.ts'
 import { LinkSet } from './link-set.ts'
 import { SessionEnds } from './session-ends.ts'
 import type { SessionConfig, SessionDeps } from './session-config.ts'
-import { type LaneCounts, SessionLanes } from './session-lanes.ts'
+import { SessionLanes } from './session-lanes.ts'
 import type { SessionLink } from './session-link.ts'
 import { type LossReason, SessionPaths } from './session-paths.ts'
 import type {
@@ -55,6 +55,8 @@ export class Session<Message extends OutgoingMessage> {
   #mayReport = true
   /** The final frames to send after the session has ended. */
   #finals: FinalFrame[] = []
+  /** See `BulkReceiveOptions`. The peer is assumed to do the same. */
+  mayDelayAcknowledgments = false
 
   constructor(deps: SessionDeps, config: SessionConfig) {
     this.#config = config
@@ -83,9 +85,10 @@ export class Session<Message extends OutgoingMessage> {
     return this.#lanes.progress
   }
 
-  get counts(): LaneCounts & Pick<BulkStats, 'rttMs' | 'heardAt'> & { readonly linksUp: number } {
+  /** A sender may read this for each message, and spreading objects would take most of its time. */
+  get counts(): BulkStats {
     const linksUp = this.linkUp ? this.#links.ready.length : 0
-    return { ...this.#lanes.counts, ...this.#links.timing, linksUp }
+    return Object.assign(this.#lanes.counts, this.#links.timing, { linksUp })
   }
 
   /** Returns the statistics of every ready link, oldest first. */
@@ -151,11 +154,24 @@ export class Session<Message extends OutgoingMessage> {
         const frame = canTake(link.number) && this.#report(link, link === speaker, now)
         // Later links, and links that are full now, may have a pending report too.
         this.#mayReport ||= frame !== undefined
-        if (frame) return { link: link.number, frame }
+        if (frame) return this.#withAcknowledgment({ link: link.number, frame })
       }
     }
     const hasRoom = (link: SessionLink): boolean => canTake(link.number) && link.hasRoom
-    return this.#sender.next(this.#links.ready, hasRoom, now)
+    const next = this.#sender.next(this.#links.ready, hasRoom, now)
+    return next && this.#withAcknowledgment(next)
+  }
+
+  /** Lets a delayed acknowledgment follow this frame, since the peer is woken anyway. */
+  #withAcknowledgment(next: LinkFrame<Message>): LinkFrame<Message> {
+    const link = this.#links.get(next.link)
+    if (link?.acknowledgeAt !== undefined) link.owesState = this.#mayReport = true
+    return next
+  }
+
+  /** With several links, the peer would take a delay for a slow link, and send the data again. */
+  get #isDelaying(): boolean {
+    return this.mayDelayAcknowledgments && this.#links.ready.length === 1
   }
 
   #takeEffects(): SessionEffect<Message>[] {
@@ -177,7 +193,8 @@ export class Session<Message extends OutgoingMessage> {
         }
         return
       case 'consumed':
-        this.#owesState = true
+        // Otherwise the credit goes with the next acknowledgment.
+        this.#owesState ||= this.#lanes.mayBlockPeer(input.priority)
         return this.#lanes.consumed(input.priority, input.bytes)
       case 'end':
         this.#ends.end()
@@ -352,6 +369,10 @@ export class Session<Message extends OutgoingMessage> {
       if (hasOther) this.#moveAway(link)
       else this.#links.stayAlone(link, now)
     }
+    if (now >= (link.acknowledgeAt ?? Infinity)) {
+      link.acknowledgeAt = undefined
+      link.owesState = true
+    }
     if (now >= link.pingAt) {
       link.ask(this.#config.keepAliveMs, now)
       // A report over another link may have been lost, so every link repeats it periodically.
@@ -377,7 +398,9 @@ export class Session<Message extends OutgoingMessage> {
       case 'data':
         return this.#piece(link, frame, now)
       case 'state':
-        for (const fragment of link.arrived(frame.linkBytes, now)) this.#lanes.arrived(fragment)
+        for (const fragment of link.arrived(frame.linkBytes, now, this.#isDelaying)) {
+          this.#lanes.arrived(fragment)
+        }
         return this.#takeState(frame.state)
       case 'ping':
         link.pongToken = frame.token
@@ -406,7 +429,8 @@ export class Session<Message extends OutgoingMessage> {
   #piece(link: SessionLink, piece: DataPiece, now: MonotonicMs): void {
     this.#ends.checkPiece(piece.priority, piece.sequence)
     link.cursor = this.#lanes.piece(piece, link.cursor)
-    link.received(piece.bytes.byteLength, link.cursor === undefined, now)
+    const mayWait = this.#isDelaying && !this.#lanes.mayBlockPeer(piece.priority)
+    link.received(piece.bytes.byteLength, link.cursor === undefined, now, mayWait)
     if (link.cursor === undefined) this.#deliver(piece.priority)
   }
 
@@ -489,6 +513,7 @@ export class Session<Message extends OutgoingMessage> {
     if (ping !== undefined) return ping
     if (link.owesState || (speaks && this.#owesState)) {
       this.#owesState &&= !speaks
+      if (speaks) this.#lanes.reported()
       return { type: 'state', state: this.#state, linkBytes: link.takeReceived(now) }
     }
     const end = this.#ends.next(this.#lanes.allAcknowledged, { speaks, repeats: link.owesEnd })

@@ -7,9 +7,10 @@ describe('several links: session state and shutdown frames', () => {
     const rig = SessionRig.measured(2)
     for (const link of [2, 1]) {
       rig.now += 1
-      rig.frame(data({ sequence: rig.session.counts.receivedBytes / 4 }), link)
+      const priority = 'control' // Its window is so small that each credit is needed.
+      rig.frame(data({ priority, sequence: rig.session.counts.receivedBytes / 4 }), link)
       rig.all()
-      rig.step({ type: 'consumed', priority: 'bulk', bytes: 4 })
+      rig.step({ type: 'consumed', priority, bytes: 4 })
       expect(rig.all()).toMatchObject([{ link, frame: { type: 'state' } }])
     }
   })
