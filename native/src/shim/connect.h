@@ -3,6 +3,7 @@
 #define MYCELIUM_SHIM_CONNECT_H
 
 #include <errno.h>
+#include <stdbool.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -24,6 +25,18 @@ static inline int connect_to(const char *path) {
   if (connected == 0) return fd;
   close(fd);
   return -1;
+}
+
+/* Sends all bytes over a blocking connection. Returns false if that fails. */
+static inline bool send_all(int fd, const void *data, size_t bytes) {
+  for (const char *at = data; bytes > 0;) {
+    const ssize_t sent = send(fd, at, bytes, MSG_NOSIGNAL);
+    if (sent < 0 && errno == EINTR) continue;
+    if (sent < 0) return false;
+    at += sent;
+    bytes -= (size_t)sent;
+  }
+  return true;
 }
 
 #endif

@@ -31,8 +31,6 @@ struct snapshot {
   uint64_t words[];
 };
 
-OF_QEMU void qemu_set_fd_handler(int fd, void (*readable)(void *), void (*writable)(void *),
-                                 void *data);
 OF_QEMU void *qemu_ram_block_by_name(const char *name);
 OF_QEMU void *qemu_ram_get_host_addr(void *block);
 OF_QEMU uint64_t qemu_ram_get_used_length(void *block);
@@ -87,24 +85,13 @@ static int start_log(void) {
   return 0;
 }
 
-static bool send_all(const void *data, size_t bytes) {
-  for (const char *at = data; bytes > 0;) {
-    const ssize_t sent = send(tracker, at, bytes, MSG_NOSIGNAL);
-    if (sent < 0 && errno == EINTR) continue;
-    if (sent < 0) return false;
-    at += sent;
-    bytes -= (size_t)sent;
-  }
-  return true;
-}
-
 static bool respond(void) {
   const int error = ram == NULL ? start_log() : 0;
   const struct mycelium_dirty_log_header header = {MYCELIUM_DIRTY_LOG_MAGIC, error, ram_bytes};
-  if (error != 0) return send_all(&header, sizeof(header));
+  if (error != 0) return send_all(tracker, &header, sizeof(header));
   struct snapshot *snapshot = take_snapshot(ram);
-  const bool is_sent = send_all(&header, sizeof(header)) &&
-                       send_all(snapshot->words, ram_bytes / BYTES_PER_WORD * sizeof(uint64_t));
+  const bool is_sent = send_all(tracker, &header, sizeof(header)) &&
+                       send_all(tracker, snapshot->words, ram_bytes / BYTES_PER_WORD * sizeof(uint64_t));
   g_free(snapshot);
   return is_sent;
 }

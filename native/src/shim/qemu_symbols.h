@@ -12,5 +12,7 @@ struct notifier {
 #define OF_QEMU extern __attribute__((weak, visibility("default")))
 
 OF_QEMU void qemu_add_machine_init_done_notifier(struct notifier *notifier);
+OF_QEMU void qemu_set_fd_handler(int fd, void (*readable)(void *), void (*writable)(void *),
+                                 void *data);
 
 #endif

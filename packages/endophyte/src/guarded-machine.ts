@@ -191,7 +191,10 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     const { firmware, diskBus } = init
     if (firmware && isTracked) this.deviceMemory = new DeviceMemory(deviceMemorySizes(firmware))
     this.#qemu = createQemu(
-      { spawner: this.#createSpawner(() => (isTracked ? Preload.open(qemu.version) : undefined)) },
+      {
+        spawner: this.#createSpawner(() => (isTracked ? Preload.open(qemu.version) : undefined)),
+        pauseSocket: () => this.#preload?.pauseSocket,
+      },
       {
         binary: qemu.binary,
         role,

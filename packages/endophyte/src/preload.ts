@@ -1,7 +1,7 @@
 import { closeSync, constants, openSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { shimPath } from '@mycelium/ram'
-import { pathOf } from './core/qemu-descriptors.ts'
+import { pathOf, STATE_PATH } from './core/qemu-descriptors.ts'
 import type { QemuVersion } from './core/qemu-probe.ts'
 import { pinOnFirstUse } from './pinned-file.ts'
 import { NamelessSocket } from './qemu/nameless-socket.ts'
@@ -9,14 +9,14 @@ import { NamelessSocket } from './qemu/nameless-socket.ts'
 const pinnedShim = pinOnFirstUse(shimPath)
 
 /**
- * The newest major version of QEMU whose dirty log the shim is known to read correctly. Before you
- * raise it, compare `native/src/shim/qemu_dirty_log.c` with the source of that QEMU.
+ * The newest major version of QEMU whose functions the shim is known to call correctly. Before you
+ * raise it, compare `native/src/shim/qemu_*.c` with the source of that QEMU.
  */
-export const DIRTY_LOG_QEMU_MAJOR_MAX = 10
+export const SHIM_QEMU_MAJOR_MAX = 10
 
 /**
  * Loads the shim into a QEMU, which then helps to track its own memory: it sends a userfaultfd on
- * one socket, and serves its dirty log on another.
+ * one socket, and serves its dirty log on another. On a third, it pauses and resumes the guest.
  *
  * QEMU inherits the library and the sockets as descriptors, so that it needs no access to any
  * directory, and nothing is left in one if this process is killed.
@@ -25,6 +25,9 @@ export class Preload {
   readonly #library: number
   readonly #userfault: ShimSocket
   readonly #log: ShimSocket | undefined
+  readonly #pause: ShimSocket | undefined
+  /** Those of the three sockets that exist. */
+  readonly #sockets: ShimSocket[] = []
   /** /dev/userfaultfd, which lets the shim make the kind of userfaultfd that `sync` needs. */
   readonly #device: number | undefined
   #isHandedOn = false
@@ -39,13 +42,19 @@ export class Preload {
   }
 
   private constructor({ major }: QemuVersion) {
-    let userfault: ShimSocket | undefined
+    const open = (): ShimSocket => {
+      const socket = new ShimSocket()
+      this.#sockets.push(socket)
+      return socket
+    }
+    const isKnown = major <= SHIM_QEMU_MAJOR_MAX
     this.#library = openSync(pinnedShim(), constants.O_RDONLY)
     try {
-      this.#userfault = userfault = new ShimSocket()
-      this.#log = major <= DIRTY_LOG_QEMU_MAJOR_MAX ? new ShimSocket() : undefined
+      this.#userfault = open()
+      this.#log = isKnown ? open() : undefined
+      this.#pause = isKnown ? open() : undefined
     } catch (error) {
-      userfault?.close()
+      for (const socket of this.#sockets) socket.close()
       closeSync(this.#library)
       throw error
     }
@@ -54,7 +63,7 @@ export class Preload {
 
   /** The descriptors that QEMU must inherit, in this order. */
   get descriptors(): readonly number[] {
-    const all = [this.#library, this.#userfault.listener.fd, this.#log?.listener.fd, this.#device]
+    const all = [this.#library, ...this.#sockets.map(({ listener }) => listener.fd), this.#device]
     return all.filter((fd) => fd !== undefined)
   }
 
@@ -67,6 +76,10 @@ export class Preload {
       LD_PRELOAD: [path(this.#library), ...(others ? [others] : [])].join(':'),
       MYCELIUM_UFFD_SOCKET: path(this.#userfault.listener.fd),
       ...(this.#log && { MYCELIUM_DIRTY_LOG_SOCKET: path(this.#log.listener.fd) }),
+      ...(this.#pause && {
+        MYCELIUM_PAUSE_SOCKET: path(this.#pause.listener.fd),
+        MYCELIUM_STATE_PATH: STATE_PATH,
+      }),
       ...(this.#device !== undefined && { MYCELIUM_UFFD_DEVICE: `${number(this.#device)}` }),
     }
   }
@@ -80,25 +93,28 @@ export class Preload {
     }
   }
 
+  /** The connection on which the shim pauses the guest, if it has made one. */
+  get pauseSocket(): Socket | undefined {
+    return this.#pause?.connection
+  }
+
   /** Closes this process's copies of the descriptors, once QEMU has them. Idempotent. */
   handedOn(): void {
     if (this.#isHandedOn) return
     this.#isHandedOn = true
     closeSync(this.#library)
     if (this.#device !== undefined) closeSync(this.#device)
-    this.#userfault.listener.handedOn()
-    this.#log?.listener.handedOn()
+    for (const { listener } of this.#sockets) listener.handedOn()
   }
 
   /** Idempotent. */
   close(): void {
     this.handedOn()
-    this.#userfault.close()
-    this.#log?.close()
+    for (const socket of this.#sockets) socket.close()
   }
 }
 
-/** A socket that takes one connection of the shim, and leaves reading from it to the tracker. */
+/** A socket that takes one connection of the shim, and leaves reading from it to its user. */
 class ShimSocket {
   #connection: Socket | undefined
   readonly listener = new NamelessSocket((connection) => {
@@ -107,6 +123,10 @@ class ShimSocket {
     connection.unref()
     this.#connection = connection
   })
+
+  get connection(): Socket | undefined {
+    return this.#connection
+  }
 
   get connectionFd(): number | undefined {
     // Node has no public API for a socket's descriptor.

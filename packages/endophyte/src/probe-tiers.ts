@@ -8,7 +8,7 @@ import {
 } from '@mycelium/ram'
 import { createGuardedMachine, type GuestFiles } from './guarded-machine.ts'
 import type { Machine } from './machine.ts'
-import { DIRTY_LOG_QEMU_MAJOR_MAX } from './preload.ts'
+import { SHIM_QEMU_MAJOR_MAX } from './preload.ts'
 import type { QemuProbe } from './qemu/probe.ts'
 
 /** The result of {@link probeTiers}. */
@@ -36,7 +36,7 @@ const TIMED_BYTES = 128 * 1_048_576
 const TIMED_SCANS = 3
 
 const NO_LOG =
-  `it needs a QEMU up to version ${DIRTY_LOG_QEMU_MAJOR_MAX} that was built with modules, ` +
+  `it needs a QEMU up to version ${SHIM_QEMU_MAJOR_MAX} that was built with modules, ` +
   'as distributions build it, and is not started by a script'
 
 /**

@@ -9,6 +9,12 @@ import type { QemuExit, QemuSpawner, QemuUser } from './spawner.ts'
 
 export interface QemuDeps {
   readonly spawner: QemuSpawner
+  /**
+   * Returns the connection on which a preloaded shim pauses and resumes the guest, once QEMU has
+   * started.
+   * @default none: QMP does that
+   */
+  readonly pauseSocket?: () => Duplex | undefined
 }
 
 export interface QemuInit {

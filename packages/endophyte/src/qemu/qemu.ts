@@ -9,7 +9,7 @@ import { TypedTarget } from '@mycelium/interface/events'
 import { ConsoleLines } from '../core/console-lines.ts'
 import { cutHead, STATE_BYTES_MAX } from '../core/migration-stream.ts'
 import { buildQemuArguments } from '../core/qemu-command.ts'
-import { DESCRIPTOR, DESCRIPTOR_COUNT, INCOMING_URI, STATE_PATH } from '../core/qemu-descriptors.ts'
+import { DESCRIPTOR, DESCRIPTOR_COUNT, INCOMING_URI } from '../core/qemu-descriptors.ts'
 import {
   MachineStateError,
   QemuClosedError,
@@ -22,6 +22,7 @@ import { migrationEnd, MigrationSocket } from './migration.ts'
 import { openNamelessFile } from './nameless-file.ts'
 import { NetworkCard } from './network-card.ts'
 import type { Qemu, QemuDeps, QemuEvents, QemuInit, SavedState } from './qemu-types.ts'
+import { RunCommands } from './run-commands.ts'
 import { Screen, type WhenCommitted } from './screen.ts'
 import type { QemuDescriptor, QemuExit, QemuProcess } from './spawner.ts'
 
@@ -44,6 +45,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   #phase: 'new' | 'starting' | 'up' | 'gone' = 'new'
   #process: QemuProcess | undefined
   #qmp: QmpClient | undefined
+  #commands: RunCommands | undefined
   #state: FileHandle | undefined
   #outgoing: MigrationSocket | undefined
   #card: NetworkCard | undefined
@@ -81,6 +83,11 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     return this.#qmp
   }
 
+  get #runCommands(): RunCommands {
+    if (!this.#commands || this.#phase !== 'up') throw this.#closed()
+    return this.#commands
+  }
+
   get vcpuThreads(): readonly number[] {
     return this.#vcpuThreads
   }
@@ -108,17 +115,14 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   }
 
   stopAndSaveState(): SavedState {
-    const { qmp } = this
+    const commands = this.#runCommands
     if (this.#paused === 'by-other' && !this.#isOff) {
       const refused = Promise.reject<never>(new QemuPausedError())
       refused.catch(() => {})
       return { stopped: refused, state: refused }
     }
     this.#expects.stop = this.#paused === 'no'
-    const [stop, save] = qmp.pipeline([
-      { execute: 'stop' },
-      { execute: 'xen-save-devices-state', arguments: { filename: STATE_PATH, live: false } },
-    ])
+    const { stopped: stop, saved: save } = commands.stopAndSave()
     const stopped = stop.then(() => {
       this.#expects.stop = false
     })
@@ -132,13 +136,13 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   }
 
   async cont(): Promise<void> {
-    const { qmp } = this
+    const commands = this.#runCommands
     if (this.#paused === 'by-other') throw new QemuPausedError()
     this.#expects.resume = this.#paused !== 'no'
     try {
       // Send the time before any program in the guest can read a stale clock.
       this.#card?.wasPaused(performance.now() - this.#stoppedAt)
-      await qmp.execute('cont')
+      await commands.continue()
     } catch (cause) {
       // The guest may have shut down. QEMU reports that before it refuses the command.
       if (this.pausedByOther) throw new QemuPausedError({ cause })
@@ -292,6 +296,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
       await qmp.execute('migrate-set-parameters', { 'max-bandwidth': BANDWIDTH_BYTES_PER_S })
       const cpus = await qmp.execute('query-cpus-fast')
       this.#vcpuThreads = cpus.map((cpu) => cpu['thread-id'])
+      this.#commands = new RunCommands(qmp, this.#deps.pauseSocket?.())
     } catch (error) {
       await this.stop()
       await this.#outputEnded
