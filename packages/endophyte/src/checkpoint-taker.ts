@@ -1,5 +1,5 @@
 import type { Clock, MonotonicMs } from '@mycelium/interface'
-import type { Checkpoint, EpochAttachment, RamPrimary } from '@mycelium/ram'
+import { type Checkpoint, type EpochAttachment, PAGE_BYTES, type RamPrimary } from '@mycelium/ram'
 import { encodeFullState, encodeStateChanges } from './core/state-attachment.ts'
 import type { DeviceState } from './core/state-difference.ts'
 import { QemuPausedError } from './errors.ts'
@@ -9,6 +9,8 @@ import { comparesContent } from './tiers.ts'
 
 /** The number of pages that can be copied while QEMU saves its device state. */
 const PAUSE_PAGES_MAX = 1_024
+/** Copying this share of a guest's pages takes less time than one scan of them all. */
+const SINGLE_SCAN_SHARE_MAX: number = 1 / 256
 /** After a longer gap, the size of the last checkpoint does not predict the next. */
 const PAUSE_GAP_MS_MAX = 20
 
@@ -56,6 +58,8 @@ export class CheckpointTaker {
   /** The number of pages in the last checkpoint. */
   #pages = 0
   #startedAt: MonotonicMs = -Infinity
+  /** The time between the starts of the last two checkpoints. */
+  #gapMs = Infinity
   /** How often the guest was resumed externally. */
   #resumptions = 0
   /** Whether each checkpoint includes page hashes. */
@@ -89,12 +93,14 @@ export class CheckpointTaker {
       return undefined
     }
     const capture = await primary.beginEpoch()
-    // A tier that reads all memory scans only once, after the devices' last writes.
-    const scansOnce = comparesContent(primary.tracker.tier)
-    const mayBeMany =
-      this.#pages > PAUSE_PAGES_MAX || clock.now() - this.#startedAt > PAUSE_GAP_MS_MAX
+    const readsAll = comparesContent(primary.tracker.tier)
+    const gapMs = clock.now() - this.#startedAt
+    const mayBeMany = this.#pages > PAUSE_PAGES_MAX || gapMs > PAUSE_GAP_MS_MAX
     // Copy a large dirty set while the guest runs, so that the pause covers only a few pages.
-    if (mayBeMany && !scansOnce && !isIdle) await capture.precopy()
+    if (mayBeMany && !readsAll && !isIdle) await capture.precopy()
+    // The scan after the devices' last writes is always needed. One before it lets pages be copied
+    // while the devices are saved, which pays only if that takes longer than a scan.
+    const scansOnce = readsAll || this.#expectsFewPages(gapMs)
     // The steps above may have taken a long time.
     if (!this.#deps.mayTake()) {
       capture.abandon()
@@ -103,6 +109,7 @@ export class CheckpointTaker {
     const isHashed = this.isHashing
     const resumptions = this.#resumptions
     const startedAt = clock.now()
+    this.#gapMs = startedAt - this.#startedAt
     this.#startedAt = startedAt
     const { stopped, state } = machine.stopAndSaveState()
     // Both are awaited below; this keeps an early failure from being an unhandled rejection.
@@ -168,6 +175,12 @@ export class CheckpointTaker {
     } catch (error) {
       this.#expectPaused(error)
     }
+  }
+
+  /** Assumes that the guest has written at the rate of its last checkpoint for `gapMs`. */
+  #expectsFewPages(gapMs: number): boolean {
+    const pages = this.#pages * Math.max(1, gapMs / this.#gapMs)
+    return pages * PAGE_BYTES <= this.#deps.machine.region.bytes * SINGLE_SCAN_SHARE_MAX
   }
 
   #attachment(head: Uint8Array, tail: Uint8Array, primary: RamPrimary): EpochAttachment {

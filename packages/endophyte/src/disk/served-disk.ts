@@ -54,6 +54,9 @@ export class ServedDisk implements BlockVolume {
   /** The number of requests that wait for the files. */
   #waiting = 0
   #stop = Promise.withResolvers<void>()
+  /** The number of writes that have ended, and how many of them a flush has covered. */
+  #endedWrites = 0
+  #flushedWrites: number | undefined
   /** See {@link unsettled}. */
   #flushing: Promise<void> | undefined
 
@@ -189,7 +192,13 @@ export class ServedDisk implements BlockVolume {
 
   async flush(): Promise<void> {
     const user = await this.#user.promise
-    const flushed = this.#attempt(() => this.#volume.flush())
+    const writes = this.#endedWrites
+    // QEMU flushes twice in each pause, whether or not the guest has written.
+    if (writes === this.#flushedWrites) return
+    const flushed = this.#attempt(async () => {
+      await this.#volume.flush()
+      this.#flushedWrites = writes
+    })
     if (!user.isCovered()) return await flushed
     // If the guest is being paused, acknowledge early to shorten the pause. No client can notice,
     // because output waits for `unsettled`.
@@ -253,6 +262,7 @@ export class ServedDisk implements BlockVolume {
     try {
       await done
     } finally {
+      this.#endedWrites++
       this.#underWay.delete(done)
       for (const listener of this.listeners) listener.written(write.offset, write.length)
     }

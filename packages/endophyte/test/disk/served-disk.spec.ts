@@ -1,7 +1,7 @@
 /** Tests the wrapper through which a guest reads, writes and flushes its volume. */
 import { createMemoryDisk, blockVolumeCases, type MemoryDisk } from '@mycelium/interface/testing'
 import type { BlockVolume } from '@mycelium/interface'
-import { describe, expect, it, test } from 'vitest'
+import { describe, expect, it, test, vi } from 'vitest'
 import { type DiskUser, EPOCH_BYTES_MAX, ServedDisk } from '../../src/disk/served-disk.ts'
 
 const BLOCK = 4_096
@@ -44,6 +44,21 @@ describe('the disk of a guest', () => {
     expect(await isDone(written)).toBe(false)
     marked.resolve(FREE)
     await written
+  })
+
+  test('flushes the volume only if a write has ended since the last flush began', async () => {
+    const volume = createMemoryDisk({ sizeBytes: SIZE_BYTES }).open({ writer: 1n })
+    const flush = vi.spyOn(volume, 'flush')
+    const served = new ServedDisk(volume)
+    served.use(Promise.resolve(FREE))
+    for (let count = 0; count < 2; count++) await served.flush()
+    expect(flush).toHaveBeenCalledTimes(1)
+    await served.write(0, block(1))
+    flush.mockRejectedValueOnce(new Error('it fails'))
+    await expect(served.flush()).rejects.toThrow('it fails')
+    flush.mockImplementationOnce(() => served.write(0, block(2)))
+    for (let count = 0; count < 3; count++) await served.flush()
+    expect(flush).toHaveBeenCalledTimes(4)
   })
 
   test('logs the writes between two captures, in order', async () => {
