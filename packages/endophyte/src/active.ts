@@ -364,7 +364,9 @@ export class ActiveVm {
     try {
       last = await this.#epochs.leave(to, (stoppedAt) => {
         // The record is updated while the checkpoint is in flight, which adds no downtime.
-        this.#commit.protect({ type: 'depart', departure: { node, to, stoppedAt, bootId } })
+        const checkpoint = this.#commit.openEpoch - 1
+        const departure = { node, to, checkpoint, stoppedAt, bootId }
+        this.#commit.protect({ type: 'depart', departure })
       })
       await this.#commit.departed(to)
       this.#stopping.signal.throwIfAborted()

@@ -48,13 +48,18 @@ export interface LastCheckpoint {
   load(): Promise<void>
 }
 
-/** Ends a standby's replication. Neither this nor the load needs a lease: no guest runs yet. */
+/**
+ * Ends a standby's replication. Neither this nor the load needs a lease: no guest runs yet.
+ *
+ * @param staysAttached - true if the active host is to close the channel, as it does in a migration
+ */
 export async function endReplication(
   { machine, replica, disk, ...deps }: PromotionDeps,
   { verify }: VmConfig,
+  staysAttached = false,
 ): Promise<LastCheckpoint> {
   if (replica === undefined) throw new NotInSyncError('the standby is not started')
-  const version = await replica.promote({ staysMapped: true })
+  const version = await replica.promote({ staysMapped: true, staysAttached })
   await disk?.promote()
   // The last checkpoint may still have been on its way to the disk while the lease was requested.
   if (disk?.isWhole === false) throw new NotInSyncError('its disk lacks the last checkpoint')

@@ -1,6 +1,7 @@
 import type {
   BulkChannel,
   BulkChannelProvider,
+  CheckpointName,
   Clock,
   LeaseView,
   MonotonicMs,
@@ -15,7 +16,7 @@ import { RECONNECT_MS } from './constants.ts'
 import { machineTypeIn } from './core/migration-stream.ts'
 import { applyStateChanges, decodeFullState } from './core/state-attachment.ts'
 import type { DeviceState } from './core/state-difference.ts'
-import { isSoleTarget, maySeize, standbysKept } from './core/succession.ts'
+import { finalCheckpointFor, isSoleTarget, maySeize, standbysKept } from './core/succession.ts'
 import { decodeVmRecord, type VmRecord } from './core/vm-record.ts'
 import type { DiskReplica } from './disk/disk-replica.ts'
 import { GuestEndedError, NotInSyncError, OtherMachineError, StateError } from './errors.ts'
@@ -89,6 +90,8 @@ export class StandbyVm {
   #hasActiveLeft = false
   /** Set once replication has ended, which a migration's target does before it has the lease. */
   #last: Promise<LastCheckpoint> | undefined
+  /** The checkpoint with which the guest is migrating here, according to the lease. */
+  #final: CheckpointName | undefined
   /** True if this standby has lost the active host and found that it may not take over. */
   #isRefused = false
   /** The latest known state of the lease. */
@@ -282,6 +285,7 @@ export class StandbyVm {
       ...(mismatchPages !== undefined && { mismatchPages }),
     })
     this.#reconsider('its last checkpoint has since arrived')
+    this.#loadIfFinal(version.name)
   }
 
   /**
@@ -320,6 +324,9 @@ export class StandbyVm {
    */
   #onLeaseView(view: LeaseView): void {
     this.#known = view
+    const record = view.record.length > 0 ? decodeVmRecord(view.record) : undefined
+    this.#final = record && finalCheckpointFor({ epoch: view.epoch, record }, this.#config.self)
+    this.#loadIfFinal(this.#replica?.applied?.name)
     const isFree = view.holder === undefined && view.epoch === this.#followed
     if (isFree) this.#onContactLost('its lease was released')
     // A lease that lasts accepts an update however late it arrives.
@@ -458,9 +465,17 @@ export class StandbyVm {
     return { ...this.#deps, ...own, signal: this.#stopping.signal }
   }
 
+  /** Loads a migration's final checkpoint without waiting for the source to close its channel. */
+  #loadIfFinal(applied: CheckpointName | undefined): void {
+    const final = this.#final
+    if (final === undefined || this.#isTakingOver || this.#disk?.isWhole === false) return
+    if (final.fencing === applied?.fencing && final.counter === applied.counter)
+      void this.#loadEarly()
+  }
+
   /** Starts the load, which takes longer than getting the lease. `#promote` reports a failure. */
   async #loadEarly(): Promise<void> {
-    this.#last ??= endReplication(this.#promotionDeps, this.#config)
+    this.#last ??= endReplication(this.#promotionDeps, this.#config, true)
     const last = await this.#last.catch(() => {})
     last?.load().catch(() => {})
   }

@@ -68,6 +68,8 @@ export class RoleNode {
   watches = 0
   /** Awaited before each update of the record. */
   onUpdate: () => Promise<void> | undefined = () => undefined
+  /** Awaited after each update of the record, before this host learns the result. */
+  onUpdated: () => Promise<void> | undefined = () => undefined
   /** Awaited before each request for the lease. */
   onAcquire: () => Promise<void> | undefined = () => undefined
 
@@ -255,6 +257,7 @@ export class RoleNode {
     const update: HeldLease['update'] = async (record, options) => {
       await this.onUpdate()
       if (this.failingUpdates !== 'not done') await lease.update(record, options)
+      await this.onUpdated()
       if (this.failingUpdates === 'none') return
       this.failedUpdates++
       throw new LeaseOutcomeUnknownError(lease.name)

@@ -87,6 +87,44 @@ describe('the target loads the guest before it has the lease', () => {
   })
 })
 
+describe('the target loads the final checkpoint while the source is still connected', () => {
+  /** Starts a move whose departure is recorded, though the source is not told so. */
+  async function moveUntilLoaded() {
+    const world = await makeRoleWorld()
+    world.hasDisk = true
+    const { active, backup: target } = await world.pair()
+    const loaded = Promise.withResolvers<void>()
+    const load = target.machine.load.bind(target.machine)
+    target.machine.load = (...args) => load(...args).then(loaded.resolve)
+    const told = Promise.withResolvers<void>()
+    active.onUpdated = () => told.promise
+    const moving = active.host.handOver(b)
+    moving.catch(() => {})
+    await loaded.promise
+    expect(target.machine).toMatchObject({ isRunning: false, isBound: false })
+    return { world, active, target, moving, tell: told.resolve }
+  }
+
+  it('and takes over from there if the source fails', async () => {
+    const { world, active, target, tell } = await moveUntilLoaded()
+    await active.crash()
+    tell()
+    await target.shows(5)
+    expect(target.machine.errors).toBe(0)
+    world.checkOutput()
+  })
+
+  it('and is no standby any more if the guest stays', async () => {
+    const { world, active, target, moving, tell } = await moveUntilLoaded()
+    await expect(moving).rejects.toMatchObject(NOT_MOVED)
+    tell()
+    expect(await target.over()).toMatchObject(NOT_IN_SYNC)
+    expect(target.told('takeover')).toEqual([])
+    await active.shows(5)
+    world.checkOutput()
+  })
+})
+
 describe('a guest keeps running when its migration fails', () => {
   it('because the target is not an in-sync standby', async () => {
     const world = await makeRoleWorld()

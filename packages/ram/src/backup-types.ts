@@ -48,6 +48,21 @@ export interface RamBackupEvents {
   detached: { readonly reason?: Error }
 }
 
+export interface PromoteOptions {
+  /**
+   * Keeps the backup's own mapping of the region until `stop`. Unmapping it stalls this process for
+   * milliseconds, which would delay the resumption of a guest.
+   * @default false
+   */
+  readonly staysMapped?: boolean
+  /**
+   * Leaves the channel open, so that the primary gets the last acknowledgement and does not count
+   * this backup as lost. A further message or `stop` aborts it.
+   * @default false
+   */
+  readonly staysAttached?: boolean
+}
+
 /** Holds a replica of a region. After the initial sync, it always holds a complete checkpoint. */
 export interface RamBackup extends AsyncDisposable, TypedEvents<RamBackupEvents> {
   /** The last complete checkpoint, or `undefined` while the image is being filled. */
@@ -66,11 +81,7 @@ export interface RamBackup extends AsyncDisposable, TypedEvents<RamBackupEvents>
    * with `ERR_RAM_NOT_PROMOTABLE`.
    */
   promote(): Promise<Version>
-  /**
-   * With `staysMapped`, the backup's own mapping of the region lasts until `stop`. Unmapping it
-   * stalls this process for milliseconds, which would delay the resumption of a guest.
-   */
-  promote(options: { readonly staysMapped?: boolean }): Promise<Version>
+  promote(options: PromoteOptions): Promise<Version>
   /**
    * Returns the recorded page hashes of the applied or promoted image, for comparison with
    * {@link Region.hashPages}. Throws `ERR_RAM_ORDER` before the first `attach`, and `ERR_RAM_BUSY`

@@ -5,6 +5,7 @@ import { Serial } from '@mycelium/interface/serial'
 import { loadAddon, type NativeImage, type RamAddon } from './addon.ts'
 import type {
   AppliedEpoch,
+  PromoteOptions,
   RamBackup,
   RamBackupDeps,
   RamBackupEvents,
@@ -103,10 +104,11 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
     this.#isOpen = true
   }
 
-  async promote({ staysMapped }: { readonly staysMapped?: boolean } = {}): Promise<Version> {
+  async promote({ staysMapped, staysAttached }: PromoteOptions = {}): Promise<Version> {
     this.#checkOpen()
     this.#isStopped = true
-    await this.#detach(new RamClosedError('the standby was promoted'))
+    if (staysAttached) await this.#work.run(() => this.#step({ type: 'detached' }))
+    else await this.#detach(new RamClosedError('the standby was promoted'))
     const { applied } = this.#core
     if (applied !== undefined) this.#promotedHashes = this.#image.hashes()
     if (applied === undefined || !staysMapped) this.#image.close()
@@ -118,9 +120,10 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
 
   async stop(): Promise<void> {
     if (this.#promotedHashes !== undefined) this.#image.close()
-    if (this.#isStopped) return
+    const reason = new RamClosedError('the standby is stopped')
+    if (this.#isStopped) return this.#abortChannel(reason)
     this.#isStopped = true
-    await this.#detach(new RamClosedError('the standby is stopped'))
+    await this.#detach(reason)
     this.#image.close()
   }
 
@@ -134,10 +137,14 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
 
   /** Aborts the channel, waits for the current message, and discards the staged chunks. */
   async #detach(reason: Error): Promise<void> {
+    this.#abortChannel(reason)
+    await this.#work.run(() => this.#step({ type: 'detached' }))
+  }
+
+  #abortChannel(reason: Error): void {
     const channel = this.#channel
     this.#channel = undefined
     channel?.abort(reason)
-    await this.#work.run(() => this.#step({ type: 'detached' }))
   }
 
   async #serve(channel: BulkChannel): Promise<void> {
@@ -152,12 +159,13 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
     }
     if (this.#channel !== channel) return
     this.#channel = undefined
-    await this.#work.run(() => this.#step({ type: 'detached' }))
+    if (!this.#isStopped) await this.#work.run(() => this.#step({ type: 'detached' }))
     this.emit('detached', { ...(reason && { reason }) })
   }
 
   async #receive(channel: BulkChannel, bytes: Uint8Array): Promise<void> {
     if (this.#channel !== channel) return
+    this.#checkOpen()
     this.#received = bytes
     try {
       const { hash64 } = this.#addon

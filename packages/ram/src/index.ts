@@ -60,6 +60,7 @@ export {
 export type { AdoptInit, Region, RegionInit } from './region-types.ts'
 export type {
   AppliedEpoch,
+  PromoteOptions,
   RamBackup,
   RamBackupDeps,
   RamBackupEvents,

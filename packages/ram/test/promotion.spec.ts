@@ -55,6 +55,24 @@ describe('a promotion', () => {
     })
   })
 
+  it('can stay attached until the primary sends more, which it does not apply', async () => {
+    const side = await primaryOf(BYTES)
+    const other = backupOf('b', BYTES)
+    await connect(side, other)
+    await bringInSync(side)
+    stampPages(side.region, 0, 30)
+    const moment = side.region.buffer.slice()
+    const { name } = await replicate(side)
+    expect(await other.backup.promote({ staysAttached: true })).toMatchObject({ name })
+    expect(side.primary.backups()).toMatchObject([{ phase: 'in-sync' }])
+    stampPages(side.region, 0, 256, 7)
+    const detached = nextEvent(other.backup, 'detached')
+    const { acknowledged } = await side.primary.checkpoint()
+    expect(await acknowledged).toMatchObject({ by: [] })
+    expect(await detached).toMatchObject({ reason: { code: 'ERR_RAM_CLOSED' } })
+    expect(firstDifference(moment, other.region.buffer)).toBeUndefined()
+  })
+
   it('fails without a checkpoint, both on a new standby and during a fill', async () => {
     const fresh = backupOf('b', BYTES)
     await expect(fresh.backup.promote()).rejects.toMatchObject({ code: 'ERR_RAM_NOT_PROMOTABLE' })

@@ -2,7 +2,7 @@
  * The rules by which a running guest passes from one lease to the next, without I/O.
  * `docs/explanation/adr/0079-a-standby-fences-the-active-host.md` has the reasons.
  */
-import type { FencingEpoch, NodeId } from '@mycelium/interface'
+import type { CheckpointName, FencingEpoch, NodeId } from '@mycelium/interface'
 import type { LastLease } from './disk-state.ts'
 import type { VmRecord } from './vm-record.ts'
 
@@ -52,6 +52,19 @@ export function standbysKept(
  */
 export function isSoleTarget({ departure, inSync }: VmRecord, self: NodeId): boolean {
   return departure?.to === self && inSync.every((id) => id === self)
+}
+
+/**
+ * Returns the checkpoint that `self` may load as soon as it has it, because the guest is paused
+ * there for a migration to `self` alone.
+ */
+export function finalCheckpointFor(
+  { epoch, record }: LastLease,
+  self: NodeId,
+): CheckpointName | undefined {
+  const counter = record.departure?.checkpoint
+  const isFinal = counter !== undefined && isSoleTarget(record, self) && record.inSync.length > 0
+  return isFinal ? { fencing: epoch, counter } : undefined
 }
 
 /**

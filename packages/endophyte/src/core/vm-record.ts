@@ -11,6 +11,8 @@ export interface VmDeparture {
   readonly node: NodeId
   /** The target host. Older versions name none. */
   readonly to?: NodeId
+  /** The number of the final checkpoint, under the source's lease. Older versions name none. */
+  readonly checkpoint?: number
   /** The time of the pause, on the monotonic clock of the boot that `bootId` names. */
   readonly stoppedAt: MonotonicMs
   readonly bootId: string
