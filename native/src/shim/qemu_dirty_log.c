@@ -90,8 +90,9 @@ static bool respond(void) {
   const struct mycelium_dirty_log_header header = {MYCELIUM_DIRTY_LOG_MAGIC, error, ram_bytes};
   if (error != 0) return send_all(tracker, &header, sizeof(header));
   struct snapshot *snapshot = take_snapshot(ram);
-  const bool is_sent = send_all(tracker, &header, sizeof(header)) &&
-                       send_all(tracker, snapshot->words, ram_bytes / BYTES_PER_WORD * sizeof(uint64_t));
+  const bool is_sent =
+      send_all(tracker, &header, sizeof(header)) &&
+      send_all(tracker, snapshot->words, ram_bytes / BYTES_PER_WORD * sizeof(uint64_t));
   g_free(snapshot);
   return is_sent;
 }

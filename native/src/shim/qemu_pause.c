@@ -21,8 +21,6 @@
 #define REQUEST_STOP 's'
 #define REQUEST_SAVE 'v'
 #define REQUEST_CONTINUE 'c'
-/* A checkpoint sends two requests at once. */
-#define REQUESTS_MAX 2
 
 OF_QEMU void qmp_stop(void **error);
 OF_QEMU void qmp_cont(void **error);
@@ -58,18 +56,18 @@ static bool carry_out(char request) {
   return false;
 }
 
-/* QEMU's main loop calls this with the big lock, as it does the handlers of QMP commands. */
-static void serve_pause_requests(void *unused) {
+/* Serves one request. QEMU's main loop calls it with the big lock, as it does the handlers of QMP
+ * commands. That loop must run between a stop and a save, because it carries out a reset or a
+ * shutdown that the guest has just requested, and the saved state has no place for the request. */
+static void serve_pause_request(void *unused) {
   (void)unused;
-  char requests[REQUESTS_MAX];
-  const ssize_t count = recv(host, requests, sizeof(requests), MSG_DONTWAIT);
-  if (count < 0 && (errno == EAGAIN || errno == EINTR)) return;
-  bool is_open = count > 0;
-  for (ssize_t at = 0; is_open && at < count; at++) {
-    const char response = carry_out(requests[at]);
-    is_open = send_all(host, &response, 1);
+  char request;
+  const ssize_t got = recv(host, &request, 1, MSG_DONTWAIT);
+  if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
+  if (got == 1) {
+    const char response = carry_out(request);
+    if (send_all(host, &response, 1)) return;
   }
-  if (is_open) return;
   qemu_set_fd_handler(host, NULL, NULL, NULL);
   close(host);
 }
@@ -77,7 +75,7 @@ static void serve_pause_requests(void *unused) {
 static void listen_for_pause_requests(struct notifier *self, void *unused) {
   (void)self;
   (void)unused;
-  qemu_set_fd_handler(host, serve_pause_requests, NULL, NULL);
+  qemu_set_fd_handler(host, serve_pause_request, NULL, NULL);
 }
 
 /* A program that lacks the functions does not connect, and is paused through QMP. */

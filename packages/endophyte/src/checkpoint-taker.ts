@@ -151,7 +151,7 @@ export class CheckpointTaker {
   /** Pauses the guest outside a capture. Returns false if it was already paused externally. */
   async pause(): Promise<boolean> {
     try {
-      // QEMU answers both commands together, and saving the state costs almost nothing.
+      // Saving the state is not needed, but costs little beside the pause.
       await this.#deps.machine.stopAndSaveState().state
       return true
     } catch (error) {

@@ -14,6 +14,12 @@ export const UPDATE_RETRY_MS = 100
 /** The timeout for releasing a lease. After it, the lease is left to expire. */
 export const RELEASE_MS_MAX = 1_000
 
+/**
+ * How long a guest stays paused until its departure is recorded. It covers an election, because a
+ * target that has seen the record is lost as a standby if the guest stays.
+ */
+export const DEPARTURE_MS_MAX = 3_000
+
 /** How long a deposed host tries to save its guest. It takes this long only if QEMU hangs. */
 export const SAVE_MS_MAX = 30_000
 

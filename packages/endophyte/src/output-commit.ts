@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Clock, NodeId, VmPort } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import type { HeldLease } from '@mycelium/lease'
-import { RELEASE_MS_MAX, UPDATE_RETRY_MS } from './constants.ts'
+import { DEPARTURE_MS_MAX, UPDATE_RETRY_MS } from './constants.ts'
 import { type CapturedLines, OutputGate } from './core/output-gate.ts'
 import {
   ProtectionCore,
@@ -132,11 +132,11 @@ export class OutputCommit {
 
   /**
    * Resolves when the committed record has the departure and names `to` as in sync. Rejects if that
-   * fails or takes longer than {@link RELEASE_MS_MAX}.
+   * fails or takes longer than {@link DEPARTURE_MS_MAX}.
    */
   async departed(to: NodeId): Promise<void> {
     const { clock, signal } = this.#deps
-    const until = clock.now() + RELEASE_MS_MAX
+    const until = clock.now() + DEPARTURE_MS_MAX
     while (!this.#protection.hasDeparted && !signal.aborted && clock.now() < until) {
       await new Promise<void>((resolve) => {
         const cancel = clock.schedule(until, resolve)

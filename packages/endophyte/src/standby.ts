@@ -193,6 +193,7 @@ export class StandbyVm {
     await this.#trials.stop()
     await this.#deps.machine.stop()
     await this.#contention
+    await this.#last?.catch(() => {}) // The last checkpoint may still be on its way to the disk.
     await this.unmap()
   }
 
@@ -355,6 +356,7 @@ export class StandbyVm {
   }
 
   #onContactRestored(): void {
+    if (this.#isTakingOver) return
     this.#missedAt = undefined
     this.#isRefused = false
     this.#contending?.abort()
@@ -468,7 +470,8 @@ export class StandbyVm {
   /** Loads a migration's final checkpoint without waiting for the source to close its channel. */
   #loadIfFinal(applied: CheckpointName | undefined): void {
     const final = this.#final
-    if (final === undefined || this.#isTakingOver || this.#disk?.isWhole === false) return
+    if (this.#stopping.signal.aborted || this.#isTakingOver) return
+    if (final === undefined || this.#disk?.isWhole === false) return
     if (final.fencing === applied?.fencing && final.counter === applied.counter)
       void this.#loadEarly()
   }

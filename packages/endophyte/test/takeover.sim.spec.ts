@@ -17,6 +17,7 @@ const RARE = [
   'move: a standby is kept',
   'move: handed over',
   'move: the target loads early',
+  'move: the target loads while it is attached',
   'output: released under a late lease',
   'repair: withdraws its order',
   'return: after a failed move',

@@ -165,7 +165,11 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
 
   async #receive(channel: BulkChannel, bytes: Uint8Array): Promise<void> {
     if (this.#channel !== channel) return
-    this.#checkOpen()
+    if (this.#isStopped) {
+      const reason = new RamClosedError('the standby was promoted')
+      channel.abort(reason)
+      throw reason
+    }
     this.#received = bytes
     try {
       const { hash64 } = this.#addon

@@ -97,7 +97,7 @@ export class Active {
     const { clock, id: node } = this.#host
     if (move !== undefined) {
       move.phase = 'sent'
-      const target = !this.#host.isReleased && { to: move.to }
+      const target = !this.#host.isReleased && { to: move.to, checkpoint: this.#commit.openEpoch }
       const departure = { node, ...target, stoppedAt: clock.now(), bootId: node }
       this.#commit.protect({ type: 'depart', departure })
     }

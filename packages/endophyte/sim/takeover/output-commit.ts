@@ -72,6 +72,11 @@ export class OutputCommit {
   }
 
   /** Assigns the buffered output to a new checkpoint, and returns its number. */
+  /** The number of the next checkpoint. */
+  get openEpoch(): number {
+    return this.#captured.length + 1
+  }
+
   capture(): number {
     return this.#captured.push(this.#deps.guest.memory)
   }

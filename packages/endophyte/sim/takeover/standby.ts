@@ -1,5 +1,5 @@
 /** The standby role. It mirrors standby.ts. */
-import type { FencingEpoch, MonotonicMs, NodeId } from '@mycelium/interface'
+import type { CheckpointName, FencingEpoch, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { VmRecord } from '../../src/core/vm-record.ts'
 import type { KnownLease } from './grantor.ts'
 import type { Host } from './host-types.ts'
@@ -30,6 +30,8 @@ export class Standby {
   readonly #host: Host
   #channel: ChannelEnd | undefined
   #followed: FencingEpoch | undefined
+  /** The name of `checkpoint`. */
+  #applied: CheckpointName | undefined
   #known: KnownLease | undefined
   #contention: Contention | undefined
   #isSuspended = false
@@ -60,6 +62,7 @@ export class Standby {
       this.#known = lastGrant
       if (lastGrant.holder === undefined && lastGrant.epoch === this.#followed) this.#contactLost()
       if (this.#mayTakeOver(lastGrant.record)) this.#reconsider()
+      this.#loadIfFinal()
     }
     if (this.#channel !== undefined) this.#watch(this.#channel)
     if (this.#contention !== undefined) this.#awaitChange(this.#contention)
@@ -88,6 +91,9 @@ export class Standby {
       this.#contactLost()
     } else if (this.#isTakingOver) {
       if (message.type === 'checkpoint') channel.send({ ...message, type: 'acknowledged' })
+    } else if (this.#hasLoaded) {
+      channel.close()
+      this.#contactLost()
     } else if (message.type === 'fill') {
       this.checkpoint = undefined
       if (disk) disk.state = { kind: 'incomplete' }
@@ -116,6 +122,7 @@ export class Standby {
       return channel.send({ type: 'refused' })
     }
     this.checkpoint = history
+    this.#applied = { fencing: this.#followed ?? 0n, counter: epoch }
     this.#host.hasMemory = true
     if (disk) {
       disk.state = { kind: 'replica', fencing: this.#followed ?? 0n, epoch }
@@ -123,6 +130,7 @@ export class Standby {
     }
     channel.send({ type: 'acknowledged', epoch })
     this.#reconsider()
+    this.#loadIfFinal()
   }
 
   #reconsider(): void {
@@ -182,6 +190,16 @@ export class Standby {
       granted: (lease) => this.#takeOver(lease, request.record, kept),
       refused: () => this.#contend(contention),
     })
+  }
+
+  #loadIfFinal(): void {
+    const { scenario, id, isReleased } = this.#host
+    const { epoch = 0n, record } = this.#known ?? {}
+    const final = record && scenario.code.finalCheckpointFor({ epoch, record }, id)
+    if (final === undefined || isReleased || this.#hasLoaded || !this.checkpoint) return
+    if (final.fencing !== this.#applied?.fencing || final.counter !== this.#applied.counter) return
+    note(scenario, id, 'move: the target loads while it is attached')
+    this.#hasLoaded = true
   }
 
   #loadEarly(): void {

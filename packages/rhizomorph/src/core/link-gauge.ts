@@ -81,7 +81,8 @@ export class LinkGauge {
     this.#arrivedBytes += bytes
     this.#loss -= this.#loss * LOSS_SMOOTHING
     const elapsedMs = Math.max(now - sentAt, 0.01)
-    if (!mayBeDelayed) this.roundTrip(elapsedMs, now)
+    // A delay can only make a sample too long.
+    if (!mayBeDelayed || elapsedMs < (this.#smoothedMs ?? 0)) this.roundTrip(elapsedMs, now)
     const rate = (this.#arrivedBytes - arrivedBefore) / elapsedMs
     if (isLimited && rate <= (this.bandwidth ?? Infinity)) return
     if (this.#rates.push(rate) > SAMPLES) this.#rates.shift()

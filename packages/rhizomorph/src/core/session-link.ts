@@ -253,7 +253,7 @@ export class SessionLink implements Choosable {
   /**
    * Applies the peer's count of the message bytes that it has received over this link.
    *
-   * @param mayBeDelayed - true if small fragments say nothing about the round-trip time
+   * @param mayBeDelayed - true if the peer may have delayed the report for small fragments
    * @returns the newly completed fragments
    * @throws {SessionViolation} the count decreased or exceeds what was sent
    */

@@ -64,7 +64,7 @@ describe('a delayed acknowledgment', () => {
     expect([tight.poll(), double.poll()]).toEqual([['state'], ['state']])
   })
 
-  it('does not count as round-trip time', () => {
+  it('can lower the round-trip time, but not raise it', () => {
     const rig = delaying()
     const { rttMs } = rig.session.counts
     rig.send(4)
@@ -72,5 +72,10 @@ describe('a delayed acknowledgment', () => {
     rig.now += 40
     rig.acknowledge(bulkState(1))
     expect(rig.session.counts.rttMs).toBe(rttMs)
+    rig.send(4)
+    rig.poll()
+    rig.now += 1
+    rig.acknowledge(bulkState(2))
+    expect(rig.session.counts.rttMs).toBeLessThan(rttMs ?? 0)
   })
 })
