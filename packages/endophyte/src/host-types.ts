@@ -110,7 +110,7 @@ export interface EpochReport {
    */
   readonly pauseMs: number
   readonly dirtyPages: number
-  /** The dirty pages that were found only after the device state was saved. */
+  /** The dirty pages that were found only by a second scan, after the device state was saved. */
   readonly tailPages: number
   /** The bytes sent to all standbys together. */
   readonly bytes: number

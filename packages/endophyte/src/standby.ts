@@ -1,11 +1,9 @@
 import type {
   BulkChannel,
   BulkChannelProvider,
-  CheckpointName,
   Clock,
   LeaseView,
   MonotonicMs,
-  NodeId,
   VmPort,
 } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
@@ -30,14 +28,8 @@ import type {
 } from './host-types.ts'
 import { isLasting, requestAfter, TRANSIENT_REFUSALS } from './lease-request.ts'
 import type { Machine } from './machine.ts'
-import {
-  type Continuation,
-  endReplication,
-  type LastCheckpoint,
-  promote,
-  type Promotion,
-  type PromotionDeps,
-} from './promotion.ts'
+import { Promoter } from './promoter.ts'
+import type { Continuation, PromotionDeps } from './promotion.ts'
 import { sleep } from './sleep.ts'
 import { StateTrials } from './state-trials.ts'
 import { StatusLines } from './status-lines.ts'
@@ -88,10 +80,7 @@ export class StandbyVm {
   #isTakingOver = false
   /** True if the active host has closed its channel in good order, as it does after a handover. */
   #hasActiveLeft = false
-  /** Set once replication has ended, which a migration's target does before it has the lease. */
-  #last: Promise<LastCheckpoint> | undefined
-  /** The checkpoint with which the guest is migrating here, according to the lease. */
-  #final: CheckpointName | undefined
+  readonly #promoter: Promoter
   /** True if this standby has lost the active host and found that it may not take over. */
   #isRefused = false
   /** The latest known state of the lease. */
@@ -109,6 +98,7 @@ export class StandbyVm {
     this.#deps = deps
     this.#config = config
     this.#lines = new StatusLines((text) => deps.emit('status', { text }))
+    this.#promoter = new Promoter(() => this.#promotionDeps, config)
     this.#trials = new StateTrials({
       clock: deps.clock,
       createMachine: deps.createTrial,
@@ -130,7 +120,7 @@ export class StandbyVm {
       'exited',
       ({ detail }) => {
         // The lease is on its way here. Taking and releasing it lets the source resume at once.
-        if (this.#last !== undefined && !this.#isTakingOver) return
+        if (this.#promoter.hasBegun && !this.#isTakingOver) return
         this.#outcome.resolve(new GuestEndedError(`the waiting QEMU ended: ${detail.reason}`))
       },
       { signal: this.#stopping.signal },
@@ -193,7 +183,7 @@ export class StandbyVm {
     await this.#trials.stop()
     await this.#deps.machine.stop()
     await this.#contention
-    await this.#last?.catch(() => {}) // The last checkpoint may still be on its way to the disk.
+    await this.#promoter.settled()
     await this.unmap()
   }
 
@@ -229,7 +219,7 @@ export class StandbyVm {
       channel.abort(new NotInSyncError(`this standby does not accept ${channel.purpose}`))
       return
     }
-    if (this.#last !== undefined) {
+    if (this.#promoter.hasBegun) {
       const error = new NotInSyncError('it has loaded the guest for a move that did not happen')
       channel.abort(error)
       return this.#outcome.resolve(error)
@@ -286,7 +276,7 @@ export class StandbyVm {
       ...(mismatchPages !== undefined && { mismatchPages }),
     })
     this.#reconsider('its last checkpoint has since arrived')
-    this.#loadIfFinal(version.name)
+    this.#promoter.loadIfFinal(version.name)
   }
 
   /**
@@ -326,8 +316,9 @@ export class StandbyVm {
   #onLeaseView(view: LeaseView): void {
     this.#known = view
     const record = view.record.length > 0 ? decodeVmRecord(view.record) : undefined
-    this.#final = record && finalCheckpointFor({ epoch: view.epoch, record }, this.#config.self)
-    this.#loadIfFinal(this.#replica?.applied?.name)
+    this.#promoter.final =
+      record && finalCheckpointFor({ epoch: view.epoch, record }, this.#config.self)
+    this.#promoter.loadIfFinal(this.#replica?.applied?.name)
     const isFree = view.holder === undefined && view.epoch === this.#followed
     if (isFree) this.#onContactLost('its lease was released')
     // A lease that lasts accepts an update however late it arrives.
@@ -442,16 +433,16 @@ export class StandbyVm {
     const missedAt = this.#missedAt ?? clock.now()
     const { vm, self, holderOf = (id) => id } = this.#config
     const acceptsTransfer = isSoleTarget(record, self)
-    if (acceptsTransfer && this.#hasActiveLeft) await this.#loadEarly()
+    if (acceptsTransfer && this.#hasActiveLeft) await this.#promoter.loadEarly()
     // Checkpoints are still acknowledged meanwhile, and `endReplication` ends that.
     const lease = await leases.acquire(vm, { ...init, seize, acceptsTransfer }, { signal })
     const grantedAt = clock.now()
     this.#isTakingOver = true
     void this.#trials.stop()
     this.#deps.emit('lease', { epoch: lease.epoch, at: grantedAt })
-    const isTransferred = view.holder === holderOf(self) && this.#last === undefined
+    const isTransferred = view.holder === holderOf(self) && !this.#promoter.hasBegun
     const standbys = standbysKept(record, { self, isTransferred })
-    const { from, continuation, ...loaded } = await this.#promote(lease, standbys)
+    const { from, continuation, ...loaded } = await this.#promoter.promote(lease, standbys)
     const times = { missedAt, grantedAt, ...loaded }
     this.#deps.emit('takeover', { epoch: formatName(from), fencing: lease.epoch, ...times })
     const taken = { lease, record: init.record, continuation }
@@ -465,35 +456,6 @@ export class StandbyVm {
   get #promotionDeps(): PromotionDeps {
     const own = { replica: this.#replica, disk: this.#disk, state: () => this.#state }
     return { ...this.#deps, ...own, signal: this.#stopping.signal }
-  }
-
-  /** Loads a migration's final checkpoint without waiting for the source to close its channel. */
-  #loadIfFinal(applied: CheckpointName | undefined): void {
-    const final = this.#final
-    if (this.#stopping.signal.aborted || this.#isTakingOver) return
-    if (final === undefined || this.#disk?.isWhole === false) return
-    if (final.fencing === applied?.fencing && final.counter === applied.counter)
-      void this.#loadEarly()
-  }
-
-  /** Starts the load, which takes longer than getting the lease. `#promote` reports a failure. */
-  async #loadEarly(): Promise<void> {
-    this.#last ??= endReplication(this.#promotionDeps, this.#config, true)
-    const last = await this.#last.catch(() => {})
-    last?.load().catch(() => {})
-  }
-
-  async #promote(lease: HeldLease, standbys: readonly NodeId[]): Promise<Promotion> {
-    const deps = this.#promotionDeps
-    try {
-      const last = await (this.#last ??= endReplication(deps, this.#config))
-      return await promote(deps, this.#config, { lease, last, standbys })
-    } catch (error) {
-      // The guest never ran here, so another standby may take over at once.
-      await this.#deps.machine.stop()
-      await giveBack(lease, this.#deps.clock)
-      throw error
-    }
   }
 }
 

@@ -60,7 +60,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'credit always waits for the next acknowledgment',
     seed: 1,
     file: SESSION,
-    right: 'this.#owesState ||= this.#lanes.mayBlockPeer(input.priority)',
+    right: 'this.#reports.owesState ||= this.#lanes.mayBlockPeer(input.priority)',
     wrong: '',
   },
   {

@@ -26,7 +26,12 @@ const record: fc.Arbitrary<VmRecord> = fc.record(
     isWaiting: fc.constant(true),
     mayDiffer: fc.constant(true),
     lastLines: fc.array(fc.string()),
-    departure: fc.record({ node: id, checkpoint: fc.nat(), stoppedAt: fc.nat(), bootId: fc.string() }),
+    departure: fc.record({
+      node: id,
+      checkpoint: fc.nat(),
+      stoppedAt: fc.nat(),
+      bootId: fc.string(),
+    }),
   },
   { requiredKeys: ['state', 'inSync'] },
 )

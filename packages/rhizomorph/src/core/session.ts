@@ -6,6 +6,7 @@ import type { SessionConfig, SessionDeps } from './session-config.ts'
 import { SessionLanes } from './session-lanes.ts'
 import type { SessionLink } from './session-link.ts'
 import { type LossReason, SessionPaths } from './session-paths.ts'
+import { SessionReports } from './session-reports.ts'
 import type {
   DataPiece,
   FailedPath,
@@ -49,10 +50,7 @@ export class Session<Message extends OutgoingMessage> {
   #effects: SessionEffect<Message>[] = []
   readonly #links: LinkSet
   #suspendedAt: MonotonicMs | undefined
-  /** True if an acknowledgment has to be sent, over any link. */
-  #owesState = false
-  /** False while no link can have a pending report, so that `poll` can skip the check. */
-  #mayReport = true
+  readonly #reports: SessionReports<Message>
   /** The final frames to send after the session has ended. */
   #finals: FinalFrame[] = []
   /** See `BulkReceiveOptions`. The peer is assumed to do the same. */
@@ -65,6 +63,12 @@ export class Session<Message extends OutgoingMessage> {
     this.#paths = new SessionPaths(deps.random, config)
     this.#links = new LinkSet(config, this.#paths)
     this.#sender = new LinkSender({ ...config, lanes: this.#lanes })
+    this.#reports = new SessionReports({
+      links: this.#links,
+      lanes: this.#lanes,
+      ends: this.#ends,
+      greeting: (link, state) => this.#greeting(link, state),
+    })
   }
 
   /** The negotiated limits, or this end's own before `opened`. */
@@ -120,7 +124,7 @@ export class Session<Message extends OutgoingMessage> {
    * @returns effects in the order in which they must be carried out
    */
   step(input: SessionInput<Message>, now: MonotonicMs): SessionEffect<Message>[] {
-    this.#mayReport = true
+    this.#reports.mayReport = true
     try {
       this.#handle(input, now)
     } catch (error) {
@@ -147,25 +151,10 @@ export class Session<Message extends OutgoingMessage> {
    */
   poll(now: MonotonicMs, canTake: (link: number) => boolean): LinkFrame<Message> | undefined {
     if (this.#phase === 'over') return this.#finals.shift()
-    if (this.#mayReport) {
-      const { speaker, all } = this.#links
-      this.#mayReport = false
-      for (const link of all) {
-        const frame = canTake(link.number) && this.#report(link, link === speaker, now)
-        // Later links, and links that are full now, may have a pending report too.
-        this.#mayReport ||= frame !== undefined
-        if (frame) return this.#withAcknowledgment({ link: link.number, frame })
-      }
-    }
     const hasRoom = (link: SessionLink): boolean => canTake(link.number) && link.hasRoom
-    const next = this.#sender.next(this.#links.ready, hasRoom, now)
-    return next && this.#withAcknowledgment(next)
-  }
-
-  /** Lets a delayed acknowledgment follow this frame, since the peer is woken anyway. */
-  #withAcknowledgment(next: LinkFrame<Message>): LinkFrame<Message> {
-    const link = this.#links.get(next.link)
-    if (link?.acknowledgeAt !== undefined) link.owesState = this.#mayReport = true
+    const next =
+      this.#reports.next(now, canTake) ?? this.#sender.next(this.#links.ready, hasRoom, now)
+    if (next !== undefined) this.#reports.sent(next.link)
     return next
   }
 
@@ -194,7 +183,7 @@ export class Session<Message extends OutgoingMessage> {
         return
       case 'consumed':
         // Otherwise the credit goes with the next acknowledgment.
-        this.#owesState ||= this.#lanes.mayBlockPeer(input.priority)
+        this.#reports.owesState ||= this.#lanes.mayBlockPeer(input.priority)
         return this.#lanes.consumed(input.priority, input.bytes)
       case 'end':
         this.#ends.end()
@@ -297,7 +286,7 @@ export class Session<Message extends OutgoingMessage> {
   /** Marks a link as ready. `state` is what the peer has received so far. */
   #linkReady(link: SessionLink, state: SessionState, now: MonotonicMs): void {
     this.#links.up(link, now)
-    this.#repeatReports()
+    this.#reports.repeat()
     if (this.#phase === 'opening') {
       this.#phase = 'live'
       this.#effects.push({ type: 'opened' })
@@ -308,12 +297,6 @@ export class Session<Message extends OutgoingMessage> {
       this.#suspendedAt = undefined
     }
     this.#takeState(state)
-  }
-
-  /** Repeats the session-wide reports, which may be missing after a link came, went or stalled. */
-  #repeatReports(): void {
-    this.#owesState = true
-    for (const link of this.#links.ready) link.owesEnd = true
   }
 
   #dropLink(number: number, why: string, now: MonotonicMs): void {
@@ -333,7 +316,7 @@ export class Session<Message extends OutgoingMessage> {
     }
     if (wasUp) {
       for (const fragment of link.underWay()) this.#lanes.lost(fragment)
-      this.#repeatReports()
+      this.#reports.repeat()
       this.#effects.push({ type: 'link-down', link: number, path: link.path, why: loss.why })
     }
     if (wasUp && isLast) {
@@ -386,7 +369,7 @@ export class Session<Message extends OutgoingMessage> {
 
   #moveAway(link: SessionLink): void {
     for (const fragment of link.stall()) this.#lanes.lost(fragment)
-    this.#repeatReports()
+    this.#reports.repeat()
   }
 
   // ---- frames in
@@ -410,7 +393,7 @@ export class Session<Message extends OutgoingMessage> {
         return
       case 'end':
         this.#ends.peerEnds(frame, this.#lanes.delivered)
-        this.#owesState = true
+        this.#reports.owesState = true
         return this.#checkPeerEnd()
       case 'close':
         this.#finals = [{ link: link.number, frame: { type: 'closed' } }]
@@ -486,38 +469,11 @@ export class Session<Message extends OutgoingMessage> {
     this.#acceptWaiting()
   }
 
-  // ---- frames out
-
-  get #state(): SessionState {
-    return { ...this.#lanes.received, ended: this.#ends.knowsPeerEnd }
-  }
-
-  #greeting(link: SessionLink): SessionFrame {
-    link.owesGreeting = false
+  #greeting(link: SessionLink, state: SessionState): SessionFrame {
     const { messageBytesMax, bufferBytesMax } = this.#limits
-    const agreed = { state: this.#state, messageBytesMax, bufferBytesMax }
+    const agreed = { state, messageBytesMax, bufferBytesMax }
     if (this.#config.role === 'acceptor') return { type: 'welcome', ...agreed }
     const fresh = this.#phase === 'opening'
     return { type: 'hello', path: link.path, attempt: link.number, fresh, ...agreed }
-  }
-
-  /**
-   * Returns a link's next control frame: a handshake, pong, ping, acknowledgment or shutdown.
-   *
-   * @param speaks - whether this link carries the session-wide reports
-   */
-  #report(link: SessionLink, speaks: boolean, now: MonotonicMs): SessionFrame | undefined {
-    if (link.owesGreeting) return this.#greeting(link)
-    if (link.phase !== 'ready') return undefined
-    const ping = link.nextPing(now)
-    if (ping !== undefined) return ping
-    if (link.owesState || (speaks && this.#owesState)) {
-      this.#owesState &&= !speaks
-      if (speaks) this.#lanes.reported()
-      return { type: 'state', state: this.#state, linkBytes: link.takeReceived(now) }
-    }
-    const end = this.#ends.next(this.#lanes.allAcknowledged, { speaks, repeats: link.owesEnd })
-    link.owesEnd = false
-    return end === 'end' ? { type: end, ...this.#lanes.accepted } : end && { type: end }
   }
 }

@@ -1,0 +1,69 @@
+import type { CheckpointName, NodeId } from '@mycelium/interface'
+import type { HeldLease } from '@mycelium/lease'
+import { giveBack } from './give-back.ts'
+import type { VmConfig } from './host-types.ts'
+import {
+  endReplication,
+  type LastCheckpoint,
+  promote,
+  type Promotion,
+  type PromotionDeps,
+} from './promotion.ts'
+
+/**
+ * Ends a standby's replication once, and loads its last checkpoint: after it has the lease, or
+ * before that if it is the target of a migration.
+ */
+export class Promoter {
+  readonly #deps: () => PromotionDeps
+  readonly #config: VmConfig
+  #last: Promise<LastCheckpoint> | undefined
+  /** The checkpoint with which the guest is migrating here, according to the lease. */
+  final: CheckpointName | undefined
+
+  /** @param deps - returns the standby's parts, some of which exist only after its start */
+  constructor(deps: () => PromotionDeps, config: VmConfig) {
+    this.#deps = deps
+    this.#config = config
+  }
+
+  /** True once replication is ending, so that this standby can follow no further checkpoint. */
+  get hasBegun(): boolean {
+    return this.#last !== undefined
+  }
+
+  /** Resolves when no checkpoint is on its way to the memory or the disk. Never rejects. */
+  async settled(): Promise<void> {
+    await this.#last?.catch(() => {})
+  }
+
+  /** Loads a migration's final checkpoint without waiting for the source to close its channel. */
+  loadIfFinal(applied: CheckpointName | undefined): void {
+    const { final } = this
+    if (final === undefined || this.hasBegun) return
+    const { signal, disk } = this.#deps()
+    const isFinal = final.fencing === applied?.fencing && final.counter === applied.counter
+    if (isFinal && !signal.aborted && disk?.isWhole !== false) void this.loadEarly()
+  }
+
+  /** Starts the load, which takes longer than getting the lease. `promote` reports a failure. */
+  async loadEarly(): Promise<void> {
+    this.#last ??= endReplication(this.#deps(), this.#config, true)
+    const last = await this.#last.catch(() => {})
+    last?.load().catch(() => {})
+  }
+
+  /** Has the guest loaded under `lease`. If this rejects, the lease has been released. */
+  async promote(lease: HeldLease, standbys: readonly NodeId[]): Promise<Promotion> {
+    const deps = this.#deps()
+    try {
+      const last = await (this.#last ??= endReplication(deps, this.#config))
+      return await promote(deps, this.#config, { lease, last, standbys })
+    } catch (error) {
+      // The guest never ran here, so another standby may take over at once.
+      await deps.machine.stop()
+      await giveBack(lease, deps.clock)
+      throw error
+    }
+  }
+}
