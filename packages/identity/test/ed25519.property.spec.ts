@@ -134,7 +134,8 @@ describe('verify', () => {
       }),
       { numRuns: RUNS },
     )
-    expect(Math.min(verdicts.valid, verdicts.invalid)).toBeGreaterThan(RUNS / 10)
+    // About one input in seven is valid.
+    expect(Math.min(verdicts.valid, verdicts.invalid)).toBeGreaterThan(RUNS / 20)
   })
 
   it('matches noble without ZIP 215, except for signatures valid only with the cofactor', () => {
