@@ -39,9 +39,10 @@ export class RunCommands {
     }
     const responses = this.#shim.stopAndSave()
     const stopped = this.#complete(responses.stopped, 'stop')
-    const saved = Promise.all([responses.saved, stopped]).then(([isSaved, isByShim]) =>
-      isSaved && isByShim ? undefined : qmp.execute('xen-save-devices-state', SAVE),
-    )
+    const saved = Promise.all([responses.saved, stopped]).then(async ([isSaved, isByShim]) => {
+      // A SHUTDOWN event from before the save is read in this turn, and forbids the resumption.
+      await (isSaved && isByShim ? nextTurn() : qmp.execute('xen-save-devices-state', SAVE))
+    })
     return { stopped, saved }
   }
 
