@@ -29,7 +29,7 @@ static inline int connect_to(const char *path) {
 
 /* Sends all bytes over a blocking connection. Returns false if that fails. */
 static inline bool send_all(int fd, const void *data, size_t bytes) {
-  for (const char *at = data; bytes > 0;) {
+  for (const char *at = (const char *)data; bytes > 0;) {
     const ssize_t sent = send(fd, at, bytes, MSG_NOSIGNAL);
     if (sent < 0 && errno == EINTR) continue;
     if (sent < 0) return false;
