@@ -126,16 +126,17 @@ const degenerate: fc.Arbitrary<Signed> = fc.record({
 describe('verify', () => {
   it('matches the reference verification rule', () => {
     const verdicts = { valid: 0, invalid: 0 }
+    // With this weight, about one input in five is valid.
+    const inputs = fc.oneof({ arbitrary: signed, weight: 2 }, mutated, degenerate)
     fc.assert(
-      fc.property(fc.oneof(signed, mutated, degenerate), ({ key, message, signature }) => {
+      fc.property(inputs, ({ key, message, signature }) => {
         const isValid = isValidByTheRule(key, message, signature)
         verdicts[isValid ? 'valid' : 'invalid']++
         expect(verify(key, message, signature)).toBe(isValid)
       }),
       { numRuns: RUNS },
     )
-    // About one input in seven is valid.
-    expect(Math.min(verdicts.valid, verdicts.invalid)).toBeGreaterThan(RUNS / 20)
+    expect(Math.min(verdicts.valid, verdicts.invalid)).toBeGreaterThan(RUNS / 10)
   })
 
   it('matches noble without ZIP 215, except for signatures valid only with the cofactor', () => {
