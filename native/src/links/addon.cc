@@ -134,16 +134,17 @@ class StreamObject : public Napi::ObjectWrap<StreamObject> {
     return taken;
   }
 
-  void Write(const Napi::CallbackInfo& info) {
-    if (stream_ == nullptr) return;
+  Napi::Value Write(const Napi::CallbackInfo& info) {
+    if (stream_ == nullptr) return Napi::Boolean::New(info.Env(), false);
     const auto parts = info[0].As<Napi::Array>();
     std::vector<Part> read(parts.Length());
     for (uint32_t index = 0; index < read.size(); index++) {
       const auto bytes = parts.Get(index).As<Napi::Uint8Array>();
       read[index] = {bytes.Data(), bytes.ByteLength()};
     }
-    stream_->Write(read);
+    if (stream_->Write(read)) return Napi::Boolean::New(info.Env(), true);
     loop_->Wake(name_);
+    return Napi::Boolean::New(info.Env(), false);
   }
 
   void Free(const Napi::CallbackInfo& info) {

@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <new>
@@ -15,8 +16,10 @@ namespace mycelium {
 namespace {
 
 constexpr size_t kExportedBytes = 32;
-// The plaintext bytes encrypted per call: four TLS records.
-constexpr size_t kPieceBytes = 64 * 1024;
+// The most plaintext in one TLS record (RFC 8446, 5.1).
+constexpr size_t kRecordBytes = 16 * 1024;
+// The plaintext bytes encrypted per call.
+constexpr size_t kPieceBytes = 4 * kRecordBytes;
 // The encrypted bytes collected for one send.
 constexpr size_t kSendBytes = 256 * 1024;
 // The most bytes fetched by one recv.
@@ -63,9 +66,38 @@ Report TlsStream::Take() {
   return std::exchange(report_, {});
 }
 
-void TlsStream::Write(std::span<const Part> parts) {
+bool TlsStream::Write(std::span<const Part> parts) {
+  if (WriteAtOnce(parts)) return true;
   const std::lock_guard lock(mutex_);
   given_.insert(given_.end(), parts.begin(), parts.end());
+  return false;
+}
+
+// Encrypts and sends up to one record on this thread, which takes less time than waking the loop
+// and being woken by it. Returns false if earlier parts are not reported yet, or if the stream
+// fails.
+bool TlsStream::WriteAtOnce(std::span<const Part> parts) {
+  size_t bytes = 0;
+  for (const Part& part : parts) bytes += part.size();
+  if (bytes == 0 || bytes > kRecordBytes) return false;
+  const std::unique_lock working(work_mutex_, std::try_to_lock);
+  if (!working || !is_open_ || !error_.empty()) return false;
+  if (!parts_.empty() || !collected_.empty() || news_.written > 0) return false;
+  {
+    const std::lock_guard lock(mutex_);
+    if (!given_.empty() || report_.written > 0 || is_ending_ || is_closing_) return false;
+  }
+  std::array<uint8_t, kRecordBytes> record;
+  auto end = record.begin();
+  for (const Part& part : parts) end = std::copy(part.begin(), part.end(), end);
+  ERR_clear_error();
+  // If the socket is full, the loop sends the rest when epoll reports room.
+  if (IsDone(SSL_write_ex(ssl_.get(), record.data(), bytes, &bytes), "write")) {
+    Flush();
+  } else {
+    Fail("the connection was closed");
+  }
+  return error_.empty();
 }
 
 bool TlsStream::Free(uint32_t block) {
@@ -92,11 +124,13 @@ void TlsStream::WaitUntilOver() {
 // ---- the loop's thread
 
 void TlsStream::Ready(bool readable, bool writable) {
+  const std::lock_guard working(work_mutex_);
   can_read_ |= readable;
   can_write_ |= writable;
 }
 
 TlsStream::Next TlsStream::Run() {
+  const std::lock_guard working(work_mutex_);
   const Next next = Work();
   if (next != Next::kOver) return next;
   ssl_.reset();

@@ -1,4 +1,5 @@
-// A TLS 1.3 connection whose I/O and encryption run on a background thread.
+// A TLS 1.3 connection whose I/O and encryption run on a background thread, except for small
+// writes.
 #pragma once
 
 #include <chrono>
@@ -59,7 +60,9 @@ class TlsStream {
   explicit TlsStream(StreamInit init);
 
   Report Take();
-  void Write(std::span<const Part> parts);
+  // Returns true if the parts were sent at once, so that no report counts them. Otherwise they are
+  // queued, and the loop must be woken. It never blocks.
+  bool Write(std::span<const Part> parts);
   // Returns a block. True means that reading is stalled on it, so the loop must be woken.
   bool Free(uint32_t block);
   // Sends close_notify once all queued data is written.
@@ -77,6 +80,7 @@ class TlsStream {
   Next Run();
 
  private:
+  bool WriteAtOnce(std::span<const Part> parts);
   Next Work();
   bool Handshake();
   bool Read();
@@ -113,7 +117,7 @@ class TlsStream {
   bool is_over_ = false;
   std::condition_variable over_;
 
-  // The fields below belong to the loop's thread.
+  std::mutex work_mutex_;  // guards all fields below, and is locked before `mutex_`
   SslPtr<SSL> ssl_;
   bool is_open_ = false;
   bool can_read_ = true;

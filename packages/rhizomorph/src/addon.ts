@@ -48,8 +48,11 @@ export interface NativeTls {
   /** The memory of all receive blocks. */
   readonly memory: ArrayBuffer
   take(): NativeReport
-  /** Parts are read in place until they are reported as written, or until the last report. */
-  write(parts: readonly Uint8Array[]): void
+  /**
+   * Returns true if the parts were sent at once, which happens only after all earlier ones were
+   * reported. Otherwise they are read in place until a report counts them, or until the last one.
+   */
+  write(parts: readonly Uint8Array[]): boolean
   /** Returns a block to the addon for reuse. */
   free(block: number): void
   /** Closes the sending half after all pending writes. */

@@ -151,15 +151,17 @@ export class NativeSocket extends Duplex {
     this.#native.close()
     void this.#released.promise.then(() => {
       this.#socket.destroy()
-      for (const { onWritten } of this.#writes.splice(0)) onWritten?.(error)
+      complete(this.#writes.splice(0), error)
       callback(error)
     })
   }
 
   #submit(): void {
     if (this.#parts.length === 0) return
-    this.#native.write(this.#parts)
+    const isSent = this.#native.write(this.#parts)
     this.#parts = []
+    // As in any stream, a callback never runs inside the write.
+    if (isSent) process.nextTick(complete, this.#writes.splice(0))
   }
 
   #changed(report: NativeReport): void {
@@ -171,7 +173,7 @@ export class NativeSocket extends Duplex {
     }
     this.#filled = this.#filled.length === 0 ? [...filled] : [...this.#filled, ...filled]
     this.#hasEnded ||= hasEnded
-    for (const { onWritten } of this.#writes.splice(0, written)) onWritten?.()
+    complete(this.#writes.splice(0, written))
     this.#deliver()
     if (closed === undefined) return
     this.#released.resolve()
@@ -191,6 +193,10 @@ export class NativeSocket extends Duplex {
     }
     if (this.#hasEnded) this.push(null)
   }
+}
+
+function complete(writes: readonly Write[], error?: Error | null): void {
+  for (const { onWritten } of writes) onWritten?.(error)
 }
 
 /** Returns the file descriptor, for which Node has no public API, or `undefined` if closed. */
