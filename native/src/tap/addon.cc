@@ -97,7 +97,7 @@ std::string ReadString(const Napi::Object& init, const char* name) {
   return value.As<Napi::String>().Utf8Value();
 }
 
-Napi::Value Send(const Napi::CallbackInfo& info, auto* open) {
+Napi::Value Send(const Napi::CallbackInfo& info, auto* open, auto send) {
   const Napi::Env env = info.Env();
   if (!info[0].IsTypedArray() ||
       info[0].As<Napi::TypedArray>().TypedArrayType() != napi_uint8_array) {
@@ -106,7 +106,7 @@ Napi::Value Send(const Napi::CallbackInfo& info, auto* open) {
   const auto frames = info[0].As<Napi::Uint8Array>();
   if (open->device() == nullptr) return Napi::Number::New(env, 0);
   return OrThrowJs(env, [&] {
-    const size_t taken = open->device()->Send({frames.Data(), frames.ByteLength()});
+    const size_t taken = (open->device()->*send)({frames.Data(), frames.ByteLength()});
     return Napi::Number::New(env, static_cast<double>(taken));
   });
 }
@@ -135,9 +135,14 @@ Napi::Value Open(const Napi::CallbackInfo& info, const auto& parameters) {
   Napi::Object face = Napi::Object::New(env);
   face.Set("name", Napi::String::New(env, open->device()->name()));
   face.Set("send", Napi::Function::New(env, [open](const Napi::CallbackInfo& call) {
-             return Send(call, open.get());
+             return Send(call, open.get(), &Device::Send);
            }));
   face.Set("close", Napi::Function::New(env, [open](const Napi::CallbackInfo&) { open->Close(); }));
+  if constexpr (std::is_same_v<Device, Card>) {
+    face.Set("sendOffloaded", Napi::Function::New(env, [open](const Napi::CallbackInfo& call) {
+               return Send(call, open.get(), &Card::SendOffloaded);
+             }));
+  }
   if constexpr (std::is_same_v<Device, IsolatedTap>) {
     face.Set("listeners", Release(env, open->device()->TakeListeners()));
   }

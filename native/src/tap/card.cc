@@ -147,6 +147,10 @@ size_t Card::Send(std::span<const uint8_t> frame) {
   return writev(cable_.get(), parts, 2) > 0;
 }
 
+size_t Card::SendOffloaded(std::span<const uint8_t> frame) {
+  return send(cable_.get(), frame.data(), frame.size(), 0) > 0;
+}
+
 // Delivers a frame to this machine, since no switch sends a frame back out of its source port. IP
 // packets go through loopback. An ARP reply is put into the ARP cache, where it ages normally.
 bool Card::SendToMachine(std::span<const uint8_t> frame) {

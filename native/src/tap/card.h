@@ -36,6 +36,9 @@ class Card {
   // Sends one frame, without a length prefix. Returns 1 if the kernel accepted it, or else 0.
   size_t Send(std::span<const uint8_t> frame);
 
+  // Like Send, but the frame starts with a virtio_net_hdr, and cannot reach this machine.
+  size_t SendOffloaded(std::span<const uint8_t> frame);
+
   // Like Tap::Receive, but each frame starts with a virtio_net_hdr: its checksum may be incomplete,
   // and it may be several coalesced segments. Throws SystemFailure when the interface goes down.
   bool Receive(std::vector<uint8_t>* batch);

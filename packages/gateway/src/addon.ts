@@ -30,7 +30,7 @@ export interface TapAddon {
   openCard(
     init: { readonly name: string; readonly mac: Uint8Array; readonly isDhcp?: boolean },
     deliver: (frames: Uint8Array | undefined, error?: Error) => void,
-  ): NativeTap
+  ): NativeCard
   /**
    * Returns the descriptors of two connected stream sockets. The second can queue `bytes` for the
    * first, or without root as many as `net.core.wmem_max` allows.
@@ -53,6 +53,11 @@ export interface NativeTap {
   send(frames: Uint8Array): number
   /** Removes the interface before it returns. Idempotent. */
   close(): void
+}
+
+export interface NativeCard extends NativeTap {
+  /** Sends one frame that begins with a `virtio_net_hdr`. It cannot reach this machine. */
+  sendOffloaded(frame: Uint8Array): number
 }
 
 /**

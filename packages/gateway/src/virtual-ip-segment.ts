@@ -95,7 +95,9 @@ class NatSegment implements SplicingSegment {
     if (this.#nat.isEmpty && this.splicing.isEmpty) return this.#segment.send(frames)
     const now = this.#clock.now()
     const batch = validFrames(frames)
+    for (const virtualIp of this.#virtualIps.values()) virtualIp.cork()
     const others = batch && selectFrames(batch, (frame) => !this.#takes(frame, now))
+    for (const virtualIp of this.#virtualIps.values()) virtualIp.uncork()
     if (others) this.#segment.send(others.bytes)
   }
 

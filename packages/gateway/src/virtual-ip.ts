@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs'
 import type { Clock, FencingEpoch, FencingLease, MonotonicMs } from '@mycelium/interface'
 import { isUnicast } from '@mycelium/interface/ipv4'
-import { loadAddon, type NativeTap } from './addon.ts'
+import { loadAddon, type NativeCard } from './addon.ts'
 import type { ClaimState } from './core/address-claim.ts'
 import { AddressHolder, type Standing } from './core/address-holder.ts'
 import { DHCP_CLIENT_PORT, DHCP_SERVER_PORT } from './core/dhcp-message.ts'
-import { isGroup, parseMac, readArp } from './core/ethernet.ts'
+import { isGroup, isTo, parseMac, readArp } from './core/ethernet.ts'
 import { FRAME_BYTES_MAX } from './constants.ts'
 import { fragmentsOf } from './core/fragments.ts'
 import { batchOf, framesIn } from './core/frame-batch.ts'
@@ -13,6 +13,7 @@ import { tooLong } from './core/icmp.ts'
 import { type HouseLink, Neighbours } from './core/neighbours.ts'
 import { finishedFrames } from './core/offload.ts'
 import { addressOf, IP_AT, type Packet, readPacket } from './core/packet.ts'
+import { joinSegments } from './core/segment-runs.ts'
 import type { Nat } from './core/nat.ts'
 import { type TcpConnections, TcpPrompts } from './core/tcp-prompts.ts'
 
@@ -110,7 +111,10 @@ export class CardVirtualIp implements Door {
   readonly #mtu: number
   readonly #holder: AddressHolder
   readonly #neighbours: Neighbours
-  readonly #card: NativeTap
+  readonly #card: NativeCard
+  readonly #machineMac: Uint8Array
+  /** The frames that wait for {@link uncork}. */
+  #corked: Uint8Array[] | undefined
   /** The prompts since it last began to serve. There are none while it does not serve. */
   #prompts: TcpPrompts | undefined
   #tickAt: MonotonicMs = Infinity
@@ -123,6 +127,7 @@ export class CardVirtualIp implements Door {
     this.#init = init
     this.#address = addressOf(address)
     this.#mtu = link.mtu ?? Infinity
+    this.#machineMac = parseMac(link.mac)
     this.#holder = new AddressHolder({ mac, address }, { epoch: lasts?.epoch, wasHeld })
     this.#neighbours = new Neighbours({ mac, address }, link)
     this.#card = loadAddon().openCard({ name: link.name, mac: parseMac(mac) }, (frames) => {
@@ -146,7 +151,22 @@ export class CardVirtualIp implements Door {
 
   send(to: number, frame: Uint8Array): void {
     const now = this.#deps.clock.now()
-    for (const one of this.#fitted(frame)) this.#put(this.#neighbours.send(to, one, now))
+    for (const one of this.#fitted(frame)) {
+      const frames = this.#neighbours.send(to, one, now)
+      if (this.#corked) this.#corked.push(...frames)
+      else this.#put(frames)
+    }
+  }
+
+  /** Collects what is sent until {@link uncork}, so that the segments of a transfer are joined. */
+  cork(): void {
+    this.#corked ??= []
+  }
+
+  uncork(): void {
+    const frames = this.#corked
+    this.#corked = undefined
+    if (frames?.length) this.#put(frames)
   }
 
   close(): void {
@@ -182,8 +202,12 @@ export class CardVirtualIp implements Door {
   #put(frames: readonly Uint8Array[]): void {
     const now = this.#deps.clock.now()
     if (!this.#isOpen(now)) return
-    for (const frame of this.#holder.send(frames, standingOf(this.#init, now), now))
-      this.#card.send(frame)
+    const passing = this.#holder.send(frames, standingOf(this.#init, now), now)
+    const isForOthers = (frame: Uint8Array): boolean => !isTo(frame, this.#machineMac)
+    for (const { bytes, isJoined } of joinSegments(passing, isForOthers)) {
+      if (isJoined) this.#card.sendOffloaded(bytes)
+      else this.#card.send(bytes)
+    }
     this.#wakeAt(this.#holder.nextDeadline())
   }
 

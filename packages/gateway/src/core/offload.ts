@@ -3,14 +3,16 @@
  * guests accept only complete frames.
  */
 import { IP_AT, type Packet, readPacket, seal, TCP, TCP_FLAGS_AT, viewOf } from './packet.ts'
+import type { TcpSegment } from './tcp-segment.ts'
 
 /**
  * The size of a `virtio_net_hdr` (virtio 1.2, 5.1.6). It is little-endian on all supported
  * machines.
  */
-const HEADER_BYTES = 10
+export const OFFLOAD_HEADER_BYTES = 10
 const NEEDS_CHECKSUM = 1
-const SEGMENT_BYTES_AT = 4
+const SEGMENTS_OF_TCP = 1
+const [HEADERS_BYTES_AT, SEGMENT_BYTES_AT, SUM_START_AT, SUM_OFFSET_AT] = [2, 4, 6, 8]
 const UDP_HEAD_BYTES = 8
 /**
  * The TCP flags that only the last segment keeps (FIN, PSH), and that only the first keeps (CWR).
@@ -18,14 +20,24 @@ const UDP_HEAD_BYTES = 8
 const OF_LAST = 0x09
 const OF_FIRST = 0x80
 
+/** Writes the `virtio_net_hdr` of a frame that is to be split into segments like this one. */
+export function writeOffloadHeader(bytes: Uint8Array, { packet, dataAt }: TcpSegment): void {
+  const head = viewOf(bytes)
+  bytes.set([NEEDS_CHECKSUM, SEGMENTS_OF_TCP])
+  head.setUint16(HEADERS_BYTES_AT, dataAt, true)
+  head.setUint16(SEGMENT_BYTES_AT, packet.frame.length - dataAt, true)
+  head.setUint16(SUM_START_AT, packet.bodyAt, true)
+  head.setUint16(SUM_OFFSET_AT, packet.sumAt - packet.bodyAt, true)
+}
+
 /**
  * Returns the frame's segments with valid checksums.
  * @param received - a `virtio_net_hdr` followed by a frame; it may be modified
  */
 export function finishedFrames(received: Uint8Array): readonly Uint8Array[] {
-  if (received.length < HEADER_BYTES) return []
+  if (received.length < OFFLOAD_HEADER_BYTES) return []
   const head = viewOf(received)
-  const frame = received.subarray(HEADER_BYTES)
+  const frame = received.subarray(OFFLOAD_HEADER_BYTES)
   const segmentBytes = head.getUint16(SEGMENT_BYTES_AT, true)
   if (segmentBytes === 0 && (head.getUint8(0) & NEEDS_CHECKSUM) === 0) return [frame]
   const packet = readPacket(frame)
