@@ -339,6 +339,8 @@ export class CheckpointLoop {
       isIdle = true
       this.wake()
     }
+    // Each frame of the guest wakes this loop. The watch goes on, because a new one polls fastest.
+    let unwatch: (() => void) | undefined
     while (!signal.aborted && !isIdle) {
       const isJoining = primary.backups().some(({ phase }) => phase !== 'in-sync')
       const isAwaited = isJoining || this.#leaving !== undefined || this.#taker.isHashing
@@ -346,11 +348,11 @@ export class CheckpointLoop {
       if (clock.now() >= at) break
       const woken = this.#woken()
       const cancel = clock.schedule(at, () => this.wake())
-      const unwatch = this.#pacing.isDueWhenIdle ? machine.whenIdle(idle) : undefined
+      if (this.#pacing.isDueWhenIdle) unwatch ??= machine.whenIdle(idle)
       await woken
-      unwatch?.()
       cancel()
     }
+    unwatch?.()
     return isIdle
   }
 
