@@ -7,6 +7,11 @@ const LOAD_INTERVAL_MS = 1_000
 const GROWTH_INTERVAL_MS = 20
 /** The size at which the young generation stops growing. V8's own limit is 128 MiB. */
 const YOUNG_BYTES_MAX = 16 * 2 ** 20
+/**
+ * By how much a heap of at most `heapBytesMax` may grow under load until its next full collection.
+ * More takes fewer collections, and more memory. V8 by itself leaves a larger heap enough room.
+ */
+const OLD_GROWTH = { percent: 200, heapBytesMax: 64 * 2 ** 20 } as const
 /** How often an idle daemon considers a full collection. By the first time, it has started. */
 const COLLECT_INTERVAL_MS = 30_000
 /** The growth of the old generation that is worth a full collection, which takes 50 to 100 ms. */
@@ -36,6 +41,11 @@ const MAGLEV_FLAGS = [
 export function mayRunDaemon(): boolean {
   const { argv, stdout } = process
   return argv.includes('up') || (argv.includes('join') && stdout.isTTY)
+}
+
+/** Returns true for a process that a daemon or a drill has started, such as the host of a VM. */
+export function isInternalRole(): boolean {
+  return process.argv[2] === 'internal'
 }
 
 /**
@@ -108,10 +118,31 @@ function growUnderLoad(): void {
     growing = undefined
     if (isAllowed) growing = setInterval(() => allowGrowth(hasRoom()), GROWTH_INTERVAL_MS).unref()
   }
+  watchLoad((hasLoad) => allowGrowth(hasLoad && hasRoom()))
+  tuneOldGeneration()
+}
+
+/**
+ * Makes full collections rare while the process is under load. V8 starts one when a small heap has
+ * grown by about 10 MB, and counts new buffers too, so a transfer takes several a second (ADR 119).
+ */
+export function tuneOldGeneration(): void {
+  const { getHeapStatistics, setFlagsFromString } = process.getBuiltinModule('node:v8')
+  let percent = 0 // V8 chooses by itself.
+  watchLoad((hasLoad) => {
+    const mayGrow = hasLoad && getHeapStatistics().used_heap_size <= OLD_GROWTH.heapBytesMax
+    const wanted = mayGrow ? OLD_GROWTH.percent : 0
+    if (wanted !== percent) setFlagsFromString(`--heap-growing-percent=${wanted}`)
+    percent = wanted
+  })
+}
+
+/** Reports after each interval whether the process was under load in it. */
+function watchLoad(report: (hasLoad: boolean) => void): void {
   let from = read()
   setInterval(() => {
     const to = read()
-    allowGrowth(isLoaded({ from, to }) && hasRoom())
+    report(isLoaded({ from, to }))
     from = to
   }, LOAD_INTERVAL_MS).unref()
 }

@@ -35,3 +35,13 @@ it('the young generation grows only under load, and its collections free dead bu
   expect(loadedMib).toBeLessThanOrEqual(32)
   expect(scavenges).toBeGreaterThan(4)
 }, 70_000)
+
+it('the old generation may triple only under load, and only while it is small', () => {
+  const program = fileURLToPath(new URL('programs/heap-limit.ts', import.meta.url))
+  // With this limit, V8's own factor stays below 2.
+  const args = ['--no-warnings', '--expose-gc', '--max-old-space-size=256', program]
+  const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
+  expect(stderr).toBe('')
+  const factors = [...stdout.matchAll(/\[HeapController\] factor ([\d.]+)/g)]
+  expect(factors.map(([, factor]) => factor === '3.0')).toEqual([false, true, false, false])
+}, 70_000)
