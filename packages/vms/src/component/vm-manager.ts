@@ -32,6 +32,7 @@ import { nextCheckAt, VmHealth } from './health/vm-health.ts'
 import { acceptHosts } from './host-channels.ts'
 import { listenForReleases } from './host-folder.ts'
 import { HostSurvey } from './host-survey.ts'
+import { DAEMON_TIMES } from './channel-times.ts'
 import { DAEMON, hostSocketName, type Surroundings } from './host-wire.ts'
 import type { HostingOfNode } from './hosting.ts'
 import type { ImageManager } from './images/image-manager.ts'
@@ -52,8 +53,6 @@ import { watchNetwork } from './watch-network.ts'
 /** How long the offer of a newly started gateway or host may take to become known. */
 const OFFER_MS_MAX = 5_000
 const SWEEP_MS = 600_000
-/** The timeouts of the hosts' side, in `host.ts`. Their frequent pings serve both ends. */
-const CHANNEL_TIMES = { keepAliveMs: 500, silenceMs: 1_000, graceMs: 1_000 } as const
 
 export interface VmManagerDeps
   extends NodeContext, NodeLinks, PrimaryState, HostingOfNode, VolumesOfNode {
@@ -109,7 +108,7 @@ export class VmManager implements AsyncDisposable {
     const timing = { dueAt: () => this.#dueAt, firstDelayMs: POLL_INTERVAL_MS }
     this.#loop = new SettlingLoop(deps, { name: 'VMs', ...timing, signal: this.#stopped.signal })
     const folder = hostFolderOf(paths.socket)
-    this.#near = createUnixChannels({ clock, random }, { local: DAEMON, folder, ...CHANNEL_TIMES })
+    this.#near = createUnixChannels({ clock, random }, { local: DAEMON, folder, ...DAEMON_TIMES })
     const channels = new MergedChannels([this.#near, deps.channels])
     const reachesLan = (namespace: string): boolean => this.definitions.reachesLan(namespace)
     this.own = new OwnGateway({ ...deps, channels, reachesLan, self: this.#self })

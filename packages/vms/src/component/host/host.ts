@@ -9,6 +9,7 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createBoottimeClock } from '@mycelium/ram'
 import { createNodeChannels, createUnixChannels, type NodeChannels } from '@mycelium/rhizomorph'
 import { createPrimaryLeases } from '@mycelium/spores'
+import { DAEMON_TIMES, PEER_TIMES } from '../channel-times.ts'
 import {
   DAEMON,
   decodeToHost,
@@ -31,17 +32,10 @@ import { hostWithMemory } from './memory-role.ts'
 import { RelayedTransport } from './relayed-transport.ts'
 import { serveSnapshots } from './serve-snapshots.ts'
 import { LeaseRelease } from './lease-release.ts'
-import { createWatchPeer, PEER_KEEP_ALIVE_MS } from './watch-peer.ts'
+import { createWatchPeer } from './watch-peer.ts'
 
-/**
- * A standby whose kernel answers is dropped after one second of silence plus the grace period, and
- * output is held for that long. Shorter stalls of a process are tolerated.
- */
-const CHANNEL_TIMES = {
-  ...{ keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 },
-  // A standby whose process has died is dropped at once.
-  isRefusalFinal: true,
-} as const
+/** A standby or a daemon whose process has died is dropped at once. */
+const CHANNEL_TIMES = { ...DAEMON_TIMES, isRefusalFinal: true } as const
 /** The roles, keyed by what survives a host failure. */
 const ROLES = { memory: hostWithMemory, disk: hostWithDisk } as const
 /** How long a standby waits for the active host to record that the guest has ended. */
@@ -416,7 +410,7 @@ class HostProcess implements AsyncDisposable {
       { clock, random, trust, transport: transports.node },
       { ...init, listen: { hosts: [], port: 0 } }, // outbound only, so never started
     )
-    const links = { ...linksOf(tuning), keepAliveMs: PEER_KEEP_ALIVE_MS }
+    const links = { ...linksOf(tuning), ...PEER_TIMES }
     const hosts = createNodeChannels(
       { clock, random, trust, transport: transports.vm },
       { ...init, ...links, listen: { hosts: listen, port: 0 } },

@@ -2,12 +2,11 @@
 import type { WatchPeer } from '@mycelium/endophyte'
 import type { Clock, NodeId } from '@mycelium/interface'
 import { ProbeLosses, watchMachine } from '@mycelium/rhizomorph'
+import { PEER_TIMES } from '../channel-times.ts'
 import type { LeaseRelease } from './lease-release.ts'
 
-/** The keep-alive interval of the channels between hosts. */
-export const PEER_KEEP_ALIVE_MS = 100
-/** The silence after which a peer's kernel is probed: a little more than that interval. */
-const QUIET_MS = 120
+/** The silence after which a peer's kernel is probed: a little more than a keep-alive interval. */
+const QUIET_MS = PEER_TIMES.keepAliveMs + 20
 /** The active host decides first, so that the guest stays where it is if only the link is cut. */
 const PROBES = { active: 3, standby: 4 } as const
 
