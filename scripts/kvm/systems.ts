@@ -38,12 +38,13 @@ export type SystemName = keyof typeof SYSTEMS
 /**
  * What can be tried on a system:
  * - `start`: as root a guest boots under KVM, with the right tiers and count of faults
+ * - `offload`: the kernel splits the TCP segments that a virtual IP has joined
  * - `scans`: the cost of a scan for each tier
  * - `drill`: `mycelium drill memory`, which also compares the memory after a state is loaded
  * - `loader`: systems with their own loader are taken over, and keep KVM's clock
  * - `root`, `user`: a network of daemons of that user takes a guest over and moves it
  */
-export const PARTS = ['start', 'scans', 'drill', 'loader', 'root', 'user'] as const
+export const PARTS = ['start', 'offload', 'scans', 'drill', 'loader', 'root', 'user'] as const
 export type Part = (typeof PARTS)[number]
 
 /** The file in the nested machine that says what it is to do. */

@@ -139,6 +139,7 @@ Napi::Value Open(const Napi::CallbackInfo& info, const auto& parameters) {
            }));
   face.Set("close", Napi::Function::New(env, [open](const Napi::CallbackInfo&) { open->Close(); }));
   if constexpr (std::is_same_v<Device, Card>) {
+    face.Set("canOffload", open->device()->CanOffload());
     face.Set("sendOffloaded", Napi::Function::New(env, [open](const Napi::CallbackInfo& call) {
                return Send(call, open.get(), &Card::SendOffloaded);
              }));

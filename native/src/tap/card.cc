@@ -147,6 +147,22 @@ size_t Card::Send(std::span<const uint8_t> frame) {
   return writev(cable_.get(), parts, 2) > 0;
 }
 
+// Linux looks for the IP header of a packet socket's frame at the interface's hard_header_len, and
+// silently drops joined segments if it is not there. VLANs that are tagged in software and some USB
+// cards have more than Ethernet's 14 bytes. No call returns that length, but packet_snd() in
+// net/packet/af_packet.c adds it to the MTU, and checks a frame's size before its virtio_net_hdr.
+// So this frame, which is one byte too long and has an invalid header, tells it and is never sent.
+bool Card::CanOffload() const {
+  ifreq request{};
+  name_.copy(request.ifr_name, IFNAMSIZ - 1);
+  if (ioctl(cable_.get(), SIOCGIFMTU, &request) != 0) return false;
+  // The header asks for a checksum that starts at byte 65,535.
+  std::vector<uint8_t> probe{1, 0, 0, 0, 0, 0, 0xff, 0xff, 0, 0};
+  probe.resize(kOffloadBytes + ETH_HLEN + static_cast<size_t>(request.ifr_mtu) + 1);
+  if (probe.size() > 0xffff) return false;
+  return send(cable_.get(), probe.data(), probe.size(), 0) < 0 && errno == EMSGSIZE;
+}
+
 size_t Card::SendOffloaded(std::span<const uint8_t> frame) {
   return send(cable_.get(), frame.data(), frame.size(), 0) > 0;
 }

@@ -36,6 +36,9 @@ class Card {
   // Sends one frame, without a length prefix. Returns 1 if the kernel accepted it, or else 0.
   size_t Send(std::span<const uint8_t> frame);
 
+  // Returns true if the kernel is known to split joined segments correctly on this interface.
+  bool CanOffload() const;
+
   // Like Send, but the frame starts with a virtio_net_hdr, and cannot reach this machine.
   size_t SendOffloaded(std::span<const uint8_t> frame);
 

@@ -56,6 +56,8 @@ export interface NativeTap {
 }
 
 export interface NativeCard extends NativeTap {
+  /** True if the kernel is known to split joined segments correctly on this interface. */
+  readonly canOffload: boolean
   /** Sends one frame that begins with a `virtio_net_hdr`. It cannot reach this machine. */
   sendOffloaded(frame: Uint8Array): number
 }

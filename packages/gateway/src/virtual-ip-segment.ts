@@ -96,9 +96,12 @@ class NatSegment implements SplicingSegment {
     const now = this.#clock.now()
     const batch = validFrames(frames)
     for (const virtualIp of this.#virtualIps.values()) virtualIp.cork()
-    const others = batch && selectFrames(batch, (frame) => !this.#takes(frame, now))
-    for (const virtualIp of this.#virtualIps.values()) virtualIp.uncork()
-    if (others) this.#segment.send(others.bytes)
+    try {
+      const others = batch && selectFrames(batch, (frame) => !this.#takes(frame, now))
+      if (others) this.#segment.send(others.bytes)
+    } finally {
+      for (const virtualIp of this.#virtualIps.values()) virtualIp.uncork()
+    }
   }
 
   receive(deliver: (frames: Uint8Array) => void, lost: (error: Error) => void): void {

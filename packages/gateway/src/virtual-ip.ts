@@ -160,13 +160,16 @@ export class CardVirtualIp implements Door {
 
   /** Collects what is sent until {@link uncork}, so that the segments of a transfer are joined. */
   cork(): void {
-    this.#corked ??= []
+    if (this.#card.canOffload) this.#corked ??= []
   }
 
   uncork(): void {
-    const frames = this.#corked
+    const frames = this.#corked ?? []
     this.#corked = undefined
-    if (frames?.length) this.#put(frames)
+    const isForOthers = (frame: Uint8Array): boolean => !isTo(frame, this.#machineMac)
+    // The lease is checked before each system call.
+    for (const { bytes, isJoined } of joinSegments(frames, isForOthers))
+      this.#put([bytes], isJoined)
   }
 
   close(): void {
@@ -199,14 +202,12 @@ export class CardVirtualIp implements Door {
    * Sends what the holder lets pass. It reads the clock, because a process that was frozen sees
    * waiting frames before its timers fire.
    */
-  #put(frames: readonly Uint8Array[]): void {
+  #put(frames: readonly Uint8Array[], areJoined = false): void {
     const now = this.#deps.clock.now()
     if (!this.#isOpen(now)) return
-    const passing = this.#holder.send(frames, standingOf(this.#init, now), now)
-    const isForOthers = (frame: Uint8Array): boolean => !isTo(frame, this.#machineMac)
-    for (const { bytes, isJoined } of joinSegments(passing, isForOthers)) {
-      if (isJoined) this.#card.sendOffloaded(bytes)
-      else this.#card.send(bytes)
+    for (const frame of this.#holder.send(frames, standingOf(this.#init, now), now)) {
+      if (areJoined && frames.includes(frame)) this.#card.sendOffloaded(frame)
+      else this.#card.send(frame)
     }
     this.#wakeAt(this.#holder.nextDeadline())
   }

@@ -16,6 +16,7 @@ const system: System = SYSTEMS[plan.system]
 
 const PARTS: Readonly<Record<Part, () => Promise<unknown>>> = {
   start: () => tryStart(system, PAGE_TOUCHER),
+  offload: async () => (await import('./offload.ts')).tryOffload(),
   scans: () =>
     check('scans are measured', async () => {
       console.log('under KVM, where a millisecond is a million instructions of one CPU:')

@@ -8,11 +8,10 @@ import { connect, type Server, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { setTimeout } from 'node:timers/promises'
-import { arpFrame, readArp } from '../../src/core/ethernet.ts'
-import { batchOf, framesIn } from '../../src/core/frame-batch.ts'
-import { type End, IP_AT, readPacket } from '../../src/core/packet.ts'
+import { framesIn } from '../../src/core/frame-batch.ts'
+import { readPacket } from '../../src/core/packet.ts'
 import { type Door, openTap, whyNoDoor, withDoors } from '../../src/index.ts'
-import { end, transfer } from '../packets.ts'
+import { checkSegmentsOnCable } from '../segments-on-cable.ts'
 import type { Wanted } from './virtual-ip-peer.ts'
 
 const host = '192.0.2.240'
@@ -114,32 +113,7 @@ for (const socket of [
 assert.deepEqual(seen, ['192.0.2.2', '192.0.2.1'])
 
 console.log('joins segments, which the kernel splits into the same frames')
-// The frames leave through a TAP interface without offloads, so the kernel does a card's work.
-const cable = openTap({ name: 'cable', address: '203.0.113.1/24' })
-const [near, far] = ['203.0.113.240', { address: '203.0.113.2', mac: '02:00:00:00:00:22' }]
-const onCable: Uint8Array[] = []
-cable.receive((frames) => {
-  for (const frame of framesIn(frames)) {
-    const arp = readArp(frame)
-    if (arp) cable.send(arpFrame('reply', far, arp.by))
-    else if (readPacket(frame)) onCable.push(Uint8Array.from(frame.subarray(IP_AT)))
-  }
-}, assert.ifError)
-const other = withDoors({ send: () => {}, receive: () => {}, close: () => {} })
-other.publish([{ protocol: 'tcp', address: near, port: 80, guest: { ...card, port: 7 } }])
-const cableLink = { ...link, name: 'cable', address: '203.0.113.1/24' }
-other.open({ link: cableLink, address: near, mac: '02:00:00:00:00:f3', lease, wasHeld: true })
-const sizes = [...Array.from({ length: 50 }, () => 1_448), 333]
-const segments = (from: End) => transfer({ from, to: end(far.address, 40_000) }, sizes)
-// The first batch waits for ARP, and the second does not.
-for (let batch = 0; batch < 2; batch++) {
-  other.send(batchOf(segments(end('10.77.0.2', 7))))
-  await until(() => onCable.length >= sizes.length)
-  const expected = segments(end(near, 80)).map((frame) => frame.slice(IP_AT))
-  assert.deepEqual(onCable.splice(0), expected)
-}
-other.close()
-cable.close()
+assert(await checkSegmentsOnCable(0))
 
 console.log('refuses other ports')
 await assert.rejects(laptop.get({ kind: 'connection', host, port: 7 }), /ECONNREFUSED/)

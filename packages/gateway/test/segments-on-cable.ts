@@ -1,0 +1,65 @@
+/** Checks what the kernel makes of joined segments. `npm run test:kvm` runs it on stock kernels. */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { EventEmitter, once } from 'node:events'
+import { loadAddon } from '../src/addon.ts'
+import { arpFrame, parseMac, readArp } from '../src/core/ethernet.ts'
+import { batchOf, framesIn, join, LENGTH_BYTES } from '../src/core/frame-batch.ts'
+import { type End, IP_AT, readPacket } from '../src/core/packet.ts'
+import { openTap, withDoors } from '../src/index.ts'
+import { end, transfer } from './packets.ts'
+
+const OWN = { address: '203.0.113.240', mac: '02:00:00:00:00:f3' }
+const CLIENT = { address: '203.0.113.2', mac: '02:00:00:00:00:22' }
+const GUEST = { address: '10.77.0.2/24', mac: '52:54:00:00:00:02', port: 7 }
+const SIZES = [...Array.from({ length: 50 }, () => 1_400), 333]
+const TAGS_AT = 12
+
+const segments = (from: End) => transfer({ from, to: end(CLIENT.address, 40_000) }, SIZES)
+
+/**
+ * Sends a transfer from a virtual IP, and asserts that the same segments arrive. They leave through
+ * a TAP interface without offloads, so the kernel does the work of a network card.
+ *
+ * @param vlans - the number of VLANs that are stacked on that interface
+ * @returns whether the segments were joined
+ */
+export async function checkSegmentsOnCable(vlans: number): Promise<boolean> {
+  const cable = openTap({ name: 'cable0' })
+  for (let id = 1; id <= vlans; id++) {
+    const names = ['link', `cable${id - 1}`, 'name', `cable${id}`]
+    execFileSync('ip', ['link', 'add', ...names, 'up', 'type', 'vlan', 'id', `${id}`])
+  }
+  const [arrived, events] = [[] as Uint8Array[], new EventEmitter()]
+  cable.receive((frames) => {
+    for (const tagged of framesIn(frames)) {
+      const tags = tagged.subarray(TAGS_AT, TAGS_AT + 4 * vlans)
+      const frame = join([tagged.subarray(0, TAGS_AT), tagged.subarray(TAGS_AT + tags.length)])
+      if (readPacket(frame)) arrived.push(frame.slice(IP_AT))
+      if (!readArp(frame)) continue
+      const reply = arpFrame('reply', CLIENT, OWN).subarray(LENGTH_BYTES)
+      cable.send(batchOf([join([reply.subarray(0, TAGS_AT), tags, reply.subarray(TAGS_AT)])]))
+    }
+    if (arrived.length >= SIZES.length) events.emit('all')
+  }, assert.ifError)
+  const segment = withDoors({ send: () => {}, receive: () => {}, close: () => {} })
+  const link = { name: `cable${vlans}`, mac: '02:00:00:00:00:01', address: '203.0.113.1/24' }
+  const card = loadAddon().openCard({ name: link.name, mac: parseMac(link.mac) }, () => {})
+  try {
+    segment.publish([{ protocol: 'tcp', address: OWN.address, port: 80, guest: GUEST }])
+    const lease = { validUntil: Infinity, lost: new AbortController().signal }
+    segment.open({ link, ...OWN, lease, wasHeld: true })
+    const expected = segments(end(OWN.address, 80)).map((frame) => frame.slice(IP_AT))
+    // The first batch waits for ARP, and only the second is joined.
+    for (let batch = 0; batch < 2; batch++) {
+      segment.send(batchOf(segments(end(GUEST.address, GUEST.port))))
+      await once(events, 'all', { signal: AbortSignal.timeout(30_000) }).catch(() =>
+        assert.fail(`${arrived.length} segments of batch ${batch} arrived`),
+      )
+      assert.deepEqual(arrived.splice(0), expected)
+    }
+    return card.canOffload
+  } finally {
+    for (const one of [card, segment, cable]) one.close()
+  }
+}
