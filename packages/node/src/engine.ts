@@ -40,6 +40,7 @@ const MAGLEV_FLAGS = [
 /** Returns true for `up`, and for `join` at a terminal, which may go on to run the node. */
 export function mayRunDaemon(): boolean {
   const { argv, stdout } = process
+  if (isInternalRole()) return false
   return argv.includes('up') || (argv.includes('join') && stdout.isTTY)
 }
 

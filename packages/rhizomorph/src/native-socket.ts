@@ -26,8 +26,8 @@ interface Write {
 }
 
 /**
- * A TLS 1.3 connection whose encryption and I/O run on an addon thread. It is a Duplex, and also
- * has a zero-copy interface: {@link readInPlace} and {@link writeInPlace}.
+ * A TLS 1.3 connection whose encryption and I/O run on an addon thread, except for small writes. It
+ * is a Duplex, and also has a zero-copy interface: {@link readInPlace} and {@link writeInPlace}.
  */
 export class NativeSocket extends Duplex {
   readonly remoteAddress: string | undefined
