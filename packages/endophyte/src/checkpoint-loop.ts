@@ -339,7 +339,6 @@ export class CheckpointLoop {
       isIdle = true
       this.wake()
     }
-    // Each frame of the guest wakes this loop. The watch goes on, because a new one polls fastest.
     let unwatch: (() => void) | undefined
     while (!signal.aborted && !isIdle) {
       const isJoining = primary.backups().some(({ phase }) => phase !== 'in-sync')
@@ -351,6 +350,10 @@ export class CheckpointLoop {
       if (this.#pacing.isDueWhenIdle) unwatch ??= machine.whenIdle(idle)
       await woken
       cancel()
+      // Each frame starts a new watch, whose first polls block. A transfer has too many for that.
+      if (this.#pacing.isTransferring) continue
+      unwatch?.()
+      unwatch = undefined
     }
     unwatch?.()
     return isIdle

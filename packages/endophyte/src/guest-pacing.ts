@@ -114,6 +114,10 @@ export class GuestPacing {
     return !this.#hasOutputInterval && this.#deps.commit.isAwaited
   }
 
+  get isTransferring(): boolean {
+    return this.#transfer.isTransferring
+  }
+
   /** Reports frames to or from the guest. */
   carried(bytes: number): void {
     this.#transfer.carried(bytes, this.#deps.clock.now())

@@ -51,6 +51,8 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   isSilent = false
   /** If true, the guest appears idle to its host. */
   isIdle = false
+  /** How often the host has begun to watch for an idle guest, and how many watches are open. */
+  readonly idleWatches = { begun: 0, open: 0 }
   /** If true, saving the state never finishes, as with a QEMU stopped by a signal. */
   hangs = false
   /** False simulates a host without cgroups. */
@@ -156,7 +158,9 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
 
   whenIdle(callback: () => void): () => void {
     if (this.isIdle) callback()
-    return () => {}
+    this.idleWatches.begun++
+    this.idleWatches.open++
+    return () => this.idleWatches.open--
   }
 
   async isHung(): Promise<boolean> {

@@ -1,5 +1,5 @@
 /** Both roles with a network: real leases, channels and gateway, and no QEMU. */
-import { setTimeout as delay } from 'node:timers/promises'
+import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises'
 import { createGateway, type Segment } from '@mycelium/gateway'
 import { createSystemRandom } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
@@ -164,3 +164,22 @@ test.each(['download', 'upload'])(
     await active.until('a short rest', () => active.told('epoch').length > first + 8 && isShort())
   },
 )
+
+test('a transfer is watched for an idle guest once per checkpoint, not per frame', async () => {
+  const { world } = await makeNetwork()
+  world.config = { intervalMs: 2_000 }
+  const { active } = await world.pair()
+  const { machine } = active
+  const window = Array.from({ length: TRANSFER_BYTES_MIN / frameOf(0).length }, () => 0)
+  const surplus = (): number => machine.idleWatches.begun - active.told('epoch').length
+  const [before, last] = [surplus(), active.told('epoch').length + 5]
+  active.host.addEventListener('epoch', () => machine.send(window))
+  machine.send(window)
+  while (active.told('epoch').length < last) {
+    machine.send([0])
+    await nextTurn()
+  }
+  // The checkpoint of the latest watch has not arrived yet.
+  expect(surplus() - before).toBeLessThanOrEqual(1)
+  expect(machine.idleWatches.open).toBeLessThanOrEqual(1)
+})
