@@ -10,7 +10,9 @@ import { promisify } from 'node:util'
 import { type House, SHOP } from '@mycelium/drills/testing'
 import { figure, inHouse } from './lan/kit.ts'
 
-const BLOCKS = 3
+const BLOCKS = 5
+/** The transfers of each block and direction. A health check slows down one of them. */
+const TRANSFERS = 3
 const POLL_MS = 100
 const WAIT_MS_MAX = 60_000
 const DIRECTIONS = ['download', 'upload'] as const
@@ -30,14 +32,17 @@ async function setStandbys({ nodes: [node], formation }: House, count: number): 
 async function measureTransfers(house: House): Promise<object[]> {
   const { address } = await house.waitProtected(SHOP)
   const [program, ...words] = [...house.laptop.prefix, process.execPath, LOAD, address]
+  const transfer = async (direction: string): Promise<number> =>
+    Number((await promisify(execFile)(program, [...words, direction])).stdout)
   const ours: Rates = { download: [], upload: [] }
   const peer: Rates = { download: [], upload: [] }
   for (let block = 0; block < BLOCKS; block++) {
     for (const [standbys, rates] of [peer, ours].entries()) {
       await setStandbys(house, standbys)
       for (const direction of DIRECTIONS) {
-        const { stdout } = await promisify(execFile)(program, [...words, direction])
-        rates[direction].push(Number(stdout))
+        await transfer(direction) // The first one runs code that is not compiled yet.
+        for (let count = 0; count < TRANSFERS; count++)
+          rates[direction].push(await transfer(direction))
       }
     }
   }

@@ -11,6 +11,7 @@ import {
   addMember,
   addVm,
   addVolume,
+  hostPidsOf,
   inNetwork,
   megabytesOf,
   type Network,
@@ -33,21 +34,26 @@ const ROWS = [
   { key: 'traffic', name: 'traffic of its machine', unit: 'kB/s' },
   { key: 'status', name: 'mycelium status', unit: 'ms' },
   { key: 'ps', name: 'mycelium ps', unit: 'ms' },
+  { key: 'hosts', name: 'CPU time of all host processes', unit: 'ms/s' },
 ] as const
 
 type Samples = Record<(typeof ROWS)[number]['key'], number[]>
 
 /** Takes the mean of the voters, because the leader has more to do than the others. */
-async function measure({ first, formation }: Network, signal: AbortSignal): Promise<Samples> {
+async function measure(network: Network, signal: AbortSignal): Promise<Samples> {
+  const { first, formation } = network
   const mean = (read: (node: Network['first']) => number): number =>
     formation.nodes.reduce((sum, node) => sum + read(node), 0) / VOTERS
-  const samples: Samples = { cpu: [], memory: [], traffic: [], status: [], ps: [] }
+  const samples: Samples = { cpu: [], memory: [], traffic: [], status: [], ps: [], hosts: [] }
+  const hostPids = await hostPidsOf(network)
   await delay(SETTLE_MS, undefined, { signal })
   for (let sample = 0; sample < SAMPLES; sample++) {
     const cpu = rateOf(() => mean(({ pid = 0 }) => 1_000 * cpuSecondsOf(pid)))
     const traffic = rateOf(() => mean(kilobytesOf))
+    const hosts = rateOf(() => hostPids.reduce((sum, pid) => sum + 1_000 * cpuSecondsOf(pid), 0))
     await delay(SAMPLE_MS, undefined, { signal })
     samples.cpu.push(cpu())
+    samples.hosts.push(hosts())
     samples.traffic.push(traffic())
     samples.memory.push(mean((node) => megabytesOf(node, 'VmRSS')))
   }
@@ -79,6 +85,7 @@ export async function bench(): Promise<readonly object[]> {
       }
       const [small, large] = [await grow(0, usual), await grow(usual, many)]
       for (const { key, name, unit } of ROWS) {
+        if (key === 'hosts' && kind !== 'VMs') continue
         const what = `${name}, ${many} ${kind}`
         figures.push(figure(what, unit, large[key], `${usual} ${kind}`, small[key]))
       }

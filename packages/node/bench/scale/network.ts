@@ -3,6 +3,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createWire, DrillNode, Formation } from '@mycelium/drills/testing'
+import { prepareFirmware } from '@mycelium/images'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { kibibytesIn } from '../lan/kit.ts'
 
@@ -48,6 +49,17 @@ export function megabytesOf({ pid }: DrillNode, field: 'VmRSS' | 'RssAnon'): num
   return (kibibytesIn(readFileSync(`/proc/${pid}/status`, 'utf8'), field) * 1_024) / 1e6
 }
 
+/** Returns the host processes that run the VMs. */
+export async function hostPidsOf({ first, nodes }: Network): Promise<number[]> {
+  const pids: number[] = []
+  for (const { name, node } of (await first.command('vm.list', {})).vms) {
+    const shown = await nodes.find(({ id }) => id === node)?.command('vm.show', { name })
+    if (shown?.here?.pid === undefined) throw new Error(`${name} does not run`)
+    pids.push(shown.here.pid)
+  }
+  return pids
+}
+
 /** Adds the thing with this index, and waits until it is ready. */
 type Add = (network: Network, index: number) => Promise<void>
 
@@ -70,6 +82,7 @@ export const addVolume: Add = async ({ first }, index) => {
 /** The VMs have no standbys, whose checkpoints do not pass through a daemon. */
 export const addVm: Add = async ({ first, folder }, index) => {
   if (index === 0) {
+    await prepareFirmware('bios') // The machines have no route by which they could download it.
     const disk = Buffer.alloc(2 ** 20)
     disk.set(HALT)
     disk.set(BOOT_SIGNATURE.bytes, BOOT_SIGNATURE.offset)
