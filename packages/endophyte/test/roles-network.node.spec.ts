@@ -171,6 +171,7 @@ test('a transfer is watched for an idle guest once per checkpoint, not per frame
   const { active } = await world.pair()
   const { machine } = active
   const window = Array.from({ length: TRANSFER_BYTES_MIN / frameOf(0).length }, () => 0)
+  machine.onSave = () => delay(10) // Without a pause, a checkpoint would always be due at once.
   const surplus = (): number => machine.idleWatches.begun - active.told('epoch').length
   const [before, last] = [surplus(), active.told('epoch').length + 5]
   active.host.addEventListener('epoch', () => machine.send(window))
