@@ -13,6 +13,7 @@ import { SegmentGateway } from './gateway.ts'
 import type { GatewaysVmPort, VmPortDeps, VmPortInit } from './vm-port-types.ts'
 
 export { openTap, type Segment, type Tap, type TapInit } from './tap.ts'
+export { type FixedMacSegment, withFixedMac } from './fixed-mac.ts'
 export { batchOf, type FrameBatch, framesIn, readBatch, selectFrames } from './core/frame-batch.ts'
 export { seal as sealFrame } from './core/packet.ts'
 export type { GatewayPortStats } from './core/gateway-port.ts'

@@ -4,15 +4,13 @@ import { networkInterfaces } from 'node:os'
 import type { Defaulted } from '@mycelium/interface'
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import { withClock } from '@mycelium/interface/system'
-import { askedInArp, ipv4Target, isTo, parseMac } from './core/ethernet.ts'
+import { askedInArp, ipv4Target, isTo, parseMac, SOURCE_AT } from './core/ethernet.ts'
 import { validFrames, selectFrames } from './core/frame-batch.ts'
 import { localAddressesIn } from './core/local-addresses.ts'
 import { PasstMissingError } from './errors.ts'
 import { PASST, PasstProcess } from './passt-process.ts'
 import type { PasstDeps, PasstGuest, PasstInit, PasstLine, PasstWay } from './passt-types.ts'
 
-/** The offset of the source MAC address in a frame. */
-const SOURCE_AT = 6
 /**
  * Loopback, "this network" and link-local addresses, which guests must not reach (RFC 1122,
  * 3.2.1.3; RFC 3927).

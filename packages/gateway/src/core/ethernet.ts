@@ -23,7 +23,8 @@ const ARP = 0x0806
 const IPV4 = 0x0800
 /** ARP's hardware and protocol types and lengths for Ethernet and IPv4. */
 const ARP_KINDS = [0, 1, 0x08, 0, 6, 4] as const
-/** Offsets in a frame of the EtherType and of the ARP fields. */
+/** Offsets in a frame of the source, the EtherType and the ARP fields. */
+export const SOURCE_AT = 6
 const TYPE_AT = 12
 const OPERATION_AT = 20
 const SENDER_AT = 22
@@ -80,6 +81,17 @@ export function readArp(frame: Uint8Array): Arp | undefined {
 export function askedInArp(frame: Uint8Array): Omit<Arp, 'isQuestion'> | undefined {
   const arp = readArp(frame)
   return arp?.isQuestion === true ? { by: arp.by, address: arp.address } : undefined
+}
+
+/**
+ * Replaces a frame's source in place, and in an ARP frame also the sender that it names.
+ * @returns the former source
+ */
+export function replaceSender(frame: Uint8Array, mac: Uint8Array): Uint8Array {
+  const former = new Uint8Array(frame.subarray(SOURCE_AT, TYPE_AT))
+  frame.set(mac, SOURCE_AT)
+  if (readArp(frame)) frame.set(mac, SENDER_AT)
+  return former
 }
 
 /** Returns the destination address of an IPv4 frame, or undefined for any other frame. */

@@ -127,7 +127,8 @@ export class ServiceGateway implements AsyncDisposable {
       this.#firewalls.at(guest)?.isAnswer(frame) ?? true
     const answerLocally = (question: Uint8Array, asker: string) =>
       answerWith(this.names.resolve, question, asker)
-    const { segment, mac, passt, egress } = openUplink(deps, { address, isAnswer, answerLocally })
+    const uplink = openUplink(deps, { address, isAnswer, answerLocally })
+    const { segment, mac, readdress, passt, egress } = uplink
     this.#isAutomatic = isAutomatic ?? false
     this.#egress = egress
     this.#segment = segment
@@ -145,7 +146,7 @@ export class ServiceGateway implements AsyncDisposable {
     this.#gateway = createGateway(
       {
         ...deps,
-        segment: this.#redirects,
+        segment: { ...this.#redirects, send: (frames) => this.#redirects.send(readdress(frames)) },
         carries,
         vlans: this.vlans,
         firewallOf: (vm) => this.#firewalls.of(vm),

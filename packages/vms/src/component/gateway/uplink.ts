@@ -11,6 +11,7 @@ import {
   type ProxyArpSegment,
   TapError,
   type EgressInit,
+  withFixedMac,
   withNames,
   withProxyArp,
 } from '@mycelium/gateway'
@@ -21,8 +22,10 @@ import { OptionalPasst } from './optional-passt.ts'
 
 export interface Uplink {
   readonly segment: ProxyArpSegment
-  /** The gateway's MAC address on the segment. */
+  /** The gateway's MAC address on the segment, which follows from its IP address. */
   readonly mac: string
+  /** Gives `mac` to the guests' frames that are for the TAP interface's own MAC address. */
+  readonly readdress: (frames: Uint8Array) => Uint8Array
   /** The passt segment, if there is no TAP interface. */
   readonly passt?: PasstWay
   /** The Internet access through passt, if there is a TAP interface. */
@@ -79,19 +82,18 @@ export function openUplink(
   { answerLocally, ...init }: EgressInit & Required<Pick<NameServiceInit, 'answerLocally'>>,
 ): Uplink {
   const { address } = init
-  const answering = (segment: Segment, mac: string): ProxyArpSegment =>
+  const mac = macOf(hostOf(address))
+  const answering = (segment: Segment): ProxyArpSegment =>
     withNames(withProxyArp(segment, mac), { mac, address: hostOf(address), answerLocally })
   try {
-    const tap = openTap({ address })
-    const [{ mac } = { mac: '' }] = networkInterfaces()[tap.name] ?? []
+    const tap = withFixedMac(openTap({ address }), mac, deps)
     const egress = new OptionalPasst(deps, tap, { ...init, mac })
-    return { segment: answering(egress, mac), mac, egress }
+    return { segment: answering(egress), mac, readdress: tap.readdress, egress }
   } catch (error) {
     if (!(error instanceof TapError)) throw error
     if (!hasPasst()) throw noWay(error)
-    const mac = macOf(hostOf(address))
     const passt = openPasst(deps, { address, mac })
     deps.logger.log('info', 'VMs are reached by ports of this machine', { why: error.message })
-    return { segment: answering(passt, mac), mac, passt }
+    return { segment: answering(passt), mac, readdress: (frames) => frames, passt }
   }
 }

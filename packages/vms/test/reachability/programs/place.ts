@@ -1,5 +1,6 @@
 /** A process in a network namespace: it listens, probes, or runs a part of the product. */
 import { createSocket } from 'node:dgram'
+import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -77,6 +78,11 @@ const verbs = {
   },
   probe: async (probes: readonly Probe[]) => probes.forEach(send),
   endProbes: async () => closers.splice(0).forEach((close) => close()),
+  async resolve(name: string, server: string) {
+    const resolver = new Resolver({ timeout: 1_000, tries: 1 })
+    resolver.setServers([server])
+    return await resolver.resolve4(name)
+  },
 
   async join(name: string, folder: string) {
     const { createUnixChannels } = await import('@mycelium/rhizomorph')
@@ -87,7 +93,7 @@ const verbs = {
   usePrivatePorts: (vms: readonly VmDefinition[]) => openPrivatePorts(vms),
 
   /** Makes the interface `eth0` the network card of a VM. */
-  async plugIn(vm: string, vlan: number) {
+  async plugIn(vm: string, vlan?: number) {
     const { plugIn } = await import('../plug-in.ts')
     await plugIn(channels, vm, ['gateway' as NodeId], vlan)
   },
@@ -136,6 +142,9 @@ const verbs = {
     const clients = Object.values(devices)
     setInterval(() => tunnel.allow(ownGateway.guests.map((one) => ({ ...one, clients }))), 250)
   },
+
+  /** Lets the gateway answer every name with one address. */
+  answerNames: async (address: string) => void ownGateway.names.add(() => [address]),
 
   setVlans: async (vlans: readonly Vlan[]) => ownGateway.vlans.set(vlans),
 
