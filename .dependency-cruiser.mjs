@@ -94,7 +94,7 @@ export default {
         pathNot: [
           '^packages/$1/',
           '^packages/[^/]+/src/(?:index|cli|core|disposal|events|testing)[.]ts$',
-          '^packages/interface/src/(?:errors|ipv4|serial|system|tar)[.]ts$',
+          '^packages/interface/src/(?:errors|ipv4|net|serial|system|tar)[.]ts$',
           '^packages/identity/src/x509[.]ts$',
           '^packages/storage/src/engine[.]ts$',
           '^packages/component/src/(?:conversation|signed|ssh-key|yaml)[.]ts$',

@@ -33,6 +33,18 @@ export type {
   PlannedMove,
   Shortfall,
 } from './core/placer.ts'
+export {
+  DEFAULT_PORTS,
+  firewallPortsOf,
+  formatPorts,
+  parsePortRange,
+  portDefaultsFor,
+  type Ports,
+  type PortUse,
+  portUsesOf,
+  RANGE_PORTS_MAX,
+  takenPortWarning,
+} from './core/ports.ts'
 export type { ServiceReport, ServiceState } from './core/survey.ts'
 export {
   confirmTry,

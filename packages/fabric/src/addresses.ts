@@ -8,6 +8,11 @@ export function isLoopbackOnly(listen: readonly string[]): boolean {
   return listen.length > 0 && listen.every((one) => LOOPBACK.test(one) || LOCALHOST.test(one))
 }
 
+/** Returns the host with which a multiaddr begins, such as `192.0.2.1`. */
+export function hostOf(address: string): string {
+  return address.split('/')[2] ?? ''
+}
+
 /** Appends the peer's ID to each address, so that a dial succeeds only with that peer. */
 export function dialableAddresses(peer: NodeId, addresses: readonly string[]): string[] {
   return addresses.map((address) =>

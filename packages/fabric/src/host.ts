@@ -4,9 +4,11 @@ import type { ConnectionGater, Libp2p, PeerId, ServiceMap } from '@libp2p/interf
 import { ping, type Ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
+import type { Multiaddr } from '@multiformats/multiaddr'
 import type { NodeId } from '@mycelium/interface'
+import { guestSubnetTest } from '@mycelium/interface/net'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
-import { isOwnAddress } from './addresses.ts'
+import { hostOf, isOwnAddress } from './addresses.ts'
 import {
   ADDRESSES_MAX,
   CONNECTIONS_MAX,
@@ -33,6 +35,11 @@ interface FabricServices extends ServiceMap {
   ping: Ping
 }
 
+/** The part of libp2p's transport manager that knows where the listeners are. */
+interface Transports {
+  getAddrs(): Multiaddr[]
+}
+
 /** Creates a fabric's libp2p host without starting it. */
 export async function createHost(
   config: FabricConfig,
@@ -40,11 +47,23 @@ export async function createHost(
 ): Promise<{ readonly host: Libp2p; readonly meshHost: MeshHost }> {
   const { connectionEncrypters = [lazyTls()], mdns } = config
   const encryptions: string[] = []
+  let transports: Transports | undefined
   const options: Libp2pOptions<FabricServices> = {
     start: false,
     privateKey: config.privateKey,
-    addresses: { listen: [...config.listen], announce: [...config.announce] },
-    transports: [tcp(), circuitRelayTransport()],
+    addresses: {
+      listen: [...config.listen],
+      announce: [...config.announce],
+      announceFilter: (verified) =>
+        config.announce.length > 0 ? verified : advertised(verified, transports, host.peerId),
+    },
+    transports: [
+      (components: Parameters<ReturnType<typeof tcp>>[0] & { transportManager: Transports }) => {
+        transports = components.transportManager
+        return tcp()(components)
+      },
+      circuitRelayTransport(),
+    ],
     connectionEncrypters: connectionEncrypters.map((create) => (components) => {
       const encrypter = create(components)
       encryptions.push(encrypter.protocol)
@@ -88,6 +107,25 @@ export async function createHost(
   return { host, meshHost: meshHostOf(host, encryptions) }
 }
 
+/**
+ * Returns the addresses to advertise. libp2p withholds a public address until AutoNAT has verified
+ * it, which no member offers, so this adds those of the listeners. They come after the private
+ * ones, which are the shorter way within a LAN.
+ */
+function advertised(
+  verified: readonly Multiaddr[],
+  transports: Transports | undefined,
+  self: PeerId,
+): Multiaddr[] {
+  const suffix = `/p2p/${self.toString()}`
+  const listening = (transports?.getAddrs() ?? []).map((address) =>
+    address.toString().endsWith(suffix) ? address : address.encapsulate(suffix),
+  )
+  const all = new Map([...verified, ...listening].map((address) => [address.toString(), address]))
+  const isOfGuests = guestSubnetTest()
+  return [...all].flatMap(([text, address]) => (isOfGuests(hostOf(text)) ? [] : [address]))
+}
+
 function meshHostOf(host: Libp2p<FabricServices>, encryptions: readonly string[]): MeshHost {
   return {
     events: host,
@@ -110,7 +148,9 @@ function createGater(
   const denies = (peer: PeerId): boolean => !mayConnect(peer.toString() as NodeId)
   return {
     denyDialPeer: denies,
-    denyDialMultiaddr: (address) => isOwnAddress(address.toString(), ownAddresses()),
+    denyDialMultiaddr: (address) =>
+      isOwnAddress(address.toString(), ownAddresses()) ||
+      guestSubnetTest()(hostOf(address.toString())),
     denyOutboundConnection: denies,
     denyInboundEncryptedConnection: denies,
     denyOutboundEncryptedConnection: denies,

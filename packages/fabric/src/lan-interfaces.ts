@@ -1,5 +1,6 @@
 import type { NetworkInterfaceInfo } from 'node:os'
 import { parseIpv4 } from '@mycelium/interface/ipv4'
+import { guestSubnetTest } from '@mycelium/interface/net'
 import { isLoopbackOnly } from './addresses.ts'
 
 /** An IPv4 address of this machine on a LAN. */
@@ -26,12 +27,13 @@ export function lanInterfaces(
     .filter((address) => !isLoopbackOnly([address]))
     .flatMap((address) => /^\/ip4\/([^/]+)/.exec(address)?.[1] ?? [])
   const isAny = hosts.length === 0 || hosts.includes('0.0.0.0')
+  const isOfGuests = guestSubnetTest(all)
   return Object.values(all)
     .flatMap((addresses) => addresses ?? [])
     .filter(
       ({ family, internal, cidr }) => family === 'IPv4' && !internal && !cidr?.endsWith('/32'),
     )
-    .filter(({ address }) => isAny || hosts.includes(address))
+    .filter(({ address }) => !isOfGuests(address) && (isAny || hosts.includes(address)))
     .slice(0, INTERFACES_MAX)
     .map(({ address, netmask, mac }) => ({ address, netmask, mac }))
 }

@@ -8,7 +8,7 @@ import {
   type SettingValues,
   UsageError,
 } from '@mycelium/component'
-import { folded, numberOf, switchOf, unquoted } from '@mycelium/component/core'
+import { folded, numberOf, portDefaultsFor, switchOf, unquoted } from '@mycelium/component/core'
 import type * as z from 'zod'
 import { BUILT_IN } from './composition.ts'
 import type { NodeShape } from './settings.ts'
@@ -71,6 +71,8 @@ export function resolveConfig(
     }
   }
   const config = Object.fromEntries(settings.map(([key, one]) => [key, one.parse(merged[key])]))
+  for (const [key, value] of Object.entries(portDefaultsFor(config['listen'] as string[])))
+    if (key in config && !(key in origins)) config[key] = value
   const sources = Object.fromEntries(settings.map(([key]) => [key, origins[key] ?? 'default']))
   // SAFETY: every composition has the settings of the node itself.
   return { config, sources, composition } as EffectiveConfig

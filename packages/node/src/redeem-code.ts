@@ -2,6 +2,7 @@
 import { EventEmitter, on } from 'node:events'
 import { isIPv6 } from 'node:net'
 import { NotReadyError, type Paths, UsageError } from '@mycelium/component'
+import { DEFAULT_PORTS } from '@mycelium/component/core'
 import { dialProtocol, isLoopbackOnly, type LanAnswer, startLanDiscovery } from '@mycelium/fabric'
 import {
   decodeToken,
@@ -29,7 +30,7 @@ const EXCHANGE_MS = 10_000
 export const RESPONDERS_MAX = 3
 /** The number of addresses of its issuer that a token may have. */
 const TOKEN_ADDRESSES_MAX = 16
-const DEFAULT_PORT = 7_752
+const DEFAULT_PORT = DEFAULT_PORTS.listen
 const USE_TOKEN = 'use a long token from "token create" with mycelium join --token-file FILE'
 
 type Endpoint = Pick<LanAnswer, 'host' | 'port'>

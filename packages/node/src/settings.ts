@@ -1,4 +1,5 @@
 import { type Settings, textList, wholeNumber, yesOrNo } from '@mycelium/component'
+import { DEFAULT_PORTS } from '@mycelium/component/core'
 import * as z from 'zod'
 import { LOG_LEVELS } from './log-levels.ts'
 
@@ -13,8 +14,11 @@ const releaseKey = z
 const RUNS_CODE = { localBecause: 'one authority could run any code on every machine' }
 
 const shape = {
-  /** The multiaddrs to listen on. Port 0 picks a free port. IANA has not assigned 7752. */
-  listen: addresses(16).default(['/ip4/0.0.0.0/tcp/7752', '/ip6/::/tcp/7752']),
+  /** The multiaddrs to listen on. Port 0 picks a free port. */
+  listen: addresses(16).default([
+    `/ip4/0.0.0.0/tcp/${DEFAULT_PORTS.listen}`,
+    `/ip6/::/tcp/${DEFAULT_PORTS.listen}`,
+  ]),
   /** The multiaddrs at which others reach this node. If empty, the listen addresses are used. */
   announce: addresses(16).default([]),
   /** The multiaddrs of bootstrap peers, including `/p2p/`. */

@@ -1,10 +1,11 @@
-import type { AddressInfo, Server } from 'node:net'
+import type { Server } from 'node:net'
 import type { LinkSocket } from './link-socket.ts'
 import type { Clock, Logger } from '@mycelium/interface'
+import { listenOnHosts, type ListenOnHostsInit, portOf } from '@mycelium/interface/net'
 import { GREETING_MAX, SESSIONS_MAX } from './channel-acceptor.ts'
 import { LINKS_MAX } from './core/session-constants.ts'
 import { inAddress, isWebSocketAddress } from './introduction-wire.ts'
-import { closeServer, createTlsServer, listenOn, type TlsInit } from './tls-sockets.ts'
+import { closeServer, createTlsServer, type TlsInit } from './tls-sockets.ts'
 import type { WebSocketListener } from './web-socket-listener.ts'
 
 const CONNECTIONS_MAX: number = SESSIONS_MAX + GREETING_MAX
@@ -32,6 +33,8 @@ export interface LinkListenersDeps {
 export interface LinkListenersInit {
   readonly tls: TlsInit
   readonly listen: { readonly hosts: readonly string[]; readonly port: number }
+  /** The ports to try, in order, if that of `listen` is taken. */
+  readonly fallbackPorts?: readonly number[]
   readonly webSockets?: WebSocketsInit
   /** The timeout from connecting until the peer has proven a key. */
   readonly handshakeMs: number
@@ -49,11 +52,12 @@ export class LinkListeners {
    * @throws {RangeError} there are too many addresses
    */
   constructor({ clock, logger, onSocket }: LinkListenersDeps, init: LinkListenersInit) {
-    const { tls, handshakeMs, listen, webSockets } = init
+    const { tls, handshakeMs, listen, fallbackPorts = [], webSockets } = init
     checkAddresses(webSockets?.addresses ?? [])
     this.#init = init
     const limits = { handshakeTimeout: handshakeMs, maxConnections: CONNECTIONS_MAX }
-    this.#direct = new HostServers(listen, logger, () =>
+    const direct = { hosts: listen.hosts, ports: [listen.port, ...fallbackPorts] }
+    this.#direct = new HostServers(direct, logger, () =>
       createTlsServer(tls, limits, (socket) => {
         const { remoteAddress = '', remotePort = 0 } = socket
         onSocket(socket, `${remoteAddress}:${remotePort}`)
@@ -61,7 +65,7 @@ export class LinkListeners {
     )
     if (webSockets === undefined) return
     const bounds = { unauthenticatedMax: GREETING_MAX, connectionsMax: CONNECTIONS_MAX }
-    const where = { hosts: listen.hosts, port: webSockets.port }
+    const where = { hosts: listen.hosts, ports: [webSockets.port] }
     this.#webSockets = new HostServers(where, logger, async () => {
       const { WebSocketListener } = await import('./web-socket-listener.ts')
       this.#webSocketListener ??= new WebSocketListener(
@@ -112,44 +116,31 @@ function checkAddresses(addresses: readonly string[]): void {
   throw new TypeError(`addresses must be as wss://host or ws://host:port, got ${wrong}`)
 }
 
+type Where = Pick<ListenOnHostsInit, 'hosts' | 'ports'>
+
 /** A server for each host, all with one port. */
 class HostServers {
-  readonly #where: { readonly hosts: readonly string[]; readonly port: number }
+  readonly #where: Where
   readonly #logger: Logger | undefined
   readonly #create: () => Server | Promise<Server>
   readonly #servers: Server[] = []
   #isClosed = false
 
-  constructor(
-    where: { readonly hosts: readonly string[]; readonly port: number },
-    logger: Logger | undefined,
-    create: () => Server | Promise<Server>,
-  ) {
+  constructor(where: Where, logger: Logger | undefined, create: () => Server | Promise<Server>) {
     this.#where = where
     this.#logger = logger
     this.#create = create
   }
 
   get port(): number | undefined {
-    return (this.#servers[0]?.address() as AddressInfo | null | undefined)?.port
+    return portOf(this.#servers)
   }
 
   async listen(): Promise<void> {
-    for (const host of this.#where.hosts) {
-      const server = await this.#create()
-      // Otherwise `::` would also bind IPv4, where an earlier host already has the port.
-      const ipv6Only = this.#servers.length > 0
-      try {
-        await listenOn(server, { host, port: this.port ?? this.#where.port, ipv6Only })
-      } catch (error) {
-        // A machine without IPv6 can still use its other addresses.
-        if (this.#servers.length === 0) throw error
-        this.#logger?.log('warn', 'cannot listen for links', { host, error: String(error) })
-        continue
-      }
-      if (this.#isClosed) await closeServer(server)
-      else this.#servers.push(server)
-    }
+    const skipped = (host: string, error: unknown): void =>
+      this.#logger?.log('warn', 'cannot listen for links', { host, error: String(error) })
+    this.#servers.push(...(await listenOnHosts({ ...this.#where, create: this.#create, skipped })))
+    if (this.#isClosed) await this.close()
   }
 
   async close(): Promise<void> {

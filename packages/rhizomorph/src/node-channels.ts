@@ -14,6 +14,7 @@ import {
   type Startable,
   TransportRefusedError,
 } from '@mycelium/interface'
+import { dialableHosts } from '@mycelium/interface/net'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { ChannelAcceptor } from './channel-acceptor.ts'
 import { type ChannelConfig, type ChannelInit, resolveChannelConfig } from './channel-config.ts'
@@ -73,6 +74,11 @@ export interface NodeChannelsInit extends ChannelInit {
   readonly credentials: TlsCredentials
   /** The addresses to listen on, all with one port. Port 0 picks a free one. */
   readonly listen: { readonly hosts: readonly string[]; readonly port: number }
+  /**
+   * The ports to try, in order, if that of `listen` is taken. 0 picks a free one.
+   * @default none
+   */
+  readonly fallbackPorts?: readonly number[]
   /** Hosts under which peers reach this node now. */
   readonly reachable: () => readonly string[]
   /**
@@ -172,6 +178,7 @@ class IntroducedChannels implements NodeChannels {
       credentials: _,
       listen: __,
       reachable: ___,
+      fallbackPorts: ____,
       linksMax = LINKS_DEFAULT,
       linksMin = 1,
       localAddresses: _____,
@@ -379,7 +386,8 @@ class IntroducedChannels implements NodeChannels {
     const { transport } = this.#deps
     const question = encodeRequest(request)
     if (remote === this.#local) return decodeAnswer(this.#introducer.answer(remote, question))
-    return decodeAnswer(await transport.request(remote, question, options))
+    const answer = decodeAnswer(await transport.request(remote, question, options))
+    return { ...answer, hosts: dialableHosts(answer.hosts) }
   }
 
   #diallerFor(

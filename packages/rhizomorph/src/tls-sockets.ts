@@ -158,7 +158,7 @@ export function refuse(socket: Duplex): void {
 /** Rejects with the system's error when the address cannot be listened on. */
 export async function listenOn(
   server: Server,
-  address: { readonly host: string; readonly port: number; readonly ipv6Only?: boolean },
+  address: { readonly host: string; readonly port: number },
 ): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)

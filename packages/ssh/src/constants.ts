@@ -1,6 +1,5 @@
 /** The key of the record that exists while SSH is on. */
 export const SSH_KEY = 'config/access/ssh'
-export const PORT_DEFAULT = 2_222
 /** The size limit of a file with a public key. One of RSA with 16,384 bits has 2,800 bytes. */
 export const KEY_FILE_BYTES_MAX = 16_384
 

@@ -25,6 +25,11 @@ export interface LanesInit {
    */
   readonly port?: number
   /**
+   * Allows a free port in place of a `port` that is taken, and receives it.
+   * @default no lanes are accepted while `port` is taken
+   */
+  readonly onFallback?: (port: number) => void
+  /**
    * Returns the hosts at which others can currently reach this node.
    * @default `hosts`
    */

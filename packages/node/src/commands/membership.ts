@@ -26,7 +26,7 @@ import { runCommand } from '../run-command.ts'
 import { warnOfIgnored } from '../read-config.ts'
 import { nodeTypeLabel, nodeTypeOption } from './node-type-option.ts'
 import { addRejoin } from './rejoin.ts'
-import { addSystemdAnswers } from './up.ts'
+import { addMachineAnswers } from './up.ts'
 
 interface InitOptions extends NodeOptions {
   readonly name: string
@@ -38,6 +38,7 @@ interface JoinOptions extends NodeOptions {
   readonly tokenFile?: string
   readonly at?: string
   readonly systemd?: boolean
+  readonly openPorts?: boolean
 }
 
 interface RevokeOptions extends NodeOptions {
@@ -99,7 +100,7 @@ const addJoin: AddCommand = (program, act) => {
       // A code may be typed with spaces.
       .allowExcessArguments(),
   )
-  addSystemdAnswers(join)
+  addMachineAnswers(join)
   join.action(
     act(async (options: JoinOptions, context) => {
       const code = join.args.join(' ')
@@ -109,15 +110,13 @@ const addJoin: AddCommand = (program, act) => {
             '--token-file FILE, or --token-file - for standard input',
         )
       }
-      if (join.args.length === 0) return await joinNetwork(options, context)
-      const { joinAndStart } = await import('./setup.ts')
+      const { joinAndStart, joinOnly } = await import('./setup.ts')
+      const init = { ...options, paths: pathsOf(options) }
+      if (join.args.length === 0)
+        return await joinOnly(init, () => joinNetwork(options, context), context)
       const redeem = async (): Promise<number> =>
         show(await joinByCode(code, options, context), context)
-      return await joinAndStart(
-        { paths: pathsOf(options), systemd: options.systemd },
-        redeem,
-        context,
-      )
+      return await joinAndStart(init, redeem, context)
     }),
   )
 }

@@ -28,6 +28,7 @@ import type { ConfigSource } from '../config.ts'
 import { answerOf, creates, isForeground, obstacleOf, type Situation } from '../core/setup-plan.ts'
 import { setupLines, undoLine } from '../core/up-lines.ts'
 import { exitCodeOf } from '../failures.ts'
+import { offerPorts } from '../firewall.ts'
 import { compositionOf, configOf } from '../read-config.ts'
 import { runCommand } from '../run-command.ts'
 import { examineMachine, unitState } from '../systemd.ts'
@@ -45,6 +46,8 @@ export interface SetupInit {
   readonly paths: Paths
   /** The answer to the offer of the systemd unit. */
   readonly systemd?: boolean | undefined
+  /** The answer to the offer to open ports in the firewall. */
+  readonly openPorts?: boolean | undefined
   /** The flags that set configuration keys: parsed, and as the unit repeats them. */
   readonly flags?: { readonly sources: readonly ConfigSource[]; readonly args: readonly string[] }
 }
@@ -84,6 +87,7 @@ export async function setUp(init: UpInit, context: CommandContext): Promise<numb
     if (answer === 'ask' ? await confirm(offer.question, context) : answer) accepted.push(offer)
   }
   const isService = await offerService(init, situation, context)
+  await offerFirewall(init, situation, context)
   if (isNew) {
     await runCommand('init', { name }, { paths, signal: context.signal })
     await writeNodeDefaults(paths, { mdns: true })
@@ -128,6 +132,8 @@ export async function joinAndStart(
   const { paths } = init
   const situation = await situationOf(paths, context)
   const isService = await offerService(init, situation, context)
+  // The search for the code's issuer needs mDNS already.
+  await offerFirewall(init, situation, context)
   await join().catch(async (error: unknown) => {
     if (situation.isMember) await explainUndo(paths, context)
     throw error
@@ -138,6 +144,19 @@ export async function joinAndStart(
   }
   if (context.isForPeople) context.progress('The node does not run yet. To start it: mycelium up')
   return EXIT_OK
+}
+
+/** Joins by calling `join`, and does not start the node. Resolves to the exit code. */
+export async function joinOnly(
+  init: SetupInit,
+  join: () => Promise<number>,
+  context: CommandContext,
+): Promise<number> {
+  const situation = await situationOf(init.paths, context)
+  const exitCode = await join()
+  // A token needs no open port, and one that is pasted must not be taken for an answer.
+  await offerFirewall(init, situation, context)
+  return exitCode
 }
 
 /** Tells the user who typed `up` instead of `join` how to go on. */
@@ -186,6 +205,16 @@ async function offerService(
   if (situation.isAttended) context.note(`The node will run in this terminal, because ${obstacle}.`)
   else context.note(`The node will not run as a service, because ${obstacle}.`)
   return false
+}
+
+/** Offers to open the node's ports. It acts at once, so it has to be the last question. */
+async function offerFirewall(
+  { paths, flags, openPorts }: SetupInit,
+  situation: Situation,
+  context: CommandContext,
+): Promise<void> {
+  const { config } = await configOf(paths, flags?.sources)
+  await offerPorts(config, answerOf(openPorts, situation), context)
 }
 
 async function start(init: Start, context: CommandContext): Promise<number> {

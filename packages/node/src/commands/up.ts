@@ -26,6 +26,7 @@ interface UpOptions extends NodeOptions {
   readonly create?: true
   readonly name?: string
   readonly systemd?: boolean
+  readonly openPorts?: boolean
   /** The flags that set a configuration key or answer an offer. */
   readonly [flag: string]: unknown
 }
@@ -44,7 +45,7 @@ export function upOf({ settings, components }: Composition): AddCommand {
     addSetupOption(command, '--create', 'create a network if this node is in none')
     addSetupOption(command, '--name <name>', 'name of a network that is created')
     for (const { name, description } of offers) addAnswers(command, name, description)
-    addSystemdAnswers(command)
+    addMachineAnswers(command)
     addPlaceOptions(command).action(
       act(async (options: UpOptions, context) => {
         const given = flags.filter(
@@ -63,9 +64,10 @@ export function upOf({ settings, components }: Composition): AddCommand {
   }
 }
 
-/** Adds `--systemd` and `--no-systemd`, which `join` has too. */
-export function addSystemdAnswers(command: Command): void {
+/** Adds the answers to the offers that change the machine, which `join` has too. */
+export function addMachineAnswers(command: Command): void {
   addAnswers(command, 'systemd', 'run the node as a systemd service, and return once it is ready')
+  addAnswers(command, 'open-ports', "open the node's ports if ufw or firewalld is active")
 }
 
 function addAnswers(command: Command, name: string, description: string): void {
@@ -109,13 +111,16 @@ async function up(
   const effective = await configOf(paths, [...(dev ? [dev.source] : []), ...flags])
   await checkConfig(effective)
   await dev?.found(paths)
-  const { systemd, name, create = false } = options
+  const { systemd, openPorts, name, create = false } = options
   const isAsked = systemd === true || given.offers.some(([, answer]) => answer === true)
   const isMember = await hasMember(paths.dataFolder)
   if (dev === undefined && (isAsked || !isMember)) {
     const { setUp } = await import('./setup.ts')
-    const exitCode = await setUp({ ...given, paths, systemd, name, create }, context)
+    const exitCode = await setUp({ ...given, paths, systemd, openPorts, name, create }, context)
     if (exitCode !== undefined) return exitCode
+  } else if (process.env['SYSTEMD_EXEC_PID'] !== String(process.pid)) {
+    const { offerPorts } = await import('../firewall.ts')
+    await offerPorts(effective.config, openPorts ?? false, context)
   }
   const kind = dev && { isDev: true, isTemporary: options.dataDir === undefined }
   const { signal, isLive, progress, hint, typed } = context

@@ -1,6 +1,8 @@
 import { networkInterfaces } from 'node:os'
-import { type NodeContext, PortError } from '@mycelium/component'
+import { type ComponentStatus, type NodeContext, PortError } from '@mycelium/component'
+import { DEFAULT_PORTS, parsePortRange, takenPortWarning } from '@mycelium/component/core'
 import type { MessageTransport, NodeId } from '@mycelium/interface'
+import type { PortRange } from '@mycelium/interface/net'
 import type { LinkedChannel } from '../linked-channel.ts'
 import { createNodeChannels, type NodeChannels } from '../node-channels.ts'
 import { certifyNodeKey } from '../self-signed-certificate.ts'
@@ -22,10 +24,13 @@ const DIRECT_HOST = /^\/(?:ip4|ip6|dns4|dns6|dns)\/([^/]+)\/tcp\/\d+(?:\/p2p\/[^
 /** Owns a daemon's links to other nodes, and provides channels to other components. */
 export class LinksPart implements AsyncDisposable {
   readonly channels: NodeChannels
+  /** The ports for listeners that come and go. Undefined if they pick free ones. */
+  readonly portRange: PortRange | undefined
   readonly #deps: NodeContext
   readonly #bench: NetBenchServer
   readonly #trust: LinkAuthorization
   readonly #transport: MessageTransport
+  readonly #linksPort: number
   readonly #webSocketPort: number
   readonly #linksFrom: readonly string[]
   readonly #numbers = new WeakMap<LinkedChannel, number>()
@@ -37,6 +42,8 @@ export class LinksPart implements AsyncDisposable {
     const { clock, random, logger, fabric, membership, seed } = deps
     this.#deps = deps
     const { webSocketPort: port, webSocketAnnounce: addresses } = config
+    this.portRange = parsePortRange(config.portRange)
+    this.#linksPort = config.linksPort
     this.#webSocketPort = port
     this.#linksFrom = config.linksFrom
     const trust = new LinkAuthorization({ clock }, membership)
@@ -48,6 +55,8 @@ export class LinksPart implements AsyncDisposable {
         ...LINK_TIMES,
         credentials: certifyNodeKey(membership.node, seed),
         listen: { hosts: hostsIn(deps.listen), port: config.linksPort },
+        // An owner who has chosen a port learns at once that it is taken.
+        fallbackPorts: config.linksPort === DEFAULT_PORTS.linksPort ? [0] : [],
         localAddresses: () => this.#sources(this.#linksFrom),
         reachable: () => hostsIn(fabric.addresses),
         relays: (remote) => this.#relaysTo(remote),
@@ -55,7 +64,7 @@ export class LinksPart implements AsyncDisposable {
         ...(port > 0 && { webSockets: { port, addresses } }),
       },
     )
-    this.#bench = new NetBenchServer(this.channels)
+    this.#bench = new NetBenchServer(this.channels, this.portRange)
     membership.addEventListener('member:revoked', ({ detail: { node } }) => {
       if (node !== undefined) this.channels.drop(node, new Error('it was revoked'))
     })
@@ -106,6 +115,11 @@ export class LinksPart implements AsyncDisposable {
   get hosts(): { readonly listen: string[]; readonly reachable: string[] } {
     const { listen, fabric } = this.#deps
     return { listen: hostsIn(listen), reachable: hostsIn(fabric.addresses) }
+  }
+
+  get warnings(): NonNullable<ComponentStatus['warnings']> {
+    const [wanted, port = wanted] = [this.#linksPort, this.channels.port]
+    return wanted === 0 || port === wanted ? [] : [takenPortWarning('linksPort', { wanted, port })]
   }
 
   /** The nodes that may have links, each with its expiry as Unix time in milliseconds. */

@@ -5,6 +5,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import type { BulkChannel, BulkChannelProvider, NodeId, Random } from '@mycelium/interface'
+import { listenOnOne, portOf, type PortRange, portsToTry } from '@mycelium/interface/net'
 import type { LinkedChannel } from '../linked-channel.ts'
 import type { NodeChannels } from '../node-channels.ts'
 import { NetBenchError } from './errors.ts'
@@ -39,10 +40,13 @@ export interface NetBenchRow {
 /** Serves the benchmarks that other nodes run against this one. */
 export class NetBenchServer implements AsyncDisposable {
   readonly #channels: BulkChannelProvider
+  readonly #portRange: PortRange | undefined
   readonly #ends = new AbortController()
   readonly #servers = new Set<Server>()
 
-  constructor(channels: BulkChannelProvider) {
+  /** @param portRange - the ports for plain connections */
+  constructor(channels: BulkChannelProvider, portRange?: PortRange) {
+    this.#portRange = portRange
     this.#channels = channels
   }
 
@@ -79,16 +83,14 @@ export class NetBenchServer implements AsyncDisposable {
     server.maxConnections = 1
     this.#servers.add(server)
     server.on('close', () => this.#servers.delete(server))
-    server.listen(0)
-    await once(server, 'listening')
+    await listenOnOne(server, portsToTry(this.#portRange))
     const timer = setTimeout(() => server.close(), PLAIN_MS_MAX)
     server.on('close', () => clearTimeout(timer))
     server.once('connection', (socket) => {
       setTimeout(() => socket.destroy(), PLAIN_MS_MAX).unref()
       server.close()
     })
-    const address = server.address()
-    return numberOf(typeof address === 'object' && address !== null ? address.port : 0)
+    return numberOf(portOf([server]) ?? 0)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -6,7 +6,7 @@ import type { LinksConfig } from './settings.ts'
 
 /** What `needs: ['links']` provides: channels, and what a child process needs for its own links. */
 export interface NodeLinks extends Links {
-  readonly links: Pick<LinksPart, 'ask' | 'hosts' | 'standings' | 'watchMachine'>
+  readonly links: Pick<LinksPart, 'ask' | 'hosts' | 'portRange' | 'standings' | 'watchMachine'>
 }
 
 export function createLinks(
@@ -19,6 +19,7 @@ export function createLinks(
     start: () => links.start(),
     provides: { channels, links } satisfies NodeLinks,
     handlers: linksHandlers(context, links),
+    status: () => ({ fields: {}, warnings: links.warnings }),
     // A channel ends with the certificate of its peer, and only a link brings the renewed one.
     partners: () => channels.channels.map(({ remote }) => remote),
     [Symbol.asyncDispose]: () => links[Symbol.asyncDispose](),

@@ -6,14 +6,26 @@ import {
   UsageError,
   wholeNumber,
 } from '@mycelium/component'
+import { DEFAULT_PORTS, parsePortRange, RANGE_PORTS_MAX } from '@mycelium/component/core'
 import * as z from 'zod'
 
 /** A scheme, a host and an optional port: the only form that `createNodeChannels` accepts. */
 const WEB_SOCKET = /^wss?:\/\/[^\s/?#@\\]{1,260}$/
 
+const NO_RANGE = `must be 0, or up to ${RANGE_PORTS_MAX} ports from 1024 on, as 17800-17999`
+
+function isRange(text: string): boolean {
+  const { first = 0, last = 0 } = parsePortRange(text) ?? {}
+  return text === '0' || (first >= 1_024 && last > first && last - first < RANGE_PORTS_MAX)
+}
+
 const shape = {
   /** The port for links, on the hosts of `listen`. 0 picks a free port, which peers are told. */
-  linksPort: wholeNumber(0, 65_535).default(0),
+  linksPort: wholeNumber(0, 65_535).default(DEFAULT_PORTS.linksPort),
+  /** The ports for the host processes of VMs, and for other short-lived listeners. 0 means any. */
+  portRange: z
+    .union([z.literal(0), z.string().refine(isRange, NO_RANGE)], NO_RANGE)
+    .default(DEFAULT_PORTS.portRange),
   /** The local source addresses of links. If empty, the system chooses one. */
   linksFrom: textList(
     z.string().refine((text) => isIP(text) !== 0, {
@@ -41,6 +53,7 @@ export const LINKS_SETTINGS: Settings<typeof shape> = {
   shape,
   sharing: {
     linksPort: 'network',
+    portRange: 'network',
     linksFrom: 'node',
     webSocketPort: 'network',
     webSocketAnnounce: 'node',

@@ -1,5 +1,5 @@
 import type { ConfigOf, RunningComponent } from '@mycelium/component'
-import { PORT_DEFAULT } from '../constants.ts'
+import { DEFAULT_PORTS } from '@mycelium/component/core'
 import type { SSH_COMMANDS } from './commands.ts'
 import type { Context, SshDeps } from './context.ts'
 import { SERVICE, sshHandlers } from './handlers.ts'
@@ -15,7 +15,7 @@ export function createSsh(
   const context: Context = {
     ...deps,
     store: new SshStore(deps),
-    ports: { own: sshPort, shared: sshPort || PORT_DEFAULT },
+    ports: { own: sshPort, shared: sshPort || DEFAULT_PORTS.sshPort },
     hostKey: () => hostKeyOf(deps.access.authority.deriveSecret('SSH host key')),
   }
   const reconciler = new Reconciler(context)

@@ -1,5 +1,6 @@
 import {
   type Check,
+  type ComponentStatus,
   ConflictError,
   type Departure,
   type DrainHooks,
@@ -8,7 +9,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import type { ServiceReport } from '@mycelium/component/core'
-import { changeRules, type PlacementRules } from '@mycelium/component/core'
+import { changeRules, type PlacementRules, takenPortWarning } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
 import { Mirror } from '@mycelium/spores'
 import { StorageClosedError } from '../errors.ts'
@@ -45,6 +46,8 @@ class LazyManager implements AsyncDisposable {
   readonly ceph: CephAccess
   manager: VolumeManager | undefined
   failure: string | undefined
+  /** The warning that `volumePort` was taken, if it was. */
+  portWarnings: NonNullable<ComponentStatus['warnings']> = []
 
   constructor(context: VolumeManagerDeps, config: VolumesConfig) {
     this.#context = context
@@ -120,7 +123,12 @@ class LazyManager implements AsyncDisposable {
     this.#loading ??= import('./volume-manager.ts')
       .then(async ({ VolumeManager }) => {
         this.#startingSince = this.#context.clock.now()
-        return (this.manager = await VolumeManager.start(this.#context, this.#config, this.ceph))
+        const onFallback = (port: number): void => {
+          const wanted = this.#config.volumePort
+          this.portWarnings = [takenPortWarning('volumePort', { wanted, port })]
+        }
+        this.manager = await VolumeManager.start(this.#context, this.#config, this.ceph, onFallback)
+        return this.manager
       })
       .catch((error: unknown) => {
         this.#loading = this.#startingSince = undefined
@@ -246,7 +254,7 @@ export function createVolumes(
     metrics: () => volumeMetrics(lazy.manager?.views ?? [], lazy.manager?.nativeRequests),
     status: () => ({
       fields: lazy.manager?.statusFields ?? {},
-      warnings: lazy.manager?.brokenRules ?? [],
+      warnings: [...(lazy.manager?.brokenRules ?? []), ...lazy.portWarnings],
     }),
     checks: () => lazy.checks,
     [Symbol.asyncDispose]: () => lazy[Symbol.asyncDispose](),

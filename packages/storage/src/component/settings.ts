@@ -1,4 +1,5 @@
 import { type ConfigOf, wholeNumber, yesOrNo } from '@mycelium/component'
+import { DEFAULT_PORTS } from '@mycelium/component/core'
 import * as z from 'zod'
 import { SLOW_MS } from '../constants.ts'
 import { ENGINES } from './commands.ts'
@@ -17,7 +18,7 @@ export const VOLUMES_SHAPE = {
   /** How long writes wait for an unresponsive replica. */
   volumeSlowMs: wholeNumber(100, 600_000).default(SLOW_MS),
   /** The native data path's port on the hosts of `listen`. 0 picks a free port and tells peers. */
-  volumePort: wholeNumber(0, 65_535).default(0),
+  volumePort: wholeNumber(0, 65_535).default(DEFAULT_PORTS.volumePort),
   /** The failure domain. Machines that may fail together share a zone. */
   zone: z
     .string()

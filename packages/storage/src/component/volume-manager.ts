@@ -71,11 +71,13 @@ export class VolumeManager implements AsyncDisposable {
     context: VolumeManagerDeps,
     config: VolumesConfig,
     ceph: CephAccess,
+    onFallback: (port: number) => void,
   ): Promise<VolumeManager> {
     const { fabric, folder, links } = context
     const lanes = {
       hosts: links.hosts.listen,
       port: config.volumePort,
+      onFallback,
       reachable: () => links.hosts.reachable,
     }
     const channels = new GuardedChannels(context.channels)

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
+import { createServer, type Server, type Socket } from 'node:net'
 import type { BulkChannel, Logger } from '@mycelium/interface'
+import { listenOnHosts, portOf } from '@mycelium/interface/net'
 import type { LanesInit } from '../data-path.ts'
 import { StorageClosedError } from '../errors.ts'
 import {
@@ -89,20 +89,18 @@ export class LaneListener {
 
   /** Listens on the hosts and returns the port. One is enough, because a machine may lack IPv6. */
   async #listen(): Promise<number> {
-    let { port = 0 } = this.#init
-    let failure: unknown = new RangeError('lanes.hosts must not be empty')
-    for (const host of this.#init.hosts) {
-      const server = createServer({ noDelay: true }, (socket) => this.#admit(socket))
-      try {
-        await once(server.listen({ host, port, ipv6Only: true }), 'listening')
-        server.on('error', () => {}) // One `accept` failed, and that owner retries.
-        this.#servers.push(server)
-        port = (server.address() as AddressInfo).port
-      } catch (error) {
-        failure = error
-      }
-    }
-    if (this.#servers.length === 0) throw failure
+    const { hosts, port: wanted = 0, onFallback } = this.#init
+    const servers = await listenOnHosts({
+      hosts,
+      ports: onFallback ? [wanted, 0] : [wanted],
+      // If one `accept` fails, that owner retries.
+      create: () =>
+        createServer({ noDelay: true }, (one) => this.#admit(one)).on('error', () => {}),
+    })
+    const port = portOf(servers)
+    if (port === undefined) throw new RangeError('lanes.hosts must not be empty')
+    this.#servers.push(...servers)
+    if (wanted !== 0 && port !== wanted) onFallback?.(port)
     return port
   }
 

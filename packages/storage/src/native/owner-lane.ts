@@ -1,5 +1,6 @@
 import { connect, type Socket } from 'node:net'
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
+import { dialableHosts } from '@mycelium/interface/net'
 import { StorageClosedError } from '../errors.ts'
 import { decodeInvitation, type Invitation, LANE_OPEN_MS, LANE_PURPOSE } from './invitation.ts'
 import type { NativeThread } from './thread.ts'
@@ -121,7 +122,7 @@ export class OwnerLane {
     const invitation = decodeInvitation(first.value?.bytes ?? new Uint8Array())
     messages.next().then(() => lose('its channel has ended'), lose)
     const { hosts, port, key } = invitation
-    const sockets = hosts.map((host) => connect({ host, port, noDelay: true }))
+    const sockets = dialableHosts(hosts).map((host) => connect({ host, port, noDelay: true }))
     const hangUp = (): void => sockets.forEach((socket) => socket.destroy())
     atEnd(hangUp)
     const name = thread.adopt(

@@ -51,6 +51,8 @@ const hostState = z.object({
   isDiskMissing: z.boolean().exactOptional(),
   /** The process id of its QEMU, while that hangs. */
   hungQemuPid: z.int().optional(),
+  /** A port that it has picked because all of `portRange` were taken. */
+  fallbackPort: z.int().optional(),
 })
 export type HostState = z.output<typeof hostState>
 
@@ -172,6 +174,8 @@ const surroundings = z.object({
   /** The addresses on which to listen for links, and those at which others reach this node. */
   listen: z.array(z.string()),
   reachable: z.array(z.string()),
+  /** The ports to listen on. If absent, any free ones are used. */
+  portRange: z.object({ first: z.int(), last: z.int() }).optional(),
   /** The nodes that may open links, each until a Unix time in milliseconds. */
   members: z.array(z.object({ node, until: z.number() })),
   /** The reachable nodes among the VM's hosts and gateways and the voters. */

@@ -1,6 +1,7 @@
 /** What the `vms` component tells the node about the placement of VMs. */
 import type { RunningComponent } from '@mycelium/component'
 import { VM_MOVES } from '../constants.ts'
+import { rangeWarnings } from './host-ports.ts'
 import type { PlacerDeps } from './placer.ts'
 
 export function placementHooks(deps: PlacerDeps): Pick<RunningComponent, 'status' | 'placer'> {
@@ -9,7 +10,8 @@ export function placementHooks(deps: PlacerDeps): Pick<RunningComponent, 'status
   return {
     status: () => {
       const all = vms.areKnown ? vms.definitions.all : []
-      return { fields: {}, warnings: all.flatMap((vm) => vms.placement.brokenRules(vm)) }
+      const broken = all.flatMap((vm) => vms.placement.brokenRules(vm))
+      return { fields: {}, warnings: [...broken, ...rangeWarnings(vms.hostStates)] }
     },
     placer: {
       forecast: async (options) => (await placer()).forecast(deps, options),

@@ -449,6 +449,7 @@ export class VmManager implements AsyncDisposable {
     const isConnected = (node: NodeId) => node !== this.#self && isReachable(this.#deps, node)
     return ({ hosts, gateways }) => ({
       ...common,
+      portRange: links.portRange,
       peers: hosts.filter((node) => node !== this.#self),
       connected: [...new Set([...hosts, ...gateways, ...keepers])].filter(isConnected),
       gateways: [...gateways],

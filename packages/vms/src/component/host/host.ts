@@ -6,6 +6,7 @@ import { createSystemRandom, nodeIdOf, publicKeyIn } from '@mycelium/identity'
 import type { BulkChannel, Clock, NodeId, Random } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { portsToTry } from '@mycelium/interface/net'
 import { createBoottimeClock } from '@mycelium/ram'
 import { createNodeChannels, createUnixChannels, type NodeChannels } from '@mycelium/rhizomorph'
 import { createPrimaryLeases } from '@mycelium/spores'
@@ -351,12 +352,14 @@ class HostProcess implements AsyncDisposable {
       {
         purpose: leaseReleasePurpose(this.#vm),
         listen: surroundings.listen,
+        portRange: surroundings.portRange,
         reachable: () => this.#surroundings?.reachable ?? [],
         take: (message) => void leases.giveBack(message).catch(() => {}), // the lease then expires
       },
     )
     this.#leaseRelease = this.#parts.use(leaseRelease)
     await leaseRelease.start()
+    this.#reporter.listensOn([hosts.port, leaseRelease.port], surroundings.portRange)
     const { gateways, mac } = setup
     const port =
       mac !== undefined && gateways.length > 0
@@ -385,7 +388,7 @@ class HostProcess implements AsyncDisposable {
 
   async #openLinks(
     { self, certificate, tuning }: HostSetup,
-    { listen }: Surroundings,
+    { listen, portRange }: Surroundings,
   ): Promise<{ readonly daemons: DaemonChannels; readonly hosts: NodeChannels }> {
     const { clock, random, near } = this.#deps
     const relayed = {
@@ -411,9 +414,10 @@ class HostProcess implements AsyncDisposable {
       { ...init, listen: { hosts: [], port: 0 } }, // outbound only, so never started
     )
     const links = { ...linksOf(tuning), ...PEER_TIMES }
+    const [port = 0, ...fallbackPorts] = portsToTry(portRange)
     const hosts = createNodeChannels(
       { clock, random, trust, transport: transports.vm },
-      { ...init, ...links, listen: { hosts: listen, port: 0 } },
+      { ...init, ...links, listen: { hosts: listen, port }, fallbackPorts },
     )
     this.#parts.use(far)
     this.#parts.use(hosts)

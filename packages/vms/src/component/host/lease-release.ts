@@ -2,6 +2,7 @@ import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 import { createServer, type AddressInfo, type Server } from 'node:net'
 import type { Heirs, SocketPlace } from '@mycelium/endophyte'
 import type { BulkChannel, BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
+import { listenOnHosts, portOf, type PortRange, portsToTry } from '@mycelium/interface/net'
 import { takeMessages } from '../short-messages.ts'
 import { PersistentChannels } from '../persistent-channels.ts'
 import { decodeOffer, encodeOffer, LISTED_MAX } from './offered-ports.ts'
@@ -18,6 +19,8 @@ export interface LeaseReleaseInit {
   /** The IP addresses to listen on, and those at which other hosts reach them. */
   readonly listen: readonly string[]
   readonly reachable: () => readonly string[]
+  /** The ports to choose from. If all are taken or there are none, a free one is picked. */
+  readonly portRange?: PortRange | undefined
   /** Receives the release message of a host that has died. */
   readonly take: (message: Uint8Array) => void
 }
@@ -58,18 +61,21 @@ export class LeaseRelease implements AsyncDisposable {
     })
   }
 
-  /** Starts to listen for release messages. Rejects if an address cannot be bound. */
+  /** Starts to listen for release messages. Rejects if no address can be bound. */
   async start(): Promise<void> {
-    for (const host of this.#init.listen) {
+    const { listen: hosts, portRange } = this.#init
+    const create = (): Server => {
       const server = createServer()
       takeMessages(server, (message) => this.#open(message))
-      await new Promise<void>((resolve, reject) => {
-        server.once('error', reject)
-        server.listen(0, host, resolve)
-      })
-      this.#servers.push(server)
+      return server
     }
+    this.#servers.push(...(await listenOnHosts({ hosts, ports: portsToTry(portRange), create })))
     void this.#accept()
+  }
+
+  /** Where it listens, once it has started. */
+  get port(): number | undefined {
+    return portOf(this.#servers)
   }
 
   setPeers(peers: readonly NodeId[]): void {

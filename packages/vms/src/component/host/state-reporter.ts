@@ -3,6 +3,7 @@ import { diskRefusalOf } from '@mycelium/disk'
 import { type EndophyteHost, MachineStateError } from '@mycelium/endophyte'
 import type { Clock } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
+import type { PortRange } from '@mycelium/interface/net'
 import type { FromHost, HostState, Takeover } from '../host-wire.ts'
 
 type Pace = NonNullable<HostState['pace']>
@@ -57,6 +58,13 @@ export class StateReporter {
   /** @param text - why this host could not take or keep its role */
   failed(text: string): void {
     this.#change({ role: 'ended', text, hasFailed: true })
+  }
+
+  /** Reports a port of this process that lies outside the range that it was given. */
+  listensOn(ports: readonly (number | undefined)[], range: PortRange | undefined): void {
+    const fallbackPort =
+      range && ports.find((one) => one && (one < range.first || one > range.last))
+    if (fallbackPort !== undefined) this.#change({ fallbackPort })
   }
 
   says(text: string): void {

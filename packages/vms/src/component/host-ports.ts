@@ -1,0 +1,18 @@
+/** Turns what host processes say about their ports into findings of the node. */
+import type { ComponentStatus } from '@mycelium/component'
+import type { HostState } from './host-wire.ts'
+
+type HostStates = readonly (readonly [vm: string, state: HostState])[]
+
+/** Returns a warning for each VM whose host process has found no free port in `portRange`. */
+export function rangeWarnings(states: HostStates): NonNullable<ComponentStatus['warnings']> {
+  return states
+    .filter(([, { fallbackPort }]) => fallbackPort !== undefined)
+    .map(([vm, { fallbackPort }]) => ({
+      name: 'port-taken',
+      subject: vm,
+      message: `all ports of portRange are taken, so ${vm} uses port ${fallbackPort} of this node, which a firewall may block`,
+      fix: `set a wider portRange, and then restart ${vm}`,
+      isAdvice: true,
+    }))
+}
