@@ -28,7 +28,7 @@ export function prepareDebianDisk(): string {
 }
 
 /** Returns a directory that `fill` has filled. It is kept for later calls with the same recipe. */
-function cached(prefix: string, recipe: string, fill: (folder: string) => void): string {
+export function cached(prefix: string, recipe: string, fill: (folder: string) => void): string {
   const folder = `${prefix}-${hash('sha256', recipe).slice(0, 8)}`
   if (existsSync(folder)) return folder
   const making = `${folder}.new`

@@ -22,6 +22,8 @@ export interface DnsmasqInit {
   readonly folder: string
   /** The first and the last address to hand out, in a subnet of the namespace's `eth0`. */
   readonly range: readonly [first: string, last: string]
+  /** The addresses of DNS names, which it then serves. It forwards no query. @default no DNS */
+  readonly names?: Readonly<Record<string, string>>
   /** More options of dnsmasq. */
   readonly options?: readonly string[]
 }
@@ -44,18 +46,19 @@ export interface Dnsmasq extends AsyncDisposable {
 }
 
 /**
- * Starts dnsmasq without DNS and without any configuration file, and resolves when it listens.
+ * Starts dnsmasq without any configuration file, and resolves when it listens.
  * Rejects if `prefix` does not lead to another network namespace.
  */
 export async function startDnsmasq(init: DnsmasqInit): Promise<Dnsmasq> {
-  const { prefix, folder, range, options = [] } = init
+  const { prefix, folder, range, names, options = [] } = init
   if (namespaceOf(prefix) === namespaceOf([])) {
     throw new TypeError(`prefix must enter another network namespace, got ${prefix.join(' ')}`)
   }
   const file = join(folder, 'dnsmasq.leases')
   const [program = '', ...args] = [
     ...[...prefix, 'setpriv', '--pdeathsig', 'KILL', '--', PROGRAM],
-    ...['--no-daemon', '--conf-file=/dev/null', '--no-hosts', '--no-resolv', '--port=0'],
+    ...['--no-daemon', '--conf-file=/dev/null', '--no-hosts', '--no-resolv'],
+    ...(names ? Object.entries(names).map((pair) => `--host-record=${pair.join()}`) : ['--port=0']),
     ...['--log-facility=-', '--interface=eth0', '--dhcp-authoritative', '--no-ping'],
     ...[`--dhcp-range=${range.join()},1h`, `--dhcp-leasefile=${file}`, ...options],
   ]

@@ -1,9 +1,9 @@
 #!/bin/sh
-# usage: debian-root.sh FOLDER PACKAGE,... [SUITE]
+# usage: debian-root.sh FOLDER PACKAGE,... [SUITE [VARIANT]]
 #
-# Installs a minimal Debian with these packages into FOLDER. The suite is bookworm by default. The
-# packages come from the server that apt has for Debian, or else from mmdebstrap's own. Run it as
-# root, in a mount namespace that ends with it.
+# Installs Debian with these packages into FOLDER. The suite is bookworm by default, and the variant
+# of mmdebstrap(1) is minbase. The packages come from the server that apt has for Debian, or else
+# from mmdebstrap's own. Run it as root, in a mount namespace that ends with it.
 set -eu
 suite=${3:-bookworm}
 if ! command -v mmdebstrap >/dev/null; then
@@ -19,6 +19,6 @@ mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(RELEASE) $(REPO_URI)'
 small_initrd='cd "$1" && mkdir -p etc/initramfs-tools/conf.d usr/share/initramfs-tools/modules.d &&
   printf "%s\n" MODULES=list COMPRESS=gzip >etc/initramfs-tools/conf.d/small &&
   printf "%s\n" virtio_pci virtio_blk ext4 crc32c_generic >usr/share/initramfs-tools/modules.d/disk'
-log=$(mmdebstrap --variant=minbase --include="$2" --dpkgopt=force-unsafe-io \
+log=$(mmdebstrap --variant="${4:-minbase}" --include="$2" --dpkgopt=force-unsafe-io \
   --essential-hook="$small_initrd" "$suite" "$1" ${mirror:+"deb $mirror $suite main"} 2>&1) ||
   { echo "$log" | tail -n 5 >&2 && exit 1; }

@@ -1,18 +1,20 @@
 /**
- * Tests the node under a real systemd, and prints TAP. For each part it boots an emulated Debian 12
- * without a network, in which a script of `fixtures/` acts as the administrator. Each part takes
- * minutes, so CI does not run them.
+ * Tests the node under a real systemd, and prints TAP. For each part it boots a Debian 12 without
+ * a way out, in which a script of `fixtures/` acts as the administrator. That is a stock machine of
+ * `scripts/stock`, or an emulated one for a part that needs a kernel of its own. CI runs no part.
  *
  *     sudo npm run systemd-guest [-- PART]
  *     sudo npm run systemd-guest -- released CHECKOUT
  */
 import { spawn } from 'node:child_process'
-import { copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { prepareComposeProgram, prepareWireGuardProgram } from '../../packages/images/src/index.ts'
 import { installDebian } from '../../test-support/debian-disk.ts'
-import { EXIT_MACHINE_LACKS, root, runTool } from '../../test-support/system.ts'
+import { root, runTool } from '../../test-support/system.ts'
+import { requireRoot, runIsolated } from '../stock/isolation.ts'
+import { downloadPackages, prepareRoot, writeBelow } from '../stock/root.ts'
 
 /** The session of each part. Its first lines say what it covers. */
 const PARTS: Readonly<Record<string, string>> = {
@@ -25,6 +27,8 @@ const PARTS: Readonly<Record<string, string>> = {
   upgrade: 'systemd-upgrade.sh',
   released: 'systemd-released.sh',
 }
+/** These parts need AppArmor, the kernel's WireGuard, and a reset that loses unsynced writes. */
+const EMULATED_PARTS: readonly string[] = ['vm', 'reach', 'upgrade']
 /** The time limit of the guest. It only serves to end a hang. */
 const GUEST_TIMEOUT_MS = 60 * 60_000
 const PACKAGES = [
@@ -32,27 +36,14 @@ const PACKAGES = [
   ...['dnsmasq-base', 'passt', 'apparmor', 'openssh-client', 'wireguard-tools'],
 ].join()
 const KERNEL_ARGUMENTS = [
-  'root=/dev/vda rw console=ttyS0 systemd.wants=session',
+  'root=/dev/vda rw console=ttyS0',
   // These save CPU time. With random addresses, QEMU translates libraries anew for each process.
   'mitigations=off norandmaps cryptomgr.notests systemd.mask=apparmor.service',
 ].join(' ')
-/**
- * The unit that runs the session. It uses the second serial port, because the kernel has the first.
- */
-const SESSION = `[Unit]
-After=multi-user.target
-[Service]
-ExecStart=/bin/sh /opt/session/session.sh
-StandardOutput=tty
-TTYPath=/dev/ttyS1
-`
 
 const cache = join(root, 'node_modules/.cache/systemd-guest')
 
-if (process.getuid?.() !== 0 || process.arch !== 'x64') {
-  console.error('needs root on x86-64; try: sudo npm run systemd-guest')
-  process.exit(EXIT_MACHINE_LACKS)
-}
+requireRoot('npm run systemd-guest')
 // The part `released` runs only if it is named, with a built checkout of a release.
 const [wanted, checkout] = process.argv.slice(2)
 const parts = Object.entries(PARTS).filter(
@@ -62,28 +53,49 @@ if (parts.length === 0) {
   console.error(`usage: sudo npm run systemd-guest [-- ${Object.keys(PARTS).join(' | ')} CHECKOUT]`)
   process.exit(2)
 }
-console.log('# preparing Debian 12 with systemd and QEMU')
-const debian = installDebian(cache, PACKAGES)
 for (const [index, [name, session]] of parts.entries()) {
   console.log(`# Subtest: ${name}`)
-  const [disk, consoleLog] = [join(cache, `${name}.disk`), join(cache, `${name}.log`)]
-  // The guest has no Internet, so it gets Compose and WireGuard in its cache.
-  const cacheFolder = join(debian, 'opt/session/cache')
-  if (name === 'page') await prepareComposeProgram({ cacheFolder })
-  if (name === 'reach') await prepareWireGuardProgram({ cacheFolder })
-  makeDisk({ session, disk })
-  const isWhole = await boot({ disk, consoleLog })
-  rmSync(disk)
-  if (!isWhole) {
-    console.log(`Bail out! what the kernel and systemd said: ${consoleLog}`)
+  const run = EMULATED_PARTS.includes(name) ? runEmulated : runOnStockMachine
+  if (!(await run(name, session))) {
+    console.log(`Bail out! the part ${name} failed`)
     process.exit(1)
   }
   console.log(`ok ${index + 1} - ${name}`)
 }
 console.log(`1..${parts.length}`)
 
-function makeDisk({ session, disk }: Record<'session' | 'disk', string>): void {
-  const folder = join(debian, 'opt/session')
+async function runOnStockMachine(name: string, session: string): Promise<boolean> {
+  const debian = prepareRoot('debian-12')
+  downloadPackages(debian, ['--no-install-recommends', 'qemu-system-x86'])
+  const layer = join(cache, 'layer')
+  // The machines have no Internet, so they get Compose and WireGuard in their caches.
+  const cacheFolder = join(layer, 'opt/session/cache')
+  if (name === 'page') await prepareComposeProgram({ cacheFolder })
+  addSession(layer, session, 'StandardOutput=append:/opt/session/output')
+  return await runIsolated(join(root, 'scripts/stock/session.ts'), [debian, layer])
+}
+
+async function runEmulated(name: string, session: string): Promise<boolean> {
+  const debian = installDebian(cache, PACKAGES)
+  const cacheFolder = join(debian, 'opt/session/cache')
+  if (name === 'reach') await prepareWireGuardProgram({ cacheFolder })
+  // The kernel has the first serial port.
+  addSession(debian, session, 'StandardOutput=tty\nTTYPath=/dev/ttyS1')
+  const [disk, consoleLog] = [join(cache, `${name}.disk`), join(cache, `${name}.log`)]
+  rmSync(disk, { force: true })
+  runTool('mkfs.ext4', ['-q', '-d', debian, disk, '4G'])
+  const isWhole = await boot({ debian, disk, consoleLog })
+  rmSync(disk)
+  if (!isWhole) console.log(`# what the kernel and systemd said: ${consoleLog}`)
+  return isWhole
+}
+
+/**
+ * Adds a session to a root file system, with its programs and the unit that runs it at each boot.
+ * @param output - the lines of the unit that say where its output goes
+ */
+function addSession(system: string, session: string, output: string): void {
+  const folder = join(system, 'opt/session')
   mkdirSync(folder, { recursive: true })
   runTool('pnpm', ['pack', '--out', join(folder, 'mycelium.tgz')], join(root, 'packages/node'))
   if (checkout !== undefined) {
@@ -99,16 +111,18 @@ function makeDisk({ session, disk }: Record<'session' | 'disk', string>): void {
   const fixtures = join(root, 'scripts/manual/fixtures')
   copyFileSync(join(fixtures, session), join(folder, 'session.sh'))
   copyFileSync(join(fixtures, 'systemd-steps.sh'), join(folder, 'steps.sh'))
-  writeFileSync(join(debian, 'etc/systemd/system/session.service'), SESSION)
-  rmSync(disk, { force: true })
-  runTool('mkfs.ext4', ['-q', '-d', debian, disk, '4G'])
+  const service = `[Service]\nExecStart=/bin/sh /opt/session/session.sh\n${output}\n`
+  const units = join(system, 'etc/systemd/system')
+  writeBelow(units, 'session.service', `[Unit]\nAfter=multi-user.target\n${service}`)
+  writeBelow(units, 'graphical.target.d/session.conf', '[Unit]\nWants=session.service\n')
 }
 
 /**
  * Boots the guest and forwards the session's TAP output. Resolves to true if the session reached
  * its end, which a failure prevents.
  */
-async function boot({ disk, consoleLog }: Record<'disk' | 'consoleLog', string>): Promise<boolean> {
+async function boot(paths: Record<'debian' | 'disk' | 'consoleLog', string>): Promise<boolean> {
+  const { debian, disk, consoleLog } = paths
   // setpriv makes the guest die with this process.
   const guest = spawn(
     'setpriv',
