@@ -16,12 +16,14 @@ export interface LocalRegistryInit {
   readonly directory: string
   /** Serves HTTPS, with a new self-signed certificate. @default plain HTTP */
   readonly hasTls?: boolean
+  /** A DNS name of the address, for the certificate and `host`. @default none */
+  readonly name?: string
   /** The lines of an htpasswd file. @default it asks for no credentials */
   readonly users?: string
 }
 
 export interface LocalRegistry extends AsyncDisposable {
-  /** The registry's address and port. */
+  /** The registry's name or address, and its port. */
   readonly host: string
   /** With `hasTls`, the file of the certificate that clients must trust. */
   readonly certificatePath: string
@@ -35,13 +37,14 @@ export function localRegistryLack(): string {
 
 /** Starts a registry, and resolves when it listens. It ends with this process at the latest. */
 export async function startLocalRegistry(init: LocalRegistryInit): Promise<LocalRegistry> {
-  const { prefix, address, directory, hasTls, users } = init
+  const { prefix, address, directory, hasTls, name, users } = init
   const stem = join(directory, randomUUID())
   const tls = { certificate: `${stem}.crt`, key: `${stem}.key` }
   if (hasTls) {
+    const names = [`IP:${address}`, ...(name === undefined ? [] : [`DNS:${name}`])]
     await promisify(execFile)('openssl', [
       ...['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'],
-      ...['-subj', '/CN=test', '-addext', `subjectAltName=IP:${address}`],
+      ...['-subj', '/CN=test', '-addext', `subjectAltName=${names.join()}`],
       ...['-keyout', tls.key, '-out', tls.certificate],
     ])
   }
@@ -70,7 +73,7 @@ export async function startLocalRegistry(init: LocalRegistryInit): Promise<Local
     closed.then(() => reject(new Error(`docker-registry ended: ${last}`)), reject)
   })
   return {
-    host,
+    host: host.replace(address, name ?? address),
     certificatePath: tls.certificate,
     async [Symbol.asyncDispose]() {
       child.kill('SIGKILL')

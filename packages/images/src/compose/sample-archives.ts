@@ -27,12 +27,15 @@ export interface ContainerArchiveInit extends GuestImageInit {
 }
 
 /** The version of the cached images. Increase it when their content changes. */
-const FORMAT = 2
+const FORMAT = 3
 
+/** By default, nginx would close a client's connection after 1,000 requests or an hour. */
 const NGINX_CONFIG = `user nobody nogroup;
 events {}
 http {
   access_log off;
+  keepalive_requests 1000000;
+  keepalive_time 24h;
   server { listen 80; root /usr/share/nginx/html; }
 }
 `
