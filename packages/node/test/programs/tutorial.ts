@@ -21,14 +21,9 @@ import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { tourPage } from '../page/tour.ts'
 import { pushArchive } from '../push-archive.ts'
 import { Terminal } from '../terminal.ts'
+import { JOIN_CODE, readTutorialPage } from '../tutorial-page.ts'
 
 const [bundle = '', folder = ''] = process.argv.slice(2)
-const page = readFileSync(
-  new URL('../../../../docs/tutorials/first-deploy.md', import.meta.url),
-  'utf8',
-)
-const commands = [...page.matchAll(/^(nuc-[12]) \$ sudo mycelium (.*)$/gm)]
-assert.equal(commands.length, 5)
 
 const [one, two, laptop] = (await createWire(3, new AbortController().signal)).places
 assert(one && two && laptop?.signalAll, 'there are no network namespaces')
@@ -45,15 +40,15 @@ const inLan = { prefix: atLaptop, address, directory: folder }
 const registry = await startLocalRegistry({ ...inLan, hasTls: true })
 
 const project = join(folder, 'photos')
-const [, compose = ''] = /^```yml\n(.*?)^```/ms.exec(page) ?? []
+const { commands, composeFile } = readTutorialPage(registry.host)
 for (const path of [project, join(folder, 'nas/garden')]) mkdirSync(path, { recursive: true })
-writeFileSync(join(project, 'compose.yaml'), compose.replace('image: ', `$&${registry.host}/`))
+writeFileSync(join(project, 'compose.yaml'), composeFile)
 
 let code = ''
 /** Types the next command of the page, and answers its questions. */
 async function typeNext(questionCount: number, wrapper = ''): Promise<Terminal> {
-  const [, host = '', words = ''] = commands.shift() ?? []
-  const args = words.replace(/\w{4}-\w{4}-\w{4}/, code).replace('/mnt/', `${folder}/`)
+  const { host = '', words = '' } = commands.shift() ?? {}
+  const args = words.replace(JOIN_CODE, code).replace('/mnt/', `${folder}/`)
   const line = `hostname ${host}; exec ${wrapper} ${process.execPath} ${bundle} ${args}`
   const terminal = new Terminal(line, {
     prefix: [...((host === 'nuc-1' ? one : two)?.prefix ?? []), 'unshare', '--uts'],
@@ -101,7 +96,7 @@ assert.match(await succeeded(await typeNext(0)), /2 voters and a witness.*\nnext
 // With one CPU for the command, the guest gets one too, which halves the emulated work.
 const cpu = /^Cpus_allowed_list:\s*(\d+)/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1]
 const deployed = await succeeded(await typeNext(1, IS_LONG_FORM ? '' : `taskset -c ${cpu}`))
-assert.match(deployed, new RegExp(`^next: .*mycelium ${commands[0]?.[2]} `, 'm'))
+assert.match(deployed, new RegExp(`^next: .*mycelium ${commands[0]?.words} `, 'm'))
 const [, pageUrl = '', pageCode = ''] = /page is at (\S+) .* code ([\w-]+)/.exec(first.shown) ?? []
 const lease = dnsmasq.leases().find((one) => `https://${one.address}` !== pageUrl)
 const url = `http://${lease?.address}:8080`
