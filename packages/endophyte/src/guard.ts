@@ -160,7 +160,7 @@ export function findGuard(root: string = fileURLToPath(new URL('..', import.meta
   return path
 }
 
-const pinnedGuard = pinOnFirstUse(() => findGuard())
+export const pinnedGuard: () => string = pinOnFirstUse(() => findGuard())
 
 /**
  * Starts a program under a guard, and resolves when it runs. Call it from the main thread, because

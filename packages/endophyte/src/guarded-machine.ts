@@ -23,12 +23,13 @@ import {
   createDeadlineRegion,
   type GuardedExit,
   type GuardedProcess,
+  pinnedGuard,
   spawnGuarded,
 } from './guard.ts'
 import { withFlashFilter } from './disk/flash-filter.ts'
 import { PinnedFile } from './pinned-file.ts'
 import type { Heirs, UnreplicatedMachine, Machine, MachineEvents, StoppedState } from './machine.ts'
-import { Preload } from './preload.ts'
+import { pinnedShim, Preload } from './preload.ts'
 import { HangCheck } from './qemu/hang-check.ts'
 import type { QemuProbe } from './qemu/probe.ts'
 import { createQemu } from './qemu/qemu.ts'
@@ -125,9 +126,17 @@ export class GuardedMachines implements Disposable {
   }
 
   /**
-   * Opens the guest's files, and returns the description with stable paths. Throws like `create`.
+   * Opens the guest's files, and returns the description with stable paths. It also opens the guard
+   * and the shim, since a standby may first need them after an update. Throws like `create`.
    */
   pinFiles(): GuardedMachineInit {
+    for (const pin of [pinnedGuard, pinnedShim]) {
+      try {
+        pin()
+      } catch {
+        // The start of QEMU tries again, and reports what is missing.
+      }
+    }
     const { guest, localDisks = [] } = this.#init
     const keep = (path: string): string => {
       const file = this.#files.get(path) ?? new PinnedFile(path)

@@ -6,7 +6,7 @@ import type { QemuVersion } from './core/qemu-probe.ts'
 import { pinOnFirstUse } from './pinned-file.ts'
 import { NamelessSocket } from './qemu/nameless-socket.ts'
 
-const pinnedShim = pinOnFirstUse(shimPath)
+export const pinnedShim: () => string = pinOnFirstUse(shimPath)
 
 /**
  * The newest major version of QEMU whose functions the shim is known to call correctly. Before you

@@ -21,14 +21,16 @@ copyFileSync(initrdPath, guest.initrdPath)
 const qemu = await probeQemu()
 const init = { qemu, guest, accelerator: 'tcg', kernelArguments: '', memoryBytes: 64 * 2 ** 20 }
 using machines = new GuardedMachines({ ...init, accelerator: 'tcg' })
-await using active = machines.create('run')
-await active.start()
+// A standby of a guest that fails over by rebooting does only this until its takeover.
+machines.pinFiles()
 // Hide the programs, as an update that replaces them would.
 const empty = join(tmpdir(), 'empty')
 mkdirSync(empty)
 for (const program of [findGuard(), shimPath()]) {
   execFileSync('mount', ['--bind', empty, dirname(program)])
 }
+await using active = machines.create('run')
+await active.start()
 for (const path of [empty, ...Object.values(guest)]) rmSync(path, { recursive: true })
 process.stdout.write('begun')
 await once(process.stdin, 'data')
