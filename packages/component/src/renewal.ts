@@ -1,9 +1,11 @@
-/** How components replace processes that have outlived a daemon of another release. */
+/** How components replace processes that have outlived their release or their files. */
 import type { AbortOptions } from '@mycelium/interface'
 
 export interface RenewalInit {
   /** The names of the losses that the user has accepted, such as `standby`. */
   readonly accepted: readonly string[]
+  /** How often the user has asked for a renewal without an upgrade. Each is a fresh attempt. */
+  readonly renewalCount?: number | undefined
 }
 
 /** How far the replacement of old processes has come. */

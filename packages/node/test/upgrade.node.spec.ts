@@ -174,6 +174,13 @@ describe('mycelium upgrade', { timeout: TEST_MS_MAX }, () => {
     expect(await said('light', 'upgrade status')).toContain('each node runs its installed program')
   })
 
+  it('renews old processes without a release, and restarts no daemon for that', async () => {
+    await refuses('light', 'upgrade renew', 'run this on a full node')
+    expect(await said('full', 'upgrade renew')).toContain('No guest has an old process')
+    expect(await said('full', 'upgrade status')).toContain('each node runs its installed program')
+    expect(tries).toEqual([])
+  })
+
   it('restarts no machine while one lacks signatures, or the upgrade is paused', async () => {
     const file = place.path('1.1.0.tar')
     const why = /is blocked: light refuses it: it is not signed .* upgrade skip light/
@@ -189,6 +196,7 @@ describe('mycelium upgrade', { timeout: TEST_MS_MAX }, () => {
     await said('full', 'upgrade pause')
     await eventually(async () => expect(await said('light', 'status')).toContain('is paused'))
     await refuses('full', 'upgrade finish', 'has not reached all machines')
+    await refuses('full', 'upgrade renew', 'an upgrade is under way')
     expect(tries).toEqual([])
     await must('release', 'sign', file, '--key', place.path('second'))
   })
@@ -240,6 +248,7 @@ describe('mycelium upgrade', { timeout: TEST_MS_MAX }, () => {
     )
     expect(tries.splice(0)).toEqual(['full 1.3.0'])
     await eventually(() => expect(existsSync(slotOf('full', '1.2.0'))).toBe(false))
+    expect(await said('full', 'upgrade renew')).toContain('No guest has an old process')
     await refuses('full', 'upgrade pause', 'no upgrade is under way')
     await said('full', 'upgrade finish')
     await refuses('full', 'upgrade undo', 'no release before 1.3.0 is taken')

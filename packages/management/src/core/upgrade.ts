@@ -32,6 +32,8 @@ export interface Upgrade extends UpgradeOptions {
   readonly renewal?:
     | { readonly waits: readonly string[]; readonly left: readonly string[] }
     | undefined
+  /** How often the replacement of old processes was asked for without an upgrade. */
+  readonly renewalCount?: number | undefined
   /** When the last old process was replaced, in ms since 1970. */
   readonly doneAt?: number | undefined
 }
@@ -69,6 +71,24 @@ export function withRelease(now: Upgrade, release: UpgradeRelease): UpgradeChang
 export function resumed(now: Upgrade): Upgrade {
   const over = { wait: undefined, renewal: undefined, doneAt: undefined, isPaused: undefined }
   return { ...now, ...over, roll: withNextTarget(now.roll) }
+}
+
+/**
+ * Has old processes replaced once more, without a new release.
+ *
+ * @param accepted - the losses that this renewal may cause. An earlier `standby` does not count.
+ */
+export function withRenewal(now: Upgrade, accepted: readonly string[]): UpgradeChange {
+  const { roll, renewalCount = 0 } = now
+  if (!isRolledOut(now) || roll.step || roll.stop)
+    return { refusal: 'an upgrade is under way. To do: see mycelium upgrade status' }
+  return {
+    ...now,
+    accepted: [...new Set([...now.accepted.filter((loss) => loss !== 'standby'), ...accepted])],
+    isPaused: undefined,
+    renewal: { waits: ['its first step'], left: [] },
+    renewalCount: renewalCount + 1,
+  }
 }
 
 export function undone(now: Upgrade): UpgradeChange {

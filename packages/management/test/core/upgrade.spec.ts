@@ -8,6 +8,7 @@ import {
   type Upgrade,
   type UpgradeChange,
   withRelease,
+  withRenewal,
   withRoll,
   withSkipped,
 } from '../../src/core/upgrade.ts'
@@ -63,4 +64,17 @@ it('replaces old processes again after a machine has caught up', () => {
 it('leaves a machine its installed program, unless that is older', () => {
   const wanted = ['1.9.9', '2.0.0', '2.1.0'].map((installed) => releaseFor(AT_TWO, installed))
   expect(wanted).toEqual([release('2.0.0'), undefined, undefined])
+})
+
+it('a renewal keeps the release and its undo, and needs its own consent to lose a standby', () => {
+  const begun = { ...to(NO_UPGRADE, '1.1.0'), accepted: ['undo', 'standby'] }
+  expect(withRenewal(begun, [])).toEqual({ refusal: expect.stringContaining('under way') })
+  const done = { ...rolledOut(begun), renewal: { waits: [], left: ['web stays'] }, doneAt: 5 }
+  const first = ok(withRenewal(done, []))
+  expect(first).toEqual({
+    ...{ ...done, accepted: ['undo'], renewalCount: 1 },
+    renewal: { waits: [expect.any(String)], left: [] },
+  })
+  const second = { accepted: ['undo', 'standby'], renewalCount: 2 }
+  expect(withRenewal(first, ['standby'])).toMatchObject(second)
 })

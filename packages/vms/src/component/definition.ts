@@ -85,7 +85,7 @@ const definition = z.object({
   extraHost: node.optional(),
   /** Set while an upgrade replaces its host processes. `core/plan-renewal.ts` has the steps. */
   renewal: z.object({ home: node, hasExtraHost: z.boolean() }).optional(),
-  /** How often the upgrade to this version has failed to move it, and the last reason. */
+  /** How often the upgrade or renewal `version` has failed to move it, and the last reason. */
   failedMoves: z
     .object({ version: z.string(), count: z.int(), why: z.string().max(REFUSAL_CHARS_MAX) })
     .optional(),

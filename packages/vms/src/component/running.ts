@@ -9,6 +9,7 @@ import { vmReboot } from './handlers/change.ts'
 import { vmCreate, vmPlan } from './handlers/create.ts'
 import type { CONNECT_COMMANDS } from './gateway/commands.ts'
 import { PrivatePorts } from './gateway/private-ports.ts'
+import { HostAdvice } from './health/host-advice.ts'
 import { placementHooks } from './placement-hooks.ts'
 import { reachVm } from './reach-vm.ts'
 import { createRenewal } from './renewal/running.ts'
@@ -42,6 +43,7 @@ export function createVms(
   const converter = createConversions(context, vms)
   const snapshots = createSnapshots(context, vms)
   const renewal = createRenewal(context, vms)
+  const advice = createAdvice(context, vms)
   const ports = createPrivatePorts(context, vms)
   const screens = new Screens(context, vms)
   const connectVm: VmsOfNode['connectVm'] = (...given) => ports.connect(...given)
@@ -56,8 +58,9 @@ export function createVms(
         return await ask(vms, input, options)
       })
   return {
-    start: async () => {
+    start: async ({ signal }) => {
       await vms.start()
+      void advice.watch(signal)
       void ports.serve()
       for (const part of [converter, snapshots, screens]) part.start()
     },
@@ -95,13 +98,28 @@ export function createVms(
     survey: (options) => surveyVms(vms, options),
     partners: () => vms.partners,
     faults: () => vms.health.faults,
-    offers: () => (vms.gateway ? [vms.gateway.offer] : []),
+    offers: () => [...(vms.gateway ? [vms.gateway.offer] : []), ...advice.offers],
+    refresh: () => advice.check(),
+    status: () => advice.status,
     metrics: () => vmMetrics(vms.hostStates),
     [Symbol.asyncDispose]: async () => {
       for (const part of [ports, screens, renewal]) part[Symbol.dispose]()
       for (const part of [snapshots, converter, vms]) await part[Symbol.asyncDispose]()
     },
   }
+}
+
+function createAdvice({ clock, membership, directory }: VmManagerDeps, vms: VmManager): HostAdvice {
+  return new HostAdvice({
+    ...{ clock, directory, self: membership.node },
+    hosts: () =>
+      new Map(
+        vms.hostStates.flatMap(([name]) => {
+          const host = vms.hosts.get(name)
+          return host ? [[name, host] as const] : []
+        }),
+      ),
+  })
 }
 
 function createPrivatePorts(context: VmManagerDeps, vms: VmManager): PrivatePorts {

@@ -1,5 +1,5 @@
 /**
- * Plans the next step that replaces a VM's host processes of another release. An old standby is
+ * Plans the next step that replaces a VM's old host processes. An old standby is
  * ended, and its daemon starts a current one. An old active host ends when the guest has moved.
  */
 import type { NodeId } from '@mycelium/interface'
@@ -8,8 +8,8 @@ import type { NodeId } from '@mycelium/interface'
 export interface RenewedHost {
   readonly node: NodeId
   /**
-   * - `old`: its host process runs another release than its daemon.
-   * - `current`: it runs the same one, or there is none, so that the next one will.
+   * - `old`: its host process runs another release than its daemon, or a replaced file.
+   * - `current`: it does neither, or there is none, so that the next one is new.
    * - `unknown`: the daemon or the process has yet to answer.
    * - `absent`: the daemon is unreachable or of another release, so nothing can be done there.
    */

@@ -12,7 +12,7 @@ import { followRoll } from '../roll/follow.ts'
 import { type Changed, runCommand, type UpgradeNode, type UpgradeStatus } from './commands.ts'
 import { longestTryMs } from './constants.ts'
 
-export type Verb = 'apply' | 'status' | 'pause' | 'resume' | 'skip' | 'undo' | 'finish'
+export type Verb = 'apply' | 'status' | 'pause' | 'resume' | 'skip' | 'undo' | 'finish' | 'renew'
 
 export interface UpgradeOptions extends NodeOptions {
   readonly trySeconds?: number
@@ -39,6 +39,7 @@ const WRITTEN: Readonly<Record<Exclude<Verb, 'status'>, string>> = {
   skip: 'the upgrade goes on without that machine',
   undo: 'the machines return to the former release',
   finish: 'the upgrade is finished, and cannot be undone any more',
+  renew: 'old processes are replaced, for one guest at a time',
 }
 
 /** Runs a subcommand. One that begins a roll follows it, and rejects if it does not end well. */
@@ -56,7 +57,7 @@ export async function run(
     return context.result(schema, now, () => [...tableOf(now), ...linesOf(now, context)])
   }
   if (verb === 'apply' && !existsSync(argument)) {
-    const verbs = 'status, pause, resume, skip, undo and finish'
+    const verbs = 'status, pause, resume, skip, undo, finish and renew'
     throw new UsageError(`${argument} is neither a file nor a subcommand; upgrade has ${verbs}`)
   }
   const { trySeconds, holdSeconds } = options
@@ -65,24 +66,29 @@ export async function run(
     ? (upload(argument, { name: 'upgrades.apply', input }, via) as Promise<Changed>)
     : verb === 'resume' || verb === 'undo'
       ? runCommand(`upgrades.${verb}`, input, via)
-      : verb === 'skip'
-        ? runCommand('upgrades.skip', { node: argument }, via)
-        : runCommand(`upgrades.${verb}`, {}, via))
+      : verb === 'renew'
+        ? runCommand('upgrades.renew', { accept: input.accept }, via)
+        : verb === 'skip'
+          ? runCommand('upgrades.skip', { node: argument }, via)
+          : runCommand(`upgrades.${verb}`, {}, via))
   if (changed.proposal !== undefined) {
     const line = `it begins when enough full nodes have run mycelium approve ${changed.proposal}`
     return context.result(schema, changed, () => [context.typed(line)])
   }
   if (options.wait !== true) return context.result(schema, changed, () => [WRITTEN[verb]])
   context.progress(WRITTEN[verb])
-  const last = await follow(changed, status, context)
+  const last = await follow({ ...changed, isRenewal: verb === 'renew' }, status, context)
   const { state, message, fix } = last.upgrade
   if (state !== 'done') throw new ConflictError(`${message}. To do: ${fix}`)
-  context.result(schema, { ...changed, ...last }, () => linesOf(last, context))
+  const rest = last.left.length > 0 ? last.left : ['No guest has an old process any more.']
+  context.result(schema, { ...changed, ...last }, () =>
+    verb === 'renew' ? rest.map((line) => context.typed(line)) : linesOf(last, context),
+  )
 }
 
 /** Prints each node's progress until the upgrade ends. */
 async function follow(
-  { target, version: wanted }: Changed,
+  { target, version: wanted, isRenewal }: Changed & { readonly isRenewal: boolean },
   status: () => Promise<UpgradeStatus>,
   context: CommandContext,
 ): Promise<UpgradeStatus> {
@@ -94,7 +100,7 @@ async function follow(
     const { state, message, version: replacement = 'the installed programs' } = now.upgrade
     if (now.upgrade.version !== wanted)
       throw new ConflictError(`another command has replaced it with a change to ${replacement}`)
-    for (const { node, name = node, version, state: its } of now.nodes) {
+    for (const { node, name = node, version, state: its } of isRenewal ? [] : now.nodes) {
       if (its === 'current') say(`${name} runs ${version}`)
       else if (state === 'done') say(`${name} ${STATES[its]}`)
     }

@@ -28,6 +28,9 @@ export const addUpgrade: AddCommand = (program, act) => {
   add('skip').argument('<node>', 'name or id of the machine')
   addRollOptions(add('undo'))
   add('finish')
+  add('renew')
+    .option('--accept <losses>', 'accept these losses: standby')
+    .option('--no-wait', 'return without waiting for the guests')
 }
 
 function addRollOptions(command: Command): void {

@@ -110,6 +110,11 @@ export const UPGRADE_COMMANDS = {
     input: z.lazy(() => z.object({ node: nodeId })),
   },
   'upgrades.undo': { summary: 'Return to the former release', ...change, input: rollOptions },
+  'upgrades.renew': {
+    summary: 'Replace the processes of guests that run replaced files or a former release',
+    ...change,
+    input: z.lazy(() => z.object({ accept: acceptedLosses() })),
+  },
   'upgrades.finish': {
     summary: 'Give up the way back to the former release',
     ...change,

@@ -65,10 +65,14 @@ function summaryOf(
   upgrade: Upgrade,
   nodes: readonly UpgradeNode[],
 ): Pick<UpgradeSummary, 'state' | 'message' | 'fix'> {
-  const { roll, release, wait, isPaused, renewal } = upgrade
+  const { roll, release, wait, isPaused, renewal, doneAt } = upgrade
   const { target, finished, step, stop } = roll
-  if (target === 0) return { state: 'done', message: 'each node runs its installed program' }
-  const what = release ? `the change to ${release.version}` : 'the return to the installed programs'
+  // The upgrade itself is over, or there was none.
+  const isRenewal = Boolean(renewal?.waits.length) && (target === 0 || doneAt !== undefined)
+  if (target === 0 && !isRenewal)
+    return { state: 'done', message: 'each node runs its installed program' }
+  const goal = release ? `the change to ${release.version}` : 'the return to the installed programs'
+  const what = isRenewal ? 'the renewal of old processes' : goal
   if (stop) {
     const message = `${what} is stopped, because it failed on ${stop.node}: ${stop.reason}`
     const undo = canUndo(upgrade, nodes) ? ', mycelium upgrade undo' : ''

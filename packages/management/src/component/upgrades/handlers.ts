@@ -18,6 +18,7 @@ import {
   type Upgrade,
   type UpgradeChange,
   withRelease,
+  withRenewal,
   withSkipped,
 } from '../../core/upgrade.ts'
 import { requestApproval } from '../approval.ts'
@@ -46,12 +47,14 @@ export function upgradeHandlers(context: UpgradesContext): Handlers<typeof UPGRA
     },
     'upgrades.undo': async (given, options) =>
       await commit(context, (now) => undone(withOptions(undoable(context, now), given)), options),
+    'upgrades.renew': async ({ accept }, options) =>
+      await commit(context, (now) => withRenewal(now, accept), options),
     'upgrades.finish': async (_, options) => await commit(context, finished, options),
   }
 }
 
 function begun(now: Upgrade): Upgrade {
-  if (now.roll.target > 0) return now
+  if (now.roll.target > 0 || now.renewal) return now
   throw new ConflictError('there is no upgrade. To do: begin one with mycelium upgrade FILE')
 }
 

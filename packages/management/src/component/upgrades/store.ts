@@ -28,6 +28,7 @@ const schema = z.looseObject({
   isPaused: z.boolean().optional(),
   skipped: texts,
   renewal: z.looseObject({ waits: texts, left: texts }).optional(),
+  renewalCount: z.int().min(1).optional(),
   doneAt: z.number().optional(),
 })
 

@@ -1,4 +1,4 @@
-/** Asks daemons which release their host process of a VM runs, and has them end an old one. */
+/** Asks daemons whether their host process of a VM is old, and has them end an old one. */
 import { nodeId } from '@mycelium/component'
 import type { AbortOptions, Clock, MessageTransport, NodeId } from '@mycelium/interface'
 import { withTimeout } from '@mycelium/interface/system'
@@ -7,6 +7,7 @@ import { vmName } from '../commands.ts'
 import { standbysIn } from '../describe.ts'
 import type { LocalHosts } from '../reconciler/local-hosts.ts'
 import type { VmView } from '../vm-view.ts'
+import { runsReplacedFiles } from './replaced-files.ts'
 
 const ANSWER_MS_MAX = 5_000
 
@@ -84,8 +85,9 @@ export class RenewalRpc implements Disposable {
       const process = isSilent ? 'unknown' : 'current'
       return { process, isStandby: false, hasMemory: false, mayHost: mayHost() }
     }
+    const isOld = host.release !== version || (await runsReplacedFiles(host))
     return {
-      process: host.release === version ? 'current' : 'old',
+      process: isOld ? 'old' : 'current',
       isStandby: host.state.role === 'backup' && !host.isEnding,
       hasMemory: host.state.hasMemory !== false,
       mayHost: mayHost(),

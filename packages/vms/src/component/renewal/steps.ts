@@ -1,4 +1,4 @@
-/** Replaces the host processes of another release, for one VM at a time. */
+/** Replaces old host processes, for one VM at a time. */
 import { codeOf, type Renewal, type RenewalInit } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
@@ -13,10 +13,12 @@ const MOVE_MS_MAX = 120_000
 
 /** Takes one step. All that a later call needs is in the definitions of the VMs. */
 export async function renewVms(
-  deps: RenewalDeps,
-  { accepted }: RenewalInit,
+  given: Omit<RenewalDeps, 'attempt'>,
+  { accepted, renewalCount }: RenewalInit,
   options: AbortOptions,
 ): Promise<Renewal> {
+  const { version } = given.context
+  const deps = { ...given, attempt: renewalCount ? `${version}+${renewalCount}` : version }
   await deps.vms.untilKnown(options)
   const all = await deps.vms.definitions.list(options)
   const begun = all.find(({ renewal }) => renewal)
@@ -76,7 +78,7 @@ async function execute(
 
 /** Moves the guest, or counts the failure. */
 async function move(
-  { vms, context: { version, logger } }: RenewalDeps,
+  { vms, attempt: version, context: { logger } }: RenewalDeps,
   { name }: VmDefinition,
   to: NodeId,
   options: AbortOptions,

@@ -18,6 +18,8 @@ export interface RenewalDeps {
   readonly context: VmManagerDeps
   readonly vms: VmManager
   readonly rpc: Pick<RenewalRpc, 'ask'>
+  /** Names this upgrade or renewal, so that the failed moves of an earlier one do not count. */
+  readonly attempt: string
 }
 
 export async function surveyVm(
@@ -51,7 +53,7 @@ export async function surveyVm(
     ...{ ...vm, backups: vm.hosts.length, lost: new Set<NodeId>() },
     candidates: candidates.filter(({ failure }) => failure === undefined),
   }).find((node) => !nodes.has(node))
-  const isGivenUp = failedMoves?.version === context.version && failedMoves.count >= MOVES_MAX
+  const isGivenUp = failedMoves?.version === deps.attempt && failedMoves.count >= MOVES_MAX
   return {
     ...{ name, backups, survive, isStopped, renewal, active },
     isChanging: Boolean(vm.conversion ?? vm.rollback ?? vm.isFilling ?? vm.extraHost),

@@ -10,6 +10,7 @@ import { RenewalRpc } from '../../../src/component/renewal/peer-rpc.ts'
 import { createRenewal } from '../../../src/component/renewal/running.ts'
 import type { VmManager, VmManagerDeps } from '../../../src/component/vm-manager.ts'
 import type { VmView } from '../../../src/component/vm-view.ts'
+import { startReplaceable } from '../../replaceable-process.ts'
 import { someVm } from '../../some-vm.ts'
 
 const NODES = ['a', 'b', 'c'] as NodeId[]
@@ -22,6 +23,8 @@ let active: NodeId | undefined
 let epoch: bigint
 /** The release of each host process. A node that is not listed has a current one. */
 let releases: Map<NodeId, string | undefined>
+/** The QEMU of each old host process. */
+let qemus: Map<NodeId, number>
 let offering: NodeId[]
 let probing: NodeId[]
 let silent: NodeId[]
@@ -40,7 +43,8 @@ const view = (): VmView => ({
 function hostOn(node: NodeId) {
   if (!vm.hosts.includes(node) || silent.includes(node)) return undefined
   return {
-    ...{ pid: 7, release: releases.has(node) ? releases.get(node) : NEW },
+    ...{ pid: process.pid, release: releases.has(node) ? releases.get(node) : NEW },
+    qemuPid: releases.has(node) ? qemus.get(node) : undefined,
     state: { role: node === active ? 'active' : 'backup' },
     end: () => void (releases.delete(node), events.push(`end ${node}`)),
   }
@@ -85,6 +89,7 @@ beforeEach(() => {
     [a, undefined],
     [b, '1.0.0'],
   ])
+  qemus = new Map()
   ;[offering, probing, silent, events] = [NODES, [], [], []]
   write = (commit) => commit()
   nodes = createMemoryTransports({ clock }, NODES).transports.map((transport) => {
@@ -154,6 +159,24 @@ it('gives up a guest that does not move, and does not begin again', async () => 
   expect(await renew()).toContain('on a, because it could not be moved (too busy)')
   expect(await renew()).toContain('mycelium vm migrate db')
   expect(events).toEqual(['hosts abc', 'end b', 'hosts ab'])
+})
+
+it('tries such a guest again when the user asks for a renewal', async () => {
+  isBusy = true
+  await renew()
+  isBusy = false
+  expect((await nodes[0]!.renew({ accepted: [], renewalCount: 1 }, {})).left).toEqual([])
+  expect(vm.renewal).toBeDefined()
+})
+
+it('replaces host processes of this release once an update has replaced their QEMU', async () => {
+  const { pid, replace } = await startReplaceable()
+  releases = new Map([a, b].map((node) => [node, NEW]))
+  qemus = new Map([a, b].map((node) => [node, pid]))
+  expect([await renew(), events]).toEqual(['', []])
+  replace()
+  expect(await renew()).toBe('')
+  expect(events).toEqual(['hosts abc', 'end b', 'move b', 'move a', 'hosts ab'])
 })
 
 it('leaves a guest that would boot again', async () => {
