@@ -172,6 +172,7 @@ export type {
 export { isReachable } from './reachability.ts'
 export { makeOwnFolder, sweepOwnFolders, SWEPT_MAX } from './own-folder.ts'
 export {
+  KUBERNETES_DROP_IN_PATH,
   type Paths,
   type PathsInit,
   REBOOT_UNIT,

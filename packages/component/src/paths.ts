@@ -106,3 +106,9 @@ export const REBOOT_UNIT = 'mycelium-reboot'
 export function rebootRequestIn(dataFolder: string, bootId: string): string {
   return join(dataFolder, 'reboot-requests', bootId.replaceAll('-', ''))
 }
+
+/**
+ * The drop-in that lifts the unit's sandbox for Kubernetes. Its name sorts last, because a later
+ * `ReadWritePaths` would give the daemon a mount namespace of its own again.
+ */
+export const KUBERNETES_DROP_IN_PATH = '/etc/systemd/system/mycelium.service.d/zz-kubernetes.conf'

@@ -14,7 +14,13 @@ import {
   systemPaths,
 } from '@mycelium/component'
 import type { Machine } from './core/setup-plan.ts'
-import { isUnitOf, renderRebootUnits, renderUnit, renderWritable } from './core/systemd-unit.ts'
+import {
+  isUnitOf,
+  NEEDRESTART_FILE,
+  renderRebootUnits,
+  renderUnit,
+  renderWritable,
+} from './core/systemd-unit.ts'
 import { configOf } from './read-config.ts'
 import { IS_LAUNCHED, ownLaunch } from './releases/programs.ts'
 
@@ -95,11 +101,16 @@ export async function writeUnitFile(path: string, text: string): Promise<void> {
   }
 }
 
-/** Writes the units that reboot the machine for the node. The node's unit starts them. */
-export async function writeRebootUnits({ dataFolder }: Paths): Promise<void> {
+/**
+ * Writes the units that reboot the machine for the node, which the node's unit starts, and the
+ * exception for needrestart. An existing exception is the package's or the administrator's.
+ */
+export async function writeCompanionFiles({ dataFolder }: Paths): Promise<void> {
   const { path, service } = renderRebootUnits(rebootRequestIn(dataFolder, ''))
   await writeUnitFile(`${REBOOT_UNIT_PATH}.service`, service)
   await writeUnitFile(`${REBOOT_UNIT_PATH}.path`, path)
+  if (!existsSync(NEEDRESTART_FILE.path))
+    await writeUnitFile(NEEDRESTART_FILE.path, NEEDRESTART_FILE.text)
 }
 
 /** Makes systemd read its files again, and restarts the unit if it runs. */

@@ -41,3 +41,13 @@ it('prints the drop-in for a writable directory, but never for the root', async 
   )
   expect(await mycelium(...PRINT, '--writable', '/srv/..')).toMatchObject({ exitCode: 2 })
 })
+
+it("prints the drop-in for Kubernetes, and never changes another node's unit", async () => {
+  await using place = new Place()
+  expect(await must(...PRINT, '--kubernetes')).toMatch(/^\[Service\]\nNoNewPrivileges=no\n/)
+  for (const wrong of [['--no-kubernetes'], ['--kubernetes', '--writable', '/srv']])
+    expect(await mycelium(...PRINT, ...wrong)).toMatchObject({ exitCode: 2 })
+  const install = ['install', '--systemd', '--data-dir', place.path('one')]
+  expect((await mycelium(...install, '--kubernetes')).stderr).toContain('does not run the node of')
+  expect(await must(...install, '--no-kubernetes')).toContain('has no drop-in')
+})

@@ -1,5 +1,12 @@
+import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { clientOf, EXIT_OK, type OptionsOf, type ResultOf } from '@mycelium/component'
+import {
+  clientOf,
+  EXIT_OK,
+  KUBERNETES_DROP_IN_PATH,
+  type OptionsOf,
+  type ResultOf,
+} from '@mycelium/component'
 import {
   type AddCommand,
   addDefaultCommand,
@@ -14,6 +21,7 @@ import {
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { type Commands, KUBERNETES_COMMANDS, type Status } from './commands.ts'
+import type { SandboxDeps } from './service-sandbox.ts'
 
 interface Options extends NodeOptions {
   readonly name?: string
@@ -54,11 +62,8 @@ export const addKubernetes: AddCommand = (program, act) => {
     addNodeOptions(command.description(DESCRIPTIONS[name])).action(
       act(async (options: Options, context) => {
         const init = { paths: pathsOf(options), signal: context.signal }
-        const result = await clientOf(KUBERNETES_COMMANDS)(
-          name,
-          inputOf(options, command.args),
-          init,
-        )
+        const ask = () => clientOf(KUBERNETES_COMMANDS)(name, inputOf(options, command.args), init)
+        const result = await askWithUnit(name, ask, { ...context, ...init })
         context.result(`mycelium.${name}/1`, result, () => lines(result, context.typed))
         return EXIT_OK
       }),
@@ -108,6 +113,24 @@ export const addKubernetes: AddCommand = (program, act) => {
     ({ kubeconfig }) => kubeconfig.trimEnd().split('\n'),
   )
   addSupervisor(program, act)
+}
+
+/** Sends a command. `enable` and `disable` also change the sandbox of the node's unit. */
+async function askWithUnit<Result>(
+  name: keyof Commands,
+  ask: () => Promise<Result>,
+  context: Omit<SandboxDeps, 'isRoot' | 'isLifted'>,
+): Promise<Result> {
+  const { enableOutsideSandbox, restoreSandbox } = await import('./service-sandbox.ts')
+  const deps = {
+    ...context,
+    isRoot: process.geteuid?.() === 0,
+    isLifted: existsSync(KUBERNETES_DROP_IN_PATH),
+  }
+  if (name === 'kubernetes.enable') return await enableOutsideSandbox(ask, deps)
+  const result = await ask()
+  if (name === 'kubernetes.disable') await restoreSandbox(deps)
+  return result
 }
 
 const addSupervisor: AddCommand = (program, act) => {

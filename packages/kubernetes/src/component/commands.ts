@@ -109,3 +109,6 @@ export const KUBERNETES_COMMANDS = {
 export type Commands = typeof KUBERNETES_COMMANDS
 export type Input<Name extends keyof Commands> = InputOf<Commands[Name]>
 export type Status = ResultOf<Commands['kubernetes.status']>
+
+/** How the error of `kubernetes.enable` begins if only the unit's sandbox prevents it. */
+export const SANDBOX_REFUSAL = 'the daemon runs in a sandbox, in which pods cannot run'

@@ -13,7 +13,7 @@ import { isBelow, type Mount, mountOf, readMounts } from '../core/mounts.ts'
 import { type OwnAddress, rangeConflictOf } from '../core/range-conflict.ts'
 import type { Role } from '../core/roster.ts'
 import { RUNTIME_FOLDER, stockProgramsOf } from '../core/stock.ts'
-import { machineName } from './commands.ts'
+import { machineName, SANDBOX_REFUSAL } from './commands.ts'
 import { k3sLeftovers } from './k3s-files.ts'
 
 const KUBELET_FOLDER = '/var/lib/kubelet'
@@ -67,9 +67,13 @@ export async function checkHost(): Promise<void> {
   if (process.geteuid?.() !== 0) {
     throw new NotReadyError('Kubernetes needs root', { fix: 'run the daemon as root' })
   }
+  const conflict = rangeConflictOf(ownAddresses())
+  if (conflict) throw new NotReadyError(conflict.message, { fix: conflict.fix })
+  for (const port of [API_PORT, KUBELET_PORT]) await checkPort(port)
+  // The command line lifts the sandbox at this refusal, so other obstacles come first.
   if (statusField('NoNewPrivs') === '1' || !mayAccess('/var/lib', constants.W_OK)) {
-    throw new NotReadyError('the daemon runs in a sandbox, in which pods cannot run', {
-      fix: 'relax its systemd unit, as the Kubernetes guide in the documentation shows',
+    throw new NotReadyError(SANDBOX_REFUSAL, {
+      fix: 'on its machine, run sudo mycelium install --systemd --kubernetes',
     })
   }
   for (const path of ['/run', KUBELET_FOLDER]) {
@@ -79,9 +83,6 @@ export async function checkHost(): Promise<void> {
       fix: `mount --make-rshared ${mount?.path ?? '/'}`,
     })
   }
-  const conflict = rangeConflictOf(ownAddresses())
-  if (conflict) throw new NotReadyError(conflict.message, { fix: conflict.fix })
-  for (const port of [API_PORT, KUBELET_PORT]) await checkPort(port)
 }
 
 async function checkPort(port: number): Promise<void> {

@@ -1,7 +1,10 @@
 /** Implements `mycelium install`. */
+import { existsSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import {
   EXIT_OK,
+  KUBERNETES_DROP_IN_PATH,
   NotReadyError,
   type Paths,
   resolvePaths,
@@ -10,7 +13,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import { type CommandContext, hasMember, type NodeOptions, pathsOf } from '@mycelium/component/cli'
-import { isTemporaryPath, optionsIn } from '../core/systemd-unit.ts'
+import { isTemporaryPath, isUnitOf, KUBERNETES_DROP_IN, optionsIn } from '../core/systemd-unit.ts'
 import {
   dropInOf,
   PROGRAM,
@@ -18,7 +21,7 @@ import {
   reloadUnit,
   UNIT_PATH,
   unitOf,
-  writeRebootUnits,
+  writeCompanionFiles,
   writeUnitFile,
 } from '../systemd.ts'
 
@@ -26,11 +29,15 @@ export interface InstallOptions extends NodeOptions {
   readonly systemd?: true
   readonly print?: true
   readonly writable?: string
+  readonly kubernetes?: boolean
 }
 
 export async function install(options: InstallOptions, context: CommandContext): Promise<number> {
   if (options.systemd !== true)
     throw new UsageError('install needs --systemd: only systemd is supported')
+  if (options.writable !== undefined && options.kubernetes !== undefined)
+    throw new UsageError('give either --writable or --kubernetes')
+  if (options.kubernetes !== undefined) return await setSandbox(options, context)
   if (options.writable !== undefined) return await allow(options.writable, options, context)
   const paths = await pathsOfService(options)
   const unit = await unitOf(paths)
@@ -41,7 +48,7 @@ export async function install(options: InstallOptions, context: CommandContext):
   }
   const { args } = optionsIn((await readUnit()) ?? '')
   await write(UNIT_PATH, unit)
-  await writeRebootUnits(paths)
+  await writeCompanionFiles(paths)
   if (args.length > 0) context.note(`The unit no longer has the options ${args.join(' ')}`)
   const next = 'systemctl daemon-reload && systemctl enable --now mycelium'
   context.result('mycelium.install/1', { unit: UNIT_PATH, next }, () => [
@@ -71,6 +78,36 @@ async function allow(
     `Wrote ${path}: the service may write to ${directory}.`,
     context.typed(`If it was running, it restarts now. To wait for it: ${next}`),
   ])
+  return EXIT_OK
+}
+
+/** Adds or removes the drop-in for Kubernetes. It leaves the unit of another node alone. */
+async function setSandbox(options: InstallOptions, context: CommandContext): Promise<number> {
+  const [path, text] = [KUBERNETES_DROP_IN_PATH, KUBERNETES_DROP_IN]
+  const isLifted = options.kubernetes === true
+  if (options.print === true) {
+    if (!isLifted) throw new UsageError('--no-kubernetes has nothing to print')
+    context.print(text.trimEnd())
+    return EXIT_OK
+  }
+  const { dataFolder } = await pathsOfService(options)
+  const isOwn = isUnitOf((await readUnit()) ?? '', dataFolder)
+  if (isLifted && !isOwn) {
+    const fix = 'run mycelium up --systemd, or lift the sandbox of your own unit'
+    throw new NotReadyError(`${UNIT_PATH} does not run the node of ${dataFolder}`, { fix })
+  }
+  const isChanged = isLifted || (isOwn && existsSync(path))
+  if (isChanged) {
+    await (isLifted ? write(path, text) : rm(path))
+    await reloadUnit()
+  }
+  const next = 'mycelium status --wait'
+  const done = isLifted ? `Wrote ${path}: the service has no sandbox.` : `Removed ${path}.`
+  context.result('mycelium.install/1', { unit: path, next, isChanged }, () =>
+    isChanged
+      ? [done, context.typed(`If it was running, it restarts now. To wait for it: ${next}`)]
+      : ['This node has no drop-in for Kubernetes.'],
+  )
   return EXIT_OK
 }
 

@@ -21,7 +21,7 @@ import {
   UNIT_PATH,
   unitOf,
   unitState,
-  writeRebootUnits,
+  writeCompanionFiles,
   writeUnitFile,
 } from '../systemd.ts'
 
@@ -59,7 +59,7 @@ export async function startService(
   })
   const sinceUnixMs = Date.now()
   try {
-    await writeRebootUnits(paths)
+    await writeCompanionFiles(paths)
     await startUnit()
     context.note(`Installed ${UNIT_PATH}. Waiting for the node.`)
     return await untilReady(async () => {

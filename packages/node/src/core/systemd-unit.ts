@@ -22,6 +22,58 @@ RuntimeDirectoryPreserve=yes
 StateDirectory=mycelium
 StateDirectoryMode=0700`
 
+/** A file of the system, with its absolute path. */
+export interface SystemFile {
+  readonly path: string
+  readonly text: string
+}
+
+/**
+ * Certificates need the right time. The unit only orders itself after the target and wants no
+ * service that waits for NTP, because such a service would hold up a boot without NTP for ever.
+ */
+const AFTER_CLOCK = 'After=time-sync.target'
+/**
+ * Most of a standby's memory is never touched, so the kernel would swap it out, and a takeover
+ * would wait for the disk. systemd ignores this on a kernel without the memory controller.
+ */
+const NO_SWAP = 'MemorySwapMax=0'
+
+/**
+ * The drop-in of the Debian package. It has what {@link renderUnit} has gained since the first
+ * release, so that older units get that too, and keep their options and edits.
+ */
+export const PACKAGE_DROP_IN: SystemFile = {
+  path: '/usr/lib/systemd/system/mycelium.service.d/10-package.conf',
+  text: `[Unit]\n${AFTER_CLOCK}\n\n[Service]\n${NO_SWAP}\n`,
+}
+
+/** The exception for needrestart(1), which restarts services after updates of their libraries. */
+export const NEEDRESTART_FILE: SystemFile = {
+  path: '/etc/needrestart/conf.d/mycelium.conf',
+  text: `# Guests outlive a restart of this unit and keep their old libraries, so needrestart would restart
+# it after every run of apt. "mycelium status" names such guests, and says how to renew them.
+$nrconf{override_rc}{qr(^mycelium\\.service$)} = 0;
+`,
+}
+
+/** The drop-in that lifts the sandbox, in which pods cannot run. */
+export const KUBERNETES_DROP_IN = `[Service]
+NoNewPrivileges=no
+ProtectSystem=no
+ProtectHome=no
+PrivateTmp=no
+ReadWritePaths=
+ProtectKernelModules=no
+ProtectKernelLogs=no
+RestrictSUIDSGID=no
+LockPersonality=no
+CapabilityBoundingSet=~
+Delegate=yes
+TasksMax=infinity
+LimitNOFILE=1048576
+`
+
 /** True if a reboot, a system cleanup or npm may remove the path. */
 export function isTemporaryPath(path: string): boolean {
   return TEMPORARY.test(path) || path.includes('/_npx/')
@@ -54,6 +106,7 @@ Description=Digital Mycelium Network node
 Wants=network-online.target
 Wants=mycelium-reboot.path
 After=network-online.target
+${AFTER_CLOCK}
 RequiresMountsFor=${quoted(dataFolder)}
 StartLimitIntervalSec=0
 
@@ -78,6 +131,7 @@ ProtectKernelModules=yes
 ProtectKernelLogs=yes
 CapabilityBoundingSet=~CAP_SYS_TIME CAP_WAKE_ALARM
 Delegate=cpu
+${NO_SWAP}
 LockPersonality=yes
 LimitNOFILE=65536
 

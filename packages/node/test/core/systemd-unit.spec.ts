@@ -1,9 +1,12 @@
-import { readFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
 import { REBOOT_UNIT } from '@mycelium/component'
 import { describe, expect, it } from 'vitest'
 import {
   isUnitOf,
+  KUBERNETES_DROP_IN,
+  NEEDRESTART_FILE,
   optionsIn,
+  PACKAGE_DROP_IN,
   renderRebootUnits,
   renderUnit,
   renderWritable,
@@ -47,12 +50,27 @@ describe('the systemd unit', () => {
     expect(unit).toMatch(/^StartLimitIntervalSec=0\n.*^\[Service\].*^Restart=always$/ms)
   })
 
-  it('has no restriction that the documented drop-in for Kubernetes leaves in force', () => {
-    const page = readFileSync(
-      new URL('../../../../docs/how-to/kubernetes.md', import.meta.url),
-      'utf8',
+  it('keeps guests out of swap, and follows the clock without waiting for NTP', () => {
+    for (const text of [unit, PACKAGE_DROP_IN.text]) {
+      expect(text).toMatch(/^After=time-sync\.target$.*^\[Service\].*^MemorySwapMax=0$/ms)
+      expect(text).not.toMatch(/^(?:Wants|Requires)=.*time/m)
+    }
+  })
+
+  it('is the only unit that needrestart is told to leave alone', () => {
+    // needrestart evaluates the file as Perl, after its own exceptions.
+    const program = `my %nrconf = (override_rc => { qr(^dbus) => 0 }); eval shift; die $@ if $@;
+      for my $unit (@ARGV) {
+        print "$unit " if grep { $unit =~ /$_/ && !$nrconf{override_rc}{$_} } keys %{$nrconf{override_rc}};
+      }`
+    const units = ['dbus.service', 'mycelium.service', 'mycelium-x.service', 'myceliumXservice']
+    expect(execFileSync('perl', ['-e', program, NEEDRESTART_FILE.text, ...units]).toString()).toBe(
+      'dbus.service mycelium.service ',
     )
-    const dropIn = /^```ini\n([^`]*)/m.exec(page)?.[1]?.split('\n')
+  })
+
+  it('has no restriction that the drop-in for Kubernetes leaves in force', () => {
+    const dropIn = KUBERNETES_DROP_IN.split('\n')
     const restrictions = /^(?:NoNew|Private|Protect|Restrict|Lock|Capability|SystemCall)\w+/gm
     const lifted = unit
       .match(restrictions)
