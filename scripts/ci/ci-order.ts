@@ -70,6 +70,7 @@ export const NORMAL_PRIORITY: readonly string[] = ['check:first-command', 'check
 export const AFTER: Readonly<Record<string, string>> = {
   'check:tarball': 'check:arm64',
   'check:prebuilds': 'check:arm64',
+  'check:package': 'check:arm64',
   'check:publint': 'check:arm64',
   'check:coverage': 'test:all (light-commands)',
 }
