@@ -9,7 +9,7 @@ import { copyFileSync, mkdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { prepareGuestImage } from '@mycelium/images'
-import { shimPath } from '@mycelium/ram'
+import { createRegion, shimPath } from '@mycelium/ram'
 import { findGuard } from '../../src/guard.ts'
 import { GuardedMachines } from '../../src/guarded-machine.ts'
 import { probeQemu } from '../../src/index.ts'
@@ -23,6 +23,8 @@ const init = { qemu, guest, accelerator: 'tcg', kernelArguments: '', memoryBytes
 using machines = new GuardedMachines({ ...init, accelerator: 'tcg' })
 // A standby of a guest that fails over by rebooting does only this until its takeover.
 machines.pinFiles()
+// This loads the addon. The bundle keeps its addons open, but the sources do not.
+createRegion({ bytes: 2 ** 16 }).close()
 // Hide the programs, as an update that replaces them would.
 const empty = join(tmpdir(), 'empty')
 mkdirSync(empty)
