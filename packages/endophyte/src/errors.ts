@@ -98,7 +98,7 @@ export class QemuFeatureError extends KnownError<typeof QemuFeatureError> {
 /** QEMU did not start. */
 export class QemuStartError extends KnownError<typeof QemuStartError> {
   static readonly kind = { name: 'QemuStartError', code: 'ERR_ENDOPHYTE_QEMU_START' } as const
-  /** The end of QEMU's output. It may be empty. */
+  /** QEMU's last errors, followed by its warnings. It is empty if there was no error. */
   readonly output: string
   constructor(
     fields: { readonly reason: string; readonly output: string },

@@ -10,6 +10,7 @@ import { ConsoleLines } from '../core/console-lines.ts'
 import { cutHead, STATE_BYTES_MAX } from '../core/migration-stream.ts'
 import { buildQemuArguments } from '../core/qemu-command.ts'
 import { DESCRIPTOR, DESCRIPTOR_COUNT, INCOMING_URI } from '../core/qemu-descriptors.ts'
+import { appendOutput, failureIn } from '../core/qemu-output.ts'
 import {
   MachineStateError,
   QemuClosedError,
@@ -26,8 +27,6 @@ import { RunCommands } from './run-commands.ts'
 import { Screen, type WhenCommitted } from './screen.ts'
 import type { QemuDescriptor, QemuExit, QemuProcess } from './spawner.ts'
 
-/** How much of the end of QEMU's output is kept for error messages. */
-const OUTPUT_BYTES_MAX = 4_096
 /** The migration bandwidth, 100 GB/s. The default of 128 MiB/s would slow down saving the head. */
 const BANDWIDTH_BYTES_PER_S = 100_000_000_000
 
@@ -110,7 +109,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
       if (options.signal?.aborted) throw options.signal.reason
       if (!this.#process) throw error
       const reason = messageOf(error)
-      throw new QemuStartError({ reason, output: this.#output }, { cause: error })
+      throw new QemuStartError({ reason, output: failureIn(this.#output) }, { cause: error })
     }
   }
 
@@ -188,7 +187,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
       // QEMU prints the reason, and usually exits by itself.
       await this.stop()
       await this.#outputEnded
-      const output = this.#output.trim()
+      const output = failureIn(this.#output)
       // QEMU was killed, which says nothing about the stream.
       if (output === '' && cause instanceof QmpLostError) throw cause
       const reason = output || messageOf(cause)
@@ -352,7 +351,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   async #collect(socket: Duplex | undefined): Promise<void> {
     await new Promise<void>((resolve) => {
       socket?.on('data', (bytes: Uint8Array) => {
-        this.#output = (this.#output + Buffer.from(bytes).toString()).slice(-OUTPUT_BYTES_MAX)
+        this.#output = appendOutput(this.#output, Buffer.from(bytes).toString())
       })
       socket?.once('close', resolve)
     })

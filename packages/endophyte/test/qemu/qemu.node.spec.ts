@@ -6,6 +6,7 @@ import { parseGuestTick } from '@mycelium/images'
 import { shortOrLong } from '@mycelium/test-support/long-form'
 import { beforeAll, expect, test, vi } from 'vitest'
 import { joinStream } from '../../src/core/migration-stream.ts'
+import { QmpLostError } from '../../src/errors.ts'
 import { HangCheck } from '../../src/qemu/hang-check.ts'
 import { copyMemory, makeGuest, MEMORY_BYTES, prepareHost, procNumber } from './guest-harness.ts'
 
@@ -173,6 +174,19 @@ test('an unloadable stream fails with a coded error, and QEMU exits', async () =
   await expect(other.qemu.load(stream)).rejects.toMatchObject({
     reason: 'this QEMU does not wait for a state',
   })
+})
+
+test('a warning of QEMU is neither a refusal of a state nor the reason for one', async () => {
+  const machine = { deviceArguments: ['-global', 'no-device.size=1'] }
+  await using refusing = await makeGuest(host, { role: 'wait', machine })
+  await refusing.qemu.start()
+  await expect(refusing.qemu.load(new Uint8Array(64))).rejects.toMatchObject({
+    reason: expect.stringMatching(/^\S+ Not a migration stream\n.*warning: global/s) as string,
+  })
+  await using killed = await makeGuest(host, { role: 'wait', machine })
+  await killed.qemu.start()
+  process.kill(killed.qemu.pid, 'SIGKILL')
+  await expect(killed.qemu.load(new Uint8Array(64))).rejects.toBeInstanceOf(QmpLostError)
 })
 
 test('QEMU killed externally: reports the exit and rejects further calls', async () => {
