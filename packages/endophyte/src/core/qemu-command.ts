@@ -219,6 +219,7 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     `socket,id=console,fd=${DESCRIPTOR.console}`,
     '-serial',
     'chardev:console',
+    ...notifierArguments(machine),
     ...networkArguments(machine.networkCard),
     ...(machine.hasDisk === true ? diskArguments(machine, role) : []),
     ...(machine.diskExport === undefined ? [] : exportArguments(machine)),
@@ -244,6 +245,20 @@ function describeCpu({ architecture, cpuModel, cpuMaker, cpuFeatures = [] }: Qem
   const features = cpuFeatures.map((name) => `${name}=on`)
   // enforce: refuse to start rather than lack a CPU feature that the other hosts have.
   return [cpuModel, ...maker, ...features, 'enforce'].join(',')
+}
+
+/**
+ * QEMU removes each device's ioeventfds from KVM at every pause, and adds them again. A disk that has
+ * them does the same with its irqfds, for which Linux 6.1 waits for whole SRCU grace periods. So the
+ * disks of a guest that is checkpointed have none. Neither the guest nor its saved state differs.
+ *
+ * The network card keeps its ioeventfds, because only then does QEMU look at its queues when a
+ * loaded guest resumes. A state that was saved while the card's socket was full has frames in the
+ * transmit queue, and the guest would never announce them again.
+ */
+function notifierArguments({ accelerator, isMemoryPrivate }: QemuMachine): readonly string[] {
+  const isCheckpointed = accelerator === 'kvm' && isMemoryPrivate !== true
+  return isCheckpointed ? ['-global', 'virtio-blk-pci.ioeventfd=off'] : []
 }
 
 /**

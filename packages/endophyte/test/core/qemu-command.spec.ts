@@ -162,3 +162,11 @@ test('the GIC version is given only where the hardware names one', () => {
   expect(machineOf({ gicVersion: 3 })).toMatch(/,gic-version=3$/)
   expect(() => machineOf({ gicVersion: '3,its=off' })).toThrow(/^gicVersion must be 2 or 3/)
 })
+
+test('only the disks of a guest that is checkpointed under KVM have no ioeventfds', () => {
+  const hasNone = (more: Partial<QemuMachine>): boolean =>
+    buildQemuArguments({ ...machine, ...more }, 'run').includes('virtio-blk-pci.ioeventfd=off')
+  expect(hasNone({ accelerator: 'kvm' })).toBe(true)
+  expect(hasNone({ accelerator: 'kvm', isMemoryPrivate: true })).toBe(false)
+  expect(hasNone({ accelerator: 'tcg' })).toBe(false)
+})
