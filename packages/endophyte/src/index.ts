@@ -67,6 +67,7 @@ export {
   platformsOn,
   whyUnfit,
   withGicVersions,
+  withOwnCpu,
 } from './core/host-abilities.ts'
 export { type ArmGuest, type ArmTraits, gicVersionsFor, whyCannotLoad } from './core/arm-hosts.ts'
 export type { UnprotectedPolicy } from './core/protection.ts'
@@ -106,6 +107,7 @@ export {
   type AcceleratorProbe,
   type AcceleratorProbeInit,
   probeAccelerator,
+  probeProcessor,
 } from './probe-accelerator.ts'
 export { type Firmware, UEFI_AREA_BYTES } from './core/firmware.ts'
 export { POWER_BUTTON_MS } from './constants.ts'

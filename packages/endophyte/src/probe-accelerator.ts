@@ -77,7 +77,7 @@ export async function probeAccelerator(init: AcceleratorProbeInit): Promise<Acce
     return { ...tcg(`${kvmDevice} may not be opened by this user`), fix }
   }
   try {
-    const found = await findProcessor(init)
+    const found = await probeProcessor(init)
     const image = typeof init.image === 'function' ? await init.image() : init.image
     const processor = await bootWithKvm(init, image, found)
     return { accelerator: 'kvm', processor, reason: 'a guest boots with it' }
@@ -114,8 +114,13 @@ export async function accessFix(device: string, groupFile = '/etc/group'): Promi
   return `sudo usermod -aG ${name} $USER, then log in again`
 }
 
-/** Queries the host's CPU. Rejects if it lacks a feature that all guests need. */
-async function findProcessor(init: AcceleratorProbeInit): Promise<HostProcessor> {
+/**
+ * Asks QEMU what KVM offers guests of this machine's CPU, and boots nothing. Rejects if there is no
+ * KVM, or if the CPU lacks a feature that all guests need.
+ */
+export async function probeProcessor(
+  init: Pick<AcceleratorProbeInit, 'qemu' | 'spawner' | 'signal'>,
+): Promise<HostProcessor> {
   const { architecture, binary } = init.qemu
   if (architecture === 'aarch64') return await queryQemu(binary, 'kvm', init, readArmProcessor)
   const { model } = await queryQemu(binary, 'kvm', init, async (qmp) => {

@@ -246,6 +246,8 @@ export const PROJECT_COMMANDS = {
         warnings: lines.optional(),
         /** As in `vm.plan`. Absent if the project already has a guest. */
         hashPauseMs: z.int().optional(),
+        /** As in `vm.plan`, and also for a project that has a guest. */
+        emulationCost: z.string().optional(),
         /** A warning: a gateway lacks passt, which the guest needs to reach registries. */
         noWayOut: z.string().optional(),
         changes: lines,

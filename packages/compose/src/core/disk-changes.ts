@@ -13,6 +13,8 @@ const SUGGESTED_FILL = 0.75
 interface DiskSettings {
   readonly survive?: Survival | undefined
   readonly diskMebibytes?: number | undefined
+  /** What `memory` costs, if only the other modes get KVM on the project's hosts. */
+  readonly emulationCost?: string | undefined
 }
 
 export function isGrown(now: DiskSettings, wanted: DiskSettings): boolean {
@@ -44,9 +46,11 @@ export function isConverted(now: DiskSettings, wanted: DiskSettings): boolean {
 /** Returns the lines of the plan. */
 export function diskChanges(now: DiskSettings, wanted: DiskSettings): string[] {
   const sizes = `from ${now.diskMebibytes} to ${wanted.diskMebibytes} MiB`
+  const isSlowed = isConverted(now, wanted) && wanted.survive === 'memory' && now.emulationCost
   return [
     ...(isGrown(now, wanted) ? [`disk: grows ${sizes}, which restarts all services`] : []),
     ...(isConverted(now, wanted) ? conversionLines(now.survive, wanted.survive) : []),
+    ...(isSlowed ? [`with --survive memory ${now.emulationCost}`] : []),
   ]
 }
 

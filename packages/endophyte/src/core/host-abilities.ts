@@ -138,6 +138,22 @@ export function withGicVersions(
   return named.length > 0 ? named : [platform]
 }
 
+/**
+ * Returns the platform with the vendor, features and GIC of a host's own CPU, for a guest that boots
+ * there and never continues elsewhere. An emulated platform is returned unchanged.
+ */
+export function withOwnCpu(
+  platform: GuestPlatform,
+  { maker: cpuMaker, features: cpuFeatures, arm }: HostProcessor,
+  cpus: number,
+): GuestPlatform {
+  const { accelerator, hardware } = platform
+  if (accelerator === 'tcg') return platform
+  const best = gicVersionsFor(cpus).find((version) => arm?.gicVersions.includes(version))
+  const gic = hardware.gicVersion && best && { gicVersion: best }
+  return { accelerator, hardware: { ...hardware, cpuMaker, cpuFeatures, ...gic } }
+}
+
 const MACHINES = { x86_64: 'an x86 machine', aarch64: 'an ARM machine' } as const
 const MAKERS: Readonly<Record<string, string>> = { GenuineIntel: 'Intel', AuthenticAMD: 'AMD' }
 
@@ -146,9 +162,10 @@ const FEATURES_NAMED_MAX = 11
 
 /** Describes, for a message, the kind of machine that can provide this platform. */
 export function describePlatform({ accelerator, hardware }: GuestPlatform): string {
-  const { architecture, cpuMaker = '', cpuFeatures = [] } = hardware
+  const { architecture, cpuMaker, cpuFeatures = [] } = hardware
   const machine = MACHINES[architecture]
   if (accelerator === 'tcg') return machine
+  if (cpuMaker === undefined) return `${machine} with KVM,`
   const named = cpuFeatures.slice(0, FEATURES_NAMED_MAX).join(', ')
   const more = cpuFeatures.length - FEATURES_NAMED_MAX
   const features = named === '' ? '' : ` that has ${named}${more > 0 ? ` and ${more} more` : ''}`

@@ -1,11 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import {
+  acceleratedPlatform,
   describePlatform,
+  emulatedPlatform,
   type GuestPlatform,
   type HostAbilities,
   platformsOn,
   readProcessor,
   whyUnfit,
+  withOwnCpu,
 } from '../../src/core/host-abilities.ts'
 
 const OLD: HostAbilities = { architecture: 'x86_64', machineTypes: ['pc-q35-7.2'] }
@@ -102,4 +105,16 @@ describe('a host CPU', () => {
     expect(() => readProcessor({ ...host, popcnt: false })).toThrow('lacks popcnt')
     expect(() => readProcessor({ ...host, vendor: undefined })).toThrow('lacks a vendor')
   })
+})
+
+it("a guest that never continues elsewhere gets its host's own vendor, features and GIC", () => {
+  const own = { maker: 'AuthenticAMD', features: ['ibpb'] }
+  const named = acceleratedPlatform('x86_64', [{ maker: 'GenuineIntel', features: ['md-clear'] }])
+  expect(withOwnCpu(named, own, 1)).toEqual(acceleratedPlatform('x86_64', [own]))
+  expect(withOwnCpu(emulatedPlatform('x86_64'), own, 1)).toEqual(emulatedPlatform('x86_64'))
+  const board = { maker: 'a72', features: [], arm: { gicVersions: [2 as const], coreKinds: [] } }
+  const { accelerator, hardware } = acceleratedPlatform('aarch64', [board])
+  const gicOf = (more: { gicVersion?: 3 }): number | undefined =>
+    withOwnCpu({ accelerator, hardware: { ...hardware, ...more } }, board, 1).hardware.gicVersion
+  expect([gicOf({ gicVersion: 3 }), gicOf({})]).toEqual([2, undefined])
 })

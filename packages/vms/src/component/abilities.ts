@@ -51,6 +51,7 @@ export function detailsOf(abilities: HostAbilities): ServiceDetails {
   return {
     ...READS_DEFINITIONS,
     growsDisks: [],
+    givesOwnCpu: [],
     architecture: [architecture],
     machineTypes,
     ...(kvm && { kvmMaker: [kvm.maker], kvmFeatures: kvm.features }),

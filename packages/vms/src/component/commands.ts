@@ -78,6 +78,8 @@ export const VM_COMMANDS = {
         warnings: z.array(z.string()).optional(),
         /** The longest pause of a checkpoint with `survive: memory`, if a host has only `hash`. */
         hashPauseMs: z.int().optional(),
+        /** What `survive: memory` costs and why, if only the other modes get KVM on these hosts. */
+        emulationCost: z.string().optional(),
         /** With `fits`, those settings. The plan of a VM that exists is then that of its change. */
         unmet: z
           .array(z.object({ setting: z.string(), instead: z.int().optional(), why: z.string() }))

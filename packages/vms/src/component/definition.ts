@@ -67,7 +67,10 @@ const definition = z.object({
   accelerator: z.enum(['kvm', 'tcg']),
   /** True if the user chose the accelerator, which is then kept across reboots. */
   keepsAccelerator: z.boolean().exactOptional(),
-  /** The virtual hardware, from version 2 on. */
+  /**
+   * The virtual hardware, from version 2 on. With `survive` under KVM, each host replaces the CPU's
+   * vendor, features and GIC with its own.
+   */
   hardware: guestHardware.exactOptional(),
   /** Set if its disk boots by its own loader. Its image's digest fixes the firmware's files. */
   firmware: z.enum(FIRMWARES).exactOptional(),

@@ -6,9 +6,9 @@ import { describeMissingPasst } from '../core/missing-passt.ts'
 import { type HostCandidate, whyNotNew } from '../core/plan-vm-hosts.ts'
 import { type GuestSize, memoryFor } from '../core/vm-memory.ts'
 import { hostOf, isAppliance, type VmDefinition, volumeNameOf } from './definition.ts'
-import type { KnownHost } from './fit-hosts.ts'
+import { hasOwnCpu, type KnownHost } from './fit-hosts.ts'
 import { describeFiles, lacksFiles } from './health/describe-files.ts'
-import { hostWarnings } from './host-warnings.ts'
+import { emulationCostOf, hostWarnings } from './host-warnings.ts'
 import { stateOf, type VmState, type VmView } from './vm-view.ts'
 import type { VmManager } from './vm-manager.ts'
 import { standbysWithDisk, diskMessage, type DiskView } from './volume/describe-disk.ts'
@@ -72,6 +72,10 @@ export function describeVm(
     cpus,
     unable: unableOf(definition, candidates),
     ...hostWarnings(definition, candidates),
+    ...emulationCostOf(
+      definition,
+      candidates.filter(({ node }) => hosts.includes(node)),
+    ),
     ...(pacing && { pacing }),
     ...(survive && { survive }),
     ...(volume && {
@@ -186,7 +190,10 @@ export function unableOf(
 }
 
 /** Describes what a node needs in order to be a standby for this VM. */
-function wantedBy({ hardware, accelerator, cpus, ...guest }: VmDefinition): string {
+function wantedBy(guest: VmDefinition): string {
+  const { accelerator, cpus } = guest
+  const hardware = guest.hardware && { ...guest.hardware }
+  if (hasOwnCpu(guest)) delete hardware?.cpuMaker
   const machine = hardware
     ? `${describePlatform({ accelerator, hardware })} with QEMU`
     : 'with QEMU'

@@ -10,6 +10,7 @@ import {
   whyCannotLoad,
   whyUnfit,
   withGicVersions,
+  withOwnCpu,
 } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import { type HostCandidate, planVmHosts, type VmHostsPlan } from '../core/plan-vm-hosts.ts'
@@ -26,11 +27,13 @@ export interface KnownHost extends HostCandidate {
   readonly files?: FileReport
   /** What it reports that it cannot give of this VM's tuning. */
   readonly untuned?: string
+  /** True if its release gives every guest the CPU that the definition names, and never its own. */
+  readonly needsNamedCpu?: boolean
 }
 
 /** The properties of a guest that decide where it can run. */
 export type GuestNeeds = Pick<VmDefinition, 'version' | 'accelerator' | 'hardware' | 'cpus'> &
-  Pick<VmHostsPlan, 'survive'>
+  Partial<Pick<VmHostsPlan, 'survive' | 'hosts'>>
 
 /** The virtual hardware and the hosts that are planned for a VM. */
 export interface PlatformPlan {
@@ -54,8 +57,47 @@ export function judgeHosts(
 ): readonly KnownHost[] {
   const abilities = hosts.find(({ node }) => node === active)?.abilities
   const platform = platformOf(needs, abilities)
-  const judged = hosts.map((host) => marked(host, whyNot(host, needs, platform)))
-  return judgeArmHosts(judged, needs, abilities?.kvm?.arm, 'one')
+  const named = judgeByNamedCpu(hosts, needs, platform)
+  if (!hasOwnCpu(needs)) return judgeArmHosts(named, needs, abilities?.kvm?.arm, 'one')
+  // A host of an older release would remove the hosts that lack the named CPU, so it must not share
+  // a VM with them.
+  const current = hosts.filter(({ node }) => needs.hosts?.includes(node))
+  if (current.some((host) => host.needsNamedCpu)) return named
+  const own = judgeByOwnCpu(hosts, needs, platform)
+  if (current.some((host) => whyNot(host, needs, platform) !== undefined)) return own
+  return own.map((host, index) => (host.needsNamedCpu ? named[index]! : host))
+}
+
+/**
+ * Whether each host boots the guest with its own CPU (ADR 123). The CPU in the definition then
+ * matters only to older releases.
+ */
+export function hasOwnCpu({
+  accelerator,
+  hardware,
+  survive = 'memory',
+}: Pick<GuestNeeds, 'accelerator' | 'hardware' | 'survive'>): boolean {
+  return accelerator === 'kvm' && hardware !== undefined && survive !== 'memory'
+}
+
+function judgeByNamedCpu(
+  hosts: readonly KnownHost[],
+  needs: GuestNeeds,
+  platform: GuestPlatform | undefined,
+): readonly KnownHost[] {
+  return hosts.map((host) => marked(host, whyNot(host, needs, platform)))
+}
+
+function judgeByOwnCpu(
+  hosts: readonly KnownHost[],
+  needs: GuestNeeds,
+  platform: GuestPlatform | undefined,
+): readonly KnownHost[] {
+  return hosts.map((host) => {
+    const processor = host.abilities?.kvm
+    const own = platform && processor ? withOwnCpu(platform, processor, needs.cpus) : platform
+    return marked(host, whyNot(host, needs, own) ?? (host.needsNamedCpu ? TOO_OLD : undefined))
+  })
 }
 
 /** Whether {@link judgeHosts} needs to know which node runs the VM. */
@@ -124,7 +166,8 @@ export interface PlatformRequest extends Pick<GuestNeeds, 'cpus'> {
 /**
  * Chooses the platform on which a VM boots. It prefers one that lets the current hosts stay, since
  * they have the disk, then one that gives the most hosts, then the previous one, then the fastest.
- * If the hosts share no CPU model, the VM is emulated.
+ * If the hosts must share a CPU model and do not, the VM is emulated. A VM whose memory is not
+ * replicated leaves emulation as soon as all its hosts allow that.
  */
 export function planPlatform(
   hosts: readonly KnownHost[],
@@ -135,23 +178,45 @@ export function planPlatform(
   const fresh = platformsOn(architecture, abilities).flatMap((platform) =>
     namesGic ? withGicVersions(platform, abilities, cpus) : platform,
   )
-  const platforms = [...(before ? [before] : []), ...fresh]
+  // A host that is unreachable may be the reason for emulation.
+  const areAllKnown = plan.hosts.every((host) => hosts.some(({ node }) => node === host))
+  const isFree = (plan.survive ?? 'memory') !== 'memory' && areAllKnown
+  const faster = isFree && before?.accelerator === 'tcg' ? fresh.filter(isAccelerated) : []
+  const platforms = [...faster, ...(before ? [before] : []), ...fresh]
   const wanted = platforms.filter((one) => (accelerator ?? one.accelerator) === one.accelerator)
   const plans = wanted.flatMap((platform) => {
     const needs = { version: 2, cpus, survive: plan.survive, ...platform } as const
-    const judged = judgeHosts(hosts, needs)
+    const placeOn = (candidates: readonly KnownHost[]): PlatformPlan => {
+      return { platform, candidates, hosts: planVmHosts({ ...plan, candidates }) }
+    }
+    const named = judgeByNamedCpu(hosts, needs, platform)
+    if (hasOwnCpu(needs)) {
+      const own = placeOn(judgeByOwnCpu(hosts, needs, platform))
+      const withOlder = hosts.some((host) => host.needsNamedCpu) ? [placeOn(named)] : []
+      return isMisnamed(own, named) ? withOlder : [...withOlder, own]
+    }
     // A VM must not fall back to emulation just because it boots while its hosts' kernels are being
     // updated.
-    const groups = platform === before ? [judged] : exchangeGroups(judged, needs)
-    return groups.map((candidates) => {
-      return { platform, candidates, hosts: planVmHosts({ ...plan, candidates }) }
-    })
+    return (platform === before ? [named] : exchangeGroups(named, needs)).map(placeOn)
   })
   const leaving = ({ candidates }: PlatformPlan): number =>
     candidates.filter(({ node, unfit }) => unfit !== undefined && plan.hosts.includes(node)).length
   return plans.toSorted(
     (one, other) => leaving(one) - leaving(other) || other.hosts.length - one.hosts.length,
   )[0]
+}
+
+const isAccelerated = ({ accelerator }: GuestPlatform): boolean => accelerator === 'kvm'
+
+/**
+ * Whether a plan names a CPU that none of its hosts has. An older release could then not boot the VM
+ * anywhere. The platform of another vendor gives the same hosts.
+ *
+ * @param named - the plan's candidates, judged by the named CPU
+ */
+function isMisnamed({ hosts, candidates }: PlatformPlan, named: readonly KnownHost[]): boolean {
+  const isUsable = ({ node, unfit }: KnownHost): boolean => !unfit && hosts.includes(node)
+  return candidates.some(isUsable) && !named.some(isUsable)
 }
 
 /**

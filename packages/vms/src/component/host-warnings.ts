@@ -1,8 +1,9 @@
 /** Warnings about hosts that run a VM more slowly than its owner expects. */
+import { hostArchitecture } from '@mycelium/images'
 import type { NodeId } from '@mycelium/interface'
 import type { GuestSize } from '../core/vm-memory.ts'
 import type { VmDefinition } from './definition.ts'
-import { type KnownHost, planPlatform } from './fit-hosts.ts'
+import { type KnownHost, planPlatform, type PlatformPlan } from './fit-hosts.ts'
 import { tuningWarnings } from './tuning/warnings.ts'
 
 /** A VM that exists or is planned. */
@@ -74,20 +75,58 @@ function whyEmulated(vm: PlacedVm, hosts: readonly KnownHost[]): string[] {
   return [...nodesByCause].map(([cause, nodes]) => `${EMULATED}. On ${nodes.join(', ')}: ${cause}`)
 }
 
+/**
+ * The field `emulationCost` of a VM or a plan: what replicated memory costs if these hosts can use
+ * KVM only for a guest that reboots. It is absent otherwise.
+ */
+export function emulationCostOf(
+  vm: PlacedVm,
+  hosts: readonly KnownHost[],
+): { emulationCost?: string } {
+  if (vm.keepsAccelerator) return {}
+  const disk = planOn(hosts, { ...vm, survive: 'disk' })
+  if (disk?.platform.accelerator !== 'kvm') return {}
+  const withMemory = { ...vm, survive: 'memory' } as const
+  if (planOn(hosts, withMemory)?.platform.accelerator !== 'tcg') return {}
+  const [why] = obstaclesToKvm(withMemory, hostsOf({ ...vm, hosts: [...disk.hosts] }, hosts))
+  if (why === undefined) return {}
+  const lacks = disk.platform.hardware.architecture === 'x86_64' ? ' and lacks AVX2 and AES' : ''
+  return { emulationCost: `the guest would be emulated, which is much slower${lacks}. ${why}` }
+}
+
 function whyKvmIsNotShared(vm: PlacedVm, hosts: readonly KnownHost[]): string[] {
-  const architecture = hosts[0]?.abilities?.architecture
-  if (architecture === undefined) return []
-  const wishes = { architecture, accelerator: 'kvm', cpus: vm.cpus, namesGic: true } as const
-  const plan = planPlatform(hosts, wishes, {
-    ...vm,
-    backups: hosts.length,
-    lost: new Set<NodeId>(),
-  })
-  return (plan?.candidates ?? []).flatMap(({ node, unfit: why }) => {
-    if (why === undefined) return []
-    return (
-      `${EMULATED}. With KVM ${node} could not take it over: ${why}. ` +
-      'To do: add a node like the others, or create the VM with fewer --standbys'
-    )
-  })
+  const obstacles = obstaclesToKvm(vm, hosts)
+  const isReplicated = (vm.survive ?? 'memory') === 'memory'
+  if (obstacles.length === 0) {
+    const areAllReady = hosts.filter(({ abilities }) => abilities).length === vm.hosts.length
+    if (isReplicated || !areAllReady || hosts.length === 0) return []
+    return [`${EMULATED}. Its hosts can use KVM by now. To do: stop it, and start it again`]
+  }
+  const steps = [
+    ...(hosts.some((host) => host.needsNamedCpu) ? ['update mycelium on its hosts'] : []),
+    ...(isReplicated ? ['choose --survive disk, with which each host uses its own CPU'] : []),
+  ]
+  const fix = [
+    ...(steps.length > 0 ? [steps.join(' and ')] : []),
+    'add a node like the others, or create the VM with fewer --standbys',
+  ].join(', or ')
+  return obstacles.map((why) => `${EMULATED}. ${why}. To do: ${fix}`)
+}
+
+/** Returns a sentence for each of these hosts that could not share the VM under KVM. */
+function obstaclesToKvm(vm: PlacedVm, hosts: readonly KnownHost[]): string[] {
+  const { candidates = [] } = planOn(hosts, { ...vm, backups: hosts.length }, 'kvm') ?? {}
+  return candidates.flatMap(({ node, unfit: why }) =>
+    why === undefined ? [] : `With KVM ${node} could not take it over: ${why}`,
+  )
+}
+
+function planOn(
+  hosts: readonly KnownHost[],
+  vm: PlacedVm,
+  accelerator?: 'kvm',
+): PlatformPlan | undefined {
+  const { architecture = hostArchitecture() } = hostsOf(vm, hosts)[0]?.abilities ?? {}
+  const wishes = { architecture, accelerator, cpus: vm.cpus, namesGic: true }
+  return planPlatform(hosts, wishes, { ...vm, lost: new Set<NodeId>() })
 }

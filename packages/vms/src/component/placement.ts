@@ -176,6 +176,7 @@ export class Placement {
     const outdated = offersOf(VMS_SERVICE).filter(
       ({ details }) => (version === 6 || version >= 8) && !readsVersion(details, version),
     )
+    const naming = offersOf(VMS_SERVICE).filter(({ details }) => !details?.['givesOwnCpu'])
     const labels = this.#deps.labels?.()
     const zones = new Map(offersOf(ZONE_SERVICE).map((one) => [one.node, one.details?.['zone']]))
     const able = this.#cephNodesFor(vm)
@@ -185,6 +186,7 @@ export class Placement {
       ...(able.length > 0 && !able.includes(host.node) && { unmet: NO_CEPH }),
       ...judgeNode(vm.rules, { node: host.node, labels: labels?.get(host.node) }),
       ...(outdated.some(({ node }) => node === host.node) && { unfit: TOO_OLD }),
+      ...(naming.some(({ node }) => node === host.node) && { needsNamedCpu: true }),
       ...trust.standingOf(host.node),
       zone: zones.get(host.node)?.[0],
       ...(demoted.some(({ node }) => node === host.node) && { isDemoted: true }),

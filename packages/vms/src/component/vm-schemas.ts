@@ -148,6 +148,8 @@ export const vm = z.lazy(() =>
      * are no warnings.
      */
     warnings: z.array(z.string()).optional(),
+    /** What `survive: memory` costs and why, if only the other modes get KVM on its hosts. */
+    emulationCost: z.string().optional(),
     pacing: vmPacing.exactOptional(),
     tuning: vmTuning.optional(),
     ...deviceFields(),

@@ -9,8 +9,10 @@ import {
   type GuestSettings,
   guessedNamesOf,
   memoryWarningsOf,
+  preferDisk,
   selectModel,
   type Selection,
+  whyNotMemory,
   type Workload,
   workloadsOf,
 } from '../../core/read/select-model.ts'
@@ -59,7 +61,8 @@ export async function makePlan(
   if (isNew !== false) checkNoDataIsLeft(source)
   const settings = { ...defaults, ...given(found?.settings ?? wishes) }
   // An existing project keeps its memory, so the advice must be for that size.
-  const selection = isNew === false ? select(settings.memoryMebibytes) : hosted.selection
+  const selection =
+    isNew === false ? advised(select(settings.memoryMebibytes), found) : hosted.selection
   const isSized = !wanted && settings.memoryMebibytes === selection.memoryMebibytes
   const guess = { names: isSized ? guessedNamesOf(workloads) : [], flag: memoryFlag }
   const isOutgrown =
@@ -91,6 +94,12 @@ export async function makePlan(
     selection,
   }
   return { found, defaults, facts, lines, warnings }
+}
+
+/** Adapts the advice for an existing project to its hosts. */
+function advised(selection: Selection, found: Plan['found']): Selection {
+  const cost = whyNotMemory(found)
+  return cost === undefined ? selection : preferDisk(selection, cost).selection
 }
 
 export type Given = { [Key in keyof ProjectSettings]?: NonNullable<ProjectSettings[Key]> }

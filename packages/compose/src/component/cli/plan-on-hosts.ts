@@ -5,6 +5,7 @@ import {
   type GuestSettings,
   preferDisk,
   type Selection,
+  whyNotMemory,
 } from '../../core/read/select-model.ts'
 import type { Result } from '../commands.ts'
 
@@ -30,7 +31,8 @@ export async function planOnHosts(
     if (needsNode || codeOf(error) !== 'ERR_NODE_NOT_RUNNING') throw error
     return undefined
   })
-  if (found?.hashPauseMs === undefined) return { selection, defaults, ...(found && { found }) }
-  const preferred = preferDisk(selection, found.hashPauseMs)
+  const cost = found?.isNew ? whyNotMemory(found) : undefined
+  if (cost === undefined) return { selection, defaults, ...(found && { found }) }
+  const preferred = preferDisk(selection, cost)
   return { ...preferred, found: await askNode(preferred.defaults) }
 }

@@ -69,9 +69,11 @@ export async function plan(
     changes,
     warnings,
     hashPauseMs,
+    emulationCost,
   } = await survey(context, input, call)
   const isNew = vm === undefined || record.stage === 'new'
-  const known = { isNew, settings, hosts, lacks, noWayOut, changes, warnings, hashPauseMs }
+  const costs = { hashPauseMs, emulationCost }
+  const known = { isNew, settings, hosts, lacks, noWayOut, changes, warnings, ...costs }
   if (isNew || lacks.length > 0) return known
   if (vm.state === 'running') {
     call.waitFor(`the engine of ${record.name} to compare the project`)
@@ -108,7 +110,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const lan = await context.call('house.list', {}, call)
   const ports = surveyPorts(input, record, lan)
   if (!vm) call.waitFor(`hosts to be chosen for ${name}`)
-  const { hosts, lacks, noWayOut, warnings, hashPauseMs } = vm
+  const { hosts, lacks, noWayOut, warnings, hashPauseMs, emulationCost } = vm
     ? {
         ...vm,
         hashPauseMs: undefined,
@@ -137,7 +139,17 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const more = [...similar, ...overlaps, ...networks.warnings, ...(disk?.warnings ?? [])]
   const said = { changes, warnings: more.length > 0 ? [...more, ...(warnings ?? [])] : warnings }
   const found = { record, vm, lan, networks, shares }
-  return { ...ports, ...found, settings, hosts, lacks, noWayOut, ...said, hashPauseMs }
+  return {
+    ...ports,
+    ...found,
+    settings,
+    hosts,
+    lacks,
+    noWayOut,
+    ...said,
+    hashPauseMs,
+    emulationCost,
+  }
 }
 
 export function sourceOf({ name, source }: Deployment, host: string, lan?: Lan): ProjectSource {

@@ -113,18 +113,33 @@ export function defaultsOf({ why: _, survive, ...sizes }: Selection): GuestSetti
   return { ...sizes, survive: survive === 'restart' ? 'memory' : survive }
 }
 
+/** What the hosts of a project report about replicating its memory. */
+export interface MemoryCosts {
+  /** The pause of each checkpoint, if a host finds dirty pages only by hashing. */
+  readonly hashPauseMs?: number | undefined
+  /** The cost and its reason, if the hosts' CPUs differ so that the guest would be emulated. */
+  readonly emulationCost?: string | undefined
+}
+
+/** Returns why these hosts should not replicate memory, or undefined if nothing speaks against it. */
+export function whyNotMemory({ hashPauseMs, emulationCost }: MemoryCosts = {}): string | undefined {
+  if (emulationCost !== undefined) return `with --survive memory ${emulationCost}`
+  if (hashPauseMs === undefined) return undefined
+  return (
+    `replicating its memory would pause it for up to ${hashPauseMs} ms at each checkpoint, ` +
+    'because a host has to hash all of it'
+  )
+}
+
 /**
- * Returns the selection and defaults of a new project whose hosts find dirty pages only by hashing.
+ * Returns the selection and defaults of a project whose hosts should not replicate memory.
  *
- * @param pauseMs - the pause of each checkpoint if its memory were replicated
+ * @param cost - the result of {@link whyNotMemory}
  */
 export function preferDisk(
   selection: Selection,
-  pauseMs: number,
+  cost: string,
 ): { readonly selection: Selection; readonly defaults: GuestSettings } {
-  const cost =
-    `replicating its memory would pause it for up to ${pauseMs} ms at each checkpoint, ` +
-    'because a host has to hash all of it'
   const changed: Selection =
     selection.survive === 'restart'
       ? { ...selection, why: `${selection.why}; the default is --survive disk, since ${cost}` }

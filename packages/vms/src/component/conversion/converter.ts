@@ -17,6 +17,7 @@ import type { CommandInput, CommandResult } from '../commands.ts'
 import { versionOf, type VmDefinition } from '../definition.ts'
 import { checkHosts, prepareGrowth, vmChange } from '../handlers/change.ts'
 import { checkBootable, definitionOf, startAgain, stoppedOn } from '../handlers/lifecycle.ts'
+import { planBoot } from '../host/plan-boot.ts'
 import { resumeExtraHost } from '../extra-host.ts'
 import { type VmLockDeps, withVmLock } from '../vm-lock.ts'
 import { checkSurvival } from '../volume/plan-survival.ts'
@@ -37,7 +38,7 @@ interface Extras {
   readonly diskBytes: number
   readonly image: VmDefinition['image']
   /** These apply only to the new mode, for which the hosts were checked. */
-  readonly size: Pick<VmDefinition, 'memoryMebibytes' | 'cpus'>
+  readonly machine: Pick<VmDefinition, 'memoryMebibytes' | 'cpus' | 'accelerator' | 'hardware'>
 }
 
 /** Handles `vm.change`. It converts the VM if that is asked for, or undoes a former attempt. */
@@ -120,7 +121,12 @@ async function prepare(
   const size = { memoryMebibytes, cpus }
   await vms.definitions.checkQuota({ before: vm, after: { ...vm, ...size } }, { signal })
   const { survive: _, ...rest } = vm
-  await checkHosts(vms, vm, { ...rest, ...size, ...(to !== 'memory' && { survive: to }) })
+  const converted = { ...rest, ...size, ...(to !== 'memory' && { survive: to }) }
+  // The platform changes together with the mode. Otherwise a host with another CPU would be unfit
+  // until the next boot, and be removed with its copy of the disk.
+  const { accelerator, hardware } = { ...vm, ...(await planBoot(vms, converted)) }
+  const machine = { ...size, accelerator, ...(hardware && { hardware }) }
+  await checkHosts(vms, vm, { ...converted, ...machine })
   // Only the guest moves its volumes, and the system of an earlier release cannot.
   const image = movesVolumes ? (await vms.images.findSystem('compose', { signal })).ref : vm.image
   await fetchOnHosts(deps, hosts, image, signal)
@@ -128,7 +134,7 @@ async function prepare(
   const wantedBytes = (input.diskMebibytes ?? 0) * MEBIBYTE
   if (wantedBytes > 0) await prepareGrowth(vms, vm, wantedBytes, { signal })
   const volume = await vms.volumes.show(vm, { signal })
-  return { diskBytes: Math.max(wantedBytes, volume?.sizeBytes ?? 0), image, size }
+  return { diskBytes: Math.max(wantedBytes, volume?.sizeBytes ?? 0), image, machine }
 }
 
 /**
@@ -182,10 +188,10 @@ function withExtras(
   vm: VmDefinition,
   step: Step,
   to: Survival | undefined,
-  { diskBytes, image, size }: Extras,
+  { diskBytes, image, machine }: Extras,
 ): VmDefinition {
   if (step === 'begin') return { ...withLargerDisk(vm, diskBytes), image }
-  return survivalOf(vm) === to ? { ...vm, ...size } : vm
+  return survivalOf(vm) === to ? { ...vm, ...machine } : vm
 }
 
 /** Undoes a failed or cancelled attempt, and returns the error for the caller. */

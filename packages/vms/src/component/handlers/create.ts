@@ -12,7 +12,7 @@ import { checkPrivate, hostOf, macOf, versionOf, type VmDefinition } from '../de
 import { unableOf } from '../describe.ts'
 import { planPlatform, type PlatformPlan } from '../fit-hosts.ts'
 import { checkKernelArguments } from '../host-setup.ts'
-import { hashCostOf, hostWarnings } from '../host-warnings.ts'
+import { emulationCostOf, hashCostOf, hostWarnings } from '../host-warnings.ts'
 import type { FoundImage } from '../images/image-manager.ts'
 import { portsOf } from '../images/made-images.ts'
 import { planOwnLoader } from '../own-loader/plan.ts'
@@ -246,11 +246,16 @@ async function planNew(
 function costsOf(
   input: CommandInput<'vm.plan'>,
   { platform, hosts, candidates }: PlatformPlan,
-): Pick<CommandResult<'vm.plan'>, 'warnings' | 'hashPauseMs'> {
+): Pick<CommandResult<'vm.plan'>, 'warnings' | 'hashPauseMs' | 'emulationCost'> {
   const keepsAccelerator = input.accelerator !== undefined
   const vm = { ...input, ...platform, keepsAccelerator, hosts: [...hosts] }
   const cost = hashCostOf(vm, candidates)
-  return { ...hostWarnings(vm, candidates), ...(cost && { hashPauseMs: cost.pauseMs }) }
+  return {
+    ...hostWarnings(vm, candidates),
+    ...(cost && { hashPauseMs: cost.pauseMs }),
+    // Another mode may choose other hosts.
+    ...emulationCostOf({ ...vm, hosts: [] }, candidates),
+  }
 }
 
 /** The minimum memory for the guest's program beyond its files, since its real need is unknown. */

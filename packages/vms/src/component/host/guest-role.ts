@@ -7,12 +7,16 @@ import {
   type EndophyteHostDeps,
   type MemoryDisk,
   type NetworkCardInit,
+  probeProcessor,
   probeQemu,
+  type QemuProbe,
+  withOwnCpu,
 } from '@mycelium/endophyte'
 import { answerGuest } from '@mycelium/gateway'
 import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
 import type { NodeChannelsInit } from '@mycelium/rhizomorph'
 import { buildCloudSeed } from '../../core/cloud-seed.ts'
+import { hasOwnCpu } from '../fit-hosts.ts'
 import type { MemoryComparison } from '../host-figures.ts'
 import type { HostSetup } from '../host-wire.ts'
 import type { StateReporter } from './state-reporter.ts'
@@ -65,11 +69,13 @@ export async function machineOf(
   setup: HostSetup,
   leaseSocket: string,
 ): Promise<EndophyteHostDeps['machine']> {
-  const { accelerator, hardware, cpus, memoryMebibytes, mac, disk } = setup
+  const { accelerator, cpus, memoryMebibytes, mac, disk } = setup
   const { kernelPath, initrdPath, kernelArguments, systemDiskPath, scratch } = setup
   const { firmware, diskBus, cdromPath } = setup
+  const qemu = await probeQemu(setup.hardware)
+  const hardware = await hardwareOf(setup, qemu)
   return {
-    qemu: await probeQemu(hardware),
+    qemu,
     accelerator,
     ...(hardware && { hardware }),
     vcpus: cpus,
@@ -88,6 +94,13 @@ export async function machineOf(
       ...(scratch ? [{ path: await makeScratch(scratch), isWritable: true }] : []),
     ],
   }
+}
+
+/** QEMU is asked for the CPU, since a daemon that has just started does not know it yet. */
+async function hardwareOf(setup: HostSetup, qemu: QemuProbe): Promise<HostSetup['hardware']> {
+  const { accelerator, hardware, cpus } = setup
+  if (hardware === undefined || !hasOwnCpu(setup)) return hardware
+  return withOwnCpu({ accelerator, hardware }, await probeProcessor({ qemu }), cpus).hardware
 }
 
 /** The seed is on the bus of the VM's disk, since kernels for clouds have no driver for SATA. */

@@ -48,6 +48,8 @@ class Site {
   record: VmRecord = { state: 'stopped', inSync: [A, B] }
   reached = [A, B]
   isReadByAll = true
+  /** The vendors of the hosts' CPUs, if they have KVM. */
+  makers: readonly string[] = []
   replicaCount = 2
   /** Runs before a job attaches a volume, which it may delay or fail. */
   beforeAttach: (signal: AbortSignal) => unknown = () => {}
@@ -137,7 +139,11 @@ class Site {
       return await view()
     }
     const abilities = { architecture: 'x86_64', machineTypes: ['pc-q35-7.2'] }
-    const hosts = () => this.reached.map((node) => ({ node, abilities }))
+    const hosts = () =>
+      this.reached.map((node, index) => {
+        const maker = this.makers[index]
+        return { node, abilities: { ...abilities, ...(maker && { kvm: { maker, features: [] } }) } }
+      })
     const unused = () => Promise.resolve(undefined)
     const volumes = { volumes: this.#volumes, resize: unused, imageOf: () => expect.unreachable() }
     return {
@@ -209,6 +215,15 @@ it('keeps the data through all six changes, and removes each old copy', async ()
     await site.expectWhole(survive)
   }
   expect(await site.vm()).toMatchObject({ version: 6, image: { digest: 'e'.repeat(64) } })
+})
+
+it('on hosts whose CPUs differ, the accelerator changes together with the mode', async () => {
+  const site = await siteWithVm({ isStopped: true })
+  site.makers = ['GenuineIntel', 'AuthenticAMD']
+  await site.change({ survive: 'disk' })
+  expect(await site.vm()).toMatchObject({ isStopped: true, accelerator: 'kvm', hosts: [A, B] })
+  await site.change({ survive: 'memory' })
+  expect(await site.vm()).toMatchObject({ isStopped: true, accelerator: 'tcg', hosts: [A, B] })
 })
 
 it('grows the disk and changes the memory in the same downtime', async () => {
