@@ -128,6 +128,7 @@ const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   lan: [
     ['Let your router assign the addresses', 'lan range dhcp'],
     ['Reserve addresses that your router does not hand out', 'lan range 192.168.1.240-249'],
+    ["Use the gateways' own addresses, as on rented servers", 'lan range own'],
     ['Publish port 80 of the VM named web', 'lan publish web -p 80:80'],
   ],
   'witness add': [

@@ -106,13 +106,25 @@ describe('up --dev', () => {
     expect(existsSync(folder)).toBe(false)
   })
 
-  it('asks no DHCP server, even if its data is kept', async () => {
+  it('asks no DHCP server, even if its data is kept, and asks before a public range', async () => {
     const child = start('up', '--dev', ...at('kept'))
     child.stderr?.resume()
     await once(child.stdout!, 'data')
     await statusOf(...at('kept'))
     const { stderr } = await mycelium('lan', 'range', 'dhcp', ...at('kept'))
     expect(stderr).toContain('a dev network asks no DHCP server')
+
+    const answering = async (answer: string, ...flags: string[]) => {
+      const [command = '', ...args] = [...program, 'lan', 'range', '203.0.113.8-9', ...flags]
+      const asking = spawn(command, [...args, ...at('kept')], {
+        stdio: ['pipe', 'ignore', 'ignore'],
+      })
+      asking.stdin.end(answer)
+      const [code] = (await once(asking, 'exit')) as [number]
+      return [code, (await must('lan', ...at('kept'))).includes('203.0.113.8')]
+    }
+    expect(await answering('\n')).toEqual([4, false])
+    expect(await answering('', '--yes')).toEqual([0, true])
   })
 
   it('exits when its parent process dies', async () => {

@@ -73,7 +73,8 @@ async function switchOn(deps: Deps, options: AbortOptions): Promise<void> {
   const [fault] = reconciler.faults
   if (fault) throw new NotReadyError(fault.message, fault)
   const { range } = (await call('house.list', {}, options)) as { readonly range?: string }
-  if (range !== undefined) await reconciler.loop.until(() => reconciler.isShared, wait)
+  if (range !== undefined && range !== 'own')
+    await reconciler.loop.until(() => reconciler.isShared, wait)
 }
 
 function viewOf(deps: Deps, isOn: boolean): PageView {

@@ -51,8 +51,9 @@ async function switchOn(context: Context, server: Reconciler, options: AbortOpti
   await access.authority.ensure(options)
   await store.update(SSH_KEY, (now) => ({ value: now ?? { version: 1 } }), options)
   const lan = (await call('house.list', {}, options)) as { readonly range?: string }
+  const hasVirtualIps = lan.range !== undefined && lan.range !== 'own'
   const isReady = (): boolean =>
-    server.addresses.length > 0 && (!lan.range || networkAddress.current().holder !== undefined)
+    server.addresses.length > 0 && (!hasVirtualIps || networkAddress.current().holder !== undefined)
   await server.loop.until(() => isReady() || server.faults.length > 0, {
     ...options,
     withinMs: READY_MS_MAX,

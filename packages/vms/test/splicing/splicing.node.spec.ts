@@ -19,6 +19,16 @@ table ip loss {
 }
 END`
 
+/** A switch that passes only the frames from the gateways' own MAC addresses. */
+const MAC_FILTER = `nft -f - <<END
+table bridge macs {
+  chain arriving {
+    type filter hook prerouting priority 0
+    ether saddr != { 02:00:00:00:01:00, 02:00:00:00:01:01 } drop
+  }
+}
+END`
+
 const mayRun = spawnSync('unshare', ['--net', 'nft', 'list', 'ruleset']).status === 0
 const NOT_TRIED = mayRun ? '' : ' (not tried: needs root and nftables)'
 
@@ -131,9 +141,45 @@ describe.skipIf(!mayRun).each(shortOrLong(['192.168.1.240-243'], ['192.168.1.240
       expect(await site.lan.ask('get', address, 'photos.test')).toBe(
         'vault greets 192.168.1.1 on 80',
       )
-      expect((await list()).shared?.notes).toEqual([expect.stringContaining('only on port 443')])
+      expect((await list()).shared?.notes).toContainEqual(
+        expect.stringContaining('only on port 443'),
+      )
       await site.command('house.unpublish', { vm: 'vault' })
       await site.lan.ask('echo', 1)
+    })
+
+    it("is reported behind a MAC filter, where the gateways' own addresses work", async () => {
+      const notes = async () => (await list()).shared?.notes.join('\n')
+      const held = await holder()
+      const other = GATEWAYS.find((one) => one !== held) as NodeId
+      const faults = async () => (await site.gateways.get(other)?.ask('status'))?.faults
+      await site.lan.ask('closeAll')
+      await run(site.lan, MAC_FILTER)
+      await expect.poll(notes, PATIENCE).toContain(`${address} does not answer ${other}`)
+      await expect.poll(faults, PATIENCE).toMatchObject([{ name: 'address-silent' }])
+      await run(site.lan, 'nft delete table bridge macs')
+      await expect.poll(faults, PATIENCE).toEqual([])
+
+      await run(site.lan, MAC_FILTER)
+      await site.command('house.range', { range: 'own' })
+      await publish('vault', '80', false)
+      await site.settle()
+      const machines = ['192.168.1.2', '192.168.1.3']
+      const urls = async () => (await list()).vms[0]?.urls
+      await expect
+        .poll(urls, PATIENCE)
+        .toEqual(expect.arrayContaining(machines.map((one) => `http://${one}`)))
+      for (const [index, machine] of machines.entries()) {
+        const greeting = `greets 10.77.0.${index + 1}`
+        expect(await site.lan.ask('get', machine, 'any.test')).toBe(`vault ${greeting} on 80`)
+        expect(await site.lan.ask('open', machine, 'photos.test')).toBe(`photos ${greeting}`)
+      }
+      expect(machines).toContain(await site.lan.ask('resolve', 'vault.garden.local'))
+
+      await site.command('house.unpublish', { vm: 'vault' })
+      await run(site.lan, 'nft delete table bridge macs')
+      await site.command('house.range', { range })
+      expect(await route('photos', ['photos.test'])).toEqual({ address })
     })
 
     if (shortOrLong(false, true)) {

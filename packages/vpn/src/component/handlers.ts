@@ -129,7 +129,7 @@ async function checkNetwork(deps: Deps, subnet: string, options: AbortOptions): 
   if (deps.isDev)
     throw new NotReadyError('a dev network has no VPN', { fix: 'start a node without --dev' })
   const lan = LAN_COMMANDS['house.list'].output.parse(await deps.call('house.list', {}, options))
-  if (lan.range === undefined)
+  if (lan.range === undefined || lan.range === 'own')
     throw new NotReadyError('the VPN needs an address on the LAN', {
       fix: 'mycelium lan range dhcp',
     })

@@ -34,7 +34,7 @@ export async function surveyShares(
   const found = uses.length === 0 ? [] : await findMounts(context, uses, options)
   const mounts = found.filter((one) => typeof one !== 'string')
   const lacks = found.filter((one) => typeof one === 'string')
-  if (uses.length > 0 && lan.range === undefined) {
+  if (uses.length > 0 && (lan.range === undefined || lan.range === 'own')) {
     lacks.push(
       `${name} reaches its shares from a LAN address of its own, and the LAN has none to give. ` +
         'To do: mycelium lan range dhcp',

@@ -1,8 +1,16 @@
-import { clientOf, EXIT_OK, type OptionsOf, type ResultOf } from '@mycelium/component'
+import {
+  clientOf,
+  EXIT_CONFLICT,
+  EXIT_OK,
+  type OptionsOf,
+  type ResultOf,
+} from '@mycelium/component'
 import {
   type AddCommand,
   addDefaultCommand,
   addNodeOptions,
+  type CommandContext,
+  confirm,
   type NodeOptions,
   pathsOf,
 } from '@mycelium/component/cli'
@@ -14,12 +22,20 @@ type Commands = Omit<typeof HOUSE_COMMANDS, 'house.route' | 'house.reserve-share
 interface Options extends NodeOptions {
   readonly publish?: string[]
   readonly shared?: boolean
+  readonly yes?: boolean
 }
 
 const FIRST_STEP = [
   'No addresses are reserved. Let your router assign them, or choose some outside its DHCP range:',
   '  mycelium lan range dhcp',
   '  mycelium lan range 192.168.1.240-249',
+  "On rented servers, publish ports on the gateways' own addresses:",
+  '  mycelium lan range own',
+]
+const PUBLIC_RANGE = [
+  'These addresses are public, so anyone on the Internet can reach their ports, past any firewall of',
+  'the gateways. Each has its own MAC address, for which a hoster may block the server.',
+  'To publish ports on a rented server, run: mycelium lan range own',
 ]
 const PUBLISH = 'Give a VM one of them: mycelium lan publish VM -p 80:80'
 
@@ -44,7 +60,10 @@ export const addLan: AddCommand = (program, act) => {
   ): void => {
     addNodeOptions(command.description(DESCRIPTIONS[name])).action(
       act(async (options: Options, context) => {
-        const input = inputOf(command.args[0] ?? '', options)
+        const [argument = ''] = command.args
+        if (name === 'house.range' && !(await mayUse(argument, options, context)))
+          return EXIT_CONFLICT
+        const input = inputOf(argument, options)
         const init = { paths: pathsOf(options), signal: context.signal }
         const result = await clientOf(HOUSE_COMMANDS)(name, input, init)
         context.result(`mycelium.${name}/1`, result, () =>
@@ -70,7 +89,8 @@ export const addLan: AddCommand = (program, act) => {
     'house.range',
     lan
       .command('range')
-      .argument('<addresses>', 'address range, such as 192.168.1.240-249, or dhcp, or none'),
+      .argument('<addresses>', 'address range, such as 192.168.1.240-249, or dhcp, own or none')
+      .option('-y, --yes', 'use a range of public addresses without asking'),
     (range) => ({ range }),
     rangeLines,
   )
@@ -95,6 +115,18 @@ export const addLan: AddCommand = (program, act) => {
     (vm) => ({ vm }),
     ({ vm }) => [`${vm} has no published ports any more.`],
   )
+}
+
+/** Asks before a range of public addresses is used. The daemon refuses a malformed one. */
+async function mayUse(text: string, { yes }: Options, context: CommandContext): Promise<boolean> {
+  const { formatRange, parseRange } = await import('../../core/lan/plan.ts')
+  const { isPublicAddress } = await import('../../core/lan/links.ts')
+  const range = parseRange(text)
+  if (yes || 'problem' in range || !formatRange(range).split('-').some(isPublicAddress)) return true
+  for (const line of PUBLIC_RANGE) context.note(context.typed(line))
+  if (await confirm(`Use ${formatRange(range)}?`, context, { isRisky: true })) return true
+  context.note('Nothing was changed. To go on without a question, give --yes.')
+  return false
 }
 
 function sharedLines({
@@ -125,12 +157,17 @@ function networkLines(
 
 function rangeLines({ range, isHere }: ResultOf<Commands['house.range']>): readonly string[] {
   if (range === undefined) return ['No addresses are reserved any more.']
+  if (range === 'own') {
+    const warning = 'Where that address is public, anyone on the Internet can reach them.'
+    return [rangeLine(range), warning, PUBLISH]
+  }
   const lan = range === 'dhcp' ? 'with private addresses' : 'that contains this range'
   const warning = `This machine is not on a LAN ${lan}. At least one gateway must be.`
   return [rangeLine(range), ...(isHere ? [] : [warning]), PUBLISH]
 }
 
 function rangeLine(range: string): string {
+  if (range === 'own') return 'Each gateway opens the ports of its VMs on its own address.'
   return range === 'dhcp'
     ? 'VMs get their addresses from the DHCP server of the LAN.'
     : `${range} is reserved for VMs.`

@@ -1,16 +1,32 @@
 /** Builds the status of a published VM. */
 import { endOfDhcpLease } from '@mycelium/gateway'
 import type { NodeId } from '@mycelium/interface'
+import { isPublicAddress } from '../../core/lan/links.ts'
 import { endpointOf, type LanPlan, NAME_ROUTER, type Publication } from '../../core/lan/plan.ts'
 import { formatPorts, isLocal, urlOf } from '../../core/lan/ports.ts'
 import { httpOwnerOf } from '../../core/lan/routes.ts'
 import type { Published } from './commands.ts'
 import type { DhcpStatus, VirtualIpStatus } from './gateway-state.ts'
 
-/** What to do if no DHCP server answers. */
+/** What to do if no DHCP server answers. A filter of MAC addresses would stop a static range too. */
 export const DHCP_REMEDY =
-  'check the router, or reserve addresses of your LAN and deploy or publish again, ' +
+  'if a hoster, hypervisor or switch allows one MAC address per machine: mycelium lan range own. ' +
+  'Otherwise check the router, or reserve addresses of your LAN and deploy or publish again, ' +
   'for example: mycelium lan range 192.168.1.240-249'
+
+/** What to do if a virtual IP is held, but does not answer another machine. */
+export const SILENCE_REMEDY =
+  "allow more than one MAC address on the holder's port of the switch or hypervisor, or publish " +
+  "on the gateways' own addresses: mycelium lan range own"
+
+/** Says that a virtual IP does not answer these nodes, if there are any. */
+export function silenceNote(
+  address: string | undefined,
+  nodes: readonly NodeId[] = [],
+): string | undefined {
+  if (nodes.length === 0) return undefined
+  return `${address} does not answer ${nodes.join(', ')}. To do: ${SILENCE_REMEDY}`
+}
 
 export interface Found {
   /** The DHCP state, whose lease is absent if it has ended. It is known even without a holder. */
@@ -19,6 +35,10 @@ export interface Found {
   readonly status?: VirtualIpStatus | undefined
   /** The gateways that could hold its virtual IP. */
   readonly able: readonly NodeId[]
+  /** The nodes that get no answer from its virtual IP. */
+  readonly unanswered?: readonly NodeId[]
+  /** The addresses of its gateways, if the owner has chosen to publish on those. */
+  readonly own?: readonly string[] | undefined
   readonly names: readonly [string, string]
   readonly isStopped: boolean
   /** A problem with its loopback ports on the responding node. */
@@ -30,8 +50,10 @@ export function describePublication(publication: Publication, found: Found): Pub
   const { holder, status, able, names } = found
   const address = status?.address
   const virtualIp = publication.address ?? found.dhcp?.lease?.address
-  const host = status?.whyPorts ? names[0] : virtualIp
-  const hosts = address === undefined ? [] : [address, names[0]]
+  // Names of mDNS are not announced from a gateway's own address if that is public.
+  const name = found.own && address && isPublicAddress(address) ? address : names[0]
+  const host = status?.whyPorts ? name : virtualIp
+  const hosts = address === undefined ? [] : [...new Set([address, ...(found.own ?? []), name])]
   const notes = notesOf(publication, found)
   const urls = ports
     .toSorted((one, other) => Number(isLocal(other)) - Number(isLocal(one)))
@@ -68,15 +90,21 @@ export function describeShared(
 
 function notesOf(
   { vm, address: fixed, isLeased, ports, outgoing }: Publication,
-  { status, dhcp, isStopped, localProblem }: Found,
+  { status, dhcp, own, unanswered, isStopped, localProblem }: Found,
 ): string[] {
-  const address = fixed ?? dhcp?.lease?.address ?? (isLeased && 'an address from DHCP')
-  const { stranger, whyPorts, problems = [] } = status ?? {}
+  const address = !own && (fixed ?? dhcp?.lease?.address ?? (isLeased && 'an address from DHCP'))
+  const { stranger, problems = [] } = status ?? {}
+  const whyPorts = !own && status?.whyPorts
   const again = vm === NAME_ROUTER ? 'deploy a project with HTTPS' : `publish ${vm}`
   const notes = [
     isStopped && `it is stopped: mycelium vm start ${vm}`,
     stranger && `${stranger} has ${address}: ${again} again, and it gets another address`,
     address && !stranger && !status?.address && `no gateway holds ${address} now`,
+    silenceNote(status?.address, unanswered),
+    own?.length === 0 && !status?.address && 'no gateway opens its ports now',
+    own &&
+      status?.address &&
+      'each gateway opens its ports; connections end with that daemon, and the guest sees no client address',
     dhcp?.unansweredOn && !whyPorts && unansweredNote(dhcp),
     whyPorts && `that gateway cannot hold ${address}, as ${whyPorts}: it forwards its own ports`,
     whyPorts &&
@@ -86,7 +114,7 @@ function notesOf(
     ...problems.map(([of, problem]) => of === vm && problem),
     localProblem,
   ]
-  return notes.filter((note) => typeof note === 'string')
+  return [...new Set(notes.filter((note) => typeof note === 'string'))]
 }
 
 function unansweredNote({ lease, unansweredOn }: DhcpStatus): string {

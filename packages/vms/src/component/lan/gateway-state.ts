@@ -6,6 +6,8 @@ import * as z from 'zod'
 import { formatRange, type Pool } from '../../core/lan/plan.ts'
 
 const SERVICE = 'mycelium-house'
+/** The offer of a node that gets no answer from some virtual IPs. */
+const SILENCE_SERVICE = 'mycelium-silent-addresses'
 /** A bound on times that keeps the end of any lease within what a `Date` can show. */
 const UNIX_MS_MAX = 2 ** 52
 
@@ -62,17 +64,46 @@ export type Ability = 'address' | 'ports' | 'none'
  * Builds a gateway's LAN offer.
  * @param abilities - what it provides for each pool
  * @param cutOff - the slots whose VMs it cannot reach
+ * @param own - the address on which it opens ports, if the plan says so
  */
-export function offerOf(abilities: ReadonlyMap<Pool, Ability>, cutOff: readonly string[]): Offer {
+export function offerOf(
+  abilities: ReadonlyMap<Pool, Ability>,
+  cutOff: readonly string[],
+  own?: string,
+): Offer {
   const details = { range: [...abilities.keys()].map(formatRange), gives: [...abilities.values()] }
-  const more = { routes: ['outgoing', 'names'], ...(cutOff.length > 0 && { cutOff }) }
+  const more = {
+    routes: ['outgoing', 'names', 'own'],
+    ...(cutOff.length > 0 && { cutOff }),
+    ...(own && { own: [own] }),
+  }
   return { service: SERVICE, details: { ...details, ...more } }
+}
+
+/** Returns the addresses on which these gateways open ports under `lan range own`. */
+export function ownAddressesOf(directory: Directory, gateways: readonly NodeId[]): string[] {
+  return directory
+    .offersOf(SERVICE)
+    .flatMap(({ node, details }) => (gateways.includes(node) && details?.['own']) || [])
+}
+
+export function silenceOfferOf(addresses: readonly string[]): Offer {
+  return { service: SILENCE_SERVICE, details: { addresses } }
+}
+
+/** Returns the reachable nodes that get no answer from a virtual IP. */
+export function unansweredAt(directory: Directory, address: string | undefined): NodeId[] {
+  return directory
+    .offersOf(SILENCE_SERVICE)
+    .flatMap(({ node, isReached, details }) =>
+      isReached && details?.['addresses']?.includes(address ?? '') ? node : [],
+    )
 }
 
 /** Returns the gateways whose release lacks this kind of route. */
 export function gatewaysWithout(
   directory: Directory,
-  kind: 'outgoing' | 'names',
+  kind: 'outgoing' | 'names' | 'own',
 ): readonly NodeId[] {
   return directory
     .offersOf(SERVICE)

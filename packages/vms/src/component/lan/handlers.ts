@@ -22,10 +22,10 @@ import {
   type PublishRequest,
   without,
   withPublication,
-  withRange,
 } from '../../core/lan/plan.ts'
 import { networkNameOf } from '../../core/lan/mdns.ts'
 import { type Allocation, settingOf, usableSlot } from '../../core/lan/network-address.ts'
+import { withRange } from '../../core/lan/range-change.ts'
 import { parsePorts } from '../../core/lan/ports.ts'
 import {
   entriesOf,
@@ -44,10 +44,10 @@ import { checkPrivate, type VmDefinition } from '../definition.ts'
 import { describeAddress } from '../network-address/describe.ts'
 import { ALLOCATION_KEY, allocationStore, VPN_ADDRESS } from '../network-address/store.ts'
 import type { HOUSE_COMMANDS } from './commands.ts'
-import { describePublication, describeShared, type Found } from './describe.ts'
+import { describePublication, describeShared, type Found, silenceNote } from './describe.ts'
 import { Holders, type HoldersDeps } from './holders.ts'
 import { linksTo } from './link.ts'
-import { gatewaysWithout, leaseNameOf } from './gateway-state.ts'
+import { gatewaysWithout, leaseNameOf, unansweredAt } from './gateway-state.ts'
 import { subnetsInUse } from './subnets-in-use.ts'
 import type { DatedPlan, StoredPlan } from './store.ts'
 
@@ -161,7 +161,9 @@ class LanCommands {
     const slot = usableSlot(plan, allocation)
     const lease = slot ? await leases.read(leaseNameOf(slot), options) : undefined
     const name = networkNameOf(membership.status().network?.name ?? '')
-    return { network: { name, ...describeAddress(this.#deps, { plan, slot, lease }) } }
+    const status = describeAddress(this.#deps, { plan, slot, lease })
+    const lack = silenceNote(status.address, unansweredAt(this.#deps.directory, status.address))
+    return { network: { name, ...status, ...(lack && { lack }) } }
   }
 
   async #vpnAddress(
@@ -180,11 +182,14 @@ class LanCommands {
     { range: text }: Input<'house.range'>,
     options: AbortOptions,
   ): Result<'house.range'> {
-    const range = text === 'none' ? undefined : text === 'dhcp' ? text : parseRange(text)
+    const range =
+      text === 'none' ? undefined : text === 'dhcp' || text === 'own' ? text : parseRange(text)
     if (typeof range === 'object' && 'problem' in range) throw new UsageError(range.problem)
     if (range === 'dhcp' && this.#deps.isDev) {
       throw new UsageError('a dev network asks no DHCP server. To do: start a node without --dev')
     }
+    const [old] = range === 'own' ? gatewaysWithout(this.#deps.directory, 'own') : []
+    if (old !== undefined) throw tooOld(`the gateway ${old} is too old for lan range own`)
     await this.#change((plan) => withRange(plan, range), options)
     return range
       ? { range: formatRange(range), isHere: linksTo(range).length > 0 }
@@ -265,10 +270,7 @@ class LanCommands {
   async #placeRouter(steps: Omit<Placement, 'wish'>, options: AbortOptions): Result<'house.route'> {
     // Such a gateway could not read the plan any more, and would drop all its addresses.
     const [old] = gatewaysWithout(this.#deps.directory, 'names')
-    if (old !== undefined)
-      throw new NotReadyError(`the gateway ${old} is too old to route names`, {
-        fix: 'update that node',
-      })
+    if (old !== undefined) throw tooOld(`the gateway ${old} is too old to route names`)
     const undo: Placement['undo'] = (plan, earlier) =>
       plan.routing ? steps.undo(plan, earlier) : plan
     const placement = { ...steps, undo, wish: ROUTER_REQUEST }
@@ -294,10 +296,7 @@ class LanCommands {
     const old = gatewaysWithout(this.#deps.directory, 'outgoing').find((one) =>
       gateways.includes(one),
     )
-    if (old === undefined) return
-    throw new NotReadyError(`the gateway ${old} of ${name} is too old to reach shares`, {
-      fix: 'update that node',
-    })
+    if (old !== undefined) throw tooOld(`the gateway ${old} of ${name} is too old to reach shares`)
   }
 
   async unpublish(
@@ -386,6 +385,10 @@ class LanCommands {
     )
     return withoutDeleted(plan, (one) => lives[entries.indexOf(one)] === false)
   }
+}
+
+function tooOld(message: string): NotReadyError {
+  return new NotReadyError(message, { fix: 'update that node' })
 }
 
 function routed(plan: LanPlan, change: RoutingChange): LanPlan | Refusal {

@@ -14,7 +14,13 @@ import {
 } from '../../core/lan/plan.ts'
 import { sharersOf } from '../../core/lan/routes.ts'
 import { DHCP_REMEDY, type Found } from './describe.ts'
-import { gatewaysWith, leaseNameOf, statusCodec } from './gateway-state.ts'
+import {
+  gatewaysWith,
+  leaseNameOf,
+  ownAddressesOf,
+  statusCodec,
+  unansweredAt,
+} from './gateway-state.ts'
 import { type LanDeps, namesIn, type Publisher } from './publisher.ts'
 import type { DatedPlan } from './store.ts'
 import { POLL_INTERVAL_MS } from '../settling-loop.ts'
@@ -99,8 +105,15 @@ export class Holders {
     const leased = stored?.dhcp?.lease
     const hasEnded = leased && endOfDhcpLease(leased) <= clock.unixMs()
     const dhcp = hasEnded ? { ...stored.dhcp, lease: undefined } : stored?.dhcp
-    const able = gatewaysWith(directory, pool, status?.whyPorts ? 'ports' : 'address')
-    return { ...known, holder, status, dhcp, able: able.filter((node) => gateways.includes(node)) }
+    const able = gatewaysWith(
+      directory,
+      pool,
+      status?.whyPorts || plan.usesOwnAddresses ? 'ports' : 'address',
+    ).filter((node) => gateways.includes(node))
+    if (plan.usesOwnAddresses)
+      return { ...known, holder, status, able, own: ownAddressesOf(directory, able) }
+    const unanswered = unansweredAt(directory, status?.address)
+    return { ...known, holder, status, dhcp, able, unanswered }
   }
 
   /** Returns the gateways that may hold the address. Any gateway may hold one that no VM uses. */
@@ -116,6 +129,7 @@ export class Holders {
 }
 
 function notOnLan(vm: string, pool: Pool): NotReadyError {
+  if (pool === 'own') return new NotReadyError(`no gateway of ${vm} has an IPv4 address`)
   const lan =
     pool === 'dhcp' ? 'with private addresses' : `that contains all of ${formatRange(pool)}`
   return new NotReadyError(`no gateway of ${vm} is on a LAN ${lan}`, {

@@ -5,7 +5,6 @@ import type { LanLink } from '@mycelium/gateway'
 import { clientSubnetsIn, routerIn } from '../../core/free-networks.ts'
 import type { Pool } from '../../core/lan/plan.ts'
 import { linksFor } from '../../core/lan/links.ts'
-import { parseIpv4Interface } from '../../core/ipv4.ts'
 
 function readRoutes(): string {
   return process.platform === 'linux' ? readFileSync('/proc/net/route', 'latin1') : ''
@@ -28,8 +27,8 @@ export function localSubnets(): string[] {
 export function linksTo(pool: Pool): readonly LanLink[] {
   const routes = readRoutes()
   const links = Object.entries(networkInterfaces()).flatMap(([label, addresses = []]) =>
-    addresses.flatMap(({ cidr, mac }) => {
-      if (!cidr || !parseIpv4Interface(cidr)) return []
+    addresses.flatMap(({ family, cidr, mac }) => {
+      if (!cidr || family !== 'IPv4') return []
       const name = label.replace(/:.*/, '')
       return [{ name, mac, address: cidr, router: routerIn(routes, name) }]
     }),

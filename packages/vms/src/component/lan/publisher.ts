@@ -1,11 +1,12 @@
 import { type Fault, isDrained, type NodeContext, type Offer } from '@mycelium/component'
-import { type OpenPort, whyNoVirtualIp } from '@mycelium/gateway'
+import { type LanLink, type OpenPort, whyNoVirtualIp } from '@mycelium/gateway'
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { VM_TTL_MS } from '../commands.ts'
 import { CutOff } from '../../core/lan/cut-off.ts'
 import { DhcpSilence } from '../../core/lan/dhcp-silence.ts'
+import { isPublicAddress } from '../../core/lan/links.ts'
 import { namesOf } from '../../core/lan/mdns.ts'
 import {
   dhcpNameOf,
@@ -84,7 +85,7 @@ export class Publisher implements AsyncDisposable {
   readonly #silence = new DhcpSilence()
   /** The addresses from DHCP that this gateway holds or has held, by slot. */
   readonly #leased = new Map<string, string>()
-  readonly #tried: { range?: Tried; dhcp?: Tried } = {}
+  readonly #tried: { range?: Tried; dhcp?: Tried; own?: Tried } = {}
   #applied: Resolved = { plan: { publications: [] }, at: 0, all: [], routed: [] }
   #published = ''
   #shownToGuests = ''
@@ -124,7 +125,7 @@ export class Publisher implements AsyncDisposable {
     return this.#local.problems.size > 0 || poolsOf(this.#applied.plan).length > 0
   }
 
-  /** The problems with ports on this machine's loopback, by VM. */
+  /** The problems with the ports that this machine opens without a lease, by VM. */
   get problems(): ReadonlyMap<string, string> {
     return this.#local.problems
   }
@@ -155,8 +156,10 @@ export class Publisher implements AsyncDisposable {
     this.#publish(resolved)
     this.#showToGuests(all)
     const here = all.filter(({ vm }) => this.#gateway.serves(vm))
-    await this.#local.set(here.flatMap((one) => this.#relaysOf(one)))
     await this.#router.reconcile(resolved.routed)
+    const own = plan.usesOwnAddresses && this.#try('own').link
+    const relays = own ? this.#relaysAt(own, here, routerOf(plan) !== undefined) : []
+    await this.#local.set([...here.flatMap((one) => this.#relaysOf(one)), ...relays])
     this.offers = []
     await this.#hold(this.#duties(resolved))
     this.planAt = at
@@ -227,6 +230,18 @@ export class Publisher implements AsyncDisposable {
     })
   }
 
+  /** Returns the relays from this machine's address on a link. */
+  #relaysAt({ address }: LanLink, published: readonly Served[], hasNames: boolean): Relay[] {
+    // The other customers in a hoster's subnet must not reach names that are for the LAN.
+    const machine = isPublicAddress(address) ? `${hostOf(address)}/32` : address
+    return [
+      ...published.flatMap((one) => this.#relaysOf(one, hostOf(address))),
+      ...(hasNames
+        ? this.#router.relaysAt(this.#applied.plan.usesOwnAddresses ? machine : address)
+        : []),
+    ]
+  }
+
   /** Returns the virtual IPs for whose leases this gateway competes. It also updates `offers`. */
   #duties(resolved: Resolved): Contest[] {
     const { plan, at } = resolved
@@ -239,7 +254,8 @@ export class Publisher implements AsyncDisposable {
     )
     const pools = new Map(poolsOf(plan).map((pool) => [pool, this.#try(pool)]))
     const abilities = new Map([...pools].map(([pool, tried]) => [pool, abilityOf(tried)]))
-    this.offers = pools.size > 0 ? [offerOf(abilities, cutOff)] : []
+    const own = pools.get('own')?.link?.address
+    this.offers = pools.size > 0 ? [offerOf(abilities, cutOff, own && hostOf(own))] : []
     return [...pools].flatMap(([pool, tried]) => {
       const inPool = slots.filter((one) => one.pool === pool)
       return this.#dutiesIn(pool, tried, inPool, at)
@@ -250,7 +266,7 @@ export class Publisher implements AsyncDisposable {
     const { clock, directory, membership, workload } = this.#deps
     const isOut = (node: NodeId): boolean => isDrained(workload?.drainOf?.(node))
     const { links, link, why: whyPorts, at } = tried
-    if (!link || (whyPorts && clock.now() < at + DEFER_MS)) return []
+    if (!link || (whyPorts && pool !== 'own' && clock.now() < at + DEFER_MS)) return []
     const equals = gatewaysWith(directory, pool, abilityOf(tried))
     const better = whyPorts ? gatewaysWith(directory, pool, 'address') : []
     return slots.flatMap((used): Contest[] => {
@@ -272,12 +288,21 @@ export class Publisher implements AsyncDisposable {
       if (isOut(membership.node) && others.some(isHeir)) return []
       const isOwn = links.some((one) => hostOf(one.address) === slot)
       const names = this.#mdnsNamesOf(used)
-      const relays = whyPorts
-        ? published.flatMap((one) => this.#relaysOf(one, hostOf(link.address)))
-        : []
-      if (whyPorts && used.routed) relays.push(...this.#router.relaysAt(link.address))
-      return [{ init: { slot, link, whyPorts, isOwn }, duty: { planAt, names, relays } }]
+      const init = { slot, link, whyPorts, isOwn }
+      if (pool === 'own') return [{ init, duty: { planAt, ...this.#ownDuty(link, names) } }]
+      const relays = whyPorts ? this.#relaysAt(link, published, used.routed !== undefined) : []
+      return [{ init, duty: { planAt, names, relays } }]
     })
+  }
+
+  /** Every gateway opens the ports, so the holder only answers the names and reports problems. */
+  #ownDuty({ address }: LanLink, names: Duty['names']): Omit<Duty, 'planAt'> {
+    const unnamed = new Map([...names.keys()].map((vm) => [vm, []]))
+    return {
+      names: isPublicAddress(address) ? unnamed : names,
+      relays: [],
+      problems: [...this.problems].filter(([vm]) => names.has(vm) || vm === NAME_ROUTER),
+    }
   }
 
   /** Returns the mDNS names at an address, by VM. The name of a published VM is never routed. */
@@ -297,10 +322,11 @@ export class Publisher implements AsyncDisposable {
   /** Returns the interface for a pool. It is chosen again when the interfaces change. */
   #try(pool: Pool): Tried {
     const links = linksTo(pool).filter(({ address }) => address !== this.#gateway.address)
-    const kind = pool === 'dhcp' ? pool : 'range'
+    const kind = typeof pool === 'string' ? pool : 'range'
     const before = this.#tried[kind]
     if (before && JSON.stringify(before.links) === JSON.stringify(links)) return before
-    return (this.#tried[kind] = { ...bestLink(links, whyNoVirtualIp), at: this.#deps.clock.now() })
+    const whyNot = pool === 'own' ? () => 'lan range is own' : whyNoVirtualIp
+    return (this.#tried[kind] = { ...bestLink(links, whyNot), at: this.#deps.clock.now() })
   }
 
   async #hold(contests: readonly Contest[]): Promise<void> {

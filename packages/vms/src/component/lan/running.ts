@@ -1,5 +1,7 @@
 import { NotReadyError, type RunningComponent } from '@mycelium/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { ALLOCATION_KEY, allocationStore } from '../network-address/store.ts'
+import { AddressChecker } from './address-checker.ts'
 import type { HOUSE_COMMANDS } from './commands.ts'
 import { addressDuties } from './duties.ts'
 import { lanHandlers } from './handlers.ts'
@@ -12,6 +14,7 @@ export function createLan(deps: LanDeps): RunningComponent<typeof HOUSE_COMMANDS
   const ends = new AsyncDisposableStack()
   const stop = new AbortController()
   let publisher: Publisher | undefined
+  let checker: AddressChecker | undefined
   const handlers = lanHandlers({
     ...deps,
     stored,
@@ -20,6 +23,7 @@ export function createLan(deps: LanDeps): RunningComponent<typeof HOUSE_COMMANDS
   })
   return {
     start: () => {
+      checker = startChecker(deps, stored, ends)
       const forget = deps.vms.own.whenOpen((gateway) => {
         const started = ends.use(new Publisher(deps, gateway))
         ends.use(stored.follow((plan) => started.want(plan)))
@@ -34,11 +38,24 @@ export function createLan(deps: LanDeps): RunningComponent<typeof HOUSE_COMMANDS
       departure.scope === 'network'
         ? addressDuties(await handlers['house.list']({}, options), departure)
         : [],
-    faults: () => publisher?.faults ?? [],
-    offers: () => publisher?.offers ?? [],
+    faults: () => [publisher, checker].flatMap((one) => one?.faults ?? []),
+    offers: () => [publisher, checker].flatMap((one) => one?.offers ?? []),
     [Symbol.asyncDispose]: async () => {
       stop.abort(new NotReadyError('the node stops'))
       await ends.disposeAsync()
     },
   }
+}
+
+function startChecker(
+  deps: LanDeps,
+  stored: StoredPlan,
+  ends: AsyncDisposableStack,
+): AddressChecker {
+  const allocations = allocationStore(deps)
+  const ownSlots = () => [...allocations.cached.values()].flatMap(({ value }) => value?.slot ?? [])
+  const checker = ends.use(new AddressChecker({ ...deps, ownSlots }))
+  ends.use(stored.follow(({ plan }) => checker.want(plan)))
+  ends.use(allocations.follow({ prefix: ALLOCATION_KEY }, () => checker.want()))
+  return checker
 }

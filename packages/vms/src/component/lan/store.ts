@@ -40,6 +40,8 @@ const schema = z.object({
     .refine(({ first, last }) => first <= last && last - first < RANGE_ADDRESSES_MAX)
     .exactOptional(),
   isDhcp: z.literal(true).exactOptional(),
+  // A release that does not know this field uses DHCP, with the same slots and leases.
+  usesOwnAddresses: z.literal(true).exactOptional(),
   publications: z
     .array(
       z.object({
@@ -75,7 +77,7 @@ const routingCodec = jsonCodec<{ readonly version: 3; readonly plan: LanPlan }>(
 const codec: RecordCodec<LanPlan> = {
   encode: (plan) => {
     if (plan.routing) return routingCodec.encode({ version: 3, plan })
-    return poolsOf(plan).includes('dhcp')
+    return plan.isDhcp || poolsOf(plan).includes('dhcp')
       ? dhcpCodec.encode({ withDhcp: plan })
       : plainCodec.encode(plan)
   },

@@ -43,6 +43,8 @@ export interface Duty {
   /** The mDNS names, by VM. */
   readonly names: ReadonlyMap<string, readonly string[]>
   readonly relays: readonly Relay[]
+  /** The problems of ports that this gateway opens whether it is the holder or not, by VM. */
+  readonly problems?: readonly [string, string][]
 }
 
 /**
@@ -147,7 +149,7 @@ export class VirtualIpLease {
       using relays = new Relays(clock)
       using responder = new NameResponder({ clock, logger, mayAct }, { own: link.address })
       while (!isOver()) {
-        const { planAt, names, relays: wanted } = this.duty
+        const { planAt, names, relays: wanted, problems: known = [] } = this.duty
         await relays.set(mayAct() ? wanted : [])
         const where = this.#where(virtualIp)
         responder.answerFor([...names.values()].flat(), mayAct() ? where.address : undefined)
@@ -155,7 +157,7 @@ export class VirtualIpLease {
         const unnamed = problem
           ? [...names.keys()].map((vm): [string, string] => [vm, problem])
           : []
-        const problems = [...relays.problems, ...unnamed].slice(0, PROBLEMS_MAX)
+        const problems = [...known, ...relays.problems, ...unnamed].slice(0, PROBLEMS_MAX)
         const now = { planAt, ...where, whyPorts, problems, dhcp: this.#dhcp?.refresh() }
         telling ??= this.#tell(lease, { now, told }, signal).then((status) => {
           told = status

@@ -61,7 +61,9 @@ function lackOf(
   }
   if (status?.stranger) return `${status.stranger} has ${noun}. ${RESERVE}`
   if (status?.dhcp?.unansweredOn) {
-    const fix = 'check the router, or reserve addresses: mycelium lan range 192.168.1.240-249'
+    const fix =
+      'check the router, and that the switch allows several MAC addresses per machine. ' +
+      'Without DHCP, reserve addresses: mycelium lan range 192.168.1.240-249'
     return `no DHCP server answers on ${status.dhcp.unansweredOn}. To do: ${fix}`
   }
   return `no full node holds ${noun} now. To do: wait, or check mycelium status`

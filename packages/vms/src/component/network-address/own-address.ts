@@ -12,6 +12,8 @@ import { type AddressKind, allocationStore } from './store.ts'
 /** How often interfaces and drains are checked. Changes of records and leases act at once. */
 const POLL_INTERVAL_MS = 1_000
 const IN_DEV = 'a dev network takes no address on the LAN. To do: start a node without --dev'
+const ON_OWN_ADDRESSES =
+  "with lan range own, there are no virtual IPs. To do: use a full node's own address"
 const NO_RANGE =
   'no addresses of the LAN are reserved. To do: mycelium lan range dhcp, or choose some outside ' +
   'the DHCP range, as in mycelium lan range 192.168.1.240-249'
@@ -53,7 +55,8 @@ export class OwnAddress implements AsyncDisposable {
 
   get status(): AddressStatus {
     const status = settingOf(this.#plan) && this.#reconciler?.describe(this.#plan)
-    return status ?? { lack: this.#deps.isDev ? IN_DEV : NO_RANGE }
+    const why = this.#plan.usesOwnAddresses ? ON_OWN_ADDRESSES : NO_RANGE
+    return status ?? { lack: this.#deps.isDev ? IN_DEV : why }
   }
 
   /** Asks the user again at once. */

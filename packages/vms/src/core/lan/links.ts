@@ -12,6 +12,14 @@ interface Link {
   readonly router?: string | undefined
 }
 
+/** The addresses of carrier-grade NAT (RFC 6598), which VPNs use too, and link-local ones. */
+const UNROUTED = /^(?:100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])|169\.254)\./
+
+/** Returns true unless the address is one that the Internet cannot reach. */
+export function isPublicAddress(address: string): boolean {
+  return !PRIVATE.test(address) && !UNROUTED.test(address)
+}
+
 /** Returns true if `host` is a host address in the interface's subnet. */
 export function isOnLink({ address }: Link, host: number | undefined): boolean {
   const own = parseIpv4Interface(address)
@@ -21,11 +29,16 @@ export function isOnLink({ address }: Link, host: number | undefined): boolean {
 /**
  * Returns the interfaces for a pool. For a range, their subnet contains all of it. For DHCP, they
  * have a default route if any interface has one, which leaves out the bridges of containers. They
- * also have a private address, so that nothing is published on the Internet.
+ * also have a private address, so that nothing is published on the Internet. The gateways' own
+ * addresses are chosen likewise, but may be public, and may have no subnet, as on rented servers.
  */
 export function linksFor<One extends Link>(pool: Pool, links: readonly One[]): readonly One[] {
-  if (pool !== 'dhcp')
+  if (typeof pool === 'object')
     return links.filter((link) => isOnLink(link, pool.first) && isOnLink(link, pool.last))
-  const routed = links.filter(({ router }) => router !== undefined)
-  return (routed.length > 0 ? routed : links).filter(({ address }) => PRIVATE.test(address))
+  const usable = links.filter(({ address }) =>
+    pool === 'own' ? !address.startsWith('127.') : parseIpv4Interface(address),
+  )
+  const routed = usable.filter(({ router }) => router !== undefined)
+  const best = routed.length > 0 ? routed : usable
+  return pool === 'own' ? best : best.filter(({ address }) => PRIVATE.test(address))
 }

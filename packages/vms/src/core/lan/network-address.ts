@@ -16,15 +16,16 @@ export interface OwnPlan extends LanPlan {
   readonly avoided?: string | undefined
 }
 
-/** Returns the pool that `lan range` has set. */
-export function settingOf({ isDhcp, range }: LanPlan): Pool | undefined {
+/** Returns the pool of virtual IPs that `lan range` has set. */
+export function settingOf({ isDhcp, usesOwnAddresses, range }: LanPlan): Pool | undefined {
+  if (usesOwnAddresses) return undefined
   return isDhcp ? 'dhcp' : range
 }
 
 /** Returns the slots that the plan leaves for the network's address. */
 export function freeSlots(plan: OwnPlan): readonly string[] {
   const { isDhcp, range, publications, dhcpSlot = NETWORK_DHCP_SLOT, avoided } = plan
-  if (isDhcp) return [dhcpSlot]
+  if (isDhcp) return plan.usesOwnAddresses ? [] : [dhcpSlot]
   const used = new Set(publications.map(({ address }) => address))
   return addressesOf(range).filter((address) => !used.has(address) && address !== avoided)
 }

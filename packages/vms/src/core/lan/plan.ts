@@ -15,8 +15,11 @@ export interface AddressRange {
   readonly last: number
 }
 
-/** Where virtual IPs come from: a static range, or the DHCP server of the LAN. */
-export type Pool = AddressRange | 'dhcp'
+/**
+ * Where addresses come from: a static range or the DHCP server of the LAN. With `own`, there are no
+ * virtual IPs, and each gateway opens the ports on its own address.
+ */
+export type Pool = AddressRange | 'dhcp' | 'own'
 
 const DHCP_SLOT = 'dhcp/'
 /** No VM can have this name. */
@@ -39,7 +42,7 @@ export interface Publication {
   readonly id: string
   /** Its static virtual IP. It is absent if the VM needs none, or if `isLeased`. */
   readonly address?: string
-  /** Set if its virtual IP is leased from the DHCP server. */
+  /** Set if its virtual IP is leased from the DHCP server, or if the plan `usesOwnAddresses`. */
   readonly isLeased?: true
   readonly isShared: boolean
   /** The ports. Only loopback ports have an `address`. */
@@ -76,6 +79,8 @@ export interface LanPlan {
   readonly range?: AddressRange
   /** Set if newly published VMs get their address from the DHCP server. */
   readonly isDhcp?: true
+  /** Set, together with `isDhcp`, if the gateways' own addresses take the place of leased ones. */
+  readonly usesOwnAddresses?: true
   readonly publications: readonly Publication[]
 }
 
@@ -103,13 +108,22 @@ export function dhcpNameOf(slot: string): string | undefined {
 }
 
 /** Returns the pool from which a VM has its virtual IP, if it has one. */
-export function poolOf({ range }: LanPlan, { address, isLeased }: Publication): Pool | undefined {
-  if (isLeased) return 'dhcp'
+export function poolOf(
+  { range, usesOwnAddresses }: LanPlan,
+  { address, isLeased }: Publication,
+): Pool | undefined {
+  if (isLeased) return usesOwnAddresses ? 'own' : 'dhcp'
   return address === undefined ? undefined : range
 }
 
 /** Returns the pools that are in use. The first one is that of newly published VMs. */
-export function poolsOf({ range, isDhcp, publications }: LanPlan): readonly Pool[] {
+export function poolsOf({
+  range,
+  isDhcp,
+  usesOwnAddresses,
+  publications,
+}: LanPlan): readonly Pool[] {
+  if (usesOwnAddresses) return ['own']
   const ranges = range ? [range] : []
   if (isDhcp) return ['dhcp', ...ranges]
   return publications.some(({ isLeased }) => isLeased) ? [...ranges, 'dhcp'] : ranges
@@ -133,7 +147,9 @@ export function parseRange(text: string): AddressRange | Refusal {
 }
 
 export function formatRange(pool: Pool): string {
-  return pool === 'dhcp' ? pool : [...new Set([pool.first, pool.last])].map(formatIpv4).join('-')
+  return typeof pool === 'string'
+    ? pool
+    : [...new Set([pool.first, pool.last])].map(formatIpv4).join('-')
 }
 
 export function addressesOf(range: AddressRange | undefined): readonly string[] {
@@ -141,27 +157,6 @@ export function addressesOf(range: AddressRange | undefined): readonly string[] 
   return Array.from({ length: range.last - range.first + 1 }, (_, at) =>
     formatIpv4(range.first + at),
   )
-}
-
-/** Returns the plan with another pool for newly published VMs. No VM's address changes. */
-export function withRange(plan: LanPlan, range: Pool | undefined): LanPlan | Refusal {
-  const { publications, routing } = plan
-  const kept = { publications, ...(routing && { routing }) }
-  if (range === 'dhcp') {
-    const isRangeUsed = publications.some(({ address }) => address)
-    return { ...(isRangeUsed ? plan : kept), isDhcp: true }
-  }
-  const all = addressesOf(range)
-  const outside = publications.find(({ address, isLeased }) =>
-    isLeased ? range === undefined : address && !all.includes(address),
-  )
-  if (outside === undefined) return { ...(range && { range }), ...kept }
-  const { vm, address = 'an address from DHCP' } = outside
-  const remedy =
-    vm === NAME_ROUTER
-      ? 'keep that address, or remove the domain and all HTTPS names'
-      : `mycelium lan unpublish ${vm}`
-  return { problem: `${vm} has ${address}. To do: ${remedy}`, isTaken: true }
 }
 
 export function without(plan: LanPlan, name: string): LanPlan {
@@ -191,6 +186,7 @@ export function withPublication(
     return { problem: `a VM can publish at most ${PORTS_MAX} ports` }
   if (wish.outgoing && wish.isShared)
     return { problem: `${wish.vm} uses shares, so it needs its own address: leave out --shared` }
+  if (wish.outgoing && plan.usesOwnAddresses) return sharesNeedAddress(wish.vm)
   const needsAddress = wish.outgoing !== undefined || !wish.ports.every(isLocal)
   const address = needsAddress ? chooseAddress(plan, wish, conflicts, lastResort) : undefined
   if (typeof address === 'object') return address
@@ -208,7 +204,12 @@ export function withPublication(
     ...others.map((other) => (isShared && other.isShared ? moved(other) : other)),
     moved({ ...wish, ports }),
   ]
-  return clashIn(publications) ?? { ...plan, publications }
+  const after = { ...plan, publications }
+  return clashIn(after) ?? after
+}
+
+export function sharesNeedAddress(vm: string): Refusal {
+  return { problem: `${vm} uses shares, so it needs a virtual IP, and lan range own gives none` }
 }
 
 /** Returns a static address, or `dhcp`. A VM keeps the kind of address that it has. */
@@ -226,6 +227,8 @@ function chooseAddress(
   const slot = present && slotOf(present)
   const isLeased = slot === undefined || conflicts.has(slot) ? isDhcp : present?.isLeased
   if (isLeased && named === undefined) return 'dhcp'
+  if (plan.usesOwnAddresses)
+    return { problem: `the gateways use their own addresses. To do: leave out ${named}` }
   if (range) return chooseInRange({ range, publications }, wish, conflicts, lastResort)
   const example = 'mycelium lan range 192.168.1.240-249'
   return {
@@ -271,12 +274,14 @@ function chooseInRange(
   )
 }
 
-function clashIn(publications: readonly Publication[]): Refusal | undefined {
+/** Returns a refusal if two publications need the same port of an address. */
+export function clashIn({ publications, usesOwnAddresses }: LanPlan): Refusal | undefined {
   const owners = new Map<string, string>()
   for (const publication of publications) {
     const { vm, ports } = publication
     for (const port of eachPort(ports)) {
-      const place = endpointOf(port.address ?? slotOf(publication) ?? '', port)
+      const host = usesOwnAddresses ? '0.0.0.0' : slotOf(publication)
+      const place = endpointOf(port.address ?? host ?? '', port)
       const owner = owners.get(place)
       if (owner === vm) return { problem: `the port ${port.own}/${port.protocol} is named twice` }
       const remedy = vm === NAME_ROUTER ? `names need it, so move ${owner} to` : 'take'

@@ -51,10 +51,10 @@ export function sharersOf(plan: LanPlan): readonly string[] {
 }
 
 /** Returns the VM that publishes port 80 of the shared address, which is then not routed. */
-export function httpOwnerOf({ publications }: LanPlan): string | undefined {
+export function httpOwnerOf({ publications, usesOwnAddresses }: LanPlan): string | undefined {
   return publications.find(
     ({ isShared, ports }) =>
-      isShared &&
+      (isShared || usesOwnAddresses) &&
       eachPort(ports).some(
         (one) => one.protocol === 'tcp' && one.own === HTTP_PORT && !isLocal(one),
       ),

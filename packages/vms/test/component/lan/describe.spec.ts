@@ -32,5 +32,23 @@ it('says what a silent DHCP server means', () => {
   ])
   const { host, urls, notes } = described({ unansweredOn })
   expect([host, urls]).toEqual([undefined, []])
-  expect(notes.at(-1)).toMatch(/no DHCP server answers on eth0.*lan range 192/)
+  expect(notes.at(-1)).toMatch(/no DHCP server answers on eth0.*lan range own.*lan range 192/)
+})
+
+it('shows the address of each gateway, and no mDNS name, on rented servers', () => {
+  const own = ['203.0.113.7', '198.51.100.7']
+  const status = { planAt: 1, problems: [], address: own[0], whyPorts: 'lan range is own' }
+  const shown = describePublication(
+    { vm: 'a', id: 'a', isLeased: true, isShared: false, ports },
+    {
+      status,
+      own,
+      names: ['a.net.local', 'a-net.local'],
+      able: [],
+      isStopped: false,
+      localProblem: undefined,
+    },
+  )
+  expect(shown).toMatchObject({ host: own[0], urls: own.map((one) => `http://${one}`) })
+  expect(shown.notes).toEqual([expect.stringContaining('each gateway opens its ports')])
 })

@@ -58,6 +58,7 @@ it('stores a plan with DHCP in a form that releases without DHCP cannot misread'
   const leased = { vm: 'a', id: 'a', isLeased: true, isShared: false, ports: [] } as const
   for (const plan of [
     { ...EMPTY, isDhcp: true } as const,
+    { ...EMPTY, isDhcp: true, usesOwnAddresses: true } as const,
     { ...RANGED, publications: [leased] },
     RANGED,
   ]) {

@@ -12,9 +12,9 @@ import {
   slotOf,
   without,
   withPublication,
-  withRange,
 } from '../../../src/core/lan/plan.ts'
 import { parsePorts, type Ports } from '../../../src/core/lan/ports.ts'
+import { withRange } from '../../../src/core/lan/range-change.ts'
 
 const EMPTY: LanPlan = { range: parseRange('10.0.0.1-3') as AddressRange, publications: [] }
 
@@ -144,4 +144,26 @@ it('a VM with outgoing routes gets an address of its own, even without ports', (
   expect(withPublication(EMPTY, { ...wish, isShared: true })).toEqual({
     problem: 'film uses shares, so it needs its own address: leave out --shared',
   })
+})
+
+it("moves all VMs to the gateways' own addresses, and back into a range", () => {
+  const before = planOf(['a 80', 's1 81', 's2 82', 'b 127.0.0.1:80:80'])
+  const own = withRange(before, 'own') as LanPlan
+  expect(poolsOf(own)).toEqual(['own'])
+  expect(endsOf(own)).toBe('a- s1- s2- b-')
+  expect(endsOf(withRange(own, EMPTY.range) as LanPlan)).toBe(endsOf(before))
+  expect(poolsOf(withRange(own, 'dhcp') as LanPlan)).toEqual(['dhcp'])
+  expect(withRange(own, undefined)).toMatchObject({ isTaken: true })
+})
+
+it("refuses what the gateways' own addresses cannot give", () => {
+  const own = withRange(planOf(['a 80']), 'own') as LanPlan
+  expect(() => planOf(['b 80'], own)).toThrow('a has 0.0.0.0:80/tcp: take another port')
+  expect(() => planOf(['b 10.0.0.2:81:80'], own)).toThrow('leave out 10.0.0.2')
+  expect(withRange(planOf(['a 80', 'b 80']), 'own')).toMatchObject({ isTaken: true })
+  const outgoing = [{ address: '10.0.0.9', port: 445 }]
+  const wish = { vm: 'b', id: 'b', isShared: false, ports: [], outgoing }
+  const refusal = { problem: expect.stringContaining('b uses shares') as string }
+  expect(withPublication(own, wish)).toEqual(refusal)
+  expect(withRange(withPublication(EMPTY, wish) as LanPlan, 'own')).toEqual(refusal)
 })

@@ -1,11 +1,7 @@
 import assert from 'node:assert/strict'
 import { expect, it } from 'vitest'
-import {
-  type LanPlan,
-  type Refusal,
-  withPublication,
-  withRange,
-} from '../../../src/core/lan/plan.ts'
+import { type LanPlan, type Refusal, withPublication } from '../../../src/core/lan/plan.ts'
+import { withRange } from '../../../src/core/lan/range-change.ts'
 import {
   NAMES_CHARS_MAX,
   parseNames,

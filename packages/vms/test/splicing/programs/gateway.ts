@@ -1,16 +1,19 @@
 /** A gateway with its publisher, as a daemon runs them. The test brings the plan and the offers. */
 import type { KnownOffer } from '@mycelium/component'
-import type { NodeId } from '@mycelium/interface'
+import type { Clock, NodeId } from '@mycelium/interface'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { createLeaseClient } from '@mycelium/lease'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 import { serveProcedures } from '@mycelium/test-support/namespace-process'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import { ServiceGateway } from '../../../src/component/gateway/service-gateway.ts'
+import { AddressChecker } from '../../../src/component/lan/address-checker.ts'
 import { Publisher } from '../../../src/component/lan/publisher.ts'
 import type { DatedPlan } from '../../../src/component/lan/store.ts'
 
 const NOBODY = 65_534
+/** How much faster the clock of the address checks runs. */
+const SPEED = 10
 
 export interface Init {
   readonly self: NodeId
@@ -32,6 +35,7 @@ export interface View {
 let view: View
 let gateway: ServiceGateway
 let publisher: Publisher
+let checker: AddressChecker
 const watches = new Map<string, (isDown: boolean) => void>()
 
 const verbs = {
@@ -58,20 +62,30 @@ const verbs = {
       },
     }
     publisher = new Publisher(node as never, gateway)
+    const clock: Clock = {
+      unixMs: () => deps.clock.unixMs(),
+      now: () => deps.clock.now() * SPEED,
+      schedule: (at, run) => deps.clock.schedule(at / SPEED, run),
+    }
+    const mesh = { isReachable: (one: string) => view.offers.some(({ node }) => node === one) }
+    const more = { clock, mesh, fabric: {}, vms: { gateway }, ownSlots: () => [] }
+    checker = new AddressChecker({ ...node, ...more } as never)
   },
   async update(next: View) {
     view = next
     publisher.want(next.plan)
+    checker.want(next.plan.plan)
     if (publisher.planAt > 0) {
       process.seteuid?.(0)
       gateway.serve(next.vms, [])
     }
-    return [gateway.offer, ...publisher.offers]
+    return [gateway.offer, ...publisher.offers, ...checker.offers]
   },
   reportDown: async (node: string) => watches.get(node)?.(true),
   status: async () => ({
     ...gateway.virtualIps.splicing.stats,
     planAt: publisher.planAt,
+    faults: checker.faults,
     reachesAll: view?.vms.every(({ name }) => gateway.reaches(name)),
   }),
 }
