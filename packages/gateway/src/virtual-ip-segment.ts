@@ -36,12 +36,14 @@ export interface SplicingSegment extends DoorSegment {
  * Adds virtual IPs ("doors") to a segment.
  * @param segment - the result takes ownership of it
  * @param deps - `clock` must be the clock of the leases
+ * @param init - with `segmentationOffload: false`, each TCP segment is sent as a frame of its own
  */
 export function withDoors(
   segment: Segment,
   deps: { readonly clock?: Clock } = {},
+  { segmentationOffload = true }: { readonly segmentationOffload?: boolean | undefined } = {},
 ): SplicingSegment {
-  return new NatSegment(segment, withClock(deps).clock)
+  return new NatSegment(segment, withClock(deps).clock, segmentationOffload)
 }
 
 /** Translates between the guests' addresses and their virtual IPs, and passes other frames on. */
@@ -49,12 +51,14 @@ class NatSegment implements SplicingSegment {
   readonly splicing: SegmentSplicing
   readonly #segment: Segment
   readonly #clock: Clock
+  readonly #mayJoinSegments: boolean
   readonly #nat = new Nat()
   readonly #connections = new TcpConnections()
   readonly #virtualIps = new Map<number, CardVirtualIp>()
   #deliver: (frames: Uint8Array) => void = () => {}
 
-  constructor(segment: Segment, clock: Clock) {
+  constructor(segment: Segment, clock: Clock, mayJoinSegments: boolean) {
+    this.#mayJoinSegments = mayJoinSegments
     this.#segment = segment
     this.#clock = clock
     this.splicing = new SegmentSplicing({
@@ -95,7 +99,7 @@ class NatSegment implements SplicingSegment {
     if (this.#nat.isEmpty && this.splicing.isEmpty) return this.#segment.send(frames)
     const now = this.#clock.now()
     const batch = validFrames(frames)
-    for (const virtualIp of this.#virtualIps.values()) virtualIp.cork()
+    if (this.#mayJoinSegments) for (const virtualIp of this.#virtualIps.values()) virtualIp.cork()
     try {
       const others = batch && selectFrames(batch, (frame) => !this.#takes(frame, now))
       if (others) this.#segment.send(others.bytes)

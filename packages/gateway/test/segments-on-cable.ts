@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { EventEmitter, once } from 'node:events'
-import { loadAddon } from '../src/addon.ts'
-import { arpFrame, parseMac, readArp } from '../src/core/ethernet.ts'
+import { isDeepStrictEqual } from 'node:util'
+import { arpFrame, readArp } from '../src/core/ethernet.ts'
 import { batchOf, framesIn, join, LENGTH_BYTES } from '../src/core/frame-batch.ts'
 import { type End, IP_AT, readPacket } from '../src/core/packet.ts'
 import { openTap, withDoors } from '../src/index.ts'
-import { end, transfer } from './packets.ts'
+import { end, read, transfer } from './packets.ts'
 
 const OWN = { address: '203.0.113.240', mac: '02:00:00:00:00:f3' }
 const CLIENT = { address: '203.0.113.2', mac: '02:00:00:00:00:22' }
@@ -24,7 +24,10 @@ const segments = (from: End) => transfer({ from, to: end(CLIENT.address, 40_000)
  * @param vlans - the number of VLANs that are stacked on that interface
  * @returns whether the segments were joined
  */
-export async function checkSegmentsOnCable(vlans: number): Promise<boolean> {
+export async function checkSegmentsOnCable(
+  vlans: number,
+  segmentationOffload = true,
+): Promise<boolean> {
   const cable = openTap({ name: 'cable0' })
   for (let id = 1; id <= vlans; id++) {
     const names = ['link', `cable${id - 1}`, 'name', `cable${id}`]
@@ -42,24 +45,31 @@ export async function checkSegmentsOnCable(vlans: number): Promise<boolean> {
     }
     if (arrived.length >= SIZES.length) events.emit('all')
   }, assert.ifError)
-  const segment = withDoors({ send: () => {}, receive: () => {}, close: () => {} })
+  const segment = withDoors(
+    { send: () => {}, receive: () => {}, close: () => {} },
+    {},
+    { segmentationOffload },
+  )
   const link = { name: `cable${vlans}`, mac: '02:00:00:00:00:01', address: '203.0.113.1/24' }
-  const card = loadAddon().openCard({ name: link.name, mac: parseMac(link.mac) }, () => {})
+  const carry = async (frames: readonly Uint8Array[]): Promise<Uint8Array[]> => {
+    segment.send(batchOf(frames))
+    await once(events, 'all', { signal: AbortSignal.timeout(30_000) }).catch(() =>
+      assert.fail(`only ${arrived.length} segments arrived`),
+    )
+    return arrived.splice(0)
+  }
   try {
     segment.publish([{ protocol: 'tcp', address: OWN.address, port: 80, guest: GUEST }])
     const lease = { validUntil: Infinity, lost: new AbortController().signal }
     segment.open({ link, ...OWN, lease, wasHeld: true })
     const expected = segments(end(OWN.address, 80)).map((frame) => frame.slice(IP_AT))
     // The first batch waits for ARP, and only the second is joined.
-    for (let batch = 0; batch < 2; batch++) {
-      segment.send(batchOf(segments(end(GUEST.address, GUEST.port))))
-      await once(events, 'all', { signal: AbortSignal.timeout(30_000) }).catch(() =>
-        assert.fail(`${arrived.length} segments of batch ${batch} arrived`),
-      )
-      assert.deepEqual(arrived.splice(0), expected)
-    }
-    return card.canOffload
+    const sent = () => segments(end(GUEST.address, GUEST.port))
+    for (let batch = 0; batch < 2; batch++) assert.deepEqual(await carry(sent()), expected)
+    // Joined segments get new checksums, whereas others keep their wrong ones.
+    const wrong = sent().map((frame) => frame.fill(1, read(frame).sumAt, read(frame).sumAt + 2))
+    return isDeepStrictEqual(await carry(wrong), expected)
   } finally {
-    for (const one of [card, segment, cable]) one.close()
+    for (const one of [segment, cable]) one.close()
   }
 }

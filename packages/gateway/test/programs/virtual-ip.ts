@@ -115,6 +115,9 @@ assert.deepEqual(seen, ['192.0.2.2', '192.0.2.1'])
 console.log('joins segments, which the kernel splits into the same frames')
 assert(await checkSegmentsOnCable(0))
 
+console.log('joins none if the offload is off')
+assert(!(await checkSegmentsOnCable(0, false)))
+
 console.log('refuses other ports')
 await assert.rejects(laptop.get({ kind: 'connection', host, port: 7 }), /ECONNREFUSED/)
 

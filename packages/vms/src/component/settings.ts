@@ -14,6 +14,8 @@ const shape = {
       'must be an address for a machine in a network of its own, as 10.77.0.1/24',
     )
     .default(''),
+  /** Whether a gateway leaves the segmentation of its virtual IPs' transfers to the network card. */
+  gatewayOffload: yesOrNo.default(true),
   /** Whether this node hosts VMs if QEMU is installed. */
   vms: yesOrNo.default(true),
 }
@@ -22,7 +24,7 @@ export type VmsShape = typeof shape
 
 export const VMS_SETTINGS: Settings<VmsShape> = {
   shape,
-  sharing: { gateway: 'node', vms: 'network' },
+  sharing: { gateway: 'node', gatewayOffload: 'network', vms: 'network' },
   flags: {
     gateway: [
       '--gateway <address>',

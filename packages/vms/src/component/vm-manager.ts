@@ -59,7 +59,7 @@ export interface VmManagerDeps
   readonly images: ImageManager
 }
 
-export interface VmManagerInit extends Pick<ConfigOf<VmsShape>, 'gateway'> {
+export interface VmManagerInit extends Pick<ConfigOf<VmsShape>, 'gateway' | 'gatewayOffload'> {
   /** Finishes or undoes a change whose daemon may have died. {@link HostRepair} calls it. */
   readonly resume: (definition: VmDefinition) => Promise<void>
 }
@@ -111,7 +111,7 @@ export class VmManager implements AsyncDisposable {
     this.#near = createUnixChannels({ clock, random }, { local: DAEMON, folder, ...DAEMON_TIMES })
     const channels = new MergedChannels([this.#near, deps.channels])
     const reachesLan = (namespace: string): boolean => this.definitions.reachesLan(namespace)
-    this.own = new OwnGateway({ ...deps, channels, reachesLan, self: this.#self })
+    this.own = new OwnGateway({ ...deps, channels, reachesLan, self: this.#self }, init)
     this.images = deps.images
     this.#tuning = new LocalTuning(clock, deps.hosting.untuned)
     this.idleDisks = this.#ends.use(new IdleDisks(clock, diskFolderOf(paths.dataFolder)))

@@ -34,6 +34,7 @@ export interface OwnGatewayDeps extends ServiceGatewayDeps, Omit<MirrorDeps, 'lo
  */
 export class OwnGateway implements AsyncDisposable {
   readonly #deps: OwnGatewayDeps
+  readonly #segmentationOffload: boolean
   readonly #ends = new AsyncDisposableStack()
   readonly #serial = new Serial()
   readonly #listeners = new Set<(gateway: ServiceGateway) => void>()
@@ -42,7 +43,8 @@ export class OwnGateway implements AsyncDisposable {
   gateway: ServiceGateway | undefined
   firstPlan: FirstPlan | undefined
 
-  constructor(deps: OwnGatewayDeps) {
+  constructor(deps: OwnGatewayDeps, { gatewayOffload }: { readonly gatewayOffload: boolean }) {
+    this.#segmentationOffload = gatewayOffload
     this.#deps = deps
   }
 
@@ -59,7 +61,11 @@ export class OwnGateway implements AsyncDisposable {
   /** Opens the gateway. Rejects with the errors of the {@link ServiceGateway} constructor. */
   async open(init: { readonly address: string; readonly isAutomatic?: boolean }): Promise<void> {
     const gateway = this.#ends.use(
-      new ServiceGateway(this.#deps, { ...init, self: this.#deps.self }),
+      new ServiceGateway(this.#deps, {
+        ...init,
+        self: this.#deps.self,
+        segmentationOffload: this.#segmentationOffload,
+      }),
     )
     this.firstPlan = this.#ends.use(new FirstPlan(this.#deps))
     await gateway.start()

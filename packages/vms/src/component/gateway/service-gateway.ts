@@ -54,6 +54,14 @@ export interface ServiceGatewayDeps extends GuestFirewallsDeps {
   readonly channels: BulkChannelProvider
 }
 
+interface ServiceGatewayInit {
+  readonly self: NodeId
+  readonly address: string
+  readonly isAutomatic?: boolean
+  /** @default true */
+  readonly segmentationOffload?: boolean
+}
+
 /** Returns a rate limit whose burst is a tenth of a second of traffic. */
 function limitOf(megabitsPerSecond: number): RateLimit {
   const bytesPerSecond = megabitsPerSecond * 125_000
@@ -110,11 +118,7 @@ export class ServiceGateway implements AsyncDisposable {
    */
   constructor(
     deps: ServiceGatewayDeps,
-    {
-      self,
-      address,
-      isAutomatic,
-    }: { readonly self: NodeId; readonly address: string; readonly isAutomatic?: boolean },
+    { self, address, isAutomatic, segmentationOffload }: ServiceGatewayInit,
   ) {
     this.#self = self
     this.#logger = deps.logger
@@ -139,7 +143,7 @@ export class ServiceGateway implements AsyncDisposable {
       return carriesBetween(this.#self, both, this.#reached)
     }
     this.address = address
-    this.virtualIps = withVirtualIps(segment, deps)
+    this.virtualIps = withVirtualIps(segment, deps, { segmentationOffload })
     this.tunnel = withTunnel(this.virtualIps, mac)
     this.hairpin = withHairpin(this.tunnel, mac)
     this.#redirects = withRedirects(this.hairpin, address)
