@@ -8,6 +8,7 @@ import { hasPasst } from '@mycelium/gateway'
 import { prepareGuestImage } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
+import { checkGuestPath } from '@mycelium/vms'
 import { examine, type DoctorFacts, type DoctorReport, type Finding } from './core/doctor.ts'
 import { createDemoFolder } from './demo/folder.ts'
 import { whyNotContained } from './drill/contained.ts'
@@ -35,9 +36,11 @@ const MACHINES: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarc
  */
 export async function doctor(options: DoctorOptions = {}): Promise<DoctorReport> {
   options.signal?.throwIfAborted()
+  // It comes first, because the other checks would take CPU time from it.
+  const guestPath = await attempt(() => checkGuestPath(options))
   const [guest, system] = await Promise.all([findGuest(options), findSystem()])
   options.signal?.throwIfAborted()
-  return examine({ ...guest, ...system, node: options.node })
+  return examine({ ...guest, ...system, guestPath, node: options.node })
 }
 
 type GuestFacts = Pick<DoctorFacts, 'qemu' | 'guestImage' | 'accelerator' | 'tiers'>

@@ -21,6 +21,7 @@ export { answerGuest, type GuestNetwork } from './core/guest-services.ts'
 export type { RateLimit } from './core/token-bucket.ts'
 export { type Vlan, type VlanMember, VlanSwitch } from './core/vlan-switch.ts'
 export { hasPasst, openPasst } from './passt.ts'
+export { probeAsGuest, type ProbeDeps, type ProbeFailure, type ProbeInit } from './probe-guest.ts'
 export {
   type AdmittedSocket,
   type Confinement,

@@ -64,12 +64,14 @@ export class PasstProcess {
     this.#args = [
       ...(mayChangeGroup ? runAsArguments(readFileSync(GID_MAP, 'utf8')) : []),
       ...['--foreground', '--fd', '3', '--ipv4-only', '--no-dhcp'],
-      // Guests must not reach services that listen on this machine's loopback.
-      '--no-map-gw',
+      // passt leads its gateway's address to this machine's loopback, which guests must not reach.
+      ...(guest.loopbackAt
+        ? ['--gateway', guest.loopbackAt]
+        : ['--gateway', router, '--no-map-gw']),
       // passt requires an interface name, and this one exists everywhere.
       ...['--interface', 'lo'],
       ...['--address', guest.address, '--netmask', prefixLength],
-      ...['--gateway', router, '--mac-addr', gateway.mac, '--mtu', '1500'],
+      ...['--mac-addr', gateway.mac, '--mtu', '1500'],
       ...['--udp-ports', 'none'],
     ]
     void this.#start()

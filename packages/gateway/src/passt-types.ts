@@ -21,6 +21,12 @@ export interface PasstGuest {
    * @default false
    */
   readonly hasLine?: boolean
+  /**
+   * An IPv4 address that leads the guest to this machine's loopback. It is for probes: never give
+   * it to a real guest.
+   * @default none
+   */
+  readonly loopbackAt?: string
 }
 
 /** A local port that is forwarded to whichever TCP port of the guest a client has announced. */

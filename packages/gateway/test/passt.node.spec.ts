@@ -7,10 +7,19 @@ import { join } from 'node:path'
 import { createSystemClock } from '@mycelium/identity'
 import type { Clock, Logger } from '@mycelium/interface'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { openPasst, type PasstGuest, type PasstSegment } from '../src/index.ts'
+import {
+  openPasst,
+  type PasstGuest,
+  type PasstSegment,
+  probeAsGuest,
+  withNames,
+  withProxyArp,
+} from '../src/index.ts'
+import { failureOf } from '../src/core/dns-message.ts'
 import { arpFrame, parseMac } from '../src/core/ethernet.ts'
 import { ACK, segmentFrame, SYN } from '../src/core/tcp-segment.ts'
 import { batch, packet } from './frames.ts'
+import { MemorySegment } from './gateway-kit.ts'
 import { read } from './packets.ts'
 
 const OWN = { mac: '52:54:0a:4d:00:01', address: '10.77.0.1/24' }
@@ -222,5 +231,30 @@ describe.skipIf(why !== '')(`rootless access to guests through passt${why}`, () 
     expect(() =>
       segment.setGuests([{ mac: 'a', address: '10.77.0.2', reachedAt: '127.0.0.1', ports: [] }]),
     ).toThrow(RangeError)
+  })
+})
+
+describe.skipIf(why !== '')(`a probe as a guest${why}`, () => {
+  const init = { guest: { mac: MAC, address: '10.77.0.2' }, router: '10.77.0.1' }
+
+  it('passes the name service and passt, or names the step that fails', async () => {
+    const passt = openPasst({}, OWN)
+    onTestFinished(() => passt.close())
+    const plain = withProxyArp(passt, OWN.mac)
+    const answerLocally = (query: Uint8Array) => failureOf(query)
+    const serving = withNames(plain, { ...OWN, address: init.router, answerLocally })
+    expect(await probeAsGuest({ segment: serving, passt }, init)).toBeUndefined()
+
+    // This gateway answers only ARP.
+    const system = createSystemClock()
+    const clock: Clock = {
+      ...system,
+      now: () => system.now() * 10,
+      schedule: (at, run) => system.schedule(at / 10, run),
+    }
+    const segment = withProxyArp(new MemorySegment(), OWN.mac)
+    const failed = probeAsGuest({ segment, passt, clock }, init)
+    segment.standInFor([init.router])
+    expect(await failed).toEqual({ step: 'dns' })
   })
 })

@@ -1,5 +1,6 @@
 /** Turns the facts about a machine into the checks of `mycelium doctor`. It is pure, for tests. */
 import { largestGuest } from '@mycelium/vms/core'
+import { checkGateway, type GatewayFacts } from './gateway-check.ts'
 
 /** The facts about one machine. A failed `Finding` has the reason, and possibly a fix. */
 export interface DoctorFacts {
@@ -35,6 +36,7 @@ export interface DoctorFacts {
   readonly whyNoNetwork: string
   /** True if passt is installed. It connects projects to the Internet, and VMs without root. */
   readonly hasPasst: boolean
+  readonly guestPath?: GatewayFacts['guestPath']
   /** Whether an unnamed file could be created in /dev/shm. */
   readonly memoryFile: Finding<true>
   /** The local node's status. Absent if no node responds. */
@@ -229,16 +231,6 @@ function checkNetwork({ whyNoNetwork }: DoctorFacts): DoctorCheck {
     detail: `cannot create a test network: ${whyNoNetwork}`,
     fix: 'run the demo as root; otherwise it runs only the memory drill',
   }
-}
-
-function checkGateway({ isRoot, hasPasst }: DoctorFacts): DoctorCheck {
-  const name = 'gateway'
-  const way = isRoot ? 'a network interface' : 'ports of this machine'
-  if (hasPasst) return { name, status: 'ok', detail: `can connect to VMs through ${way}` }
-  const detail = isRoot
-    ? 'passt is not installed, so projects reach no registry and no Internet'
-    : 'cannot connect to VMs without root'
-  return { name, status: 'warn', detail, fix: 'sudo apt-get install passt' }
 }
 
 function checkMemoryFile({ memoryFile }: DoctorFacts): DoctorCheck {

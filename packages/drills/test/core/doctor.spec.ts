@@ -26,6 +26,7 @@ const good: DoctorFacts = {
   temporaryFolder: { value: '/tmp' },
   whyNoNetwork: '',
   hasPasst: true,
+  guestPath: { value: { hasInterface: false } },
 }
 
 function check(name: string, facts: Partial<DoctorFacts>): DoctorCheck {
@@ -51,7 +52,8 @@ test('a suitable machine passes every check, with no suggested fixes', () => {
       'one of up to 7168 MiB',
     'ok    /dev/shm     supports unnamed files',
     'ok    network      a test network can be created',
-    'ok    gateway      can connect to VMs through ports of this machine',
+    'ok    gateway      can connect to VMs through ports of this machine; ' +
+      'DNS and passt answered test packets',
     'ok    TMPDIR       /tmp has room for the demo',
     'ok    user         not root: QEMU runs as you, in a sandbox',
     'ok    page size    4096 bytes',
@@ -70,7 +72,13 @@ test.each<[string, Partial<DoctorFacts>, CheckStatus]>([
   ['network', { whyNoNetwork: 'unshare failed' }, 'warn'],
   ['gateway', { hasPasst: false }, 'warn'],
   ['gateway', { hasPasst: false, isRoot: true }, 'warn'],
-  ['gateway', { isRoot: true }, 'ok'],
+  ['gateway', { guestPath: { problem: 'no TAP interface', fix: 'install passt' } }, 'warn'],
+  [
+    'gateway',
+    { guestPath: { value: { hasInterface: true, failure: { message: 'no', fix: 'do' } } } },
+    'warn',
+  ],
+  ['gateway', { guestPath: { value: { hasInterface: true } } }, 'ok'],
   ['kernel', { kernelRelease: '5.15.0-91-generic', ...bestTier('log') }, 'ok'],
   ['kernel', { kernelRelease: '7.0.0' }, 'ok'],
   ['kernel', { architecture: 'aarch64', ...bestTier('hash') }, 'warn'],

@@ -97,7 +97,7 @@ export function createVms(
     ...placementHooks({ ...context, ...converter }),
     survey: (options) => surveyVms(vms, options),
     partners: () => vms.partners,
-    faults: () => vms.health.faults,
+    faults: () => [...vms.health.faults, ...(vms.gateway?.faults ?? [])],
     offers: () => [...(vms.gateway ? [vms.gateway.offer] : []), ...advice.offers],
     refresh: () => advice.check(),
     status: () => advice.status,

@@ -1,6 +1,6 @@
 /** A real gateway whose interface gets another MAC address. A namespace stands in for the guest. */
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { hasPasst } from '@mycelium/gateway'
@@ -81,5 +81,25 @@ describe.skipIf(!mayRun)(`a guest has DNS, a way out and its gateway's ports${NO
     await gateway?.run('ip link set mycelium0 address 02:00:00:00:00:99')
     await guest?.run(`ip neighbour replace ${ROUTER} lladdr 02:00:00:00:00:99 dev eth0`)
     await expectService('cached')
+  })
+
+  it("and doctor's packets take the same path", async () => {
+    const path = process.env['PATH'] ?? ''
+    expect(await gateway?.ask('checkGuestPath', path)).toEqual({ hasInterface: true })
+    expect(await gateway?.run('ip link')).not.toContain('myc-doctor')
+  })
+
+  it('unless passt cannot start, which doctor and the gateway report', async () => {
+    expect(await gateway?.ask('faults')).toEqual([])
+    const refusal = 'Failed to sandbox process'
+    const script = `#!/bin/sh\necho ${refusal} >&2\nexit 1\n`
+    writeFileSync(join(links, 'passt'), script, { mode: 0o755 })
+    expect(await gateway?.ask('checkGuestPath', links)).toMatchObject({
+      hasInterface: true,
+      failure: { message: `passt does not start: ${refusal}` },
+    })
+    await gateway?.ask('restartPasst')
+    const fault = { name: 'passt-failed', message: expect.stringContaining(refusal) as string }
+    await expect.poll(() => gateway?.ask('faults'), PATIENCE).toMatchObject([fault])
   })
 })

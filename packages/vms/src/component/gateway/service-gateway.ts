@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net'
-import type { Offer } from '@mycelium/component'
+import type { Fault, Offer } from '@mycelium/component'
 import {
   createGateway,
   type SplicingInit,
@@ -41,6 +41,7 @@ import { STREAM } from '../lan/relays.ts'
 import type { ServedGuest } from './served-guest.ts'
 import { traitsOf } from './gateway-offers.ts'
 import { GuestFirewalls, type GuestFirewallsDeps, type GuestRedirect } from './guest-firewalls.ts'
+import { PASST_REMEDY } from './guest-path.ts'
 import type { OptionalPasst } from './optional-passt.ts'
 import { checkApart, openUplink } from './uplink.ts'
 
@@ -191,6 +192,17 @@ export class ServiceGateway implements AsyncDisposable {
       ...(this.#isAutomatic ? ['automatic'] : []),
       ...((this.#passt ?? this.#egress?.passt) ? [] : ['no-passt']),
     ]
+  }
+
+  /** Reports a passt that fails beside a TAP interface, where the VMs still seem to work. */
+  get faults(): readonly Fault[] {
+    const problems = [...this.#served.values()].map(
+      ({ network }) => network && this.#egress?.passt?.problemOf(network.mac),
+    )
+    const why = problems.find((one) => one !== undefined)
+    if (why === undefined) return []
+    const message = `passt does not run, so projects reach no registry and no Internet: ${why}`
+    return [{ name: 'passt-failed', message, fix: PASST_REMEDY }]
   }
 
   async start(): Promise<void> {

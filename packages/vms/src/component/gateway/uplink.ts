@@ -20,6 +20,11 @@ import { isOverlapping, parseIpv4Interface } from '../../core/ipv4.ts'
 import { hostOf, macOf } from '../definition.ts'
 import { OptionalPasst } from './optional-passt.ts'
 
+interface UplinkInit extends EgressInit, Required<Pick<NameServiceInit, 'answerLocally'>> {
+  /** The name of the TAP interface, if not the usual one. */
+  readonly name?: string
+}
+
 export interface Uplink {
   readonly segment: ProxyArpSegment
   /** The gateway's MAC address on the segment, which follows from its IP address. */
@@ -79,14 +84,14 @@ function noWay(cause: TapError): NotReadyError {
  */
 export function openUplink(
   deps: { readonly clock: Clock; readonly logger: Logger },
-  { answerLocally, ...init }: EgressInit & Required<Pick<NameServiceInit, 'answerLocally'>>,
+  { answerLocally, name, ...init }: UplinkInit,
 ): Uplink {
   const { address } = init
   const mac = macOf(hostOf(address))
   const answering = (segment: Segment): ProxyArpSegment =>
     withNames(withProxyArp(segment, mac), { mac, address: hostOf(address), answerLocally })
   try {
-    const tap = withFixedMac(openTap({ address }), mac, deps)
+    const tap = withFixedMac(openTap({ address, ...(name && { name }) }), mac, deps)
     const egress = new OptionalPasst(deps, tap, { ...init, mac })
     return { segment: answering(egress), mac, readdress: tap.readdress, egress }
   } catch (error) {

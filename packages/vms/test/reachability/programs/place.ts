@@ -146,6 +146,16 @@ const verbs = {
   /** Lets the gateway answer every name with one address. */
   answerNames: async (address: string) => void ownGateway.names.add(() => [address]),
 
+  /** Runs the check of `doctor` with this `PATH`, which then stays. */
+  async checkGuestPath(path: string) {
+    const { checkGuestPath } = await import('../../../src/component/gateway/guest-path.ts')
+    process.env['PATH'] = path
+    return await checkGuestPath()
+  },
+  /** Ends each passt. The VMs are served again within a moment. */
+  restartPasst: async () => ownGateway.serve([], []),
+  faults: async () => ownGateway.faults,
+
   setVlans: async (vlans: readonly Vlan[]) => ownGateway.vlans.set(vlans),
 
   async startPods(init: Omit<PodNetworkInit, 'self'>, closedPorts: readonly number[]) {
