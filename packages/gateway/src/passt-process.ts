@@ -3,8 +3,9 @@ import { once } from 'node:events'
 import { closeSync, existsSync, readFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import type { Clock, Logger } from '@mycelium/interface'
-import { batchOf, type FrameBatch, framesIn, selectFrames } from './core/frame-batch.ts'
+import { batchOf, type FrameBatch, framesIn } from './core/frame-batch.ts'
 import { arpFrame } from './core/ethernet.ts'
+import { PasstHalfClose } from './core/passt-half-close.ts'
 import { PasstHandshakes } from './core/passt-handshakes.ts'
 import { runAsArguments } from './core/passt-user.ts'
 import { Switchboard, SWITCHED_PORT } from './core/switchboard.ts'
@@ -15,6 +16,8 @@ import { PasstWatchdog } from './passt-watchdog.ts'
 export const PASST = 'passt'
 /** The delay before passt is started again after it exited or one of its ports was in use. */
 const RETRY_MS = 1_000
+/** How often the FINs that are held are looked at. */
+const RELEASE_INTERVAL_MS = 50
 const STDERR_BYTES_MAX = 4_096
 /** It is missing where the kernel has no user namespaces, without which passt does not run. */
 const GID_MAP = '/proc/self/gid_map'
@@ -26,10 +29,17 @@ export interface PasstProcessDeps {
   deliver(frames: Uint8Array): void
 }
 
+interface PasstProcessInit extends PasstGuest {
+  readonly gateway: PasstInit
+  /** True for a passt that corrupts data after a half-close. */
+  readonly holdsFins: boolean
+}
+
 /** The connection to one run of passt. */
 interface Link {
   readonly socket: PasstSocket
   readonly handshakes: PasstHandshakes
+  readonly halfClose: PasstHalfClose | undefined
   readonly watchdog: PasstWatchdog
 }
 
@@ -44,6 +54,8 @@ export class PasstProcess {
    */
   readonly #introduction: Uint8Array
   readonly #switchboard: Switchboard
+  readonly #holdsFins: boolean
+  #cancelRelease: (() => void) | undefined
   #linePort: number | undefined
   #isEnded = false
   #child: ChildProcess | undefined
@@ -51,12 +63,10 @@ export class PasstProcess {
   #cancelRetry: (() => void) | undefined
   #problem: string | undefined
 
-  constructor(
-    deps: PasstProcessDeps,
-    { gateway, ...guest }: PasstGuest & { readonly gateway: PasstInit },
-  ) {
+  constructor(deps: PasstProcessDeps, { gateway, holdsFins, ...guest }: PasstProcessInit) {
     this.#deps = deps
     this.#guest = guest
+    this.#holdsFins = holdsFins
     const [router = '', prefixLength = ''] = gateway.address.split('/')
     this.#introduction = arpFrame('request', guest, { address: router })
     this.#switchboard = new Switchboard(router)
@@ -90,23 +100,41 @@ export class PasstProcess {
 
   send({ bytes, count }: FrameBatch): void {
     if (this.#link === undefined) return
-    const { socket, handshakes, watchdog } = this.#link
+    const { socket, handshakes, halfClose, watchdog } = this.#link
     const board = this.#switchboard
-    const switched = board.isUsed
-      ? batchOf([...framesIn(bytes)].map((one) => board.fromGuest(one)))
-      : bytes
     const now = this.#deps.clock.now()
-    const admitted = selectFrames({ bytes: switched, count }, (one) => handshakes.admits(one, now))
-    if (admitted) socket.send(admitted.bytes)
+    const passing: Uint8Array[] = []
+    let unchanged = 0
+    for (const sent of framesIn(bytes)) {
+      const switched = board.isUsed ? board.fromGuest(sent) : sent
+      if (!handshakes.admits(switched, now)) continue
+      const frame = halfClose ? halfClose.fromGuest(switched, now) : switched
+      if (frame) passing.push(frame)
+      if (frame === sent) unchanged++
+    }
+    socket.send(unchanged === count ? bytes : batchOf(passing))
     watchdog.noteSent()
+    this.#scheduleRelease()
   }
 
   /** Kills passt, which ends its connections. */
   end(): void {
     this.#isEnded = true
     this.#cancelRetry?.()
+    this.#cancelRelease?.()
     this.#link?.watchdog.stop()
     this.#child?.kill('SIGKILL')
+  }
+
+  #scheduleRelease(): void {
+    if (this.#cancelRelease || !this.#link?.halfClose?.isHolding) return
+    const { clock } = this.#deps
+    this.#cancelRelease = clock.schedule(clock.now() + RELEASE_INTERVAL_MS, () => {
+      this.#cancelRelease = undefined
+      const fins = this.#link?.halfClose?.release(clock.now()) ?? []
+      if (fins.length > 0) this.#link?.socket.send(batchOf(fins))
+      this.#scheduleRelease()
+    })
   }
 
   async #start(): Promise<void> {
@@ -142,8 +170,10 @@ export class PasstProcess {
   #receive(frames: Uint8Array): void {
     this.#problem = undefined // passt has replied, so it works
     this.#link?.watchdog.noteReceived()
+    const now = this.#deps.clock.now()
     for (const frame of framesIn(frames)) {
       this.#link?.handshakes.noteAnswer(frame)
+      this.#link?.halfClose?.toGuest(frame, now)
       this.#switchboard.toGuest(frame)
     }
     this.#deps.deliver(frames)
@@ -159,7 +189,8 @@ export class PasstProcess {
         this.#failed('its passt process has stopped answering')
       },
     })
-    this.#link = { socket, watchdog, handshakes: new PasstHandshakes() }
+    const halfClose = this.#holdsFins ? new PasstHalfClose() : undefined
+    this.#link = { socket, watchdog, halfClose, handshakes: new PasstHandshakes() }
     const { descriptor } = socket
     try {
       return spawn(PASST, args, { stdio: ['ignore', 'ignore', 'pipe', descriptor] })

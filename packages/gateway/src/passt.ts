@@ -7,6 +7,7 @@ import { withClock } from '@mycelium/interface/system'
 import { askedInArp, ipv4Target, isTo, parseMac, SOURCE_AT } from './core/ethernet.ts'
 import { validFrames, selectFrames } from './core/frame-batch.ts'
 import { localAddressesIn } from './core/local-addresses.ts'
+import { corruptsAfterHalfClose } from './core/passt-half-close.ts'
 import { PasstMissingError } from './errors.ts'
 import { PASST, PasstProcess } from './passt-process.ts'
 import type { PasstDeps, PasstGuest, PasstInit, PasstLine, PasstWay } from './passt-types.ts'
@@ -37,13 +38,19 @@ function ownAddresses(): ReadonlySet<string> {
  * @throws {RangeError} a value of `init` is malformed
  */
 export function openPasst(deps: Defaulted<PasstDeps>, init: PasstInit): PasstWay {
-  if (!hasPasst()) throw new PasstMissingError()
-  return new PasstGateway(withClock(deps), init)
+  const version = passtVersion()
+  if (version === undefined) throw new PasstMissingError()
+  return new PasstGateway(withClock(deps), init, corruptsAfterHalfClose(version))
 }
 
 /** Returns true if passt is installed, as {@link openPasst} requires. */
 export function hasPasst(): boolean {
-  return spawnSync(PASST, ['--version'], { stdio: 'ignore' }).error === undefined
+  return passtVersion() !== undefined
+}
+
+function passtVersion(): string | undefined {
+  const { error, stdout, stderr } = spawnSync(PASST, ['--version'], { encoding: 'utf8' })
+  return error ? undefined : stdout + stderr
 }
 
 interface PasstEntry {
@@ -55,6 +62,7 @@ interface PasstEntry {
 class PasstGateway implements PasstWay {
   readonly #deps: PasstDeps
   readonly #init: PasstInit
+  readonly #holdsFins: boolean
   readonly #mac: Uint8Array
   readonly #address: string
   readonly #guests = new Map<string, PasstEntry>()
@@ -62,7 +70,8 @@ class PasstGateway implements PasstWay {
   #forbidden: ReadonlySet<string> = new Set()
   #deliver: (frames: Uint8Array) => void = () => {}
 
-  constructor(deps: PasstDeps, init: PasstInit) {
+  constructor(deps: PasstDeps, init: PasstInit, holdsFins: boolean) {
+    this.#holdsFins = holdsFins
     this.#deps = deps
     this.#init = init
     this.#mac = parseMac(init.mac)
@@ -87,7 +96,10 @@ class PasstGateway implements PasstWay {
     }
     for (const [mac, init] of wanted) {
       const deliver = (frames: Uint8Array): void => this.#deliver(frames)
-      const process = new PasstProcess({ ...this.#deps, deliver }, { ...init, gateway: this.#init })
+      const process = new PasstProcess(
+        { ...this.#deps, deliver },
+        { ...init, gateway: this.#init, holdsFins: this.#holdsFins },
+      )
       this.#guests.set(mac, { init, mac: parseMac(mac), process })
     }
   }

@@ -100,10 +100,7 @@ export async function echoInside(at: DrillNode, project: string, host: string): 
   await talkInside(at, project, host, { script: 'cat /app/page & head -c $0', content: PAGE })
 }
 
-/**
- * Runs a script on a connection, and checks that it has received `content`. BusyBox's wget is of no
- * use here: it closes its half of the connection, after which Debian 12's passt corrupts the rest.
- */
+/** Runs a script on a connection, and checks that it has received `content`. */
 async function talkInside(
   at: DrillNode,
   project: string,

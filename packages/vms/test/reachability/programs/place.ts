@@ -2,7 +2,7 @@
 import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
-import { connect, createServer, type Socket } from 'node:net'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Cluster, PodNetwork, PodNetworkInit } from '@mycelium/cni'
 import type { Vlan } from '@mycelium/gateway'
@@ -35,6 +35,10 @@ let channels: BulkChannelProvider
 let ownGateway: ServiceGateway
 let network: PodNetwork | undefined
 let connectPrivately: ((vm: string, port: number) => Promise<Duplex>) | undefined
+
+/** Returns a part of an endless response, whose period is no multiple of a segment's size. */
+const responseAt = (offset: number, bytes: number): Buffer =>
+  Buffer.alloc(bytes).map((_, at) => (offset + at) % 251) as Buffer
 
 function send({ protocol, host, port, fromPort, hello, token }: Probe): void {
   if (protocol === 'tcp') {
@@ -78,6 +82,31 @@ const verbs = {
   },
   probe: async (probes: readonly Probe[]) => probes.forEach(send),
   endProbes: async () => closers.splice(0).forEach((close) => close()),
+  /** Responds to a request, or to the end of one. Resolves to its port. */
+  async respond({ bytes, after }: { readonly bytes: number; readonly after: 'data' | 'end' }) {
+    const server = createServer({ allowHalfOpen: true }, (socket) => {
+      socket.on('error', ignore).once(after, () => socket.end(responseAt(0, bytes)))
+      socket.resume()
+    })
+    await once(server.listen(0), 'listening')
+    return (server.address() as AddressInfo).port
+  },
+  /** Sends a request, closes its half of the connection, and reads up to the first wrong byte. */
+  async download(
+    host: string,
+    port: number,
+  ): Promise<{ bytes: number; isIntact: boolean; error?: string | undefined }> {
+    let bytes = 0
+    try {
+      for await (const piece of connect(port, host).end('request') as AsyncIterable<Buffer>) {
+        if (!piece.equals(responseAt(bytes, piece.length))) return { bytes, isIntact: false }
+        bytes += piece.length
+      }
+      return { bytes, isIntact: true }
+    } catch (error) {
+      return { bytes, isIntact: true, error: (error as NodeJS.ErrnoException).code }
+    }
+  },
   async resolve(name: string, server: string) {
     const resolver = new Resolver({ timeout: 1_000, tries: 1 })
     resolver.setServers([server])

@@ -1,4 +1,4 @@
-/** A real gateway whose interface gets another MAC address. A namespace stands in for the guest. */
+/** The path from a guest through a real gateway and passt. A namespace stands in for the guest. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { hasPasst } from '@mycelium/gateway'
 import { ENGINE_PORT } from '@mycelium/images'
 import type { NodeId } from '@mycelium/interface'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { macOf } from '../../src/component/definition.ts'
 import { someVm } from '../some-vm.ts'
@@ -18,6 +19,7 @@ const VM = someVm({
   gateways: ['gateway' as NodeId],
   privatePorts: [ENGINE_PORT],
 })
+const BYTES = 2_000_000
 const PATIENCE = { timeout: 30_000 }
 
 const mayRun = spawnSync('unshare', ['--net', 'ip', 'link']).status === 0 && hasPasst()
@@ -40,7 +42,7 @@ describe.skipIf(!mayRun)(`a guest has DNS, a way out and its gateway's ports${NO
 
   let links = ''
   beforeAll(async () => {
-    links = mkdtempSync(join(tmpdir(), 'gateway-mac-'))
+    links = mkdtempSync(join(tmpdir(), 'guest-path-'))
     ;[gateway, guest, server] = [new Place(heard), new Place(heard), new Place(heard)]
     await server.ready
     await gateway.run(
@@ -82,6 +84,22 @@ describe.skipIf(!mayRun)(`a guest has DNS, a way out and its gateway's ports${NO
     await guest?.run(`ip neighbour replace ${ROUTER} lladdr 02:00:00:00:00:99 dev eth0`)
     await expectService('cached')
   })
+
+  it('and gets a long response intact after it has closed its half of the connection', async () => {
+    const port = await server?.ask('respond', { bytes: BYTES, after: 'data' })
+    const whole = { bytes: BYTES, isIntact: true }
+    expect(await guest?.ask('download', SERVER, port ?? 0)).toEqual(whole)
+  })
+
+  if (shortOrLong(false, true)) {
+    it('and no wrong byte from a server that responds only after that', async () => {
+      const port = await server?.ask('respond', { bytes: BYTES, after: 'end' })
+      const got = await guest?.ask('download', SERVER, port ?? 0)
+      expect(got?.isIntact).toBe(true)
+      expect(got?.bytes).toBeGreaterThan(0)
+      if (got?.bytes !== BYTES) expect(got?.error).toBe('ECONNRESET')
+    })
+  }
 
   it("and doctor's packets take the same path", async () => {
     const path = process.env['PATH'] ?? ''
