@@ -64,7 +64,7 @@ function redirected(
   frames: Uint8Array,
   { from, to }: { readonly from: Uint8Array; readonly to: Uint8Array },
 ): Uint8Array {
-  if (!framesIn(frames).some((frame) => isTo(frame, from))) return frames
+  if (![...framesIn(frames)].some((frame) => isTo(frame, from))) return frames
   const copy = new Uint8Array(frames)
   for (const frame of framesIn(copy)) if (isTo(frame, from)) frame.set(to)
   return copy

@@ -94,7 +94,7 @@ export async function probeAsGuest(
     await once(server.listen(0, '127.0.0.1'), 'listening')
     const guest = new ProbeGuest(init, (server.address() as AddressInfo).port, token)
     segment.receive(
-      (frames) => framesIn(frames).forEach((frame) => guest.hear(frame)),
+      (frames) => [...framesIn(frames)].forEach((frame) => guest.hear(frame)),
       () => {},
     )
     passt.setGuests([{ ...init.guest, reachedAt: '127.0.0.1', ports: [], loopbackAt: SERVER }])
