@@ -10,6 +10,7 @@ import {
 import type { Duplex } from 'node:stream'
 import { connect, createServer, type SecureContextOptions, type TLSSocket } from 'node:tls'
 import { loadLinksAddon } from './addon.ts'
+import { ownCiphers } from './ciphers.ts'
 import { EXPORTER_LABEL } from './link-proof.ts'
 import type { LinkSocket } from './link-socket.ts'
 import { NativeSocket, type NativeSocketInit } from './native-socket.ts'
@@ -17,9 +18,6 @@ import type { TlsAddress } from './tls-address.ts'
 
 /** The ALPN protocol, which keeps another TLS service on the port from being mistaken for ours. */
 const ALPN = 'mycelium-bulk/2'
-
-/** AES-128 is cheaper than AES-256 and as safe here. ChaCha20 suits CPUs without AES support. */
-const CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256'
 
 /**
  * The time within which a probe of `watchMachine` usually resets its connection. The addon takes a
@@ -43,6 +41,8 @@ export interface TlsCredentials {
 export interface TlsInit extends TlsCredentials {
   /** @default 'native' where the addon loads */
   readonly engine?: TlsEngine
+  /** @default the suites for this CPU */
+  readonly ciphers?: string
 }
 
 export interface TlsServerInit {
@@ -53,13 +53,17 @@ export interface TlsServerInit {
 /** The target of a connection: an address, or an existing stream to tunnel through. */
 export type TlsTarget = TlsAddress | { readonly socket: Duplex }
 
-function contextOf({ certificate, privateKey }: TlsCredentials): SecureContextOptions {
+function contextOf({
+  certificate,
+  privateKey,
+  ciphers = ownCiphers(),
+}: TlsInit): SecureContextOptions {
   return {
     cert: certificate,
     key: privateKey,
     minVersion: 'TLSv1.3',
     maxVersion: 'TLSv1.3',
-    ciphers: CIPHERS,
+    ciphers,
     // Without tickets and without a store for them a session cannot be resumed.
     secureOptions: constants.SSL_OP_NO_TICKET,
   }
@@ -69,8 +73,8 @@ function contextOf({ certificate, privateKey }: TlsCredentials): SecureContextOp
 function nativeInitOf(init: TlsInit): Omit<NativeSocketInit, 'isServer'> | undefined {
   const addon = init.engine === 'node' ? undefined : loadLinksAddon()
   if (addon === undefined) return undefined
-  const { certificate, privateKey } = init
-  const context = addon.createContext({ certificate, privateKey, alpn: ALPN, ciphers: CIPHERS })
+  const { certificate, privateKey, ciphers = ownCiphers() } = init
+  const context = addon.createContext({ certificate, privateKey, alpn: ALPN, ciphers })
   return { addon, context, exporterLabel: EXPORTER_LABEL }
 }
 
@@ -92,7 +96,7 @@ export function createTlsServer(
 }
 
 function createNodeServer(
-  credentials: TlsCredentials,
+  credentials: TlsInit,
   { handshakeTimeout }: TlsServerInit,
   onSocket: (socket: LinkSocket) => void,
 ): Server {
@@ -211,7 +215,7 @@ export async function dialTls(
 
 async function dialNode(
   target: TlsTarget,
-  credentials: TlsCredentials,
+  credentials: TlsInit,
   check: (socket: LinkSocket) => void,
   signal: AbortSignal,
 ): Promise<TLSSocket> {
