@@ -1,5 +1,5 @@
 import type { Connection } from '@libp2p/interface'
-import type { Clock, Logger, NodeId, Random, UnixMs } from '@mycelium/interface'
+import type { Clock, Logger, MonotonicMs, NodeId, Random, UnixMs } from '@mycelium/interface'
 import {
   type ConnectionName,
   createLinks,
@@ -30,7 +30,7 @@ export interface ConnectionTableListener {
   moved(peer: NodeId): void
   down(peer: NodeId): void
   /** Called when a connected peer reports its wall-clock time. */
-  time(peer: NodeId, unixMs: UnixMs): void
+  time(peer: NodeId, unixMs: UnixMs, askedAt: MonotonicMs): void
   /**
    * Called when two processes share an identity. The listener must cut the younger's connection.
    */
@@ -210,7 +210,8 @@ export class ConnectionTable {
       )
       this.checks.heard(connection)
       this.#step({ type: 'pong', connection: name, ...pong })
-      if (unixMs !== undefined && this.used(peer) === connection) this.#listener.time(peer, unixMs)
+      if (unixMs !== undefined && this.used(peer) === connection)
+        this.#listener.time(peer, unixMs, startedAt)
     } catch (error) {
       const elapsedMs = clock.now() - startedAt
       this.#deps.logger.log('debug', 'ping failed', { peer, elapsedMs, error: String(error) })

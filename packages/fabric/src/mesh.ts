@@ -77,7 +77,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
           for (const transport of this.#transports.values()) transport.moved(peer)
         },
         down: (peer) => this.#down(peer),
-        time: (peer, unixMs) => this.#clocks.told(peer, unixMs),
+        time: (...told) => this.#clocks.told(...told),
         twins: (pair) => void this.#part(pair),
       },
     )

@@ -2,7 +2,13 @@ import type { Fabric, TwinsFound } from '@mycelium/fabric'
 import { type Membership, recoveryOf } from '@mycelium/identity'
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
 import { Lockout } from './core/lockout.ts'
-import { certificateWarning, clockWarning, twinsWarning, type Warning } from './core/warnings.ts'
+import {
+  certificateWarning,
+  clockStepWarning,
+  clockWarning,
+  twinsWarning,
+  type Warning,
+} from './core/warnings.ts'
 
 /**
  * How long a duplicate identity is reported. The duplicate disconnects for good, so other nodes
@@ -53,9 +59,14 @@ export class WarningWatch {
   }
 
   get all(): Warning[] {
-    const now = this.#deps.clock.now()
+    const { clock, fabric } = this.#deps
+    const now = clock.now()
     const twins = [...this.#twins.values()].filter(({ until }) => now < until)
-    const all = [...twins.map(({ warning }) => warning), this.timeWarning ?? this.lockout]
+    const grave = this.timeWarning ?? this.lockout
+    const all = [
+      ...twins.map(({ warning }) => warning),
+      grave ?? clockStepWarning(fabric.clocks, clock.unixMs()),
+    ]
     return all.filter((warning) => warning !== undefined)
   }
 

@@ -84,6 +84,13 @@ it.skipIf(ONLY_LONG)(
   },
 )
 
+it('status warns of a member whose clock is seconds ahead, and stays ready', async () => {
+  await must(...(await joining('second')))
+  const up = ['up', '--listen', '/ip4/127.0.0.1/tcp/0', ...at('second')]
+  await using _second = runAhead(0.05, up)
+  await untilStatus('first', /^status +ready.*\nwarning +the clock .* seconds behind .* takeover/m)
+})
+
 it('all three nodes report a cloned identity, and the original keeps working', async () => {
   await must(...(await joining('original')))
   execFileSync('cp', ['-a', place.path('original'), place.path('copy')])

@@ -11,6 +11,8 @@ interface ComparedClock {
   readonly peer: string
   /** How far the peer's clock is ahead of the local one. */
   readonly aheadMs: number
+  /** The most by which `aheadMs` can be wrong. */
+  readonly errorMs?: number
 }
 
 interface DuplicateIdentity {
@@ -22,10 +24,12 @@ interface DuplicateIdentity {
 }
 
 /**
- * The clock skew that causes a warning. It is half of what certificates tolerate, so the warning
- * comes before any node is refused.
+ * The clock skew that is blamed if nodes do not connect. It is half of what certificates tolerate,
+ * so the warning comes before any node is refused.
  */
 export const CLOCK_OFF_MS_MIN = 60_000
+/** The clock skew that causes a warning, because a takeover steps a guest's clock by as much. */
+export const CLOCK_STEP_MS_MIN = 1_000
 
 const UNITS = [
   [365.25 * 86_400_000, 'years'],
@@ -48,12 +52,14 @@ export function differenceOf(aheadMs: number): string {
 
 /**
  * Returns a clock skew warning. It blames this machine if it differs from most peers, else a peer.
+ * A clock counts only if it is off by `offMsMin` whatever the error of its measurement.
  */
 export function clockWarning(
   clocks: readonly ComparedClock[],
   unixMs: number,
+  offMsMin: number = CLOCK_OFF_MS_MIN,
 ): Warning | undefined {
-  const off = clocks.filter(({ aheadMs }) => isOff(aheadMs))
+  const off = clocks.filter(({ aheadMs, errorMs = 0 }) => Math.abs(aheadMs) - errorMs >= offMsMin)
   if (off[0] === undefined) return undefined
   const { peer, aheadMs } = off[0]
   const first =
@@ -63,6 +69,17 @@ export function clockWarning(
   const more = off.length > 1 ? ` (${off.length} of ${clocks.length} members differ)` : ''
   const fix = `it is ${timeOf(unixMs)} here; on the machine that is wrong, run ${SET_CLOCK}`
   return { name: 'clock', message: first + more, fix }
+}
+
+/** Returns a warning about clocks that differ too little to keep nodes from connecting. */
+export function clockStepWarning(
+  clocks: readonly ComparedClock[],
+  unixMs: number,
+): Warning | undefined {
+  const warning = clockWarning(clocks, unixMs, CLOCK_STEP_MS_MIN)
+  if (warning === undefined) return undefined
+  const message = `${warning.message}, so a guest's clock would jump in a takeover`
+  return { ...warning, message, fix: `on both machines, run ${SET_CLOCK}` }
 }
 
 /**
@@ -110,6 +127,7 @@ export function twinsWarning({
  * Formats a duration. It is a measurement, so one second short of 2 hours is rounded to 2 hours.
  */
 function spanOf(ms: number): string {
+  if (ms < 10_000) return `${(ms / 1_000).toFixed(1)} seconds`
   const [unitMs, unit] = UNITS.find(([length]) => ms >= 1.95 * length) ?? [1_000, 'seconds']
   return `${Math.round(ms / unitMs)} ${unit}`
 }

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest'
 import {
   certificateWarning,
   CLOCK_OFF_MS_MIN,
+  clockStepWarning,
   clockWarning,
   differenceOf,
 } from '../../src/core/warnings.ts'
@@ -29,6 +30,16 @@ it('names the clock that differs from the majority', () => {
   expect(said(600_000, 600_000)).toBe(
     'the clock of this machine is 10 minutes behind that of n0 (2 of 2 members differ)',
   )
+})
+
+it('warns of a second of difference only if the measurement cannot explain it', () => {
+  const stepOf = (aheadMs: number, errorMs: number): string | undefined =>
+    clockStepWarning([{ peer: 'ann', aheadMs, errorMs }], 0)?.message
+  expect(stepOf(-1_200, 200)).toBe(
+    "the clock of this machine is 1.2 seconds ahead of that of ann, so a guest's clock would jump in a takeover",
+  )
+  expect(stepOf(1_200, 201)).toBeUndefined()
+  expect(stepOf(-4_000, 4_000)).toBeUndefined()
 })
 
 it('warns of a certificate that peers refuse as not yet valid', () => {
