@@ -4,7 +4,7 @@ import { errorOf } from '@mycelium/interface/errors'
 import type { ChannelLink } from './channel-link.ts'
 import { encodeFrame, encodeHello } from './channel-wire.ts'
 import type { Session } from './core/session.ts'
-import type { LinkFrame } from './core/session-types.ts'
+import type { LinkFrame, LinkRank } from './core/session-types.ts'
 import type { SendTicket } from './send-ticket.ts'
 
 /** How long a closed channel waits until the peer has read its last frame. */
@@ -18,6 +18,8 @@ export interface ChannelPath {
   readonly weight?: number
   /** Opens a new connection, authenticated if the transport supports that. */
   connect(options: { readonly signal: AbortSignal }): Promise<Duplex>
+  /** Returns the rank of a connection that `connect` has opened, from 1 to 255. */
+  rankOf?(connection: Duplex & { readonly localAddress?: string | undefined }): LinkRank
 }
 
 /** The two ends, the purpose and the session ID of a channel. */

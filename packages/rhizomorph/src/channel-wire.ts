@@ -142,6 +142,7 @@ export function encodeHello(frame: HelloFrame, introduction: Introduction): Uint
   bytes.writeUInt8(VERSION, at + 4)
   bytes.writeUInt8(frame.fresh ? 1 : 0, at + 5)
   bytes.writeUInt8(frame.path, at + 6)
+  bytes.writeUInt8(frame.rank ?? 0, at + 7)
   bytes.writeUInt32LE(frame.attempt, at + 8)
   at += 12
   bytes.set(introduction.sessionId, at)
@@ -340,7 +341,7 @@ function readHello(bytes: Buffer): Hello {
     throw new FrameError(`the peer speaks version ${bytes.readUInt8(4)}, this end ${VERSION}`)
   }
   const flags = bytes.readUInt8(5)
-  if (flags > 1 || bytes.readUInt8(7) !== 0) throw new FrameError('unknown flags in a hello')
+  if (flags > 1) throw new FrameError('unknown flags in a hello')
   const path = bytes.readUInt8(6)
   if (path >= LINKS_MAX) throw new FrameError(`path ${path} of at most ${LINKS_MAX} in a hello`)
   let at = 12 + SESSION_ID_BYTES
@@ -363,7 +364,9 @@ function readHello(bytes: Buffer): Hello {
   const purpose = text(sizes[2], PURPOSE_BYTES_MAX)
   const attempt = bytes.readUInt32LE(8)
   const fresh = flags === 1
-  return { type: 'hello', path, attempt, fresh, sessionId, ...limits, state, from, to, purpose }
+  const rank = bytes.readUInt8(7)
+  const link = { path, attempt, fresh, ...(rank > 0 && { rank }) }
+  return { type: 'hello', ...link, sessionId, ...limits, state, from, to, purpose }
 }
 
 function readText(bytes: Uint8Array): string {

@@ -15,11 +15,11 @@ import { TypedTarget } from '@mycelium/interface/events'
 import type { ChannelConfig, ChannelDeps } from './channel-config.ts'
 import { ChannelLink } from './channel-link.ts'
 import { type ChannelIdentity, ChannelLinks, type ChannelPath } from './channel-links.ts'
-import type { WireFrame } from './channel-wire.ts'
+import type { Hello, WireFrame } from './channel-wire.ts'
 import { Session } from './core/session.ts'
 import { FRAGMENT_BYTES_MAX, LINKS_MAX, SENDS_WAITING_MAX } from './core/session-constants.ts'
 import { windowBytes } from './core/session-lanes.ts'
-import type { SessionEffect, SessionEnd, SessionInput, SessionState } from './core/session-types.ts'
+import type { SessionEffect, SessionEnd, SessionInput } from './core/session-types.ts'
 import { endErrorOf } from './end-error.ts'
 import { FlushQueue } from './flush-queue.ts'
 import type {
@@ -132,15 +132,11 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   }
 
   /** Adds an incoming connection to an acceptor's session. */
-  attach(
-    link: ChannelLink,
-    hello: { readonly path: number; readonly attempt: number; readonly state: SessionState },
-  ): void {
+  attach(link: ChannelLink, { path, attempt, rank, state }: Hello): void {
     if (this.#end !== undefined) return link.destroy()
     const number = ++this.#acceptedLinks
-    const { path, attempt, state } = hello
     this.#listen(number, link)
-    this.#step({ type: 'attached', link: number, path, attempt, state })
+    this.#step({ type: 'attached', link: number, path, attempt, rank, state })
   }
 
   /** Returns the statistics of every ready link, oldest first. */
@@ -416,7 +412,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     this.#links.connect(number, target, {
       connected: (duplex) => {
         this.#listen(number, new ChannelLink(duplex, target.key, this.#deps.paceFrames))
-        this.#step({ type: 'connected', link: number })
+        this.#step({ type: 'connected', link: number, ...target.rankOf?.(duplex) })
       },
       failed: ({ message: why, code }) =>
         this.#step({ type: 'disconnected', link: number, why, isRefused: code === 'ECONNREFUSED' }),

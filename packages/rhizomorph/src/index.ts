@@ -60,6 +60,7 @@ export {
 } from './unix-channels.ts'
 export type { ProbeDetectorInit } from './core/probe-detector.ts'
 export { ProbeLosses } from './core/probe-losses.ts'
+export { type MachineInterfaces, spareAmong } from './spare-addresses.ts'
 export { targetsElsewhere } from './probe-targets.ts'
 export {
   type ProbeTarget,

@@ -6,6 +6,7 @@ import { NotIntroducedError } from './errors.ts'
 import {
   decodeRequest,
   encodeAnswer,
+  INTRODUCTION_VERSION,
   type IntroductionAnswer,
   PROBES_VERSION,
 } from './introduction-wire.ts'
@@ -31,6 +32,8 @@ export interface IntroducerDeps {
   readonly mayRelay: () => boolean
   /** Where this node listens now. */
   readonly where: () => Omit<IntroductionAnswer, 'token'>
+  /** Returns those of this machine's addresses that are not wired. */
+  readonly spareAmong: (addresses: readonly string[]) => readonly string[]
 }
 
 /** What a connection may be used for after a valid proof. */
@@ -70,18 +73,11 @@ export class Introducer {
     if (!mayLink(from)) {
       throw new NotIntroducedError('ERR_RHIZOMORPH_NOT_ALLOWED', `${from} may have no links`)
     }
-    const { hosts, port, webSockets } = this.#deps.where()
-    const where = {
-      hosts: hosts.slice(0, LINKS_MAX),
-      port,
-      ...('version' in request && webSockets && { webSockets: webSockets.slice(0, LINKS_MAX) }),
-    }
+    const { version = 1 } = request.op === 'relay' ? {} : request
+    const where = this.#where(version)
     switch (request.op) {
       case 'where':
-        return encodeAnswer({
-          ...where,
-          ...((request.version ?? 1) >= PROBES_VERSION && { probes: true }),
-        })
+        return encodeAnswer({ ...where, ...(version >= PROBES_VERSION && { probes: true }) })
       case 'open': {
         const { session, purpose } = request
         if (!expects(purpose)) {
@@ -97,6 +93,20 @@ export class Introducer {
         const token = this.#issue(from, id, { purpose: '', relayTo: to })
         return encodeAnswer({ token, ...where })
       }
+    }
+  }
+
+  /** Returns this node's addresses. Wired ones come first, since peers use only the first few. */
+  #where(version: number): IntroductionAnswer {
+    const { hosts: all, port, webSockets } = this.#deps.where()
+    const spare = this.#deps.spareAmong(all)
+    const hosts = [...all.filter((host) => !spare.includes(host)), ...spare].slice(0, LINKS_MAX)
+    const spareHosts = hosts.filter((host) => spare.includes(host))
+    return {
+      hosts,
+      port,
+      ...(version > 1 && webSockets && { webSockets: webSockets.slice(0, LINKS_MAX) }),
+      ...(version >= INTRODUCTION_VERSION && { spareHosts }),
     }
   }
 

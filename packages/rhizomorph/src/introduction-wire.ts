@@ -20,8 +20,8 @@ const HOST_CHARS_MAX = 64
 const WEB_SOCKET_ADDRESS = /^wss?:\/\/[^\s/?#@\\]+$/
 /** Long enough for a host name of 253 characters. */
 const WEB_SOCKET_ADDRESS_CHARS_MAX = 270
-/** The protocol version. Version 1 is implicit and has no `webSockets`. */
-export const INTRODUCTION_VERSION = 2
+/** The protocol version, whose responses have `spareHosts`. Version 1 is implicit. */
+export const INTRODUCTION_VERSION = 4
 /** The version of a request for the ports to probe, whose response has `probes`. */
 export const PROBES_VERSION = 3
 /** The error code with which a peer rejects a request that it does not understand. */
@@ -51,6 +51,11 @@ export interface IntroductionAnswer {
   readonly webSockets?: readonly string[]
   /** Since version 3, and true if others may judge this node's machine by probing `port`. */
   readonly probes?: boolean
+  /**
+   * The hosts on Wi-Fi, tunnels and container bridges, since version 4. A node that sends this
+   * field also understands the rank in a hello.
+   */
+  readonly spareHosts?: readonly string[]
 }
 
 /** Formats a host for use before a port, with brackets around an IPv6 address. */
@@ -103,17 +108,19 @@ export function decodeRequest(bytes: Uint8Array): IntroductionRequest {
 export function decodeAnswer(bytes: Uint8Array): IntroductionAnswer {
   const map = mapIn(bytes)
   const { port } = map
-  const hosts = textsIn(map, 'hosts', ({ length }) => length > 0 && length <= HOST_CHARS_MAX)
+  const isHost = ({ length }: string): boolean => length > 0 && length <= HOST_CHARS_MAX
+  const hosts = textsIn(map, 'hosts', isHost)
   if (typeof port !== 'number' || !Number.isInteger(port) || port < 0 || port > 65_535) {
     throw new IntroductionError('an invalid port')
   }
-  noOther(map, ['token', 'hosts', 'port', 'webSockets', 'probes'])
+  noOther(map, ['token', 'hosts', 'port', 'webSockets', 'probes', 'spareHosts'])
   return {
     ...('token' in map && { token: bytesIn(map, 'token', TOKEN_BYTES) }),
     hosts,
     port,
     ...('webSockets' in map && { webSockets: textsIn(map, 'webSockets', isWebSocketAddress) }),
     ...('probes' in map && { probes: map['probes'] === true }),
+    ...('spareHosts' in map && { spareHosts: textsIn(map, 'spareHosts', isHost) }),
   }
 }
 

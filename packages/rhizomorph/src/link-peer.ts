@@ -1,5 +1,6 @@
 import { createPublicKey, type KeyObject, type X509Certificate } from 'node:crypto'
-import type { NodeId } from '@mycelium/interface'
+import type { Clock, NodeId } from '@mycelium/interface'
+import type { LinkSocket } from './link-socket.ts'
 import { publicKeyIn } from './self-signed-certificate.ts'
 
 /** The SubjectPublicKeyInfo prefix before the 32 bytes of an Ed25519 key (RFC 8410, section 4). */
@@ -19,6 +20,43 @@ export interface LinkPeer {
   readonly node: NodeId
   /** Set if the peer is a delegate of the node, limited to a purpose prefix and an expiry. */
   readonly delegation?: { readonly purpose: string; readonly untilUnixMs: number }
+  /** Set if the delegation is not valid at this machine's time. The link must then be refused. */
+  readonly untimely?: string
+}
+
+/** Identifies the peer of a connection, which is closed when the peer's delegation expires. */
+export function identifyPeer(
+  socket: LinkSocket,
+  { clock, trust }: { readonly clock: Clock; readonly trust: NodeKeys },
+): LinkPeer | undefined {
+  const certificate = socket.getPeerX509Certificate()
+  if (certificate === undefined) return undefined
+  const unixMs = clock.unixMs()
+  const peer = linkPeerIn(certificate, trust, unixMs)
+  if (peer === undefined) return untimelyPeerIn(certificate, trust, unixMs)
+  if (peer.delegation !== undefined) {
+    const leftMs = peer.delegation.untilUnixMs - unixMs
+    const cancel = clock.schedule(clock.now() + leftMs, () => socket.destroy())
+    socket.once('close', cancel)
+  }
+  return peer
+}
+
+/** Returns the signer of a delegation whose only flaw is its period, and a message about that. */
+function untimelyPeerIn(
+  certificate: X509Certificate,
+  keys: NodeKeys,
+  unixMs: number,
+): LinkPeer | undefined {
+  const { validFromDate: from, validToDate: until } = certificate
+  const peer = linkPeerIn(certificate, keys, from.getTime())
+  if (peer === undefined) return undefined
+  const period =
+    unixMs < from.getTime()
+      ? `is valid only from ${from.toISOString()}`
+      : `expired at ${until.toISOString()}`
+  const here = `it is ${new Date(unixMs).toISOString()} here`
+  return { ...peer, untimely: `${period}, and ${here}: check the clocks of both machines` }
 }
 
 /**

@@ -30,6 +30,7 @@ interface Write {
  * is a Duplex, and also has a zero-copy interface: {@link readInPlace} and {@link writeInPlace}.
  */
 export class NativeSocket extends Duplex {
+  readonly localAddress: string | undefined
   readonly remoteAddress: string | undefined
   readonly remotePort: number | undefined
   /** The original socket. It holds the address and counts toward the server's connection limit. */
@@ -56,6 +57,7 @@ export class NativeSocket extends Duplex {
     super({ allowHalfOpen: false })
     this.#socket = socket
     socket.on('error', () => {}) // the addon reports errors
+    this.localAddress = socket.localAddress
     this.remoteAddress = socket.remoteAddress
     this.remotePort = socket.remotePort
     this.#exporterLabel = exporterLabel

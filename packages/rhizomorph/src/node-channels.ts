@@ -36,11 +36,12 @@ import {
   type IntroductionRequest,
 } from './introduction-wire.ts'
 import { exporterOf, type LinkProof, readLinkProof } from './link-proof.ts'
-import { type LinkPeer, linkPeerIn, type NodeKeys } from './link-peer.ts'
+import { identifyPeer, type LinkPeer, type NodeKeys } from './link-peer.ts'
 import { LinkListeners, type WebSocketsInit } from './link-listeners.ts'
 import { LinkRelays } from './link-relays.ts'
 import type { LinkedChannel, LinkStats } from './linked-channel.ts'
 import { SessionDialler, type SessionDiallerInit } from './session-dialler.ts'
+import { spareAmong } from './spare-addresses.ts'
 import { refuse, type TlsCredentials, type TlsEngine, type TlsInit } from './tls-sockets.ts'
 
 /** The interval at which peers' authorization is rechecked, because certificates expire. */
@@ -67,6 +68,11 @@ export interface NodeChannelsDeps {
   readonly transport: MessageTransport
   readonly trust: LinkTrust
   readonly logger?: Logger
+  /**
+   * Returns those of this machine's addresses whose links carry messages only while no other works.
+   * @default the addresses on Wi-Fi, tunnels and container bridges
+   */
+  readonly spareAmong?: (addresses: readonly string[]) => readonly string[]
 }
 
 export interface NodeChannelsInit extends ChannelInit {
@@ -82,7 +88,8 @@ export interface NodeChannelsInit extends ChannelInit {
   /** Hosts under which peers reach this node now. */
   readonly reachable: () => readonly string[]
   /**
-   * The maximum number of direct links per channel, 1 to 16.
+   * The maximum number of direct links per channel, 1 to 16. As many again may go to the peer's
+   * spare addresses.
    * @default 4
    */
   readonly linksMax?: number
@@ -205,6 +212,7 @@ class IntroducedChannels implements NodeChannels {
     )
     this.#acceptor = new ChannelAcceptor(deps, deps.transport.self, this.#config)
     this.#introducer = new Introducer({
+      spareAmong,
       ...deps,
       mayLink: (node) => deps.trust.mayLink(node),
       expects: (purpose) => this.#acceptor.expects(purpose),
@@ -397,7 +405,8 @@ class IntroducedChannels implements NodeChannels {
       random: this.#deps.random,
       tls: this.#tls,
       attempts: this.#attempts,
-      peerOf: (socket: LinkSocket) => this.#peerOf(socket),
+      spareAmong: this.#deps.spareAmong ?? spareAmong,
+      peerOf: (socket: LinkSocket) => identifyPeer(socket, this.#deps),
       askRelay: async (relay: NodeId, id: Uint8Array, options: AbortOptions) =>
         await this.#ask(relay, { op: 'relay', id, to: init.remote }, options),
     }
@@ -455,8 +464,12 @@ class IntroducedChannels implements NodeChannels {
 
   /** Authorizes an incoming connection, whose key the TLS handshake has already proven. */
   async #take(socket: LinkSocket, name: string): Promise<void> {
-    const peer = this.#peerOf(socket)
+    const peer = identifyPeer(socket, this.#deps)
     if (peer === undefined || this.#proofs >= PROOFS_MAX || !this.#deps.trust.mayLink(peer.node)) {
+      return refuse(socket)
+    }
+    if (peer.untimely !== undefined) {
+      this.#log('info', 'link refused', { peer: peer.node, why: peer.untimely })
       return refuse(socket)
     }
     this.#proofs++
@@ -494,19 +507,6 @@ class IntroducedChannels implements NodeChannels {
     if (host === undefined) throw new IntroductionError(`${to} has no address`)
     if (!this.#relays.hasRoom || near.destroyed) return refuse(near)
     this.#relays.add(near, { from, to }, { host, port })
-  }
-
-  /** Identifies the peer. A delegate's connection is closed when its delegation expires. */
-  #peerOf(socket: LinkSocket): LinkPeer | undefined {
-    const { clock, trust } = this.#deps
-    const certificate = socket.getPeerX509Certificate()
-    const peer = certificate && linkPeerIn(certificate, trust, clock.unixMs())
-    if (peer?.delegation !== undefined) {
-      const leftMs = peer.delegation.untilUnixMs - clock.unixMs()
-      const cancel = clock.schedule(clock.now() + leftMs, () => socket.destroy())
-      socket.once('close', cancel)
-    }
-    return peer
   }
 
   #log(level: 'debug' | 'info' | 'warn', message: string, fields: Record<string, unknown>): void {

@@ -30,6 +30,8 @@ export interface SessionDiallerDeps {
   readonly peerOf: (socket: LinkSocket) => LinkPeer | undefined
   readonly askRelay: AskRelay
   readonly attempts: DirectAttempts
+  /** Returns those of this machine's addresses that are not wired. */
+  readonly spareAmong: (addresses: readonly string[]) => readonly string[]
 }
 
 export interface SessionDiallerInit {
@@ -39,7 +41,7 @@ export interface SessionDiallerInit {
   readonly purpose: string
   /** The token for the first link. */
   readonly token: Uint8Array
-  /** The maximum number of direct links. Relayed links are additional. */
+  /** The maximum number of direct links. Spare and relayed links are additional. */
   readonly linksMax: number
   readonly linksMin?: number
   /** Returns the source addresses for links. If empty, the system chooses. */
@@ -87,16 +89,15 @@ export class SessionDialler {
   paths(answer: IntroductionAnswer, { relays, up }: PathsNow): ChannelPath[] {
     const { linksMax, link } = this.#init
     const isWanted = ({ key }: ChannelPath): boolean => link === undefined || key === link
-    const { hosts, port, webSockets = [] } = answer
-    const direct = this.#bestFirst(
-      this.#directPaths(
-        withoutLoopback(hosts, (host) => host),
-        port,
-      ),
-      up,
-    )
-      .slice(0, linksMax)
-      .filter(isWanted)
+    const { webSockets = [], spareHosts = [] } = answer
+    const hosts = withoutLoopback(answer.hosts, (host) => host)
+    // Each kind has its own limit, so that working spare links never displace a failed wired path.
+    const pathsTo = (isSpare: boolean): readonly ChannelPath[] => {
+      const some = hosts.filter((host) => spareHosts.includes(host) === isSpare)
+      return this.#bestFirst(this.#directPaths(some, answer), up).slice(0, linksMax)
+    }
+    const [wired, spare] = [pathsTo(false).filter(isWanted), pathsTo(true).filter(isWanted)]
+    const direct = [...wired, ...spare]
     this.#direct = direct.map(({ key }) => key)
     const isDirect = this.#direct.some((key) => up.includes(key))
     const fallback = withoutLoopback(webSockets, (address) => new URL(address).hostname)
@@ -104,7 +105,7 @@ export class SessionDialler {
       .slice(0, linksMax)
       .map((address) => this.#webSocketPath(address))
     const others = [...fallback, ...relays.map((relay) => this.#relayedPath(relay))]
-    const more = [...others, ...this.#repeated(direct)]
+    const more = [...others, ...this.#repeated(wired.length > 0 ? wired : spare)]
     return [...direct, ...more.filter(isWanted)].slice(0, LINKS_MAX)
   }
 
@@ -131,25 +132,35 @@ export class SessionDialler {
   }
 
   /** Pairs each local address with each of the peer's. The first pairs share no address. */
-  #directPaths(hosts: readonly string[], port: number): readonly ChannelPath[] {
+  #directPaths(hosts: readonly string[], answer: IntroductionAnswer): readonly ChannelPath[] {
+    const { port } = answer
     const own = this.#init.localAddresses()
-    if (own.length === 0) return hosts.map((host) => this.#directPath({ host, port }))
+    if (own.length === 0) return hosts.map((host) => this.#directPath({ host, port }, answer))
     return own.flatMap((_, turn) =>
       hosts.flatMap((host, index) => {
         const localAddress = own[(index + turn) % own.length] ?? ''
         const isPossible = [0, isIP(localAddress)].includes(isIP(host))
-        return isPossible ? this.#directPath({ host, port, localAddress }) : []
+        return isPossible ? this.#directPath({ host, port, localAddress }, answer) : []
       }),
     )
   }
 
-  #directPath(target: TlsAddress): ChannelPath {
+  /**
+   * Each end that is not wired raises the rank of a path's links by one. A source address that the
+   * owner has chosen counts as wired, since a second uplink is often a radio.
+   */
+  #directPath(target: TlsAddress, { spareHosts }: IntroductionAnswer): ChannelPath {
     const key = pathNameOf(target)
     const connect: ChannelPath['connect'] = async ({ signal }) => {
       const dial = async (): Promise<LinkSocket> => await this.#dialPeer(target, signal)
       return await this.#prove(await this.#deps.attempts.make(key, dial, signal), signal)
     }
-    return { key, connect }
+    const rankOf: ChannelPath['rankOf'] = ({ localAddress = '' }) => {
+      const near = target.localAddress === undefined ? this.#deps.spareAmong([localAddress]) : []
+      const far = spareHosts?.includes(target.host) ? 1 : 0
+      return { rank: 1 + near.length + far, isRankShared: spareHosts !== undefined }
+    }
+    return { key, connect, rankOf }
   }
 
   #webSocketPath(address: string): ChannelPath {
@@ -203,6 +214,8 @@ export class SessionDialler {
       const peer = this.#deps.peerOf(socket)
       const isForThis = purpose.startsWith(peer?.delegation?.purpose ?? '')
       if (peer?.node !== node || !isForThis) throw new PeerKeyError(node)
+      if (peer.untimely !== undefined)
+        throw new Error(`the certificate of a process on ${node} ${peer.untimely}`)
     }
     return await dialTls(target, this.#deps.tls, check, signal)
   }

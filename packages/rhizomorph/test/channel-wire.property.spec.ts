@@ -136,7 +136,6 @@ describe('channel wire format', () => {
     refused((bytes) => bytes.writeUInt8(3, 12), greeting)
     refused((bytes) => bytes.writeUInt8(2, 13), greeting)
     refused((bytes) => bytes.writeUInt8(LINKS_MAX, 14), greeting)
-    refused((bytes) => bytes.writeUInt8(1, 15), greeting)
     refused((bytes) => bytes.writeUInt8(0xff, greeting.byteLength - 1), greeting)
     refused((bytes) => bytes.writeUInt32LE(HEADER_BYTES_MAX - 8 + 1, 4), greeting)
     refused((bytes) => bytes.writeUInt32LE(10, 4), greeting)

@@ -160,6 +160,26 @@ describe('a process with a delegated certificate', () => {
     expect([...(received?.value?.bytes ?? [])]).toEqual([1])
   })
 
+  it.each([
+    ['is valid only from', 600_000],
+    ['expired at', -600_000],
+  ])('is refused with both times if its certificate %s another time', async (words, aheadMs) => {
+    const { publicKey, privateKey } = pair()
+    const from = clock.unixMs() + aheadMs
+    const untimely = {
+      certificate: delegateLinks(two, { ...init, publicKey, from, until: from + 60_000 }),
+      privateKey: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    }
+    const { near, far } = await start([one.credentials, untimely])
+    for (const end of [near, far]) end.accept('')
+    await expect(near.open(two.node, 'vm/7/memory')).rejects.toThrow(
+      new RegExp(`${words} 2.*Z, and it is 2.*Z here: check the clocks`),
+    )
+    await expect(far.open(one.node, 'vm/7/memory')).rejects.toMatchObject({
+      code: 'ERR_BULK_UNREACHABLE',
+    })
+  })
+
   it('accepts links only for its purpose', async () => {
     const { near, far } = await start([one.credentials, delegate(two)])
     far.accept('')

@@ -18,6 +18,7 @@ function createDialler(
     peerOf: () => undefined,
     askRelay: () => Promise.reject(new Error('nobody is there')),
     attempts,
+    spareAmong: () => [],
   }
   const [session, token] = [new Uint8Array(16), new Uint8Array(32)]
   const ends = { local: 'here' as NodeId, remote: 'there' as NodeId }

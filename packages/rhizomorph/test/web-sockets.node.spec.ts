@@ -314,7 +314,8 @@ describe('the WebSocket port', () => {
     expect(await ask({})).toEqual(before)
     const now = { ...before, webSockets: [`ws://${HOST}:${webSocketPort}`] }
     expect(await ask({ version: 2 })).toEqual(now)
-    expect(await ask({ version: 4 })).toEqual({ ...now, probes: true })
+    expect(await ask({ version: 3 })).toEqual({ ...now, probes: true })
+    expect(await ask({ version: 5 })).toEqual({ ...now, probes: true, spareHosts: [] })
   })
 
   it('can be requested from an older peer without breaking the channel', async () => {

@@ -34,6 +34,12 @@ export interface LanesInit {
    * @default `hosts`
    */
   readonly reachable?: () => readonly string[]
+  /**
+   * Returns true for an address of this machine, such as one on Wi-Fi, that a lane should use only
+   * if no other is reached.
+   * @default none
+   */
+  readonly isSpare?: (address: string) => boolean
 }
 
 /** A connection to one replica. Requests arrive in order, or it is lost. No method throws. */

@@ -63,3 +63,21 @@ describe.skipIf(noRing)(`a stuck lane (native replica connection) ${noRing}`, ()
     }
   })
 })
+
+test.skipIf(noRing)(`a spare address admits a lane only if no other does ${noRing}`, async () => {
+  await using network = await Network.of([A])
+  const hosts = [DETOUR, '127.0.0.1']
+  await network.start(B, { lanes: { hosts, isSpare: (address) => address === DETOUR } })
+  const { channels } = network.nodes.get(A)!
+  const admitted = async (dialled: readonly string[]): Promise<string> => {
+    const channel = await channels.open(B, `${LANE_PURPOSE}${ID}.${'0'.repeat(32)}`)
+    const { port, ticket } = decodeInvitation((await channel.receive().next()).value!.bytes)
+    const sockets = dialled.map((host) => connect(port, host).on('error', () => {}))
+    onTestFinished(() => sockets.forEach((socket) => socket.destroy()))
+    await Promise.all(sockets.map((socket) => once(socket, 'connect')))
+    for (const socket of sockets) socket.write(ticket)
+    return await Promise.any(sockets.map((one, at) => once(one, 'data').then(() => dialled[at]!)))
+  }
+  expect(await admitted(hosts)).toBe('127.0.0.1')
+  expect(await admitted([DETOUR])).toBe(DETOUR)
+})

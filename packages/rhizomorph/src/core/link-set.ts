@@ -38,6 +38,16 @@ export class LinkSet {
     return this.#ready
   }
 
+  /** The ready links without those that are only kept as spares. */
+  get carrying(): readonly SessionLink[] {
+    if (this.#ready.length < 2) return this.#ready
+    let lowest = Infinity
+    for (const { rank = Infinity, isStalled } of this.#ready) {
+      if (!isStalled) lowest = Math.min(lowest, rank)
+    }
+    return this.#ready.filter(({ rank = 0 }) => rank <= lowest)
+  }
+
   /** The shortest round trip of the ready links, and when anything last arrived on one. */
   get timing(): { readonly rttMs?: number; readonly heardAt?: MonotonicMs } {
     const { ready } = this
@@ -176,7 +186,10 @@ export class LinkSet {
   }
 
   reports(): LinkReport[] {
-    const total = this.#ready.reduce((sum, link) => sum + shareOf(link), 0)
-    return this.#ready.map((link) => ({ ...link.report(), share: shareOf(link) / total }))
+    const { carrying } = this
+    const total = carrying.reduce((sum, link) => sum + shareOf(link), 0)
+    return this.#ready.map((link) => {
+      return { ...link.report(), share: carrying.includes(link) ? shareOf(link) / total : 0 }
+    })
   }
 }

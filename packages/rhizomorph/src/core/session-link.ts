@@ -62,6 +62,13 @@ export class SessionLink implements Choosable {
   #askedAt: MonotonicMs | undefined
   /** True if its path has a new address. The link continues, and the path may get another. */
   isFormer = false
+  /**
+   * A link carries messages only while no link of a lower rank makes progress. One without a rank,
+   * such as a relayed one, always carries them and displaces no other.
+   */
+  rank: number | undefined
+  /** True if the hello includes the rank. */
+  isRankShared = false
   owesGreeting = false
   owesState = false
   /** When a delayed acknowledgment is sent, unless another frame takes it along earlier. */

@@ -45,6 +45,8 @@ export type SessionFrame =
       readonly attempt: number
       /** True if the opener has never had a response, so the acceptor may not know the session. */
       readonly fresh: boolean
+      /** See `SessionLink.rank`. Releases without ranks reject a hello that has one. */
+      readonly rank?: number | undefined
       readonly state: SessionState
     } & SessionLimits)
   /** The acceptor's answer. */
@@ -102,13 +104,14 @@ export type SessionInput<Message extends OutgoingMessage> =
   | { readonly type: 'close' }
   | { readonly type: 'abort' }
   /** The shell has made the connection that a `connect` effect requested. */
-  | { readonly type: 'connected'; readonly link: number }
+  | ({ readonly type: 'connected'; readonly link: number } & Partial<LinkRank>)
   /** On the acceptor: the opener has made a new connection. `state` is from its hello. */
   | {
       readonly type: 'attached'
       readonly link: number
       readonly path: number
       readonly attempt: number
+      readonly rank?: number | undefined
       readonly state: SessionState
     }
   | {
@@ -132,6 +135,14 @@ export type ReceivedFrame =
   | Exclude<SessionFrame, DataFrame | { readonly type: 'hello' }>
   | DataPiece
   | { readonly type: 'refused'; readonly reason: RefusalReason }
+
+/** The rank of a new link of an opener. */
+export interface LinkRank {
+  /** See `SessionLink.rank`. */
+  readonly rank: number
+  /** True if the acceptor understands ranks, and so is told this one. */
+  readonly isRankShared: boolean
+}
 
 /** A frame and the link over which to send it. */
 export interface LinkFrame<Message extends OutgoingMessage> {
@@ -158,7 +169,7 @@ export interface LinkReport {
   readonly loss: number
   /** How often the link has stalled. */
   readonly stalls: number
-  /** The link's weight as a fraction of all links' weights, 0 to 1. */
+  /** The link's weight as a fraction of all links' weights, 0 to 1. An idle spare link has 0. */
   readonly share: number
 }
 

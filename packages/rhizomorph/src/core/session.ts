@@ -24,6 +24,7 @@ import type {
 } from './session-types.ts'
 import { SessionViolation } from './session-violation.ts'
 
+type InputOf<Type> = SessionInput<never> & { readonly type: Type }
 type FinalFrame = Pick<LinkFrame<never>, 'link' | 'frame'>
 
 /**
@@ -153,7 +154,7 @@ export class Session<Message extends OutgoingMessage> {
     if (this.#phase === 'over') return this.#finals.shift()
     const hasRoom = (link: SessionLink): boolean => canTake(link.number) && link.hasRoom
     const next =
-      this.#reports.next(now, canTake) ?? this.#sender.next(this.#links.ready, hasRoom, now)
+      this.#reports.next(now, canTake) ?? this.#sender.next(this.#links.carrying, hasRoom, now)
     if (next !== undefined) this.#reports.sent(next.link)
     return next
   }
@@ -202,7 +203,7 @@ export class Session<Message extends OutgoingMessage> {
       case 'path-removed':
         return this.#paths.remove(input.path)
       case 'connected':
-        return this.#connected(input.link, now)
+        return this.#connected(input, now)
       case 'attached':
         return this.#attached(input, now)
       case 'disconnected':
@@ -255,19 +256,24 @@ export class Session<Message extends OutgoingMessage> {
     }
   }
 
-  #connected(number: number, now: MonotonicMs): void {
+  #connected(
+    { link: number, rank, isRankShared = false }: InputOf<'connected'>,
+    now: MonotonicMs,
+  ): void {
     const link = this.#links.get(number)
     if (link === undefined) {
       this.#effects.push({ type: 'disconnect', link: number, why: 'it came too late' })
       return
     }
     link.phase = 'greeting'
+    link.rank = rank
+    link.isRankShared = isRankShared
     link.owesGreeting = true
     link.heard(now)
   }
 
   #attached(
-    { link: number, path, attempt, state }: SessionInput<Message> & { readonly type: 'attached' },
+    { link: number, path, attempt, rank, state }: InputOf<'attached'>,
     now: MonotonicMs,
   ): void {
     if (!this.#links.isNewest(path, attempt)) {
@@ -276,6 +282,7 @@ export class Session<Message extends OutgoingMessage> {
       return
     }
     const link = this.#links.add(number, path, now)
+    link.rank = rank
     link.owesGreeting = true
     this.#linkReady(link, state, now)
     // Drop the old link only now, so that the session is never without one.
@@ -474,6 +481,7 @@ export class Session<Message extends OutgoingMessage> {
     const agreed = { state, messageBytesMax, bufferBytesMax }
     if (this.#config.role === 'acceptor') return { type: 'welcome', ...agreed }
     const fresh = this.#phase === 'opening'
-    return { type: 'hello', path: link.path, attempt: link.number, fresh, ...agreed }
+    const { path, number: attempt, rank, isRankShared } = link
+    return { type: 'hello', path, attempt, fresh, ...(isRankShared && { rank }), ...agreed }
   }
 }

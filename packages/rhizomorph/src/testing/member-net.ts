@@ -16,6 +16,8 @@ export interface NetMember {
   readonly channels: NodeChannels
   /** Hosts under which others reach it. */
   hosts: string[]
+  /** Its addresses that count as Wi-Fi or a tunnel. */
+  spare: string[]
   /** The nodes through which it adds relayed links. */
   relays: NodeId[]
 }
@@ -49,13 +51,16 @@ export class MemberNet implements AsyncDisposable {
     if (transport === undefined) throw new Error(`no transport for ${node}`)
     const mayLink = (other: NodeId): boolean => !this.outcasts.has(other)
     const trust = { nodeOf, keyOf, mayLink }
+    const spareAmong = (all: readonly string[]): string[] =>
+      all.filter((address) => member.spare.includes(address))
     const member: NetMember = {
       node,
       seed,
       hosts: [HOST],
+      spare: [],
       relays: [],
       channels: createNodeChannels(
-        { clock: this.clock, transport, trust },
+        { clock: this.clock, transport, trust, spareAmong },
         {
           credentials: certifyNodeKey('member', seed),
           listen: { hosts: [HOST], port: 0 },

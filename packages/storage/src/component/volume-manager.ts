@@ -11,6 +11,7 @@ import {
 import { brokenRules } from '@mycelium/component/core'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
+import { spareAmong } from '@mycelium/rhizomorph'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import { LEASES_PREFIX, Mirror } from '@mycelium/spores'
 import type { PrimaryState } from '@mycelium/spores/component'
@@ -79,6 +80,7 @@ export class VolumeManager implements AsyncDisposable {
       port: config.volumePort,
       onFallback,
       reachable: () => links.hosts.reachable,
+      isSpare: (address: string) => spareAmong([address]).length > 0,
     }
     const channels = new GuardedChannels(context.channels)
     const engine = createEmbeddedEngine(

@@ -17,6 +17,9 @@ import type { NativeThread } from './thread.ts'
 const UNAUTHENTICATED_MAX = 64
 const LOOPBACK = /^(?:127\..*|::1|localhost)$/
 
+/** The head start of wired addresses. An owner dials all at once, and the first admitted wins. */
+const SPARE_DELAY_MS = 100
+
 /** Accepts the lanes of remote owners. */
 export class LaneListener {
   readonly #thread: NativeThread
@@ -112,12 +115,18 @@ export class LaneListener {
     socket.once('close', () => this.#unauthenticated.delete(socket))
     socket.setTimeout(LANE_OPEN_MS, () => socket.destroy())
     let ticket = ''
-    socket.on('data', (bytes: Buffer) => {
-      ticket += bytes.toString('hex')
-      if (ticket.length < 2 * TICKET_BYTES) return
+    const take = (): void => {
+      if (socket.destroyed) return
       this.#expected.get(ticket)?.(socket)
       this.#expected.delete(ticket)
       socket.destroy()
+    }
+    socket.on('data', (bytes: Buffer) => {
+      ticket += bytes.toString('hex')
+      if (ticket.length < 2 * TICKET_BYTES) return
+      socket.removeAllListeners('data')
+      if (this.#init.isSpare?.(socket.localAddress ?? '')) setTimeout(take, SPARE_DELAY_MS).unref()
+      else take()
     })
   }
 }

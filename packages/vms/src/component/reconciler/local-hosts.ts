@@ -40,8 +40,11 @@ const RESTART_MS_MAX = 30_000
  * survives hours without a daemon.
  */
 const RENEW_MS = DELEGATION_MS_MAX / 8
-/** The tolerated clock skew between nodes. */
-const SKEW_MS = 5 * 60_000
+/**
+ * How far a host's certificate is backdated. A machine without a clock battery boots with a late
+ * clock, and libp2p connects it if that is up to an hour behind. Its hosts must then connect too.
+ */
+const SKEW_MS = 65 * 60_000
 const NEVER = -Infinity
 /** How long a host process that is bound to its daemon has to exit before it is killed. */
 const STOP_MS_MAX = 5_000

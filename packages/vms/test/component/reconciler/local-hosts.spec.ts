@@ -180,7 +180,8 @@ it('a host gets a currently valid certificate after each clock correction', asyn
     let message = await next(messages)
     while (message.type !== 'setup') message = await next(messages)
     const { validFromDate, validToDate } = new X509Certificate(message.setup.certificate)
-    expect(validFromDate.getTime()).toBeLessThan(unixMs)
+    // A peer that libp2p still connects may be an hour behind.
+    expect(validFromDate.getTime()).toBeLessThan(unixMs - 3_600_000)
     expect(validToDate.getTime()).toBeGreaterThan(unixMs)
   }
 })
