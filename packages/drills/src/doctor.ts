@@ -5,7 +5,7 @@ import { arch, release } from 'node:os'
 import { dirname } from 'node:path'
 import { probeAccelerator, probeQemu, probeTiers } from '@mycelium/endophyte'
 import { hasPasst } from '@mycelium/gateway'
-import { prepareGuestImage } from '@mycelium/images'
+import { prepareGuestImage, probeApt } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { checkGuestPath } from '@mycelium/vms'
@@ -98,6 +98,7 @@ async function findSystem(): Promise<Omit<DoctorFacts, keyof GuestFacts>> {
       await using folder = await createDemoFolder()
       return dirname(folder.path)
     }),
+    apt: await attempt(probeApt),
     whyNoNetwork: whyNotContained(),
     hasPasst: hasPasst(),
     memoryFile: await attempt(async () => {

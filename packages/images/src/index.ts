@@ -12,7 +12,8 @@ export {
   prepareWireGuardProgram,
 } from './compose/debian-program.ts'
 export { prepareComposeProgram } from './compose/compose-program.ts'
-export { type ComposeGuestInit, prepareComposeTree } from './compose/compose-tree.ts'
+export { prepareComposeTree } from './compose/compose-tree.ts'
+export type { ComposeGuestInit } from './compose/kept-packages.ts'
 export { prepareAcmeScripts, prepareProxyArchive } from './compose/https-programs.ts'
 export { type ContainerArchiveInit, prepareContainerArchive } from './compose/sample-archives.ts'
 export { ENGINE_PORT, engineFingerprint } from './core/compose-guest.ts'
@@ -49,6 +50,7 @@ export {
   StoreFullError,
   StoreLockedError,
 } from './errors.ts'
+export { probeApt } from './guest/apt.ts'
 export { type FirmwareFiles, prepareFirmware } from './guest/firmware.ts'
 export { prepareGuestImage } from './guest/load-guest.ts'
 export type { GuestImage, GuestImageInit } from './guest/build-context.ts'

@@ -5,9 +5,5 @@ import type { TLSSocket } from 'node:tls'
 export type LinkSocket = Duplex &
   Pick<
     TLSSocket,
-    | 'getPeerX509Certificate'
-    | 'exportKeyingMaterial'
-    | 'localAddress'
-    | 'remoteAddress'
-    | 'remotePort'
+    'getPeerX509Certificate' | 'exportKeyingMaterial' | 'remoteAddress' | 'remotePort'
   >

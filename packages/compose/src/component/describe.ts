@@ -81,6 +81,7 @@ export async function describe(
       ...notesOf(record, vm, conditions),
       ...(vm && standbyTroubleOf(context, vm) ? [NO_STANDBY] : []),
       ...(vm?.noWayOut ? [vm.noWayOut] : []),
+      ...(vm?.updateDue ? [vm.updateDue] : []),
       ...new Set([...(site?.notes ?? []), ...(published?.notes ?? [])]),
       ...(runs && record.lacksAddress ? [noAddressNote(lan)] : []),
     ],

@@ -253,7 +253,7 @@ export class ProjectsKit {
       this.house.vms = [published as unknown as Lan['vms'][number]]
       return published
     }
-    return { isRestarted: input['renewSystem'] }
+    return { vm: this.vm, isRestarted: input['renewSystem'] }
   }
 
   /** Creates the VM, with an empty engine. */

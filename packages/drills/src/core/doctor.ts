@@ -32,6 +32,8 @@ export interface DoctorFacts {
   readonly memoryAvailableBytes: number | undefined
   /** The temporary directory, if a demo can use it. */
   readonly temporaryFolder: Finding<string>
+  /** Whether guests and Compose can be downloaded here. */
+  readonly apt?: Finding<unknown>
   /** Why no test network can be created here. Empty if one can. */
   readonly whyNoNetwork: string
   /** True if passt is installed. It connects projects to the Internet, and VMs without root. */
@@ -90,6 +92,7 @@ export function examine(facts: DoctorFacts): DoctorReport {
     checkPtrace(facts),
     checkQemu(facts),
     checkGuestImage(facts),
+    ...checkApt(facts),
     checkAccelerator(facts),
     checkMemory(facts),
     checkMemoryFile(facts),
@@ -178,6 +181,12 @@ function checkGuestImage({ guestImage }: DoctorFacts): DoctorCheck {
   const name = 'guest image'
   if ('problem' in guestImage) return failed(name, guestImage)
   return { name, status: 'ok', detail: `${guestImage.value}, load program` }
+}
+
+/** A cached guest image hides the lack of apt until the first deploy or update. */
+function checkApt({ apt, guestImage }: DoctorFacts): DoctorCheck[] {
+  if (apt === undefined || 'value' in apt || 'problem' in guestImage) return []
+  return [{ ...failed('apt', apt), status: 'warn' }]
 }
 
 function checkAccelerator({ accelerator }: DoctorFacts): DoctorCheck {

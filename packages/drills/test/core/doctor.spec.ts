@@ -186,3 +186,8 @@ test.each([
 ])('if only hashing works, %s with Linux %s suggests %s', (architecture, kernelRelease, fix) => {
   expect(check('kernel', { architecture, kernelRelease, ...bestTier('hash') }).fix).toMatch(fix)
 })
+
+test('warns of a missing apt even if the guest image is cached', () => {
+  const apt = { problem: 'apt-get is missing', fix: 'use Debian' }
+  expect(check('apt', { apt })).toMatchObject({ status: 'warn', detail: apt.problem, fix: apt.fix })
+})

@@ -1,4 +1,4 @@
-import { chmod, readFile, writeFile } from 'node:fs/promises'
+import { chmod, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { guestEntries, programKernelArguments } from '../core/guest.ts'
 import { treeOfFolder } from '../guest/folder-tree.ts'
@@ -12,7 +12,8 @@ import {
 import { readTree } from '../guest/packaged-guest.ts'
 import { packDisk } from '../import/pack.ts'
 import { SOURCES_FOLDER, staticProgram } from '../static-programs.ts'
-import { type ComposeGuestInit, prepareSystem, rootEntries } from './compose-tree.ts'
+import { prepareSystem, rootEntries } from './compose-tree.ts'
+import type { ComposeGuestInit } from './kept-packages.ts'
 import { folderEntry } from './root-folder.ts'
 
 export interface ComposeGuest extends GuestImage {
@@ -20,6 +21,8 @@ export interface ComposeGuest extends GuestImage {
   readonly diskPath: string
   /** The second disk, read-only. It holds the engine and the modules for this exact kernel. */
   readonly systemDiskPath: string
+  /** When its packages were last known to be Debian's newest, in milliseconds since 1970. */
+  readonly checkedAt?: number
 }
 
 const BLANK_BYTES = 1_048_576
@@ -68,6 +71,7 @@ export async function prepareComposeGuest(init: ComposeGuestInit = {}): Promise<
     kernelArguments: programKernelArguments(build.architecture, KERNEL_SETTINGS),
     diskPath: join(disks, 'blank'),
     systemDiskPath: join(disks, 'disk'),
+    checkedAt: Math.floor((await stat(system)).mtimeMs),
   }
 }
 

@@ -1,14 +1,15 @@
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { keptCommand } from '../guest/keep-programs.ts'
 import { openBuildContext, type GuestImageInit } from '../guest/build-context.ts'
-import { newestSystem } from './compose-tree.ts'
-import { keptDebianProgram } from './debian-program.ts'
+import { systemPrefixOf } from './compose-tree.ts'
+import { programRecipe } from './debian-program.ts'
+import { keptPackages } from './kept-packages.ts'
 
 const path = 'usr/libexec/docker/cli-plugins/docker-compose'
 
 /**
  * Prepares the guest's Compose binary to run on this machine. Append its arguments to `command`. If
- * no Compose guest has been built, only Compose is downloaded.
+ * no Compose guest has been built in the last week, only Compose is downloaded.
  *
  * Rejects with `ERR_IMAGES_GUEST` and a suggested fix.
  */
@@ -16,10 +17,10 @@ export async function prepareComposeProgram(
   init: Omit<GuestImageInit, 'architecture'> = {},
 ): Promise<{ readonly command: readonly [string, ...string[]] }> {
   await using build = await openBuildContext(init)
-  const system = await newestSystem(build)
-  if (system !== undefined) {
-    return { command: await keptCommand({ kept: join(system, 'tree'), path }, build) }
-  }
-  const program = { title: 'Compose', debianPackage: 'docker-compose', path }
-  return { command: await keptDebianProgram(program, build) }
+  const recipe = programRecipe({ title: 'Compose', debianPackage: 'docker-compose', path }, build)
+  const system = systemPrefixOf(build)
+  const others = [system, ...(recipe.others ?? [])]
+  const folder = await keptPackages({ ...recipe, others }, build, {})
+  const kept = basename(folder).startsWith(system) ? join(folder, 'tree') : folder
+  return { command: await keptCommand({ kept, path }, build) }
 }

@@ -1,20 +1,17 @@
 /** Builds the Compose guest's system: it unpacks Debian packages and replays their installation. */
 import { copyFile, mkdir, readdir, readFile, rm } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { hostArchitecture } from '../architecture.ts'
 import { debianNames, kernelPackages, withLibraries } from '../core/debian.ts'
-import type { AptDownload } from '../guest/apt.ts'
 import { keptCommand } from '../guest/keep-programs.ts'
 import { keepKernel } from '../guest/kernel.ts'
 import {
   openBuildContext,
-  type GuestImageInit,
   type BuildContext,
-  nameOfContent,
   runOrFail,
   unpackPackages,
 } from '../guest/build-context.ts'
-import { createDebianDownloads } from './debian-downloads.ts'
+import { type ComposeGuestInit, keptPackages, type Recipe } from './kept-packages.ts'
 import {
   archiveRoot,
   baseEntries,
@@ -25,14 +22,6 @@ import {
   textEntry,
   writeEntries,
 } from './root-folder.ts'
-
-export interface ComposeGuestInit extends GuestImageInit {
-  /**
-   * Downloads the packages again, and rebuilds the guest if any is newer.
-   * @default false
-   */
-  readonly renew?: boolean
-}
 
 /** The version of the cached directory. Increase it when the content changes. */
 const FORMAT = 2
@@ -94,51 +83,35 @@ export async function prepareComposeTree(
  * @returns a directory with a kernel and `tree`, whose name ends with a hash of the package
  * versions
  */
-export async function prepareSystem(
-  build: BuildContext,
-  { renew = false }: ComposeGuestInit,
-): Promise<string> {
-  const made = await newestSystem(build)
-  if (made !== undefined && !renew) return made
-  const temporary = await build.cache.makeTemporary()
-  try {
-    const { names, files } = await download(temporary, build)
-    const versions = nameOfContent([FORMAT, ...files.map((one) => basename(one)).sort()].join())
-    return await build.cache.getOrBuild(`${prefixOf(build)}${versions}`, async (folder) => {
+export async function prepareSystem(build: BuildContext, init: ComposeGuestInit): Promise<string> {
+  const { kernelMetaPackage } = debianNames(build.architecture, 'debian', false)
+  const recipe: Recipe = {
+    title: 'the container engine and its kernel',
+    prefix: systemPrefixOf(build),
+    format: FORMAT,
+    choose: async (known) => {
+      const others = withLibraries(PACKAGES, await known.depends(...PACKAGES))
+      const kernels = kernelPackages(await known.show(kernelMetaPackage))
+      return kernels.slice(0, 1).map((kernel) => [kernel, ...others])
+    },
+    make: async ({ names: [kernelPackage = ''], files }, { folder, temporary }) => {
       build.init.onProgress?.('unpacking the container engine')
       const tree = join(folder, 'tree')
       await unpackPackages(files, tree, build)
-      await keepKernel({ tree, folder, kernelPackage: names[0] ?? '' }, build)
+      await keepKernel({ tree, folder, kernelPackage }, build)
       await install(tree, build)
       await indexModules(tree, build)
       const root = join(temporary, 'tools')
       await writeEntries(root, rootEntries())
       const archivePath = join(tree, 'usr/share/mycelium/tools.tar')
       await archiveRoot({ root, archivePath, tag: 'mycelium-tools:latest', config: {} }, build)
-    })
-  } finally {
-    await rm(temporary, { recursive: true, force: true })
+    },
   }
+  return await keptPackages(recipe, build, init)
 }
 
-/** Returns the directory of the most recently built system, if there is one. */
-export async function newestSystem(build: BuildContext): Promise<string | undefined> {
-  return await build.cache.newest(prefixOf(build))
-}
-
-function prefixOf({ architecture }: BuildContext): string {
+export function systemPrefixOf({ architecture }: BuildContext): string {
   return `compose-system-${architecture}-${FORMAT}.`
-}
-
-/** Downloads the packages. The first one in the result is the kernel. */
-async function download(folder: string, build: BuildContext): Promise<AptDownload> {
-  await using apt = createDebianDownloads(build)
-  const { kernelMetaPackage } = debianNames(build.architecture, 'debian', false)
-  return await apt.download('the container engine and its kernel', folder, async (known) => {
-    const others = withLibraries(PACKAGES, await known.depends(...PACKAGES))
-    const kernels = kernelPackages(await known.show(kernelMetaPackage))
-    return kernels.slice(0, 1).map((kernel) => [kernel, ...others])
-  })
 }
 
 /** Moves everything that the guest needs into /usr. */

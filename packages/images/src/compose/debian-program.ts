@@ -1,5 +1,3 @@
-import { mkdir, rm } from 'node:fs/promises'
-import { join } from 'node:path'
 import {
   type BuildContext,
   type GuestImageInit,
@@ -8,6 +6,7 @@ import {
 } from '../guest/build-context.ts'
 import { keepPrograms, keptCommand } from '../guest/keep-programs.ts'
 import { createDebianDownloads } from './debian-downloads.ts'
+import { type ComposeGuestInit, keptPackages, type Recipe } from './kept-packages.ts'
 
 /** The version of the cached directories. Increase it when their layout changes. */
 const FORMAT = 1
@@ -22,33 +21,33 @@ export interface DebianProgram {
   readonly libraries?: readonly string[]
 }
 
-/** Downloads a program of Debian 13 into the cache, and returns the command that runs it here. */
-export async function keptDebianProgram(
+/** Returns the recipe for a directory with a program of Debian 13 and its libraries. */
+export function programRecipe(
   { title, debianPackage, path, libraries = [] }: DebianProgram,
   build: BuildContext,
-): Promise<[string, ...string[]]> {
+): Recipe {
   const name = `${title.toLowerCase()}-program-${build.architecture}-${FORMAT}`
-  const kept = await build.cache.getOrBuild(name, async (empty) => {
-    await using apt = createDebianDownloads(build)
-    const tree = join(empty, 'download')
-    await mkdir(tree)
-    const { files } = await apt.download(title, tree, () => [
-      [debianPackage, 'libc6', ...libraries],
-    ])
-    await unpackPackages(files, tree, build)
-    await keepPrograms({ tree, paths: [path], kept: empty }, build)
-    await rm(tree, { recursive: true })
-  })
-  return await keptCommand({ kept, path }, build)
+  return {
+    title,
+    prefix: `${name}.`,
+    others: [name], // Earlier releases added no hash.
+    format: FORMAT,
+    choose: () => [[debianPackage, 'libc6', ...libraries]],
+    make: async ({ files }, { folder: kept, temporary: tree }) => {
+      await unpackPackages(files, tree, build)
+      await keepPrograms({ tree, paths: [path], kept }, build)
+    },
+  }
 }
 
 /** Prepares any program of Debian 13, as {@link prepareWireGuardProgram} does for one. */
 export async function prepareDebianProgram(
   program: DebianProgram,
-  init: Omit<GuestImageInit, 'architecture'> = {},
+  init: Omit<GuestImageInit, 'architecture'> & Pick<ComposeGuestInit, 'renew'> = {},
 ): Promise<{ readonly command: readonly [string, ...string[]] }> {
   await using build = await openBuildContext(init)
-  return { command: await keptDebianProgram(program, build) }
+  const kept = await keptPackages(programRecipe(program, build), build, init)
+  return { command: await keptCommand({ kept, path: program.path }, build) }
 }
 
 /**
@@ -58,7 +57,7 @@ export async function prepareDebianProgram(
  * Rejects with `ERR_IMAGES_GUEST` and a suggested fix.
  */
 export async function prepareWireGuardProgram(
-  init: Omit<GuestImageInit, 'architecture'> = {},
+  init: Omit<GuestImageInit, 'architecture'> & Pick<ComposeGuestInit, 'renew'> = {},
 ): Promise<{ readonly command: readonly [string, ...string[]] }> {
   const program = { debianPackage: 'wireguard-go', path: 'usr/bin/wireguard-go' }
   return await prepareDebianProgram({ ...program, title: 'WireGuard' }, init)

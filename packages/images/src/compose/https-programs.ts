@@ -1,6 +1,6 @@
 /** Fetches HAProxy and acme.sh from Debian 13. */
-import { rename, rm } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { rename } from 'node:fs/promises'
+import { join } from 'node:path'
 import { withLibraries } from '../core/debian.ts'
 import {
   type BuildContext,
@@ -9,14 +9,13 @@ import {
   unpackPackages,
 } from '../guest/build-context.ts'
 import { keepPrograms } from '../guest/keep-programs.ts'
-import type { ComposeGuestInit } from './compose-tree.ts'
-import { createDebianDownloads } from './debian-downloads.ts'
+import { type ComposeGuestInit, keptPackages, type Recipe } from './kept-packages.ts'
 import { archiveRoot, baseEntries, busyboxEntries, textEntry, writeEntries } from './root-folder.ts'
 
 /** The version of the cached directories. Increase it when their content changes. */
 const FORMAT = 1
 
-interface Recipe {
+interface Program {
   readonly name: string
   readonly packages: readonly string[]
   /** Fills the cached directory from the unpacked packages. */
@@ -32,7 +31,7 @@ export async function prepareProxyArchive(
   tag: string,
   init: ComposeGuestInit = {},
 ): Promise<{ readonly archivePath: string }> {
-  const make: Recipe['make'] = async (tree, folder, build) => {
+  const make: Program['make'] = async (tree, folder, build) => {
     const root = `${tree}.root`
     const paths = ['usr/sbin/haproxy', 'usr/bin/openssl', 'usr/bin/busybox']
     await keepPrograms({ tree, paths, kept: root }, build)
@@ -53,36 +52,25 @@ export async function prepareProxyArchive(
 export async function prepareAcmeScripts(
   init: ComposeGuestInit = {},
 ): Promise<{ readonly folder: string }> {
-  const make: Recipe['make'] = async (tree, folder) => {
+  const make: Program['make'] = async (tree, folder) => {
     for (const name of ['acme.sh', 'dnsapi'])
       await rename(join(tree, 'usr/share/acme.sh', name), join(folder, name))
   }
   return { folder: await prepare({ name: 'acme', packages: ['acme.sh'], make }, init) }
 }
 
-async function prepare({ name, packages, make }: Recipe, init: ComposeGuestInit): Promise<string> {
+async function prepare({ name, packages, make }: Program, init: ComposeGuestInit): Promise<string> {
   await using build = await openBuildContext(init)
-  const prefix = `${name}-${build.architecture}-${FORMAT}.`
-  const made = await build.cache.newest(prefix)
-  if (made !== undefined && !init.renew) return made
-  await using apt = createDebianDownloads(build)
-  const temporary = await build.cache.makeTemporary()
-  try {
-    const { files } = await apt.download(packages[0] ?? name, temporary, async (known) => [
-      withLibraries(packages, await known.depends(...packages)),
-    ])
-    const versions = nameOfContent(
-      files
-        .map((one) => basename(one))
-        .sort()
-        .join(),
-    )
-    return await build.cache.getOrBuild(prefix + versions, async (folder) => {
+  const recipe: Recipe = {
+    title: packages[0] ?? name,
+    prefix: `${name}-${build.architecture}-${FORMAT}.`,
+    format: FORMAT,
+    choose: async (known) => [withLibraries(packages, await known.depends(...packages))],
+    make: async ({ files }, { folder, temporary }) => {
       const tree = join(temporary, 'tree')
       await unpackPackages(files, tree, build)
       await make(tree, folder, build)
-    })
-  } finally {
-    await rm(temporary, { recursive: true, force: true })
+    },
   }
+  return await keptPackages(recipe, build, init)
 }

@@ -15,7 +15,19 @@ export interface DebianNames {
 const ARCHITECTURES = { x86_64: 'amd64', aarch64: 'arm64' } as const
 
 /**
- * @param distribution - the ID in /etc/os-release
+ * Returns whose package names a system uses. A derivative names its bases in `ID_LIKE`, and has
+ * Ubuntu's packages if that is one of them.
+ *
+ * @param osRelease - the text of os-release(5)
+ */
+export function distributionOf(osRelease: string): 'debian' | 'ubuntu' {
+  const values = [...osRelease.matchAll(/^ID(?:_LIKE)?=(.*)$/gm)]
+  const ids = values.flatMap(([, value = '']) => value.split(/["'\s]/))
+  return ids.includes('ubuntu') ? 'ubuntu' : 'debian'
+}
+
+/**
+ * @param distribution - see {@link distributionOf}
  * @param foreign - true if the guest's architecture differs from this machine's
  */
 export function debianNames(
@@ -58,6 +70,11 @@ export function kernelPackages(records: string): string[] {
 /** @param uris - the output of `apt-get download --print-uris`: URI, file, size and digest */
 export function downloadBytes(uris: string): number {
   return [...uris.matchAll(/^'[^']*' \S+ (\d+) /gm)].reduce((sum, [, one]) => sum + Number(one), 0)
+}
+
+/** Returns the names of the files in the same output, which include the packages' versions. */
+export function downloadNames(uris: string): string[] {
+  return [...uris.matchAll(/^'[^']*' (\S+) /gm)].map(([, name = '']) => name)
 }
 
 /**

@@ -1,7 +1,7 @@
-import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { AbortOptions } from '@mycelium/interface'
-import { downloadBytes } from '../core/debian.ts'
+import { downloadBytes, downloadNames } from '../core/debian.ts'
 import { GuestImageError } from '../errors.ts'
 import type { GuestCache } from './cache.ts'
 import { runTool, type ToolOptions, type ToolResult } from './tools.ts'
@@ -9,6 +9,11 @@ import { runTool, type ToolOptions, type ToolResult } from './tools.ts'
 export interface AptInit extends AbortOptions {
   readonly searchPath?: string
   readonly onProgress?: (line: string) => void
+  /**
+   * How long a server may be silent. A failed request is then not repeated.
+   * @default apt's own timeouts and retries
+   */
+  readonly patienceMs?: number
   /** Returns a sources.list(5) to replace the system's. `folder` is for files that it refers to. */
   readonly sources?: (folder: string) => Promise<string>
 }
@@ -23,6 +28,8 @@ export interface AptQueries {
 
 /** Alternative sets of packages, in order of preference. All packages of a set are required. */
 type Choice = readonly (readonly string[])[]
+
+export type Chooser = (apt: AptQueries) => Choice | Promise<Choice>
 
 export interface AptDownload {
   readonly names: readonly string[]
@@ -39,11 +46,9 @@ export interface AptDownloads extends AsyncDisposable {
    *
    * @param what - a description for messages
    */
-  download(
-    what: string,
-    folder: string,
-    choose: (apt: AptQueries) => Choice | Promise<Choice>,
-  ): Promise<AptDownload>
+  download(what: string, folder: string, choose: Chooser): Promise<AptDownload>
+  /** Returns the names of the files of the first set, without downloading them. */
+  fileNames(choose: Chooser): Promise<readonly string[]>
 }
 
 const DEPENDS = [
@@ -83,6 +88,23 @@ export function createAptDownloads(
   return new Apt(cache, architecture, init)
 }
 
+/**
+ * Checks that this machine has apt and dpkg, through which all guests and programs are downloaded.
+ * It returns Debian's name for the machine's architecture, or rejects with `ERR_IMAGES_GUEST`.
+ */
+export async function probeApt(
+  init: AbortOptions & { readonly searchPath?: string } = {},
+): Promise<{ readonly architecture: string }> {
+  const dpkg = await runTool('dpkg', ['--print-architecture'], init)
+  const apt = await runTool('apt-get', ['--version'], init)
+  const missing = [apt, dpkg].find(({ exitCode }) => exitCode === undefined)
+  if (missing === undefined) return { architecture: dpkg.output.trim() }
+  throw new GuestImageError({
+    reason: `Compose and the systems of guests are downloaded with apt, but ${missing.complaint}`,
+    fix: 'use a machine with Debian 12, Ubuntu 24.04 or newer, or a system based on them',
+  })
+}
+
 class Apt implements AptDownloads {
   readonly #cache: GuestCache
   readonly #architecture: string
@@ -92,6 +114,10 @@ class Apt implements AptDownloads {
   /** The directory of the private lists. */
   #private: string | undefined
   #isChecked = false
+  readonly #queries: AptQueries = {
+    show: async (name) => (await this.#run('apt-cache', ['show', name])).output,
+    depends: async (...names) => (await this.#run('apt-cache', [...DEPENDS, ...names])).output,
+  }
 
   constructor(cache: GuestCache, architecture: string, init: AptInit) {
     this.#cache = cache
@@ -99,19 +125,17 @@ class Apt implements AptDownloads {
     this.#init = init
   }
 
-  async download(
-    what: string,
-    folder: string,
-    choose: (apt: AptQueries) => Choice | Promise<Choice>,
-  ): Promise<AptDownload> {
+  async fileNames(choose: Chooser): Promise<readonly string[]> {
+    await this.#check()
+    const [names] = await choose(this.#queries)
+    return names === undefined ? [] : downloadNames(await this.#uris(names))
+  }
+
+  async download(what: string, folder: string, choose: Chooser): Promise<AptDownload> {
     await this.#check()
     let complaint = `apt does not know ${what}`
     for (let attempt = 0; attempt < 2; attempt++) {
-      const choice = await choose({
-        show: async (name) => (await this.#run('apt-cache', ['show', name])).output,
-        depends: async (...names) => (await this.#run('apt-cache', [...DEPENDS, ...names])).output,
-      })
-      for (const names of choice) {
+      for (const names of await choose(this.#queries)) {
         if (this.#init.onProgress) {
           const size = await this.#size(names)
           this.#init.onProgress(
@@ -140,14 +164,9 @@ class Apt implements AptDownloads {
    */
   async #check(): Promise<void> {
     if (this.#isChecked) return
-    const own = await this.#run('dpkg', ['--print-architecture'])
-    const apt = await this.#run('apt-get', ['--version'])
-    for (const { exitCode, complaint: reason } of [own, apt]) {
-      if (exitCode !== undefined) continue
-      throw new GuestImageError({ reason, fix: 'use Debian 12, Ubuntu 24.04 or newer' })
-    }
+    const own = await probeApt(this.#init)
     if (this.#init.sources) await this.#makePrivate('cannot download the lists of packages')
-    else if (own.output.trim() !== this.#architecture) {
+    else if (own.architecture !== this.#architecture) {
       await this.#makePrivate(`the guest has another architecture, ${this.#architecture}`)
     }
     this.#isChecked = true
@@ -155,9 +174,12 @@ class Apt implements AptDownloads {
 
   /** Returns the download size as a message suffix, or an empty string if apt does not know it. */
   async #size(names: readonly string[]): Promise<string> {
-    const { output } = await this.#run('apt-get', ['download', '--print-uris', ...names])
-    const bytes = downloadBytes(output)
+    const bytes = downloadBytes(await this.#uris(names))
     return bytes === 0 ? '' : `, ${(bytes / 1e6).toFixed(1)} MB`
+  }
+
+  async #uris(names: readonly string[]): Promise<string> {
+    return (await this.#run('apt-get', ['download', '--print-uris', ...names])).output
   }
 
   async #fetch(
@@ -165,9 +187,7 @@ class Apt implements AptDownloads {
     folder: string,
   ): Promise<{ readonly files: readonly string[]; readonly complaint: string }> {
     const before = new Set(await readdir(folder))
-    const { exitCode, complaint } = await this.#run('apt-get', ['download', ...names], {
-      cwd: folder,
-    })
+    const { exitCode, complaint } = await this.#transfer(['download', ...names], folder)
     if (exitCode !== 0) return { files: [], complaint }
     const after = await readdir(folder)
     const files = after.filter((one) => one.endsWith('.deb') && !before.has(one))
@@ -189,12 +209,34 @@ class Apt implements AptDownloads {
       ...['-o', `APT::Architectures=${this.#architecture}`],
       ...(await this.#sourceOptions(this.#private)),
     ]
-    const updated = await this.#run('apt-get', ['update'])
+    const updated = await this.#transfer(['update'], lists)
     if (updated.exitCode === 0) return
     throw new GuestImageError({
       reason: `${reason}; apt-get update: ${updated.complaint}`,
       fix: 'check that apt reaches its server: sudo apt-get update',
     })
+  }
+
+  /** Runs a command of apt-get that fetches files into `folder`. */
+  async #transfer(args: readonly string[], folder: string): Promise<ToolResult> {
+    const { patienceMs, signal } = this.#init
+    if (patienceMs === undefined) return await this.#run('apt-get', args, { cwd: folder })
+    // apt's timeout applies to each address of each server, and not to the lookup of their names.
+    const silent = new AbortController()
+    const timer = setTimeout(() => {
+      void hasContent(folder).then((hasAnswered) => hasAnswered || silent.abort())
+    }, patienceMs)
+    const seconds = Math.ceil((2 * patienceMs) / 1_000)
+    const limits = ['-o', 'Acquire::Retries=0', '-o', `Acquire::http::Timeout=${seconds}`]
+    try {
+      const either = AbortSignal.any([silent.signal, ...(signal ? [signal] : [])])
+      return await this.#run('apt-get', [...limits, ...args], { cwd: folder, signal: either })
+    } catch {
+      signal?.throwIfAborted()
+      return { exitCode: 1, output: '', complaint: `no answer within ${patienceMs / 1_000} s` }
+    } finally {
+      clearTimeout(timer)
+    }
   }
 
   async #sourceOptions(folder: string): Promise<string[]> {
@@ -215,5 +257,16 @@ class Apt implements AptDownloads {
       ...this.#init,
       ...options,
     })
+  }
+}
+
+/** Returns true if a file in the directory or below it has any bytes. */
+async function hasContent(folder: string): Promise<boolean> {
+  try {
+    const names = await readdir(folder, { recursive: true })
+    const all = await Promise.all(names.map((name) => stat(join(folder, name))))
+    return all.some((one) => one.isFile() && one.size > 0)
+  } catch {
+    return true // apt has just moved a finished file
   }
 }

@@ -8,9 +8,9 @@ import type { AbortOptions } from '@mycelium/interface'
 import { hostArchitecture } from '../architecture.ts'
 import type { GuestArchitecture } from '../core/architecture.ts'
 import { type CpioEntry, writeCpio } from '../core/cpio.ts'
-import { type DebianNames, debianNames } from '../core/debian.ts'
+import { type DebianNames, debianNames, distributionOf } from '../core/debian.ts'
 import { GuestImageError } from '../errors.ts'
-import { type AptDownloads, createAptDownloads } from './apt.ts'
+import { type AptDownloads, type AptInit, createAptDownloads } from './apt.ts'
 import { type GuestCache, openGuestCache } from './cache.ts'
 import { runTool } from './tools.ts'
 
@@ -49,13 +49,13 @@ export interface BuildContext extends AsyncDisposable {
   readonly names: DebianNames
   readonly cache: GuestCache
   readonly apt: AptDownloads
-  readonly init: GuestImageInit
+  readonly init: GuestImageInit & Pick<AptInit, 'patienceMs'>
 }
 
 export async function openBuildContext(init: GuestImageInit): Promise<BuildContext> {
   const architecture = init.architecture ?? hostArchitecture()
   const foreign = architecture !== hostArchitecture()
-  const names = debianNames(architecture, await distribution(), foreign)
+  const names = debianNames(architecture, distributionOf(await readOsRelease()), foreign)
   const cache = await openGuestCache(init.cacheFolder)
   const apt = createAptDownloads(cache, names.architecture, init)
   return {
@@ -68,9 +68,10 @@ export async function openBuildContext(init: GuestImageInit): Promise<BuildConte
   }
 }
 
-async function distribution(): Promise<string> {
-  const text = await readFile('/etc/os-release', 'utf8').catch(() => '')
-  return /^ID="?([\w-]+)"?$/m.exec(text)?.[1] ?? 'debian'
+async function readOsRelease(): Promise<string> {
+  return await readFile('/etc/os-release', 'utf8')
+    .catch(() => readFile('/usr/lib/os-release', 'utf8'))
+    .catch(() => '')
 }
 
 /**

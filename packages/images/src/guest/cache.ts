@@ -22,8 +22,8 @@ export interface GuestCache {
    * @returns the absolute path of the directory
    */
   getOrBuild(name: string, make: (folder: string) => Promise<void>): Promise<string>
-  /** Returns the absolute path of the newest directory whose name has this prefix. */
-  newest(prefix: string): Promise<string | undefined>
+  /** Returns the absolute path of the newest directory whose name has one of the prefixes. */
+  newest(...prefixes: readonly string[]): Promise<string | undefined>
   /** Creates an empty directory that the caller must remove. If it is killed, a later run does. */
   makeTemporary(): Promise<string>
 }
@@ -35,7 +35,7 @@ export async function openGuestCache(folder: string = defaultFolder()): Promise<
   return {
     folder,
     getOrBuild: (name, make) => getOrBuild(folder, name, make),
-    newest: async (prefix) => (await newestFirst(folder, prefix))[0],
+    newest: async (...prefixes) => (await newestFirst(folder, prefixes))[0],
     makeTemporary: () => makeTemporary(folder),
   }
 }
@@ -82,13 +82,15 @@ async function sweep(cache: string): Promise<void> {
 }
 
 async function keepNewest(cache: string, prefix: string): Promise<void> {
-  for (const path of (await newestFirst(cache, prefix)).slice(FOLDERS_MAX)) {
+  for (const path of (await newestFirst(cache, [prefix])).slice(FOLDERS_MAX)) {
     await rm(path, { recursive: true, force: true })
   }
 }
 
-async function newestFirst(cache: string, prefix: string): Promise<string[]> {
-  const names = (await readdir(cache)).filter((name) => name.startsWith(prefix))
+async function newestFirst(cache: string, prefixes: readonly string[]): Promise<string[]> {
+  const names = (await readdir(cache)).filter((name) =>
+    prefixes.some((prefix) => name.startsWith(prefix)),
+  )
   const ages = await Promise.all(
     names.map(async (name) => ({ name, mtimeMs: (await stat(join(cache, name))).mtimeMs })),
   )

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import {
   debianNames,
+  distributionOf,
   downloadBytes,
   KERNELS_TRIED_MAX,
   kernelPackages,
@@ -24,6 +25,19 @@ test('picks package names by distribution and architecture', () => {
     compilerPackage: 'gcc-aarch64-linux-gnu',
   })
   expect(debianNames('x86_64', 'debian', true).compilerPackage).toBe('gcc-x86-64-linux-gnu')
+})
+
+test.each([
+  ['Ubuntu', 'ID=ubuntu\nID_LIKE=debian\n', 'ubuntu'],
+  ['Linux Mint', 'ID=linuxmint\nID_LIKE="ubuntu debian"\n', 'ubuntu'],
+  ['Pop!_OS', 'ID="pop"\nID_LIKE=\'ubuntu debian\'\n', 'ubuntu'],
+  ['elementary OS', 'ID=elementary\nID_LIKE=ubuntu', 'ubuntu'],
+  ['LMDE', 'ID=linuxmint\nID_LIKE=debian\n', 'debian'],
+  ['Raspberry Pi OS', 'ID=raspbian\nID_LIKE=debian\n', 'debian'],
+  ['a system that only mentions Ubuntu', '#ID=ubuntu\nVARIANT_ID=ubuntu\nID=debian\n', 'debian'],
+  ['a system without os-release', '', 'debian'],
+])('%s has the package names of its base', (_, osRelease, base) => {
+  expect(distributionOf(osRelease)).toBe(base)
 })
 
 test('lists the kernels that a meta package depends on', () => {

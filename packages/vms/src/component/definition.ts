@@ -62,7 +62,12 @@ const definition = z.object({
   name: vmName,
   /** Distinguishes this VM from a later one with the same name. */
   id: storageId,
-  image: z.object({ name: z.string().max(64), digest: z.string().length(64) }),
+  image: z.object({
+    name: z.string().max(64),
+    digest: z.string().length(64),
+    /** See `ImageRef`. Earlier releases drop it when they rewrite the definition. */
+    checkedAt: z.int().optional(),
+  }),
   memoryMebibytes: z.int().min(64).max(1_048_576),
   accelerator: z.enum(['kvm', 'tcg']),
   /** True if the user chose the accelerator, which is then kept across reboots. */

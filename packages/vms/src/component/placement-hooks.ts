@@ -1,7 +1,8 @@
-/** What the `vms` component tells the node about the placement of VMs. */
+/** What the `vms` component tells the node about the placement and the age of VMs. */
 import type { RunningComponent } from '@mycelium/component'
 import { VM_MOVES } from '../constants.ts'
 import { rangeWarnings } from './host-ports.ts'
+import { updateAdvice } from './images/system-age.ts'
 import type { PlacerDeps } from './placer.ts'
 
 export function placementHooks(deps: PlacerDeps): Pick<RunningComponent, 'status' | 'placer'> {
@@ -11,7 +12,8 @@ export function placementHooks(deps: PlacerDeps): Pick<RunningComponent, 'status
     status: () => {
       const all = vms.areKnown ? vms.definitions.all : []
       const broken = all.flatMap((vm) => vms.placement.brokenRules(vm))
-      return { fields: {}, warnings: [...broken, ...rangeWarnings(vms.hostStates)] }
+      const due = all.flatMap((vm) => updateAdvice(vms, vm))
+      return { fields: {}, warnings: [...broken, ...due, ...rangeWarnings(vms.hostStates)] }
     },
     placer: {
       forecast: async (options) => (await placer()).forecast(deps, options),

@@ -109,6 +109,10 @@ export const vm = z.lazy(() =>
     name: z.string(),
     image: z.string(),
     imageDigest: z.string().optional(),
+    /** For the guest of a project: the days since its system was last known to be the newest. */
+    systemAgeDays: z.int().optional(),
+    /** Set if that system is due for an update. It gives the age and the command. */
+    updateDue: z.string().optional(),
     belongsTo: z.string().optional(),
     /** Set if it boots by its own loader. It then has a screen. */
     firmware: z.enum(FIRMWARES).optional(),

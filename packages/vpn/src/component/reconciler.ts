@@ -140,6 +140,7 @@ export class Reconciler implements AsyncDisposable {
       await this.#readiness.check(this.#settingsOf(record), signal)
       this.address.wake()
     }
+    void this.#readiness.renew(signal)
     if (this.#holders.size > 0) await this.#context.access.accounts.tryRead()
     await this.#store.reseal({ signal })
   }

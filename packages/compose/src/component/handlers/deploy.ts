@@ -128,7 +128,7 @@ async function prepareGuest(
   if (vm === undefined) {
     call.onProgress(`creating the guest of ${name}; the first on a machine takes a few minutes`)
     call.waitFor(`the system and the disk of ${name} to be ready`)
-    await context
+    const made = await context
       .call('vm.create', newVmOf(record, settings), call)
       .catch(async (error: unknown) => {
         // Another deploy has used up the quota since the plan, so the name is given back.
@@ -137,6 +137,10 @@ async function prepareGuest(
           await context.records.delete(record, call)
         throw error
       })
+    const { systemAgeDays: days = 0 } = made.vm
+    // The cached system is renewed after a week, unless Debian's servers are out of reach.
+    if (days > 7)
+      call.onProgress(`no newer system could be downloaded: this one is ${days} days old`)
     return
   }
   const { memoryMebibytes, cpus, diskMebibytes, survive, backups = vm.backups } = settings

@@ -349,3 +349,11 @@ describe('the end of a deploy', () => {
     expect((await kit.deploy()).project.message).toMatch(/cannot run it: it has no QEMU$/)
   })
 })
+
+it('says how old the system of a new guest is if it could not be renewed', async () => {
+  const kit = new ProjectsKit()
+  kit.newGuest = { systemAgeDays: 400, updateDue: 'An update is due' }
+  const { project } = await kit.deploy(SHOP)
+  expect(kit.lines).toContain('no newer system could be downloaded: this one is 400 days old')
+  expect(project.notes).toContain('An update is due')
+})

@@ -62,7 +62,7 @@ export async function vmChange(
       throw new ConflictError(`${name} has just been replaced by another VM`)
     const next = withChanges(now, input, system?.ref)
     if (!isReshaped(now, next) && !isReboot)
-      return input.ports || isRetuned(now, next) ? withVersion(next) : undefined
+      return input.ports || system || isRetuned(now, next) ? withVersion(next) : undefined
     const changed = { ...next, shape: (now.shape ?? 0) + 1 }
     return withVersion(
       now.isStopped ? changed : { ...stoppedOn(changed, active), startsAgain: true },

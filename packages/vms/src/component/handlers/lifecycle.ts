@@ -12,6 +12,7 @@ import { fixOfLostDisk, isDiskLost } from '../health/describe-files.ts'
 import { planBoot } from '../host/plan-boot.ts'
 import { stateOf, type VmView } from '../vm-view.ts'
 import type { WriteOffInit } from '../vm-leases.ts'
+import { describeSystemAge } from '../images/system-age.ts'
 import type { VmManager } from '../vm-manager.ts'
 import { checkStopped } from '../volume/vm-volumes.ts'
 
@@ -371,7 +372,8 @@ export async function describeNow(
     .brokenRules(definition)
     .map((one) => `${one.message}. To do: ${one.fix}`)
   const warnings = [...(vm.warnings ?? []), ...broken]
-  return { ...vm, rules, ...(warnings.length > 0 && { warnings }) }
+  const age = describeSystemAge(vms, definition)
+  return { ...vm, ...age, rules, ...(warnings.length > 0 && { warnings }) }
 }
 
 /** Reads a VM's definition. Rejects with `ERR_NODE_USAGE` if there is no such VM. */

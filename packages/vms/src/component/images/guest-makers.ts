@@ -7,4 +7,5 @@ export {
   prepareGuestImage,
   preparePostgresGuest,
   prepareRedisGuest,
+  probeApt,
 } from '@mycelium/images'

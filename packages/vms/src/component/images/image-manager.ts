@@ -6,6 +6,7 @@ import { openPrivateFolder } from '@mycelium/disk'
 import {
   type BootImage,
   type DiskFormat,
+  GuestImageError,
   type ImageInfo,
   ImageRefusedError,
   type ImageSource,
@@ -31,12 +32,14 @@ import type { ImageJobs } from './image-jobs.ts'
 
 const PREFIX = 'image/1/'
 /** The name of the system image that is built on demand. */
-const COMPOSE = 'compose'
+export const COMPOSE = 'compose'
 
 /** Identifies an image on all nodes. */
 export interface ImageRef {
   readonly name: string
   readonly digest: string
+  /** For the built-in system: when its packages were last known to be the newest. */
+  readonly checkedAt?: number | undefined
 }
 
 export interface FoundImage {
@@ -90,6 +93,7 @@ export class ImageManager implements AsyncDisposable {
   readonly #makingSystems = new Serial()
   /** The store is opened on first use, since most nodes have no images. */
   #store: Promise<ImageStore> | undefined
+  #opened: ImageStore | undefined
   #serving: Promise<void> = Promise.resolve()
 
   constructor(deps: ImageManagerDeps, { dataFolder }: { readonly dataFolder: string }) {
@@ -128,21 +132,24 @@ export class ImageManager implements AsyncDisposable {
     name: string,
     init: AbortOptions & { readonly renew?: true },
   ): Promise<FoundImage> {
-    const stored =
-      name === COMPOSE ? await this.#makingSystems.run(() => this.#makeSystem(init)) : name
-    const found = await this.find(stored, init)
+    const made =
+      name === COMPOSE ? await this.#makingSystems.run(() => this.#makeSystem(init)) : { name }
+    const found = await this.find(made.name, init)
     if (found.diskBytes === undefined) throw new UsageError(`${name} has no disk with a system`)
-    return { ...found, ref: { ...found.ref, name } }
+    return { ...found, ref: { ...found.ref, ...made, name } }
   }
 
   /**
    * Builds the system image.
-   * @returns its name in the store, which differs per build because VMs keep their version
+   * @returns its age and its name in the store, which differs per build because VMs keep their version
    */
-  async #makeSystem({ signal, renew }: AbortOptions & { readonly renew?: true }): Promise<string> {
+  async #makeSystem({
+    signal,
+    renew,
+  }: AbortOptions & { readonly renew?: true }): Promise<Omit<ImageRef, 'digest'>> {
     const { prepareComposeGuest } = await import('./guest-makers.ts')
     const options = signal && { signal }
-    const guest = await this.#deps.making.prepare(COMPOSE, (init) =>
+    const { checkedAt, ...guest } = await this.#deps.making.prepare(COMPOSE, (init) =>
       prepareComposeGuest({ ...init, ...options, ...(renew && { renew }) }),
     )
     const { mtimeMs } = await stat(guest.systemDiskPath)
@@ -151,7 +158,18 @@ export class ImageManager implements AsyncDisposable {
     if (!store.listImages().some((image) => image.name === name)) {
       await store.importImage(name, sourceOf({ ...guest, diskPath: guest.systemDiskPath }), options)
     }
-    return name
+    return { name, checkedAt }
+  }
+
+  /** Rejects with `ERR_NODE_NOT_READY` if this machine has neither the system nor apt. */
+  async #checkSystem(): Promise<undefined> {
+    const { prepareComposeGuest, probeApt } = await import('./guest-makers.ts')
+    try {
+      await probeApt().catch(() => prepareComposeGuest({ renew: false }))
+    } catch (error) {
+      if (!(error instanceof GuestImageError)) throw error
+      throw new NotReadyError(`this node cannot create it: ${error.reason}. To do: ${error.fix}`)
+    }
   }
 
   /** Like {@link find}, but returns undefined instead of building a built-in image. */
@@ -159,7 +177,7 @@ export class ImageManager implements AsyncDisposable {
     name: string,
     { systemDisk }: { readonly systemDisk?: boolean | undefined } = {},
   ): Promise<FoundImage | undefined> {
-    if (systemDisk && name === COMPOSE) return undefined
+    if (systemDisk && name === COMPOSE) return await this.#checkSystem()
     const store = await this.#open()
     const isThere = store.listImages().some((image) => image.name === name)
     if (!isThere && !isMadeHere(name)) throw missing(store, name)
@@ -199,6 +217,11 @@ export class ImageManager implements AsyncDisposable {
 
   async remove(name: string): Promise<void> {
     await (await this.#open()).removeImage(name)
+  }
+
+  /** Returns when this node got the image, if it has it and has opened its store. */
+  importedAt({ digest }: ImageRef): number | undefined {
+    return this.#opened?.listImages().find((image) => image.digest === digest)?.importedAt
   }
 
   /** Whether all of its files are here. Never rejects. */
@@ -259,15 +282,16 @@ export class ImageManager implements AsyncDisposable {
     this.#stopped.abort(new Error('the node stops'))
     await this.#serving
     const store = await this.#store?.catch(() => undefined)
+    this.#opened = undefined
     await store?.stop()
   }
 
-  #open(): Promise<ImageStore> {
+  async #open(): Promise<ImageStore> {
     this.#store ??= openImageStore({ folder: this.#folder }).catch((error: unknown) => {
       this.#store = undefined // retry later, since a full disk may be cleared
       throw error
     })
-    return this.#store
+    return (this.#opened = await this.#store)
   }
 
   async #fetch(digest: string, node: NodeId, signal: AbortSignal): Promise<void> {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { type ImageSource, openImageStore } from '@mycelium/images'
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { incomingFolder } from '../../../src/component/folders.ts'
 import { type ImageRef, ImageManager } from '../../../src/component/images/image-manager.ts'
 import { ImageJobs } from '../../../src/component/images/image-jobs.ts'
@@ -186,4 +186,21 @@ describe('an image', () => {
     startPart(THERE)
     await part.ensure(image, [LIAR, THERE], { signal })
   })
+})
+
+it('refuses the plan of a project on a machine that has neither its system nor apt', async () => {
+  onTestFinished(() => void vi.unstubAllEnvs())
+  vi.stubEnv('XDG_CACHE_HOME', home)
+  vi.stubEnv('PATH', home)
+  await expect(startPart(HERE).findMade('compose', { systemDisk: true })).rejects.toMatchObject({
+    code: 'ERR_NODE_NOT_READY',
+    message: expect.stringMatching(/apt-get is missing. To do: use a machine with/) as string,
+  })
+})
+
+it('knows when it got an image, once its store is open', async () => {
+  const image = await importAt(HERE)
+  const part = startPart(HERE)
+  expect(part.importedAt(image)).toBeUndefined()
+  expect([(await part.list())[0]?.importedAt]).toEqual([part.importedAt(image)])
 })
