@@ -167,7 +167,7 @@ export function createNodeChannels(
 class IntroducedChannels implements NodeChannels {
   readonly #deps: NodeChannelsDeps
   readonly #init: NodeChannelsInit
-  #credentials: TlsCredentials
+  /** Listeners and diallers share it, and read it again for each connection. */
   readonly #tls: TlsInit
   readonly #config: ChannelConfig
   readonly #acceptor: ChannelAcceptor
@@ -182,7 +182,7 @@ class IntroducedChannels implements NodeChannels {
 
   constructor(deps: NodeChannelsDeps, init: NodeChannelsInit) {
     const {
-      credentials: _,
+      credentials: { certificate, privateKey },
       listen: __,
       reachable: ___,
       fallbackPorts: ____,
@@ -199,8 +199,7 @@ class IntroducedChannels implements NodeChannels {
     checkRealRange('linksMin', linksMin, [1, linksMax])
     this.#deps = deps
     this.#init = init
-    this.#credentials = init.credentials
-    this.#tls = this.#makeTls(engine)
+    this.#tls = { certificate, privateKey, ...(engine && { engine }) }
     this.#config = resolveChannelConfig(rest)
     const { connectMs } = this.#config
     const patienceMs = Math.min(connectMs, TOKEN_MS) / PATIENCE_SHARE
@@ -225,21 +224,8 @@ class IntroducedChannels implements NodeChannels {
     })
   }
 
-  #makeTls(engine: TlsEngine | undefined): TlsInit {
-    const credentials = (): TlsCredentials => this.#credentials
-    return {
-      get certificate() {
-        return credentials().certificate
-      },
-      get privateKey() {
-        return credentials().privateKey
-      },
-      ...(engine && { engine }),
-    }
-  }
-
-  renew(credentials: TlsCredentials): void {
-    this.#credentials = credentials
+  renew({ certificate, privateKey }: TlsCredentials): void {
+    Object.assign(this.#tls, { certificate, privateKey })
   }
 
   get port(): number | undefined {
