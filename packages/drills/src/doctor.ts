@@ -5,7 +5,7 @@ import { arch, release } from 'node:os'
 import { dirname } from 'node:path'
 import { probeAccelerator, probeQemu, probeTiers } from '@mycelium/endophyte'
 import { hasPasst } from '@mycelium/gateway'
-import { prepareGuestImage, probeApt } from '@mycelium/images'
+import { GuestImageError, prepareGuestImage, probeApt } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { checkGuestPath } from '@mycelium/vms'
@@ -23,6 +23,8 @@ export interface DoctorOptions extends AbortOptions {
   readonly node?: DoctorFacts['node']
 }
 
+/** The wait for the first byte of a download. It lets `doctor` end within 15 s when offline. */
+const PATIENCE_MS = 7_000
 /** CAP_SYS_PTRACE of linux/capability.h. */
 const CAP_SYS_PTRACE = 19n
 /** The flag for an unnamed file, as used for QEMU's device state. Node has no constant for it. */
@@ -43,14 +45,19 @@ export async function doctor(options: DoctorOptions = {}): Promise<DoctorReport>
   return examine({ ...guest, ...system, guestPath, node: options.node })
 }
 
-type GuestFacts = Pick<DoctorFacts, 'qemu' | 'guestImage' | 'accelerator' | 'tiers'>
+type GuestFacts = Pick<DoctorFacts, 'qemu' | 'guestImage' | 'isOffline' | 'accelerator' | 'tiers'>
 
-async function findGuest(options: DoctorOptions): Promise<GuestFacts> {
+/** Finds QEMU, the test guest, the accelerator and the tiers. */
+export async function findGuest(options: DoctorOptions): Promise<GuestFacts> {
   const { signal, onProgress } = options
   const abortable = signal ? { signal } : {}
   const qemu = await attempt(() => probeQemu(abortable))
-  const image = await attempt(() =>
-    prepareGuestImage({ ...abortable, ...(onProgress && { onProgress }) }),
+  const init = { ...abortable, ...(onProgress && { onProgress }), patienceMs: PATIENCE_MS }
+  const preparing = prepareGuestImage(init)
+  const image = await attempt(() => preparing)
+  const isOffline = await preparing.then(
+    () => false,
+    (error: unknown) => error instanceof GuestImageError && error.isOffline,
   )
   const guests =
     'value' in qemu && 'value' in image ? { qemu: qemu.value, guest: image.value } : undefined
@@ -63,6 +70,7 @@ async function findGuest(options: DoctorOptions): Promise<GuestFacts> {
       ({ binary, version: { major, minor, micro } }) => `${binary} ${major}.${minor}.${micro}`,
     ),
     guestImage: map(image, ({ kernelPackage }) => kernelPackage),
+    isOffline,
     accelerator: accelerator && {
       name: accelerator.accelerator,
       reason: accelerator.reason,

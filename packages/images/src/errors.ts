@@ -7,8 +7,14 @@ export class GuestImageError extends KnownError<typeof GuestImageError> {
   readonly reason: string
   /** The suggested fix, as a command where possible. */
   readonly fix: string
-  constructor(fields: { readonly reason: string; readonly fix: string }, options?: ErrorOptions) {
+  /** True if no package server could be reached. It is set only with `patienceMs`. */
+  readonly isOffline: boolean
+  constructor(
+    fields: { readonly reason: string; readonly fix: string; readonly isOffline?: boolean },
+    options?: ErrorOptions,
+  ) {
     super(`no guest image: ${fields.reason}. To do: ${fields.fix}`, options)
+    this.isOffline = fields.isOffline ?? false
     this.reason = fields.reason
     this.fix = fields.fix
   }

@@ -1,5 +1,7 @@
 import { doctor, renderReport } from '@mycelium/drills/testing'
-import { expect, test } from 'vitest'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { startStallingMirror } from '@mycelium/test-support/stalling-mirror'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { run } from '../src/cli.ts'
 
 test('examines this machine', async () => {
@@ -66,6 +68,20 @@ test('doctor and demo report an unusable temporary directory in the same words',
     if (before === undefined) delete process.env['TMPDIR']
     else process.env['TMPDIR'] = before
   }
+})
+
+// The timeout is three times the 15 s that are promised.
+test('offline, it announces its download, warns, and passes', { timeout: 45_000 }, async () => {
+  await using mirror = await startStallingMirror()
+  // Only the long form waits for a silent server.
+  if (!IS_LONG_FORM) mirror.close()
+  vi.stubEnv('APT_CONFIG', mirror.aptConfig).stubEnv('XDG_CACHE_HOME', mirror.cacheFolder)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  let output = ''
+  const stdout = { write: (text: string) => (output += text) }
+  expect(await run(['doctor'], { stdout, stderr: stdout }), output).toBe(0)
+  expect(output).toMatch(/^downloading for guests: /m)
+  expect(output).toMatch(/^warn +guest image +this machine seems to be offline/m)
 })
 
 test('rejects with the abort reason', async () => {

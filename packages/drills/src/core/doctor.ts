@@ -25,6 +25,8 @@ export interface DoctorFacts {
   readonly qemu: Finding<string>
   /** The kernel package of the guest image, if the image could be prepared. */
   readonly guestImage: Finding<string>
+  /** True if the guest image is missing because no package server sent anything. */
+  readonly isOffline?: boolean
   /** The result of the KVM probe. Undefined if QEMU or the guest image is missing. */
   readonly accelerator:
     | { readonly name: 'kvm' | 'tcg'; readonly reason: string; readonly fix?: string | undefined }
@@ -81,6 +83,7 @@ export const MEMORY_NEEDED_BYTES: number = 3 * (256 + 150) * 1_048_576
 export const MEMORY_LEAST_BYTES: number = 2 * (256 + 150) * 1_048_576
 
 const MEBIBYTE = 1_048_576
+const GUEST_IMAGE = 'guest image'
 /** Clock sources that cost a call into the hypervisor or a slow device each time. */
 const SLOW_CLOCKS: readonly string[] = ['hpet', 'acpi_pm', 'pit', 'jiffies', 'refined-jiffies']
 
@@ -113,7 +116,9 @@ export function renderReport(report: DoctorReport): string[] {
     const advice = fix === undefined ? '' : `  -> ${fix}`
     return `${status.padEnd(4)}  ${name.padEnd(width)}  ${detail}${advice}`
   })
-  return [...lines, report.ok ? 'the demo can run here' : 'the demo cannot run here']
+  if (!report.ok) return [...lines, 'the demo cannot run here']
+  const lacksGuest = report.checks.some((one) => one.name === GUEST_IMAGE && one.status !== 'ok')
+  return [...lines, `the demo can run here${lacksGuest ? ' once its guest is downloaded' : ''}`]
 }
 
 function checkKernel({ kernelRelease, architecture, tiers }: DoctorFacts): DoctorCheck {
@@ -177,10 +182,13 @@ function checkQemu({ qemu }: DoctorFacts): DoctorCheck {
   return 'problem' in qemu ? failed(name, qemu) : { name, status: 'ok', detail: qemu.value }
 }
 
-function checkGuestImage({ guestImage }: DoctorFacts): DoctorCheck {
-  const name = 'guest image'
-  if ('problem' in guestImage) return failed(name, guestImage)
-  return { name, status: 'ok', detail: `${guestImage.value}, load program` }
+function checkGuestImage({ guestImage, isOffline }: DoctorFacts): DoctorCheck {
+  const name = GUEST_IMAGE
+  if ('value' in guestImage)
+    return { name, status: 'ok', detail: `${guestImage.value}, load program` }
+  if (!isOffline) return failed(name, guestImage)
+  const detail = `this machine seems to be offline, so there is ${guestImage.problem}`
+  return { ...failed(name, guestImage), status: 'warn', detail }
 }
 
 /** A cached guest image hides the lack of apt until the first deploy or update. */

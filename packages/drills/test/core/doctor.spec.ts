@@ -113,6 +113,18 @@ test.each<[string, Partial<DoctorFacts>, CheckStatus]>([
   expect(examine({ ...good, ...facts }).ok).toBe(status !== 'fail')
 })
 
+test('a machine that is only offline gets a warning, and passes', () => {
+  const guestImage = { problem: 'no guest image', fix: 'check apt' }
+  const report = examine({ ...good, guestImage, isOffline: true, accelerator: undefined })
+  expect(report.ok).toBe(true)
+  expect(renderReport(report)).toEqual(
+    expect.arrayContaining([
+      'warn  guest image  this machine seems to be offline, so there is no guest image  -> check apt',
+      'the demo can run here once its guest is downloaded',
+    ]),
+  )
+})
+
 test('says which tiers work, and why the others do not', () => {
   const noScan = { tier: 'async', reason: 'no PAGEMAP_SCAN' }
   const noRight = { tier: 'sync', reason: 'EPERM' }

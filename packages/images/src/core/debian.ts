@@ -67,6 +67,17 @@ export function kernelPackages(records: string): string[] {
   return [...new Set(names)].slice(0, KERNELS_TRIED_MAX)
 }
 
+/**
+ * Returns why a transfer failed, unless it had no error or a server refused a file, as it does with
+ * 404 if the lists are outdated.
+ *
+ * @param progress - the output of `apt-get`, in which the reason follows each line with `Err:`
+ */
+export function whyUnreached(progress: string): string | undefined {
+  const reasons = [...progress.matchAll(/^Err:.*\n +(.+)$/gm)].map(([, reason = '']) => reason)
+  return reasons.some((reason) => /^4\d\d /.test(reason)) ? undefined : reasons[0]
+}
+
 /** @param uris - the output of `apt-get download --print-uris`: URI, file, size and digest */
 export function downloadBytes(uris: string): number {
   return [...uris.matchAll(/^'[^']*' \S+ (\d+) /gm)].reduce((sum, [, one]) => sum + Number(one), 0)

@@ -1,7 +1,7 @@
 import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { AbortOptions } from '@mycelium/interface'
-import { downloadBytes, downloadNames } from '../core/debian.ts'
+import { downloadBytes, downloadNames, whyUnreached } from '../core/debian.ts'
 import { GuestImageError } from '../errors.ts'
 import type { GuestCache } from './cache.ts'
 import { runTool, type ToolOptions, type ToolResult } from './tools.ts'
@@ -10,7 +10,7 @@ export interface AptInit extends AbortOptions {
   readonly searchPath?: string
   readonly onProgress?: (line: string) => void
   /**
-   * How long a server may be silent. A failed request is then not repeated.
+   * How long a server may be silent. Once none can be reached, nothing more is tried.
    * @default apt's own timeouts and retries
    */
   readonly patienceMs?: number
@@ -50,6 +50,8 @@ export interface AptDownloads extends AsyncDisposable {
   /** Returns the names of the files of the first set, without downloading them. */
   fileNames(choose: Chooser): Promise<readonly string[]>
 }
+
+const CHECK_SERVER = 'check that apt reaches its server: sudo apt-get update'
 
 const DEPENDS = [
   ...['depends', '--recurse', '--no-recommends', '--no-suggests', '--no-enhances'],
@@ -151,7 +153,7 @@ class Apt implements AptDownloads {
     }
     throw new GuestImageError({
       reason: `cannot download ${what}: ${complaint}`,
-      fix: 'check that apt reaches its server: sudo apt-get update',
+      fix: CHECK_SERVER,
     })
   }
 
@@ -213,7 +215,7 @@ class Apt implements AptDownloads {
     if (updated.exitCode === 0) return
     throw new GuestImageError({
       reason: `${reason}; apt-get update: ${updated.complaint}`,
-      fix: 'check that apt reaches its server: sudo apt-get update',
+      fix: CHECK_SERVER,
     })
   }
 
@@ -230,10 +232,16 @@ class Apt implements AptDownloads {
     const limits = ['-o', 'Acquire::Retries=0', '-o', `Acquire::http::Timeout=${seconds}`]
     try {
       const either = AbortSignal.any([silent.signal, ...(signal ? [signal] : [])])
-      return await this.#run('apt-get', [...limits, ...args], { cwd: folder, signal: either })
-    } catch {
+      const result = await this.#run('apt-get', [...limits, ...args], {
+        cwd: folder,
+        signal: either,
+      })
+      const why = whyUnreached(result.output)
+      if (why === undefined || (await hasContent(folder))) return result
+      throw offline(why)
+    } catch (error) {
       signal?.throwIfAborted()
-      return { exitCode: 1, output: '', complaint: `no answer within ${patienceMs / 1_000} s` }
+      throw silent.signal.aborted ? offline(`no answer within ${patienceMs / 1_000} s`) : error
     } finally {
       clearTimeout(timer)
     }
@@ -258,6 +266,11 @@ class Apt implements AptDownloads {
       ...options,
     })
   }
+}
+
+function offline(why: string): GuestImageError {
+  const reason = `no package server can be reached: ${why}`
+  return new GuestImageError({ reason, fix: CHECK_SERVER, isOffline: true })
 }
 
 /** Returns true if a file in the directory or below it has any bytes. */

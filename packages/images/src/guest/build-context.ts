@@ -10,7 +10,7 @@ import type { GuestArchitecture } from '../core/architecture.ts'
 import { type CpioEntry, writeCpio } from '../core/cpio.ts'
 import { type DebianNames, debianNames, distributionOf } from '../core/debian.ts'
 import { GuestImageError } from '../errors.ts'
-import { type AptDownloads, type AptInit, createAptDownloads } from './apt.ts'
+import { type AptDownloads, createAptDownloads } from './apt.ts'
 import { type GuestCache, openGuestCache } from './cache.ts'
 import { runTool } from './tools.ts'
 
@@ -41,6 +41,11 @@ export interface GuestImageInit extends AbortOptions {
   readonly prebuildsFolder?: string
   /** Called with a one-line message when a slow step begins. */
   readonly onProgress?: (line: string) => void
+  /**
+   * How long a package server may be silent before the build fails with `isOffline`.
+   * @default apt's own timeouts and retries, which add up to minutes
+   */
+  readonly patienceMs?: number
 }
 
 /** The context of a guest build. */
@@ -49,7 +54,7 @@ export interface BuildContext extends AsyncDisposable {
   readonly names: DebianNames
   readonly cache: GuestCache
   readonly apt: AptDownloads
-  readonly init: GuestImageInit & Pick<AptInit, 'patienceMs'>
+  readonly init: GuestImageInit
 }
 
 export async function openBuildContext(init: GuestImageInit): Promise<BuildContext> {
