@@ -4,6 +4,8 @@ export const VMS_PREFIX = 'placement/vms/'
 export const VM_MOVES = ['guest', 'standby'] as const
 /** The key prefix of address reservations. Each value is the name of the VM with that address. */
 export const ADDRESSES_PREFIX = 'placement/vm-addresses/'
+/** The start of `belongsTo` of a guest of `doctor --report`. The id of its node follows. */
+export const THROWAWAY_OWNER = 'doctor --report on '
 /** The service name under which nodes advertise that they can host VMs. */
 export const VMS_SERVICE = 'mycelium-vms'
 

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { ADDRESSES_PREFIX, NAMESPACES_PREFIX, VMS_PREFIX } from './constants.ts'
+export { ADDRESSES_PREFIX, NAMESPACES_PREFIX, THROWAWAY_OWNER, VMS_PREFIX } from './constants.ts'
 export { VM_COMMANDS, VM_TTL_MS } from './component/commands.ts'
 export { vmComponents } from './component/component.ts'
 export { ChannelStream } from './component/gateway/channel-stream.ts'
@@ -12,6 +12,7 @@ export { checkGuestPath, type GuestPathResult } from './component/gateway/guest-
 export type { ServedGuest } from './component/gateway/served-guest.ts'
 export { gatewaySubnetOverlapping, vmSubnetsIn } from './component/gateway/gateway-offers.ts'
 export { HOUSE_COMMANDS, HOUSE_COMMANDS as LAN_COMMANDS } from './component/lan/commands.ts'
+export { IMAGE_COMMANDS } from './component/images/commands.ts'
 export { type MadeImage, makeImage } from './component/images/made-images.ts'
 export {
   type NamespaceRecord,

@@ -3,7 +3,7 @@ import { type ActorOptions, UsageError } from '@mycelium/component'
 import type { ProjectDisks } from '@mycelium/compose/component'
 import type { AbortOptions } from '@mycelium/interface'
 import type { Snapshots } from '@mycelium/storage/component'
-import type { VmTemplate } from '@mycelium/vms'
+import { THROWAWAY_OWNER, type VmTemplate } from '@mycelium/vms'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { TEST_COPY } from './constants.ts'
 import type { Context } from './context.ts'
@@ -20,7 +20,8 @@ export async function listSubjects(context: Context, options: ActorOptions): Pro
     vmDisks.templates(options),
     call('volume.list', {}, options),
   ])
-  const isOwn = ({ settings }: VmTemplate): boolean => !settings.belongsTo?.startsWith('project ')
+  const isOwn = ({ settings }: VmTemplate): boolean =>
+    !['project ', THROWAWAY_OWNER].some((owner) => settings.belongsTo?.startsWith(owner))
   const all: Subject[] = [
     ...projects.map((one) => ({ version: 1, kind: 'project', ...one }) as const),
     ...vms.filter(isOwn).map((vm) => ({ version: 1, kind: 'vm', vm }) as const),

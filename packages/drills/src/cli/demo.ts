@@ -1,19 +1,10 @@
 import { EXIT_FAILED, EXIT_NOT_READY, EXIT_OK } from '@mycelium/component'
 import { type AddCommand, type CommandContext, integer } from '@mycelium/component/cli'
+import { DEFAULT_GUEST } from '../demo/options.ts'
 import type { Death } from '../drill/failover-options.ts'
 
 /** The demo's failures: a crash of all processes that run the VM, then a power failure. */
 const DEATHS: readonly Death[] = ['node', 'plug']
-
-/** The defaults of `drill memory`. */
-const GUEST_ALONE = {
-  memory: 256,
-  cpus: 1,
-  interval: 100,
-  load: 2_000,
-  workingSet: 64,
-  seed: 1,
-} as const
 
 interface DemoOptions {
   readonly kills: number
@@ -39,7 +30,7 @@ async function showGuestAlone(
   context.progress(`cannot create a test network (${why}): running the memory drill instead`)
   const { runDemo } = await import('../demo/run-demo.ts')
   const { reportOf } = await import('../drill/failover-report.ts')
-  const code = await runDemo({ ...GUEST_ALONE, ...options }, { ...context, result: () => {} })
+  const code = await runDemo({ ...DEFAULT_GUEST, ...options }, { ...context, result: () => {} })
   const missing = `that connections survive cannot be shown here: ${why}`
   context.progress(`${missing}; run it as root, or see mycelium doctor`)
   const found = { accel: '', backups: 1, kills: [], failures: [missing] }

@@ -10,8 +10,29 @@ import {
 /** Adds `mycelium doctor`. */
 export const addDoctor: AddCommand = (program, act) => {
   addPlaceOptions(
-    program.command('doctor').description('Check whether this machine can host VMs'),
-  ).action(act(runDoctor))
+    program
+      .command('doctor')
+      .description('Check whether this machine can host VMs')
+      .option('--report [file]', 'measure for up to three minutes, and write a file to share'),
+  ).action(
+    act((options: DoctorCommandOptions, context) =>
+      (options.report === undefined ? runDoctor : runReport)(options, context),
+    ),
+  )
+}
+
+interface DoctorCommandOptions extends NodeOptions {
+  readonly report?: string | true
+}
+
+async function runReport(
+  { report: file, ...options }: DoctorCommandOptions,
+  context: CommandContext,
+): Promise<number> {
+  const startedAt = performance.now()
+  const { writeReport } = await import('../report/write-report.ts')
+  const node = await statusOf(options, context.signal)
+  return await writeReport({ options, node, startedAt }, context, file === true ? undefined : file)
 }
 
 /** With `-o json` the result is `{schema, ok, checks: [{name, status, detail, fix?}]}`. */

@@ -26,3 +26,13 @@ export interface DemoOptions {
   readonly tier?: TrackerTierName
   readonly compression?: Compression
 }
+
+/** The guest of `drill memory` with its default options. */
+export const DEFAULT_GUEST = {
+  memory: 256,
+  cpus: 1,
+  interval: 100,
+  load: 2_000,
+  workingSet: 64,
+  seed: 1,
+} as const

@@ -10,13 +10,24 @@ import { createBoottimeClock, type TrackerTierName } from '@mycelium/ram'
 import { Demo } from './demo.ts'
 import { createDemoFolder, sweepDemoFolders } from './folder.ts'
 import type { DemoOptions } from './options.ts'
-import { describeReport } from './report.ts'
+import { type DemoReport, describeReport } from './report.ts'
 
 /**
  * Runs the memory drill. Resolves with the exit code, 0 if the guest survived every kill intact.
  */
 export async function runDemo(options: DemoOptions, context: CommandContext): Promise<number> {
-  const { signal, progress, result } = context
+  const report = await drillMemory(options, context)
+  for (const line of describeReport(report)) context.progress(line)
+  context.result(report.schema, report, () => [])
+  return report.ok ? 0 : 1
+}
+
+/** Runs the memory drill, and removes its processes and files before it settles. */
+export async function drillMemory(
+  options: DemoOptions,
+  context: CommandContext,
+): Promise<DemoReport> {
+  const { signal, progress } = context
   signal.throwIfAborted()
   checkOptions(options)
   if (options.log !== undefined) checkLog(options.log)
@@ -32,10 +43,7 @@ export async function runDemo(options: DemoOptions, context: CommandContext): Pr
     { clock, context, qemu, accelerator, guest: image, folder: folder.path },
     options,
   )
-  const report = await demo.run()
-  for (const line of describeReport(report)) progress(line)
-  result(report.schema, report, () => [])
-  return report.ok ? 0 : 1
+  return await demo.run()
 }
 
 /** The copies of guest memory: the guest's own, the last checkpoint, and the standby's image. */
