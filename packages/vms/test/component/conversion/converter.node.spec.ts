@@ -247,6 +247,16 @@ it('has both hosts fetch a new system before a VM with a scratch disk stops', as
   expect((await site.vm()).image.digest).toBe('f'.repeat(64))
 })
 
+it('records that a system is still the newest, without a restart', async () => {
+  const site = await siteWithVm()
+  const before = await site.vm()
+  const image = { ...before.image, checkedAt: 1_234 }
+  Object.assign(site.vms, { images: { findSystem: () => ({ ref: image }) } })
+  await site.change({ renewSystem: true })
+  expect(await site.vm()).toMatchObject({ image, isStopped: false })
+  expect((await site.vm()).shape).toBe(before.shape)
+})
+
 it('copies only from a host that has all writes', async () => {
   const site = await siteWithVm()
   site.record = { state: 'stopped', inSync: [] }
