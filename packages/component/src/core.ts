@@ -35,6 +35,7 @@ export type {
 } from './core/placer.ts'
 export {
   DEFAULT_PORTS,
+  failingConnectionFault,
   firewallPortsOf,
   formatPorts,
   parsePortRange,

@@ -14,6 +14,7 @@ import type { ComponentLoader } from './component-loader.ts'
 import type { History } from './core/history.ts'
 import type { NodeLabels } from './core/placement-rules.ts'
 import type { Placer } from './core/placer.ts'
+import type { PortUse } from './core/ports.ts'
 import type { ServiceReport } from './core/survey.ts'
 import type { DrainHooks, DrainState } from './departure.ts'
 import type { RenewalHook } from './renewal.ts'
@@ -81,6 +82,8 @@ export interface NodeContext extends OfflineContext {
   readonly trust: Trust
   /** The multiaddrs that the node is configured to listen on. */
   readonly listen: readonly string[]
+  /** The fixed TCP ports that the settings of all components name. */
+  readonly fixedPorts?: readonly PortUse[]
   /** True if this node relays between members that cannot reach each other. */
   readonly isRelay: boolean
   /** True if nothing should outlive this daemon, as in a dev network. */

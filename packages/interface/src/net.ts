@@ -1,5 +1,6 @@
 /**
- * Listens on TCP ports that a firewall can list, and tells which addresses lead to other machines.
+ * Listens on TCP ports that a firewall can list, tells which addresses lead to other machines, and
+ * tracks the connections that keep failing.
  *
  * @packageDocumentation
  */
@@ -8,6 +9,12 @@ import { once } from 'node:events'
 import { type AddressInfo, isIP, type Server } from 'node:net'
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os'
 import { parseIpv4 } from './ipv4.ts'
+
+export {
+  ConnectionFailures,
+  type ConnectionFailuresDeps,
+  type FailingConnection,
+} from './connection-failures.ts'
 
 /** Consecutive ports, including both ends. */
 export interface PortRange {

@@ -15,7 +15,7 @@ import {
   type Paths,
   type Releases,
 } from '@mycelium/component'
-import type { Health } from '@mycelium/component/core'
+import { type Health, portUsesOf } from '@mycelium/component/core'
 import {
   createFabric,
   createSystemRandom,
@@ -325,6 +325,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       trust: host.trust,
       workload: host.workload,
       listen: config.listen,
+      fixedPorts: portUsesOf(config),
       isRelay: config.relay,
       isTemporary,
       isDev,

@@ -1,11 +1,13 @@
 /** Tests the list of ports, and the offer to open them. Scripts stand in for the firewalls. */
+import { once } from 'node:events'
 import { chmodSync, readFileSync } from 'node:fs'
-import { firewallPortsOf, formatPorts, portUsesOf } from '@mycelium/component/core'
+import { createServer } from 'node:net'
+import { DEFAULT_PORTS, firewallPortsOf, formatPorts, portUsesOf } from '@mycelium/component/core'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { resolveConfig } from '../src/config.ts'
 import { offerPorts } from '../src/firewall.ts'
 import { BUNDLE } from './bundle.ts'
-import { Place } from './commands-kit.ts'
+import { must, Place } from './commands-kit.ts'
 import { Terminal } from './terminal.ts'
 
 const NOT_ROOT = process.geteuid?.() === 0 ? '' : ' (not tried: it needs root)'
@@ -73,6 +75,17 @@ it.each(['9000', 9_000, '9001-9000', '1023-1100', '2000-4000', '65000-65536', 'a
     expect(configWith({ portRange: '1024-3023' })).toMatchObject({ portRange: '1024-3023' })
   },
 )
+
+it('a node whose default linksPort is taken uses a free one, and says so', async () => {
+  const [host, { linksPort }] = ['127.0.65.1', DEFAULT_PORTS]
+  await using other = createServer().listen(linksPort, host)
+  // If a node of this machine has the port already, that is just as good.
+  await once(other, 'listening').catch(() => other.listen(0, host))
+  await must('init', '--name', 'garden', '--data-dir', place.path('node'))
+  const node = await place.start('node', { listen: [`/ip4/${host}/tcp/0`], linksPort, vms: false })
+  const message = expect.stringMatching(/^linksPort 7755 is taken, so this node uses port \d+/)
+  expect(node.status.warnings).toMatchObject([{ message: message as string, isAdvice: true }])
+})
 
 it('says nothing without an active firewall', async () => {
   expect([...(await offer(true)), ...changes()]).toEqual([])

@@ -42,7 +42,7 @@ const REVIEWED = {
   both: `
     vm.create vm.plan`,
   local: `
-    process.run
+    links.check process.run
     alerts.add alerts.remove alerts.test domain.set
     approve backup.check backup.list backup.off backup.passphrase backup.pause backup.read
     backup.prune backup.remove backup.restore backup.test backup.to bench.net bridge.tunnel

@@ -14,7 +14,7 @@ import {
   type Startable,
   TransportRefusedError,
 } from '@mycelium/interface'
-import { dialableHosts } from '@mycelium/interface/net'
+import { type ConnectionFailures, dialableHosts } from '@mycelium/interface/net'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { ChannelAcceptor } from './channel-acceptor.ts'
 import { type ChannelConfig, type ChannelInit, resolveChannelConfig } from './channel-config.ts'
@@ -73,6 +73,8 @@ export interface NodeChannelsDeps {
    * @default the addresses on Wi-Fi, tunnels and container bridges
    */
   readonly spareAmong?: (addresses: readonly string[]) => readonly string[]
+  /** Learns of each node that gives a token, but whose addresses cannot be reached. */
+  readonly failures?: ConnectionFailures
 }
 
 export interface NodeChannelsInit extends ChannelInit {
@@ -327,10 +329,14 @@ class IntroducedChannels implements NodeChannels {
       const rest = { config: this.#config, opened: this.#opened }
       const channel = await openChannel({ clock, random }, { ...init, ...rest }, options)
       dialler.established()
+      this.#deps.failures?.clear(remote)
       this.#watch(channel, answer, pathsOf)
       return channel
     } catch (error) {
       dialler.failed(error as Error)
+      const addresses = paths.map(({ key }) => key).filter((key) => this.#attempts.hasFailed(key))
+      if (addresses.length > 0 && !(error instanceof BulkRefusedError))
+        this.#deps.failures?.failed({ node: remote, port: answer.port, addresses })
       throw error
     }
   }

@@ -260,7 +260,7 @@ export class SessionDialler {
 }
 
 /** Filters out loopback addresses, unless there are no others. */
-function withoutLoopback(
+export function withoutLoopback(
   addresses: readonly string[],
   hostOf: (address: string) => string,
 ): readonly string[] {

@@ -20,6 +20,24 @@ describe('a channel between members satisfies the contract', () => {
 })
 
 describe('createNodeChannels', () => {
+  it('records a peer that keeps giving tokens for an address that fails', async () => {
+    const world = await createNet(0)
+    const { net, acceptor } = world
+    const { port } = acceptor.channels
+    acceptor.hosts = ['127.0.66.1']
+    const accepted = acceptor.channels.accept('test/')[Symbol.asyncIterator]().next()
+    const attempt = () => world.opener.channels.open(acceptor.node, 'test/channel')
+    for (const ms of [0, 10_000]) {
+      net.clock.jump(ms)
+      await expect(attempt()).rejects.toMatchObject({ code: 'ERR_BULK_UNREACHABLE' })
+    }
+    const addresses = [`127.0.66.1:${port}`]
+    expect(net.failures.lasting).toEqual([{ node: acceptor.node, port, addresses }])
+    acceptor.hosts = ['127.0.66.1', '127.0.0.1']
+    await Promise.all([attempt(), accepted])
+    expect(net.failures.lasting).toEqual([])
+  })
+
   it('opens a link to each address of its peer, and continues on those that remain', async () => {
     const world = await createNet(3)
     const { near, far } = await open(world)

@@ -14,6 +14,7 @@ import {
   type TypedEvents,
   VolumeClosedError,
 } from '@mycelium/interface'
+import type { ConnectionFailures } from '@mycelium/interface/net'
 import { TypedTarget } from '@mycelium/interface/events'
 import { createUptimeClock, withClockAndRandom, withTimeout } from '@mycelium/interface/system'
 import { openSnapshotVolume } from '@mycelium/volume'
@@ -75,6 +76,8 @@ export interface EmbeddedEngineDeps {
   /** @default openSnapshotVolume */
   readonly openBlocks?: OpenBlocks
   readonly logger?: Logger
+  /** Learns of each node that offers a lane, but whose addresses cannot be reached. */
+  readonly laneFailures?: ConnectionFailures
 }
 
 export interface EmbeddedEngineInit {

@@ -1,8 +1,9 @@
 /** Tests lanes over bad routes and to misbehaving nodes. */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { connect, createServer } from 'node:net'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import { pipeline, Transform } from 'node:stream'
+import { ConnectionFailures } from '@mycelium/interface/net'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { decodeInvitation, encodeInvitation, LANE_PURPOSE } from '../src/native/invitation.ts'
 import { Guest, noRing } from './nbd-kit.ts'
@@ -32,6 +33,40 @@ async function startBehindNarrowWay(network: Network, onStuck: () => void): Prom
 test('the sender of an invitation cannot choose the ticket that the owner sends to hosts', () => {
   const message = encodeInvitation({ key: randomBytes(32), port: 1, hosts: ['a'] })
   expect(Buffer.from(message).includes(Buffer.from(decodeInvitation(message).ticket))).toBe(false)
+})
+
+describe.skipIf(noRing)(`the port of lanes ${noRing}`, () => {
+  test('is replaced by a free one if it is taken', async () => {
+    await using other = createServer().listen(0, '127.0.0.1')
+    await once(other, 'listening')
+    const { port } = other.address() as AddressInfo
+    const used: number[] = []
+    await using network = await Network.of([A])
+    const onFallback = (free: number): void => void used.push(free)
+    await network.start(B, { lanes: { hosts: ['127.0.0.1'], port, onFallback } })
+    await network.engine(A).create(ID, { sizeBytes: MIB }, [B])
+    await using guest = await Guest.on(network, A)
+    await guest.natively()
+    expect(used).toEqual([expect.any(Number)])
+  })
+
+  test('is recorded while connections to it fail', async () => {
+    // Each failure seems to come 10 s after the last.
+    let now = 0
+    const clock = { now: () => (now += 10_000), schedule: () => () => {} }
+    const laneFailures = new ConnectionFailures({ clock })
+    let host = '127.0.66.2'
+    await using network = await Network.of([])
+    await network.start(A, {}, { laneFailures })
+    await network.start(B, { lanes: { hosts: ['127.0.0.1'], reachable: () => [host] } })
+    await network.engine(A).create(ID, { sizeBytes: MIB }, [B])
+    await using guest = await Guest.on(network, A)
+    while (laneFailures.lasting.length === 0) await guest.write(0, randomBytes(BLOCK))
+    expect(laneFailures.lasting[0]?.addresses.join()).toMatch(/^127\.0\.66\.2:\d+$/)
+    host = '127.0.0.1'
+    await guest.natively()
+    expect(laneFailures.lasting).toEqual([])
+  })
 })
 
 describe.skipIf(noRing)(`a stuck lane (native replica connection) ${noRing}`, () => {

@@ -15,6 +15,7 @@ import {
 import { decodeRecord } from '../src/core/record.ts'
 import type {
   EmbeddedEngine,
+  EmbeddedEngineDeps,
   EmbeddedEngineInit,
   OpenOptions,
   ReplicatedVolume,
@@ -63,11 +64,16 @@ export class Network implements AsyncDisposable {
     return this.nodes.get(node)!.engine
   }
 
-  async start(self: NodeId, init: Partial<EmbeddedEngineInit> = {}): Promise<void> {
+  async start(
+    self: NodeId,
+    init: Partial<EmbeddedEngineInit> = {},
+    more: Partial<EmbeddedEngineDeps> = {},
+  ): Promise<void> {
     const disk = this.disks.get(self)
     const logger = { log: (...line: unknown[]) => void this.logged.push(JSON.stringify(line)) }
     const deps = {
       logger,
+      ...more,
       ...(disk && { openBlocks: () => Promise.resolve(disk.open({ writer: 1n })) }),
     }
     this.nodes.set(self, await startNode(this, { self, boot: `boot${this.#boots}`, ...init }, deps))

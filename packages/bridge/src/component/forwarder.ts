@@ -1,14 +1,16 @@
-import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { cutOff, joinStreams } from '@mycelium/endpoints'
 import type { AbortOptions } from '@mycelium/interface'
+import { listenOnOne, type PortRange, portsToTry } from '@mycelium/interface/net'
 import { STREAMS_MAX } from '../constants.ts'
 
 export interface ForwarderInit {
   /** Undefined means all addresses. */
   readonly host: string | undefined
   readonly port: number
+  /** The ports that are preferred to any free one, if `port` is 0. */
+  readonly portRange?: PortRange | undefined
   /** Returns whether this client may connect. */
   readonly admit?: (socket: Socket, client: string) => boolean
   readonly open: (client: string, options: AbortOptions) => Promise<Duplex>
@@ -37,8 +39,9 @@ export class Forwarder implements Disposable {
 
   /** Starts to listen, unless it does. Rejects with the system's error. */
   async listen(): Promise<void> {
-    const { host, port } = this.#init
-    if (!this.#server.listening) await once(this.#server.listen({ host, port }), 'listening')
+    const { host, port, portRange } = this.#init
+    if (this.#server.listening) return
+    await listenOnOne(this.#server, port === 0 ? portsToTry(portRange) : [port], host)
   }
 
   /** Forwards a connection, which may also have come to another listener. */

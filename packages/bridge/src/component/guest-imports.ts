@@ -106,6 +106,8 @@ export class GuestImports implements Disposable {
     return new Forwarder({
       host: gateway.address.replace(/\/.*/, ''),
       port: 0,
+      // The machine's firewall applies to the packets of guests too.
+      portRange: this.#context.fixedPorts?.find(({ setting }) => setting === 'portRange'),
       admit: (_, client) => clientsOf(this.#currentOf(route)).includes(client),
       open: (_, options) => this.#supervisors.connect(route.imported, options),
     })

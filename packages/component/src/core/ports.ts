@@ -111,3 +111,18 @@ export function takenPortWarning(
     isAdvice: true,
   }
 }
+
+/**
+ * Returns the finding for a connection that keeps failing.
+ * @param what - the subject of the sentence, such as `its daemon`
+ */
+export function failingConnectionFault(
+  what: string,
+  { node, port, addresses }: { node: string; port: number; addresses: readonly string[] },
+): Readonly<Record<'name' | 'message' | 'fix', string>> {
+  return {
+    name: 'connection-fails',
+    message: `${what} cannot connect to ${node} at ${addresses.join(' or ')}`,
+    fix: `open TCP port ${port} in the firewall of ${node}; mycelium doctor tests all ports`,
+  }
+}

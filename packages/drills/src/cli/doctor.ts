@@ -40,7 +40,12 @@ async function runDoctor(options: NodeOptions, context: CommandContext): Promise
   const { signal, progress, result } = context
   const { doctor, renderReport } = await import('../doctor.ts')
   const node = await statusOf(options, signal)
-  const report = await doctor({ signal, node, onProgress: progress })
+  const { portChecks } = await import('../port-checks.ts')
+  const [machine, ports] = await Promise.all([
+    doctor({ signal, node, onProgress: progress }),
+    node ? portChecks(pathsOf(options), signal) : [],
+  ])
+  const report = { ...machine, checks: [...machine.checks, ...ports] }
   result('mycelium.doctor/1', report, () => renderReport(report))
   return report.ok ? EXIT_OK : EXIT_NOT_READY
 }

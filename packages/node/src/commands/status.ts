@@ -24,6 +24,7 @@ import { runCommand } from '../run-command.ts'
 import { nodeTypeLabel } from './node-type-option.ts'
 import { BUILT_IN } from '../composition.ts'
 import { exitCodeOf } from '../failures.ts'
+import { unreachedLines } from '../core/unreached.ts'
 import { compositionOf } from '../read-config.ts'
 import type { Composition } from '../composition.ts'
 
@@ -132,6 +133,7 @@ function renderStatus(status: NodeStatus, parts: readonly StatusPart[]): readonl
     `node     ${self}, ${phase}, up ${renderDuration(uptimeMs)}, ${mebibytes} MiB`,
     `listen   ${listening.join(', ') || 'none'}`,
     `members  ${connected} of ${members.length - 1} others connected`,
+    ...unreachedLines(members).map((line) => renderRow(['', line])),
     ...parts.flatMap((part) => part.lines(status)).map(renderRow),
     `status   ${status.message}`,
     ...renderWarnings(status),

@@ -43,6 +43,23 @@ const link = z.lazy(() =>
   }),
 )
 
+const port = z.int().min(1).max(65_535)
+
+/** One new connection to a member's port. Its texts come from that member, and are shown. */
+export const portTest = z.object({
+  /** The setting that names the port, and the range of all its ports. */
+  setting: z.string().regex(/^\w{1,32}$/),
+  first: port,
+  last: port,
+  host: z.string().regex(/^[\w.:%-]{1,255}$/),
+  port,
+  /** The system's error code, if the connection failed. */
+  error: z
+    .string()
+    .regex(/^\w{1,64}$/)
+    .optional(),
+})
+
 /** The schemas of the link commands. */
 export const LINKS_COMMANDS = {
   'links.list': {
@@ -59,6 +76,26 @@ export const LINKS_COMMANDS = {
         webSocketPort: z.int().optional(),
         links: z.array(link),
         failed: z.array(failedPath),
+      }),
+    ),
+  },
+  'links.check': {
+    summary: 'Test the ports between this node and the connected members',
+    authority: 'read',
+    where: 'daemon',
+    input: z.lazy(() => z.object({})),
+    output: z.lazy(() =>
+      z.object({
+        directions: z.array(
+          z.object({
+            from: nodeId,
+            to: nodeId,
+            /** Empty if `to` has no address that `from` could dial. */
+            tests: z.array(portTest),
+            /** Why nothing was tested. */
+            failure: z.string().optional(),
+          }),
+        ),
       }),
     ),
   },

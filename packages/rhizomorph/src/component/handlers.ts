@@ -23,6 +23,7 @@ export function linksHandlers(
       if (node !== undefined) checkMember(node)
       return describeLinks(links, node)
     },
+    'links.check': async () => ({ directions: await links.checkPorts() }),
     'bench.net': async ({ node, seconds }, { signal: gone }) => {
       checkMember(node)
       const timeout = AbortSignal.timeout(BENCH_MS_MAX)

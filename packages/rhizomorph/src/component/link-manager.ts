@@ -1,13 +1,25 @@
 import { networkInterfaces } from 'node:os'
-import { type ComponentStatus, type NodeContext, PortError } from '@mycelium/component'
-import { DEFAULT_PORTS, parsePortRange, takenPortWarning } from '@mycelium/component/core'
+import {
+  type ComponentStatus,
+  type Fault,
+  isReachable,
+  type NodeContext,
+  PortError,
+} from '@mycelium/component'
+import {
+  DEFAULT_PORTS,
+  failingConnectionFault,
+  parsePortRange,
+  takenPortWarning,
+} from '@mycelium/component/core'
 import type { MessageTransport, NodeId } from '@mycelium/interface'
-import type { PortRange } from '@mycelium/interface/net'
+import { ConnectionFailures, type FailingConnection, type PortRange } from '@mycelium/interface/net'
 import type { LinkedChannel } from '../linked-channel.ts'
 import { createNodeChannels, type NodeChannels } from '../node-channels.ts'
 import { certifyNodeKey } from '../self-signed-certificate.ts'
 import { LinkAuthorization } from './link-authorization.ts'
 import { NetBenchServer } from './net-bench.ts'
+import { PortCheck, type PortCheckDeps } from './port-check.ts'
 import { type NodeWatchInit, watchNode } from './watch-node.ts'
 import type { LinksConfig } from './settings.ts'
 
@@ -18,8 +30,10 @@ const RELAYS_MAX = 1
  * is paused for this long loses only its links, which then reconnect.
  */
 const LINK_TIMES = { keepAliveMs: 500, silenceMs: 2_000 } as const
-/** Captures the host of a multiaddr that is not relayed. */
-const DIRECT_HOST = /^\/(?:ip4|ip6|dns4|dns6|dns)\/([^/]+)\/tcp\/\d+(?:\/p2p\/[^/]+)?$/
+/** The most members whose ports one check tests. */
+const CHECKED_MAX = 32
+/** Captures the host and the port of a multiaddr that is not relayed. */
+const DIRECT_HOST = /^\/(?:ip4|ip6|dns4|dns6|dns)\/([^/]+)\/tcp\/(\d+)(?:\/p2p\/[^/]+)?$/
 
 /** Owns a daemon's links to other nodes, and provides channels to other components. */
 export class LinksPart implements AsyncDisposable {
@@ -28,6 +42,8 @@ export class LinksPart implements AsyncDisposable {
   readonly portRange: PortRange | undefined
   readonly #deps: NodeContext
   readonly #bench: NetBenchServer
+  readonly #failures: ConnectionFailures
+  readonly #portCheck: PortCheck
   readonly #trust: LinkAuthorization
   readonly #transport: MessageTransport
   readonly #linksPort: number
@@ -49,8 +65,15 @@ export class LinksPart implements AsyncDisposable {
     const trust = new LinkAuthorization({ clock }, membership)
     this.#trust = trust
     this.#transport = deps.transport('links')
+    this.#failures = new ConnectionFailures({ clock })
+    this.#portCheck = new PortCheck({
+      transport: deps.transport('ports'),
+      hosts: () => this.hosts,
+      ports: () => this.#ports,
+      mayName: (member, host) => this.#isFullNode(member) || this.#hostOf(member) === host,
+    })
     this.channels = createNodeChannels(
-      { clock, random, logger, trust, transport: this.#transport },
+      { clock, random, logger, trust, transport: this.#transport, failures: this.#failures },
       {
         ...LINK_TIMES,
         credentials: certifyNodeKey(membership.node, seed),
@@ -117,9 +140,64 @@ export class LinksPart implements AsyncDisposable {
     return { listen: hostsIn(listen), reachable: hostsIn(fabric.addresses) }
   }
 
+  /** The full nodes to which links keep failing. */
+  get faults(): Fault[] {
+    const failing = this.#failing.filter(({ node }) => this.#isFullNode(node))
+    return failing.map((one) => failingConnectionFault('its daemon', one))
+  }
+
+  /** Failing links to other nodes are only advice, because those may be behind NAT. */
   get warnings(): NonNullable<ComponentStatus['warnings']> {
     const [wanted, port = wanted] = [this.#linksPort, this.channels.port]
-    return wanted === 0 || port === wanted ? [] : [takenPortWarning('linksPort', { wanted, port })]
+    const failing = this.#failing
+      .filter(({ node }) => !this.#isFullNode(node))
+      .map((one) => ({ ...failingConnectionFault('this node', one), subject: one.node }))
+    const isTaken = wanted !== 0 && port !== wanted
+    return [
+      ...(isTaken ? [takenPortWarning('linksPort', { wanted, port })] : []),
+      ...failing.map((one) => ({ ...one, isAdvice: true })),
+    ]
+  }
+
+  get #failing(): FailingConnection[] {
+    return this.#failures.lasting.filter(({ node }) => isReachable(this.#deps, node))
+  }
+
+  #isFullNode(node: NodeId): boolean {
+    return this.#deps.membership.status().network?.authorities.includes(node) === true
+  }
+
+  /** Returns the host at the other end of the control connection to a member. */
+  #hostOf(member: NodeId): string | undefined {
+    const { address = '' } = this.#deps.fabric.peers.find(({ peer }) => peer === member) ?? {}
+    return hostsIn([address])[0]
+  }
+
+  /** The ports of the settings, with those that are advertised for `listen` and for links. */
+  get #ports(): ReturnType<PortCheckDeps['ports']> {
+    const { fabric, fixedPorts = [] } = this.#deps
+    const bound = (setting: string, port: number) =>
+      ({
+        setting,
+        usedBy: 'members',
+        protocol: 'tcp',
+        first: port,
+        last: port,
+        isBound: true,
+      }) as const
+    const listen = new Set(fabric.addresses.flatMap((one) => DIRECT_HOST.exec(one)?.[2] ?? []))
+    const { port } = this.channels
+    return [
+      ...[...listen].map((one) => bound('listen', Number(one))),
+      ...(port === undefined ? [] : [bound('linksPort', port)]),
+      ...fixedPorts.filter(({ setting }) => setting !== 'listen' && setting !== 'linksPort'),
+    ]
+  }
+
+  /** Tests the ports between this node and the members that it is directly connected to. */
+  async checkPorts(): ReturnType<PortCheck['check']> {
+    const direct = this.#deps.fabric.peers.filter(({ isRelayed }) => !isRelayed)
+    return await this.#portCheck.check(direct.slice(0, CHECKED_MAX).map(({ peer }) => peer))
   }
 
   /** The nodes that may have links, each with its expiry as Unix time in milliseconds. */
@@ -154,6 +232,8 @@ export class LinksPart implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#portCheck[Symbol.dispose]()
+    this.#failures[Symbol.dispose]()
     await this.channels.stop()
     await this.#bench[Symbol.asyncDispose]()
   }

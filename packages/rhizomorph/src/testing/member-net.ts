@@ -1,5 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto'
 import type { NodeId } from '@mycelium/interface'
+import { ConnectionFailures } from '@mycelium/interface/net'
 import { createMemoryTransports, type MemoryTransports } from '@mycelium/interface/testing'
 import { createNodeChannels, type NodeChannels, type NodeChannelsInit } from '../node-channels.ts'
 import { certifyNodeKey, SEED_BYTES } from '../self-signed-certificate.ts'
@@ -25,6 +26,8 @@ export interface NetMember {
 /** A network of members in one process, whose links are real connections that can be cut. */
 export class MemberNet implements AsyncDisposable {
   readonly clock: JumpingClock = new JumpingClock()
+  /** The failing connections of all members. */
+  readonly failures: ConnectionFailures = new ConnectionFailures({ clock: this.clock })
   readonly members: readonly NetMember[]
   /** The transports that carry introductions. */
   readonly wires: MemoryTransports
@@ -60,7 +63,7 @@ export class MemberNet implements AsyncDisposable {
       spare: [],
       relays: [],
       channels: createNodeChannels(
-        { clock: this.clock, transport, trust, spareAmong },
+        { clock: this.clock, transport, trust, spareAmong, failures: this.failures },
         {
           credentials: certifyNodeKey('member', seed),
           listen: { hosts: [HOST], port: 0 },
@@ -98,6 +101,7 @@ export class MemberNet implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.members.map(async ({ channels }) => await channels.stop()))
+    this.failures[Symbol.dispose]()
     await Promise.all(this.#cables.map(async (cable) => await cable.close()))
   }
 }

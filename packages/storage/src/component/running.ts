@@ -1,6 +1,5 @@
 import {
   type Check,
-  type ComponentStatus,
   ConflictError,
   type Departure,
   type DrainHooks,
@@ -9,13 +8,14 @@ import {
   UsageError,
 } from '@mycelium/component'
 import type { ServiceReport } from '@mycelium/component/core'
-import { changeRules, type PlacementRules, takenPortWarning } from '@mycelium/component/core'
+import { changeRules, type PlacementRules } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
 import { Mirror } from '@mycelium/spores'
 import { StorageClosedError } from '../errors.ts'
 import { CephAccess, type CephRegistry } from './ceph-provider.ts'
 import type { EngineName, VOLUME_COMMANDS } from './commands.ts'
 import { diskFault, HUNG_MS, startFault } from './faults.ts'
+import { LaneFindings } from './lane-findings.ts'
 import { volumeMetrics } from './metrics.ts'
 import { listCopies, VOLUMES_PREFIX } from './paths.ts'
 import { serviceReportsOf } from './service-reports.ts'
@@ -44,15 +44,15 @@ class LazyManager implements AsyncDisposable {
    */
   #startingSince: number | undefined
   readonly ceph: CephAccess
+  readonly lanes: LaneFindings
   manager: VolumeManager | undefined
   failure: string | undefined
-  /** The warning that `volumePort` was taken, if it was. */
-  portWarnings: NonNullable<ComponentStatus['warnings']> = []
 
   constructor(context: VolumeManagerDeps, config: VolumesConfig) {
     this.#context = context
     this.#config = config
     this.ceph = new CephAccess(context)
+    this.lanes = new LaneFindings(context, config.volumePort)
   }
 
   async start(): Promise<void> {
@@ -106,6 +106,7 @@ class LazyManager implements AsyncDisposable {
     await this.#loading?.catch(() => {}) // The caller that triggered the load got the error.
     this.#cancelRetry?.()
     await this.manager?.[Symbol.asyncDispose]()
+    this.lanes[Symbol.dispose]()
   }
 
   #wake(): void {
@@ -123,11 +124,7 @@ class LazyManager implements AsyncDisposable {
     this.#loading ??= import('./volume-manager.ts')
       .then(async ({ VolumeManager }) => {
         this.#startingSince = this.#context.clock.now()
-        const onFallback = (port: number): void => {
-          const wanted = this.#config.volumePort
-          this.portWarnings = [takenPortWarning('volumePort', { wanted, port })]
-        }
-        this.manager = await VolumeManager.start(this.#context, this.#config, this.ceph, onFallback)
+        this.manager = await VolumeManager.start(this.#context, this.#config, this.ceph, this.lanes)
         return this.manager
       })
       .catch((error: unknown) => {
@@ -254,7 +251,7 @@ export function createVolumes(
     metrics: () => volumeMetrics(lazy.manager?.views ?? [], lazy.manager?.nativeRequests),
     status: () => ({
       fields: lazy.manager?.statusFields ?? {},
-      warnings: [...(lazy.manager?.brokenRules ?? []), ...lazy.portWarnings],
+      warnings: [...(lazy.manager?.brokenRules ?? []), ...lazy.lanes.warnings],
     }),
     checks: () => lazy.checks,
     [Symbol.asyncDispose]: () => lazy[Symbol.asyncDispose](),

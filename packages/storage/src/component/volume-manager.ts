@@ -29,6 +29,7 @@ import { Handlers } from './handlers.ts'
 import { DiskProbe } from './disk-probe.ts'
 import { diskFault, type DiskTrouble, replicaFaults, unreadableFault } from './faults.ts'
 import { GuardedChannels } from './guarded-channels.ts'
+import type { LaneFindings } from './lane-findings.ts'
 import { LeaseHolderClient } from './lease-holder-client.ts'
 import { OpenVolumes } from './open-volumes.ts'
 import { LocalReplicas } from './local-replicas.ts'
@@ -72,19 +73,19 @@ export class VolumeManager implements AsyncDisposable {
     context: VolumeManagerDeps,
     config: VolumesConfig,
     ceph: CephAccess,
-    onFallback: (port: number) => void,
+    findings: LaneFindings,
   ): Promise<VolumeManager> {
     const { fabric, folder, links } = context
     const lanes = {
       hosts: links.hosts.listen,
       port: config.volumePort,
-      onFallback,
+      onFallback: (port: number) => void (findings.fallbackPort = port),
       reachable: () => links.hosts.reachable,
       isSpare: (address: string) => spareAmong([address]).length > 0,
     }
     const channels = new GuardedChannels(context.channels)
     const engine = createEmbeddedEngine(
-      { ...context, channels },
+      { ...context, channels, laneFailures: findings.failures },
       {
         self: fabric.nodeId,
         folder,

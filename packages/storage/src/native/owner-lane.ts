@@ -1,6 +1,6 @@
-import { connect, type Socket } from 'node:net'
+import { connect, isIPv6, type Socket } from 'node:net'
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
-import { dialableHosts } from '@mycelium/interface/net'
+import { type ConnectionFailures, dialableHosts } from '@mycelium/interface/net'
 import { StorageClosedError } from '../errors.ts'
 import { decodeInvitation, type Invitation, LANE_OPEN_MS, LANE_PURPOSE } from './invitation.ts'
 import type { NativeThread } from './thread.ts'
@@ -10,6 +10,7 @@ export interface OwnerLaneDeps {
   readonly channels: BulkChannelProvider
   readonly clock: Clock
   readonly logger?: Logger
+  readonly laneFailures?: ConnectionFailures
 }
 
 interface OwnerLaneInit {
@@ -122,7 +123,7 @@ export class OwnerLane {
     const invitation = decodeInvitation(first.value?.bytes ?? new Uint8Array())
     messages.next().then(() => lose('its channel has ended'), lose)
     const { hosts, port, key } = invitation
-    const sockets = dialableHosts(hosts).map((host) => connect({ host, port, noDelay: true }))
+    const sockets = this.#dial(dialableHosts(hosts), port, signal)
     const hangUp = (): void => sockets.forEach((socket) => socket.destroy())
     atEnd(hangUp)
     const name = thread.adopt(
@@ -137,6 +138,20 @@ export class OwnerLane {
     )
     hangUp()
     atEnd(() => thread.remove(name))
+  }
+
+  /** Connects to all hosts. It records a failure if the attempt ends and none has accepted. */
+  #dial(hosts: readonly string[], port: number, signal: AbortSignal): Socket[] {
+    const [{ laneFailures }, { node }] = [this.#deps, this.#init]
+    const addresses = hosts.map((host) => `${isIPv6(host) ? `[${host}]` : host}:${port}`)
+    const failed = (): void => laneFailures?.failed({ node, port, addresses })
+    signal.addEventListener('abort', failed)
+    return hosts.map((host) =>
+      connect({ host, port, noDelay: true }).once('data', () => {
+        signal.removeEventListener('abort', failed)
+        laneFailures?.clear(node)
+      }),
+    )
   }
 }
 

@@ -25,7 +25,7 @@ type Running = ReturnType<typeof createVolumes>
 
 export const NAME = 'web'
 /** No replica is left behind only because the machine is busy. */
-const CONFIG = z.object(VOLUMES_SHAPE).parse({ volumeSlowMs: 10_000 })
+const CONFIG = z.object(VOLUMES_SHAPE).parse({ volumeSlowMs: 10_000, volumePort: 0 })
 
 export const eventually = <Result>(check: () => Result | Promise<Result>): Promise<Result> =>
   vi.waitFor(check, { timeout: 90_000, interval: 100 })

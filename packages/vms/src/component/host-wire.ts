@@ -53,6 +53,10 @@ const hostState = z.object({
   hungQemuPid: z.int().optional(),
   /** A port that it has picked because all of `portRange` were taken. */
   fallbackPort: z.int().optional(),
+  /** The daemons and host processes to which its connections keep failing. */
+  failing: z
+    .array(z.object({ node, port: z.int(), addresses: z.array(z.string()).readonly() }))
+    .optional(),
 })
 export type HostState = z.output<typeof hostState>
 

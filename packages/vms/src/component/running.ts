@@ -1,4 +1,4 @@
-import type { ConfigOf, RunningComponent } from '@mycelium/component'
+import { type ConfigOf, isReachable, type RunningComponent } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { resume, vmConvertAndChange } from './conversion/converter.ts'
 import { createConversions } from './conversion/running.ts'
@@ -10,6 +10,7 @@ import { vmCreate, vmPlan } from './handlers/create.ts'
 import type { CONNECT_COMMANDS } from './gateway/commands.ts'
 import { PrivatePorts } from './gateway/private-ports.ts'
 import { HostAdvice } from './health/host-advice.ts'
+import { connectionFaults } from './host-ports.ts'
 import { placementHooks } from './placement-hooks.ts'
 import { reachVm } from './reach-vm.ts'
 import { createRenewal } from './renewal/running.ts'
@@ -97,7 +98,11 @@ export function createVms(
     ...placementHooks({ ...context, ...converter }),
     survey: (options) => surveyVms(vms, options),
     partners: () => vms.partners,
-    faults: () => [...vms.health.faults, ...(vms.gateway?.faults ?? [])],
+    faults: () => [
+      ...vms.health.faults,
+      ...(vms.gateway?.faults ?? []),
+      ...connectionFaults(vms.hostStates, (node) => isReachable(context, node)),
+    ],
     offers: () => [...(vms.gateway ? [vms.gateway.offer] : []), ...advice.offers],
     refresh: () => advice.check(),
     status: () => advice.status,

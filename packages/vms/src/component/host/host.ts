@@ -6,7 +6,7 @@ import { createSystemRandom, nodeIdOf, publicKeyIn } from '@mycelium/identity'
 import type { BulkChannel, Clock, NodeId, Random } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { portsToTry } from '@mycelium/interface/net'
+import { ConnectionFailures, portsToTry } from '@mycelium/interface/net'
 import { createBoottimeClock } from '@mycelium/ram'
 import { createNodeChannels, createUnixChannels, type NodeChannels } from '@mycelium/rhizomorph'
 import { createPrimaryLeases } from '@mycelium/spores'
@@ -409,14 +409,20 @@ class HostProcess implements AsyncDisposable {
     }
     const reachable = (): readonly string[] => this.#surroundings?.reachable ?? []
     const init = { credentials, reachable, ...CHANNEL_TIMES }
+    const changed = (): void =>
+      this.#reporter.cannotConnect([...toDaemons.lasting, ...toHosts.lasting])
+    const toDaemons: ConnectionFailures = this.#parts.use(
+      new ConnectionFailures({ clock, changed }),
+    )
+    const toHosts: ConnectionFailures = this.#parts.use(new ConnectionFailures({ clock, changed }))
     const far = createNodeChannels(
-      { clock, random, trust, transport: transports.node },
+      { clock, random, trust, transport: transports.node, failures: toDaemons },
       { ...init, listen: { hosts: [], port: 0 } }, // outbound only, so never started
     )
     const links = { ...linksOf(tuning), ...PEER_TIMES }
     const [port = 0, ...fallbackPorts] = portsToTry(portRange)
     const hosts = createNodeChannels(
-      { clock, random, trust, transport: transports.vm },
+      { clock, random, trust, transport: transports.vm, failures: toHosts },
       { ...init, ...links, listen: { hosts: listen, port }, fallbackPorts },
     )
     this.#parts.use(far)

@@ -3,7 +3,7 @@ import { diskRefusalOf } from '@mycelium/disk'
 import { type EndophyteHost, MachineStateError } from '@mycelium/endophyte'
 import type { Clock } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
-import type { PortRange } from '@mycelium/interface/net'
+import type { FailingConnection, PortRange } from '@mycelium/interface/net'
 import type { FromHost, HostState, Takeover } from '../host-wire.ts'
 
 type Pace = NonNullable<HostState['pace']>
@@ -65,6 +65,10 @@ export class StateReporter {
     const fallbackPort =
       range && ports.find((one) => one && (one < range.first || one > range.last))
     if (fallbackPort !== undefined) this.#change({ fallbackPort })
+  }
+
+  cannotConnect(failing: FailingConnection[]): void {
+    this.#change({ failing })
   }
 
   says(text: string): void {
