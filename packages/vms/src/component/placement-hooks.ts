@@ -1,11 +1,15 @@
-/** What the `vms` component tells the node about the placement and the age of VMs. */
+/** What the `vms` component tells the node about the placement, age and hosts of VMs. */
 import type { RunningComponent } from '@mycelium/component'
 import { VM_MOVES } from '../constants.ts'
+import type { HostAdvice } from './health/host-advice.ts'
 import { rangeWarnings } from './host-ports.ts'
 import { updateAdvice } from './images/system-age.ts'
 import type { PlacerDeps } from './placer.ts'
 
-export function placementHooks(deps: PlacerDeps): Pick<RunningComponent, 'status' | 'placer'> {
+export function placementHooks(
+  deps: PlacerDeps,
+  advice: HostAdvice,
+): Pick<RunningComponent, 'status' | 'placer'> {
   const { vms } = deps
   const placer = () => import('./placer.ts')
   return {
@@ -13,7 +17,8 @@ export function placementHooks(deps: PlacerDeps): Pick<RunningComponent, 'status
       const all = vms.areKnown ? vms.definitions.all : []
       const broken = all.flatMap((vm) => vms.placement.brokenRules(vm))
       const due = all.flatMap((vm) => updateAdvice(vms, vm))
-      return { fields: {}, warnings: [...broken, ...due, ...rangeWarnings(vms.hostStates)] }
+      const ofHosts = [...(advice.status.warnings ?? []), ...rangeWarnings(vms.hostStates)]
+      return { fields: {}, warnings: [...broken, ...due, ...ofHosts] }
     },
     placer: {
       forecast: async (options) => (await placer()).forecast(deps, options),

@@ -95,7 +95,7 @@ export function createVms(
       vms.definitions.all
         .filter(({ hosts }) => hosts.includes(context.membership.node))
         .map(({ name }) => `the VM ${name}`),
-    ...placementHooks({ ...context, ...converter }),
+    ...placementHooks({ ...context, ...converter }, advice),
     survey: (options) => surveyVms(vms, options),
     partners: () => vms.partners,
     faults: () => [
@@ -105,7 +105,6 @@ export function createVms(
     ],
     offers: () => [...(vms.gateway ? [vms.gateway.offer] : []), ...advice.offers],
     refresh: () => advice.check(),
-    status: () => advice.status,
     metrics: () => vmMetrics(vms.hostStates),
     [Symbol.asyncDispose]: async () => {
       for (const part of [ports, screens, renewal]) part[Symbol.dispose]()
