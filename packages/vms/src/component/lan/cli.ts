@@ -77,12 +77,13 @@ export const addLan: AddCommand = (program, act) => {
     'house.list',
     addDefaultCommand(lan, 'list'),
     () => ({}),
-    ({ range, vms, network, shared, routes, vpnAddress }) => [
+    ({ range, vms, network, shared, routes, vpnAddress, vpnNote }) => [
       ...(range === undefined ? FIRST_STEP : [rangeLine(range)]),
       ...(range !== undefined && vms.length === 0 && !shared ? [PUBLISH] : vms.flatMap(linesOf)),
       ...sharedLines({ shared, routes }),
       ...(network ? networkLines(network) : []),
       ...(vpnAddress ? [`The VPN has ${vpnAddress}`] : []),
+      ...(vpnNote ? [`  ${vpnNote}`] : []),
     ],
   )
   add(

@@ -75,6 +75,8 @@ export const HOUSE_COMMANDS = {
           .optional(),
         /** The address to which a router forwards the VPN's port. */
         vpnAddress: z.string().optional(),
+        /** Says that this address does not answer, if so. */
+        vpnNote: z.string().optional(),
         /** The network's own address, once a component has served there. */
         network: z
           .object({

@@ -169,13 +169,15 @@ class LanCommands {
   async #vpnAddress(
     stored: LanPlan,
     options: AbortOptions,
-  ): Promise<Pick<ResultOf<Commands['house.list']>, 'vpnAddress'>> {
+  ): Promise<Pick<ResultOf<Commands['house.list']>, 'vpnAddress' | 'vpnNote'>> {
     const { key, dhcpSlot } = VPN_ADDRESS
     const plan = { ...stored, dhcpSlot }
     const slot = usableSlot(plan, (await allocationStore(this.#deps).read(key, options))?.value)
     if (slot === undefined) return {}
     const lease = await this.#deps.leases.read(leaseNameOf(slot), options)
-    return { vpnAddress: describeAddress(this.#deps, { plan, slot, lease }, VPN_ADDRESS).address }
+    const { address } = describeAddress(this.#deps, { plan, slot, lease }, VPN_ADDRESS)
+    const vpnNote = silenceNote(address, unansweredAt(this.#deps.directory, address))
+    return { vpnAddress: address, ...(vpnNote && { vpnNote }) }
   }
 
   async setRange(

@@ -133,6 +133,8 @@ function notOnLan(vm: string, pool: Pool): NotReadyError {
   const lan =
     pool === 'dhcp' ? 'with private addresses' : `that contains all of ${formatRange(pool)}`
   return new NotReadyError(`no gateway of ${vm} is on a LAN ${lan}`, {
-    fix: 'reserve addresses of their LAN; `ip address` on a gateway shows its subnet',
+    fix:
+      'reserve addresses of their LAN; `ip address` on a gateway shows its subnet. ' +
+      'On rented servers: mycelium lan range own',
   })
 }
