@@ -39,7 +39,7 @@ function requested(): PasstHalfClose {
   return guard
 }
 
-it('holds a FIN while the response lasts, acknowledges it, and passes it when the server closes', () => {
+it('acknowledges a FIN, and holds it until the server has responded and closed', () => {
   const guard = requested()
   expect(guard.fromGuest(ofGuest({ flags: FIN | ACK }), 0)).toEqual(ofGuest({}))
   const response = ofPasst({ data })

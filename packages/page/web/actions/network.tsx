@@ -136,12 +136,16 @@ export const SET_RANGE: Action = {
         label="Addresses"
         name="range"
         defaultValue={(await call('house.list', {}, planning)).range ?? 'dhcp'}
-        hint="Give dhcp, or a range that your router does not assign, such as 192.168.1.240-249. On rented servers, give own."
+        hint={
+          'Give dhcp, or a range that your router does not assign, such as 192.168.1.240-249. ' +
+          'On rented servers, give own.'
+        }
       />
     ),
     warnings: [
       'If this page has a shared address outside the new ones, it moves.',
-      'Anyone on the Internet can reach ports on public addresses, and a hoster may block a server that uses a range.',
+      'Anyone on the Internet can reach ports on public addresses, and a hoster may block ' +
+        'a server that uses a range.',
     ],
     run: async (options, fields) => {
       const { range, isHere } = await call(

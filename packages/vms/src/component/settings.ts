@@ -14,7 +14,7 @@ const shape = {
       'must be an address for a machine in a network of its own, as 10.77.0.1/24',
     )
     .default(''),
-  /** Whether a gateway leaves the segmentation of its virtual IPs' transfers to the network card. */
+  /** Whether virtual IPs leave the segmentation of their transfers to the network card. */
   gatewayOffload: yesOrNo.default(true),
   /** Whether this node hosts VMs if QEMU is installed. */
   vms: yesOrNo.default(true),

@@ -20,7 +20,8 @@ export interface GuestPathResult {
 
 /** What to do if passt is installed, but does not run. */
 export const PASST_REMEDY =
-  'passt needs user namespaces: look for denials by AppArmor or SELinux in journalctl -k, and check sysctl user.max_user_namespaces'
+  'passt needs user namespaces: look for denials by AppArmor or SELinux in journalctl -k, ' +
+  'and check sysctl user.max_user_namespaces'
 
 /**
  * Sends a guest's packets to the name service, and through passt to a local socket. None of them

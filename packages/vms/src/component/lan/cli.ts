@@ -33,8 +33,8 @@ const FIRST_STEP = [
   '  mycelium lan range own',
 ]
 const PUBLIC_RANGE = [
-  'These addresses are public, so anyone on the Internet can reach their ports, past any firewall of',
-  'the gateways. Each has its own MAC address, for which a hoster may block the server.',
+  'These addresses are public, so anyone on the Internet can reach their ports, past the',
+  "gateways' firewalls. Each has its own MAC address, for which a hoster may block the server.",
   'To publish ports on a rented server, run: mycelium lan range own',
 ]
 const PUBLISH = 'Give a VM one of them: mycelium lan publish VM -p 80:80'

@@ -8,7 +8,7 @@ import { httpOwnerOf } from '../../core/lan/routes.ts'
 import type { Published } from './commands.ts'
 import type { DhcpStatus, VirtualIpStatus } from './gateway-state.ts'
 
-/** What to do if no DHCP server answers. A filter of MAC addresses would stop a static range too. */
+/** What to do if no DHCP server answers. A filter of MAC addresses stops a static range too. */
 export const DHCP_REMEDY =
   'if a hoster, hypervisor or switch allows one MAC address per machine: mycelium lan range own. ' +
   'Otherwise check the router, or reserve addresses of your LAN and deploy or publish again, ' +
@@ -104,7 +104,8 @@ function notesOf(
     own?.length === 0 && !status?.address && 'no gateway opens its ports now',
     own &&
       status?.address &&
-      'each gateway opens its ports; connections end with that daemon, and the guest sees no client address',
+      'each gateway opens its ports; connections end with that daemon, ' +
+        'and the guest sees no client address',
     dhcp?.unansweredOn && !whyPorts && unansweredNote(dhcp),
     whyPorts && `that gateway cannot hold ${address}, as ${whyPorts}: it forwards its own ports`,
     whyPorts &&

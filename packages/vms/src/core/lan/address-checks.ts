@@ -1,7 +1,7 @@
 /** Decides when a machine probes the virtual IPs that others hold, and which count as silent. */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 
-/** How long a probe waits for its answer, and so the time between the probes of a silent address. */
+/** How long a probe waits for its answer, after which a silent address is probed again. */
 export const ANSWER_MS = 3_000
 /** The time between the probes of an address that answers. */
 export const CHECK_INTERVAL_MS = 15_000
