@@ -5,7 +5,12 @@
 import { connect, createServer, type Server } from 'node:net'
 import { codeOf } from '@mycelium/component'
 import type { PortUse } from '@mycelium/component/core'
-import { type MessageTransport, type NodeId, TransportRefusedError } from '@mycelium/interface'
+import {
+  type MessageTransport,
+  type NodeId,
+  TransportRefusedError,
+  TransportUnreachableError,
+} from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { dialableHosts, listenOnHosts } from '@mycelium/interface/net'
 import { Serial } from '@mycelium/interface/serial'
@@ -161,7 +166,10 @@ async function knock(host: string, port: number): Promise<string> {
 }
 
 function failureOf(error: unknown): string {
-  const hint = error instanceof TransportRefusedError ? '; it may run an older release' : ''
+  // The member is connected, so it most likely does not know this protocol.
+  const isUnknown =
+    error instanceof TransportRefusedError || error instanceof TransportUnreachableError
+  const hint = isUnknown ? '; it may run an older release' : ''
   return `${messageOf(error)}${hint}`
 }
 
