@@ -20,7 +20,7 @@ async function takePort(host: string): Promise<number> {
   return portOf(await listenOnHosts({ hosts: [host], ports: [0], create })) ?? 0
 }
 
-it('passes over a port that is taken on any of the hosts, and leaves it on the others', async () => {
+it('skips a port that is taken on any host, and leaves it free on the others', async () => {
   const taken = await takePort('127.0.63.2')
   const hosts = ['127.0.63.1', '127.0.63.2']
   const servers = await listenOnHosts({ hosts, ports: [taken, 0], create })

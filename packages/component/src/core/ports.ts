@@ -105,7 +105,9 @@ export function takenPortWarning(
   return {
     name: 'port-taken',
     subject: setting,
-    message: `${setting} ${wanted} is taken, so this node uses port ${port}, which a firewall may block`,
+    message:
+      `${setting} ${wanted} is taken, so this node uses port ${port}, ` +
+      'which a firewall may block',
     fix: `set another ${setting}, or end what uses it and restart the node`,
     // Nothing is broken without a firewall. With one, the failing connections are a fault.
     isAdvice: true,

@@ -60,7 +60,7 @@ it.each([
   expect(inbound).toEqual({ from: B, to: A, tests })
 })
 
-it('connects to no host that the member may not name, and to a bounded number of ports', async () => {
+it('connects only to hosts that the member may name, and to a limited number of ports', async () => {
   const one = { ...use('listen', (await listen()).port), isBound: true }
   const inboundOf = async (count: number, isAllowed: boolean) => {
     const ports = () => Array.from({ length: count }, () => one)

@@ -13,7 +13,9 @@ export function rangeWarnings(states: HostStates): NonNullable<ComponentStatus['
     .map(([vm, { fallbackPort }]) => ({
       name: 'port-taken',
       subject: vm,
-      message: `all ports of portRange are taken, so ${vm} uses port ${fallbackPort} of this node, which a firewall may block`,
+      message:
+        `all ports of portRange are taken, so ${vm} uses port ${fallbackPort} of ` +
+        'this node, which a firewall may block',
       fix: `set a wider portRange, and then restart ${vm}`,
       isAdvice: true,
     }))

@@ -1,4 +1,4 @@
-import { type ConfigOf, isReachable, type RunningComponent } from '@mycelium/component'
+import { type ConfigOf, type Fault, isReachable, type RunningComponent } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { resume, vmConvertAndChange } from './conversion/converter.ts'
 import { createConversions } from './conversion/running.ts'
@@ -91,18 +91,11 @@ export function createVms(
     renew: renewal.renew,
     provides: { vms, connectVm, connectVmPort, vmDisks: snapshots.vmDisks },
     isBusy: () => vms.hasWork || config.gateway !== '',
-    work: () =>
-      vms.definitions.all
-        .filter(({ hosts }) => hosts.includes(context.membership.node))
-        .map(({ name }) => `the VM ${name}`),
+    work: () => workOf(context, vms),
     ...placementHooks({ ...context, ...converter }, advice),
     survey: (options) => surveyVms(vms, options),
     partners: () => vms.partners,
-    faults: () => [
-      ...vms.health.faults,
-      ...(vms.gateway?.faults ?? []),
-      ...connectionFaults(vms.hostStates, (node) => isReachable(context, node)),
-    ],
+    faults: () => faultsOf(context, vms),
     offers: () => [...(vms.gateway ? [vms.gateway.offer] : []), ...advice.offers],
     refresh: () => advice.check(),
     metrics: () => vmMetrics(vms.hostStates),
@@ -111,6 +104,16 @@ export function createVms(
       for (const part of [snapshots, converter, vms]) await part[Symbol.asyncDispose]()
     },
   }
+}
+
+function workOf({ membership }: VmManagerDeps, vms: VmManager): string[] {
+  const hosted = vms.definitions.all.filter(({ hosts }) => hosts.includes(membership.node))
+  return hosted.map(({ name }) => `the VM ${name}`)
+}
+
+function faultsOf(context: VmManagerDeps, vms: VmManager): Fault[] {
+  const ofPorts = connectionFaults(vms.hostStates, (node) => isReachable(context, node))
+  return [...vms.health.faults, ...(vms.gateway?.faults ?? []), ...ofPorts]
 }
 
 function createAdvice({ clock, membership, directory }: VmManagerDeps, vms: VmManager): HostAdvice {
