@@ -3,7 +3,7 @@ import { formatPorts } from '@mycelium/component/core'
 import type { DoctorCheck } from './doctor.ts'
 
 /** The connections from one member to the ports of another. */
-export interface Direction {
+interface Direction {
   readonly from: string
   readonly to: string
   readonly tests: readonly PortTest[]

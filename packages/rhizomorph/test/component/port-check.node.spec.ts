@@ -60,7 +60,7 @@ it.each([
   expect(inbound).toEqual({ from: B, to: A, tests })
 })
 
-it('connects only to hosts that the member may name, and to a limited number of ports', async () => {
+it('limits the hosts and the number of ports that a member may have tested', async () => {
   const one = { ...use('listen', (await listen()).port), isBound: true }
   const inboundOf = async (count: number, isAllowed: boolean) => {
     const ports = () => Array.from({ length: count }, () => one)
