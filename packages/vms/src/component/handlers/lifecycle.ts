@@ -365,15 +365,15 @@ export async function describeNow(
   const others = view.active ? definition.hosts.filter((node) => !inSync.includes(node)) : []
   const silent = others.length > 0 ? await vms.placement.silentAmong(others) : []
   const reached = candidates.filter(({ node }) => !silent.includes(node))
-  const vm = describeVm(vms, definition, view, reached, disk)
+  const age = describeSystemAge(vms, definition)
+  const vm = { ...describeVm(vms, definition, view, reached, disk), ...age }
   const { rules } = definition
   if (rules === undefined) return vm
   const broken = vms.placement
     .brokenRules(definition)
     .map((one) => `${one.message}. To do: ${one.fix}`)
   const warnings = [...(vm.warnings ?? []), ...broken]
-  const age = describeSystemAge(vms, definition)
-  return { ...vm, ...age, rules, ...(warnings.length > 0 && { warnings }) }
+  return { ...vm, rules, ...(warnings.length > 0 && { warnings }) }
 }
 
 /** Reads a VM's definition. Rejects with `ERR_NODE_USAGE` if there is no such VM. */

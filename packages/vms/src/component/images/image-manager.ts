@@ -141,7 +141,7 @@ export class ImageManager implements AsyncDisposable {
 
   /**
    * Builds the system image.
-   * @returns its age and its name in the store, which differs per build because VMs keep their version
+   * @returns its age and its name in the store, which differs per build, as VMs keep theirs
    */
   async #makeSystem({
     signal,

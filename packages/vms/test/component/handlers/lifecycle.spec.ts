@@ -141,3 +141,9 @@ it('a standby is only said to be syncing if its node answers', async () => {
   silent = [b]
   expect((await describeNow(vms, vm)).message).toBe('unprotected: b cannot be reached')
 })
+
+it("the status of a project's guest has the age of its system", async () => {
+  const image = { name: 'compose', digest: 'a'.repeat(64), checkedAt: 0 }
+  const { updateDue } = await describeNow(vms, someVm({ image, belongsTo: 'project db 1' }))
+  expect(updateDue).toMatch(/^An update is due: .* days old/)
+})
