@@ -1,7 +1,7 @@
 /**
- * Builds the package of this machine, and lets dpkg install, remove and purge it in a directory that
- * stands in for the root. Prints TAP. The long form also runs lintian, and the package for arm64 in
- * an emulator. Only the tests on stock machines have a running systemd.
+ * Builds the package of this machine, and lets dpkg install, remove and purge it in a directory
+ * that stands in for the root. Prints TAP. The long form also runs lintian, and the package for
+ * arm64 in an emulator. Only the tests on stock machines have a running systemd.
  */
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 
-/** Starts a process for the time of a test. `replace` renames a new file over its program, as dpkg does. */
+/** Starts a process for one test. `replace` renames a new file over its program, as dpkg does. */
 export async function startReplaceable(): Promise<{ pid: number; replace: () => void }> {
   const folder = mkdtempSync(join(tmpdir(), 'replaceable-'))
   const program = join(folder, 'cat')

@@ -51,8 +51,8 @@ export const PACKAGE_DROP_IN: SystemFile = {
 /** The exception for needrestart(1), which restarts services after updates of their libraries. */
 export const NEEDRESTART_FILE: SystemFile = {
   path: '/etc/needrestart/conf.d/mycelium.conf',
-  text: `# Guests outlive a restart of this unit and keep their old libraries, so needrestart would restart
-# it after every run of apt. "mycelium status" names such guests, and says how to renew them.
+  text: `# Guests outlive a restart of this unit and keep their old libraries, so needrestart
+# would restart it after every run of apt. "mycelium status" says how to renew such guests.
 $nrconf{override_rc}{qr(^mycelium\\.service$)} = 0;
 `,
 }

@@ -60,8 +60,9 @@ describe('the systemd unit', () => {
   it('is the only unit that needrestart is told to leave alone', () => {
     // needrestart evaluates the file as Perl, after its own exceptions.
     const program = `my %nrconf = (override_rc => { qr(^dbus) => 0 }); eval shift; die $@ if $@;
+      my %restarts = %{$nrconf{override_rc}};
       for my $unit (@ARGV) {
-        print "$unit " if grep { $unit =~ /$_/ && !$nrconf{override_rc}{$_} } keys %{$nrconf{override_rc}};
+        print "$unit " if grep { $unit =~ /$_/ && !$restarts{$_} } keys %restarts;
       }`
     const units = ['dbus.service', 'mycelium.service', 'mycelium-x.service', 'myceliumXservice']
     expect(execFileSync('perl', ['-e', program, NEEDRESTART_FILE.text, ...units]).toString()).toBe(

@@ -49,15 +49,7 @@ export function createVms(
   const screens = new Screens(context, vms)
   const connectVm: VmsOfNode['connectVm'] = (...given) => ports.connect(...given)
   const connectVmPort: typeof connectVm = (...given) => ports.connectOrdinary(...given)
-  const handler =
-    <Input, Result>(
-      ask: (vms: VmManager, input: Input, options: AbortOptions) => Promise<Result>,
-    ) =>
-    (input: Input, options: AbortOptions): Promise<Result> =>
-      context.askState(async () => {
-        await vms.untilKnown(options)
-        return await ask(vms, input, options)
-      })
+  const handler = handlerMakerOf(context, vms)
   return {
     start: async ({ signal }) => {
       await vms.start()
@@ -114,6 +106,18 @@ function workOf({ membership }: VmManagerDeps, vms: VmManager): string[] {
 function faultsOf(context: VmManagerDeps, vms: VmManager): Fault[] {
   const ofPorts = connectionFaults(vms.hostStates, (node) => isReachable(context, node))
   return [...vms.health.faults, ...(vms.gateway?.faults ?? []), ...ofPorts]
+}
+
+/** Returns a function that makes a handler which first waits until the VMs are known. */
+function handlerMakerOf(context: VmManagerDeps, vms: VmManager) {
+  return <Input, Result>(
+    ask: (vms: VmManager, input: Input, options: AbortOptions) => Promise<Result>,
+  ) =>
+    (input: Input, options: AbortOptions): Promise<Result> =>
+      context.askState(async () => {
+        await vms.untilKnown(options)
+        return await ask(vms, input, options)
+      })
 }
 
 function createAdvice({ clock, membership, directory }: VmManagerDeps, vms: VmManager): HostAdvice {

@@ -27,7 +27,7 @@ export function replacedFilesAdvice(
     return `${name} on ${nodes.sort().join(' and ')}`
   })
   return {
-    message: `guests still run programs or libraries that an update has replaced: ${places.join('; ')}`,
+    message: `guests still run files that an update has replaced: ${places.join('; ')}`,
     fix:
       'run mycelium upgrade renew on a full node. ' +
       'Without a spare machine, add --accept standby',
