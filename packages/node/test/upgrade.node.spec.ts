@@ -275,4 +275,14 @@ describe('mycelium upgrade', { timeout: TEST_MS_MAX }, () => {
     await refuses('full', 'upgrade undo', 'the way back was given up with --accept undo')
     expect(await said('full', 'upgrade status')).not.toContain('takes it back')
   })
+
+  it('leaves a machine alone whose installed package is newer than the release', async () => {
+    await stop('light')
+    INSTALLED.version = '2.0.0'
+    await start('light')
+    await eventually(async () =>
+      expect(await said('full', 'upgrade status')).toContain('have 1.5.0 or a newer package'),
+    )
+    expect(tries).toEqual([])
+  })
 })

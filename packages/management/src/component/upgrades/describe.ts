@@ -1,6 +1,6 @@
 import type { MemberStatus } from '@mycelium/component'
 import { inOneLine } from '@mycelium/component/cli'
-import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
+import { compareVersions, namesOfNodes, withNodeNames } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
 import type { Upgrade } from '../../core/upgrade.ts'
 import type { UpgradeNode, UpgradeStatus, UpgradeSummary } from './commands.ts'
@@ -94,6 +94,15 @@ function summaryOf(
     return { state: 'rolling', message: `${what} is under way` }
   if (renewal.waits.length > 0)
     return { state: 'rolling', message: `${what}: waiting for ${renewal.waits.join('; ')}` }
-  const run = release ? `have ${release.version}` : 'run their installed program'
+  const run = release ? `have ${versionsOf(release.version, nodes)}` : 'run their installed program'
   return { state: 'done', message: `${countOf('current')} of ${nodes.length} nodes ${run}` }
+}
+
+/** A machine runs its installed package instead of the release, if that is newer. */
+function versionsOf(released: string, nodes: readonly UpgradeNode[]): string {
+  const isAhead = nodes.some(
+    ({ state, version = released }) =>
+      state === 'current' && compareVersions(version, released) > 0,
+  )
+  return isAhead ? `${released} or a newer package` : released
 }
