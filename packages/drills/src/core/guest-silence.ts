@@ -1,4 +1,5 @@
-import type { GuestTick } from '@mycelium/images'
+/** The counters of one line of the test guest. */
+type GuestTick = Readonly<Record<'tick' | 'errors', number>>
 
 /** Finds the longest time in which the test guest's counter stood still for an observer. */
 export class GuestSilence {

@@ -4,8 +4,7 @@
  */
 
 /** The parts of a report, in the order in which they are measured. */
-export const PARTS = ['guests', 'disk', 'links', 'takeover', 'pause'] as const
-export type Part = (typeof PARTS)[number]
+export type Part = 'guests' | 'disk' | 'links' | 'takeover' | 'pause'
 
 /** Why a part is missing. The file has only these, because an error's text may name anything. */
 export const REASONS = {

@@ -114,12 +114,12 @@ test.each<[string, Partial<DoctorFacts>, CheckStatus]>([
 })
 
 test('a machine that is only offline gets a warning, and passes', () => {
-  const guestImage = { problem: 'no guest image', fix: 'check apt' }
+  const guestImage = { problem: 'no guest image', fix: 'wait' }
   const report = examine({ ...good, guestImage, isOffline: true, accelerator: undefined })
   expect(report.ok).toBe(true)
   expect(renderReport(report)).toEqual(
     expect.arrayContaining([
-      'warn  guest image  this machine seems to be offline, so there is no guest image  -> check apt',
+      'warn  guest image  this machine seems to be offline, so there is no guest image  -> wait',
       'the demo can run here once its guest is downloaded',
     ]),
   )
