@@ -13,6 +13,7 @@ import { WitnessPoller, type Visit } from '../core/witness-poller.ts'
 import { Probes } from '../core/probes.ts'
 import { type WitnessCall, SlowestCall } from '../core/slowest-call.ts'
 import { Stall } from '../core/stall.ts'
+import { awaitsFirstRecord } from '../core/witness-offers.ts'
 import { SporesRecordError } from '../errors.ts'
 import type { ThirdDeps } from '../witness-types.ts'
 import type { Marks } from './marks.ts'
@@ -33,8 +34,6 @@ export interface SeatDeps extends ThirdDeps {
 }
 
 const NAME_BYTES = 12
-/** How long a new witness voter may lack its first record before that is logged. */
-const FOUNDING_MS = 3_000
 
 /** Returns a random name for a witness voter or a run. */
 export function randomName(random: Random): string {
@@ -197,10 +196,9 @@ export class Seat {
   }
 
   #logChange(trouble: Trouble | undefined): void {
-    const { clock, logger } = this.#deps
-    // The other machine may still be creating the first record of a new witness voter.
-    const isNew = this.#newest === undefined && this.visits.troubleMs(clock.now()) < FOUNDING_MS
-    if (trouble?.why === this.#logged || (isNew && trouble?.why === 'place-empty')) return
+    const { logger } = this.#deps
+    const isEarly = this.#newest === undefined && awaitsFirstRecord(this.report())
+    if (trouble?.why === this.#logged || isEarly) return
     this.#logged = trouble?.why
     const fields = { third: this.pairing.third, ...trouble }
     if (trouble === undefined) logger.log('info', 'the witness works', fields)

@@ -23,6 +23,7 @@ import {
   witnessId,
 } from '../core/witness-names.ts'
 import {
+  awaitsFirstRecord,
   isAccepted,
   isCopied,
   isFailedOffer,
@@ -316,8 +317,10 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
     }
     const [seat] = this.#seats.values()
     if (seat === undefined) return undefined
-    const ours = seat.report().trouble
-    const trouble = ours ?? this.#board.reportOf(seat.pairing)?.trouble ?? { why: 'forming' }
+    const [ours, theirs] = [seat.report(), this.#board.reportOf(seat.pairing)].map((report) =>
+      report && !awaitsFirstRecord(report) ? report.trouble : undefined,
+    )
+    const trouble = ours ?? theirs ?? { why: 'forming' }
     return { mayDie: [], limit: { ...trouble, node: nodeOf(ours ? seat.pairing.self : other) } }
   }
 }

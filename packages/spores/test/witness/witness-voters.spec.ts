@@ -20,6 +20,20 @@ describe('two machines get a witness as third voter', () => {
     expect((await garden.whole()).leader.standing?.leaseTtlMs).toBe(5_000)
   })
 
+  it('without calling it unmounted while its first record is being created', async () => {
+    const garden = planted()
+    const { unmountedAt } = garden.places[0]
+    const limits = () => garden.machines.map(({ standing }) => standing?.limit?.why)
+    // The second machine sees the record a second late.
+    unmountedAt.add(garden.machines[1].node)
+    for (const machine of garden.machines) machine.start()
+    await garden.until('the offer', () => limits().includes('forming'))
+    await garden.run(1_000)
+    expect(limits()).toEqual(['forming', 'forming'])
+    unmountedAt.clear()
+    expect((await garden.whole()).leader.standing?.place).toBe('nas')
+  })
+
   it('only when both run a version that supports it', async () => {
     const garden = planted()
     const [founder, other] = garden.machines
