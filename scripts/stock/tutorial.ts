@@ -6,7 +6,7 @@
  * their caches hold the Debian packages and the guest's system.
  */
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startLocalRegistry } from '../../packages/compose/src/testing/local-registry.ts'
 import type { CommandResult } from '../../packages/drills/src/testing.ts'
@@ -40,13 +40,16 @@ const { layers, archivePath, installed, update } = JSON.parse(process.argv[2] ??
 const lan = await createLan()
 const machines = [1, 2].map((number) => new Machine({ lan, number, layers }))
 const { commands, composeFile } = readTutorialPage(await startRegistry())
+mkdirSync(join(lan.nas, 'garden'))
 let stepCount = 0
 
 await step('the machines boot with a firewall, and apt installs the package', async () => {
   await onBoth(async (machine) => {
     await machine.boot()
     await machine.run('ufw', '--force', 'enable')
-    await install(machine, installed)
+    // QEMU recommends a desktop's libraries, which take minutes. One machine gets them.
+    const isWhole = update && machine === machines[0]
+    await install(machine, ...(isWhole ? [] : ['--no-install-recommends']), installed)
   })
 })
 await step('up, join and witness add form a network', async () => {
@@ -91,9 +94,14 @@ async function runLongForm(newer: string, library: string): Promise<void> {
       await install(active, '--reinstall', library)
       await active.run('needrestart', '-r', 'a')
       assert.equal(await daemon(), before)
-      await untilStatus(active, new RegExp(`${PROJECT}.* replaced`))
+      await untilStatus(active, new RegExp(`replaced: ${PROJECT} on .*\\n.*mycelium upgrade renew`))
     }),
   )
+  await survives('the renewal of the processes that run replaced files', async () => {
+    const active = await untilProtected()
+    note(await active.run('mycelium', 'upgrade', 'renew', '--accept', 'standby'))
+    await untilStatus(await untilProtected(), /^(?!.*replaced:)/s)
+  })
   await survives('a reboot of the active machine', async () => {
     await (await untilProtected()).reboot()
     await untilProtected()
@@ -102,7 +110,7 @@ async function runLongForm(newer: string, library: string): Promise<void> {
     await onBoth((machine) => machine.pullPlug())
     await onBoth((machine) => machine.boot())
     await untilServed(url)
-    await untilStatus(await untilProtected(), /^verdict +All is well\. Any one machine may fail/m)
+    await untilStatus(await untilProtected(), /^verdict +All is well\. Any one machine may fail\./m)
   })
 }
 
@@ -217,7 +225,7 @@ async function untilProtected(): Promise<Machine> {
     for (const machine of machines) {
       const { vm, here } = await ask<'vm.show'>(machine, 'vm', 'show', PROJECT)
       assert(vm.isProtected, vm.message)
-      assert.match(await machine.run('mycelium', 'status'), /Any one machine may fail/)
+      assert.match(await machine.run('mycelium', 'status'), /Any one machine may fail\./)
       if (here?.role === 'active') active = machine
     }
     assert(active, 'no machine runs the project')
