@@ -4,14 +4,33 @@
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { existsSync, globSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  globSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { test } from 'node:test'
-import { ARCHIVE_SETTINGS, callEtcd, useVolume } from './released-clients.ts'
+import { prepareWireGuardProgram } from '../../packages/images/src/index.ts'
+import {
+  ARCHIVE_SETTINGS,
+  callBySsh,
+  callEtcd,
+  count,
+  knockByVpn,
+  logInToPage,
+  receiveAlerts,
+  useVolume,
+} from './released-clients.ts'
 import {
   CURRENT_PROGRAM,
   DIRECTORY,
   eventually,
+  isIsolated,
   isolate,
   isRoot,
   type Network,
@@ -20,11 +39,17 @@ import {
 } from './released-network.ts'
 import { root } from '../../test-support/system.ts'
 
-/** A command of `mycelium`, a call of the etcd API, or commands of `qemu-io` for a volume. */
+/** released/README.md explains each form. */
 type Request =
   | { readonly to: readonly string[]; readonly has: object }
+  | { readonly state: string }
   | { readonly etcd: string; readonly body: object; readonly has: object }
   | { readonly volume: string; readonly io: readonly string[] }
+  | { readonly page: string; readonly body: object }
+  | { readonly ssh: string; readonly has: object }
+  | { readonly counter: string }
+  | { readonly vpn: string; readonly knock: string }
+  | { readonly alert: object }
 
 /** A request, and the part of its response that must be as it was in the release. */
 type Answer = Request & {
@@ -39,7 +64,10 @@ type Answer = Request & {
 /** Bounds the start of a guest, which is emulated where there is no KVM. */
 const BOOT_MS_MAX = 120_000
 
+// Nothing can be downloaded in the namespaces.
+if (!isIsolated) await prepareWireGuardProgram()
 const lacks = isolate() ?? false
+const alerts = lacks ? [] : await receiveAlerts()
 
 /**
  * A node drops its vote key if the key's directory is a copy, which it tells by the inode and the
@@ -69,17 +97,33 @@ async function open(network: Network, archive: string): Promise<void> {
   adoptVoteKeys()
   const nodes = readdirSync(DIRECTORY).filter((name) => /^\d+$/.test(name))
   for (const node of nodes) network.add(node, CURRENT_PROGRAM)
-  if (existsSync(WITNESS)) await startPair(network)
+  if (nodes.length === 2 && existsSync(WITNESS)) await startPair(network)
   else await Promise.all(nodes.map((node) => network.start(node)))
 }
 
+function assertHas(response: unknown, part: unknown): void {
+  assert.partialDeepStrictEqual(response, part, `it is ${JSON.stringify(response)}`)
+}
+
+/** Looks into a backup of the shared state, for what no command shows. */
+async function assertInState(network: Network, node: string, pattern: string): Promise<void> {
+  const file = join(DIRECTORY, 'state')
+  rmSync(file, { force: true })
+  await network.run(node, ['kv', 'backup', file])
+  assert.ok(new RegExp(pattern).test(readFileSync(file, 'latin1')), 'no record matches')
+}
+
 async function assertResponse(network: Network, node: string, request: Request): Promise<void> {
-  if ('volume' in request) return await useVolume(node, request.volume, request.io)
-  const response =
-    'etcd' in request
-      ? await callEtcd(node, request.etcd, request.body)
-      : await network.ask(node, request.to)
-  assert.partialDeepStrictEqual(response, request.has, `it is ${JSON.stringify(response)}`)
+  if ('volume' in request) await useVolume(node, request.volume, request.io)
+  else if ('page' in request) await logInToPage(node, request.page, request.body)
+  else if ('counter' in request) assert.equal(await count(node), request.counter)
+  else if ('vpn' in request) await knockByVpn(request.vpn, request.knock)
+  else if ('alert' in request) assertHas(alerts, [request.alert])
+  else if ('ssh' in request) assertHas(await callBySsh(node, request.ssh), request.has)
+  else if ('etcd' in request)
+    assertHas(await callEtcd(node, request.etcd, request.body), request.has)
+  else if ('state' in request) await assertInState(network, node, request.state)
+  else assertHas(await network.ask(node, request.to), request.has)
 }
 
 async function check(network: Network, answers: readonly Answer[]): Promise<void> {

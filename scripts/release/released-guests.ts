@@ -32,15 +32,17 @@ const FETCH_GUESTS = `
  * for both builds, because nothing can be downloaded later, and calls {@link isolate}. It exits
  * with a message if `checkout` is not built or the machine lacks something.
  *
+ * @param fetchMore - further statements that download something with `images`
  * @returns the program of the release
  */
-export function isolateWithGuests(checkout: string): string {
+export function isolateWithGuests(checkout: string, fetchMore: string = ''): string {
   const program = resolve(checkout, PROGRAM)
   if (!existsSync(program))
     exitWith(2, `${checkout} is not a built checkout: ${program} is missing`)
   if (!isRoot) exitWith(EXIT_MACHINE_LACKS, 'only root may run a guest as another user')
+  const script = `${FETCH_GUESTS}\n${fetchMore}`
   for (const build of isIsolated ? [] : [checkout, root]) {
-    const line = ['--conditions=@mycelium/source', '--input-type=module', '-e', FETCH_GUESTS]
+    const line = ['--conditions=@mycelium/source', '--input-type=module', '-e', script]
     execFileSync(process.execPath, line, { cwd: join(build, 'packages/node'), stdio: 'inherit' })
   }
   const lacks = isolate()

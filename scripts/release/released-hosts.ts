@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { REDIS_PORT } from '../../packages/drills/src/drill/failover-options.ts'
 import { KeyWriter, type WriterEvent } from '../../packages/drills/src/drill/key-writer.ts'
 import { readPage } from '../../packages/drills/src/drill/project/page-reader.ts'
@@ -40,8 +40,11 @@ if (checkout === undefined) {
 }
 const released = isolateWithGuests(checkout)
 
-const help = execFileSync(process.execPath, [released, 'deploy', '--help'], { encoding: 'utf8' })
-const lacksProjects = !help.includes('Compose') && 'this release has no Compose projects'
+const helpOf = (...words: readonly string[]): string =>
+  execFileSync(process.execPath, [released, ...words, '--help'], { encoding: 'utf8' })
+const lacksProjects =
+  !helpOf('deploy').includes('Compose') && 'this release has no Compose projects'
+const lacksUpgrade = !/^ +upgrade\b/m.test(helpOf()) && 'this release has no command upgrade'
 const lacksLan = lacksProjects && 'this release publishes no ports on the LAN'
 
 /** A VM, and the nodes that all have a host process for it. */
@@ -203,36 +206,46 @@ test('a VM of the release runs on under daemons of this build', () =>
     await untilHostsEnd(guest)
   }))
 
+/**
+ * Upgrades a network under a VM with a LAN address, and expects only processes of the new slots.
+ * @param isUpdatedFirst - whether the daemons are updated by hand, before `upgrade` runs
+ */
+function upgradeUnderClient(context: TestContext, isUpdatedFirst: boolean): Promise<void> {
+  const use = async (network: Network): Promise<void> => {
+    mkdirSync(CACHE)
+    symlinkSync((await openGuestCache()).folder, join(CACHE, 'mycelium'))
+    const guest: Guest = { network, nodes: ['1', '2', '3'], name: 'cache' }
+    for (const node of guest.nodes) network.gateways.add(node)
+    await network.enroll(guest.nodes, released)
+    const options = ['--image', 'redis', '--memory', '128', '--backups', '2']
+    await network.run('1', ['house', 'range', LAN_RANGE])
+    await network.run('1', ['vm', 'create', guest.name, ...options])
+    await network.run('1', ['house', 'publish', guest.name, '-p', `${REDIS_PORT}`])
+    const hosts = await protectedHosts(guest)
+    const client = new RedisClient(await publishedAddress(network))
+    await client.connect()
+    for (const node of isUpdatedFirst ? guest.nodes : []) {
+      await network.update(node)
+      assert.deepEqual(await protectedHosts(guest), hosts)
+    }
+    context.diagnostic(`before: the client waited at most ${await client.assertServed()} ms`)
+    assert.ok(runningScripts().includes(released))
+    const id = await upgrade(guest)
+    await protectedHosts(guest)
+    context.diagnostic(`upgrade: the client waited at most ${await client.assertServed()} ms`)
+    const slots = guest.nodes.map((node) => join(DIRECTORY, node, 'releases', id, 'dist/bin.js'))
+    assert.deepEqual(new Set(runningScripts()), new Set(slots))
+    context.diagnostic(`${await client.assertNothingLost()} acknowledged writes, none lost`)
+  }
+  return withNetwork(use, { XDG_CACHE_HOME: CACHE })
+}
+
 test('upgrade replaces the last processes of the release', { skip: lacksLan }, (context) =>
-  withNetwork(
-    async (network) => {
-      mkdirSync(CACHE)
-      symlinkSync((await openGuestCache()).folder, join(CACHE, 'mycelium'))
-      const guest: Guest = { network, nodes: ['1', '2', '3'], name: 'cache' }
-      for (const node of guest.nodes) network.gateways.add(node)
-      await network.enroll(guest.nodes, released)
-      const options = ['--image', 'redis', '--memory', '128', '--backups', '2']
-      await network.run('1', ['house', 'range', LAN_RANGE])
-      await network.run('1', ['vm', 'create', guest.name, ...options])
-      await network.run('1', ['house', 'publish', guest.name, '-p', `${REDIS_PORT}`])
-      const hosts = await protectedHosts(guest)
-      const client = new RedisClient(await publishedAddress(network))
-      await client.connect()
-      for (const node of guest.nodes) {
-        await network.update(node)
-        assert.deepEqual(await protectedHosts(guest), hosts)
-      }
-      context.diagnostic(`updates: the client waited at most ${await client.assertServed()} ms`)
-      assert.ok(runningScripts().includes(released))
-      const id = await upgrade(guest)
-      await protectedHosts(guest)
-      context.diagnostic(`upgrade: the client waited at most ${await client.assertServed()} ms`)
-      const slots = guest.nodes.map((node) => join(DIRECTORY, node, 'releases', id, 'dist/bin.js'))
-      assert.deepEqual(new Set(runningScripts()), new Set(slots))
-      context.diagnostic(`${await client.assertNothingLost()} acknowledged writes, none lost`)
-    },
-    { XDG_CACHE_HOME: CACHE },
-  ),
+  upgradeUnderClient(context, true),
+)
+
+test('the release upgrades itself to this build', { skip: lacksUpgrade }, (context) =>
+  upgradeUnderClient(context, false),
 )
 
 test('a node of the release leads, hosts and stops a VM beside nodes of this build', (context) =>

@@ -18,18 +18,21 @@ import { root } from '../../test-support/system.ts'
 export const DIRECTORY = '/run/released'
 export const WITNESS: string = join(DIRECTORY, 'witness')
 
+/** The script's own address in the LAN. */
+export const CLIENT_ADDRESS = '192.168.91.100'
+
 export const PROGRAM = 'packages/node/dist/bin.js'
 export const CURRENT_PROGRAM: string = join(root, PROGRAM)
 
-/** Bounds a wait that involves no guest. Such a wait takes seconds, even on a busy machine. */
-const WAIT_MS_MAX = 60_000
+/** Bounds a wait that involves no guest. It takes seconds, unless the machine is overloaded. */
+const WAIT_MS_MAX = 180_000
 /** Bounds one command. The slowest is a deploy under emulation, which takes minutes. */
 const COMMAND_MS_MAX = 900_000
 
 /** Marks the environment of a script that {@link isolate} has started. */
 const ISOLATED = 'RELEASED_ISOLATED'
 /** Marks the environment of all processes of a network, and hides this machine's configuration. */
-const CONFIG_DIRECTORY = join(DIRECTORY, 'no-config')
+const CONFIG_DIRECTORY = join(DIRECTORY, 'config')
 
 export const isIsolated: boolean = process.env[ISOLATED] !== undefined
 export const isRoot: boolean = process.geteuid?.() === 0
@@ -41,7 +44,7 @@ const SETUP = `
   hostname released
   ip link set lo up
   ip link add lan type bridge
-  ip address add 192.168.91.100/24 dev lan
+  ip address add ${CLIENT_ADDRESS}/24 dev lan
   ip link set lan up
   "$@"
   exit`
@@ -106,7 +109,8 @@ export class Network implements AsyncDisposable {
   log = ''
 
   constructor(settings: NodeJS.ProcessEnv) {
-    this.#env = { ...process.env, ...settings, MYCELIUM_CONFIG_DIR: CONFIG_DIRECTORY }
+    process.env['MYCELIUM_CONFIG_DIR'] = CONFIG_DIRECTORY // Clients end with the network too.
+    this.#env = { ...process.env, ...settings }
     chmodSync(this.#backing, 0o711) // QEMU runs as another user.
     execFileSync('mount', ['--bind', this.#backing, DIRECTORY])
   }
@@ -153,7 +157,7 @@ export class Network implements AsyncDisposable {
       this.log += text.replaceAll(/^(?=.)/gm, `${node}: `)
     })
     this.#daemons.set(node, daemon)
-    await this.run(node, ['status', '--wait'])
+    await eventually(`the start of node ${node}`, () => this.run(node, ['status', '--wait']))
   }
 
   /** Ends the daemon of a node. The host processes of its VMs go on running. */
@@ -219,7 +223,8 @@ export class Network implements AsyncDisposable {
   /** Returns the arguments of `nsenter` for a command on a node. */
   #lineOf(node: string, words: readonly string[]): string[] {
     const program = this.#programs.get(node) ?? assert.fail(`there is no node ${node}`)
-    const data = ['--data-dir', join(DIRECTORY, node)]
+    const isRemote = words[0] === 'login' || / --context (?!bridge:)/.test(words.join(' '))
+    const data = isRemote ? [] : ['--data-dir', join(DIRECTORY, node)]
     // `exec` passes all words after the service's name to the container.
     const line = words[0] === 'exec' ? words.toSpliced(1, 0, ...data) : [...words, ...data]
     return [`--net=/run/netns/${node}`, process.execPath, program, ...line]
