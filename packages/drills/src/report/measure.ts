@@ -25,8 +25,8 @@ import { ThrowawayGuest, type ThrowawayDeps } from './throwaway-guest.ts'
 /** Three minutes, less the time for the start of the program and for writing the file. */
 const TOTAL_MS = 172_000
 const CLEANUP_MS = 15_000
-/** The most that each part may take, so that a stuck one leaves time for the others. */
-const MS_MAX = { guests: 60_000, disk: 10_000, links: 20_000, takeover: 75_000, pause: 75_000 }
+/** The most that each part but the last may take, so that a stuck one leaves time for the others. */
+const MS_MAX = { guests: 60_000, disk: 10_000, links: 30_000, takeover: 75_000 }
 /** The most members whose links are measured. */
 const LINKS_MAX = 2
 /** The time of replication in the memory drill, which gives 100 checkpoints. */
@@ -75,7 +75,7 @@ export async function measureHardware(
     return await takeOver({ ...part, options, self: node.node, folder, context }, node, guests)
   })
   note(`measuring the pause of checkpoints${takeover ? '' : ', and a takeover,'} on this machine`)
-  const alone = await schedule.run('pause', MS_MAX.pause, async (part) => {
+  const alone = await schedule.run('pause', Infinity, async (part) => {
     if (guests === null) throw new UnmeasurableError('no-guest')
     return await drillAlone(takeover ? 0 : 1, { ...context, signal: part.signal })
   })
