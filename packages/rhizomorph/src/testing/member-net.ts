@@ -18,7 +18,7 @@ export interface NetMember {
   /** Hosts under which others reach it. */
   hosts: string[]
   /** Its addresses that count as Wi-Fi or a tunnel. */
-  spare: string[]
+  spare?: string[]
   /** The nodes through which it adds relayed links. */
   relays: NodeId[]
 }
@@ -55,12 +55,11 @@ export class MemberNet implements AsyncDisposable {
     const mayLink = (other: NodeId): boolean => !this.outcasts.has(other)
     const trust = { nodeOf, keyOf, mayLink }
     const spareAmong = (all: readonly string[]): string[] =>
-      all.filter((address) => member.spare.includes(address))
+      all.filter((address) => member.spare?.includes(address))
     const member: NetMember = {
       node,
       seed,
       hosts: [HOST],
-      spare: [],
       relays: [],
       channels: createNodeChannels(
         { clock: this.clock, transport, trust, spareAmong, failures: this.failures },
