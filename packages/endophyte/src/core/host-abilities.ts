@@ -139,8 +139,8 @@ export function withGicVersions(
 }
 
 /**
- * Returns the platform with the vendor, features and GIC of a host's own CPU, for a guest that boots
- * there and never continues elsewhere. An emulated platform is returned unchanged.
+ * Returns the platform with the vendor, features and GIC of a host's own CPU, for a guest that
+ * boots there and never continues elsewhere. An emulated platform is returned unchanged.
  */
 export function withOwnCpu(
   platform: GuestPlatform,

@@ -248,9 +248,10 @@ function describeCpu({ architecture, cpuModel, cpuMaker, cpuFeatures = [] }: Qem
 }
 
 /**
- * QEMU removes each device's ioeventfds from KVM at every pause, and adds them again. A disk that has
- * them does the same with its irqfds, for which Linux 6.1 waits for whole SRCU grace periods. So the
- * disks of a guest that is checkpointed have none. Neither the guest nor its saved state differs.
+ * QEMU removes each device's ioeventfds from KVM at every pause, and adds them again. A disk that
+ * has them does the same with its irqfds, for which Linux 6.1 waits for whole SRCU grace periods.
+ * So the disks of a guest that is checkpointed have none. Neither the guest nor its saved state
+ * differs.
  *
  * The network card keeps its ioeventfds, because only then does QEMU look at its queues when a
  * loaded guest resumes. A state that was saved while the card's socket was full has frames in the

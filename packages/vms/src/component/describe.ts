@@ -71,11 +71,7 @@ export function describeVm(
     memoryMebibytes,
     cpus,
     unable: unableOf(definition, candidates),
-    ...hostWarnings(definition, candidates),
-    ...emulationCostOf(
-      definition,
-      candidates.filter(({ node }) => hosts.includes(node)),
-    ),
+    ...costsOf(definition, candidates),
     ...(pacing && { pacing }),
     ...(survive && { survive }),
     ...(volume && {
@@ -102,6 +98,15 @@ export function describeVm(
       })
     ).concat(...files, ...failures),
   }
+}
+
+/** Returns what the VM's hosts cost it now, and what they would cost it with `memory`. */
+function costsOf(
+  vm: VmDefinition,
+  candidates: readonly KnownHost[],
+): Pick<CommandResult<'vm.create'>['vm'], 'warnings' | 'emulationCost'> {
+  const hosts = candidates.filter(({ node }) => vm.hosts.includes(node))
+  return { ...hostWarnings(vm, candidates), ...emulationCostOf(vm, hosts) }
 }
 
 function describeAppliance(

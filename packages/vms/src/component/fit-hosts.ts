@@ -209,8 +209,8 @@ export function planPlatform(
 const isAccelerated = ({ accelerator }: GuestPlatform): boolean => accelerator === 'kvm'
 
 /**
- * Whether a plan names a CPU that none of its hosts has. An older release could then not boot the VM
- * anywhere. The platform of another vendor gives the same hosts.
+ * Whether a plan names a CPU that none of its hosts has. An older release could then not boot the
+ * VM anywhere. The platform of another vendor gives the same hosts.
  *
  * @param named - the plan's candidates, judged by the named CPU
  */

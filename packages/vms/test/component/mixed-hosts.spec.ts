@@ -93,7 +93,7 @@ describe.each([
   })
 })
 
-it('a plan has the cost of memory in either mode, unless the mode makes no difference', async () => {
+it('a plan has the cost of memory in either mode, if the mode makes a difference', async () => {
   const [one, other] = hostArchitecture() === 'x86_64' ? [INTEL, AMD] : [PI_4, PI_5]
   const { kvm: _, ...emulating } = one
   const costOf = async (hosts: Hosts, more: object = {}): Promise<string | undefined> => {
@@ -122,7 +122,7 @@ it('any node with KVM replaces a lost host, and only KVM is asked for', async ()
   expect(message).toContain('an x86 machine with KVM, with QEMU')
 })
 
-it('an emulated VM with disk gets KVM at its next boot, if all its hosts are known to allow it', async () => {
+it('an emulated VM with disk gets KVM at its next boot, if all its hosts allow it', async () => {
   const vm = await create({ a: released(INTEL), b: released(AMD) })
   expect(outline(vm)).toBe('tcg ab')
   const mixed = { a: INTEL, b: AMD }

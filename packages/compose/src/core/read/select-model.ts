@@ -121,7 +121,7 @@ export interface MemoryCosts {
   readonly emulationCost?: string | undefined
 }
 
-/** Returns why these hosts should not replicate memory, or undefined if nothing speaks against it. */
+/** Returns why these hosts should not replicate memory, or undefined if they may. */
 export function whyNotMemory({ hashPauseMs, emulationCost }: MemoryCosts = {}): string | undefined {
   if (emulationCost !== undefined) return `with --survive memory ${emulationCost}`
   if (hashPauseMs === undefined) return undefined
