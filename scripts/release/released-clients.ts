@@ -53,7 +53,7 @@ export async function callEtcd(node: string, method: string, body: object): Prom
   return await json(await post(url, { ca, cert, key }, body))
 }
 
-/** Logs in to the web page as a browser that trusts only the stored CA. Rejects if it is refused. */
+/** Logs in to the web page as a browser that trusts only the stored CA. Rejects on a refusal. */
 export async function logInToPage(node: string, way: string, body: object): Promise<void> {
   const origin = `https://${addressOf(node)}:${PAGE_PORT}`
   const options = { ca: readFileSync(join(LAPTOP, 'ca.crt')), headers: { origin } }
