@@ -175,7 +175,7 @@ async function createContext(
       return { version: version(), installed: [node, ...process.execArgv, script] }
     },
     isForPeople: format === 'table',
-    isLive: format === 'table' && process.stdout.isTTY,
+    isLive: format === 'table' && Boolean(process.stdout.isTTY), // it is undefined for a pipe
     print,
     progress: format === 'table' ? (line) => print(typed(line)) : note,
     note,
