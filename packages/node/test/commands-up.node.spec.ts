@@ -8,6 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 import { until } from './process-family.ts'
+import { Terminal } from './terminal.ts'
 
 const program = [process.execPath, BUNDLE] as const
 
@@ -114,17 +115,16 @@ describe('up --dev', () => {
     const { stderr } = await mycelium('lan', 'range', 'dhcp', ...at('kept'))
     expect(stderr).toContain('a dev network asks no DHCP server')
 
-    const answering = async (answer: string, ...flags: string[]) => {
-      const [command = '', ...args] = [...program, 'lan', 'range', '203.0.113.8-9', ...flags]
-      const asking = spawn(command, [...args, ...at('kept')], {
-        stdio: ['pipe', 'ignore', 'ignore'],
-      })
-      asking.stdin.end(answer)
-      const [code] = (await once(asking, 'exit')) as [number]
-      return [code, (await must('lan', ...at('kept'))).includes('203.0.113.8')]
-    }
-    expect(await answering('\n')).toEqual([4, false])
-    expect(await answering('', '--yes')).toEqual([0, true])
+    const range = ['lan', 'range', '203.0.113.8-9', ...at('kept')]
+    await using terminal = new Terminal([...program, ...range].join(' '))
+    await terminal.until(/are public.*\[y\/N\] $/s)
+    terminal.type('\n')
+    expect(await terminal.exited).toBe(4)
+    expect(await must('lan', ...at('kept'))).not.toContain('203.0.113.8')
+
+    // A script goes on, as it did with earlier releases.
+    expect((await mycelium(...range)).stderr).toContain('These addresses are public')
+    expect(await must('lan', ...at('kept'))).toContain('203.0.113.8')
   })
 
   it('exits when its parent process dies', async () => {

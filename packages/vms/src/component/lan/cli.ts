@@ -118,13 +118,17 @@ export const addLan: AddCommand = (program, act) => {
   )
 }
 
-/** Asks before a range of public addresses is used. The daemon refuses a malformed one. */
+/**
+ * Asks before a range of public addresses is used. A script only gets the warning, as it must work
+ * unchanged. The daemon refuses a malformed range.
+ */
 async function mayUse(text: string, { yes }: Options, context: CommandContext): Promise<boolean> {
   const { formatRange, parseRange } = await import('../../core/lan/plan.ts')
   const { isPublicAddress } = await import('../../core/lan/links.ts')
   const range = parseRange(text)
   if (yes || 'problem' in range || !formatRange(range).split('-').some(isPublicAddress)) return true
   for (const line of PUBLIC_RANGE) context.note(context.typed(line))
+  if (!context.isLive || !process.stdin.isTTY) return true
   if (await confirm(`Use ${formatRange(range)}?`, context, { isRisky: true })) return true
   context.note('Nothing was changed. To go on without a question, give --yes.')
   return false
