@@ -15,7 +15,7 @@ import { PROCESS_COMMANDS } from '@mycelium/processes/component'
 import { LINKS_COMMANDS } from '@mycelium/rhizomorph/component'
 import { PLACE_COMMANDS, primaryStatus, STATE_COMMANDS } from '@mycelium/spores/component'
 import { VOLUME_COMMANDS } from '@mycelium/storage/component'
-import { HOUSE_COMMANDS, IMAGE_COMMANDS, VM_COMMANDS } from '@mycelium/vms'
+import { HOUSE_COMMANDS, VM_COMMANDS } from '@mycelium/vms'
 
 const status: NodeCommands['status'] = NODE_COMMANDS.status
 
@@ -29,7 +29,6 @@ type Commands = Omit<NodeCommands, 'status'> & { readonly status: Status } & typ
   typeof VOLUME_COMMANDS &
   typeof VM_COMMANDS &
   typeof HOUSE_COMMANDS &
-  Pick<typeof IMAGE_COMMANDS, 'image.list' | 'image.remove'> &
   Pick<typeof PROJECT_COMMANDS, 'project.list'> &
   Pick<typeof PROCESS_COMMANDS, 'process.list' | 'process.move'> &
   Pick<typeof BACKUP_COMMANDS, 'backup.show'> &
@@ -46,8 +45,6 @@ const COMMANDS: Commands = {
   ...VOLUME_COMMANDS,
   ...VM_COMMANDS,
   ...HOUSE_COMMANDS,
-  'image.list': IMAGE_COMMANDS['image.list'],
-  'image.remove': IMAGE_COMMANDS['image.remove'],
   'project.list': PROJECT_COMMANDS['project.list'],
   'process.list': PROCESS_COMMANDS['process.list'],
   'process.move': PROCESS_COMMANDS['process.move'],

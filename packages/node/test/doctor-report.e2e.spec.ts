@@ -7,6 +7,7 @@ import { prepareGuestImage } from '@mycelium/images'
 import { IS_LONG_FORM, ONLY_LONG } from '@mycelium/test-support/long-form'
 import { missingQemu } from '@mycelium/test-support/system'
 import { THROWAWAY_OWNER } from '@mycelium/vms'
+import { execute } from '@mycelium/vms/cli'
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import type { Daemon } from '../src/daemon.ts'
 import { BUNDLE } from './bundle.ts'
@@ -49,7 +50,7 @@ function readReport(file: string): unknown {
 
 async function expectNothingLeft(vms: readonly string[]): Promise<void> {
   expect(await vmNames()).toEqual(vms)
-  const { images } = await carryOut('image.list', {}, toAnn())
+  const { images } = await execute('image.list', {}, toAnn())
   expect(images.map(({ name }) => name)).toEqual(['precious'])
   expect(globSync(place.path('ann/doctor-report-*'))).toEqual([])
 }

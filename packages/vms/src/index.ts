@@ -12,7 +12,6 @@ export { checkGuestPath, type GuestPathResult } from './component/gateway/guest-
 export type { ServedGuest } from './component/gateway/served-guest.ts'
 export { gatewaySubnetOverlapping, vmSubnetsIn } from './component/gateway/gateway-offers.ts'
 export { HOUSE_COMMANDS, HOUSE_COMMANDS as LAN_COMMANDS } from './component/lan/commands.ts'
-export { IMAGE_COMMANDS } from './component/images/commands.ts'
 export { type MadeImage, makeImage } from './component/images/made-images.ts'
 export {
   type NamespaceRecord,

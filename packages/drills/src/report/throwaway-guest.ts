@@ -3,7 +3,7 @@
  * it needs no gateway and takes no address or port. Its committed console output shows the stall.
  */
 import { setTimeout } from 'node:timers/promises'
-import { codeOf } from '@mycelium/component'
+import { codeOf, type Paths } from '@mycelium/component'
 import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import {
   guestKernelArguments,
@@ -13,7 +13,7 @@ import {
 } from '@mycelium/images'
 import { messageOf } from '@mycelium/interface/errors'
 import { THROWAWAY_OWNER } from '@mycelium/vms'
-import { importImage } from '@mycelium/vms/cli'
+import { execute, importImage } from '@mycelium/vms/cli'
 import { GuestSilence } from '../core/guest-silence.ts'
 import type { Takeover } from '../core/hardware-report.ts'
 import { median } from '../demo/statistics.ts'
@@ -75,7 +75,7 @@ export class ThrowawayGuest {
   async removeLeftovers(): Promise<void> {
     const { folder, context } = this.#deps
     const { vms } = await this.#ask('vm.list', {})
-    const { images } = await this.#ask('image.list', {})
+    const { images } = await execute('image.list', {}, this.#untilCleanup)
     // This is read last, since a run creates its directory before its guest.
     const inUse = await folder.guestsInUse()
     const isLeft = (name: string): boolean => GUEST_NAME.test(name) && !inUse.includes(name)
@@ -85,7 +85,8 @@ export class ThrowawayGuest {
       context.progress(`  removing ${name}, which an earlier run has left`)
       await this.#removeVm(name)
     }
-    for (const { name } of images) if (isLeft(name)) await this.#complete('image.remove', { name })
+    for (const { name } of images)
+      if (isLeft(name)) await execute('image.remove', { name }, this.#untilCleanup)
   }
 
   /** Creates the guest, kills its active host once, and removes it however that ends. */
@@ -128,9 +129,9 @@ export class ThrowawayGuest {
       const { vms } = await this.#complete('vm.list', {})
       if (vms.some((vm) => vm.name === name && vm.belongsTo === this.#owner))
         await this.#removeVm(name)
-      const { images } = await this.#complete('image.list', {})
+      const { images } = await execute('image.list', {}, this.#untilCleanup)
       if (images.some((image) => image.name === name))
-        await this.#complete('image.remove', { name })
+        await execute('image.remove', { name }, this.#untilCleanup)
     } catch (error) {
       context.note(`${name} may be left (${messageOf(error)}). The next report removes it.`)
     }
@@ -194,6 +195,10 @@ export class ThrowawayGuest {
       // No node runs the guest during the takeover.
       if (codeOf(error) !== 'ERR_NODE_NOT_READY') throw error
     }
+  }
+
+  get #untilCleanup(): { readonly paths: Paths; readonly signal: AbortSignal } {
+    return { paths: pathsOf(this.#deps.options), signal: this.#deps.cleanup }
   }
 
   async #removeVm(name: string): Promise<void> {
