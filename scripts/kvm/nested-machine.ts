@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { openGuestCache } from '../../packages/images/src/guest/cache.ts'
 import { root, runTool } from '../../test-support/system.ts'
-import type { System } from './systems.ts'
+import { type System, VENDORS } from './systems.ts'
 
 /** The cloud kernel has KVM too, and it installs and boots much faster than the generic one. */
 const PACKAGES =
@@ -43,7 +43,18 @@ const UNUSED_UNITS = [
  * The emulated CPU. It does not claim fast string instructions: QEMU executes them byte by byte,
  * and without the claim Linux and glibc copy and clear memory in larger steps.
  */
-const CPU = 'max,vendor=AuthenticAMD,la57=off,erms=off,fsrm=off,fzrm=off,fsrs=off,fsrc=off'
+const CPU = `max,vendor=${VENDORS[0]},la57=off,erms=off,fsrm=off,fzrm=off,fsrs=off,fsrc=off`
+
+/**
+ * A second socket, with the same CPU from another vendor. Two machines cannot take its place: the
+ * clock of each counts its own instructions, so leases between them would not hold. `xlevel` adds
+ * the CPUID leaf from which glibc reads the caches of a Hygon CPU. QEMU crashes on it otherwise.
+ */
+const SECOND_CPU = [
+  ...['-smp', '1,sockets=2,maxcpus=2'],
+  '-device',
+  `max-x86_64-cpu,socket-id=1,core-id=0,thread-id=0,vendor=${VENDORS[1]},xlevel=0x8000001d`,
+]
 
 /** The directory for the files of a run, and for its console log. */
 export const RUNS: string = join(root, 'node_modules/.cache/kvm')
@@ -109,6 +120,7 @@ export interface BootInit {
   /** The file for what the kernel and systemd print. */
   readonly consoleLog: string
   readonly timeoutMs: number
+  readonly hasSecondCpu: boolean
 }
 
 /** Boots the machine, and yields what the test in it prints. Its disks forget all writes. */
@@ -141,6 +153,7 @@ export function boot(init: BootInit): AsyncIterable<string> {
       // Each device costs the emulated boot a driver.
       ...['-M', 'q35,sata=off,smbus=off,i8042=off'],
       ...['-accel', 'tcg', '-cpu', CPU],
+      ...(init.hasSecondCpu ? SECOND_CPU : []),
       // The clock counts instructions, so no timeout expires because this host is slow or busy.
       ...['-icount', 'shift=0,sleep=off'],
       ...['-serial', `file:${consoleLog}`, '-serial', 'stdio'],

@@ -1,9 +1,13 @@
 /** The disk that the nested machine mounts at /opt: Node, the built product and the test. */
-import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { build } from 'rolldown'
 import type { GuestFiles } from '../../packages/endophyte/src/index.ts'
-import { prepareFirmware, prepareGuestImage } from '../../packages/images/src/index.ts'
+import {
+  openImageStore,
+  prepareFirmware,
+  prepareGuestImage,
+} from '../../packages/images/src/index.ts'
 import { makeCountingSystem } from '../../test-support/counting-system.ts'
 import { root, runTool } from '../../test-support/system.ts'
 import type { Plan } from './systems.ts'
@@ -33,7 +37,9 @@ export async function makePayload(plan: Plan, directory: string): Promise<string
   await bundleTest(join(files, 'mycelium/dist/kvm-test.js'))
   compileStatic('qemu-without-vme.c', join(files, 'qemu-without-vme'))
   assemblePageToucher(files)
-  makeBlockServerDisk(join(directory, 'block-server'), join(files, 'block-server.raw'))
+  makeDisk('block-server', directory)
+  if (plan.parts.includes('vendors')) makeDisk('cpu-reporter', directory)
+  if (plan.parts.includes('notifiers')) await makeGuest('disk-reader', directory)
   for (const firmware of plan.parts.includes('loader') ? (['bios', 'uefi'] as const) : []) {
     makeCountingSystem(files, firmware)
     copyToCache(await prepareFirmware(firmware), files)
@@ -73,8 +79,22 @@ function compileStatic(source: string, output: string): void {
   runTool('gcc', ['-O2', '-Wall', '-Werror', '-static', '-s', join(PROGRAMS, source), '-o', output])
 }
 
-function makeBlockServerDisk(files: string, disk: string): void {
+/** Adds the disk PROGRAM.raw to the payload, whose init is that program. Returns its path. */
+function makeDisk(program: string, directory: string): string {
+  const [files, disk] = [join(directory, program), join(directory, `payload/${program}.raw`)]
   mkdirSync(join(files, 'sbin'), { recursive: true })
-  compileStatic('block-server.c', join(files, 'sbin/init'))
+  compileStatic(`${program}.c`, join(files, 'sbin/init'))
   runTool('mkfs.ext4', ['-q', '-b', '4096', '-d', files, disk, '32M'])
+  return disk
+}
+
+/** Adds that disk, and the kernel, initrd and arguments with which it boots without a daemon. */
+async function makeGuest(program: string, directory: string): Promise<void> {
+  await using store = await openImageStore({ folder: join(directory, 'images') })
+  await store.importImage(program, { format: 'raw', diskPath: makeDisk(program, directory) })
+  const { kernelPath, initrdPath, kernelArguments } = await store.openImage(program)
+  const base = join(directory, 'payload', program)
+  writeFileSync(`${base}.kernel`, readFileSync(kernelPath))
+  writeFileSync(`${base}.initrd`, readFileSync(initrdPath))
+  writeFileSync(`${base}.arguments`, kernelArguments)
 }

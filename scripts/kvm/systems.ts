@@ -39,13 +39,28 @@ export type SystemName = keyof typeof SYSTEMS
  * What can be tried on a system:
  * - `start`: as root a guest boots under KVM, with the right tiers and count of faults
  * - `offload`: the kernel splits the TCP segments that a virtual IP has joined
+ * - `notifiers`: the calls to KVM in one checkpoint, and saved states of earlier releases
  * - `scans`: the cost of a scan for each tier
  * - `drill`: `mycelium drill memory`, which also compares the memory after a state is loaded
  * - `loader`: systems with their own loader are taken over, and keep KVM's clock
  * - `root`, `user`: a network of daemons of that user takes a guest over and moves it
+ * - `vendors`: a guest with `--survive disk` fails over to a host with another vendor's CPU
  */
-export const PARTS = ['start', 'offload', 'scans', 'drill', 'loader', 'root', 'user'] as const
+export const PARTS = [
+  'start',
+  'offload',
+  'notifiers',
+  'scans',
+  'drill',
+  'loader',
+  'root',
+  'user',
+  'vendors',
+] as const
 export type Part = (typeof PARTS)[number]
+
+/** The vendors of the machine's CPUs, in order. It has the second only for the part `vendors`. */
+export const VENDORS = ['AuthenticAMD', 'HygonGenuine'] as const
 
 /** The file in the nested machine that says what it is to do. */
 export interface Plan {

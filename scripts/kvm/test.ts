@@ -66,8 +66,10 @@ async function runPlan(plan: Plan, directory: string): Promise<void> {
   const payload = await makePayload(plan, directory)
   const consoleLog = join(RUNS, `${plan.system}.console`)
   const timeoutMs = plan.parts.length * PART_TIMEOUT_MS
+  const hasSecondCpu = plan.parts.includes('vendors')
+  const init = { emulator, debian, payload, directory, consoleLog, timeoutMs, hasSecondCpu }
   let isDone = false
-  for await (const line of boot({ emulator, debian, payload, directory, consoleLog, timeoutMs })) {
+  for await (const line of boot(init)) {
     const [, verdict, name] = /^(ok|not ok) - (.*)$/.exec(line) ?? []
     if (line === END_LINE) isDone = true
     else if (verdict !== undefined) report(verdict === 'ok', `${plan.system}: ${name}`)
@@ -82,8 +84,14 @@ if (process.getuid?.() !== 0 || process.arch !== 'x64') {
     'ok 1 - the product under KVM # SKIP needs root on x86-64: sudo npm run test:kvm\n1..1',
   )
 } else {
+  // The part `vendors` needs a machine of its own.
+  const groups = [false, true]
+    .map((isOwn) => parts.filter((part) => (part === 'vendors') === isOwn))
+    .filter((group) => group.length > 0)
   for (const system of systems) {
-    await inDirectory((directory) => runPlan({ system, parts }, directory))
+    for (const group of groups) {
+      await inDirectory((directory) => runPlan({ system, parts: group }, directory))
+    }
   }
   if (parts.includes('scans')) {
     await inDirectory(async (directory) => {

@@ -16,11 +16,16 @@ export class Daemon implements Disposable {
   readonly #unit: string
   readonly #user: string
   readonly #directory: string
+  readonly #cpu: number | undefined
   /** The node's id, once it has founded or joined a network. */
   id = ''
 
-  /** @param settings - the lines of its configuration file */
-  constructor(name: string, user: string, settings: readonly string[]) {
+  /**
+   * @param settings - the lines of its configuration file
+   * @param cpu - the only CPU on which the daemon and its guests run
+   */
+  constructor(name: string, user: string, settings: readonly string[], cpu?: number) {
+    this.#cpu = cpu
     this.#unit = `mycelium-${name}.service`
     this.#user = user
     this.#directory = join('/srv', name)
@@ -48,7 +53,8 @@ export class Daemon implements Disposable {
       `[Service]\nCacheDirectory=\nCacheDirectory=${cache}\n` +
       `Environment=XDG_CACHE_HOME=/var/cache/${cache}\n`
     execFileSync('cp', ['-a', '/opt/cache', `/var/cache/${cache}`])
-    writeFileSync(join('/run/systemd/system', this.#unit), `${unit}${ownCache}`)
+    const affinity = `CPUAffinity=${this.#cpu ?? ''}\n`
+    writeFileSync(join('/run/systemd/system', this.#unit), `${unit}${ownCache}${affinity}`)
     execFileSync('systemctl', ['start', this.#unit])
   }
 

@@ -17,6 +17,7 @@ const system: System = SYSTEMS[plan.system]
 const PARTS: Readonly<Record<Part, () => Promise<unknown>>> = {
   start: () => tryStart(system, PAGE_TOUCHER),
   offload: async () => (await import('./offload.ts')).tryOffload(),
+  notifiers: async () => (await import('./notifiers.ts')).tryNotifiers(),
   scans: () =>
     check('scans are measured', async () => {
       console.log('under KVM, where a millisecond is a million instructions of one CPU:')
@@ -26,6 +27,7 @@ const PARTS: Readonly<Record<Part, () => Promise<unknown>>> = {
   loader: async () => (await import('./own-loader.ts')).tryOwnLoader(),
   root: async () => (await import('./takeover.ts')).tryTakeover('root', system),
   user: async () => (await import('./takeover.ts')).tryTakeover('user', system),
+  vendors: async () => (await import('./vendors.ts')).tryVendors(),
 }
 
 /** No kernel parameter switches userfaultfd off, so systemd makes the system call fail. */

@@ -20,20 +20,21 @@ export class Network {
   readonly #gateway: Daemon
   readonly #hosts: [Daemon, ...Daemon[]]
 
+  /** @param gateway - the founder, which may be one of the hosts */
   constructor(gateway: Daemon, hosts: readonly [Daemon, Daemon]) {
     this.#gateway = gateway
     this.#hosts = [...hosts]
   }
 
   async form(): Promise<void> {
-    for (const daemon of [this.#gateway, ...this.#hosts]) await this.#start(daemon)
+    for (const daemon of new Set([this.#gateway, ...this.#hosts])) await this.#start(daemon)
   }
 
   /** Imports /opt/IMAGE.raw with these options, and boots it. */
-  async createVm(image: string, options: readonly string[] = []): Promise<void> {
+  async createVm(image: string, options: readonly string[] = [], survive?: 'disk'): Promise<void> {
     const [host] = this.#hosts
     host.type(['image', 'import', image, `/opt/${image}.raw`, '--format', 'raw', ...options])
-    const { vm } = await host.command('vm.create', { name, image, memoryMebibytes: 96 })
+    const { vm } = await host.command('vm.create', { name, image, memoryMebibytes: 96, survive })
     assert.equal(vm.accelerator, 'kvm')
   }
 

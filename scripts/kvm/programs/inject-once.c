@@ -9,6 +9,7 @@
  * cpu_loop_exit_noexc, which forgets what is pending. Injected exceptions never get that far:
  * helper_vmrun does not return for them. */
 #include <stddef.h>
+#include <stdint.h>
 
 #define OF_QEMU extern __attribute__((weak))
 
@@ -20,10 +21,17 @@ OF_QEMU void helper_vmrun(void *state, int address_size, int instruction_bytes);
 OF_QEMU void *qemu_get_cpu(int index);
 OF_QEMU void cpu_loop_exit_noexc(void *cpu);
 
-/* The machine has one CPU. */
+/* The machine has one or two CPUs. The state is a part of its CPU's object, so that is the last
+ * object which begins before it. */
+static void *cpu_of(void *state) {
+  const uintptr_t at = (uintptr_t)state;
+  void *first = qemu_get_cpu(0), *second = qemu_get_cpu(1);
+  return at - (uintptr_t)second < at - (uintptr_t)first ? second : first;
+}
+
 static void run_and_forget(void *state, int address_size, int instruction_bytes) {
   helper_vmrun(state, address_size, instruction_bytes);
-  cpu_loop_exit_noexc(qemu_get_cpu(0));
+  cpu_loop_exit_noexc(cpu_of(state));
 }
 
 /* The shell script that starts QEMU loads this library too, and has none of these symbols. */
