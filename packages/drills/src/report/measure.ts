@@ -25,7 +25,7 @@ import { ThrowawayGuest, type ThrowawayDeps } from './throwaway-guest.ts'
 /** Three minutes, less the time for the start of the program and for writing the file. */
 const TOTAL_MS = 172_000
 const CLEANUP_MS = 15_000
-/** The most that each part but the last may take, so that a stuck one leaves time for the others. */
+/** The most that each part but the last may take, so that a stuck one leaves time for others. */
 const MS_MAX = { guests: 60_000, disk: 10_000, links: 30_000, takeover: 75_000 }
 /** The most members whose links are measured. */
 const LINKS_MAX = 2

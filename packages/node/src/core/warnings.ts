@@ -29,7 +29,7 @@ interface DuplicateIdentity {
  */
 export const CLOCK_OFF_MS_MIN = 60_000
 /** The clock skew that causes a warning, because a takeover steps a guest's clock by as much. */
-export const CLOCK_STEP_MS_MIN = 1_000
+const CLOCK_STEP_MS_MIN = 1_000
 
 const UNITS = [
   [365.25 * 86_400_000, 'years'],

@@ -2,6 +2,7 @@
 import { randomInt } from 'node:crypto'
 import type { AbortOptions } from '@mycelium/interface'
 import { withClock } from '@mycelium/interface/system'
+import type { GuestPathResult } from '../../core/guest-path-result.ts'
 import { answerWith } from '../../core/name-table.ts'
 import { macOf } from '../definition.ts'
 
@@ -10,13 +11,6 @@ const FAILURES = {
   dns: "a guest gets no answer from the gateway's name service",
   passt: 'passt carries no connection',
 } as const
-
-export interface GuestPathResult {
-  /** True if the gateway has a TAP interface, and false if it has only passt. */
-  readonly hasInterface: boolean
-  /** What does not work, if anything. */
-  readonly failure?: { readonly message: string; readonly fix: string }
-}
 
 /** What to do if passt is installed, but does not run. */
 export const PASST_REMEDY =
