@@ -126,6 +126,7 @@ export type {
   PlannedMove,
   Shortfall,
 } from './core/placer.ts'
+export type { Ports, PortUse } from './core/ports.ts'
 export type { TryLedger, TryOutcome } from './core/tries.ts'
 export {
   AlreadyRunningError,
