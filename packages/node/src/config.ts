@@ -11,7 +11,7 @@ import {
 import { folded, numberOf, portDefaultsFor, switchOf, unquoted } from '@mycelium/component/core'
 import type * as z from 'zod'
 import { BUILT_IN } from './composition.ts'
-import type { NodeShape } from './settings.ts'
+import { NODE_SETTINGS, type NodeShape } from './settings.ts'
 import type { Composition } from './composition.ts'
 
 /** The settings of the node itself, and those of its components. */
@@ -71,8 +71,11 @@ export function resolveConfig(
     }
   }
   const config = Object.fromEntries(settings.map(([key, one]) => [key, one.parse(merged[key])]))
-  for (const [key, value] of Object.entries(portDefaultsFor(config['listen'] as string[])))
-    if (key in config && !(key in origins)) config[key] = value
+  // A component that the network has loaded is resolved without the settings of the node.
+  if (composition.settings.includes(NODE_SETTINGS)) {
+    for (const [key, value] of Object.entries(portDefaultsFor(config['listen'] as string[])))
+      if (key in config && !(key in origins)) config[key] = value
+  }
   const sources = Object.fromEntries(settings.map(([key]) => [key, origins[key] ?? 'default']))
   // SAFETY: every composition has the settings of the node itself.
   return { config, sources, composition } as EffectiveConfig
