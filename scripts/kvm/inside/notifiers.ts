@@ -24,13 +24,14 @@ const ROUND_TIMEOUT_MS = 120_000
 /**
  * The kernel's functions that are counted, with the most calls per checkpoint. The first three
  * carry out the ioctls KVM_IOEVENTFD, KVM_IRQFD and KVM_SET_GSI_ROUTING. The network card remains:
- * its three queues, with an address in memory and a port each, are removed and added again.
+ * its three queues, with an address in memory and a port each, are removed and added again. An
+ * address in memory is on two of KVM's buses, and so takes two grace periods.
  */
 const CALLS_MAX = {
   kvm_ioeventfd: 12,
   kvm_irqfd: 0,
   kvm_set_irq_routing: 0,
-  synchronize_srcu_expedited: 12,
+  synchronize_srcu_expedited: 18,
   synchronize_srcu: 0,
 } as const
 
@@ -61,7 +62,7 @@ export async function tryNotifiers(): Promise<void> {
     },
     'a guest continues its disk requests from the state of an earlier release': () =>
       moveTo(current),
-    'a checkpoint touches no irqfd, and waits only for 12 expedited grace periods': async () => {
+    'a checkpoint touches no irqfd, and waits only for 18 expedited grace periods': async () => {
       const counts = await countCalls(machine, calls)
       for (const [name, most] of Object.entries(CALLS_MAX)) {
         assert(counts[name]! <= most, `${name} was called ${counts[name]} times`)
