@@ -1,7 +1,7 @@
 /**
  * Recognises a bulk transfer by the volume of a guest's frames. TCP sends one window and then waits
  * for acknowledgements, which wait for a checkpoint. So a checkpoint is due when the frames stop,
- * whether or not the guest is busy with other work. ADR 112 has the measurement.
+ * whether or not the guest is busy with other work. ADR 112 has the reasons.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 
