@@ -227,7 +227,7 @@ TEST("source: refuses sets and bounds that do not fit") {
   CHECK_EQ(bench.source.Capture(), 0U);  // and is still of use
 }
 
-// Random epochs: a backup that gets all of them, and one that is filled from the shadow, hold what
+// Random epochs: a standby that gets all of them, and one that is filled from the shadow, hold what
 // the source holds.
 TEST("source and image: replicas follow through random epochs") {
   Generator generator(harness::Seed("epochs"));

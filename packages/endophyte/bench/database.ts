@@ -25,28 +25,28 @@ export async function bench(): Promise<readonly object[]> {
   await active.serves()
   let client = kit.startClient(0)
   const protect = async (): Promise<NetworkHost> => {
-    const backup = kit.startHost(active.id === 'one' ? 'other' : 'one', 'backup')
-    await backup.first('ready')
-    await active.protectedBy(backup)
+    const standby = kit.startHost(active.id === 'one' ? 'other' : 'one', 'standby')
+    await standby.first('ready')
+    await active.protectedBy(standby)
     check(await client.resume(TRANSFERS))
-    return backup
+    return standby
   }
   const waits: number[] = []
   for (let kill = 0; kill < KILLS; kill++) {
-    const backup = await protect()
+    const standby = await protect()
     await active.kill()
     const report = await client.resume(TRANSFERS)
     check(report)
     waits.push(report.gapMs)
-    active = backup
+    active = standby
   }
   const boots: number[] = []
   for (let boot = 0; boot < BOOTS; boot++) {
-    const backup = await protect()
-    await Promise.all([active.kill(), backup.kill()])
+    const standby = await protect()
+    await Promise.all([active.kill(), standby.kill()])
     const { answered } = await client.resume(0)
     const startedAt = performance.now()
-    active = kit.startHost(backup.id, 'survivor')
+    active = kit.startHost(standby.id, 'survivor')
     await active.serves()
     client = kit.startClient(answered)
     check(await client.resume(1))

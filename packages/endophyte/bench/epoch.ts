@@ -14,7 +14,7 @@ import { createUnixChannels } from '@mycelium/rhizomorph'
 import { median, quantile, spread } from '@mycelium/test-support/statistics'
 import { encodeDeviceState, encodeStateDifference } from '../src/core/state-difference.ts'
 import type { Qemu } from '../src/qemu/qemu-types.ts'
-import { startBackup } from './kit/backup.ts'
+import { startStandby } from './kit/standby.ts'
 import { boot, prepareGuestHost, startGuest } from './kit/guest.ts'
 
 const MEMORY_BYTES = 256 * 2 ** 20
@@ -126,7 +126,7 @@ async function measure(): Promise<{ readonly ours: Block[]; readonly floor: Bloc
   const ours: Block[] = []
   const floor: Block[] = []
   try {
-    await using backup = await startBackup({ host, guest, folder, id: 'backup' as NodeId })
+    await using standby = await startStandby({ host, guest, folder, id: 'standby' as NodeId })
     await using channels = createUnixChannels(deps, { local: 'active' as NodeId, folder })
     await using running = await startGuest(host, { ...guest, role: 'run' })
     const { qemu, region } = running
@@ -137,8 +137,8 @@ async function measure(): Promise<{ readonly ours: Block[]; readonly floor: Bloc
     )
     await primary.start()
     const setting: Setting = { qemu, primary, head: await qemu.saveHead(), lastState: undefined }
-    primary.attach(await channels.open(backup.id, 'bench'))
-    while (primary.backups()[0]?.phase !== 'in-sync') {
+    primary.attach(await channels.open(standby.id, 'bench'))
+    while (primary.standbys()[0]?.phase !== 'in-sync') {
       await takeEpoch(setting)
       await new Promise((resolve) => setTimeout(resolve, INTERVAL_MS))
     }

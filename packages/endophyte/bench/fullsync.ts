@@ -26,7 +26,7 @@ import { createUnixChannels } from '@mycelium/rhizomorph'
 import { median, spread } from '@mycelium/test-support/statistics'
 import { migrationEnd } from '../src/qemu/migration.ts'
 import type { Qemu } from '../src/qemu/qemu-types.ts'
-import { BARE_PURPOSE, hashOf, startBackup } from './kit/backup.ts'
+import { BARE_PURPOSE, hashOf, startStandby } from './kit/standby.ts'
 import { cpuSecondsOf, ownCpuSeconds } from '@mycelium/test-support/cpu-time'
 import {
   boot,
@@ -108,8 +108,8 @@ async function measure(others: () => Promise<number>, work: () => Promise<void>)
 /** Lets a standby join, and returns once it holds a complete checkpoint. */
 async function synchronise(primary: RamPrimary, qemu: Qemu): Promise<void> {
   for (;;) {
-    const [status] = primary.backups()
-    if (status === undefined) throw new Error('the backup is lost')
+    const [status] = primary.standbys()
+    if (status === undefined) throw new Error('the standby is lost')
     if (status.phase === 'in-sync') return
     if (status.phase === 'filling' && status.missingPages <= JOIN_PAGES_MAX) {
       await takeEpoch(primary, qemu)
@@ -135,19 +135,19 @@ async function measureOurs({ host, waiting, source, folder }: Setting): Promise<
   readonly start: Sample
   readonly join: Sample
 }> {
-  const id = 'backup' as NodeId
+  const id = 'standby' as NodeId
   const deps = { clock: createBoottimeClock(), random: createSystemRandom() }
-  await using backup = await startBackup({ host, guest: waiting, folder, id })
+  await using standby = await startStandby({ host, guest: waiting, folder, id })
   await using channels = createUnixChannels(deps, { local: 'active' as NodeId, folder })
   const { qemu, region } = source
   await using primary = createPrimary({ region, clock: deps.clock }, { writer: { pid: qemu.pid } })
-  const others = async (): Promise<number> => (await backup.cpuSeconds()) + cpuSecondsOf(qemu.pid)
+  const others = async (): Promise<number> => (await standby.cpuSeconds()) + cpuSecondsOf(qemu.pid)
   const starting = await measure(others, async () => await primary.start())
   const joining = await measure(others, async () => {
-    primary.attach(await channels.open(backup.id, 'bench'))
+    primary.attach(await channels.open(standby.id, 'bench'))
     await synchronise(primary, qemu)
   })
-  expectEqual(await backup.hash(), await hashOf(region), 'ours')
+  expectEqual(await standby.hash(), await hashOf(region), 'ours')
   return {
     join: joining,
     start: {
@@ -159,11 +159,11 @@ async function measureOurs({ host, waiting, source, folder }: Setting): Promise<
 
 async function measureChannel(setting: Setting, bytes: number): Promise<Sample> {
   const { host, waiting, source, folder } = setting
-  const id = 'backup' as NodeId
+  const id = 'standby' as NodeId
   const deps = { clock: createBoottimeClock(), random: createSystemRandom() }
-  await using backup = await startBackup({ host, guest: waiting, folder, id })
+  await using standby = await startStandby({ host, guest: waiting, folder, id })
   await using channels = createUnixChannels(deps, { local: 'active' as NodeId, folder })
-  return await measure(backup.cpuSeconds, async () => {
+  return await measure(standby.cpuSeconds, async () => {
     await using channel = await channels.open(id, BARE_PURPOSE)
     for (let sent = 0; sent < bytes; sent += CHUNK_BYTES_MAX) {
       const chunk = source.region.buffer.subarray(sent, sent + CHUNK_BYTES_MAX)

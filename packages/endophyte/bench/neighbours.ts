@@ -21,17 +21,17 @@ const CLIENTS = 20
 
 interface Pair {
   readonly active: NetworkHost
-  readonly backup: NetworkHost
+  readonly standby: NetworkHost
   readonly client: Child<LoadReport>
 }
 
 async function startPair(kit: NetworkKit): Promise<Pair> {
   const active = kit.startHost('active', 'active')
   await active.serves()
-  const backup = kit.startHost('backup', 'backup')
-  await backup.first('ready')
+  const standby = kit.startHost('standby', 'standby')
+  await standby.first('ready')
   const client = kit.startProgram<LoadReport>(new URL('kit/redis-load.ts', import.meta.url))
-  return { active, backup, client }
+  return { active, standby, client }
 }
 
 async function load({ client }: Pair, clients: number): Promise<LoadReport> {
@@ -47,11 +47,11 @@ export async function bench(): Promise<readonly object[]> {
   await using kit = await makeNetworkKit(INTERVAL_MS)
   await using otherKit = await makeNetworkKit(INTERVAL_MS)
   const [guest, neighbour] = [await startPair(kit), await startPair(otherKit)]
-  await guest.active.protectedBy(guest.backup)
+  await guest.active.protectedBy(guest.standby)
   const [ours, peer]: [number[], number[]] = [[], []]
   for (let block = 0; block < BLOCKS; block++) {
     const isProtected = block % 2 === 0
-    await neighbour.active.protectedBy(...(isProtected ? [neighbour.backup] : []))
+    await neighbour.active.protectedBy(...(isProtected ? [neighbour.standby] : []))
     const [{ answerMs }] = await Promise.all([load(guest, 1), load(neighbour, CLIENTS)])
     const answers = isProtected ? ours : peer
     answers.push(answerMs)
@@ -63,7 +63,7 @@ export async function bench(): Promise<readonly object[]> {
       samples: ours.length,
       ours: median(ours),
       oursSpread: spread(ours),
-      peerName: 'the same while the neighbour has no backup',
+      peerName: 'the same while the neighbour has no standby',
       peer: median(peer),
     },
   ]

@@ -39,14 +39,14 @@ async function measureOurs(times: Record<Kind, number[]>): Promise<void> {
   const client = kit.startClient(1)
   for (let round = 0; round < ROUNDS; round++) {
     for (const kind of ['repeated', 'forgotten', 'moved'] as const) {
-      const backup = kit.startHost(`${kind}-${round}`, 'backup', kind === 'forgotten')
-      await backup.first('ready')
-      await active.protectedBy(backup)
+      const standby = kit.startHost(`${kind}-${round}`, 'standby', kind === 'forgotten')
+      await standby.first('ready')
+      await active.protectedBy(standby)
       await longestWait(client)
-      const stoodMs = kind === 'moved' ? await active.handOver(backup) : void (await active.kill())
+      const stoodMs = kind === 'moved' ? await active.handOver(standby) : void (await active.kill())
       const waitMs = await longestWait(client)
       times[kind].push(stoodMs ?? waitMs)
-      active = backup
+      active = standby
     }
   }
 }

@@ -60,10 +60,10 @@ export async function bench(): Promise<readonly object[]> {
   let active = kit.startHost('one', 'active')
   await active.serves()
   const protect = async (): Promise<NetworkHost> => {
-    const backup = kit.startHost(active.id === 'one' ? 'other' : 'one', 'backup')
-    await backup.first('ready')
-    await active.protectedBy(backup)
-    return backup
+    const standby = kit.startHost(active.id === 'one' ? 'other' : 'one', 'standby')
+    await standby.first('ready')
+    await active.protectedBy(standby)
+    return standby
   }
   const start = (name: string, seconds: number): RunningTool => {
     const load = ['--no-vacuum', `--client=${CLIENTS}`, `--time=${seconds}`]
@@ -74,14 +74,14 @@ export async function bench(): Promise<readonly object[]> {
     for (let second = 0; second < WORK_SECONDS; second++) await load.nextLine(WORKED)
   }
   await tools.run('pgbench', ['--initialize', '--quiet'])
-  let backup = await protect()
+  let standby = await protect()
   const load = start('shaken', SECONDS_MAX)
   for (let kill = 0; kill < KILLS; kill++) {
     await work(load)
     await active.kill()
-    active = backup
+    active = standby
     await work(load)
-    backup = await protect()
+    standby = await protect()
   }
   load.kill('SIGALRM')
   const shaken = transactionsIn(await load.ended)

@@ -31,22 +31,22 @@ const PAUSES = 300
 const EPOCH_MS = 50
 const MEMORY_GIB = 0.25
 
-const PEER_NAME = 'the same guest without a backup'
+const PEER_NAME = 'the same guest without a standby'
 
 interface Setting {
   readonly name: string
-  readonly backups: number
+  readonly standbys: number
   /** The checkpoint interval. If absent, the default for VMs applies. */
   readonly intervalMs?: number
   readonly blocks: number
 }
 
 /** Many blocks are needed, because a shared machine's speed varies by more than the overhead. */
-const USUAL: Setting = { name: 'epochs as needed, 1 backup', backups: 1, blocks: 25 }
+const USUAL: Setting = { name: 'epochs as needed, 1 standby', standbys: 1, blocks: 25 }
 const SETTINGS: readonly Setting[] = [
   USUAL,
-  { name: 'epochs as needed, 3 backups', backups: 3, blocks: 2 },
-  { name: 'epochs of 50 ms', backups: 1, intervalMs: 50, blocks: 2 },
+  { name: 'epochs as needed, 3 standbys', standbys: 3, blocks: 2 },
+  { name: 'epochs of 50 ms', standbys: 1, intervalMs: 50, blocks: 2 },
 ]
 
 /** The results of one block, with or without standbys. */
@@ -77,12 +77,14 @@ async function measureBlock(
   return { answerMs, answers, rounds, silentRounds, cpus }
 }
 
-async function measure({ backups, intervalMs, blocks }: Setting) {
+async function measure({ standbys, intervalMs, blocks }: Setting) {
   await using kit = await makeNetworkKit(intervalMs, 'redis', intervalMs)
   const active = kit.startHost('active', 'active')
   await active.serves()
-  const others = Array.from({ length: backups }, (_, at) => kit.startHost(`backup-${at}`, 'backup'))
-  for (const backup of others) await backup.first('ready')
+  const others = Array.from({ length: standbys }, (_, at) =>
+    kit.startHost(`standby-${at}`, 'standby'),
+  )
+  for (const standby of others) await standby.first('ready')
   const client = kit.startProgram<LoadReport>(LOAD)
   const [ours, peer]: [Block[], Block[]] = [[], []]
   for (let block = 0; block < blocks; block++) {

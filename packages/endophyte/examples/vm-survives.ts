@@ -45,18 +45,18 @@ function next(host: EndophyteHost, event: keyof EndophyteEvents): Promise<unknow
 }
 
 const active = await makeHost('first', 'second')
-const backup = await makeHost('second')
+const standby = await makeHost('second')
 let pid = 0
 active.addEventListener('machine', ({ detail }) => (pid = detail.pid))
 active.addEventListener('output', ({ detail }) => console.log('first: ', detail.lines.at(-1)))
-backup.addEventListener('output', ({ detail }) => console.log('second:', detail.lines.at(-1)))
+standby.addEventListener('output', ({ detail }) => console.log('second:', detail.lines.at(-1)))
 
-await backup.startBackup()
+await standby.startStandby()
 const isProtected = next(active, 'in-sync')
 await active.startActive()
 await isProtected
 await next(active, 'output')
 process.kill(pid, 'SIGKILL') // the guest's QEMU
-await next(backup, 'output')
+await next(standby, 'output')
 for (const one of started.reverse()) await one.stop()
 await rm(folder, { recursive: true })

@@ -103,7 +103,7 @@ export class Active {
     this.#flight?.awaited.delete(node.id)
     const index = this.#flight?.by.indexOf(node.id) ?? -1
     if (index >= 0) this.#flight?.by.splice(index, 1)
-    this.#step({ type: 'left', backup: node.id })
+    this.#step({ type: 'left', standby: node.id })
   }
 
   // ---- the guest -------------------------------------------------------------------------------

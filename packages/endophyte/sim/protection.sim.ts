@@ -74,7 +74,7 @@ class Cluster {
   }
 
   /** All nodes except the active one. */
-  get backups(): readonly NodeId[] {
+  get standbys(): readonly NodeId[] {
     return this.nodes.filter(({ phase }) => phase !== 'active').map(({ id }) => id)
   }
 
@@ -209,7 +209,7 @@ class Cluster {
       return
     }
     if (random.below(2) === 0) {
-      coverage.hit('backup restarted')
+      coverage.hit('standby restarted')
       node.forget()
     } else {
       coverage.hit('link lost')
@@ -267,7 +267,7 @@ export function simulate(
   }
   Object.assign(faults, calm)
   clock.advanceSync(HEALING_MS, { stepsMax: STEPS_MAX })
-  const { active, backups, grantor } = cluster
+  const { active, standbys, grantor } = cluster
   assert.ok(active !== undefined, 'nothing runs')
   const flows = (when: string): void => {
     const { printed } = active
@@ -278,15 +278,15 @@ export function simulate(
   const members = (ids: readonly NodeId[]): string => [...ids].sort().join()
   const isComplete = (): void => {
     const holders = members(holdersIn(grantor.record))
-    assert.equal(holders, members(backups), 'the record is not complete')
+    assert.equal(holders, members(standbys), 'the record is not complete')
   }
   isComplete()
-  flows('with backups')
+  flows('with standbys')
   cluster.desert()
   clock.advanceSync(HEALING_MS, { stepsMax: STEPS_MAX })
   assert.equal(members(holdersIn(grantor.record)), '', 'the record names who is gone')
   if (policy === 'continue') {
-    flows('without backups')
+    flows('without standbys')
     assert.equal(cluster.judge.seenOf(active.life), active.printed, 'output does not pass at once')
     return world.result()
   }
@@ -297,6 +297,6 @@ export function simulate(
   cluster.isDeserted = false
   clock.advanceSync(HEALING_MS, { stepsMax: STEPS_MAX })
   isComplete()
-  flows('with backups again')
+  flows('with standbys again')
   return world.result()
 }

@@ -229,7 +229,7 @@ export class CheckpointLoop {
     while (!signal.aborted) {
       const isIdle = await this.#untilDue(primary)
       if (signal.aborted) return
-      if (this.#isShutDown || this.#isPausedByOther || primary.backups().length === 0) {
+      if (this.#isShutDown || this.#isPausedByOther || primary.standbys().length === 0) {
         this.#missing()
         const woken = this.#woken()
         await this.#pacing.arrived(primary)
@@ -341,7 +341,7 @@ export class CheckpointLoop {
     }
     let unwatch: (() => void) | undefined
     while (!signal.aborted && !isIdle) {
-      const isJoining = primary.backups().some(({ phase }) => phase !== 'in-sync')
+      const isJoining = primary.standbys().some(({ phase }) => phase !== 'in-sync')
       const isAwaited = isJoining || this.#leaving !== undefined || this.#taker.isHashing
       const at = this.#pacing.nextEpochAt(isAwaited)
       if (clock.now() >= at) break

@@ -189,7 +189,7 @@ export class CheckpointTaker {
     this.#lastState = state
     const difference = last && encodeStateChanges(last, state)
     // Only a joining standby needs the full state (256 KiB). It was attached before the capture.
-    const isWanted = primary.backups().some(({ phase }) => phase !== 'in-sync')
+    const isWanted = primary.standbys().some(({ phase }) => phase !== 'in-sync')
     const full = isWanted || !difference ? encodeFullState(state) : NOTHING
     return { full, ...(difference && { difference }) }
   }

@@ -1,6 +1,6 @@
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import {
-  type BackupStatus,
+  type StandbyStatus,
   type Compression,
   createPacer,
   LATENCY_PROFILES,
@@ -211,9 +211,9 @@ export class GuestPacing {
   }
 
   /** Returns the standbys that output waits for. After a migration, those may still be joining. */
-  #awaited(primary: RamPrimary): readonly BackupStatus[] {
+  #awaited(primary: RamPrimary): readonly StandbyStatus[] {
     const { inSync } = this.#deps.commit
-    return primary.backups().filter(({ id, phase }) => phase === 'in-sync' || inSync.includes(id))
+    return primary.standbys().filter(({ id, phase }) => phase === 'in-sync' || inSync.includes(id))
   }
 
   #mustPause(): boolean {

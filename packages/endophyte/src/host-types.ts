@@ -15,7 +15,7 @@ import type {
 } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
 import type {
-  BackupPhase,
+  StandbyPhase,
   Compression,
   EncodedBytes,
   EncodingStats,
@@ -173,7 +173,7 @@ export interface EndophyteEvents {
   reset: object
   backup: {
     readonly id: NodeId
-    readonly phase: BackupPhase | 'lost'
+    readonly phase: StandbyPhase | 'lost'
     readonly reason?: string
   }
   /** The committed in-sync set has changed. If it is empty, the VM is unprotected. */
@@ -255,7 +255,7 @@ export interface StartOptions {
   readonly isNew?: boolean
 }
 
-/** One VM on one host, as the active host or as a standby ("backup"). */
+/** One VM on one host, as the active host or as a standby. */
 export interface EndophyteHost extends AsyncDisposable, TypedEvents<EndophyteEvents> {
   /**
    * Resolves when the VM no longer runs or waits here, with the reason, or undefined after `stop`.
@@ -268,6 +268,8 @@ export interface EndophyteHost extends AsyncDisposable, TypedEvents<EndophyteEve
    */
   startActive(options?: StartOptions): Promise<void>
   /** Starts as a standby, which becomes the active host after a takeover. */
+  startStandby(): Promise<void>
+  /** The former name of {@link EndophyteHost.startStandby}. */
   startBackup(): Promise<void>
   setPeers(peers: readonly NodeId[]): void
   /**

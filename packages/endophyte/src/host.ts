@@ -43,7 +43,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   #continued: Promise<void> = Promise.resolve()
   #machine: Machine | undefined
   #active: ActiveVm | undefined
-  #backup: StandbyVm | undefined
+  #standby: StandbyVm | undefined
   #peers: readonly NodeId[]
   #isHashing = false
   #isLeaseRequired = false
@@ -67,8 +67,12 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     await this.#begin(() => this.#startActive(options))
   }
 
+  async startStandby(): Promise<void> {
+    await this.#begin(() => this.#startStandby())
+  }
+
   async startBackup(): Promise<void> {
-    await this.#begin(() => this.#startBackup())
+    await this.startStandby()
   }
 
   async #begin(start: () => Promise<void>): Promise<void> {
@@ -155,17 +159,17 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     this.emit('machine', { pid, accelerator, vcpuThreads })
   }
 
-  async #startBackup(): Promise<void> {
+  async #startStandby(): Promise<void> {
     const machine = this.#makeMachine('wait')
     const emit = this.emit.bind(this)
     const createTrial = (): Machine => this.#createMachine('try', machine.region)
     const deps = { ...this.#deps, machine, createTrial, emit }
-    const backup = new StandbyVm(deps, this.#config)
-    this.#backup = backup
-    backup.isLeaseRequired = this.#isLeaseRequired
-    await backup.start()
+    const standby = new StandbyVm(deps, this.#config)
+    this.#standby = standby
+    standby.isLeaseRequired = this.#isLeaseRequired
+    await standby.start()
     this.#emitMachine(machine)
-    this.#continued = this.#continue(backup)
+    this.#continued = this.#continue(standby)
   }
 
   setPeers(peers: readonly NodeId[]): void {
@@ -194,7 +198,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   setLeaseRequired(isOn: boolean): void {
     this.#isLeaseRequired = isOn
     this.#active?.setLeaseRequired(isOn)
-    if (this.#backup) this.#backup.isLeaseRequired = isOn
+    if (this.#standby) this.#standby.isLeaseRequired = isOn
   }
 
   openScreen(): Promise<Duplex> | undefined {
@@ -270,7 +274,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   async stop(): Promise<void> {
     this.#stopping.abort(stopped())
     await this.#active?.stop()
-    await this.#backup?.stop()
+    await this.#standby?.stop()
     // This makes a start that is still in progress fail.
     await this.#machine?.stop()
     await this.#begun
@@ -284,15 +288,15 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   }
 
   /** Waits for the standby's outcome, and becomes the active host after a takeover. */
-  async #continue(backup: StandbyVm): Promise<void> {
-    const outcome = await backup.outcome
+  async #continue(standby: StandbyVm): Promise<void> {
+    const outcome = await standby.outcome
     if (outcome instanceof Error) {
-      await backup.stop()
+      await standby.stop()
       this.#settle(outcome)
       return
     }
     await this.#resume(outcome)
-    await backup.unmap()
+    await standby.unmap()
   }
 
   /** Resumes the guest here. Never rejects: on failure this host ends. */

@@ -1,7 +1,7 @@
 /**
  * Fault-tolerant VMs (endophytes). The memory and device state of an unmodified guest are
  * replicated to standby hosts, which resume it from its last checkpoint when the active host fails.
- * In this API a standby is called a "backup", and a checkpoint an "epoch".
+ * In this API a checkpoint is called an "epoch".
  *
  * @packageDocumentation
  */

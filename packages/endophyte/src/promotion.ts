@@ -1,7 +1,7 @@
 /** The steps of a takeover that lead from a standby to a loaded, paused guest. */
 import type { Clock, MonotonicMs, NodeId, VmPort } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
-import type { EpochName, RamBackup, RamPrimary, Version } from '@mycelium/ram'
+import type { EpochName, RamStandby, RamPrimary, Version } from '@mycelium/ram'
 import type { DeviceState } from './core/state-difference.ts'
 import type { DiskReplica } from './disk/disk-replica.ts'
 import { NotInSyncError, StateError } from './errors.ts'
@@ -14,7 +14,7 @@ export interface PromotionDeps {
   readonly machine: Machine
   readonly clock: Clock
   readonly port?: VmPort | undefined
-  readonly replica: RamBackup | undefined
+  readonly replica: RamStandby | undefined
   readonly disk: DiskReplica | undefined
   readonly signal: AbortSignal
   /** Returns the device state of the last checkpoint, which may change until replication ends. */

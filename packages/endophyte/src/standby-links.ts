@@ -1,7 +1,7 @@
 import type { BulkChannel, BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
 import { errorOf, messageOf } from '@mycelium/interface/errors'
 import type { HeldLease } from '@mycelium/lease'
-import type { BackupPhase, RamPrimary } from '@mycelium/ram'
+import type { StandbyPhase, RamPrimary } from '@mycelium/ram'
 import type { DiskSource } from './disk/disk-source.ts'
 import { NotInSyncError } from './errors.ts'
 import type { EndophyteEvents, VmConfig, WatchPeer } from './host-types.ts'
@@ -36,7 +36,7 @@ export class StandbyLinks {
   constructor(deps: StandbyLinksDeps, { vm, peers }: VmConfig, kept: readonly NodeId[]) {
     this.#deps = deps
     const { channels, clock, lease, signal, commit } = deps
-    const dropped = (backup: NodeId): void => commit.protect({ type: 'left', backup })
+    const dropped = (standby: NodeId): void => commit.protect({ type: 'left', standby })
     this.#kept = new KeptStandbys({ clock, signal, dropped }, kept)
     this.#dialer = new PeerDialer(
       {
@@ -86,7 +86,7 @@ export class StandbyLinks {
 
   /** Returns true if this standby is connected, and has shown that it holds a checkpoint. */
   hasCheckpoint(peer: NodeId): boolean {
-    const { phase, isResuming } = this.#primary?.backups().find(({ id }) => id === peer) ?? {}
+    const { phase, isResuming } = this.#primary?.standbys().find(({ id }) => id === peer) ?? {}
     return phase === 'in-sync' || isResuming === true
   }
 
@@ -96,7 +96,7 @@ export class StandbyLinks {
   }
 
   #attached(): readonly NodeId[] {
-    return this.#primary?.backups().map(({ id }) => id) ?? []
+    return this.#primary?.standbys().map(({ id }) => id) ?? []
   }
 
   #listenTo(primary: RamPrimary): void {
@@ -105,9 +105,9 @@ export class StandbyLinks {
       'backup:phase',
       ({ detail: { id, phase } }) => {
         emit('backup', { id, phase })
-        if (phase === 'in-sync') lines.over(`backup ${id}`)
+        if (phase === 'in-sync') lines.over(`standby ${id}`)
         else if (this.#kept.isAwaited(id)) this.#keptChanged(id, phase)
-        else if (phase !== 'joining') commit.protect({ type: 'left', backup: id })
+        else if (phase !== 'joining') commit.protect({ type: 'left', standby: id })
         changed()
       },
       { signal },
@@ -116,8 +116,8 @@ export class StandbyLinks {
       'backup:lost',
       ({ detail: { id, reason } }) => {
         emit('backup', { id, phase: 'lost', reason: reason.message })
-        lines.say(`${id} is no longer a standby: ${reason.message}`, `backup ${id}`)
-        commit.protect({ type: 'left', backup: id })
+        lines.say(`${id} is no longer a standby: ${reason.message}`, `standby ${id}`)
+        commit.protect({ type: 'left', standby: id })
         this.#kept.drop(id)
         this.#dialer.redial(id)
       },
@@ -131,7 +131,7 @@ export class StandbyLinks {
     )
   }
 
-  #keptChanged(id: NodeId, phase: BackupPhase): void {
+  #keptChanged(id: NodeId, phase: StandbyPhase): void {
     if (this.hasCheckpoint(id)) this.#kept.arrived(id)
     else if (phase !== 'greeting') this.#kept.drop(id)
   }
@@ -182,7 +182,7 @@ export class StandbyLinks {
       return await (isKept ? disk.continue(channel) : disk.join(channel))
     } catch (error) {
       const text = `${remote} could not resync the guest's disk: ${messageOf(error)}`
-      if (!signal.aborted) lines.say(text, `backup ${remote}`)
+      if (!signal.aborted) lines.say(text, `standby ${remote}`)
       throw error
     } finally {
       signal.removeEventListener('abort', end)

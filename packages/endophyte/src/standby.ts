@@ -8,7 +8,7 @@ import type {
 } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import type { HeldLease } from '@mycelium/lease'
-import { type AppliedEpoch, createBackup, formatName, type RamBackup } from '@mycelium/ram'
+import { type AppliedEpoch, createStandby, formatName, type RamStandby } from '@mycelium/ram'
 import { awaitChange } from './await-change.ts'
 import { RECONNECT_MS } from './constants.ts'
 import { machineTypeIn } from './core/migration-stream.ts'
@@ -67,7 +67,7 @@ export class StandbyVm {
   readonly #lines: StatusLines
   readonly #stopping = new AbortController()
   readonly #outcome = Promise.withResolvers<TakenOver | Error>()
-  #replica: RamBackup | undefined
+  #replica: RamStandby | undefined
   #state: DeviceState | undefined
   readonly #trials: StateTrials
   /** The receiving side of disk replication, if the VM has a disk. */
@@ -130,7 +130,7 @@ export class StandbyVm {
     this.#disk = machine.disk?.follow(() => this.#replica?.applied !== undefined)
     void this.#disk?.refusal.then(this.#outcome.resolve)
     // Replication starts after QEMU, so what QEMU wrote to RAM at start is part of the image.
-    this.#replica = createBackup(
+    this.#replica = createStandby(
       { region: machine.region },
       {
         name: `vm/${this.#config.vm}`,

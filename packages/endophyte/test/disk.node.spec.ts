@@ -8,7 +8,7 @@ const INTERVAL_MS = 50
 const BUSY_MS_MAX = 300_000
 const why = whyNoDatabase()
 
-// In CI, backups.e2e restores a disk after its failover, and demo.e2e checks PostgreSQL's rows.
+// In CI, standbys.e2e restores a disk after its failover, and demo.e2e checks PostgreSQL's rows.
 const NOT_TRIED = ONLY_LONG || (why && ` (not tried: ${why})`)
 
 describe.skipIf(NOT_TRIED)(`the database of a guest${NOT_TRIED}`, () => {
@@ -20,19 +20,19 @@ describe.skipIf(NOT_TRIED)(`the database of a guest${NOT_TRIED}`, () => {
       await active.serves()
       const client = kit.startClient(0)
       const protect = async (id: string): Promise<NetworkHost> => {
-        const backup = kit.startHost(id, 'backup')
-        await backup.first('ready')
-        await active.protectedBy(backup)
+        const standby = kit.startHost(id, 'standby')
+        await standby.first('ready')
+        await active.protectedBy(standby)
         expect(await client.resume(10)).toMatchObject({ problems: [] })
-        return backup
+        return standby
       }
       // A host that was killed returns with a nearly current disk.
       for (const id of ['second', 'first', 'second']) {
-        const backup = await protect(id)
+        const standby = await protect(id)
         await active.kill()
         expect(await client.resume(10)).toMatchObject({ problems: [] })
-        await backup.first('takeover')
-        active = backup
+        await standby.first('takeover')
+        active = standby
       }
       const last = await protect('first')
       await Promise.all([active.kill(), last.kill()])

@@ -20,7 +20,7 @@ it.for(CONFIGS)(
     const ids = ['first', 'second', 'third', 'fourth']
     const [first, second, third, fourth] = await makeGuestHosts({ ids, config })
     if (!first || !second || !third || !fourth) throw new Error('there are four hosts')
-    await Promise.all([second, third, fourth].map(({ host }) => host.startBackup()))
+    await Promise.all([second, third, fourth].map(({ host }) => host.startStandby()))
     await first.host.startActive()
     await until(() => tickOf(first) !== undefined, 'it has booted', BOOT_MS_MAX)
     const protect = async (...standbys: (typeof first)[]): Promise<void> => {

@@ -47,17 +47,17 @@ it('a guest is throttled, pauses on a full buffer, resumes, and survives a failo
   skip,
 }) => {
   let delay: (bytes: number) => Promise<void> | undefined = () => undefined
-  const [active, backup] = await makeGuestHosts({
+  const [active, standby] = await makeGuestHosts({
     ids: ['first', 'second'],
     load: { memoryMebibytes: WORKING_SET_MEBIBYTES, pagesPerTick: 100, tickMs: 5 },
     config: PACING,
     delay: (bytes) => delay(bytes),
   })
-  if (active === undefined || backup === undefined) throw new Error('there are two hosts')
-  await backup.host.startBackup()
+  if (active === undefined || standby === undefined) throw new Error('there are two hosts')
+  await standby.host.startStandby()
   await active.host.startActive()
   await until(() => tickOf(active) !== undefined, 'it has booted', BOOT_MS_MAX)
-  active.host.setPeers([backup.id])
+  active.host.setPeers([standby.id])
   await until(() => active.told['in-sync']?.members.length === 1, 'it is protected')
   const { machine } = active.told
   if (machine === undefined) throw new Error('it has a machine')
@@ -82,11 +82,11 @@ it('a guest is throttled, pauses on a full buffer, resumes, and survives a failo
   await until(() => vcpuTime(machine) > stoodAt + 50e6, 'its vCPU runs')
 
   process.kill(machine.pid, 'SIGKILL')
-  await until(() => backup.told.takeover !== undefined, 'it runs elsewhere')
-  expect(backup.told.takeover?.mismatchPages).toBe(0)
-  await until(() => tickOf(backup) !== undefined, 'it prints')
-  expect(tickOf(backup)?.errors).toBe(0)
-  expect(tickOf(backup)?.tick).toBeGreaterThan(1)
+  await until(() => standby.told.takeover !== undefined, 'it runs elsewhere')
+  expect(standby.told.takeover?.mismatchPages).toBe(0)
+  await until(() => tickOf(standby) !== undefined, 'it prints')
+  expect(tickOf(standby)?.errors).toBe(0)
+  expect(tickOf(standby)?.tick).toBeGreaterThan(1)
   await active.host.stop()
   expect(existsSync(group)).toBe(false)
 })

@@ -12,7 +12,7 @@ it('a standby resumes the guest with its memory when QEMU is killed', async ({ s
   skip(missing !== undefined, missing)
   const [active, standby] = await makeGuestHosts({ ids: ['active', 'standby'] })
   if (!active || !standby) throw new Error('there are two hosts')
-  await standby.host.startBackup()
+  await standby.host.startStandby()
   await active.host.startActive()
   await until(() => tickOf(active) !== undefined, 'the guest has booted', BOOT_MS_MAX)
   active.host.setPeers([standby.id])

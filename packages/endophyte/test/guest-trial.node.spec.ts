@@ -16,7 +16,7 @@ it('a standby whose QEMU lacks a guest device reports it; one that has it syncs'
   first.host.addEventListener('in-sync', ({ detail }) => {
     for (const id of detail.members) protectors.add(id)
   })
-  await Promise.all([second.host.startBackup(), third.host.startBackup()])
+  await Promise.all([second.host.startStandby(), third.host.startStandby()])
   await first.host.startActive()
   first.host.setPeers([second.id, third.id])
   const reason = await second.host.ended

@@ -28,15 +28,15 @@ describe.skipIf(why !== '')(`a client of a guest${why && ` (not tried: ${why})`}
     }
     const standbys = shortOrLong(['second'], ['second', 'third'])
     for (const id of standbys) {
-      const backup = kit.startHost(id, 'backup')
-      await backup.first('ready')
-      await active.protectedBy(backup)
+      const standby = kit.startHost(id, 'standby')
+      await standby.first('ready')
+      await active.protectedBy(standby)
       expect(await client.resume(40)).toMatchObject({ problems: [] })
       await keepsTime()
       await active.kill()
       expect(await client.resume(40)).toMatchObject({ problems: [] })
-      await backup.first('takeover')
-      active = backup
+      await standby.first('takeover')
+      active = standby
     }
     await keepsTime()
     await clock[Symbol.asyncDispose]() // Stop the clock client to reduce the guest's load.
@@ -51,7 +51,7 @@ describe.skipIf(why !== '')(`a client of a guest${why && ` (not tried: ${why})`}
     const active = kit.startHost('first', 'active')
     await active.serves()
     const client = kit.startClient(4)
-    const standby = kit.startHost('second', 'backup')
+    const standby = kit.startHost('second', 'standby')
     await standby.first('ready')
     await active.protectedBy(standby)
     expect(await client.resume(80)).toMatchObject({ problems: [] })

@@ -70,7 +70,7 @@ it.skipIf(NOT_X86).for(KINDS.slice(0, shortOrLong(1, 4)))(
       return readDevices(/-qmp.unix:([^,]+)/s.exec(line)?.[1] ?? '')
     }
     const protect = async (active: GuestHost, { id, host }: GuestHost): Promise<void> => {
-      await host.startBackup()
+      await host.startStandby()
       active.host.setPeers([id])
       await until(() => active.told['in-sync']?.members.includes(id) === true, id, BOOT_MS_MAX)
     }

@@ -13,7 +13,7 @@ const SEEDS_TO_FIND = 1_000
 const RARE = [
   'attached: filled',
   'attached: resumed',
-  'backup restarted',
+  'standby restarted',
   'crashes',
   'crashes after shutdown',
   'effect: hold',
@@ -41,11 +41,11 @@ test(`any standby that may take over has all released output: ${SEEDS} fault see
 
 /** The known bugs, as text replacements in the core's source. */
 const BUGS: Readonly<Record<string, Changes>> = {
-  'output is held only once a backup counts': [
+  'output is held only once a standby counts': [
     [`return [{ type: 'hold' }]`, `return []`],
     [`effects.push({ type: 'in-sync'`, `effects.push({ type: 'hold' }, { type: 'in-sync'`],
   ],
-  'a backup counts from the epoch at which holding began': [
+  'a standby counts from the epoch at which holding began': [
     [`this.#heldFrom = epoch + 1`, `this.#heldFrom = epoch`],
   ],
   'output does not wait for a removal': [
@@ -57,19 +57,19 @@ const BUGS: Readonly<Record<string, Changes>> = {
   'an update on its way does not count': [[`...(this.#pending?.inSync ?? []), `, ``]],
   'an update of unknown outcome does not count': [[`, ...this.#doubtful]\n  }`, `]\n  }`]],
   'a doubt about nobody is forgotten': [[`&& !this.#isDoubtful`, `&& this.#doubtful.size === 0`]],
-  'output passes while an update adds a backup': [
+  'output passes while an update adds a standby': [
     [
       `candidates.length === 0 && !mayEnter`,
       `this.#committed.inSync.length === 0 && (this.#pending !== undefined || !mayEnter)`,
     ],
   ],
-  'output passes though a backup is about to count': [
+  'output passes though a standby is about to count': [
     [`(this.#mustHold || this.#holders.length > 0)`, `this.#mustHold`],
   ],
   'who has left still counts as holding': [
-    [`this.#holders.filter((id) => id !== input.backup)`, `this.#holders`],
+    [`this.#holders.filter((id) => id !== input.standby)`, `this.#holders`],
   ],
-  'output waits for one backup of several': [[`candidates.every(`, `candidates.some(`]],
+  'output waits for one standby of several': [[`candidates.every(`, `candidates.some(`]],
   'an answer to an earlier update commits the next': [
     [`this.#isDoubtful = true`, `this.#committed = this.#pending ?? this.#committed`],
   ],
@@ -88,7 +88,7 @@ const BUGS: Readonly<Record<string, Changes>> = {
   'output that is to be held is let out before the record names who has it': [
     [`if (this.#mustHold && !isNamed) return []`, ``],
   ],
-  'output that is to be held is let out for a backup that has left': [
+  'output that is to be held is let out for a standby that has left': [
     [`this.#committed.inSync.some((id) => this.#holders.includes(id))`, `this.inSync.length > 0`],
   ],
   'the last who held the guest is not named any more': [

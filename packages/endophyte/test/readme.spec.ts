@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import type { NodeId } from '@mycelium/interface'
 import { LEASE_RECORD_BYTES_MAX, LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '@mycelium/lease/core'
-import { BACKUPS_MAX } from '@mycelium/ram'
+import { STANDBYS_MAX } from '@mycelium/ram'
 import { DISK_BYTES_MAX } from '@mycelium/storage/core'
 import { expect, it } from 'vitest'
 import { INTERVAL_MS_MAX, INTERVAL_MS_MIN, RELEASE_MS_MAX } from '../src/constants.ts'
@@ -27,14 +27,14 @@ it('the limits in the README match the constants', () => {
   const [table = ''] = chapter.split('\n## ')
   const rows = [...table.matchAll(/^\| (.+) \| (.+) \|$/gm)].slice(2).map(([, ...row]) => row)
   expect(MEMORY_BYTES_STEP).toBe(mebibyte)
-  expect(IN_SYNC_MAX).toBe(BACKUPS_MAX)
+  expect(IN_SYNC_MAX).toBe(STANDBYS_MAX)
   expect(rows).toEqual([
     [
       'memory of a guest',
       `${MEMORY_BYTES_MIN / mebibyte} MiB to ${MEMORY_BYTES_MAX / 2 ** 40} TiB, in whole MiB; ` +
         `1 to ${VCPUS_MAX} vCPUs`,
     ],
-    ['standbys', `${BACKUPS_MAX}`],
+    ['standbys', `${STANDBYS_MAX}`],
     [
       '`intervalMs` and `outputIntervalMs`, `ttlMs`',
       `${INTERVAL_MS_MIN} to ${grouped(INTERVAL_MS_MAX)} and ` +

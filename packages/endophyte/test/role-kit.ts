@@ -323,36 +323,36 @@ export class RoleWorld {
     return node
   }
 
-  async backup(id: string): Promise<RoleNode> {
+  async standby(id: string): Promise<RoleNode> {
     const node = await this.node(id)
-    await node.host.startBackup()
+    await node.host.startStandby()
     return node
   }
 
   /** Starts an active host and an in-sync standby, and waits for released output. */
-  async pair(): Promise<{ readonly active: RoleNode; readonly backup: RoleNode }> {
-    const backup = await this.backup('b')
+  async pair(): Promise<{ readonly active: RoleNode; readonly standby: RoleNode }> {
+    const standby = await this.standby('b')
     const active = await this.active('a', ['b'])
     await active.protectedBy('b')
     await active.shows(5)
-    return { active, backup }
+    return { active, standby }
   }
 
   /** Like {@link pair}, but the hosts are connected by a cable that can be cut. */
   async cabledPair(): Promise<{
     readonly active: RoleNode
-    readonly backup: RoleNode
+    readonly standby: RoleNode
     readonly cable: LinkCable
   }> {
-    const backup = await this.backup('b')
-    const cable = new LinkCable(backup.channels.socketPath(backup.id))
+    const standby = await this.standby('b')
+    const cable = new LinkCable(standby.channels.socketPath(standby.id))
     this.cables.push(cable)
     const active = await this.node('a', ['b'], `${this.folder}-of-a`)
-    await cable.listen(active.channels.socketPath(backup.id))
+    await cable.listen(active.channels.socketPath(standby.id))
     await active.host.startActive()
     await active.protectedBy('b')
     await active.shows(5)
-    return { active, backup, cable }
+    return { active, standby, cable }
   }
 
   /** Connects a host that is created later to the lease server by a cable that can be cut. */
@@ -381,22 +381,22 @@ export class RoleWorld {
   }
 
   /** Waits for the takeover, and checks it against the output released so far. */
-  async takenOverBy(backup: RoleNode): Promise<void> {
+  async takenOverBy(standby: RoleNode): Promise<void> {
     // Sample at the takeover event, while the guest is still in the state that was loaded.
     let seen = 0
     let count = 0
-    backup.onEvent = (name) => {
+    standby.onEvent = (name) => {
       if (name !== 'takeover') return
       seen = this.lastShown
-      count = backup.machine.count
+      count = standby.machine.count
     }
-    const takeover = await backup.until('its takeover', () => backup.told('takeover').at(0))
+    const takeover = await standby.until('its takeover', () => standby.told('takeover').at(0))
     assert.ok(count >= seen, `it runs on from ${count}, and ${seen} was seen`)
     this.#resumed.add(count + 1)
     assert.equal(takeover.mismatchPages, 0)
-    assert.equal(backup.machine.errors, 0)
-    assert.ok(backup.machine.isBound)
-    await backup.shows(3)
+    assert.equal(standby.machine.errors, 0)
+    assert.ok(standby.machine.isBound)
+    await standby.shows(3)
   }
 
   /**
@@ -455,7 +455,7 @@ const EVENTS: readonly EventName[] = Object.keys({
   machine: 0,
   fault: 0,
   tracker: 0,
-  backup: 0,
+  standby: 0,
   'in-sync': 0,
   pacing: 0,
   epoch: 0,

@@ -20,35 +20,35 @@ async function die(node: RoleNode): Promise<void> {
 describe('a guest with a disk', () => {
   test('finds its writes up to the checkpoint after a failover', async () => {
     const world = await makeDiskWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     await active.crash()
-    await world.takenOverBy(backup)
+    await world.takenOverBy(standby)
     world.checkOutput()
   })
 
   test('can fail back to its previous host', async () => {
     const world = await makeDiskWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     await die(active)
-    await world.takenOverBy(backup)
-    const again = await world.backup('a')
-    backup.host.setPeers([again.id])
-    await backup.protectedBy('a')
-    await backup.shows(5)
-    await backup.crash()
+    await world.takenOverBy(standby)
+    const again = await world.standby('a')
+    standby.host.setPeers([again.id])
+    await standby.protectedBy('a')
+    await standby.shows(5)
+    await standby.crash()
     await world.takenOverBy(again)
     world.checkOutput()
   })
 
   test('fails over to one of two standbys, and then to the other', async () => {
     const world = await makeDiskWorld()
-    const backups = [await world.backup('b'), await world.backup('c')]
+    const standbys = [await world.standby('b'), await world.standby('c')]
     const active = await world.active('a', ['b', 'c'])
     await active.protectedBy('b', 'c')
     await active.shows(5)
     await active.crash()
-    const winner = await world.firstToTakeOver(backups)
-    const other = backups.find((node) => node !== winner) ?? winner
+    const winner = await world.firstToTakeOver(standbys)
+    const other = standbys.find((node) => node !== winner) ?? winner
     winner.host.setPeers([other.id])
     await winner.protectedBy(other.id)
     await winner.shows(5)
@@ -59,8 +59,8 @@ describe('a guest with a disk', () => {
 
   test.each(['a', 'b'])('boots from disk on %s when all memory images are lost', async (id) => {
     const world = await makeDiskWorld()
-    const { active, backup } = await world.pair()
-    await Promise.all([die(active), die(backup)])
+    const { active, standby } = await world.pair()
+    await Promise.all([die(active), die(standby)])
     const seen = world.lastShown
     const hasty = await world.node(id)
     await expect(hasty.host.startActive()).rejects.toMatchObject({
@@ -75,8 +75,8 @@ describe('a guest with a disk', () => {
 
   test('does not boot from a stale disk', async () => {
     const world = await makeDiskWorld()
-    const { active, backup } = await world.pair()
-    await die(backup)
+    const { active, standby } = await world.pair()
+    await die(standby)
     await active.protectedBy()
     await active.shows(5)
     await die(active)
@@ -88,8 +88,8 @@ describe('a guest with a disk', () => {
 
   test('that shut down as its standby died restarts only on its last host', async () => {
     const world = await makeDiskWorld()
-    const { active, backup } = await world.pair()
-    await die(backup)
+    const { active, standby } = await world.pair()
+    await die(standby)
     active.machine.shutDown()
     await active.over()
     const { count } = active.machine
@@ -106,13 +106,13 @@ describe('a guest with a disk', () => {
     'after %s restarts on a standby, with all its writes',
     async (end) => {
       const world = await makeDiskWorld()
-      const { active, backup } = await world.pair()
+      const { active, standby } = await world.pair()
       await active.shows(5)
       if (end === 'a power-off without a flush') active.machine.shutDown()
       else await active.host[end]()
-      await Promise.all([active.over(), backup.over()])
+      await Promise.all([active.over(), standby.over()])
       const { count } = active.machine
-      await Promise.all([active, backup].map(die))
+      await Promise.all([active, standby].map(die))
       const next = await world.active('b')
       expect(await next.machine.readDisk(count % PAGES)).toBeGreaterThanOrEqual(count)
     },
@@ -120,11 +120,11 @@ describe('a guest with a disk', () => {
 
   test("starts fresh under a former VM's name, unless another host did so first", async () => {
     const world = await makeDiskWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     active.machine.shutDown()
-    await Promise.all([active.over(), backup.over()])
+    await Promise.all([active.over(), standby.over()])
     const { epoch = 0n } = active.told('lease').at(-1) ?? {}
-    await Promise.all([active, backup].map(die))
+    await Promise.all([active, standby].map(die))
     const late = await world.node('b')
     await expect(late.host.startActive({ isNew: true, after: epoch - 1n })).rejects.toMatchObject({
       code: 'ERR_ENDOPHYTE_NOT_IN_SYNC',
@@ -136,13 +136,13 @@ describe('a guest with a disk', () => {
 
   test('is not replicated to a host without a disk, and a status line says so', async () => {
     const world = await makeRoleWorld()
-    const backup = await world.backup('b')
+    const standby = await world.standby('b')
     world.hasDisk = true
     const active = await world.active('a', ['b'])
     const line = "b could not resync the guest's disk: the standby has no disk"
     await active.until(line, () => active.status.includes(line))
     expect(active.inSync).toEqual([])
-    expect(backup.told('applied')).toEqual([])
+    expect(standby.told('applied')).toEqual([])
   })
 
   test('keeps running when a standby stops and reports a full disk', async ({ skip }) => {
@@ -159,15 +159,17 @@ describe('a guest with a disk', () => {
     ])
     if (status !== 0) skip('needs the right to mount')
     onTestFinished(() => void spawnSync('umount', ['--lazy', folder]))
-    const backup = await world.backup('b')
+    const standby = await world.standby('b')
     const active = await world.active('a', ['b'])
-    expect(await backup.over()).toMatchObject({ message: expect.stringContaining('no space left') })
+    expect(await standby.over()).toMatchObject({
+      message: expect.stringContaining('no space left'),
+    })
     await active.shows(5)
   })
 
   test('fails over instead of seeing a disk error while a standby has a replica', async () => {
     const world = await makeDiskWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     const { folder = '' } = world.diskOf('a') ?? {}
     const image = await open(`${folder}/volume/image`, 'r+')
     // Corrupt a block that the guest does not keep overwriting.
@@ -176,7 +178,7 @@ describe('a guest with a disk', () => {
     const answer = active.machine.disk?.volume.read(8_192, new Uint8Array(4_096))
     answer?.catch(() => {})
     expect(await active.over()).toMatchObject({ code: 'ERR_ENDOPHYTE_DISK' })
-    await world.takenOverBy(backup)
+    await world.takenOverBy(standby)
     world.checkOutput()
   })
 
@@ -184,9 +186,9 @@ describe('a guest with a disk', () => {
     const world = await makeDiskWorld()
     world.config = { ...world.config, outlastsLease: true }
     const cable = await world.leaseCable('a')
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     cable.cut()
-    await backup.crash()
+    await standby.crash()
     await active.until('the loss', () => active.told('backup').at(-1)?.phase === 'lost')
     const image = await open(`${world.diskOf('a')?.folder}/volume/image`, 'r+')
     await image.write(Buffer.alloc(4_096, 7), 0, 4_096, 8_192)

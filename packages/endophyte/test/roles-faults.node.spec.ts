@@ -23,17 +23,17 @@ const faultOf = (node: RoleNode) => node.until('a fault', () => node.told('fault
 
 test('a disk deleted on both hosts at once is recovered from the open files', async () => {
   const world = await makeDiskWorld()
-  const { active, backup } = await world.pair()
+  const { active, standby } = await world.pair()
   await remove(world, 'b')
   await remove(world, 'a')
-  expect(await backup.over()).toMatchObject({ code: 'ERR_ENDOPHYTE_DISK' })
-  for (const node of [active, backup]) {
+  expect(await standby.over()).toMatchObject({ code: 'ERR_ENDOPHYTE_DISK' })
+  for (const node of [active, standby]) {
     expect(await faultOf(node)).toEqual({ name: 'disk-missing', isPresent: true })
   }
-  await end(backup)
+  await end(standby)
   await active.protectedBy()
   await active.shows(5)
-  const next = await world.backup('b')
+  const next = await world.standby('b')
   expect(await active.over()).toMatchObject({ code: 'ERR_ENDOPHYTE_DISK' })
   await world.takenOverBy(next)
   world.checkOutput()
@@ -41,17 +41,17 @@ test('a disk deleted on both hosts at once is recovered from the open files', as
 
 test('a standby takes over with a disk that was just deleted', async () => {
   const world = await makeDiskWorld()
-  const backup = await world.backup('b')
+  const standby = await world.standby('b')
   // Hide the missing files from the standby's checks until the active host is gone.
-  const disk = backup.machine.disk!
+  const disk = standby.machine.disk!
   const isMissing = disk.isMissing.bind(disk)
-  disk.isMissing = async () => backup.status.length > 0 && (await isMissing())
+  disk.isMissing = async () => standby.status.length > 0 && (await isMissing())
   const active = await world.active('a', ['b'])
   await active.protectedBy('b')
   await remove(world, 'b')
   await active.crash()
-  await world.takenOverBy(backup)
-  expect(await faultOf(backup)).toEqual({ name: 'disk-missing', isPresent: true })
+  await world.takenOverBy(standby)
+  expect(await faultOf(standby)).toEqual({ name: 'disk-missing', isPresent: true })
 })
 
 test.each(['', 'volume', 'volume/image', 'state.json'])(
@@ -84,25 +84,25 @@ test('a guest that ran before gets no blank disk when its lease record is lost',
 
 test('a standby whose QEMU hangs stops, and leaves the in-sync set', async () => {
   const world = await makeRoleWorld()
-  const { active, backup } = await world.pair()
-  backup.machine.hangs = true
-  expect(await backup.over()).toMatchObject({ message: 'QEMU hung, and was ended' })
-  expect(backup.told('fault')).toEqual([{ name: 'qemu-hung', isPresent: true }])
+  const { active, standby } = await world.pair()
+  standby.machine.hangs = true
+  expect(await standby.over()).toMatchObject({ message: 'QEMU hung, and was ended' })
+  expect(standby.told('fault')).toEqual([{ name: 'qemu-hung', isPresent: true }])
   await active.protectedBy()
 })
 
 test('an active host whose QEMU hangs stops, and its standby takes over', async () => {
   const world = await makeRoleWorld()
-  const { active, backup } = await world.pair()
+  const { active, standby } = await world.pair()
   active.machine.hangs = true
   expect(await active.over()).toMatchObject({ message: 'QEMU hung, and was ended' })
-  await world.takenOverBy(backup)
+  await world.takenOverBy(standby)
   world.checkOutput()
 })
 
 test('a hung guest without a standby is kept, and can still be stopped', async () => {
   const world = await makeDiskWorld()
-  await world.backup('b')
+  await world.standby('b')
   const active = await world.active('a')
   await active.shows(5)
   active.machine.hangs = true

@@ -7,7 +7,7 @@ async function threeHosts(hasDisk: boolean) {
   world.hasDisk = hasDisk
   // The others wait for the target's lease, and would get a short one on a busy machine.
   world.config = { outlastsLease: true, ttlMs: 5_000 }
-  const [target, other] = await Promise.all([world.backup('b'), world.backup('c')])
+  const [target, other] = await Promise.all([world.standby('b'), world.standby('c')])
   target.host.setPeers([other.id])
   const source = await world.active('a', ['b', 'c'])
   await source.protectedBy('b', 'c')

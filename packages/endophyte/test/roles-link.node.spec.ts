@@ -23,7 +23,7 @@ async function cutWithin(active: RoleNode, cable: LinkCable): Promise<void> {
 describe('a link that is cut during a checkpoint', () => {
   it('and restored: the checkpoint completes, and a failover works', async () => {
     const world = await makeRoleWorld()
-    const { active, backup, cable } = await world.cabledPair()
+    const { active, standby, cable } = await world.cabledPair()
     const before = large(active)
     await cutWithin(active, cable)
     cable.mend()
@@ -31,29 +31,29 @@ describe('a link that is cut during a checkpoint', () => {
     await active.shows(5)
     expect(active.told('backup').some(({ phase }) => phase === 'lost')).toBe(false)
     await active.crash()
-    await world.takenOverBy(backup)
+    await world.takenOverBy(standby)
     world.checkOutput()
   })
 
   it('for too long: the standby is resynced, and a failover works', async () => {
     const world = await makeRoleWorld()
-    const { active, backup, cable } = await world.cabledPair()
+    const { active, standby, cable } = await world.cabledPair()
     await cutWithin(active, cable)
     await active.until('nobody in sync', () => active.inSync.length === 0)
     cable.mend()
     await active.protectedBy('b')
     await active.shows(5)
     await active.crash()
-    await world.takenOverBy(backup)
+    await world.takenOverBy(standby)
     world.checkOutput()
   })
 
   it('and the active host fails: the guest resumes from the previous checkpoint', async () => {
     const world = await makeRoleWorld()
-    const { active, backup, cable } = await world.cabledPair()
+    const { active, standby, cable } = await world.cabledPair()
     await cutWithin(active, cable)
     await active.crash()
-    await world.takenOverBy(backup)
+    await world.takenOverBy(standby)
     world.checkOutput()
   })
 })
@@ -61,9 +61,9 @@ describe('a link that is cut during a checkpoint', () => {
 it('a standby takes over on lease release, without waiting for the link to break', async () => {
   const world = await makeRoleWorld()
   world.config = { ttlMs: 60_000 } // No renewal reveals the loss to the active host.
-  const { active, backup } = await world.pair()
+  const { active, standby } = await world.pair()
   active.machine.pauseByOther()
   connect(world.server.socketPath).end(active.machine.lastWord).resume()
-  await backup.until('the takeover', () => backup.told('takeover').length > 0)
-  expect(backup.status).toContain('lost contact with the active host: its lease was released')
+  await standby.until('the takeover', () => standby.told('takeover').length > 0)
+  expect(standby.status).toContain('lost contact with the active host: its lease was released')
 })

@@ -13,22 +13,22 @@ const NOT_MOVED = { code: 'ERR_ENDOPHYTE_NOT_MOVED' }
 describe('a running guest', () => {
   it('resumes on the migration target exactly where it was paused', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     await active.host.handOver(b)
     expect(await active.over()).toMatchObject({ message: 'the guest was moved to b' })
     const moved = { from: 'a', blackoutMs: expect.any(Number) as unknown }
-    expect(backup.told('moved')).toEqual([moved])
+    expect(standby.told('moved')).toEqual([moved])
     // The guest repeats none of the work that it did on the first host.
-    expect(backup.machine.count).toBeGreaterThanOrEqual(active.machine.count)
-    await backup.shows(5)
-    expect(backup.machine.errors).toBe(0)
+    expect(standby.machine.count).toBeGreaterThanOrEqual(active.machine.count)
+    await standby.shows(5)
+    expect(standby.machine.errors).toBe(0)
     expect(await world.holder()).toBe('b')
     world.checkOutput()
   })
 
   it('migrates to the named standby, though another is in sync too', async () => {
     const world = await makeRoleWorld()
-    await Promise.all([world.backup('c'), world.backup('b')])
+    await Promise.all([world.standby('c'), world.standby('b')])
     const active = await world.active('a', ['b', 'c'])
     await active.protectedBy('b', 'c')
     await active.host.handOver(b)
@@ -43,7 +43,7 @@ describe('the target loads the guest before it has the lease', () => {
     const world = await makeRoleWorld()
     world.config = config
     world.hasDisk = true
-    const { active, backup: target } = await world.pair()
+    const { active, standby: target } = await world.pair()
     const [loaded, asks] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const load = target.machine.load.bind(target.machine)
     target.machine.load = (...args) => load(...args).then(loaded.resolve)
@@ -92,7 +92,7 @@ describe('the target loads the final checkpoint while the source is still connec
   async function moveUntilLoaded() {
     const world = await makeRoleWorld()
     world.hasDisk = true
-    const { active, backup: target } = await world.pair()
+    const { active, standby: target } = await world.pair()
     const loaded = Promise.withResolvers<void>()
     const load = target.machine.load.bind(target.machine)
     target.machine.load = (...args) => load(...args).then(loaded.resolve)
@@ -128,9 +128,9 @@ describe('the target loads the final checkpoint while the source is still connec
 describe('a guest keeps running when its migration fails', () => {
   it('because the target is not an in-sync standby', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     await expect(active.host.handOver(c)).rejects.toMatchObject(NOT_IN_SYNC)
-    await backup.crash()
+    await standby.crash()
     await expect(active.host.handOver(b)).rejects.toMatchObject(NOT_IN_SYNC)
     await active.shows(5)
   })
@@ -138,7 +138,7 @@ describe('a guest keeps running when its migration fails', () => {
   it('because it writes too fast (throttling is lifted), or the target fails', async () => {
     const world = await makeRoleWorld()
     world.config = { intervalMs: 200, bufferBytes: PAGES * PAGE_BYTES, emergencyPause: false }
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     active.machine.isSilent = true
     // Even at full throttling, each checkpoint then fills more than a twentieth of the buffer.
     active.machine.ticksOnResume = 2 * PAGES
@@ -154,16 +154,16 @@ describe('a guest keeps running when its migration fails', () => {
     await active.until('full speed', () => active.machine.intensity === 0)
     const moving = active.host.handOver(b)
     await active.until('less speed', () => active.machine.intensity > 0)
-    await Promise.all([expect(moving).rejects.toMatchObject(NOT_IN_SYNC), backup.crash()])
+    await Promise.all([expect(moving).rejects.toMatchObject(NOT_IN_SYNC), standby.crash()])
     active.machine.ticksOnResume = 0
     active.machine.isSilent = false
     await active.shows(5)
-    expect(backup.told('takeover')).toEqual([])
+    expect(standby.told('takeover')).toEqual([])
   })
 
   it('because the target fails while the guest is paused', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     const blocked = Promise.withResolvers<Blockade>()
     active.onSend = (peer) => {
       if (active.machine.isRunning) return undefined
@@ -173,7 +173,7 @@ describe('a guest keeps running when its migration fails', () => {
     const refused = expect(active.host.handOver(b)).rejects.toMatchObject(NOT_IN_SYNC)
     const { end } = await blocked.promise
     const { count } = active.machine
-    await backup.crash()
+    await standby.crash()
     expect(active.machine.count).toBe(count)
     end()
     await refused
@@ -184,7 +184,7 @@ describe('a guest keeps running when its migration fails', () => {
   it('because the target fails or cannot resume it after the handover', async () => {
     const world = await makeRoleWorld()
     world.hasDisk = true
-    const { active, backup: target } = await world.pair()
+    const { active, standby: target } = await world.pair()
     const fail = (): Promise<void> => Promise.reject(new Error('it fails'))
     const failures: readonly ((target: RoleNode) => void)[] = [
       ({ machine }) => (machine.load = fail),
@@ -192,7 +192,7 @@ describe('a guest keeps running when its migration fails', () => {
       (node) => (node.onEvent = (name) => name === 'lease' && void node.crash()),
     ]
     for (const [index, prepare] of failures.entries()) {
-      const node = index === 0 ? target : await world.backup(`b${index}`)
+      const node = index === 0 ? target : await world.standby(`b${index}`)
       active.host.setPeers([node.id])
       await active.protectedBy(node.id)
       prepare(node)

@@ -56,37 +56,37 @@ async function makeNetwork(): Promise<{ readonly world: RoleWorld; readonly outs
 
 test('a takeover never rolls back released frames, and traffic continues', async () => {
   const { world, outside } = await makeNetwork()
-  const { active, backup } = await world.pair()
+  const { active, standby } = await world.pair()
   await active.until('frames', () => outside.seen.length > 5)
   outside.arrive(1)
   await active.until('a frame for the guest', () => active.machine.delivered.length > 0)
   let seenBefore = 0
   let loaded = 0
-  backup.onEvent = (name) => {
+  standby.onEvent = (name) => {
     if (name !== 'takeover') return
     seenBefore = outside.seen.at(-1) ?? 0
-    loaded = backup.machine.count
+    loaded = standby.machine.count
   }
   outside.arrive(2)
   await active.crash()
   outside.arrive(3)
-  await backup.until('its takeover', () => backup.told('takeover').at(0))
+  await standby.until('its takeover', () => standby.told('takeover').at(0))
   expect(loaded).toBeGreaterThanOrEqual(seenBefore)
-  await backup.until('frames', () => (outside.seen.at(-1) ?? 0) > loaded + 5)
+  await standby.until('frames', () => (outside.seen.at(-1) ?? 0) > loaded + 5)
   const isGrowing = outside.seen.every((number, index) => number > (outside.seen[index - 1] ?? 0))
   expect(isGrowing, outside.seen.join()).toBe(true)
   // Frames that the guest may have missed are replayed in order.
-  await backup.until('all frames', () => backup.machine.delivered.at(-1) === 3)
-  expect(backup.machine.delivered.slice(-2)).toEqual([2, 3])
+  await standby.until('all frames', () => standby.machine.delivered.at(-1) === 3)
+  expect(standby.machine.delivered.slice(-2)).toEqual([2, 3])
 })
 
 test('a guest regains its network after a failed migration', async () => {
   const { world, outside } = await makeNetwork()
-  const { active, backup } = await world.pair()
-  backup.onEvent = (name) => {
-    if (name === 'takeover') backup.machine.die('SIGKILL')
+  const { active, standby } = await world.pair()
+  standby.onEvent = (name) => {
+    if (name === 'takeover') standby.machine.die('SIGKILL')
   }
-  await expect(active.host.handOver(backup.id)).rejects.toMatchObject({
+  await expect(active.host.handOver(standby.id)).rejects.toMatchObject({
     code: 'ERR_ENDOPHYTE_NOT_MOVED',
   })
   const { count } = active.machine
@@ -113,8 +113,8 @@ test('with unprotected: hold, no frame is released until a standby is in sync', 
   const active = await world.active('a')
   await active.until('frames of the guest', () => active.machine.count > 50)
   expect(outside.seen).toEqual([])
-  const backup = await world.backup('b')
-  active.host.setPeers([backup.id])
+  const standby = await world.standby('b')
+  active.host.setPeers([standby.id])
   await active.until('frames outside', () => outside.seen.length > 50)
   expect(outside.seen[0]).toBe(1)
 })

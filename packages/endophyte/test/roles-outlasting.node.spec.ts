@@ -35,26 +35,26 @@ describe('a standby that is told that the active machine is down', () => {
     // With a short lease, the winner could lose it again to the deposed host on a busy machine.
     const world = await worldWith(LONG)
     world.hasDisk = true
-    const backup = await world.backup('b')
+    const standby = await world.standby('b')
     world.config = SHORT
     const active = await world.active('a', ['b'])
     await active.protectedBy('b')
     await active.shows(5)
-    const takenOver = world.takenOverBy(backup)
-    backup.reportPeer(true)
+    const takenOver = world.takenOverBy(standby)
+    standby.reportPeer(true)
     await takenOver
     expect(await active.over()).toMatchObject({ code: 'ERR_ENDOPHYTE_LEASE_LOST' })
-    expect(decodeVmRecord((await backup.leases.read(VM)).record)).not.toHaveProperty('formerEpoch')
+    expect(decodeVmRecord((await standby.leases.read(VM)).record)).not.toHaveProperty('formerEpoch')
     world.checkOutput()
   })
 
   it('does not wait for the lease of a dead host', async () => {
     const world = await worldWith(LONG)
-    const { active, backup } = await world.pair()
-    const takenOver = world.takenOverBy(backup)
+    const { active, standby } = await world.pair()
+    const takenOver = world.takenOverBy(standby)
     await active.disconnect()
-    await backup.until('lost contact', () => count(backup, /^lost contact/) > 0)
-    backup.reportPeer(true)
+    await standby.until('lost contact', () => count(standby, /^lost contact/) > 0)
+    standby.reportPeer(true)
     await takenOver
     world.checkOutput()
   })
@@ -64,13 +64,13 @@ describe('a standby that is told that the active machine is down', () => {
     ['may release output early', { ...LONG, emergencyPause: false, outputCommit: 'best-effort' }],
   ] as const)('cannot depose a host that %s', async (_, config) => {
     const world = await worldWith(LONG)
-    const backup = await world.backup('b')
+    const standby = await world.standby('b')
     world.config = config
     const active = await world.active('a', ['b'])
     await active.protectedBy('b')
-    backup.reportPeer(true)
+    standby.reportPeer(true)
     await active.shows(100)
-    expect(backup.told('lease')).toEqual([])
+    expect(standby.told('lease')).toEqual([])
     expect(await world.holder()).toBe('a')
   })
 })
@@ -91,17 +91,17 @@ it.each([false, true])(
   async (hasDisk) => {
     const world = await worldWith(SHORT)
     world.hasDisk = hasDisk
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     const paused = active.machine
-    backup.onUpdate = async () => {
+    standby.onUpdate = async () => {
       await active.until('its pause', () => count(active, /^the lease is lost/) > 0)
-      await backup.crash()
+      await standby.crash()
     }
-    backup.reportPeer(true)
+    standby.reportPeer(true)
     await active.until('its return', () => active.told('lease').length === 2)
     world.resumedAt(paused.count)
     await active.shows(5)
-    expect(backup.told('output')).toEqual([])
+    expect(standby.told('output')).toEqual([])
     expect([active.machine.errors, active.ended]).toEqual([0, 'not yet'])
     expect(active.machine.count).toBeGreaterThan(paused.count)
     world.checkOutput()
@@ -157,7 +157,7 @@ describe('a guest whose lease cannot be renewed', () => {
   it('goes to a standby that reaches the server, if another blocks its output', async () => {
     const world = await worldWith(SHORT)
     const cable = await world.leaseCable('a')
-    const [b, c] = [await world.backup('b'), await world.backup('c')]
+    const [b, c] = [await world.standby('b'), await world.standby('c')]
     const active = await world.active('a', ['b', 'c'])
     await active.protectedBy('b', 'c')
     await cutUntilLate(active, cable)
@@ -171,13 +171,13 @@ describe('a guest whose lease cannot be renewed', () => {
 it('a deposed host that does not know it gets nothing from a restarted standby', async () => {
   const world = await worldWith(LONG)
   const cable = await world.leaseCable('a')
-  const { active, backup } = await world.pair()
+  const { active, standby } = await world.pair()
   cable.cut()
-  const takenOver = world.takenOverBy(backup)
-  backup.reportPeer(true)
+  const takenOver = world.takenOverBy(standby)
+  standby.reportPeer(true)
   await takenOver
-  await backup.crash()
-  const restarted = await world.backup('b')
+  await standby.crash()
+  const restarted = await world.standby('b')
   const shown = active.told('output').length
   await active.until('a new channel', () => restarted.watches > 0)
   for (let round = 0; round < 5; round++) await prints(active)

@@ -49,18 +49,18 @@ test("output waits for the active host's flush, even if the standby is in sync",
 
 test("if the active host's flush fails, output is withheld and the standby resumes", async () => {
   const world = await makeDiskWorld()
-  const { active, backup } = await world.pair()
+  const { active, standby } = await world.pair()
   const flushes = await commitOn(active)
   flushes.reject(new Error('EIO'))
   expect(await active.over()).toMatchObject({ code: 'ERR_ENDOPHYTE_DISK' })
-  await backup.until('its takeover', () => backup.told('takeover').at(0))
+  await standby.until('its takeover', () => standby.told('takeover').at(0))
   await active.host.stop()
   expect(world.shown).not.toContain('COMMITTED')
 })
 
 test('if the flush fails before the record lists the standby, output is withheld', async () => {
   const world = await makeDiskWorld()
-  await world.backup('b')
+  await world.standby('b')
   const active = await world.active('a')
   await active.shows(1)
   active.failingUpdates = 'not done'
@@ -74,13 +74,13 @@ test('if the flush fails before the record lists the standby, output is withheld
 
 test('a standby that takes over stays in the record until its disk is marked used', async () => {
   const world = await makeDiskWorld()
-  const { active, backup } = await world.pair()
-  const flushes = holdFlushes(backup)
+  const { active, standby } = await world.pair()
+  const flushes = holdFlushes(standby)
   await active.crash()
-  await backup.until('its guest', () => backup.told('console').length >= 50)
-  const { record } = await backup.leases.read(VM)
+  await standby.until('its guest', () => standby.told('console').length >= 50)
+  const { record } = await standby.leases.read(VM)
   expect(decodeVmRecord(record).inSync).toEqual(['b'])
-  expect(backup.told('output')).toEqual([])
+  expect(standby.told('output')).toEqual([])
   flushes.resolve()
-  await backup.shows(1)
+  await standby.shows(1)
 })

@@ -10,7 +10,7 @@ const BEHIND = 'the standbys do not keep up with the guest: '
 
 async function pairWith(
   config: Partial<VmConfig>,
-): Promise<{ readonly world: RoleWorld; readonly active: RoleNode; readonly backup: RoleNode }> {
+): Promise<{ readonly world: RoleWorld; readonly active: RoleNode; readonly standby: RoleNode }> {
   const world = await makeRoleWorld()
   world.config = config
   return { world, ...(await world.pair()) }
@@ -46,7 +46,7 @@ it('a checkpoint is taken as soon as output is pending, otherwise at the interva
 it('checkpoints are rare for a quiet guest, and frequent again when it has output', async () => {
   const world = await makeRoleWorld()
   world.hasInterval = false
-  const { active, backup } = await world.pair()
+  const { active, standby } = await world.pair()
   active.machine.isSilent = true
   const areLast = (fits: (ms: number) => boolean): boolean =>
     intervals(active, 0).slice(-2).filter(fits).length === 2
@@ -54,19 +54,19 @@ it('checkpoints are rare for a quiet guest, and frequent again when it has outpu
   active.machine.isSilent = false
   await active.until('frequent epochs', () => areLast((ms) => ms < 400))
   active.machine.die('SIGKILL')
-  await world.takenOverBy(backup)
-  expect(backup.machine.errors).toBe(0)
+  await world.takenOverBy(standby)
+  expect(standby.machine.errors).toBe(0)
 })
 
 describe('a guest that writes faster than its standby receives', () => {
   it('is throttled, pauses on a full buffer, and resumes when there is room', async () => {
-    const { world, active, backup } = await pairWith({ ...SMALL, emergencyPause: true })
+    const { world, active, standby } = await pairWith({ ...SMALL, emergencyPause: true })
     const blocked = active.block()
     await becomes(active, 'paused')
     expect(active.machine.intensity).toBe(0.5)
     expect(active.host.stats()?.pacing).toMatchObject({ state: 'paused', intensity: 0.5 })
     const { count } = active.machine
-    await world.backup('c') // This only lets time pass.
+    await world.standby('c') // This only lets time pass.
     expect(active.machine.count).toBe(count)
     blocked.end()
     await becomes(active, 'normal')
@@ -76,12 +76,12 @@ describe('a guest that writes faster than its standby receives', () => {
     expect(active.status).toContain(`${BEHIND}it is paused until they do`)
     await active.shows(5)
     active.machine.die('SIGKILL')
-    await world.takenOverBy(backup)
+    await world.takenOverBy(standby)
     world.checkOutput()
   })
 
   it('runs degraded without emergency pause: output is held, and nothing is lost', async () => {
-    const { world, active, backup } = await pairWith({ ...SMALL, emergencyPause: false })
+    const { world, active, standby } = await pairWith({ ...SMALL, emergencyPause: false })
     const blocked = active.block()
     await becomes(active, 'degraded')
     const { length } = world.shown
@@ -92,7 +92,7 @@ describe('a guest that writes faster than its standby receives', () => {
     await becomes(active, 'normal')
     await active.shows(5)
     active.machine.die('SIGKILL')
-    await world.takenOverBy(backup)
+    await world.takenOverBy(standby)
     world.checkOutput()
   })
 
@@ -126,7 +126,7 @@ describe('a guest that writes faster than its standby receives', () => {
 
   it('stays paused after captures if it cannot be throttled', async () => {
     const throttle = { ...SMALL.throttle, max: 1 }
-    const { world, active, backup } = await pairWith({ ...SMALL, throttle, emergencyPause: false })
+    const { world, active, standby } = await pairWith({ ...SMALL, throttle, emergencyPause: false })
     active.machine.canThrottle = false
     const blocked = active.block()
     await becomes(active, 'degraded')
@@ -140,12 +140,12 @@ describe('a guest that writes faster than its standby receives', () => {
     const blockedAgain = await next.promise
     await blockedAgain.isReached
     const { count } = active.machine
-    await world.backup('c') // This only lets time pass.
+    await world.standby('c') // This only lets time pass.
     expect(active.machine.count).toBe(count)
     blockedAgain.end()
     await active.until('ticks', () => active.machine.count > count + 10)
     active.machine.die('SIGKILL')
-    await world.takenOverBy(backup)
+    await world.takenOverBy(standby)
     world.checkOutput()
   })
 })

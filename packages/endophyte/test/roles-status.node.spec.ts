@@ -10,7 +10,7 @@ const count = (node: RoleNode, pattern: RegExp): number =>
 describe('an active host reports', () => {
   it('only checkpoints that a standby acknowledged', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     const stuck = Promise.withResolvers<void>()
     const isCapturing = Promise.withResolvers<void>()
     active.machine.onSave = () => {
@@ -18,12 +18,12 @@ describe('an active host reports', () => {
       return stuck.promise
     }
     await isCapturing.promise
-    await backup.crash()
+    await standby.crash()
     await active.until('its loss', () => active.told('backup').at(-1)?.phase === 'lost')
     // This checkpoint completes when no standby is left.
     active.machine.onSave = () => undefined
     stuck.resolve()
-    await world.backup('c')
+    await world.standby('c')
     active.host.setPeers(['c' as RoleNode['id']])
     await active.protectedBy('c')
     await active.shows(5)
@@ -36,16 +36,16 @@ describe('an active host reports', () => {
   })
 
   it.each([
-    ['dies', (backup: RoleNode) => backup.crash()],
-    ['loses its link', (backup: RoleNode) => backup.channels.stop()],
+    ['dies', (standby: RoleNode) => standby.crash()],
+    ['loses its link', (standby: RoleNode) => standby.channels.stop()],
   ])('that its standby %s, that it is unprotected, and its recovery', async (_, strike) => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     expect(active.status).toEqual([])
-    await strike(backup)
+    await strike(standby)
     await active.until('both lines', () => active.status.length >= 2)
-    const next = await world.backup('c')
-    active.host.setPeers([backup.id, next.id])
+    const next = await world.standby('c')
+    active.host.setPeers([standby.id, next.id])
     await active.protectedBy('c')
     await active.shows(5)
     expect(active.status).toEqual([
@@ -57,7 +57,7 @@ describe('an active host reports', () => {
 
   it('that one of two standbys is lost, but not that it is unprotected', async () => {
     const world = await makeRoleWorld()
-    const [b] = [await world.backup('b'), await world.backup('c')]
+    const [b] = [await world.standby('b'), await world.standby('c')]
     const active = await world.active('a', ['b', 'c'])
     await active.protectedBy('b', 'c')
     await b.crash()
@@ -87,28 +87,28 @@ describe('a standby reports', () => {
   it('once that the lease server does not respond', async () => {
     const world = await makeRoleWorld()
     world.isFollowed = false
-    const { active, backup } = await world.pair()
-    backup.isFailingReads = true
+    const { active, standby } = await world.pair()
+    standby.isFailingReads = true
     await active.crash()
-    await backup.until('four attempts', () => backup.failedReads >= 4)
-    backup.isFailingReads = false
-    await world.takenOverBy(backup)
-    expect(count(backup, /^the lease server does not answer, trying again$/)).toBe(1)
-    expect(count(backup, /^lost contact with the active host: /)).toBe(1)
+    await standby.until('four attempts', () => standby.failedReads >= 4)
+    standby.isFailingReads = false
+    await world.takenOverBy(standby)
+    expect(count(standby, /^the lease server does not answer, trying again$/)).toBe(1)
+    expect(count(standby, /^lost contact with the active host: /)).toBe(1)
   })
 })
 
 it('a standby that already knows the record requests the lease without reading it', async () => {
   const world = await makeRoleWorld()
-  const { active, backup } = await world.pair()
+  const { active, standby } = await world.pair()
   await active.shows(5)
   let reads = 0
-  backup.onRead = (view) => {
+  standby.onRead = (view) => {
     reads++
     return view
   }
   await active.crash()
-  await world.takenOverBy(backup)
+  await world.takenOverBy(standby)
   expect(reads).toBe(0)
   world.checkOutput()
 })
@@ -116,16 +116,16 @@ it('a standby that already knows the record requests the lease without reading i
 it('a standby takes over even if it read the record just before being added to it', async () => {
   const world = await makeRoleWorld()
   world.isFollowed = false
-  const { active, backup } = await world.pair()
+  const { active, standby } = await world.pair()
   let reads = 0
-  backup.onRead = (view) => {
+  standby.onRead = (view) => {
     if (++reads > 1) return view
     const record = encodeVmRecord({ state: 'running', inSync: [] })
     return { ...view, record, version: view.version - 1n }
   }
   await active.crash()
-  await world.takenOverBy(backup)
-  expect(backup.told('refused-takeover')).toEqual([])
+  await world.takenOverBy(standby)
+  expect(standby.told('refused-takeover')).toEqual([])
   expect(reads).toBeGreaterThan(1)
   world.checkOutput()
 })

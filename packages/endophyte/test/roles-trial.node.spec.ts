@@ -12,11 +12,11 @@ test('a standby that cannot load the state never enters the record, and says why
   incapable.onTry = () => {
     throw new MachineStateError({ doing: 'load', reason: REASON })
   }
-  await incapable.host.startBackup()
+  await incapable.host.startStandby()
   const reason = await incapable.over()
   expect(reason).toMatchObject({ code: 'ERR_ENDOPHYTE_MACHINE_STATE', reason: REASON })
   expect(incapable.trials).toBe(2)
-  await world.backup('c')
+  await world.standby('c')
   await active.protectedBy('c')
   expect(active.told('in-sync').flatMap(({ members }) => members)).not.toContain('b')
 })
@@ -24,13 +24,13 @@ test('a standby that cannot load the state never enters the record, and says why
 test('a slow trial load blocks no checkpoints, and the standby joins afterwards', async () => {
   const world = await makeRoleWorld()
   const active = await world.active('a', ['b'])
-  const backup = await world.node('b')
+  const standby = await world.node('b')
   const found = Promise.withResolvers<void>()
-  backup.onTry = () => found.promise
-  await backup.host.startBackup()
-  await backup.until('a trial', () => backup.trials === 1)
-  const applied = backup.told('applied').length
-  await backup.until('more epochs', () => backup.told('applied').length > applied + 5)
+  standby.onTry = () => found.promise
+  await standby.host.startStandby()
+  await standby.until('a trial', () => standby.trials === 1)
+  const applied = standby.told('applied').length
+  await standby.until('more epochs', () => standby.told('applied').length > applied + 5)
   expect(active.inSync).toEqual([])
   found.resolve()
   await active.protectedBy('b')

@@ -26,11 +26,11 @@ async function isHeld(world: RoleWorld, active: RoleNode): Promise<void> {
 }
 
 /** Crashes the active host. Output continues, because its successor also has a standby. */
-async function isSurvivedBy(world: RoleWorld, active: RoleNode, backup: RoleNode): Promise<void> {
-  const next = await world.backup('next')
-  backup.host.setPeers([next.id])
+async function isSurvivedBy(world: RoleWorld, active: RoleNode, standby: RoleNode): Promise<void> {
+  const next = await world.standby('next')
+  standby.host.setPeers([next.id])
   await active.crash()
-  await world.takenOverBy(backup)
+  await world.takenOverBy(standby)
 }
 
 describe('a guest whose output is held', () => {
@@ -39,21 +39,21 @@ describe('a guest whose output is held', () => {
     const active = await world.active('a')
     await isHeld(world, active)
     expect(active.status).toEqual([])
-    const backup = await world.backup('b')
-    active.host.setPeers([backup.id])
+    const standby = await world.standby('b')
+    active.host.setPeers([standby.id])
     await active.shows(20)
     expect(world.shown[0]).toBe('tick 1')
-    await isSurvivedBy(world, active, backup)
+    await isSurvivedBy(world, active, standby)
     world.checkOutput()
   })
 
   it('releases no output after its only standby fails, until there is another', async () => {
     const world = await makeHoldingWorld()
-    const { active, backup } = await world.pair()
-    await backup.crash()
+    const { active, standby } = await world.pair()
+    await standby.crash()
     await isHeld(world, active)
     expect(active.status).toContain(WAITS)
-    const next = await world.backup('c')
+    const next = await world.standby('c')
     active.host.setPeers([next.id])
     await active.protectedBy('c')
     await active.shows(20)
@@ -63,11 +63,11 @@ describe('a guest whose output is held', () => {
 
   it('resumes on its last in-sync standby, though their link was lost earlier', async () => {
     const world = await makeHoldingWorld()
-    const { active, backup, cable } = await world.cabledPair()
+    const { active, standby, cable } = await world.cabledPair()
     await cable.cutAfter(1)
     await isHeld(world, active)
     expect(active.host.stats()?.inSync).toEqual([])
-    await isSurvivedBy(world, active, backup)
+    await isSurvivedBy(world, active, standby)
   })
 
   it.each([
@@ -75,23 +75,23 @@ describe('a guest whose output is held', () => {
     ['memory and disk', true],
   ])('is protected again by a returning standby, with its %s', async (_, hasDisk) => {
     const world = await makeHoldingWorld({ hasDisk })
-    const { active, backup, cable } = await world.cabledPair()
+    const { active, standby, cable } = await world.cabledPair()
     await cable.cutAfter(1)
     await isHeld(world, active)
     cable.mend()
     await active.protectedBy('b')
     await active.shows(20)
-    await isSurvivedBy(world, active, backup)
+    await isSurvivedBy(world, active, standby)
     world.checkOutput()
   })
 
   it('migrates to its standby, and releases output once that has a standby', async () => {
     const world = await makeHoldingWorld()
-    const { active, backup } = await world.pair()
-    const next = await world.backup('next')
-    backup.host.setPeers([next.id])
-    await active.host.handOver(backup.id)
-    await world.takenOverBy(backup)
+    const { active, standby } = await world.pair()
+    const next = await world.standby('next')
+    standby.host.setPeers([next.id])
+    await active.host.handOver(standby.id)
+    await world.takenOverBy(standby)
     world.checkOutput()
   })
 
@@ -121,16 +121,16 @@ it('a standby that refused a takeover takes over once the missing checkpoint arr
   const world = await makeHoldingWorld()
   // No renewal reveals the loss to the active host.
   world.config = { ...world.config, ttlMs: 60_000 }
-  const { active, backup: before } = await world.pair()
+  const { active, standby: before } = await world.pair()
   await before.host.stop()
   await before.disconnect()
   await isHeld(world, active)
   const blocked = active.block()
-  const backup = await world.backup('b')
+  const standby = await world.standby('b')
   await blocked.isReached
   connect(world.server.socketPath).end(active.machine.lastWord).resume()
-  await backup.until('its refusal', () => backup.told('refused-takeover').length > 0)
+  await standby.until('its refusal', () => standby.told('refused-takeover').length > 0)
   blocked.end()
-  await backup.until('the takeover', () => backup.told('takeover').length > 0)
-  expect(backup.machine.errors).toBe(0)
+  await standby.until('the takeover', () => standby.told('takeover').length > 0)
+  expect(standby.machine.errors).toBe(0)
 })

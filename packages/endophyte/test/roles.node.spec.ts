@@ -10,15 +10,15 @@ const lines = (node: RoleNode, name: 'console' | 'output'): readonly string[] =>
 describe('a takeover', () => {
   it('goes to a standby that has all released output, and then to the next one', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
-    const next = await world.backup('c')
+    const { active, standby } = await world.pair()
+    const next = await world.standby('c')
     await active.crash()
-    await world.takenOverBy(backup)
-    expect(backup.told('lease').at(-1)?.epoch).toBe(2n)
-    backup.host.setPeers([next.id])
-    await backup.protectedBy('c')
-    await backup.shows(5)
-    await backup.crash()
+    await world.takenOverBy(standby)
+    expect(standby.told('lease').at(-1)?.epoch).toBe(2n)
+    standby.host.setPeers([next.id])
+    await standby.protectedBy('c')
+    await standby.shows(5)
+    await standby.crash()
     await world.takenOverBy(next)
     expect(next.told('lease').at(-1)?.epoch).toBe(3n)
     world.checkOutput()
@@ -26,18 +26,18 @@ describe('a takeover', () => {
 
   it('happens when the active host stops cleanly and releases its lease', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     await active.host.stop()
-    await world.takenOverBy(backup)
+    await world.takenOverBy(standby)
     expect(await active.over()).toBeUndefined()
     world.checkOutput()
   })
 
   it('happens when QEMU crashes and its host keeps running', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     active.machine.die('SIGSEGV')
-    await world.takenOverBy(backup)
+    await world.takenOverBy(standby)
     expect(await active.over()).toMatchObject({
       code: 'ERR_ENDOPHYTE_GUEST_ENDED',
       message: 'QEMU ended: SIGSEGV',
@@ -49,10 +49,10 @@ describe('a takeover', () => {
 describe('no takeover', () => {
   it('by a disconnected standby that the record no longer lists', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
-    await backup.channels.stop()
+    const { active, standby } = await world.pair()
+    await standby.channels.stop()
     await active.until('nobody in sync', () => active.inSync.length === 0)
-    const refusal = await backup.until('its refusal', () => backup.told('refused-takeover').at(0))
+    const refusal = await standby.until('its refusal', () => standby.told('refused-takeover').at(0))
     expect(refusal).toEqual({
       code: 'ERR_ENDOPHYTE_NOT_IN_SYNC',
       text: `b is not in the in-sync set of ${VM}: it does not take over`,
@@ -62,20 +62,20 @@ describe('no takeover', () => {
     // No other host may start the guest either, not even by booting it.
     const another = await world.node('d')
     await expect(another.host.startActive()).rejects.toThrow(NotInSyncError)
-    expect(backup.told('takeover')).toEqual([])
-    expect(backup.machine.count).toBe(0)
+    expect(standby.told('takeover')).toEqual([])
+    expect(standby.machine.count).toBe(0)
   })
 
   it('by a process that the record lists but that has no checkpoint', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     active.failingUpdates = 'not done'
     // Block checkpoints, so that a joining standby is filled but never gets in sync.
     const stuck = Promise.withResolvers<void>()
     active.machine.onSave = () => stuck.promise
-    await backup.crash()
+    await standby.crash()
     await active.until('its loss', () => active.told('backup').at(-1)?.phase === 'lost')
-    const again = await world.backup('b')
+    const again = await world.standby('b')
     await active.until('its return', () => active.told('backup').at(-1)?.phase === 'filling')
     await active.crash()
     const refusal = await again.until('its refusal', () => again.told('refused-takeover').at(0))
@@ -86,12 +86,12 @@ describe('no takeover', () => {
 
   it('of a guest that shut down: all output is released, and it can start again', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     active.machine.shutDown()
     const ending = { code: 'ERR_ENDOPHYTE_GUEST_ENDED', message: 'the guest has shut down' }
     expect(await active.over()).toMatchObject(ending)
-    expect(await backup.over()).toMatchObject(ending)
-    expect(backup.told('takeover')).toEqual([])
+    expect(await standby.over()).toMatchObject(ending)
+    expect(standby.told('takeover')).toEqual([])
     expect(world.shown.at(-1)).toBe('last words')
     expect(lines(active, 'output')).toEqual(lines(active, 'console'))
     const anew = await world.active('d')
@@ -100,11 +100,11 @@ describe('no takeover', () => {
 
   it('by a standby whose active host is still running', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     await active.channels.stop()
-    await backup.until('lost contact', () => backup.status.some((text) => /^lost/.test(text)))
+    await standby.until('lost contact', () => standby.status.some((text) => /^lost/.test(text)))
     await active.shows(5)
-    expect(backup.told('takeover')).toEqual([])
+    expect(standby.told('takeover')).toEqual([])
     expect(await world.holder()).toBe('a')
   })
 })
@@ -116,7 +116,7 @@ describe('an active host', () => {
     await active.shows(3)
     // Output is released at once.
     expect(lines(active, 'output')).toEqual(lines(active, 'console'))
-    await world.backup('b')
+    await world.standby('b')
     active.host.setPeers(['b' as RoleNode['id']])
     await active.protectedBy('b')
     const stuck = Promise.withResolvers<void>()
@@ -135,12 +135,12 @@ describe('an active host', () => {
 
   it('takes no checkpoints while the guest is paused externally, and says so once', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     active.machine.pauseByOther()
     const pausedAt = world.clock.now()
     const { length } = active.told('epoch')
     active.host.setPeers(['b' as RoleNode['id']])
-    await world.backup('c') // This only lets time pass.
+    await world.standby('c') // This only lets time pass.
     const resumedAt = world.clock.now()
     expect(active.status).toEqual([
       'the guest was paused externally: no checkpoints until it resumes',
@@ -151,15 +151,15 @@ describe('an active host', () => {
     const times = active.told('epoch').map(({ startedAt }) => startedAt)
     expect(times.filter((at) => at >= pausedAt && at < resumedAt)).toEqual([])
     await active.crash()
-    await world.takenOverBy(backup)
+    await world.takenOverBy(standby)
   })
 
   it('tolerates an external pause while the stream header is saved', async () => {
     const world = await makeRoleWorld()
-    const backup = await world.backup('b')
+    const standby = await world.standby('b')
     const active = await world.active('a')
     active.machine.onSaveHead = () => active.machine.pauseByOther()
-    active.host.setPeers([backup.id])
+    active.host.setPeers([standby.id])
     await active.until('the line', () => active.status.length > 0)
     active.machine.onSaveHead = () => {}
     active.machine.resumeByOther()
@@ -169,7 +169,7 @@ describe('an active host', () => {
 
   it('discards a checkpoint during which the guest was resumed externally', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     active.machine.onSave = () => {
       active.machine.onSave = () => undefined
       active.machine.resumeByOther()
@@ -182,17 +182,17 @@ describe('an active host', () => {
     )
     await active.shows(5)
     await active.crash()
-    await world.takenOverBy(backup)
+    await world.takenOverBy(standby)
     world.checkOutput()
   })
 
   it('accepts peers that are set while it starts', async () => {
     const world = await makeRoleWorld()
-    const backup = await world.backup('b')
+    const standby = await world.standby('b')
     const active = await world.node('a')
     active.onEvent = (name) => {
       // The machine is up, and no channel can be attached yet.
-      if (name === 'machine') setImmediate(() => active.host.setPeers([backup.id]))
+      if (name === 'machine') setImmediate(() => active.host.setPeers([standby.id]))
       if (name === 'tracker') active.onEvent = () => {}
     }
     await active.host.startActive()
@@ -209,11 +209,11 @@ describe('an active host', () => {
 
   it('stops when it loses its lease, and a standby takes over', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     await active.leases.stop() // The lease is no longer renewed.
     expect(await active.over()).toBeInstanceOf(VmLeaseLostError)
     expect(active.machine.isGone).toBe(true)
-    await world.takenOverBy(backup)
+    await world.takenOverBy(standby)
     world.checkOutput()
   })
 
@@ -221,16 +221,16 @@ describe('an active host', () => {
     'holds output while updates of the record fail (%s), and protects afterwards',
     async (failing) => {
       const world = await makeRoleWorld()
-      const backup = await world.backup('b')
+      const standby = await world.standby('b')
       const active = await world.active('a')
       await active.shows(3)
       active.failingUpdates = failing
-      active.host.setPeers([backup.id])
+      active.host.setPeers([standby.id])
       await active.until('two failures', () => active.failedUpdates >= 2)
       // The standby has every checkpoint, so output flows although the record is uncertain.
       await active.shows(5)
       // Now the record may name the standby, but it receives no more checkpoints.
-      await backup.channels.stop()
+      await standby.channels.stop()
       await active.until('its loss', () => active.told('backup').at(-1)?.phase === 'lost')
       const { length } = world.shown
       const failures = active.failedUpdates
@@ -238,7 +238,7 @@ describe('an active host', () => {
       expect(world.shown.slice(length)).toEqual([])
       active.failingUpdates = 'none'
       await active.shows(5)
-      const next = await world.backup('c')
+      const next = await world.standby('c')
       active.host.setPeers([next.id])
       await active.protectedBy('c')
       await active.shows(5)
@@ -259,11 +259,11 @@ describe('an active host', () => {
 
   it('reports replication statistics', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
+    const { active, standby } = await world.pair()
     await active.until('epochs', () => (active.host.stats()?.epochs ?? 0) >= 3)
     expect(active.host.stats()).toMatchObject({
       backlogPages: 0,
-      inSync: [backup.id],
+      inSync: [standby.id],
       lastAcknowledged: expect.stringMatching(/^1\.\d+$/) as unknown,
     })
     const stats = active.host.stats()
@@ -274,16 +274,16 @@ describe('an active host', () => {
     const encodedBytes = zero + words + raw + lz4
     expect(encodedBytes).toBeGreaterThan(4096)
     expect(encodedBytes).toBeLessThan(stats?.sentBytes ?? 0)
-    expect(backup.host.stats()).toBeUndefined()
+    expect(standby.host.stats()).toBeUndefined()
   })
 
   it('keeps running when its standby fails, and is protected by another', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
-    await backup.crash()
+    const { active, standby } = await world.pair()
+    await standby.crash()
     await active.until('nobody in sync', () => active.inSync.length === 0)
     await active.shows(5)
-    const next = await world.backup('c')
+    const next = await world.standby('c')
     active.host.setPeers([next.id])
     await active.protectedBy('c')
     await active.shows(5)
@@ -294,10 +294,10 @@ describe('an active host', () => {
 
   it('is protected again by a new process with the id of its failed standby', async () => {
     const world = await makeRoleWorld()
-    const { active, backup } = await world.pair()
-    await backup.crash()
+    const { active, standby } = await world.pair()
+    await standby.crash()
     await active.until('nobody in sync', () => active.inSync.length === 0)
-    const again = await world.backup('b')
+    const again = await world.standby('b')
     await active.protectedBy('b')
     await active.shows(5)
     await active.crash()
@@ -327,7 +327,7 @@ describe('stop', () => {
 
   it.each(stages)('of an active host at its first %s event', async (stage) => {
     const world = await makeRoleWorld()
-    const backup = await world.backup('b')
+    const standby = await world.standby('b')
     const active = await world.node('a', ['b'])
     const stopped = Promise.withResolvers<void>()
     active.onEvent = (name) => {
@@ -340,8 +340,8 @@ describe('stop', () => {
     isGone(active)
     // The lease was released, or belongs to the standby by now.
     expect(await world.holder()).not.toBe('a')
-    await backup.host.stop()
-    isGone(backup)
+    await standby.host.stop()
+    isGone(standby)
     // A lease that was granted during the stop is released long before it would expire.
     await vi.waitFor(async () => expect(await world.holder()).toBeUndefined())
   })
@@ -362,12 +362,12 @@ describe('stop', () => {
     'of a standby at its first %s event',
     async (stage) => {
       const world = await makeRoleWorld()
-      const backup = await world.node('b')
+      const standby = await world.node('b')
       const stopped = Promise.withResolvers<void>()
-      backup.onEvent = (name) => {
-        if (name === stage) stopped.resolve(backup.host.stop())
+      standby.onEvent = (name) => {
+        if (name === stage) stopped.resolve(standby.host.stop())
       }
-      const started = backup.host.startBackup()
+      const started = standby.host.startStandby()
       await Promise.allSettled([started])
       const active = await world.active('a', ['b'])
       if (stage !== 'machine' && stage !== 'applied') {
@@ -375,8 +375,8 @@ describe('stop', () => {
         await active.crash()
       }
       await stopped.promise
-      await expect(backup.host.ended).resolves.toBeUndefined()
-      isGone(backup)
+      await expect(standby.host.ended).resolves.toBeUndefined()
+      isGone(standby)
       expect(await world.holder()).not.toBe('b')
     },
   )
@@ -399,7 +399,7 @@ describe('a host', () => {
     const world = await makeRoleWorld()
     const active = await world.active('a')
     await expect(active.host.startActive()).rejects.toThrow('a host is started once')
-    await expect(active.host.startBackup()).rejects.toThrow(TypeError)
+    await expect(active.host.startStandby()).rejects.toThrow(TypeError)
   })
 
   it('refuses a fresh boot of a VM that is running elsewhere or has failed', async () => {

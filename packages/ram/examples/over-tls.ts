@@ -1,6 +1,6 @@
 /** The same over TLS 1.3: each side pins the other's key. Both in one process, to be short. */
 import type { NodeId } from '@mycelium/interface'
-import { createBackup, createPrimary, createRegion } from '@mycelium/ram'
+import { createStandby, createPrimary, createRegion } from '@mycelium/ram'
 import { createNodeCertificate, createTlsChannels } from '@mycelium/rhizomorph'
 
 const [writer, keeper] = ['writer' as NodeId, 'keeper' as NodeId]
@@ -30,18 +30,18 @@ const here = createTlsChannels(
 const bytes = 2 ** 20
 const [ours, theirs] = [createRegion({ bytes }), createRegion({ bytes })]
 const primary = createPrimary({ region: ours }, { compression: 'lz4' })
-const backup = createBackup({ region: theirs })
+const standby = createStandby({ region: theirs })
 await primary.start()
 const accepted = there.accept('ram/')[Symbol.asyncIterator]()
 primary.attach(await here.open(keeper, 'ram/example'))
 const { value: channel } = await accepted.next()
-if (channel !== undefined) await backup.attach(channel)
+if (channel !== undefined) await standby.attach(channel)
 
 ours.buffer.set(new TextEncoder().encode('still here'))
 for (let holders = 0; holders === 0;) {
   const { acknowledged } = await primary.checkpoint()
   holders = (await acknowledged).by.length
 }
-await backup.promote()
+await standby.promote()
 console.log(new TextDecoder().decode(theirs.buffer.subarray(0, 10)))
-for (const one of [backup, primary, here, there]) await one.stop()
+for (const one of [standby, primary, here, there]) await one.stop()

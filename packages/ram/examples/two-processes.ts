@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { fork } from 'node:child_process'
 import type { NodeId } from '@mycelium/interface'
-import { createBackup, createPrimary, createRegion } from '@mycelium/ram'
+import { createStandby, createPrimary, createRegion } from '@mycelium/ram'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 
 const local = (process.argv[2] ?? 'keeper') as NodeId
@@ -20,11 +20,11 @@ if (local === 'writer') {
   }
 }
 
-const backup = createBackup({ region })
-backup.addEventListener('detached', () => void channels.stop()) // `graceMs` after the death
+const standby = createStandby({ region })
+standby.addEventListener('detached', () => void channels.stop()) // `graceMs` after the death
 await channels.start()
 fork(import.meta.filename, ['writer'])
-for await (const channel of channels.accept('ram/')) await backup.attach(channel) // until `stop`
-await backup.promote()
+for await (const channel of channels.accept('ram/')) await standby.attach(channel) // until `stop`
+await standby.promote()
 assert.equal(region.buffer[0], 42)
 console.log('the writer is dead, and its memory is here')

@@ -15,8 +15,8 @@ export interface SealedImage {
   readonly state: number
 }
 
-/** The checker's private record of one backup. */
-export interface BackupRecord {
+/** The checker's private record of one standby. */
+export interface StandbyRecord {
   readonly id: NodeId
   /** Every checkpoint that this process has ever held. */
   readonly held: Set<string>
@@ -25,11 +25,11 @@ export interface BackupRecord {
 }
 
 export interface AcknowledgingLink {
-  readonly backup: { readonly record: BackupRecord; readonly applied: Version | undefined }
+  readonly standby: { readonly record: StandbyRecord; readonly applied: Version | undefined }
   readonly end: { readonly isWell: boolean }
 }
 
-/** Knows the image of every sealed checkpoint, and throws if a backup holds a different one. */
+/** Knows the image of every sealed checkpoint, and throws if a standby holds a different one. */
 export class InvariantChecker {
   readonly #sealed = new Map<string, SealedImage>()
 
@@ -39,12 +39,12 @@ export class InvariantChecker {
     this.#sealed.set(name, sealed)
   }
 
-  newRecord(id: NodeId): BackupRecord {
+  newRecord(id: NodeId): StandbyRecord {
     return { id, held: new Set(), lastAcknowledged: undefined, fencing: 0n }
   }
 
-  /** Checks that a backup really holds the checkpoint that it claims. */
-  holds(record: BackupRecord, applied: Version, image: Uint8Array, state: number): void {
+  /** Checks that a standby really holds the checkpoint that it claims. */
+  holds(record: StandbyRecord, applied: Version, image: Uint8Array, state: number): void {
     const name = formatName(applied.name)
     const sealed = this.#sealed.get(name)
     assert.ok(sealed !== undefined, `${record.id} holds ${name}, which nobody sealed`)
@@ -54,21 +54,23 @@ export class InvariantChecker {
     record.held.add(name)
   }
 
-  /** Checks that a backup never goes back to an older fencing epoch. */
-  serves(record: BackupRecord, fencing: bigint): void {
+  /** Checks that a standby never goes back to an older fencing epoch. */
+  serves(record: StandbyRecord, fencing: bigint): void {
     assert.ok(fencing >= record.fencing, `${record.id} serves ${fencing} after ${record.fencing}`)
     record.fencing = fencing
   }
 
-  /** Checks that an acknowledging backup held the checkpoint, and still does if it is connected. */
+  /**
+   * Checks that an acknowledging standby held the checkpoint, and still does if it is connected.
+   */
   acknowledged(name: EpochName, link: AcknowledgingLink | undefined): void {
     const text = formatName(name)
-    assert.ok(link !== undefined, `${text} counts as held by a backup that is not attached`)
-    const { backup, end } = link
-    const { id, held } = backup.record
+    assert.ok(link !== undefined, `${text} counts as held by a standby that is not attached`)
+    const { standby, end } = link
+    const { id, held } = standby.record
     assert.ok(held.has(text), `${text} counts as held by ${id}, which never held it`)
     if (!end.isWell) return
-    const { applied } = backup
+    const { applied } = standby
     assert.ok(applied !== undefined && sameName(applied.name, name), `${id} lost ${text}`)
   }
 
@@ -78,7 +80,7 @@ export class InvariantChecker {
     assert.ok(isExpected || !isHonest, `${code} over a session without faults`)
   }
 
-  promoted(record: BackupRecord, applied: Version, image: Uint8Array, state: number): void {
+  promoted(record: StandbyRecord, applied: Version, image: Uint8Array, state: number): void {
     this.holds(record, applied, image, state)
     const { lastAcknowledged: last } = record
     if (last === undefined) return

@@ -1,12 +1,12 @@
 /**
- * Simulates a primary and its backups, first with faults and then without. A backup that holds a
+ * Simulates a primary and its standbys, first with faults and then without. A standby that holds a
  * checkpoint must have its exact image, and all must be in sync soon after the faults end.
  */
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import type { SimulationResult } from '@mycelium/simulator'
 import { InvariantChecker } from './invariant-checker.ts'
-import { ToyBackup } from './toy-backup.ts'
+import { ToyStandby } from './toy-standby.ts'
 import { PAGES } from './toy-memory.ts'
 import { ToyPrimary } from './toy-primary.ts'
 import { Session } from './toy-session.ts'
@@ -15,13 +15,13 @@ import { chance, type Faults, makeRecords, type ToyWorld } from './toy-world.ts'
 export const name = 'replication'
 
 const FAULTS_MS = 4_000
-/** The time allowed for all backups to reconnect, compare and fill. */
+/** The time allowed for all standbys to reconnect, compare and fill. */
 const HEALING_MS = 6_000
 /** The delay between attempts to connect. */
 const CONNECT_MS = 40
 /** More events than this in one seed are a livelock. */
 const STEPS_MAX = 400_000
-/** The number of final checkpoints that every backup must acknowledge. */
+/** The number of final checkpoints that every standby must acknowledge. */
 const CALM_EPOCHS = 3
 
 const NO_FAULTS: Faults = {
@@ -32,7 +32,7 @@ const NO_FAULTS: Faults = {
   swap: 0,
   corrupt: 0,
   sessionLoss: 0,
-  backupCrash: 0,
+  standbyCrash: 0,
   promotion: 0,
   zombie: 0,
   rejection: 0,
@@ -50,7 +50,7 @@ function swarm({ random }: Pick<ToyWorld, 'random'>): Faults {
     swap: some(8),
     corrupt: some(8),
     sessionLoss: some(800),
-    backupCrash: some(300),
+    standbyCrash: some(300),
     promotion: some(800),
     zombie: some(1000),
     rejection: some(30),
@@ -61,7 +61,7 @@ class Cluster {
   readonly #world: ToyWorld
   readonly #random: ToyWorld['random']
   readonly #sessions: Session[] = []
-  #backups: ToyBackup[]
+  #standbys: ToyStandby[]
   #primary: ToyPrimary
   #zombie: ToyPrimary | undefined
   #fencing = 1n
@@ -72,7 +72,7 @@ class Cluster {
     this.#random = world.random.fork('cluster')
     const count = 1 + this.#random.below(4)
     const ids = Array.from({ length: count }, (_, index) => `b${index}` as NodeId)
-    this.#backups = ids.map((id) => new ToyBackup(world, id))
+    this.#standbys = ids.map((id) => new ToyStandby(world, id))
     const image = Uint8Array.from({ length: PAGES }, () => this.#random.below(2) * 7)
     this.#primary = this.#newPrimary(image, 3)
     this.#every(CONNECT_MS, () => this.#connect())
@@ -99,15 +99,15 @@ class Cluster {
   }
 
   #connect(): void {
-    for (const backup of this.#backups) {
+    for (const standby of this.#standbys) {
       const isZombies = this.#zombie !== undefined && this.#random.below(4) === 0
       const primary = isZombies ? this.#zombie : this.#primary
-      if (primary === undefined || primary.has(backup.id) || this.#random.below(2) === 0) continue
+      if (primary === undefined || primary.has(standby.id) || this.#random.below(2) === 0) continue
       const session = new Session(this.#world)
       this.#sessions.push(session)
       const [theirs, ours] = session.ends
-      primary.attach(theirs, backup)
-      backup.attach(ours)
+      primary.attach(theirs, standby)
+      standby.attach(ours)
     }
   }
 
@@ -119,28 +119,28 @@ class Cluster {
       this.#sessions.push(session)
       if (chance(world, world.faults.sessionLoss)) session.lose()
     }
-    for (const backup of this.#backups) {
-      if (chance(world, world.faults.backupCrash)) this.#restart(backup, 'restarts')
+    for (const standby of this.#standbys) {
+      if (chance(world, world.faults.standbyCrash)) this.#restart(standby, 'restarts')
     }
     if (chance(world, world.faults.promotion)) this.#promote()
   }
 
-  /** Restarts a backup as a new process with an empty image. Its sessions are lost. */
-  #restart(backup: ToyBackup, why: string): void {
+  /** Restarts a standby as a new process with an empty image. Its sessions are lost. */
+  #restart(standby: ToyStandby, why: string): void {
     this.#world.coverage.hit(why)
-    backup.crash()
-    this.#backups = this.#backups.map((other) =>
-      other === backup ? new ToyBackup(this.#world, backup.id) : other,
+    standby.crash()
+    this.#standbys = this.#standbys.map((other) =>
+      other === standby ? new ToyStandby(this.#world, standby.id) : other,
     )
   }
 
   #promote(): void {
     const world = this.#world
-    const backup = this.#backups[this.#random.below(this.#backups.length)]
-    // Skip a backup that is handling a message. There will be another chance.
-    if (backup === undefined || !backup.isIdle) return
-    const promoted = backup.promote()
-    this.#restart(backup, promoted === undefined ? 'not promotable' : 'promotions')
+    const standby = this.#standbys[this.#random.below(this.#standbys.length)]
+    // Skip a standby that is handling a message. There will be another chance.
+    if (standby === undefined || !standby.isIdle) return
+    const promoted = standby.promote()
+    this.#restart(standby, promoted === undefined ? 'not promotable' : 'promotions')
     if (promoted === undefined) return
     this.#zombie?.kill()
     this.#zombie = chance(world, world.faults.zombie) ? this.#primary : undefined
@@ -157,18 +157,18 @@ class Cluster {
   }
 
   get isInSync(): boolean {
-    const phases = [...this.#primary.core.backups().values()].map(({ phase }) => phase)
+    const phases = [...this.#primary.core.standbys().values()].map(({ phase }) => phase)
     const last = this.#primary.acknowledgedBy.slice(-CALM_EPOCHS)
     return (
-      phases.length === this.#backups.length &&
+      phases.length === this.#standbys.length &&
       phases.every((phase) => phase === 'in-sync') &&
       last.length === CALM_EPOCHS &&
-      last.every((by) => by === this.#backups.length)
+      last.every((by) => by === this.#standbys.length)
     )
   }
 
   describe(): string {
-    return [...this.#primary.core.backups()]
+    return [...this.#primary.core.standbys()]
       .map(([id, { phase, missingPages }]) => `${id} ${phase}, lacks ${missingPages}`)
       .join('; ')
   }

@@ -142,7 +142,7 @@ export class ToySource {
   }
 }
 
-/** The backup's side. */
+/** The standby's side. */
 export class ToyImage {
   readonly image: Uint8Array = new Uint8Array(PAGES)
   readonly #staged = new Map<number, number>()

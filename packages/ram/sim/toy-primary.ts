@@ -12,7 +12,7 @@ import {
   type RamMessage,
   writeHead,
 } from '../src/wire.ts'
-import { REGION, REGION_BYTES, type ToyBackup } from './toy-backup.ts'
+import { REGION, REGION_BYTES, type ToyStandby } from './toy-standby.ts'
 import { hashesOf, PAGES, ToySource } from './toy-memory.ts'
 import type { ToyEnd } from './toy-session.ts'
 import { type Activity, chance, Process, toyHash, type ToyWorld, Turns } from './toy-world.ts'
@@ -22,8 +22,8 @@ const FILL_CHUNKS_MAX = 3
 
 interface Link {
   readonly end: ToyEnd
-  /** The backup at the other end, for the checker. */
-  readonly backup: ToyBackup
+  /** The standby at the other end, for the checker. */
+  readonly standby: ToyStandby
   offered?: OfferMode
 }
 
@@ -54,7 +54,7 @@ export class ToyPrimary extends Process {
   #state: number
   #outgoing: Outgoing | undefined
   #isFrozen = false
-  /** The number of backups that acknowledged each checkpoint. */
+  /** The number of standbys that acknowledged each checkpoint. */
   acknowledgedBy: number[] = []
 
   constructor(world: ToyWorld, init: ToyPrimaryInit) {
@@ -76,10 +76,10 @@ export class ToyPrimary extends Process {
     return this.#links.has(id)
   }
 
-  attach(end: ToyEnd, backup: ToyBackup): void {
-    const { id } = backup
-    this.#links.set(id, { end, backup })
-    this.#step({ type: 'attached', backup: id })
+  attach(end: ToyEnd, standby: ToyStandby): void {
+    const { id } = standby
+    this.#links.set(id, { end, standby })
+    this.#step({ type: 'attached', standby: id })
     end.hold({
       receive: (bytes) => {
         if (this.isAlive && this.#links.get(id)?.end === end) this.#receive(id, end, bytes)
@@ -167,7 +167,7 @@ export class ToyPrimary extends Process {
     }
     switch (message.type) {
       case 'hello':
-        return this.#step({ ...message, type: 'hello', backup: id })
+        return this.#step({ ...message, type: 'hello', standby: id })
       case 'hashes':
         this.spawn(this.#compare(id, end, message))
         return
@@ -176,38 +176,38 @@ export class ToyPrimary extends Process {
         assert.ok(mismatchPages === undefined || mismatchPages === 0, 'an applied page differs')
         return this.#step({
           type: 'ack',
-          backup: id,
+          standby: id,
           version: { name: { fencing, counter }, root },
           ...(mismatchPages !== undefined && { mismatchPages }),
         })
       }
       case 'refuse':
-        return this.#step({ ...message, type: 'refused', backup: id })
+        return this.#step({ ...message, type: 'refused', standby: id })
       case 'barrier':
       case 'chunk':
       case 'fill':
       case 'footer':
       case 'offer':
-        throw new Error(`a backup sent ${message.type}`)
+        throw new Error(`a standby sent ${message.type}`)
     }
   }
 
   *#compare(
-    backup: NodeId,
+    standby: NodeId,
     end: ToyEnd,
     { firstPage, hashes }: Extract<RamMessage, { type: 'hashes' }>,
   ): Activity {
     yield* this.#turns.take(() => 0)
     const ours = hashesOf(this.#source.shadow)
-    this.#stepFor(end, { type: 'hashes', backup, firstPage, hashes, ours })
+    this.#stepFor(end, { type: 'hashes', standby, firstPage, hashes, ours })
   }
 
   #step(input: PrimaryInput): void {
     for (const effect of this.core.step(input)) this.#perform(effect)
   }
 
-  #stepFor(end: ToyEnd, input: PrimaryInput & { readonly backup: NodeId }): void {
-    if (this.#links.get(input.backup)?.end === end) this.#step(input)
+  #stepFor(end: ToyEnd, input: PrimaryInput & { readonly standby: NodeId }): void {
+    if (this.#links.get(input.standby)?.end === end) this.#step(input)
   }
 
   #perform(effect: PrimaryEffect): void {
@@ -226,9 +226,9 @@ export class ToyPrimary extends Process {
       case 'drop': {
         const { code, remoteCode } = effect.error as Partial<RefusedError>
         coverage.hit(`dropped: ${code}`)
-        const end = this.#links.get(effect.backup)?.end
+        const end = this.#links.get(effect.standby)?.end
         if (end !== undefined) checker.refused(remoteCode ?? code, end)
-        this.#links.delete(effect.backup)
+        this.#links.delete(effect.standby)
         end?.abort()
         return
       }
@@ -240,17 +240,17 @@ export class ToyPrimary extends Process {
       case 'find-missing':
       case 'fill':
       case 'send-epoch': {
-        const end = this.#links.get(effect.backup)?.end
+        const end = this.#links.get(effect.standby)?.end
         if (end === undefined) return
-        if (effect.type === 'find-missing') this.spawn(this.#findMissing(effect.backup, end))
-        if (effect.type === 'fill') this.spawn(this.#fill(effect.backup, end, effect.pages))
+        if (effect.type === 'find-missing') this.spawn(this.#findMissing(effect.standby, end))
+        if (effect.type === 'fill') this.spawn(this.#fill(effect.standby, end, effect.pages))
         if (effect.type === 'send-epoch') this.spawn(this.#sendEpoch(end, effect))
       }
     }
   }
 
-  #offer({ backup, mode }: Extract<PrimaryEffect, { type: 'offer' }>): void {
-    const link = this.#links.get(backup)
+  #offer({ standby, mode }: Extract<PrimaryEffect, { type: 'offer' }>): void {
+    const link = this.#links.get(standby)
     if (link === undefined) return
     if (link.offered === 'resume' && mode === 'fill') this.world.coverage.hit('fill after resume')
     link.offered = mode
@@ -258,12 +258,12 @@ export class ToyPrimary extends Process {
     link.end.send(encodeMessage({ ...offer, ...this.#address() }, toyHash))
   }
 
-  *#findMissing(backup: NodeId, end: ToyEnd): Activity {
+  *#findMissing(standby: NodeId, end: ToyEnd): Activity {
     yield* this.#turns.take(() => this.work())
-    this.#stepFor(end, { type: 'missing', backup, pages: this.#source.shadowPages() })
+    this.#stepFor(end, { type: 'missing', standby, pages: this.#source.shadowPages() })
   }
 
-  *#fill(backup: NodeId, end: ToyEnd, pages: Uint8Array): Activity {
+  *#fill(standby: NodeId, end: ToyEnd, pages: Uint8Array): Activity {
     let left = pages
     let bytes = 0
     for (let count = 0; count < FILL_CHUNKS_MAX; count++) {
@@ -278,7 +278,7 @@ export class ToyPrimary extends Process {
       this.world.coverage.hit('fills')
       if (count > 0) this.world.coverage.hit('fills of several chunks')
     }
-    this.#stepFor(end, { type: 'filled', backup, left, bytes })
+    this.#stepFor(end, { type: 'filled', standby, left, bytes })
   }
 
   *#sendEpoch(
@@ -324,7 +324,7 @@ export class ToyPrimary extends Process {
     if (this.#links.get(id)?.end !== end) return
     this.#links.delete(id)
     this.world.coverage.hit(this.core.isInFlight ? 'lost in flight' : 'lost')
-    this.#step({ type: 'lost', backup: id })
+    this.#step({ type: 'lost', standby: id })
   }
 
   #address(name?: EpochName): Address {

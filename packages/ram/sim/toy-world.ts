@@ -24,11 +24,11 @@ export interface Faults {
   corrupt: number
   /** The probabilities per second of the following events. */
   sessionLoss: number
-  backupCrash: number
+  standbyCrash: number
   promotion: number
   /** The probability that the old primary keeps running after a promotion. */
   zombie: number
-  /** The probability that a backup rejects an attachment. */
+  /** The probability that a standby rejects an attachment. */
   rejection: number
 }
 

@@ -37,7 +37,7 @@ export interface RamAddon {
   openTracker(memory: NativeMemory, options: NativeTrackerOptions): Promise<NativeTracker>
   /** Creates the primary's side, which captures and encodes pages. */
   createSource(memory: NativeMemory, tracker: NativeTracker, options?: SourceOptions): NativeSource
-  /** Creates a backup's side over writable memory. Call {@link NativeImage.open} next. */
+  /** Creates a standby's side over writable memory. Call {@link NativeImage.open} next. */
   createImage(memory: NativeMemory, options?: WorkOptions): NativeImage
   /** Returns the XXH3-64 hash of `bytes`. It is synchronous, so use it for small inputs. */
   hash64(bytes: Uint8Array): bigint
@@ -184,7 +184,7 @@ export interface FillChunk {
   readonly checksum: bigint
 }
 
-/** A backup's memory image, to which checkpoints are applied atomically. */
+/** A standby's memory image, to which checkpoints are applied atomically. */
 export interface NativeImage {
   /** Hashes the memory. Until then, every method but `close` fails with `ERR_RAM_ORDER`. */
   open(): Promise<void>

@@ -1,12 +1,12 @@
 import type { BulkChannel } from '@mycelium/interface'
 
 /**
- * Finds out when a backup has written the fills that it was sent. A channel only reports that they
- * are in the backup's queue, where a checkpoint would wait behind up to 64 MiB of them.
+ * Finds out when a standby has written the fills that it was sent. A channel only reports that they
+ * are in the standby's queue, where a checkpoint would wait behind up to 64 MiB of them.
  */
 export class Barriers {
   readonly #message: Uint8Array
-  /** The channels whose backups return barriers, each with the callback of its last one. */
+  /** The channels whose standbys return barriers, each with the callback of its last one. */
   readonly #channels = new WeakMap<BulkChannel, () => void>()
 
   /** @param message - an encoded `barrier` */
@@ -14,14 +14,14 @@ export class Barriers {
     this.#message = message
   }
 
-  /** Notes that the backup on this channel returns barriers. */
+  /** Notes that the standby on this channel returns barriers. */
   enable(channel: BulkChannel): void {
     this.#channels.set(channel, () => {})
     channel.addEventListener('closed', () => this.returned(channel))
   }
 
   /**
-   * Resolves when the backup has written all fills, or at once if it cannot report that. Calls for
+   * Resolves when the standby has written all fills, or at once if it cannot report that. Calls for
    * one channel must not overlap. Rejects like {@link BulkChannel.send}.
    */
   async pass(channel: BulkChannel): Promise<void> {

@@ -20,7 +20,7 @@ export const MESSAGE_BYTES_MAX: number = 16 * 1024 * 1024
 export const ATTACHMENT_BYTES_MAX: number = MESSAGE_BYTES_MAX - 4096
 
 /**
- * A backup that lacks at most this many pages (16 MiB) joins with the next checkpoint. Until then
+ * A standby that lacks at most this many pages (16 MiB) joins with the next checkpoint. Until then
  * it is filled in the background. A higher value means fewer fill rounds under a busy writer. A
  * lower one shortens the joining checkpoint, whose acknowledgement the others wait for.
  */
@@ -29,7 +29,7 @@ export const JOIN_PAGES_MAX = 4096
 /**
  * The maximum number of chunks in one fill round (64 MiB). With a higher value, the page bitmaps (8
  * KiB per 256 MiB of region) are counted and merged less often. A lower one tracks more closely
- * what a backup still lacks.
+ * what a standby still lacks.
  */
 export const FILL_CHUNKS_MAX = 64
 
@@ -40,24 +40,24 @@ export const FILL_CHUNKS_MAX = 64
 export const FILL_CHUNKS_IN_FLIGHT_MAX = 16
 
 /**
- * The maximum number of fill chunks queued at a backup (8 MiB). With a higher value, the image
+ * The maximum number of fill chunks queued at a standby (8 MiB). With a higher value, the image
  * never waits for the event loop. A lower one uses less memory beyond the channel's buffer.
  */
 export const FILLS_WAITING_MAX = 8
 
 /**
- * The fill traffic, in multiples of the region's size, after which a backup joins regardless of
+ * The fill traffic, in multiples of the region's size, after which a standby joins regardless of
  * what it lacks. A writer that is faster than the link would otherwise keep it out forever.
  */
 export const FILL_FACTOR_MAX = 4
 
-/** The maximum number of attached backups. */
-export const BACKUPS_MAX = 16
+/** The maximum number of attached standbys. */
+export const STANDBYS_MAX = 16
 
-/** The maximum number of disconnected backups whose missed pages are still tracked. */
-export const LOST_BACKUPS_MAX = 8
+/** The maximum number of disconnected standbys whose missed pages are still tracked. */
+export const LOST_STANDBYS_MAX = 8
 
-/** The maximum number of consecutive resyncs of a backup before its channel is closed. */
+/** The maximum number of consecutive resyncs of a standby before its channel is closed. */
 export const RESYNC_MAX = 3
 
 /** The page hashes per message. At 8 bytes each, the message is smaller than the largest chunk. */
@@ -65,7 +65,7 @@ export const HASHES_PER_MESSAGE: number = 64 * 1024
 
 /**
  * How long a detached channel may take to flush. With a longer time, a slow link still gets its
- * last checkpoint. With a shorter one, a backup that reads nothing delays `stop` less.
+ * last checkpoint. With a shorter one, a standby that reads nothing delays `stop` less.
  */
 export const DETACH_MS_MAX = 5_000
 

@@ -11,7 +11,7 @@ export interface OutgoingEpoch {
   readonly dirtyPages: number
   /** The encoded messages with the delta against the previous checkpoint. */
   readonly chunks: readonly Uint8Array[]
-  /** The attachment for joining backups. */
+  /** The attachment for joining standbys. */
   readonly full: Attachment
   readonly difference: Attachment
   /** The page hashes of the memory when it was sealed. */
@@ -108,12 +108,12 @@ export class EpochWriter {
   }
 }
 
-/** Returns the bytes of a checkpoint that are sent to an in-sync backup. */
+/** Returns the bytes of a checkpoint that are sent to an in-sync standby. */
 export function differenceBytes({ chunks, difference }: OutgoingEpoch): number {
   return chunks.reduce((sum, { byteLength }) => sum + byteLength, difference.bytes.byteLength)
 }
 
-/** Returns both forms of an attachment. Without a delta, in-sync backups get the full form too. */
+/** Returns both forms of an attachment. Without a delta, in-sync standbys get the full form too. */
 export function attachmentsOf(
   attachment: EpochAttachment | undefined,
 ): Pick<OutgoingEpoch, 'full' | 'difference'> {

@@ -27,7 +27,7 @@ export class RegionError extends KnownError<typeof RegionError> {
   static readonly kind = { name: 'RegionError', code: 'ERR_RAM_REGION' } as const
 }
 
-/** A delta is based on a checkpoint that this backup does not hold. */
+/** A delta is based on a checkpoint that this standby does not hold. */
 export class BaseError extends KnownError<typeof BaseError> {
   static readonly kind = { name: 'BaseError', code: 'ERR_RAM_BASE' } as const
 }
@@ -42,17 +42,17 @@ export class ImageError extends KnownError<typeof ImageError> {
   static readonly kind = { name: 'ImageError', code: 'ERR_RAM_IMAGE' } as const
 }
 
-/** `onApplied` threw `cause`, so the backup does not hold the checkpoint. */
+/** `onApplied` threw `cause`, so the standby does not hold the checkpoint. */
 export class RejectedError extends KnownError<typeof RejectedError> {
   static readonly kind = { name: 'RejectedError', code: 'ERR_RAM_REJECTED' } as const
 }
 
-/** The backup holds no complete checkpoint. */
+/** The standby holds no complete checkpoint. */
 export class NotPromotableError extends KnownError<typeof NotPromotableError> {
   static readonly kind = { name: 'NotPromotableError', code: 'ERR_RAM_NOT_PROMOTABLE' } as const
 }
 
-/** A method was called after `stop` or, on a backup, after `promote`. */
+/** A method was called after `stop` or, on a standby, after `promote`. */
 export class RamClosedError extends KnownError<typeof RamClosedError> {
   static readonly kind = { name: 'RamClosedError', code: 'ERR_RAM_CLOSED' } as const
 }

@@ -4,7 +4,7 @@ import type { BulkChannel } from '@mycelium/interface'
  * Frees the buffer of `bytes` at once, if `bytes` covers all of it. `bytes` is then empty.
  *
  * Buffers left to the garbage collector trigger full collections. When a 192 MiB image was sent to
- * a backup (two CPUs under load), collections and allocation took 0.25 s of the 0.75 s of CPU time
+ * a standby (two CPUs under load), collections and allocation took 0.25 s of the 0.75 s of CPU time
  * at both ends together.
  */
 export function freeBuffer(bytes: Uint8Array): void {

@@ -1,14 +1,14 @@
 /**
  * Replicated memory. A program or VM writes to a region like any other memory. The primary sends
- * checkpoints of it ("epochs" in the API) to backups (standbys), and a backup can be promoted to
+ * checkpoints of it ("epochs" in the API) to standbys, and a standby can be promoted to
  * the last checkpoint that it holds.
  *
  * @packageDocumentation
  */
 import type { CodedError, Defaulted } from '@mycelium/interface'
 import { withClock } from '@mycelium/interface/system'
-import type { RamBackup, RamBackupDeps, RamBackupInit } from './backup-types.ts'
-import { BackupReplica } from './backup.ts'
+import type { RamStandby, RamStandbyDeps, RamStandbyInit } from './standby-types.ts'
+import { StandbyReplica } from './standby.ts'
 import type { RamPrimary, RamPrimaryDeps, RamPrimaryInit } from './primary-types.ts'
 import { PrimaryReplicator } from './primary.ts'
 import type { AdoptInit, Region, RegionInit } from './region-types.ts'
@@ -20,7 +20,7 @@ export { shimPath } from './shim.ts'
 export type { TrackerTierName } from './addon.ts'
 export {
   CHUNK_BYTES_MAX,
-  BACKUPS_MAX,
+  STANDBYS_MAX,
   JOIN_PAGES_MAX,
   PAGE_BYTES,
   PROTOCOL_VERSION,
@@ -36,7 +36,7 @@ export {
   type PacerInput,
   type Pacing,
 } from './core/pacer.ts'
-export type { BackupPhase } from './core/primary-steps.ts'
+export type { StandbyPhase } from './core/primary-steps.ts'
 export {
   type ThrottleConfig,
   type ThrottleCurve,
@@ -61,14 +61,14 @@ export type { AdoptInit, Region, RegionInit } from './region-types.ts'
 export type {
   AppliedEpoch,
   PromoteOptions,
-  RamBackup,
-  RamBackupDeps,
-  RamBackupEvents,
-  RamBackupInit,
-} from './backup-types.ts'
+  RamStandby,
+  RamStandbyDeps,
+  RamStandbyEvents,
+  RamStandbyInit,
+} from './standby-types.ts'
 export type {
   Acknowledgement,
-  BackupStatus,
+  StandbyStatus,
   Checkpoint,
   CheckpointInit,
   Compression,
@@ -115,8 +115,20 @@ export function createPrimary(
  * Creates the receiving side.
  * @throws {AddonMissingError} `ERR_RAM_NO_ADDON`
  */
-export function createBackup(deps: RamBackupDeps, init: RamBackupInit = {}): RamBackup {
-  return new BackupReplica(deps, init)
+export function createStandby(deps: RamStandbyDeps, init: RamStandbyInit = {}): RamStandby {
+  return new StandbyReplica(deps, init)
 }
 
 export type { CodedError }
+
+// The first releases called a standby a "backup". Their names remain as aliases.
+export { createStandby as createBackup }
+export { STANDBYS_MAX as BACKUPS_MAX } from './constants.ts'
+export type { StandbyPhase as BackupPhase } from './core/primary-steps.ts'
+export type { StandbyStatus as BackupStatus } from './primary-types.ts'
+export type {
+  RamStandby as RamBackup,
+  RamStandbyDeps as RamBackupDeps,
+  RamStandbyEvents as RamBackupEvents,
+  RamStandbyInit as RamBackupInit,
+} from './standby-types.ts'

@@ -9,7 +9,7 @@ import type {
 } from '@mycelium/interface'
 import type { TrackerTierName } from './addon.ts'
 import type { EpochName, Version } from './core/epoch.ts'
-import type { BackupPhase } from './core/primary-steps.ts'
+import type { StandbyPhase } from './core/primary-steps.ts'
 import type { Region } from './region-types.ts'
 
 /** The tracking method that a primary uses. */
@@ -32,7 +32,7 @@ export interface RamPrimaryInit {
    */
   readonly name?: string
   /**
-   * The fencing epoch. It must grow with each promotion: backups reject older ones.
+   * The fencing epoch. It must grow with each promotion: standbys reject older ones.
    * @default 1n
    */
   readonly fencing?: FencingEpoch
@@ -86,12 +86,12 @@ export interface RamPrimaryInit {
 
 /** The checkpoint of a former primary from which a new one continues. */
 export interface PrimaryBase {
-  /** The result of the backup's `promote()`. */
+  /** The result of the standby's `promote()`. */
   readonly version: Version
-  /** The result of the backup's `hashes()`. */
+  /** The result of the standby's `hashes()`. */
   readonly hashes: Uint8Array
   /**
-   * The other backups that may hold `version`. One that does, and has reached the phase `filling`
+   * The other standbys that may hold `version`. One that does, and has reached the phase `filling`
    * before the first checkpoint or `precopy`, joins with that checkpoint and stays promotable.
    */
   readonly backups: readonly NodeId[]
@@ -108,7 +108,7 @@ export interface CheckpointInit {
 }
 
 /**
- * Application data sent with a checkpoint: `full` for joining backups, a delta for in-sync ones.
+ * Application data sent with a checkpoint: `full` for joining standbys, a delta for in-sync ones.
  */
 export interface EpochAttachment {
   readonly full: Uint8Array
@@ -121,15 +121,15 @@ export interface Checkpoint {
   readonly name: EpochName
   /** The number of pages that the tracker found dirty. */
   readonly dirtyPages: number
-  /** Resolves when every in-sync backup holds the checkpoint. */
+  /** Resolves when every in-sync standby holds the checkpoint. */
   readonly acknowledged: Promise<Acknowledgement>
 }
 
 export interface Acknowledgement {
   readonly name: EpochName
-  /** The backups that hold the checkpoint. It may be empty. */
+  /** The standbys that hold the checkpoint. It may be empty. */
   readonly by: readonly NodeId[]
-  /** The number of pages in which a backup's image differed, if page hashes were sent. */
+  /** The number of pages in which a standby's image differed, if page hashes were sent. */
   readonly mismatchPages?: number
 }
 
@@ -148,7 +148,7 @@ export interface EpochCapture {
   capture(): Promise<number>
   /** Captures the pages written since the previous capture. */
   captureTail(): Promise<number>
-  /** Hashes every page so that backups can verify theirs. It is slow: for tests and scrubbing. */
+  /** Hashes every page so that standbys can verify theirs. It is slow: for tests and scrubbing. */
   hash(): Promise<void>
   /** Encodes and sends the checkpoint. Resolves when it has been handed to the channels. */
   seal(attachment?: EpochAttachment): Promise<Checkpoint>
@@ -156,9 +156,9 @@ export interface EpochCapture {
   abandon(): void
 }
 
-export interface BackupStatus {
+export interface StandbyStatus {
   readonly id: NodeId
-  readonly phase: BackupPhase
+  readonly phase: StandbyPhase
   readonly missingPages: number
   /** True if it is not in sync yet, but holds an earlier checkpoint and can be promoted. */
   readonly isResuming?: true
@@ -184,7 +184,7 @@ export interface EncodedBytes {
 }
 
 export interface RamPrimaryStats {
-  /** The number of checkpoints that at least one backup acknowledged. */
+  /** The number of checkpoints that at least one standby acknowledged. */
   readonly epochs: number
   /** The last such checkpoint. */
   readonly lastAcknowledged?: EpochName
@@ -194,24 +194,24 @@ export interface RamPrimaryStats {
   readonly encodedBytes: EncodedBytes
   /** The total bytes handed to channels. */
   readonly sentBytes: number
-  /** The size of the last checkpoint for one in-sync backup, with its attachment. */
+  /** The size of the last checkpoint for one in-sync standby, with its attachment. */
   readonly lastEpochBytes: number
-  /** The most pages that any backup that is not in sync still lacks. */
+  /** The most pages that any standby that is not in sync still lacks. */
   readonly backlogPages: number
   /**
-   * The pages that in-sync backups are known to lack: those of the checkpoint in flight, and those
+   * The pages that in-sync standbys are known to lack: those of the checkpoint in flight, and those
    * staged for the next.
    */
   readonly waitingPages: number
 }
 
 export interface RamPrimaryEvents {
-  'backup:phase': { readonly id: NodeId; readonly phase: BackupPhase }
+  'backup:phase': { readonly id: NodeId; readonly phase: StandbyPhase }
   'backup:lost': { readonly id: NodeId; readonly reason: Error }
   acknowledged: Acknowledgement
 }
 
-/** Sends the checkpoints of one region to its backups. */
+/** Sends the checkpoints of one region to its standbys. */
 export interface RamPrimary extends Startable, TypedEvents<RamPrimaryEvents> {
   /**
    * The tracking method in use.
@@ -219,15 +219,17 @@ export interface RamPrimary extends Startable, TypedEvents<RamPrimaryEvents> {
    */
   readonly tracker: TrackerInfo
   /**
-   * Adds a backup, of at most 16, and takes ownership of its channel.
+   * Adds a standby, of at most 16, and takes ownership of its channel.
    * @throws {RangeError} if there are too many, the peer is already attached, or the channel's
    * message limit is below 1 MiB
    * @throws {RamClosedError} before `start` has resolved
    */
   attach(channel: BulkChannel): void
-  /** Removes a backup and closes its channel. Data that is not flushed in 5 s is lost. */
+  /** Removes a standby and closes its channel. Data that is not flushed in 5 s is lost. */
   detach(id: NodeId): Promise<void>
-  backups(): readonly BackupStatus[]
+  standbys(): readonly StandbyStatus[]
+  /** The former name of {@link RamPrimary.standbys}. */
+  backups(): readonly StandbyStatus[]
   /**
    * Takes a checkpoint, after waiting for the previous one to be acknowledged. Resolves when it is
    * captured and being sent. Nothing may write to the region until then.
@@ -235,19 +237,19 @@ export interface RamPrimary extends Startable, TypedEvents<RamPrimaryEvents> {
   checkpoint(init?: CheckpointInit): Promise<Checkpoint>
   /**
    * Copies dirty pages outside a checkpoint, while the writer runs, so that the next capture finds
-   * few. It does nothing and resolves to 0 if a backup is in sync or a checkpoint is in progress.
+   * few. It does nothing and resolves to 0 if a standby is in sync or a checkpoint is in progress.
    *
    * @returns the number of dirty pages found
    */
   precopy(): Promise<number>
   /**
    * While a checkpoint is in flight, stages newly written pages for the next one without pausing
-   * the writer. `waitingPages` then shows how far the backups lag. Otherwise it does nothing.
+   * the writer. `waitingPages` then shows how far the standbys lag. Otherwise it does nothing.
    */
   stage(): Promise<void>
   /** Starts a checkpoint in steps, for a writer that is paused and resumed, such as a VM. */
   beginEpoch(): Promise<EpochCapture>
-  /** Changes the compression of future pages. Backups accept every kind. */
+  /** Changes the compression of future pages. Standbys accept every kind. */
   setCompression(compression: Compression): void
   stats(): RamPrimaryStats
 }

@@ -5,7 +5,7 @@ import { withTimeout } from '@mycelium/interface/system'
 import { loadAddon, type RamAddon } from './addon.ts'
 import { Barriers } from './barriers.ts'
 import {
-  BACKUPS_MAX,
+  STANDBYS_MAX,
   CHUNK_BYTES_MAX,
   DETACH_MS_MAX,
   FILL_FACTOR_MAX,
@@ -23,7 +23,7 @@ import { PageSource } from './page-source.ts'
 import { checkCompression, type PrimaryConfig, resolvePrimaryInit } from './primary-config.ts'
 import type {
   Acknowledgement,
-  BackupStatus,
+  StandbyStatus,
   Checkpoint,
   CheckpointInit,
   Compression,
@@ -51,7 +51,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   readonly #source: PageSource
   readonly #writer: EpochWriter
   readonly #regionHash: bigint
-  /** The channel of each backup. Work is tied to a channel, since a backup may reconnect. */
+  /** The channel of each standby. Work is tied to a channel, since a standby may reconnect. */
   readonly #channels = new Map<NodeId, BulkChannel>()
   readonly #sender: PageSender
   readonly #barriers: Barriers
@@ -79,7 +79,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
       pages: bytes / PAGE_BYTES,
       joinPagesMax: JOIN_PAGES_MAX,
       fillBytesMax: bytes * FILL_FACTOR_MAX,
-      base: config.base,
+      base: config.base && { version: config.base.version, standbys: config.base.backups },
     })
     this.#regionHash = this.#addon.hash64(new TextEncoder().encode(config.name))
     this.#writer = new EpochWriter({
@@ -124,8 +124,8 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     this.#source.checkOpen()
     const id = channel.remote
     if (this.#channels.has(id)) throw new RangeError(`channel of ${id} is attached already`)
-    if (this.#channels.size >= BACKUPS_MAX) {
-      throw new RangeError(`channel must be one of at most ${BACKUPS_MAX}`)
+    if (this.#channels.size >= STANDBYS_MAX) {
+      throw new RangeError(`channel must be one of at most ${STANDBYS_MAX}`)
     }
     if (channel.messageBytesMax < CHUNK_BYTES_MAX) {
       const { messageBytesMax } = channel
@@ -134,7 +134,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
       )
     }
     this.#channels.set(id, channel)
-    void this.#step({ type: 'attached', backup: id })
+    void this.#step({ type: 'attached', standby: id })
     void this.#serve(id, channel)
   }
 
@@ -153,8 +153,12 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     }
   }
 
-  backups(): readonly BackupStatus[] {
-    return [...this.#core.backups()].map(([id, status]) => {
+  backups(): readonly StandbyStatus[] {
+    return this.standbys()
+  }
+
+  standbys(): readonly StandbyStatus[] {
+    return [...this.#core.standbys()].map(([id, status]) => {
       const roundTripMs = this.#channels.get(id)?.stats().rttMs
       return Object.assign({ id }, status, roundTripMs === undefined ? {} : { roundTripMs })
     })
@@ -213,7 +217,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
 
   stats(): RamPrimaryStats {
     const lastAcknowledged = this.#lastAcknowledged
-    const missing = Array.from(this.#core.backups().values(), ({ missingPages }) => missingPages)
+    const missing = Array.from(this.#core.standbys().values(), ({ missingPages }) => missingPages)
     return {
       epochs: this.#epochs,
       ...(lastAcknowledged && { lastAcknowledged }),
@@ -243,7 +247,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     return { name, dirtyPages, acknowledged }
   }
 
-  /** Receives from one backup until its channel ends. */
+  /** Receives from one standby until its channel ends. */
   async #serve(id: NodeId, channel: BulkChannel): Promise<void> {
     let reason: Error = new RamClosedError('the standby closed the channel')
     try {
@@ -266,7 +270,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
         if (message.returnsBarriers) this.#barriers.enable(channel)
         return await this.#step({
           type: 'hello',
-          backup: id,
+          standby: id,
           regionBytes,
           root,
           ...(applied && { applied }),
@@ -276,14 +280,14 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
         const { firstPage, hashes } = message
         const ours = await this.#source.shadowHashes()
         if (this.#channels.get(id) !== channel) return
-        return await this.#step({ type: 'hashes', backup: id, firstPage, hashes, ours })
+        return await this.#step({ type: 'hashes', standby: id, firstPage, hashes, ours })
       }
       case 'ack': {
         const { fencing, counter, root, mismatchPages, isUnusable } = message
         const version: Version = { name: { fencing, counter }, root }
         return await this.#step({
           type: 'ack',
-          backup: id,
+          standby: id,
           version,
           ...(mismatchPages !== undefined && { mismatchPages }),
           ...(isUnusable && { isUnusable }),
@@ -291,7 +295,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
       }
       case 'refuse': {
         const { code, text } = message
-        return await this.#step({ type: 'refused', backup: id, code, text })
+        return await this.#step({ type: 'refused', standby: id, code, text })
       }
       case 'barrier':
         return this.#barriers.returned(channel)
@@ -315,13 +319,13 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   #perform(effect: PrimaryEffect): Promise<void> | undefined {
     switch (effect.type) {
       case 'phase':
-        this.emit('backup:phase', { id: effect.backup, phase: effect.phase })
+        this.emit('backup:phase', { id: effect.standby, phase: effect.phase })
         return undefined
       case 'acknowledged':
         this.#acknowledge(effect)
         return undefined
       case 'drop': {
-        const { backup: id, error: reason } = effect
+        const { standby: id, error: reason } = effect
         const channel = this.#channels.get(id)
         this.#channels.delete(id)
         channel?.abort(reason)
@@ -329,36 +333,36 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
         return undefined
       }
       case 'offer':
-        return this.#serving(effect.backup, (channel) =>
+        return this.#serving(effect.standby, (channel) =>
           this.#sender.send(channel, [this.#writer.offer(effect.mode, this.#deps.region.bytes)]),
         )
       case 'hold':
         return this.#source.hold(effect.pages)
       case 'find-missing':
-        return this.#serving(effect.backup, async (channel) => {
+        return this.#serving(effect.standby, async (channel) => {
           const pages = await this.#source.shadowPages()
-          await this.#stepFor(channel, { type: 'missing', backup: effect.backup, pages })
+          await this.#stepFor(channel, { type: 'missing', standby: effect.standby, pages })
         })
       case 'fill':
         // The fill runs in the background, so it is not awaited.
-        void this.#serving(effect.backup, async (channel) => {
-          const { backup, pages } = effect
-          const isWanted = (): boolean => this.#channels.get(backup) === channel
+        void this.#serving(effect.standby, async (channel) => {
+          const { standby, pages } = effect
+          const isWanted = (): boolean => this.#channels.get(standby) === channel
           const filled = await this.#sender.fill(channel, pages, isWanted)
-          // Backups that are in sync would wait with the checkpoint that this one joins with.
+          // Standbys that are in sync would wait with the checkpoint that this one joins with.
           if (!this.#core.mayPrecopy) await this.#barriers.pass(channel)
-          await this.#stepFor(channel, { type: 'filled', backup, ...filled })
+          await this.#stepFor(channel, { type: 'filled', standby, ...filled })
         })
         return undefined
       case 'send-epoch':
-        return this.#serving(effect.backup, async (channel) => {
+        return this.#serving(effect.standby, async (channel) => {
           if (this.#outgoing === undefined) throw new OrderError('there is no checkpoint to send')
           await this.#sender.epoch(channel, this.#outgoing, effect)
         })
     }
   }
 
-  /** Runs work for one backup. An error drops that backup and does not affect the others. */
+  /** Runs work for one standby. An error drops that standby and does not affect the others. */
   async #serving(id: NodeId, work: (channel: BulkChannel) => Promise<void>): Promise<void> {
     const channel = this.#channels.get(id)
     if (channel === undefined) return
@@ -369,17 +373,17 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     }
   }
 
-  /** Like `#step`, but ignored if the backup has been lost or has reconnected meanwhile. */
+  /** Like `#step`, but ignored if the standby has been lost or has reconnected meanwhile. */
   async #stepFor(
     channel: BulkChannel,
-    input: PrimaryInput & { readonly backup: NodeId },
+    input: PrimaryInput & { readonly standby: NodeId },
   ): Promise<void> {
-    if (this.#channels.get(input.backup) === channel) await this.#step(input)
+    if (this.#channels.get(input.standby) === channel) await this.#step(input)
   }
 
   #acknowledge(effect: Extract<PrimaryEffect, { type: 'acknowledged' }>): void {
     this.#outgoing = undefined
-    // `stop` detached the last backup, so this is not a real acknowledgement.
+    // `stop` detached the last standby, so this is not a real acknowledgement.
     if (this.#isStopped) return
     const { name, by, mismatchPages } = effect
     const acknowledgement = { name, by, ...(mismatchPages !== undefined && { mismatchPages }) }
@@ -392,7 +396,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     this.emit('acknowledged', acknowledgement)
   }
 
-  /** Drops a backup and aborts its channel, unless it is already detached and perhaps flushing. */
+  /** Drops a standby and aborts its channel, unless it is already detached and perhaps flushing. */
   #abandon(id: NodeId, channel: BulkChannel, reason: Error): void {
     if (this.#channels.get(id) !== channel) return
     this.#lose(id, reason)
@@ -401,8 +405,8 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
 
   #lose(id: NodeId, reason: Error): void {
     this.#channels.delete(id)
-    const effects = this.#core.step({ type: 'lost', backup: id })
-    // Listeners must learn of the loss before a checkpoint is acknowledged without this backup.
+    const effects = this.#core.step({ type: 'lost', standby: id })
+    // Listeners must learn of the loss before a checkpoint is acknowledged without this standby.
     // They may attach it again at once.
     this.emit('backup:lost', { id, reason })
     void this.#performAll(effects)

@@ -17,7 +17,7 @@ export interface Region extends Disposable {
   readonly buffer: Uint8Array
   /** Hashes every page on another thread, giving 8 bytes little-endian per page. */
   hashPages(): Promise<Uint8Array>
-  /** Frees the region. Its primary or backup must be stopped first. It is idempotent. */
+  /** Frees the region. Its primary or standby must be stopped first. It is idempotent. */
   close(): void
 }
 

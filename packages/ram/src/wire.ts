@@ -1,5 +1,5 @@
 /**
- * Messages between a primary and a backup: a 64-byte header, then a payload. Integers are
+ * Messages between a primary and a standby: a 64-byte header, then a payload. Integers are
  * little-endian.
  *
  * | offset | bytes | field |
@@ -55,7 +55,7 @@ export interface ChunkMessage extends PagesMessage {
 export interface FillMessage extends PagesMessage {
   readonly type: 'fill'
 }
-/** A backup's first message, which describes the image that it holds. */
+/** A standby's first message, which describes the image that it holds. */
 export interface HelloMessage extends Address {
   readonly type: 'hello'
   readonly regionBytes: number
@@ -63,13 +63,13 @@ export interface HelloMessage extends Address {
   readonly applied?: Version
   /** The hash of the current image, whether or not that is a checkpoint. */
   readonly root: bigint
-  /** True if it returns a `barrier`, which backups of released versions refuse. */
+  /** True if it returns a `barrier`, which standbys of released versions refuse. */
   readonly returnsBarriers?: true
 }
 /**
- * Tells a backup how it will be brought up to date. With `resume`, its image is unchanged until the
- * next checkpoint. With `fill`, pages will be overwritten. `compare` is like `fill`, but the backup
- * sends its page hashes first.
+ * Tells a standby how it will be brought up to date. With `resume`, its image is unchanged until
+ * the next checkpoint. With `fill`, pages will be overwritten. `compare` is like `fill`, but the
+ * standby sends its page hashes first.
  */
 export interface OfferMessage extends Address {
   readonly type: 'offer'
@@ -77,14 +77,16 @@ export interface OfferMessage extends Address {
   readonly regionBytes: number
 }
 export type OfferMode = 'resume' | 'fill' | 'compare'
-/** Page hashes of a backup's image (`compare`), or of the primary's at a checkpoint (scrubbing). */
+/**
+ * Page hashes of a standby's image (`compare`), or of the primary's at a checkpoint (scrubbing).
+ */
 export interface HashesMessage extends Address {
   readonly type: 'hashes'
   readonly firstPage: number
   /** The hashes, 8 bytes per page. */
   readonly hashes: Uint8Array
 }
-/** The last message of a checkpoint, which tells the backup to apply it. */
+/** The last message of a checkpoint, which tells the standby to apply it. */
 export interface FooterMessage extends Address {
   readonly type: 'footer'
   /** The version that the delta applies to. It is absent if the pages are full. */
@@ -93,22 +95,22 @@ export interface FooterMessage extends Address {
   readonly chunkCount: number
   readonly attachment: Attachment
 }
-/** A backup's acknowledgement of a checkpoint. */
+/** A standby's acknowledgement of a checkpoint. */
 export interface AckMessage extends Address {
   readonly type: 'ack'
   readonly root: bigint
   /** The number of pages whose hash differs from the primary's, if hashes were sent. */
   readonly mismatchPages?: number
-  /** True if the backup's application could not resume from this checkpoint. */
+  /** True if the standby's application could not resume from this checkpoint. */
   readonly isUnusable?: true
 }
-/** A backup's rejection of a message. */
+/** A standby's rejection of a message. */
 export interface RefuseMessage extends Address {
   readonly type: 'refuse'
   readonly code: string
   readonly text: string
 }
-/** A backup sends this message back once it has written all earlier fills. */
+/** A standby sends this message back once it has written all earlier fills. */
 export interface BarrierMessage extends Address {
   readonly type: 'barrier'
 }

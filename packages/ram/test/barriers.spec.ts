@@ -3,20 +3,20 @@ import type { BulkChannel } from '@mycelium/interface'
 import { expect, it } from 'vitest'
 import { JOIN_PAGES_MAX } from '../src/index.ts'
 import { Barriers } from '../src/barriers.ts'
-import { channelPair, makeBackup, PAGE, startPrimary } from './kit/cluster.ts'
+import { channelPair, makeStandby, PAGE, startPrimary } from './kit/cluster.ts'
 
 const BYTES = (JOIN_PAGES_MAX + 1) * PAGE
 
 it('a standby that has yet to write its fills delays no checkpoint of the others', async () => {
   await using side = await startPrimary(BYTES, { compression: 'lz4' })
-  await using quick = makeBackup('quick', BYTES)
-  await using slow = makeBackup('slow', BYTES)
+  await using quick = makeStandby('quick', BYTES)
+  await using slow = makeStandby('slow', BYTES)
   const { primary, region } = side
   const checkpoint = async () => (await (await primary.checkpoint()).acknowledged).by
   const [toQuick, toSlow] = [channelPair('quick'), channelPair('slow')]
   region.buffer.fill(1)
   primary.attach(toQuick.opener)
-  await quick.backup.attach(toQuick.acceptor)
+  await quick.standby.attach(toQuick.acceptor)
   while ((await checkpoint()).length === 0) await turn()
 
   const reading = Promise.withResolvers<void>()
@@ -27,11 +27,11 @@ it('a standby that has yet to write its fills delays no checkpoint of the others
   }
   const { lz4: before } = primary.stats().pages
   primary.attach(toSlow.opener)
-  await slow.backup.attach(Object.assign(toSlow.acceptor, { receive }))
+  await slow.standby.attach(Object.assign(toSlow.acceptor, { receive }))
   while (primary.stats().pages.lz4 - before < BYTES / PAGE) await turn()
   for (let count = 0; count < 5; count++) {
     const { acknowledged } = await primary.checkpoint()
-    expect(primary.backups().map(({ phase }) => phase)).toEqual(['in-sync', 'filling'])
+    expect(primary.standbys().map(({ phase }) => phase)).toEqual(['in-sync', 'filling'])
     await acknowledged
   }
 

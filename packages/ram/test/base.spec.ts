@@ -1,20 +1,20 @@
 /** Tests a primary that continues from the checkpoint of a former one. */
 import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
-import { createBackup, createPrimary, createRegion, JOIN_PAGES_MAX } from '../src/index.ts'
-import type { RamBackup, RamPrimary } from '../src/index.ts'
+import { createStandby, createPrimary, createRegion, JOIN_PAGES_MAX } from '../src/index.ts'
+import type { RamStandby, RamPrimary } from '../src/index.ts'
 import { channelPair, PAGE } from './kit/cluster.ts'
 
 const PAGES = JOIN_PAGES_MAX + 64
 
-async function connect(primary: RamPrimary, backup: RamBackup, id: string) {
+async function connect(primary: RamPrimary, standby: RamStandby, id: string) {
   const { promise, resolve } = Promise.withResolvers<void>()
   primary.addEventListener('backup:phase', ({ detail }) => {
     if (detail.id === id && detail.phase === 'filling') resolve()
   })
   const pair = channelPair(id)
   primary.attach(pair.opener)
-  await Promise.all([backup.attach(pair.acceptor), promise])
+  await Promise.all([standby.attach(pair.acceptor), promise])
 }
 
 it.each([{}, { tier: 'hash' }, { tier: 'shadow' }] as const)(
@@ -25,8 +25,8 @@ it.each([{}, { tier: 'hash' }, { tier: 'shadow' }] as const)(
     using third = createRegion({ bytes: PAGES * PAGE })
     first.buffer.fill(1, 0, 32 * PAGE)
     await using former = createPrimary({ region: first })
-    await using promoted = createBackup({ region: second })
-    await using other = createBackup({ region: third })
+    await using promoted = createStandby({ region: second })
+    await using other = createStandby({ region: third })
     await former.start()
     await connect(former, promoted, 'b')
     await connect(former, other, 'c')

@@ -1,7 +1,7 @@
 /** Tests a region that is far larger than the page copies that its primary keeps. */
 import { setImmediate as turn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { createBackup, createPrimary, createRegion, JOIN_PAGES_MAX } from '../src/index.ts'
+import { createStandby, createPrimary, createRegion, JOIN_PAGES_MAX } from '../src/index.ts'
 import { channelPair, PAGE } from './kit/cluster.ts'
 
 /** This is 64 MiB, twice the size that is always copied. */
@@ -14,20 +14,20 @@ it.each([{ mayBlock: false, tier: 'hash' }, { mayBlock: true }] as const)(
     using other = createRegion({ bytes: PAGES * PAGE })
     region.buffer.fill(1)
     await using primary = createPrimary({ region }, init)
-    await using backup = createBackup({ region: other }, init)
+    await using standby = createStandby({ region: other }, init)
     const refusals: unknown[] = []
-    backup.addEventListener('refused', ({ detail }) => refusals.push(detail))
+    standby.addEventListener('refused', ({ detail }) => refusals.push(detail))
     await primary.start()
     const pair = channelPair('b')
     primary.attach(pair.opener)
-    await backup.attach(pair.acceptor)
+    await standby.attach(pair.acceptor)
     let step = 0
     const write = (count: number, stride: number): void => {
       step++
       for (let at = 0; at < count; at++)
         region.buffer[(((step + at) * stride) % PAGES) * PAGE] = step
     }
-    const lacks = (): number => primary.backups()[0]?.missingPages ?? 0
+    const lacks = (): number => primary.standbys()[0]?.missingPages ?? 0
     for (let held = 0; held < 2;) {
       do {
         write(10, 4_099)

@@ -10,7 +10,7 @@ import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as turn } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { createBackup, createBoottimeClock, createPrimary, createRegion } from '../src/index.ts'
+import { createStandby, createBoottimeClock, createPrimary, createRegion } from '../src/index.ts'
 import { removeFolder, temporaryFolder } from './kit/folders.ts'
 import { bringInSync, channelPair, nextEvent, PAGE } from './kit/cluster.ts'
 import { closeReplica, createReplica, OPTIONS } from './native-replica.ts'
@@ -125,10 +125,10 @@ describe('the event loop is not blocked by', () => {
     const [region, other] = [createRegion({ bytes: BYTES }), createRegion({ bytes: BYTES })]
     const primary = createPrimary({ region, clock: createBoottimeClock() })
     other.buffer.fill(3)
-    const backup = createBackup({ region: other })
+    const standby = createStandby({ region: other })
     cleanups.push(async () => {
       await primary.stop()
-      await backup.stop()
+      await standby.stop()
       region.close()
       other.close()
     })
@@ -139,11 +139,11 @@ describe('the event loop is not blocked by', () => {
     await expectBeside('start', () => primary.start())
     const pair = channelPair('b')
     primary.attach(pair.opener)
-    // The backup did not hash its region when it was created.
-    expect(() => backup.hashes()).toThrow(expect.objectContaining({ code: 'ERR_RAM_ORDER' }))
+    // The standby did not hash its region when it was created.
+    expect(() => standby.hashes()).toThrow(expect.objectContaining({ code: 'ERR_RAM_ORDER' }))
     const hashes = await other.hashPages()
-    await expectBeside('attach', () => backup.attach(pair.acceptor), holds(3))
-    expect(Buffer.compare(backup.hashes(), hashes)).toBe(0)
+    await expectBeside('attach', () => standby.attach(pair.acceptor), holds(3))
+    expect(Buffer.compare(standby.hashes(), hashes)).toBe(0)
     await bringInSync({ primary })
     holds(1)()
     await expectBeside('region.hashPages', () => region.hashPages())
@@ -151,7 +151,7 @@ describe('the event loop is not blocked by', () => {
     const epoch = await primary.beginEpoch()
     await expectBeside('capture', () => epoch.capture())
     await expectBeside('hash', () => epoch.hash())
-    const applied = nextEvent(backup, 'applied')
+    const applied = nextEvent(standby, 'applied')
     const { acknowledged } = await expectBeside('seal', () => epoch.seal(), holds(1))
     await applied
     expect((await acknowledged).by).toEqual(['b'])
@@ -165,11 +165,11 @@ describe('with mayBlock', () => {
     using region = createRegion({ bytes })
     using other = createRegion({ bytes })
     await using primary = createPrimary({ region }, { mayBlock: true })
-    await using backup = createBackup({ region: other }, { mayBlock: true })
+    await using standby = createStandby({ region: other }, { mayBlock: true })
     await primary.start()
     const pair = channelPair('b')
     primary.attach(pair.opener)
-    await backup.attach(pair.acceptor)
+    await standby.attach(pair.acceptor)
     await bringInSync({ primary })
     region.buffer[0] = 1
     const small = await primary.beginEpoch()
@@ -193,11 +193,11 @@ describe('a standby that is stopped or promoted while it hashes its region', () 
     ] as const
     for (const { end, outcome } of endings) {
       using region = createRegion({ bytes: BYTES })
-      const backup = createBackup({ region })
+      const standby = createStandby({ region })
       const release = holdPool()
-      const attached = backup.attach(channelPair('b').acceptor)
+      const attached = standby.attach(channelPair('b').acceptor)
       for (let turns = 0; turns < TURNS; turns++) await turn()
-      const settled = Promise.allSettled([attached, backup[end]()])
+      const settled = Promise.allSettled([attached, standby[end]()])
       await release()
       const closed = { reason: { code: 'ERR_RAM_CLOSED' } }
       expect(await settled).toMatchObject([closed, outcome])

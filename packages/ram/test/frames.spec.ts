@@ -1,4 +1,4 @@
-/** Sends damaged, forged and random frames to a real backup. None may change its applied image. */
+/** Sends damaged, forged and random frames to a real standby. None may change its applied image. */
 import { zstdCompressSync } from 'node:zlib'
 import type { BulkChannel, BulkMessage, NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair } from '@mycelium/interface/testing'
@@ -15,7 +15,7 @@ import {
   type RamMessage,
   writeHead,
 } from '../src/wire.ts'
-import { firstDifference, makeBackup, PAGE } from './kit/cluster.ts'
+import { firstDifference, makeStandby, PAGE } from './kit/cluster.ts'
 
 const PAGES = 32
 const BYTES = PAGES * PAGE
@@ -23,10 +23,10 @@ const RANDOM_PAYLOADS = 1_500
 
 type Encodable = Parameters<typeof encodeMessage>[0]
 
-/** A fake primary that sends raw messages, and the real backup that receives them. */
+/** A fake primary that sends raw messages, and the real standby that receives them. */
 class RawPrimary implements AsyncDisposable {
   readonly addon: RamAddon = loadAddon()
-  readonly side = makeBackup('b', BYTES)
+  readonly side = makeStandby('b', BYTES)
   readonly region: bigint = this.addon.hash64(new TextEncoder().encode('region'))
   readonly memory = this.addon.createMemory(BYTES, 'raw-primary')
   readonly bytes = new Uint8Array(this.memory.arrayBuffer())
@@ -47,7 +47,7 @@ class RawPrimary implements AsyncDisposable {
   }
 
   async attach(): Promise<void> {
-    await this.side.backup.attach(this.#acceptor)
+    await this.side.standby.attach(this.#acceptor)
     await this.answer()
   }
 
@@ -65,7 +65,7 @@ class RawPrimary implements AsyncDisposable {
 
   async answer(): Promise<RamMessage> {
     const { value } = await this.#answers.next()
-    if (value === undefined) throw new Error('the backup closed the channel')
+    if (value === undefined) throw new Error('the standby closed the channel')
     return decodeMessage(value.bytes, BYTES, this.addon.hash64)
   }
 
@@ -122,8 +122,8 @@ beforeEach(async () => {
   }
   source.close()
   tracker.close()
-  const { region, backup } = raw.side
-  before = { image: region.buffer.slice(), hashes: backup.hashes() }
+  const { region, standby } = raw.side
+  before = { image: region.buffer.slice(), hashes: standby.hashes() }
 })
 
 afterEach(async () => {
@@ -165,11 +165,11 @@ async function codeOf(...frames: readonly Uint8Array[]): Promise<string> {
 }
 
 async function expectUnchanged(): Promise<void> {
-  const { region, backup } = raw.side
+  const { region, standby } = raw.side
   expect(firstDifference(before.image, region.buffer)).toBeUndefined()
   expect(Buffer.compare(before.hashes, await region.hashPages()), 'hashes of memory').toBe(0)
-  expect(Buffer.compare(before.hashes, backup.hashes()), 'hashes applied').toBe(0)
-  expect(backup.applied).toEqual(first)
+  expect(Buffer.compare(before.hashes, standby.hashes()), 'hashes applied').toBe(0)
+  expect(standby.applied).toEqual(first)
 }
 
 async function expectGoodEpochStillApplies(): Promise<void> {
@@ -232,7 +232,7 @@ describe('a frame is refused and changes nothing', () => {
       ['ERR_RAM_IMAGE', [chunk, forged({ root: 1n })]],
       ['ERR_RAM_IMAGE', [chunk, hashes, forged({ root: first.root })]],
       ['ERR_RAM_FENCED', [forged({ fencing: 4n })]],
-      // This case comes last, because the backup never forgets a newer fencing epoch.
+      // This case comes last, because the standby never forgets a newer fencing epoch.
       ['ERR_RAM_ORDER', [chunk, forged({ fencing: 6n })]],
     ]
     for (const [index, [code, frames]] of cases.entries()) {

@@ -4,16 +4,16 @@ import { createMemoryChannelPair } from '@mycelium/interface/testing'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
   adoptRegion,
-  BACKUPS_MAX,
+  STANDBYS_MAX,
   CHUNK_BYTES_MAX,
-  createBackup,
+  createStandby,
   createBoottimeClock,
   createPrimary,
   createRegion,
   type RamPrimaryInit,
   type Region,
 } from '../src/index.ts'
-import { channelPair, makeBackup, PAGE, startPrimary } from './kit/cluster.ts'
+import { channelPair, makeStandby, PAGE, startPrimary } from './kit/cluster.ts'
 
 const BYTES = 16 * PAGE
 const open: AsyncDisposable[] = []
@@ -60,14 +60,14 @@ describe('a region', () => {
     expect(() => region.buffer).toThrow(closed)
     expect(() => region.fd).toThrow(closed)
     expect(() => region.hashPages()).toThrow(closed)
-    expect(() => createBackup({ region })).toThrow(closed)
+    expect(() => createStandby({ region })).toThrow(closed)
     expect(() => createPrimary({ region, clock: createBoottimeClock() })).toThrow(closed)
   })
 
   it('must come from createRegion or adoptRegion', () => {
     const region = { bytes: BYTES, buffer: new Uint8Array(BYTES) } as unknown as Region
     const text = 'region must come from createRegion or adoptRegion'
-    expect(() => createBackup({ region })).toThrow(new TypeError(text))
+    expect(() => createStandby({ region })).toThrow(new TypeError(text))
     expect(() => createPrimary({ region, clock: createBoottimeClock() })).toThrow(
       new TypeError(text),
     )
@@ -101,7 +101,7 @@ describe('a primary', () => {
       expect(make).toThrow(new ErrorClass(text))
     }
     expect(() => createPrimary({ region, clock }, { fencing: 2n ** 64n - 1n })).not.toThrow()
-    expect(() => createBackup({ region }, { name: 5 as unknown as string })).toThrow(
+    expect(() => createStandby({ region }, { name: 5 as unknown as string })).toThrow(
       new TypeError('name must be a string, got number'),
     )
   })
@@ -119,17 +119,17 @@ describe('a primary', () => {
 
   it('accepts each standby once, and at most sixteen', async () => {
     const { primary } = keep(await startPrimary(BYTES))
-    for (let index = 0; index < BACKUPS_MAX; index++)
+    for (let index = 0; index < STANDBYS_MAX; index++)
       primary.attach(channelPair(`b${index}`).opener)
     expect(() => primary.attach(channelPair('one more').opener)).toThrow(
-      new RangeError(`channel must be one of at most ${BACKUPS_MAX}`),
+      new RangeError(`channel must be one of at most ${STANDBYS_MAX}`),
     )
     expect(() => primary.attach(channelPair('b3').opener)).toThrow(
       new RangeError('channel of b3 is attached already'),
     )
     await primary.detach('b3' as NodeId)
     primary.attach(channelPair('one more').opener)
-    expect(primary.backups()).toHaveLength(BACKUPS_MAX)
+    expect(primary.standbys()).toHaveLength(STANDBYS_MAX)
     await primary.detach('nobody' as NodeId)
   })
 
@@ -177,20 +177,20 @@ describe('a channel', () => {
       return [pair.opener, pair.acceptor]
     }
     const { primary } = keep(await startPrimary(BYTES))
-    const { backup } = keep(makeBackup('b', BYTES))
+    const { standby } = keep(makeStandby('b', BYTES))
     const [opener, acceptor] = pairOf(CHUNK_BYTES_MAX - 1)
     const text = 'channel must take messages of 1048576 bytes, got 1048575'
     expect(() => primary.attach(opener)).toThrow(new RangeError(text))
-    await expect(backup.attach(acceptor)).rejects.toThrow(new RangeError(text))
+    await expect(standby.attach(acceptor)).rejects.toThrow(new RangeError(text))
     const [enough, enoughToo] = pairOf(CHUNK_BYTES_MAX)
     primary.attach(enough)
-    await backup.attach(enoughToo)
+    await standby.attach(enoughToo)
   })
 
   it('is closed when another replaces it, even immediately', async () => {
-    const { backup } = keep(makeBackup('b', BYTES))
+    const { standby } = keep(makeStandby('b', BYTES))
     const pairs = [1, 2, 3].map(() => channelPair('b'))
-    await Promise.all(pairs.map((pair) => backup.attach(pair.acceptor)))
+    await Promise.all(pairs.map((pair) => standby.attach(pair.acceptor)))
     expect(pairs.map((pair) => pair.acceptor.state)).toEqual(['closed', 'closed', 'open'])
   })
 })
@@ -207,7 +207,7 @@ describe('regions that do not match', () => {
     ]
     for (const { bytes, name, message } of cases) {
       const { primary } = keep(await startPrimary(BYTES))
-      const { backup } = keep(makeBackup('b', bytes, { name }))
+      const { standby } = keep(makeStandby('b', bytes, { name }))
       const lost = new Promise<Error>((resolve) => {
         primary.addEventListener('backup:lost', ({ detail }) => {
           resolve(detail.reason)
@@ -215,9 +215,9 @@ describe('regions that do not match', () => {
       })
       const pair = channelPair('b')
       primary.attach(pair.opener)
-      await backup.attach(pair.acceptor)
+      await standby.attach(pair.acceptor)
       expect(await lost).toMatchObject({ code: 'ERR_RAM_REGION', message })
-      expect(backup.applied).toBeUndefined()
+      expect(standby.applied).toBeUndefined()
     }
   })
 })

@@ -25,7 +25,7 @@ await attempt('createRegion', () => ram.createRegion({ bytes: 4096 }))
 await attempt('adoptRegion', () => ram.adoptRegion({ fd: 0, bytes: 4096 }))
 await attempt('createBoottimeClock', () => ram.createBoottimeClock())
 await attempt('createPrimary', () => ram.createPrimary({ region, clock: {} }))
-await attempt('createBackup', () => ram.createBackup({ region }))
+await attempt('createStandby', () => ram.createStandby({ region }))
 const name = ram.formatName({ fencing: 7n, counter: 1 })
 console.log(JSON.stringify({ exports: Object.keys(ram), codes, name }))
 `
@@ -53,7 +53,7 @@ it('can be imported without the addon, and the first call says where it looked',
       'adoptRegion',
       'createBoottimeClock',
       'createPrimary',
-      'createBackup',
+      'createStandby',
     ])
     for (const { code, message } of Object.values(codes)) {
       expect(code).toBe('ERR_RAM_NO_ADDON')

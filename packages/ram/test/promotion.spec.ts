@@ -3,12 +3,12 @@ import { afterEach, describe, expect, it } from 'vitest'
 import type { Version } from '../src/index.ts'
 import { JOIN_PAGES_MAX } from '../src/index.ts'
 import {
-  type BackupSide,
+  type StandbySide,
   bringInSync,
   channelPair,
   connect,
   firstDifference,
-  makeBackup,
+  makeStandby,
   nextEvent,
   PAGE,
   type PrimarySide,
@@ -18,7 +18,7 @@ import {
 } from './kit/cluster.ts'
 
 const BYTES = 256 * PAGE
-/** This is too large for a joining checkpoint, so the backup is first filled in the background. */
+/** This is too large for a joining checkpoint, so the standby is first filled in the background. */
 const LARGE = 2 * JOIN_PAGES_MAX * PAGE
 
 const open: AsyncDisposable[] = []
@@ -31,12 +31,13 @@ const keep = <Side extends AsyncDisposable>(side: Side): Side => {
 }
 const primaryOf = async (...args: Parameters<typeof startPrimary>): Promise<PrimarySide> =>
   keep(await startPrimary(...args))
-const backupOf = (...args: Parameters<typeof makeBackup>): BackupSide => keep(makeBackup(...args))
+const standbyOf = (...args: Parameters<typeof makeStandby>): StandbySide =>
+  keep(makeStandby(...args))
 
 describe('a promotion', () => {
   it('yields the last applied checkpoint, never a partial one', async () => {
     const side = await primaryOf(BYTES)
-    const other = backupOf('b', BYTES)
+    const other = standbyOf('b', BYTES)
     await connect(side, other)
     await bringInSync(side)
     stampPages(side.region, 0, 30)
@@ -44,29 +45,29 @@ describe('a promotion', () => {
     const moment = side.region.buffer.slice()
     stampPages(side.region, 0, 256, 7)
     await side.primary.checkpoint()
-    const version = await other.backup.promote()
+    const version = await other.standby.promote()
     const isNext = version.name.counter === name.counter + 1
     const image = isNext ? side.region.buffer : moment
     expect(firstDifference(image, other.region.buffer)).toBeUndefined()
-    expect(Buffer.compare(other.backup.hashes(), await other.region.hashPages())).toBe(0)
-    await expect(other.backup.promote()).rejects.toMatchObject({ code: 'ERR_RAM_CLOSED' })
-    await expect(other.backup.attach(channelPair('b').acceptor)).rejects.toMatchObject({
+    expect(Buffer.compare(other.standby.hashes(), await other.region.hashPages())).toBe(0)
+    await expect(other.standby.promote()).rejects.toMatchObject({ code: 'ERR_RAM_CLOSED' })
+    await expect(other.standby.attach(channelPair('b').acceptor)).rejects.toMatchObject({
       code: 'ERR_RAM_CLOSED',
     })
   })
 
   it('can stay attached until the primary sends more, which it does not apply', async () => {
     const side = await primaryOf(BYTES)
-    const other = backupOf('b', BYTES)
+    const other = standbyOf('b', BYTES)
     await connect(side, other)
     await bringInSync(side)
     stampPages(side.region, 0, 30)
     const moment = side.region.buffer.slice()
     const { name } = await replicate(side)
-    expect(await other.backup.promote({ staysAttached: true })).toMatchObject({ name })
-    expect(side.primary.backups()).toMatchObject([{ phase: 'in-sync' }])
+    expect(await other.standby.promote({ staysAttached: true })).toMatchObject({ name })
+    expect(side.primary.standbys()).toMatchObject([{ phase: 'in-sync' }])
     stampPages(side.region, 0, 256, 7)
-    const detached = nextEvent(other.backup, 'detached')
+    const detached = nextEvent(other.standby, 'detached')
     const { acknowledged } = await side.primary.checkpoint()
     expect(await acknowledged).toMatchObject({ by: [] })
     expect(await detached).toMatchObject({ reason: { code: 'ERR_RAM_CLOSED' } })
@@ -74,32 +75,32 @@ describe('a promotion', () => {
   })
 
   it('fails without a checkpoint, both on a new standby and during a fill', async () => {
-    const fresh = backupOf('b', BYTES)
-    await expect(fresh.backup.promote()).rejects.toMatchObject({ code: 'ERR_RAM_NOT_PROMOTABLE' })
+    const fresh = standbyOf('b', BYTES)
+    await expect(fresh.standby.promote()).rejects.toMatchObject({ code: 'ERR_RAM_NOT_PROMOTABLE' })
     const side = await primaryOf(LARGE)
     stampPages(side.region, 0, 2 * JOIN_PAGES_MAX)
     await side.primary.precopy()
-    const other = backupOf('c', LARGE)
+    const other = standbyOf('c', LARGE)
     await connect(side, other)
-    await expect(other.backup.promote()).rejects.toMatchObject({ code: 'ERR_RAM_NOT_PROMOTABLE' })
+    await expect(other.standby.promote()).rejects.toMatchObject({ code: 'ERR_RAM_NOT_PROMOTABLE' })
   })
 
   it('creates a primary whose standbys reject the old one', async () => {
     const side = await primaryOf(BYTES)
     stampPages(side.region, 0, 200)
-    const heir = backupOf('heir', BYTES)
-    const other = backupOf('other', BYTES)
-    for (const backup of [heir, other]) await connect(side, backup)
+    const heir = standbyOf('heir', BYTES)
+    const other = standbyOf('other', BYTES)
+    for (const standby of [heir, other]) await connect(side, standby)
     await bringInSync(side)
-    await heir.backup.promote()
+    await heir.standby.promote()
     const next = await primaryOf(heir.region, { fencing: 2n })
     await connect(next, other)
     await bringInSync(next)
     stampPages(next.region, 3, 1, 5)
     await replicate(next)
-    expect(other.backup.fencing).toBe(2n)
+    expect(other.standby.fencing).toBe(2n)
     const held = other.region.buffer.slice()
-    if (side.primary.backups().some(({ id }) => id === other.id))
+    if (side.primary.standbys().some(({ id }) => id === other.id))
       await side.primary.detach(other.id)
     const lost = nextEvent<{ id: NodeId; reason: Error }>(side.primary, 'backup:lost')
     await connect(side, other)
@@ -108,7 +109,7 @@ describe('a promotion', () => {
       remoteCode: 'ERR_RAM_FENCED',
     })
     expect(firstDifference(held, other.region.buffer)).toBeUndefined()
-    expect(other.backup.applied).toMatchObject({ name: { fencing: 2n } } satisfies {
+    expect(other.standby.applied).toMatchObject({ name: { fencing: 2n } } satisfies {
       name: Partial<Version['name']>
     })
   })

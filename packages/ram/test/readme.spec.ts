@@ -47,7 +47,7 @@ describe('the errors', () => {
 
 describe('the events', () => {
   it('in the README table match the types', () => {
-    const source = read('src/primary-types.ts') + read('src/backup-types.ts')
+    const source = read('src/primary-types.ts') + read('src/standby-types.ts')
     const eventsOf = (name: string): string[] => {
       const [, rest = ''] = source.split(`export interface ${name} {`)
       const [body = ''] = rest.split('\n}')
@@ -60,8 +60,8 @@ describe('the events', () => {
         .filter(([owner]) => owner === of)
         .map(([, event]) => bare(event))
     expect(table('primary')).toEqual(eventsOf('RamPrimaryEvents'))
-    expect(table('backup')).toEqual(eventsOf('RamBackupEvents'))
-    expect(table('primary').length + table('backup').length).toBe(6)
+    expect(table('standby')).toEqual(eventsOf('RamStandbyEvents'))
+    expect(table('primary').length + table('standby').length).toBe(6)
   })
 })
 
@@ -102,7 +102,7 @@ describe('the limits', () => {
     const limits = tableOf('Limits').map((cells) => cells.join(' '))
     const expected = [
       `${constants.REGION_BYTES_MAX / 2 ** 40} TiB`,
-      `${constants.BACKUPS_MAX}, and ${constants.LOST_BACKUPS_MAX} more`,
+      `${constants.STANDBYS_MAX}, and ${constants.LOST_STANDBYS_MAX} more`,
       `attachment ${constants.MESSAGE_BYTES_MAX / 2 ** 20} MiB - 4 KiB`,
       `at most ${constants.CHUNK_BYTES_MAX / 2 ** 20} MiB`,
       `at most ${constants.JOIN_PAGES_MAX.toLocaleString('en')} pages`,

@@ -11,7 +11,7 @@ import { removeFolder, temporaryFolder } from './kit/folders.ts'
 import {
   bringInSync,
   firstDifference,
-  makeBackup,
+  makeStandby,
   nextEvent,
   PAGE,
   replicate,
@@ -20,7 +20,7 @@ import {
 
 const BYTES = 512 * PAGE
 const PRIMARY = 'primary' as NodeId
-const BACKUP = 'backup' as NodeId
+const STANDBY = 'standby' as NodeId
 const PURPOSE = 'ram/example/1'
 /** The timeouts are minutes long, so that only the test's clock triggers them. */
 const PATIENT = {
@@ -54,27 +54,27 @@ async function wireUnix(): Promise<Wiring> {
   const init = { ...PATIENT, ...ROOM }
   // Each side has its own directory, and a cable connects them.
   const near = createUnixChannels(deps, { ...init, local: PRIMARY, folder: folders[0] })
-  const far = createUnixChannels(deps, { ...init, local: BACKUP, folder: folders[1] })
+  const far = createUnixChannels(deps, { ...init, local: STANDBY, folder: folders[1] })
   for (const channels of [near, far]) {
     await channels.start()
     cleanups.push(() => channels.stop())
   }
-  const cable = new Cable({ path: far.socketPath(BACKUP) })
-  await cable.listen({ path: join(folders[0], `${BACKUP}.sock`) })
+  const cable = new Cable({ path: far.socketPath(STANDBY) })
+  await cable.listen({ path: join(folders[0], `${STANDBY}.sock`) })
   cleanups.push(() => cable.close())
   return { near, far, cable, clock }
 }
 
 async function wireTls(): Promise<Wiring> {
   const host = '127.0.0.1'
-  const keys = [createNodeCertificate(PRIMARY), createNodeCertificate(BACKUP)] as const
+  const keys = [createNodeCertificate(PRIMARY), createNodeCertificate(STANDBY)] as const
   const clock = new JumpingClock()
   const deps = { clock, random: createSystemRandom() }
   const init = { ...PATIENT, ...ROOM }
   const far = createTlsChannels(deps, {
     ...init,
     ...keys[1],
-    local: BACKUP,
+    local: STANDBY,
     peers: [{ node: PRIMARY, fingerprint: keys[0].fingerprint }],
     listen: { host, port: 0 },
   })
@@ -87,7 +87,7 @@ async function wireTls(): Promise<Wiring> {
     ...init,
     ...keys[0],
     local: PRIMARY,
-    peers: [{ node: BACKUP, fingerprint: keys[1].fingerprint, paths: [{ host, port }] }],
+    peers: [{ node: STANDBY, fingerprint: keys[1].fingerprint, paths: [{ host, port }] }],
   })
   await near.start()
   cleanups.push(() => near.stop())
@@ -104,7 +104,7 @@ for (const [name, wire] of [
       const region = createRegion({ bytes: BYTES })
       const primary = createPrimary({ region, clock: createBoottimeClock() })
       await primary.start()
-      const other = makeBackup(BACKUP, BYTES)
+      const other = makeStandby(STANDBY, BYTES)
       cleanups.push(async () => {
         await primary.stop()
         await other[Symbol.asyncDispose]()
@@ -113,10 +113,10 @@ for (const [name, wire] of [
       const accepted = wiring.far.accept('ram/')[Symbol.asyncIterator]()
       /** Opens a new session. */
       const connect = async (): Promise<readonly [BulkChannel, BulkChannel]> => {
-        const [near, far] = await Promise.all([wiring.near.open(BACKUP, PURPOSE), accepted.next()])
+        const [near, far] = await Promise.all([wiring.near.open(STANDBY, PURPOSE), accepted.next()])
         if (far.done === true) throw new Error('no channel was accepted')
         primary.attach(near)
-        await other.backup.attach(far.value)
+        await other.standby.attach(far.value)
         return [near, far.value]
       }
       const expectSame = (): void => {
@@ -132,10 +132,10 @@ for (const [name, wire] of [
       await bringInSync({ primary })
       for (let round = 0; round < 20; round++) {
         stampPages(region, round * 20, 30, round)
-        expect((await replicate({ primary })).by).toEqual([BACKUP])
+        expect((await replicate({ primary })).by).toEqual([STANDBY])
         expectSame()
       }
-      const { name: epoch } = await other.backup.promote()
+      const { name: epoch } = await other.standby.promote()
       expect(epoch).toEqual(primary.stats().lastAcknowledged)
     })
 
@@ -146,7 +146,7 @@ for (const [name, wire] of [
       const lost: unknown[] = []
       primary.addEventListener('backup:lost', ({ detail }) => lost.push(detail))
       for (const [round, part] of [0.05, 0.25, 0.5, 0.75, 0.95].entries()) {
-        const { applied } = other.backup
+        const { applied } = other.standby
         const { sentBytes } = primary.stats()
         stampPages(region, 0, 512, round)
         const suspended = nextEvent(channel, 'suspended')
@@ -162,9 +162,9 @@ for (const [name, wire] of [
         await cut
         await suspended
         expect(isPending).toBe(true)
-        expect(other.backup.applied).toEqual(applied)
+        expect(other.standby.applied).toEqual(applied)
         cable.mend()
-        expect(await acknowledged).toEqual({ name, by: [BACKUP] })
+        expect(await acknowledged).toEqual({ name, by: [STANDBY] })
         expect(primary.stats().sentBytes - sentBytes).toBeLessThan(lastEpochBytes + PAGE)
         expectSame()
       }
@@ -177,7 +177,7 @@ for (const [name, wire] of [
       stampPages(region, 0, 512)
       await bringInSync({ primary })
       const suspended = Promise.all(channels.map((end) => nextEvent(end, 'suspended')))
-      const detached = nextEvent(other.backup, 'detached')
+      const detached = nextEvent(other.standby, 'detached')
       const lost = nextEvent<{ reason: unknown }>(primary, 'backup:lost')
       cable.cut()
       stampPages(region, 7, 3, 2)

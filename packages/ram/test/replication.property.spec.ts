@@ -11,11 +11,11 @@ import {
   type NotPromotableError,
 } from '../src/index.ts'
 import {
-  type BackupSide,
+  type StandbySide,
   bringInSync,
   connect,
   firstDifference,
-  makeBackup,
+  makeStandby,
   PAGE,
   type PrimarySide,
   replicate,
@@ -24,19 +24,19 @@ import {
 
 const PAGES = 64
 const BYTES = PAGES * PAGE
-const BACKUPS = 2
+const STANDBYS = 2
 
 type Action =
   | { readonly type: 'write'; readonly at: number; readonly bytes: number; readonly value: number }
   | { readonly type: 'checkpoint'; readonly waits: boolean; readonly precopiesAt?: number }
   | { readonly type: 'precopy' }
-  | { readonly type: 'lose' | 'return' | 'restart' | 'swap'; readonly backup: number }
+  | { readonly type: 'lose' | 'return' | 'restart' | 'swap'; readonly standby: number }
   | { readonly type: 'turns'; readonly count: number }
 
 /** Scripts are long, so that losses can hit operations in progress. */
 const SCRIPT = { minLength: 30, maxLength: 60, size: 'max' } as const
 
-const backup = fc.nat(BACKUPS - 1)
+const standby = fc.nat(STANDBYS - 1)
 const actions: fc.Arbitrary<Action> = fc.oneof(
   {
     weight: 6,
@@ -59,7 +59,7 @@ const actions: fc.Arbitrary<Action> = fc.oneof(
     ),
   },
   fc.record({ type: fc.constant('precopy' as const) }),
-  fc.record({ type: fc.constantFrom('lose', 'return', 'restart', 'swap'), backup }),
+  fc.record({ type: fc.constantFrom('lose', 'return', 'restart', 'swap'), standby }),
   fc.record({ type: fc.constant('turns' as const), count: fc.nat(3) }),
 ) as fc.Arbitrary<Action>
 
@@ -69,11 +69,11 @@ const turn = (): Promise<void> =>
   })
 
 /**
- * A primary and two backups, which compare each applied checkpoint with the memory at its capture.
+ * A primary and two standbys, which compare each applied checkpoint with the memory at its capture.
  */
 class Scene implements AsyncDisposable {
   readonly side: PrimarySide
-  readonly others: BackupSide[] = []
+  readonly others: StandbySide[] = []
   readonly #lose: (() => void)[] = []
   readonly #moments = new Map<number, Uint8Array>()
   readonly #problems: string[] = []
@@ -82,13 +82,13 @@ class Scene implements AsyncDisposable {
 
   constructor(side: PrimarySide) {
     this.side = side
-    for (let index = 0; index < BACKUPS; index++) this.restart(index)
+    for (let index = 0; index < STANDBYS; index++) this.restart(index)
   }
 
   restart(index: number): void {
     this.#lose[index]?.()
     void this.others[index]?.[Symbol.asyncDispose]()
-    const other: BackupSide = makeBackup(`b${index}`, BYTES, {
+    const other: StandbySide = makeStandby(`b${index}`, BYTES, {
       onApplied: (epoch) => {
         this.#check(other, epoch)
       },
@@ -96,8 +96,8 @@ class Scene implements AsyncDisposable {
     this.others[index] = other
   }
 
-  /** Checks an applied checkpoint, before the backup acknowledges it. */
-  #check({ region }: BackupSide, { version, mismatchPages }: AppliedEpoch): void {
+  /** Checks an applied checkpoint, before the standby acknowledges it. */
+  #check({ region }: StandbySide, { version, mismatchPages }: AppliedEpoch): void {
     const { counter } = version.name
     const moment = this.#moments.get(counter)
     this.applied++
@@ -134,16 +134,16 @@ class Scene implements AsyncDisposable {
         await primary.precopy()
         return
       case 'lose':
-        this.#lose[action.backup]?.()
+        this.#lose[action.standby]?.()
         return
       case 'restart':
-        this.restart(action.backup)
+        this.restart(action.standby)
         return
       case 'return':
-        return await this.return(action.backup)
+        return await this.return(action.standby)
       case 'swap':
-        this.#lose[action.backup]?.()
-        return await this.return(action.backup)
+        this.#lose[action.standby]?.()
+        return await this.return(action.standby)
       case 'turns':
         for (let count = 0; count < action.count; count++) await turn()
     }
@@ -153,7 +153,7 @@ class Scene implements AsyncDisposable {
     const other = this.others[index]
     if (other === undefined) return
     // A loss is reported in a later turn.
-    while (this.side.primary.backups().some(({ id }) => id === other.id)) {
+    while (this.side.primary.standbys().some(({ id }) => id === other.id)) {
       if (this.#lose[index] === undefined) return
       this.#lose[index]?.()
       await turn()
@@ -165,20 +165,20 @@ class Scene implements AsyncDisposable {
   async finish(): Promise<void> {
     const { primary, region } = this.side
     for (let round = 0; round < 50; round++) {
-      const attached = new Set(primary.backups().map(({ id }) => id))
+      const attached = new Set(primary.standbys().map(({ id }) => id))
       for (const [index, { id }] of this.others.entries()) {
         if (!attached.has(id)) await this.return(index)
       }
       await this.act({ type: 'checkpoint', waits: true })
       await turn()
-      const phases = primary.backups().map(({ phase }) => phase)
-      if (phases.length === BACKUPS && phases.every((phase) => phase === 'in-sync')) break
+      const phases = primary.standbys().map(({ phase }) => phase)
+      if (phases.length === STANDBYS && phases.every((phase) => phase === 'in-sync')) break
     }
     expect(this.#problems).toEqual([])
     for (const other of this.others) {
       expect(firstDifference(region.buffer, other.region.buffer)).toBeUndefined()
-      expect(Buffer.compare(other.backup.hashes(), await other.region.hashPages())).toBe(0)
-      expect((await other.backup.promote()).name.counter).toBe(this.#counter)
+      expect(Buffer.compare(other.standby.hashes(), await other.region.hashPages())).toBe(0)
+      expect((await other.standby.promote()).name.counter).toBe(this.#counter)
     }
   }
 
@@ -195,7 +195,7 @@ describe('random writes, checkpoints and disconnects', () => {
       await fc.assert(
         fc.asyncProperty(fc.array(actions, SCRIPT), async (script) => {
           await using scene = new Scene(await startPrimary(BYTES, { compression }))
-          for (let index = 0; index < BACKUPS; index++) await scene.return(index)
+          for (let index = 0; index < STANDBYS; index++) await scene.return(index)
           for (const action of script) await scene.act(action)
           await scene.finish()
           applied += scene.applied
@@ -213,7 +213,7 @@ describe('stopping at any moment', () => {
   /** Replicates for `delay` microtask turns, and then stops both sides. */
   async function run(delay: number, order: number): Promise<void> {
     const side = await startPrimary(BYTES)
-    const other = makeBackup('b', BYTES)
+    const other = makeStandby('b', BYTES)
     side.region.buffer.fill(1)
     const work = (async () => {
       await connect(side, other)
@@ -224,7 +224,7 @@ describe('stopping at any moment', () => {
     })().catch((error: unknown) => error)
     for (let count = 0; count < delay; count++) await Promise.resolve()
     if (delay % 2 === 0) await turn()
-    const stops = [() => side.primary.stop(), () => other.backup.stop()]
+    const stops = [() => side.primary.stop(), () => other.standby.stop()]
     if (order === 1) stops.reverse()
     await Promise.all(stops.map((stop) => stop()))
     expect(await work).toMatchObject({ code: 'ERR_RAM_CLOSED' })
@@ -250,7 +250,7 @@ describe('stopping at any moment', () => {
   it('by promotion yields at least the last acknowledged image, if there is one', async () => {
     for (const moment of moments) {
       await using side = await startPrimary(BYTES)
-      await using other = makeBackup('b', BYTES)
+      await using other = makeStandby('b', BYTES)
       await connect(side, other)
       const moments = [side.region.buffer.slice()]
       let acknowledged = 0
@@ -265,7 +265,7 @@ describe('stopping at any moment', () => {
       })()
       for (let count = 0; count < moment; count++) await turn()
       try {
-        const { name } = await other.backup.promote()
+        const { name } = await other.standby.promote()
         expect(name.counter).toBeGreaterThanOrEqual(acknowledged)
         const image = moments[name.counter] ?? new Uint8Array(0)
         expect(firstDifference(image, other.region.buffer)).toBeUndefined()
@@ -293,7 +293,7 @@ describe('stopping at any moment', () => {
     }
     const primary = createPrimary({ region, clock })
     await primary.start()
-    await using other = makeBackup('b', BYTES)
+    await using other = makeStandby('b', BYTES)
     const pair = await connect({ primary }, other)
     await bringInSync({ primary })
     pair.suspend()
@@ -303,7 +303,7 @@ describe('stopping at any moment', () => {
     primary.addEventListener('acknowledged', ({ detail }) => events.push(detail))
     await primary.stop()
     expect(pair.opener.state).toBe('closed')
-    // No backup has acknowledged the checkpoint, so its output must not be released.
+    // No standby has acknowledged the checkpoint, so its output must not be released.
     expect(events).toEqual([])
     expect(primary.stats().lastAcknowledged).toEqual(lastAcknowledged)
     await expect(acknowledged).rejects.toMatchObject({ code: 'ERR_RAM_CLOSED' })
@@ -312,7 +312,7 @@ describe('stopping at any moment', () => {
 
 it('syncs a standby over a channel with a small buffer', async () => {
   await using side = await startPrimary(1024 * PAGE)
-  await using other = makeBackup('b', 1024 * PAGE)
+  await using other = makeStandby('b', 1024 * PAGE)
   side.region.buffer.fill(7)
   await connect(side, other, 2.5 * 2 ** 20)
   await bringInSync(side)

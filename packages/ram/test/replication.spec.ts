@@ -3,12 +3,12 @@ import { HEAD_BYTES } from '../src/constants.ts'
 import type { AppliedEpoch, EpochAttachment } from '../src/index.ts'
 import { createPrimary, createBoottimeClock, JOIN_PAGES_MAX } from '../src/index.ts'
 import {
-  type BackupSide,
+  type StandbySide,
   bringInSync,
   channelPair,
   connect,
   firstDifference,
-  makeBackup,
+  makeStandby,
   nextEvent,
   PAGE,
   type PrimarySide,
@@ -18,7 +18,7 @@ import {
 } from './kit/cluster.ts'
 
 const BYTES = 256 * PAGE
-/** This is too large for a joining checkpoint, so the backup is first filled in the background. */
+/** This is too large for a joining checkpoint, so the standby is first filled in the background. */
 const LARGE = 2 * JOIN_PAGES_MAX * PAGE
 
 const open: AsyncDisposable[] = []
@@ -31,19 +31,20 @@ const keep = <Side extends AsyncDisposable>(side: Side): Side => {
 }
 const primaryOf = async (...args: Parameters<typeof startPrimary>): Promise<PrimarySide> =>
   keep(await startPrimary(...args))
-const backupOf = (...args: Parameters<typeof makeBackup>): BackupSide => keep(makeBackup(...args))
+const standbyOf = (...args: Parameters<typeof makeStandby>): StandbySide =>
+  keep(makeStandby(...args))
 
-async function expectSame(one: PrimarySide | BackupSide, other: BackupSide): Promise<void> {
+async function expectSame(one: PrimarySide | StandbySide, other: StandbySide): Promise<void> {
   expect(firstDifference(one.region.buffer, other.region.buffer)).toBeUndefined()
   const hashes = await other.region.hashPages()
-  expect(Buffer.compare(hashes, other.backup.hashes()), 'the table of hashes').toBe(0)
+  expect(Buffer.compare(hashes, other.standby.hashes()), 'the table of hashes').toBe(0)
 }
 
 describe('a standby', () => {
   it('joins with the first checkpoint, and holds each one that is acknowledged', async () => {
     const side = await primaryOf(BYTES)
     stampPages(side.region, 0, 100)
-    const other = backupOf('b', BYTES)
+    const other = standbyOf('b', BYTES)
     await connect(side, other)
     await bringInSync(side)
     await expectSame(side, other)
@@ -52,7 +53,7 @@ describe('a standby', () => {
       side.region.buffer.fill(0, 0, round * 100)
       const { name, by } = await replicate(side)
       expect(by).toEqual(['b'])
-      expect(other.backup.applied?.name).toEqual(name)
+      expect(other.standby.applied?.name).toEqual(name)
       await expectSame(side, other)
     }
     const { pages, epochs } = side.primary.stats()
@@ -62,7 +63,7 @@ describe('a standby', () => {
 
   it("keeps the checkpoint's image while the writer continues", async () => {
     const side = await primaryOf(BYTES)
-    const other = backupOf('b', BYTES)
+    const other = standbyOf('b', BYTES)
     await connect(side, other)
     stampPages(side.region, 0, 200)
     await bringInSync(side)
@@ -78,11 +79,11 @@ describe('a standby', () => {
   it('that is not usable applies checkpoints, but is not counted as holding them', async () => {
     const side = await primaryOf(BYTES)
     let isUsable = false
-    const other = backupOf('b', BYTES, { isUsable: () => isUsable })
+    const other = standbyOf('b', BYTES, { isUsable: () => isUsable })
     await connect(side, other)
     await bringInSync(side)
     const { name, by } = await replicate(side)
-    expect([by, other.backup.applied?.name]).toEqual([[], name])
+    expect([by, other.standby.applied?.name]).toEqual([[], name])
     isUsable = true
     expect((await replicate(side)).by).toEqual(['b'])
     await expectSame(side, other)
@@ -90,10 +91,10 @@ describe('a standby', () => {
 
   it('can be one of several, each of which may join late', async () => {
     const side = await primaryOf(BYTES)
-    const others: BackupSide[] = []
+    const others: StandbySide[] = []
     for (const id of ['a', 'b', 'c']) {
       stampPages(side.region, others.length * 10, 40, others.length)
-      others.push(backupOf(id, BYTES))
+      others.push(standbyOf(id, BYTES))
       const last = others.at(-1)
       if (last !== undefined) await connect(side, last)
       await bringInSync(side)
@@ -106,12 +107,12 @@ describe('a standby', () => {
 
   it('is filled in the background while the others keep getting checkpoints', async () => {
     const side = await primaryOf(LARGE)
-    const early = backupOf('early', LARGE)
+    const early = standbyOf('early', LARGE)
     await connect(side, early)
     await bringInSync(side)
     stampPages(side.region, 0, 2 * JOIN_PAGES_MAX)
     await replicate(side)
-    const late = backupOf('late', LARGE)
+    const late = standbyOf('late', LARGE)
     const seen = new Set<string>()
     side.primary.addEventListener('backup:phase', ({ detail }) => {
       if (detail.id === 'late') seen.add(detail.phase)
@@ -127,7 +128,7 @@ describe('a standby', () => {
 
   it('gets the pages that were pre-copied before the first checkpoint', async () => {
     const side = await primaryOf(BYTES)
-    const other = backupOf('b', BYTES)
+    const other = standbyOf('b', BYTES)
     await connect(side, other)
     stampPages(side.region, 0, 50)
     expect(await side.primary.precopy()).toBeGreaterThanOrEqual(50)
@@ -135,7 +136,7 @@ describe('a standby', () => {
     await bringInSync(side)
     await expectSame(side, other)
     stampPages(side.region, 0, 3, 3)
-    expect(await side.primary.precopy(), 'with a backup in sync').toBe(0)
+    expect(await side.primary.precopy(), 'with a standby in sync').toBe(0)
     await replicate(side)
     await expectSame(side, other)
   })
@@ -143,7 +144,7 @@ describe('a standby', () => {
 
 it('compression can change between checkpoints', async () => {
   const side = await primaryOf(BYTES)
-  const other = backupOf('b', BYTES)
+  const other = standbyOf('b', BYTES)
   await connect(side, other)
   await bringInSync(side)
   let round = 1
@@ -168,7 +169,7 @@ describe('statistics', () => {
     expect(alone.by).toEqual([])
     expect(side.primary.stats()).toMatchObject({ epochs: 0 })
     expect(side.primary.stats()).not.toHaveProperty('lastAcknowledged')
-    const other = backupOf('b', BYTES)
+    const other = standbyOf('b', BYTES)
     const pair = await connect(side, other)
     await bringInSync(side)
     const held = await replicate(side)
@@ -189,7 +190,7 @@ describe('bytes by encoding', () => {
 
   it('add up to the payload size of a checkpoint', async () => {
     const side = await primaryOf(BYTES, { compression: 'lz4' })
-    await connect(side, backupOf('b', BYTES))
+    await connect(side, standbyOf('b', BYTES))
     expect(side.primary.stats().encodedBytes).toEqual({ zero: 0, words: 0, raw: 0, lz4: 0 })
     stampPages(side.region, 0, 100)
     await bringInSync(side)
@@ -210,7 +211,7 @@ describe('bytes by encoding', () => {
   it('include the data sent to fill a standby', async () => {
     const side = await primaryOf(LARGE)
     stampPages(side.region, 0, 2 * JOIN_PAGES_MAX)
-    await connect(side, backupOf('b', LARGE))
+    await connect(side, standbyOf('b', LARGE))
     await bringInSync(side)
     expect(side.primary.stats().encodedBytes.raw).toBeGreaterThan(0.9 * LARGE)
   })
@@ -220,10 +221,10 @@ describe('a standby that reconnects', () => {
   it('gets only the pages that changed since it left', async () => {
     const side = await primaryOf(BYTES)
     stampPages(side.region, 0, 256)
-    const other = backupOf('b', BYTES)
+    const other = standbyOf('b', BYTES)
     const pair = await connect(side, other)
     await bringInSync(side)
-    const gone = nextEvent(other.backup, 'detached')
+    const gone = nextEvent(other.standby, 'detached')
     pair.lose()
     await gone
     stampPages(side.region, 10, 2, 2)
@@ -240,7 +241,7 @@ describe('a standby that reconnects', () => {
 
   it('after a disconnect during a checkpoint loses nothing', async () => {
     const side = await primaryOf(BYTES)
-    const other = backupOf('b', BYTES)
+    const other = standbyOf('b', BYTES)
     let pair = await connect(side, other)
     await bringInSync(side)
     for (let round = 0; round < 20; round++) {
@@ -257,23 +258,23 @@ describe('a standby that reconnects', () => {
 
   it('is filled if it missed many pages, and cannot be promoted meanwhile', async () => {
     const side = await primaryOf(LARGE)
-    const other = backupOf('b', LARGE)
+    const other = standbyOf('b', LARGE)
     const pair = await connect(side, other)
     await bringInSync(side)
-    const gone = nextEvent(other.backup, 'detached')
+    const gone = nextEvent(other.standby, 'detached')
     pair.lose()
     await gone
     stampPages(side.region, 0, JOIN_PAGES_MAX + 1)
     await replicate(side)
-    expect(other.backup.applied).toBeDefined()
+    expect(other.standby.applied).toBeDefined()
     await connect(side, other)
-    while (other.backup.applied !== undefined) await new Promise((done) => setImmediate(done))
-    await expect(other.backup.promote()).rejects.toMatchObject({ code: 'ERR_RAM_NOT_PROMOTABLE' })
+    while (other.standby.applied !== undefined) await new Promise((done) => setImmediate(done))
+    await expect(other.standby.promote()).rejects.toMatchObject({ code: 'ERR_RAM_NOT_PROMOTABLE' })
   })
 
-  it('can be attached again from within the backup:lost event', async () => {
+  it('can be attached again from within the standby:lost event', async () => {
     const side = await primaryOf(BYTES)
-    const other = backupOf('b', BYTES)
+    const other = standbyOf('b', BYTES)
     const pair = await connect(side, other)
     await bringInSync(side)
     side.primary.addEventListener('backup:lost', () => void connect(side, other), { once: true })
@@ -290,7 +291,7 @@ describe('a standby that reconnects', () => {
 describe('the loss of a standby', () => {
   it('is reported before the checkpoint counts as acknowledged without it', async () => {
     const side = await primaryOf(BYTES)
-    const other = backupOf('b', BYTES)
+    const other = standbyOf('b', BYTES)
     const pair = await connect(side, other)
     await bringInSync(side)
     const events: string[] = []
@@ -307,7 +308,7 @@ describe('the loss of a standby', () => {
 
   it('cancels the work for its old channel, but not for its new one', async () => {
     const side = await primaryOf(LARGE)
-    const other = backupOf('b', LARGE)
+    const other = standbyOf('b', LARGE)
     const room = 2.5 * 2 ** 20
     const pair = await connect(side, other, room)
     await bringInSync(side)
@@ -337,7 +338,7 @@ describe('a checkpoint attachment', () => {
   async function attachments(attachment?: EpochAttachment): Promise<AppliedEpoch[]> {
     const side = await primaryOf(BYTES)
     const epochs: AppliedEpoch[] = []
-    const other = backupOf('b', BYTES, { onApplied: (epoch) => void epochs.push(epoch) })
+    const other = standbyOf('b', BYTES, { onApplied: (epoch) => void epochs.push(epoch) })
     await connect(side, other)
     const init = attachment === undefined ? {} : { attachment }
     while (epochs.length < 2) {
@@ -362,7 +363,7 @@ describe('a checkpoint attachment', () => {
 
   it('has a size limit, and exceeding it loses no dirty pages', async () => {
     const side = await primaryOf(BYTES)
-    const other = backupOf('b', BYTES)
+    const other = standbyOf('b', BYTES)
     await connect(side, other)
     await bringInSync(side)
     stampPages(side.region, 0, 3)
@@ -378,7 +379,7 @@ describe('a checkpoint attachment', () => {
     const side = await primaryOf(BYTES)
     const taken: AppliedEpoch[] = []
     let fails = false
-    const other = backupOf('b', BYTES, {
+    const other = standbyOf('b', BYTES, {
       onApplied: (epoch) => {
         if (fails) throw new Error('no room for it')
         taken.push(epoch)
@@ -388,14 +389,14 @@ describe('a checkpoint attachment', () => {
     await bringInSync(side)
     fails = true
     stampPages(side.region, 0, 3)
-    const refused = nextEvent(other.backup, 'refused')
+    const refused = nextEvent(other.standby, 'refused')
     const { by } = await replicate(side, { attachment: { full, difference } })
     expect(by).toEqual([])
     expect(await refused).toEqual({
       code: 'ERR_RAM_REJECTED',
       text: 'the checkpoint was rejected: no room for it',
     })
-    expect(other.backup.applied).toBeUndefined()
+    expect(other.standby.applied).toBeUndefined()
     fails = false
     while (!(await replicate(side, { attachment: { full, difference } })).by.includes(other.id)) {
       await new Promise((done) => setImmediate(done))
@@ -406,7 +407,7 @@ describe('a checkpoint attachment', () => {
 })
 
 it('a primary rejects calls before it is started', async () => {
-  const { region } = backupOf('b', BYTES)
+  const { region } = standbyOf('b', BYTES)
   const primary = createPrimary({ region, clock: createBoottimeClock() })
   expect(() => primary.tracker).toThrow(/not started/)
   expect(() => primary.attach(channelPair('x').opener)).toThrow(/not started/)

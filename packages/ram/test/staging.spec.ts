@@ -4,7 +4,7 @@ import {
   bringInSync,
   connect,
   firstDifference,
-  makeBackup,
+  makeStandby,
   PAGE,
   replicate,
   stampPages,
@@ -15,7 +15,7 @@ const BYTES = 256 * PAGE
 
 it('pages written while a checkpoint is in flight count once, and go in the next', async () => {
   const side = await startPrimary(BYTES)
-  const other = makeBackup('b', BYTES)
+  const other = makeStandby('b', BYTES)
   onTestFinished(async () => {
     await side[Symbol.asyncDispose]()
     await other[Symbol.asyncDispose]()

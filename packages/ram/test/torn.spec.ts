@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { Checkpoint } from '../src/index.ts'
-import { bringInSync, connect, makeBackup, PAGE, replicate, startPrimary } from './kit/cluster.ts'
+import { bringInSync, connect, makeStandby, PAGE, replicate, startPrimary } from './kit/cluster.ts'
 
 const PAGES = 64
 const BYTES = PAGES * PAGE
@@ -17,14 +17,14 @@ const END = 3
 
 type Side = Awaited<ReturnType<typeof startPrimary>>
 let side: Side
-let other: ReturnType<typeof makeBackup>
+let other: ReturnType<typeof makeStandby>
 let worker: Worker
 let state: Int32Array<SharedArrayBuffer>
 
 beforeEach(async () => {
   // The worker writes through its own untracked mapping, so use a tier that reads the memory.
   side = await startPrimary(BYTES, { tier: 'hash' })
-  other = makeBackup('b', BYTES)
+  other = makeStandby('b', BYTES)
   await connect(side, other)
   await bringInSync(side)
   state = new Int32Array(new SharedArrayBuffer(4))
@@ -55,7 +55,7 @@ function resume(): void {
   Atomics.notify(state, 0)
 }
 
-/** Returns all stamps in the backup's image. */
+/** Returns all stamps in the standby's image. */
 function stamps(): Set<number> {
   const view = new DataView(other.region.buffer.buffer)
   const found = new Set<number>()

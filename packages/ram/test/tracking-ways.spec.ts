@@ -2,11 +2,11 @@
 import { fstatSync } from 'node:fs'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
-  type BackupSide,
+  type StandbySide,
   bringInSync,
   connect,
   firstDifference,
-  makeBackup,
+  makeStandby,
   PAGE,
   type PrimarySide,
   replicate,
@@ -25,12 +25,13 @@ const keep = <Side extends AsyncDisposable>(side: Side): Side => {
 }
 const primaryOf = async (...args: Parameters<typeof startPrimary>): Promise<PrimarySide> =>
   keep(await startPrimary(...args))
-const backupOf = (...args: Parameters<typeof makeBackup>): BackupSide => keep(makeBackup(...args))
+const standbyOf = (...args: Parameters<typeof makeStandby>): StandbySide =>
+  keep(makeStandby(...args))
 
-async function expectSame(one: PrimarySide | BackupSide, other: BackupSide): Promise<void> {
+async function expectSame(one: PrimarySide | StandbySide, other: StandbySide): Promise<void> {
   expect(firstDifference(one.region.buffer, other.region.buffer)).toBeUndefined()
   const hashes = await other.region.hashPages()
-  expect(Buffer.compare(hashes, other.backup.hashes()), 'the table of hashes').toBe(0)
+  expect(Buffer.compare(hashes, other.standby.hashes()), 'the table of hashes').toBe(0)
 }
 
 const TIERS = ['async', 'sync', 'hash', 'shadow'] as const
@@ -52,7 +53,7 @@ describe('replication', () => {
         it(`works with tracking tier ${tier} and compression ${compression}`, async () => {
           const side = await primaryOf(BYTES, { tier, compression })
           expect(side.primary.tracker).toEqual({ tier, rejected: [] })
-          const other = backupOf('b', BYTES)
+          const other = standbyOf('b', BYTES)
           stampPages(side.region, 0, 256)
           await connect(side, other)
           await bringInSync(side)
@@ -70,7 +71,7 @@ describe('replication', () => {
 describe('scrubbing', () => {
   it('finds corrupted pages on a standby', async () => {
     const side = await primaryOf(BYTES)
-    const other = backupOf('b', BYTES)
+    const other = standbyOf('b', BYTES)
     stampPages(side.region, 0, 100)
     await connect(side, other)
     await bringInSync(side)
@@ -91,7 +92,7 @@ describe('scrubbing', () => {
 it('copies only the non-zero pages of a sparse 1 GiB region', async () => {
   const bytes = 2 ** 30
   const side = await primaryOf(bytes)
-  const other = backupOf('b', bytes)
+  const other = standbyOf('b', bytes)
   stampPages(side.region, 100_000, 3)
   await connect(side, other)
   await bringInSync(side)
@@ -102,5 +103,5 @@ it('copies only the non-zero pages of a sparse 1 GiB region', async () => {
     expect(usedBytes).toBeGreaterThanOrEqual(6 * PAGE)
     expect(usedBytes).toBeLessThan(64 * PAGE)
   }
-  expect(Buffer.compare(await side.region.hashPages(), other.backup.hashes())).toBe(0)
+  expect(Buffer.compare(await side.region.hashPages(), other.standby.hashes())).toBe(0)
 })

@@ -89,7 +89,7 @@ export class StandbyLinks {
   drop(id: NodeId): void {
     if (this.#kept.delete(id)) {
       note(this.#host.scenario, id, 'move: a standby is given up')
-      this.#commit.protect({ type: 'left', backup: id })
+      this.#commit.protect({ type: 'left', standby: id })
     }
     const link = this.#links.get(id)
     if (link === undefined) return
@@ -151,7 +151,7 @@ export class StandbyLinks {
   #left(link: Link): void {
     this.#inFlight?.awaited.delete(link)
     this.#inFlight?.by.delete(link)
-    this.#commit.protect({ type: 'left', backup: link.id })
+    this.#commit.protect({ type: 'left', standby: link.id })
     this.#complete()
   }
 

@@ -39,7 +39,7 @@ export type ProtectionInput =
    */
   | { readonly type: 'acknowledged'; readonly epoch: number; readonly by: readonly NodeId[] }
   /** A standby disconnected or needs a resync, and gets no more checkpoints. */
-  | { readonly type: 'left'; readonly backup: NodeId }
+  | { readonly type: 'left'; readonly standby: NodeId }
   /** The guest is paused to migrate to an in-sync standby. `stay` cancels the migration. */
   | { readonly type: 'depart'; readonly departure: VmDeparture }
   | { readonly type: 'stay' }
@@ -140,9 +140,9 @@ export class ProtectionCore {
    * next update is committed. Under `hold`, the members of a settled waiting record may be
    * resynced, since otherwise no standby would ever be in sync again.
    */
-  mustStay(backup: NodeId): boolean {
+  mustStay(standby: NodeId): boolean {
     const isSettled = this.#committed.isWaiting === true && this.#pending === undefined
-    return !isSettled && this.#mayTakeOver().includes(backup)
+    return !isSettled && this.#mayTakeOver().includes(standby)
   }
 
   step(input: ProtectionInput): ProtectionEffect[] {
@@ -161,7 +161,7 @@ export class ProtectionCore {
       case 'acknowledged':
         return this.#acknowledge(input.epoch, input.by)
       case 'left':
-        this.#holders = this.#holders.filter((id) => id !== input.backup)
+        this.#holders = this.#holders.filter((id) => id !== input.standby)
         return []
       case 'depart':
         this.#departure = input.departure

@@ -19,7 +19,7 @@ function apply(disk: number[], writes: readonly DiskWrite[]): void {
 class World {
   readonly core = new DiskReplicaCore()
   readonly active = Array.from({ length: BLOCKS }, () => 0)
-  readonly backup = Array.from({ length: BLOCKS }, () => 9)
+  readonly standby = Array.from({ length: BLOCKS }, () => 9)
   /** The disk that a crash would leave, or undefined while it matches no checkpoint. */
   durable: readonly number[] | undefined
   #isOpen = true
@@ -68,7 +68,7 @@ class World {
     if (isLost) return
     this.#do(this.core.step({ type: 'applied', epoch }))
     assert.ok(this.core.isWhole)
-    assert.deepEqual(this.backup, this.active)
+    assert.deepEqual(this.standby, this.active)
     assert.deepEqual(this.durable, this.active)
   }
 
@@ -78,7 +78,7 @@ class World {
     const { isWhole } = this.core
     this.#do(this.core.step({ type: 'promoted' }))
     assert.equal(isWhole, durable !== undefined)
-    if (isWhole) assert.deepEqual(this.backup, durable)
+    if (isWhole) assert.deepEqual(this.standby, durable)
   }
 
   #do(effects: readonly DiskReplicaEffect[]): void {
@@ -87,8 +87,8 @@ class World {
       if (effect.type === 'close') this.#isOpen = false
       if (effect.type === 'write' && effect.writes.length > 0) assert.ok(this.#isOpen)
       if (effect.type === 'commit') assert.ok(!this.#isOpen)
-      if (effect.type === 'write' || effect.type === 'commit') apply(this.backup, effect.writes)
-      this.durable = this.#isOpen ? undefined : [...this.backup]
+      if (effect.type === 'write' || effect.type === 'commit') apply(this.standby, effect.writes)
+      this.durable = this.#isOpen ? undefined : [...this.standby]
     }
   }
 }

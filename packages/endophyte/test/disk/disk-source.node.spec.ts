@@ -42,8 +42,8 @@ describe('a disk replica that is resynced', () => {
   test('matches the next checkpoint, whatever the guest writes meanwhile', async () => {
     const { disk, source } = await makeActive()
     for (let at = 0; at < 40; at++) await disk.volume.write(at * MEBIBYTE, block(at + 1))
-    const backup = await openDisk(await makeFolder())
-    const link = new Link(source, backup.follow(whole.isMemoryWhole))
+    const standby = await openDisk(await makeFolder())
+    const link = new Link(source, standby.follow(whole.isMemoryWhole))
     let isJoined = false
     void link.joined.then(() => (isJoined = true))
     let written = 0
@@ -55,17 +55,17 @@ describe('a disk replica that is resynced', () => {
       await takeEpoch(source, [link])
       expect(link.replica.isWhole).toBe(true)
       for (let at = 0; at < 40; at++) {
-        expect(await tagAt(backup, at * MEBIBYTE)).toBe(await tagAt(disk, at * MEBIBYTE))
+        expect(await tagAt(standby, at * MEBIBYTE)).toBe(await tagAt(disk, at * MEBIBYTE))
       }
     }
     await disk.volume.write(0, block(7))
-    expect(await tagAt(backup, 0)).toBe(100) // The write is not applied before its checkpoint.
+    expect(await tagAt(standby, 0)).toBe(100) // The write is not applied before its checkpoint.
   })
 
   test('handles a checkpoint with more writes than fit in one message', async () => {
     const { disk, source } = await makeActive()
-    const backup = await openDisk(await makeFolder())
-    const link = new Link(source, backup.follow(whole.isMemoryWhole))
+    const standby = await openDisk(await makeFolder())
+    const link = new Link(source, standby.follow(whole.isMemoryWhole))
     await link.joined
     await takeEpoch(source, [link])
     const bytes = Buffer.concat(Array.from({ length: 640 }, (_, at) => block(at)))
@@ -73,16 +73,16 @@ describe('a disk replica that is resynced', () => {
     await disk.volume.write(MEBIBYTE, bytes)
     await takeEpoch(source, [link])
     const found = Buffer.alloc(bytes.length)
-    await backup.volume.read(MEBIBYTE, found)
-    expect([await tagAt(backup, 0), found.equals(bytes)]).toEqual([9, true])
+    await standby.volume.read(MEBIBYTE, found)
+    expect([await tagAt(standby, 0), found.equals(bytes)]).toEqual([9, true])
   })
 
   test('needs only a small transfer after a disconnect and a restart', async () => {
     const { disk, source } = await makeActive()
     for (let at = 0; at < 64; at++) await disk.volume.write(at * MEBIBYTE, block(at + 1))
     const folder = await makeFolder()
-    const backup = await openDisk(folder)
-    const link = new Link(source, backup.follow(whole.isMemoryWhole))
+    const standby = await openDisk(folder)
+    const link = new Link(source, standby.follow(whole.isMemoryWhole))
     await link.joined
     await takeEpoch(source, [link])
     const fullBytes = sentBytes(link)
@@ -93,7 +93,7 @@ describe('a disk replica that is resynced', () => {
     await disk.volume.write(MEBIBYTE, block(71))
     await takeEpoch(source, [])
     await disk.volume.write(2 * MEBIBYTE, block(72))
-    await backup.close()
+    await standby.close()
 
     const again = await openDisk(folder)
     const next = new Link(source, again.follow(whole.isMemoryWhole))
@@ -109,16 +109,16 @@ describe('a disk replica that is resynced', () => {
   test('on the former active host discards its unreplicated writes', async () => {
     const first = await makeActive()
     const folder = await makeFolder()
-    const backup = await openDisk(folder)
-    const link = new Link(first.source, backup.follow(whole.isMemoryWhole))
+    const standby = await openDisk(folder)
+    const link = new Link(first.source, standby.follow(whole.isMemoryWhole))
     await link.joined
     await first.disk.volume.write(0, block(1))
     await takeEpoch(first.source, [link])
     await first.disk.volume.write(5 * MEBIBYTE, block(2)) // This write is in no checkpoint.
     await first.disk.close()
     await link.replica.promote()
-    const source = backup.use(2n, COMMIT, { failed: NEVER, broken: NEVER })
-    await backup.volume.write(9 * MEBIBYTE, block(3))
+    const source = standby.use(2n, COMMIT, { failed: NEVER, broken: NEVER })
+    await standby.volume.write(9 * MEBIBYTE, block(3))
 
     const back = await openDisk(first.folder)
     expect(back.state).toEqual({ kind: 'used', fencing: 1n })
@@ -140,23 +140,23 @@ describe('a disk replica that is resynced', () => {
     const slow = Promise.withResolvers<void>()
     memory.onOperation = ({ type }) => (type === 'write' ? slow.promise : undefined)
     const asked = served.write(0, block(1))
-    const backup = await openDisk(await makeFolder())
-    const link = new Link(source, backup.follow(whole.isMemoryWhole))
+    const standby = await openDisk(await makeFolder())
+    const link = new Link(source, standby.follow(whole.isMemoryWhole))
     const first = await Promise.race([link.joined, untilFollowed(served).then(() => 'followed')])
     expect(first).toBe('followed')
     slow.resolve()
     await asked
     await link.joined
     await takeEpoch(source, [link])
-    expect(await tagAt(backup, 0)).toBe(1)
+    expect(await tagAt(standby, 0)).toBe(1)
   })
 
   test('does not join with a checkpoint that was captured before the resync', async () => {
     const { disk, source } = await makeActive()
     const epoch = source.capture()
     await disk.volume.write(0, block(1))
-    const backup = await openDisk(await makeFolder())
-    const link = new Link(source, backup.follow(whole.isMemoryWhole))
+    const standby = await openDisk(await makeFolder())
+    const link = new Link(source, standby.follow(whole.isMemoryWhole))
     const served = disk.volume as ServedDisk
     const first = await Promise.race([link.joined, untilFollowed(served).then(() => 'followed')])
     expect(first).toBe('followed')
@@ -181,12 +181,12 @@ describe('a disk replica that is resynced', () => {
 test('a standby that cannot write cannot take over, and notifies the active host', async () => {
   const { disk, source } = await makeActive()
   const folder = await makeFolder()
-  const backup = await openDisk(folder)
-  const link = new Link(source, backup.follow(whole.isMemoryWhole))
+  const standby = await openDisk(folder)
+  const link = new Link(source, standby.follow(whole.isMemoryWhole))
   await link.joined
   await takeEpoch(source, [link])
   expect(link.replica.isWhole).toBe(true)
-  await backup.close()
+  await standby.close()
   await disk.volume.write(0, block(1))
   await expect(takeEpoch(source, [link])).rejects.toThrow()
   expect(link.replica.isWhole).toBe(false)

@@ -3,7 +3,7 @@ import type { TrackerTierName } from '@mycelium/ram'
 import type { GuardedMachineInit } from '../../src/index.ts'
 
 /** `survivor`: the last host that is left boots the guest from its disk. */
-export type HostRole = 'active' | 'backup' | 'survivor'
+export type HostRole = 'active' | 'standby' | 'survivor'
 
 export interface NetworkHostConfig {
   readonly vm: string

@@ -72,6 +72,6 @@ process.on('message', (command: NetworkHostCommand) => {
   else host.setPeers(command as NodeId[])
 })
 process.on('disconnect', () => process.exit())
-if (config.role === 'backup') await host.startBackup()
+if (config.role === 'standby') await host.startStandby()
 else await host.startActive({ fromDisk: config.role === 'survivor' })
 tell({ type: 'ready' })

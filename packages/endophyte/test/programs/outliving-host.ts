@@ -40,7 +40,7 @@ process.stdin.destroy()
 
 const head = await active.saveHead()
 const state = await active.stopAndSaveState().state
-await using backup = machines.create('wait')
-await backup.start()
-await backup.load(head, state)
-process.stdout.write(backup.writer?.shimSocketFd === undefined ? 'no shim' : 'loaded')
+await using standby = machines.create('wait')
+await standby.start()
+await standby.load(head, state)
+process.stdout.write(standby.writer?.shimSocketFd === undefined ? 'no shim' : 'loaded')

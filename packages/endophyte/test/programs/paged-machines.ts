@@ -25,7 +25,7 @@ await active.start()
 const head = await active.saveHead()
 const state = await active.stopAndSaveState().state
 process.env['PAGE_BYTES'] = process.argv[2]
-await using backup = createGuardedMachine(init, 'wait')
-await backup.start()
-await backup.load(head, state)
+await using standby = createGuardedMachine(init, 'wait')
+await standby.start()
+await standby.load(head, state)
 process.stdout.write('loaded')

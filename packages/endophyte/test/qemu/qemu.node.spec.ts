@@ -84,8 +84,8 @@ test('pausing and resuming 100 times leaks nothing and does not affect the guest
 
 test('a second QEMU resumes from header, state and memory, and can reboot', async () => {
   await using active = await makeGuest(host)
-  await using backup = await makeGuest(host, { role: 'wait' })
-  await backup.qemu.start()
+  await using standby = await makeGuest(host, { role: 'wait' })
+  await standby.qemu.start()
   await active.qemu.start()
   await active.qemu.cont()
   await active.line(/^tick /)
@@ -93,20 +93,20 @@ test('a second QEMU resumes from header, state and memory, and can reboot', asyn
   expect(await active.qemu.saveHead()).toEqual(head) // Saving the head is repeatable.
   await active.line(/^tick \d*0 /) // The guest keeps running after the head was saved.
   const state = await active.qemu.stopAndSaveState().state
-  copyMemory(active, backup)
+  copyMemory(active, standby)
   await active.qemu.stop()
   const last = parseGuestTick(active.lines.at(-1) ?? '')
-  const next = backup.line(/^tick /)
-  await backup.qemu.loadAndContinue(joinStream(head, state))
+  const next = standby.line(/^tick /)
+  await standby.qemu.loadAndContinue(joinStream(head, state))
   const resumed = parseGuestTick(await next)
   expect(resumed?.errors).toBe(0)
   // A line that the pause cut in two is complete on neither console.
   expect((resumed?.tick ?? 0) - (last?.tick ?? 0)).toBeOneOf([1, 2])
-  const later = parseGuestTick(await backup.line(/^tick \d*0 /))
+  const later = parseGuestTick(await standby.line(/^tick \d*0 /))
   expect(later?.errors).toBe(0)
-  const reset = backup.event('reset')
-  const ready = backup.line(/^READY /)
-  backup.qemu.type('reboot\n')
+  const reset = standby.event('reset')
+  const ready = standby.line(/^READY /)
+  standby.qemu.type('reboot\n')
   expect(await reset).toEqual({ guest: true, reason: 'guest-reset' })
   await ready
 })
@@ -163,12 +163,12 @@ test('an unloadable stream fails with a coded error, and QEMU exits', async () =
   await active.qemu.start()
   const head = await active.qemu.saveHead()
   const state = await active.qemu.stopAndSaveState().state
-  await using backup = await makeGuest(host, { role: 'wait' })
-  await backup.qemu.start()
+  await using standby = await makeGuest(host, { role: 'wait' })
+  await standby.qemu.start()
   const stream = joinStream(head, state)
-  const failed = backup.qemu.load(stream.subarray(0, stream.length - 1_000))
+  const failed = standby.qemu.load(stream.subarray(0, stream.length - 1_000))
   await expect(failed).rejects.toMatchObject({ code: 'ERR_ENDOPHYTE_MACHINE_STATE', doing: 'load' })
-  await backup.qemu.exited
+  await standby.qemu.exited
   await using other = await makeGuest(host)
   await other.qemu.start()
   await expect(other.qemu.load(stream)).rejects.toMatchObject({

@@ -41,18 +41,18 @@ describe('a guest with two vCPUs resumes', () => {
     if (other === undefined) return skip(why)
     const [from, to] = isBack ? [other, host.probe] : [host.probe, other]
     await using active = await makeGuest({ ...host, probe: from }, { vcpus: 2 })
-    await using backup = await makeGuest({ ...host, probe: to }, { vcpus: 2, role: 'wait' })
-    await backup.qemu.start()
+    await using standby = await makeGuest({ ...host, probe: to }, { vcpus: 2, role: 'wait' })
+    await standby.qemu.start()
     await active.qemu.start()
     await active.qemu.cont()
     await active.line(/^tick /)
     const head = await active.qemu.saveHead()
     const state = await active.qemu.stopAndSaveState().state
-    copyMemory(active, backup)
+    copyMemory(active, standby)
     await active.qemu.stop()
     const last = parseGuestTick(active.lines.at(-1) ?? '')
-    const next = backup.line(/^tick /)
-    await backup.qemu.loadAndContinue(joinStream(head, state))
+    const next = standby.line(/^tick /)
+    await standby.qemu.loadAndContinue(joinStream(head, state))
     const resumed = parseGuestTick(await next)
     expect(resumed?.errors).toBe(0)
     // A line that the pause cut in two is complete on neither console.
@@ -75,7 +75,7 @@ test('a standby rejects the state of another machine type, and accepts a matchin
     },
   })
   if (!first || !second || !third) throw new Error('there are three hosts')
-  await Promise.all([second.host.startBackup(), third.host.startBackup()])
+  await Promise.all([second.host.startStandby(), third.host.startStandby()])
   await first.host.startActive()
   first.host.setPeers([second.id])
   const code = 'ERR_ENDOPHYTE_OTHER_MACHINE'

@@ -17,7 +17,7 @@ export interface Version {
   readonly root: bigint
 }
 
-/** Application data that is sent with a checkpoint. A joining backup gets the `full` form. */
+/** Application data that is sent with a checkpoint. A joining standby gets the `full` form. */
 export interface Attachment {
   readonly kind: 'none' | 'full' | 'difference'
   readonly bytes: Uint8Array

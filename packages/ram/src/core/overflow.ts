@@ -4,7 +4,7 @@ export interface OverflowConfig {
   /** Whether the writer is paused until the buffer has room again. */
   readonly emergencyPause: boolean
   /**
-   * With `strict`, output always waits for the backups. With `best-effort` and no emergency pause,
+   * With `strict`, output always waits for the standbys. With `best-effort` and no emergency pause,
    * it is released while the buffer is full, so a failover may undo what clients have seen.
    */
   readonly outputCommit: 'strict' | 'best-effort'
@@ -17,7 +17,7 @@ export interface OverflowConfig {
  * - `paused`: the writer is paused until it has.
  * - `degraded`: writing continues, newer versions of pages replace queued ones, and output is
  *   delayed more and more.
- * - `best-effort`: the same, but output is released before a backup has the checkpoint.
+ * - `best-effort`: the same, but output is released before a standby has the checkpoint.
  */
 export type OverflowState = 'normal' | 'paused' | 'degraded' | 'best-effort'
 

@@ -1,5 +1,5 @@
 /**
- * Matches a writer's pace to its backups: decides how much it is throttled, when it is paused, and
+ * Matches a writer's pace to its standbys: decides how much it is throttled, when it is paused, and
  * when the next checkpoint is due. It does no I/O.
  */
 import type { MonotonicMs } from '@mycelium/interface'
@@ -11,7 +11,7 @@ import { checkThrottle, type ThrottleConfig, throttleIntensity } from './throttl
 export interface PacerInit extends Partial<OverflowConfig> {
   /**
    * The allowed backlog, before the profile's factor is applied. A larger buffer absorbs longer
-   * bursts; a smaller one keeps the backups and the output closer behind.
+   * bursts; a smaller one keeps the standbys and the output closer behind.
    *
    * @default 1 GiB
    */
@@ -44,7 +44,7 @@ export interface PacerInit extends Partial<OverflowConfig> {
 }
 
 export type PacerInput =
-  /** The bytes that some backup lacks: the checkpoint in flight, and what was written since. */
+  /** The bytes that some standby lacks: the checkpoint in flight, and what was written since. */
   | { readonly type: 'backlog'; readonly bytes: number }
   /** A checkpoint was taken, which paused the writer. */
   | { readonly type: 'checkpoint'; readonly startedAt: MonotonicMs; readonly pauseMs: number }

@@ -1,22 +1,22 @@
 /**
- * The primary's protocol logic, without I/O: the state of each backup, and what to send to it.
+ * The primary's protocol logic, without I/O: the state of each standby, and what to send to it.
  *
- * A backup goes through `greeting -> comparing? -> filling -> joining -> in-sync`. Filling is the
+ * A standby goes through `greeting -> comparing? -> filling -> joining -> in-sync`. Filling is the
  * initial sync: it runs in the background, with pages of the last checkpoint (the shadow) or newer.
  * The pages still missing when a checkpoint begins are pinned and sent in full with it. From then
- * on the backup gets deltas. The pages that each checkpoint changes are recorded as missing for
- * every backup that is not in sync, even a disconnected one. So a backup that returns with a known
- * version gets only those pages.
+ * on the standby gets deltas. The pages that each checkpoint changes are recorded as missing for
+ * every standby that is not in sync, even a disconnected one. So a standby that returns with a
+ * known version gets only those pages.
  */
 import type { NodeId } from '@mycelium/interface'
-import { LOST_BACKUPS_MAX, RESYNC_MAX } from '../constants.ts'
+import { LOST_STANDBYS_MAX, RESYNC_MAX } from '../constants.ts'
 import { ImageError, OrderError, RefusedError, RegionError } from '../errors.ts'
 import { formatName, sameName, sameVersion, type Version } from './epoch.ts'
 import { addDiffering, countPages, pageSetBytes, unite } from './page-set.ts'
-import type { BackupPhase, PrimaryEffect, PrimaryInput, SealedEpoch } from './primary-steps.ts'
+import type { StandbyPhase, PrimaryEffect, PrimaryInput, SealedEpoch } from './primary-steps.ts'
 
-interface Backup {
-  phase: BackupPhase
+interface Standby {
+  phase: StandbyPhase
   /** The version that its image is known to have. It is unset once a fill may overwrite pages. */
   applied: Version | undefined
   /** The pages in which its image may differ from the shadow. It is empty once in sync. */
@@ -33,14 +33,14 @@ interface Backup {
   comparedPages: number
 }
 
-export interface BackupProgress {
-  readonly phase: BackupPhase
+export interface StandbyProgress {
+  readonly phase: StandbyPhase
   readonly missingPages: number
   readonly isResuming?: true
 }
 
-/** A disconnected backup. Its image is one of `versions`, and lacks at most `missing`. */
-interface LostBackup {
+/** A disconnected standby. Its image is one of `versions`, and lacks at most `missing`. */
+interface LostStandby {
   readonly versions: readonly Version[]
   readonly missing: Uint8Array
 }
@@ -48,19 +48,19 @@ interface LostBackup {
 export interface PrimaryConfig {
   readonly regionBytes: number
   readonly pages: number
-  /** A backup that lacks at most this many pages joins with the next checkpoint. */
+  /** A standby that lacks at most this many pages joins with the next checkpoint. */
   readonly joinPagesMax: number
-  /** The fill traffic after which a backup joins regardless of what it lacks. */
+  /** The fill traffic after which a standby joins regardless of what it lacks. */
   readonly fillBytesMax: number
   /** The former primary's checkpoint that the shadow equals at first, and who may have it. */
-  readonly base?: { readonly version: Version; readonly backups: readonly NodeId[] } | undefined
+  readonly base?: { readonly version: Version; readonly standbys: readonly NodeId[] } | undefined
 }
 
 /** The state machine of a primary, which turns inputs into effects. */
 export class PrimaryCore {
   readonly #config: PrimaryConfig
-  readonly #backups = new Map<NodeId, Backup>()
-  readonly #lost = new Map<NodeId, LostBackup>()
+  readonly #standbys = new Map<NodeId, Standby>()
+  readonly #lost = new Map<NodeId, LostStandby>()
   /** The last sealed checkpoint. */
   #current: Version | undefined
   #inFlight:
@@ -73,7 +73,7 @@ export class PrimaryCore {
     this.#config = config
     const { base, pages } = config
     if (base === undefined) return
-    for (const id of base.backups) {
+    for (const id of base.standbys) {
       this.#lost.set(id, { versions: [base.version], missing: new Uint8Array(pageSetBytes(pages)) })
     }
   }
@@ -83,14 +83,14 @@ export class PrimaryCore {
     return this.#inFlight !== undefined
   }
 
-  backups(): ReadonlyMap<NodeId, BackupProgress> {
+  standbys(): ReadonlyMap<NodeId, StandbyProgress> {
     return new Map(
-      [...this.#backups].map(([id, backup]) => {
-        const { phase, applied } = backup
+      [...this.#standbys].map(([id, standby]) => {
+        const { phase, applied } = standby
         const isResuming = phase !== 'in-sync' && applied !== undefined
         return [
           id,
-          { phase, missingPages: missingPages(backup), ...(isResuming && { isResuming }) },
+          { phase, missingPages: missingPages(standby), ...(isResuming && { isResuming }) },
         ]
       }),
     )
@@ -98,40 +98,40 @@ export class PrimaryCore {
 
   /** Handles an input and returns its effects, in the order in which they must be executed. */
   step(input: PrimaryInput): PrimaryEffect[] {
-    if (input.type === 'attached') return this.#attach(input.backup)
+    if (input.type === 'attached') return this.#attach(input.standby)
     if (input.type === 'begun') return this.#begin()
     if (input.type === 'sealed') return this.#seal(input.epoch)
     if (input.type === 'precopied') return this.#precopied(input.changed)
-    const backup = this.#backups.get(input.backup)
-    // Ignore a response that arrives after its backup was lost.
-    if (backup === undefined) return []
+    const standby = this.#standbys.get(input.standby)
+    // Ignore a response that arrives after its standby was lost.
+    if (standby === undefined) return []
     switch (input.type) {
       case 'hello':
-        return this.#hello(input.backup, backup, input)
+        return this.#hello(input.standby, standby, input)
       case 'missing':
-        backup.isFilling = false
-        unite(backup.missing, input.pages)
-        return this.#continueFilling(input.backup, backup)
+        standby.isFilling = false
+        unite(standby.missing, input.pages)
+        return this.#continueFilling(input.standby, standby)
       case 'hashes':
-        return this.#compare(input.backup, backup, input)
+        return this.#compare(input.standby, standby, input)
       case 'filled':
-        backup.isFilling = false
-        backup.underWay = undefined
-        backup.filledBytes += input.bytes
-        unite(backup.missing, input.left)
-        return this.#continueFilling(input.backup, backup)
+        standby.isFilling = false
+        standby.underWay = undefined
+        standby.filledBytes += input.bytes
+        unite(standby.missing, input.left)
+        return this.#continueFilling(input.standby, standby)
       case 'ack':
-        return this.#ack(input.backup, backup, input)
+        return this.#ack(input.standby, standby, input)
       case 'refused':
-        return this.#refused(input.backup, backup, input)
+        return this.#refused(input.standby, standby, input)
       case 'lost':
-        return this.#lose(input.backup, backup)
+        return this.#lose(input.standby, standby)
     }
   }
 
   #attach(id: NodeId): PrimaryEffect[] {
-    if (this.#backups.has(id)) throw new OrderError(`${id} is attached already`)
-    this.#backups.set(id, {
+    if (this.#standbys.has(id)) throw new OrderError(`${id} is attached already`)
+    this.#standbys.set(id, {
       phase: 'greeting',
       applied: undefined,
       missing: new Uint8Array(pageSetBytes(this.#config.pages)),
@@ -142,15 +142,15 @@ export class PrimaryCore {
       resyncs: 0,
       comparedPages: 0,
     })
-    return [{ type: 'phase', backup: id, phase: 'greeting' }]
+    return [{ type: 'phase', standby: id, phase: 'greeting' }]
   }
 
   #hello(
     id: NodeId,
-    backup: Backup,
+    standby: Standby,
     hello: Extract<PrimaryInput, { type: 'hello' }>,
   ): PrimaryEffect[] {
-    if (backup.phase !== 'greeting') {
+    if (standby.phase !== 'greeting') {
       return this.#drop(id, new OrderError(`${id} said hello again`))
     }
     if (hello.regionBytes !== this.#config.regionBytes) {
@@ -167,89 +167,92 @@ export class PrimaryCore {
       hello.root === applied.root &&
       known.versions.some((version) => sameVersion(version, applied))
     ) {
-      backup.applied = applied
-      backup.missing = known.missing
-      return this.#resume(id, backup)
+      standby.applied = applied
+      standby.missing = known.missing
+      return this.#resume(id, standby)
     }
-    return this.#resynchronise(id, backup, hello.root === 0n)
+    return this.#resynchronise(id, standby, hello.root === 0n)
   }
 
   /** Starts a full resync. An all-zero image gets the non-zero pages; any other is compared. */
-  #resynchronise(id: NodeId, backup: Backup, isZero: boolean): PrimaryEffect[] {
-    backup.applied = undefined
-    backup.filledBytes = 0
+  #resynchronise(id: NodeId, standby: Standby, isZero: boolean): PrimaryEffect[] {
+    standby.applied = undefined
+    standby.filledBytes = 0
     if (isZero) {
-      backup.isFilling = true
+      standby.isFilling = true
       return [
-        ...this.#enter(id, backup, 'filling'),
-        { type: 'offer', backup: id, mode: 'fill' },
-        { type: 'find-missing', backup: id },
+        ...this.#enter(id, standby, 'filling'),
+        { type: 'offer', standby: id, mode: 'fill' },
+        { type: 'find-missing', standby: id },
       ]
     }
-    backup.comparedPages = 0
-    return [...this.#enter(id, backup, 'comparing'), { type: 'offer', backup: id, mode: 'compare' }]
+    standby.comparedPages = 0
+    return [
+      ...this.#enter(id, standby, 'comparing'),
+      { type: 'offer', standby: id, mode: 'compare' },
+    ]
   }
 
   #compare(
     id: NodeId,
-    backup: Backup,
+    standby: Standby,
     input: Extract<PrimaryInput, { type: 'hashes' }>,
   ): PrimaryEffect[] {
-    if (backup.phase !== 'comparing' || input.firstPage !== backup.comparedPages) {
+    if (standby.phase !== 'comparing' || input.firstPage !== standby.comparedPages) {
       return this.#drop(id, new OrderError(`${id} sent hashes out of order`))
     }
-    addDiffering(backup.missing, input.ours, input.hashes, input.firstPage)
-    backup.comparedPages += input.hashes.length / 8
-    if (backup.comparedPages < this.#config.pages) return []
-    return [...this.#enter(id, backup, 'filling'), ...this.#continueFilling(id, backup)]
+    addDiffering(standby.missing, input.ours, input.hashes, input.firstPage)
+    standby.comparedPages += input.hashes.length / 8
+    if (standby.comparedPages < this.#config.pages) return []
+    return [...this.#enter(id, standby, 'filling'), ...this.#continueFilling(id, standby)]
   }
 
-  /** Resumes a backup that has returned with a known version. */
-  #resume(id: NodeId, backup: Backup): PrimaryEffect[] {
+  /** Resumes a standby that has returned with a known version. */
+  #resume(id: NodeId, standby: Standby): PrimaryEffect[] {
     // If the next checkpoint can carry the missing pages, the image stays promotable until then.
-    const isFew = countPages(backup.missing) <= this.#config.joinPagesMax
-    if (!isFew) backup.applied = undefined
+    const isFew = countPages(standby.missing) <= this.#config.joinPagesMax
+    if (!isFew) standby.applied = undefined
     return [
-      ...this.#enter(id, backup, 'filling'),
-      { type: 'offer', backup: id, mode: isFew ? 'resume' : 'fill' },
-      ...this.#continueFilling(id, backup),
+      ...this.#enter(id, standby, 'filling'),
+      { type: 'offer', standby: id, mode: isFew ? 'resume' : 'fill' },
+      ...this.#continueFilling(id, standby),
     ]
   }
 
-  #continueFilling(id: NodeId, backup: Backup): PrimaryEffect[] {
-    if (backup.phase !== 'filling' || backup.isFilling || this.#isReady(backup)) return []
+  #continueFilling(id: NodeId, standby: Standby): PrimaryEffect[] {
+    if (standby.phase !== 'filling' || standby.isFilling || this.#isReady(standby)) return []
     const effects: PrimaryEffect[] = []
-    if (backup.applied !== undefined) {
+    if (standby.applied !== undefined) {
       // It was offered `resume`, but has since fallen too far behind.
-      backup.applied = undefined
-      effects.push({ type: 'offer', backup: id, mode: 'fill' })
+      standby.applied = undefined
+      effects.push({ type: 'offer', standby: id, mode: 'fill' })
     }
-    backup.isFilling = true
-    const pages = backup.missing
-    backup.underWay = pages
-    backup.missing = new Uint8Array(pages.length)
-    return [...effects, { type: 'fill', backup: id, pages }]
+    standby.isFilling = true
+    const pages = standby.missing
+    standby.underWay = pages
+    standby.missing = new Uint8Array(pages.length)
+    return [...effects, { type: 'fill', standby: id, pages }]
   }
 
-  #isReady(backup: Backup): boolean {
+  #isReady(standby: Standby): boolean {
     return (
-      backup.filledBytes >= this.#config.fillBytesMax ||
-      countPages(backup.missing) <= this.#config.joinPagesMax
+      standby.filledBytes >= this.#config.fillBytesMax ||
+      countPages(standby.missing) <= this.#config.joinPagesMax
     )
   }
 
   /**
-   * Selects the backups that join with this checkpoint. Its own changes are not counted, because
+   * Selects the standbys that join with this checkpoint. Its own changes are not counted, because
    * they are sent anyway. Otherwise a writer that changes more than `joinPagesMax` pages per
-   * checkpoint would keep a backup out forever.
+   * checkpoint would keep a standby out forever.
    */
   #begin(): PrimaryEffect[] {
     let pages: Uint8Array | undefined
-    for (const backup of this.#backups.values()) {
-      backup.isDue = backup.phase === 'filling' && !backup.isFilling && this.#isReady(backup)
-      if (!backup.isDue) continue
-      pages ??= new Uint8Array(backup.missing.length)
-      unite(pages, backup.missing)
+    for (const standby of this.#standbys.values()) {
+      standby.isDue = standby.phase === 'filling' && !standby.isFilling && this.#isReady(standby)
+      if (!standby.isDue) continue
+      pages ??= new Uint8Array(standby.missing.length)
+      unite(pages, standby.missing)
     }
     return pages === undefined ? [] : [{ type: 'hold', pages }]
   }
@@ -265,42 +268,42 @@ export class PrimaryCore {
     this.#mismatchPages = undefined
     const awaited = new Set<NodeId>()
     for (const { missing } of this.#lost.values()) unite(missing, changed)
-    for (const [id, backup] of this.#backups) {
-      if (backup.phase === 'in-sync' && base !== undefined) {
+    for (const [id, standby] of this.#standbys) {
+      if (standby.phase === 'in-sync' && base !== undefined) {
         awaited.add(id)
-        effects.push({ type: 'send-epoch', backup: id, base })
+        effects.push({ type: 'send-epoch', standby: id, base })
         continue
       }
-      unite(backup.missing, changed)
-      if (!backup.isDue) {
+      unite(standby.missing, changed)
+      if (!standby.isDue) {
         // It may have become ready during the capture, and now lack too much again.
-        effects.push(...this.#continueFilling(id, backup))
+        effects.push(...this.#continueFilling(id, standby))
         continue
       }
       awaited.add(id)
-      effects.push(...this.#enter(id, backup, 'joining'))
+      effects.push(...this.#enter(id, standby, 'joining'))
       // Copy the set, because it keeps changing while it is sent.
-      effects.push({ type: 'send-epoch', backup: id, pages: backup.missing.slice() })
+      effects.push({ type: 'send-epoch', standby: id, pages: standby.missing.slice() })
     }
     this.#inFlight = { version, changed, awaited }
     return [...effects, ...this.#complete()]
   }
 
-  /** True if no backup gets deltas, so the shadow may move ahead of the last checkpoint. */
+  /** True if no standby gets deltas, so the shadow may move ahead of the last checkpoint. */
   get mayPrecopy(): boolean {
-    return ![...this.#backups.values()].some(({ phase }) => isWithEpochs(phase))
+    return ![...this.#standbys.values()].some(({ phase }) => isWithEpochs(phase))
   }
 
   #precopied(changed: Uint8Array): PrimaryEffect[] {
     if (!this.mayPrecopy) throw new OrderError('a standby is in sync')
     for (const { missing } of this.#lost.values()) unite(missing, changed)
-    for (const { missing } of this.#backups.values()) unite(missing, changed)
-    return [...this.#backups].flatMap(([id, backup]) => this.#continueFilling(id, backup))
+    for (const { missing } of this.#standbys.values()) unite(missing, changed)
+    return [...this.#standbys].flatMap(([id, standby]) => this.#continueFilling(id, standby))
   }
 
   #ack(
     id: NodeId,
-    backup: Backup,
+    standby: Standby,
     { version, mismatchPages, isUnusable }: Extract<PrimaryInput, { type: 'ack' }>,
   ): PrimaryEffect[] {
     const inFlight = this.#inFlight
@@ -314,15 +317,15 @@ export class PrimaryCore {
     if (version.root !== inFlight.version.root) {
       return this.#drop(id, new ImageError(`${id} applied a different image than was sent`))
     }
-    backup.applied = inFlight.version
-    backup.missing.fill(0)
-    backup.resyncs = 0
+    standby.applied = inFlight.version
+    standby.missing.fill(0)
+    standby.resyncs = 0
     if (mismatchPages !== undefined) {
       this.#mismatchPages = (this.#mismatchPages ?? 0) + mismatchPages
     }
     if (!isUnusable) this.#acknowledgers.push(id)
     inFlight.awaited.delete(id)
-    const effects = backup.phase === 'joining' ? this.#enter(id, backup, 'in-sync') : []
+    const effects = standby.phase === 'joining' ? this.#enter(id, standby, 'in-sync') : []
     return [...effects, ...this.#complete()]
   }
 
@@ -344,37 +347,37 @@ export class PrimaryCore {
 
   #refused(
     id: NodeId,
-    backup: Backup,
+    standby: Standby,
     { code, text }: Extract<PrimaryInput, { type: 'refused' }>,
   ): PrimaryEffect[] {
-    if (!RECOVERABLE_CODES.has(code) || ++backup.resyncs > RESYNC_MAX) {
+    if (!RECOVERABLE_CODES.has(code) || ++standby.resyncs > RESYNC_MAX) {
       return this.#drop(id, new RefusedError(code, text))
     }
     this.#stopAwaiting(id)
-    backup.missing.fill(0)
-    return [...this.#resynchronise(id, backup, false), ...this.#complete()]
+    standby.missing.fill(0)
+    return [...this.#resynchronise(id, standby, false), ...this.#complete()]
   }
 
-  #lose(id: NodeId, backup: Backup): PrimaryEffect[] {
-    this.#backups.delete(id)
+  #lose(id: NodeId, standby: Standby): PrimaryEffect[] {
+    this.#standbys.delete(id)
     const inFlight = this.#stopAwaiting(id) ? this.#inFlight : undefined
-    // The backup may have applied the checkpoint in flight, with the acknowledgement lost.
+    // The standby may have applied the checkpoint in flight, with the acknowledgement lost.
     const versions = [
-      ...(backup.applied === undefined ? [] : [backup.applied]),
+      ...(standby.applied === undefined ? [] : [standby.applied]),
       ...(inFlight === undefined ? [] : [inFlight.version]),
     ]
     if (versions.length > 0) {
-      if (inFlight !== undefined) unite(backup.missing, inFlight.changed)
-      this.#lost.set(id, { versions, missing: backup.missing })
+      if (inFlight !== undefined) unite(standby.missing, inFlight.changed)
+      this.#lost.set(id, { versions, missing: standby.missing })
       const [oldest] = this.#lost.keys()
-      if (this.#lost.size > LOST_BACKUPS_MAX && oldest !== undefined) this.#lost.delete(oldest)
+      if (this.#lost.size > LOST_STANDBYS_MAX && oldest !== undefined) this.#lost.delete(oldest)
     }
     return this.#complete()
   }
 
   /**
-   * Removes a backup from the checkpoint in flight, as both awaited and acknowledging: what a
-   * disconnected backup holds is unknown until it returns.
+   * Removes a standby from the checkpoint in flight, as both awaited and acknowledging: what a
+   * disconnected standby holds is unknown until it returns.
    *
    * @returns whether it was awaited
    */
@@ -384,17 +387,17 @@ export class PrimaryCore {
   }
 
   #drop(id: NodeId, error: Error): PrimaryEffect[] {
-    const backup = this.#backups.get(id)
-    if (backup === undefined) return []
-    this.#backups.delete(id)
+    const standby = this.#standbys.get(id)
+    if (standby === undefined) return []
+    this.#standbys.delete(id)
     this.#stopAwaiting(id)
-    return [{ type: 'drop', backup: id, error }, ...this.#complete()]
+    return [{ type: 'drop', standby: id, error }, ...this.#complete()]
   }
 
-  #enter(id: NodeId, backup: Backup, phase: BackupPhase): PrimaryEffect[] {
-    backup.phase = phase
-    backup.isDue = false
-    return [{ type: 'phase', backup: id, phase }]
+  #enter(id: NodeId, standby: Standby, phase: StandbyPhase): PrimaryEffect[] {
+    standby.phase = phase
+    standby.isDue = false
+    return [{ type: 'phase', standby: id, phase }]
   }
 }
 
@@ -405,11 +408,11 @@ const RECOVERABLE_CODES: ReadonlySet<string> = new Set([
   'ERR_RAM_REJECTED',
 ])
 
-function isWithEpochs(phase: BackupPhase): boolean {
+function isWithEpochs(phase: StandbyPhase): boolean {
   return phase === 'joining' || phase === 'in-sync'
 }
 
-function missingPages({ phase, missing, underWay }: Backup): number {
+function missingPages({ phase, missing, underWay }: Standby): number {
   // This runs for every checkpoint, so skip the count when nothing can be missing.
   if (phase === 'in-sync') return 0
   const lacked = missing.slice()

@@ -1,5 +1,5 @@
 /**
- * Computes how much the writer is throttled while the backups fall behind.
+ * Computes how much the writer is throttled while the standbys fall behind.
  *
  * The level is the backlog as a fraction of the buffer. Up to the threshold there is no throttling.
  * From there to a full buffer, the intensity follows a curve up to its maximum.

@@ -4,13 +4,13 @@ import { types, version } from '../kit/primary-core.ts'
 
 it('holds the pages that ready standbys lack, and none for those in sync', () => {
   const core = make()
-  for (const [backup, pages] of [
+  for (const [standby, pages] of [
     [A, pageSet(0, 2)],
     [B, pageSet(1, 2)],
   ] as const) {
-    core.step({ type: 'attached', backup })
-    hello(core, backup)
-    core.step({ type: 'missing', backup, pages })
+    core.step({ type: 'attached', standby })
+    hello(core, standby)
+    core.step({ type: 'missing', standby, pages })
   }
   expect(core.step({ type: 'begun' })).toEqual([{ type: 'hold', pages: FEW }])
   const other = make()
@@ -20,11 +20,11 @@ it('holds the pages that ready standbys lack, and none for those in sync', () =>
 
 it('a standby that becomes ready during a capture joins with the next checkpoint', () => {
   const core = make()
-  core.step({ type: 'attached', backup: A })
+  core.step({ type: 'attached', standby: A })
   hello(core, A)
-  core.step({ type: 'missing', backup: A, pages: MANY })
+  core.step({ type: 'missing', standby: A, pages: MANY })
   expect(core.step({ type: 'begun' })).toEqual([])
-  core.step({ type: 'filled', backup: A, left: NONE, bytes: 1 })
+  core.step({ type: 'filled', standby: A, left: NONE, bytes: 1 })
   const sealed = core.step({ type: 'sealed', epoch: { version: version(1), changed: FEW } })
   expect(types(sealed)).toEqual(['acknowledged'])
   expect(types(seal(core, 2))).toEqual(['joining', 'send-epoch'])

@@ -1,16 +1,16 @@
-/** Creates primaries and backups in this process, and connects them by in-memory channels. */
+/** Creates primaries and standbys in this process, and connects them by in-memory channels. */
 import { once } from 'node:events'
 import type { NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair, type MemoryChannelPair } from '@mycelium/interface/testing'
 import {
   type Acknowledgement,
   type CheckpointInit,
-  createBackup,
+  createStandby,
   createBoottimeClock,
   createPrimary,
   createRegion,
-  type RamBackup,
-  type RamBackupInit,
+  type RamStandby,
+  type RamStandbyInit,
   type RamPrimary,
   type RamPrimaryInit,
   type Region,
@@ -19,11 +19,11 @@ import {
 export const PAGE = 4096
 const MIB = 2 ** 20
 
-/** A backup with its region. */
-export interface BackupSide extends AsyncDisposable {
+/** A standby with its region. */
+export interface StandbySide extends AsyncDisposable {
   readonly id: NodeId
   readonly region: Region
-  readonly backup: RamBackup
+  readonly standby: RamStandby
 }
 
 /** A started primary with its region. */
@@ -49,15 +49,15 @@ export async function startPrimary(
   }
 }
 
-export function makeBackup(id: string, bytes: number, init: RamBackupInit = {}): BackupSide {
+export function makeStandby(id: string, bytes: number, init: RamStandbyInit = {}): StandbySide {
   const region = createRegion({ bytes })
-  const backup = createBackup({ region }, init)
+  const standby = createStandby({ region }, init)
   return {
     id: id as NodeId,
     region,
-    backup,
+    standby,
     [Symbol.asyncDispose]: async () => {
-      await backup.stop()
+      await standby.stop()
       region.close()
     },
   }
@@ -72,15 +72,15 @@ export function channelPair(id: string, bufferBytesMax: number = 40 * MIB): Memo
   })
 }
 
-/** Connects a primary and a backup by an in-memory channel. */
+/** Connects a primary and a standby by an in-memory channel. */
 export async function connect(
   { primary }: Pick<PrimarySide, 'primary'>,
-  { id, backup }: Pick<BackupSide, 'id' | 'backup'>,
+  { id, standby }: Pick<StandbySide, 'id' | 'standby'>,
   bufferBytesMax?: number,
 ): Promise<MemoryChannelPair> {
   const pair = channelPair(id, bufferBytesMax)
   primary.attach(pair.opener)
-  await backup.attach(pair.acceptor)
+  await standby.attach(pair.acceptor)
   return pair
 }
 
@@ -96,7 +96,7 @@ export async function nextEvent<Detail>(
   }
 }
 
-/** Takes a checkpoint, and waits until all in-sync backups have acknowledged it. */
+/** Takes a checkpoint, and waits until all in-sync standbys have acknowledged it. */
 export async function replicate(
   { primary }: Pick<PrimarySide, 'primary'>,
   init?: CheckpointInit,
@@ -105,12 +105,12 @@ export async function replicate(
   return await acknowledged
 }
 
-/** Takes checkpoints until every attached backup is in sync. */
+/** Takes checkpoints until every attached standby is in sync. */
 export async function bringInSync(side: Pick<PrimarySide, 'primary'>): Promise<void> {
-  const isInSync = (): boolean => side.primary.backups().every(({ phase }) => phase === 'in-sync')
+  const isInSync = (): boolean => side.primary.standbys().every(({ phase }) => phase === 'in-sync')
   while (!isInSync()) {
     await replicate(side)
-    // Let the backups' messages arrive.
+    // Let the standbys' messages arrive.
     await new Promise((resolve) => {
       setImmediate(resolve)
     })

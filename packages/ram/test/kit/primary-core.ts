@@ -46,23 +46,23 @@ export const only = <Type extends PrimaryEffect['type']>(
 
 export const hello = (
   core: PrimaryCore,
-  backup: NodeId,
+  standby: NodeId,
   applied?: Version,
   root = applied?.root ?? 0n,
-) => core.step({ type: 'hello', backup, regionBytes: BYTES, root, ...(applied && { applied }) })
+) => core.step({ type: 'hello', standby, regionBytes: BYTES, root, ...(applied && { applied }) })
 export const seal = (core: PrimaryCore, counter: number, changed = NONE) => {
   core.step({ type: 'begun' })
   return core.step({ type: 'sealed', epoch: { version: version(counter), changed } })
 }
-export const ack = (core: PrimaryCore, backup: NodeId, counter: number) =>
-  core.step({ type: 'ack', backup, version: version(counter) })
+export const ack = (core: PrimaryCore, standby: NodeId, counter: number) =>
+  core.step({ type: 'ack', standby, version: version(counter) })
 
-/** Attaches an empty backup and brings it in sync with checkpoint `counter`. */
-export function join(core: PrimaryCore, backup: NodeId, counter: number): void {
-  core.step({ type: 'attached', backup })
-  hello(core, backup)
-  core.step({ type: 'missing', backup, pages: FEW })
+/** Attaches an empty standby and brings it in sync with checkpoint `counter`. */
+export function join(core: PrimaryCore, standby: NodeId, counter: number): void {
+  core.step({ type: 'attached', standby })
+  hello(core, standby)
+  core.step({ type: 'missing', standby, pages: FEW })
   seal(core, counter)
-  ack(core, backup, counter)
-  expect(core.backups().get(backup)?.phase).toBe('in-sync')
+  ack(core, standby, counter)
+  expect(core.standbys().get(standby)?.phase).toBe('in-sync')
 }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
-import { BackupCore, type BackupEffect, type BackupInput } from '../src/core/backup.ts'
+import { StandbyCore, type StandbyEffect, type StandbyInput } from '../src/core/standby.ts'
 import type { Version } from '../src/core/epoch.ts'
 import { countDiffering } from '../src/core/page-set.ts'
 import { type Address, decodeMessage, encodeMessage } from '../src/wire.ts'
-import type { BackupRecord } from './invariant-checker.ts'
+import type { StandbyRecord } from './invariant-checker.ts'
 import { hashesOf, PAGES, ToyError, ToyImage } from './toy-memory.ts'
 import type { ToyEnd } from './toy-session.ts'
 import { type Activity, chance, Process, toyHash, type ToyWorld } from './toy-world.ts'
@@ -16,11 +16,11 @@ const HASHES_PER_MESSAGE = 20
 /** The maximum number of queued fills. */
 const FILLS_WAITING_MAX = 2
 
-/** One run of a simulated backup: the shell of a {@link BackupCore} over a {@link ToyImage}. */
-export class ToyBackup extends Process {
+/** One run of a simulated standby: the shell of a {@link StandbyCore} over a {@link ToyImage}. */
+export class ToyStandby extends Process {
   readonly id: NodeId
-  readonly record: BackupRecord
-  readonly #core = new BackupCore({ region: REGION, regionBytes: REGION_BYTES })
+  readonly record: StandbyRecord
+  readonly #core = new StandbyCore({ region: REGION, regionBytes: REGION_BYTES })
   readonly #memory = new ToyImage()
   /** The application state, which arrives in attachments. */
   #state = 0
@@ -31,7 +31,7 @@ export class ToyBackup extends Process {
     /** A message, a link event, or the error of a background fill. */
     readonly bytes: Uint8Array | 'attached' | 'detached' | ToyError
   }[] = []
-  readonly #fills: Extract<BackupEffect, { type: 'fill' }>[] = []
+  readonly #fills: Extract<StandbyEffect, { type: 'fill' }>[] = []
   #isFilling = false
   #isBusy = false
   /** True from a refusal until the offer that responds to it. */
@@ -72,7 +72,7 @@ export class ToyBackup extends Process {
     this.#wake()
   }
 
-  /** Ends this backup and returns the promoted image, if any. It must be idle. */
+  /** Ends this standby and returns the promoted image, if any. It must be idle. */
   promote(): { readonly image: Uint8Array; readonly state: number } | undefined {
     this.#end?.abort()
     this.kill()
@@ -132,7 +132,7 @@ export class ToyBackup extends Process {
     yield* this.#step(end, { type: 'failed', code, text, isImageChanged })
   }
 
-  *#step(end: ToyEnd, input: BackupInput): Activity {
+  *#step(end: ToyEnd, input: StandbyInput): Activity {
     for (const effect of this.#core.step(input)) {
       yield* this.#perform(end, effect)
       this.#check()
@@ -168,7 +168,7 @@ export class ToyBackup extends Process {
     this.#isFilling = false
   }
 
-  *#perform(end: ToyEnd, effect: BackupEffect): Activity {
+  *#perform(end: ToyEnd, effect: StandbyEffect): Activity {
     while (effect.type !== 'fill' && this.#isFilling) yield 1
     switch (effect.type) {
       case 'hello': {
@@ -220,7 +220,7 @@ export class ToyBackup extends Process {
     }
   }
 
-  *#apply(end: ToyEnd, effect: Extract<BackupEffect, { type: 'apply' }>): Activity {
+  *#apply(end: ToyEnd, effect: Extract<StandbyEffect, { type: 'apply' }>): Activity {
     yield this.work()
     this.world.checker.serves(this.record, effect.version.name.fencing)
     this.#memory.apply(effect.version.root)
@@ -238,7 +238,7 @@ export class ToyBackup extends Process {
     })
   }
 
-  #take({ attachment }: Extract<BackupEffect, { type: 'applied' }>): void {
+  #take({ attachment }: Extract<StandbyEffect, { type: 'applied' }>): void {
     if (chance(this.world, this.world.faults.rejection)) {
       throw new ToyError('ERR_RAM_REJECTED', 'as the seed will have it')
     }

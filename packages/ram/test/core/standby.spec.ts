@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { BackupCore, type BackupEffect } from '../../src/core/backup.ts'
+import { StandbyCore, type StandbyEffect } from '../../src/core/standby.ts'
 import { type Attachment, NO_ATTACHMENT, type Version } from '../../src/core/epoch.ts'
 import type { FooterMessage, OfferMode, RamMessage } from '../../src/wire.ts'
 
@@ -34,20 +34,20 @@ const footer = (to: Version, base?: Version, chunkCount = 0): FooterMessage => (
   ...(base && { base }),
 })
 
-function make(): BackupCore {
-  const core = new BackupCore({ region: REGION, regionBytes: BYTES })
+function make(): StandbyCore {
+  const core = new StandbyCore({ region: REGION, regionBytes: BYTES })
   core.step({ type: 'attached' })
   return core
 }
-const receive = (core: BackupCore, message: RamMessage): BackupEffect[] =>
+const receive = (core: StandbyCore, message: RamMessage): StandbyEffect[] =>
   core.step({ type: 'message', message })
-const types = (effects: readonly BackupEffect[]): string[] => effects.map(({ type }) => type)
-const codeOf = (effects: readonly BackupEffect[]): string | undefined => {
+const types = (effects: readonly StandbyEffect[]): string[] => effects.map(({ type }) => type)
+const codeOf = (effects: readonly StandbyEffect[]): string | undefined => {
   expect(types(effects)).toEqual(['discard', 'refuse'])
   return effects[1]?.type === 'refuse' ? effects[1].code : undefined
 }
 /** Receives and applies one complete checkpoint. */
-function take(core: BackupCore, to: Version, base?: Version): BackupEffect[] {
+function take(core: StandbyCore, to: Version, base?: Version): StandbyEffect[] {
   expect(types(receive(core, footer(to, base)))).toEqual(['apply'])
   return core.step({ type: 'applied', root: to.root })
 }
@@ -229,7 +229,7 @@ describe('the image', () => {
   })
 
   it('has no version in the hello before the first checkpoint', () => {
-    const core = new BackupCore({ region: REGION, regionBytes: BYTES })
+    const core = new StandbyCore({ region: REGION, regionBytes: BYTES })
     expect(core.step({ type: 'attached' })).toEqual([{ type: 'discard' }, { type: 'hello' }])
   })
 

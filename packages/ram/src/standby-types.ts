@@ -1,14 +1,14 @@
-/** The public interface of a backup (standby), the receiving side of replication. */
+/** The public interface of a standby, the receiving side of replication. */
 import type { BulkChannel, FencingEpoch, TypedEvents } from '@mycelium/interface'
 import type { Attachment, Version } from './core/epoch.ts'
 import type { Region } from './region-types.ts'
 
-export interface RamBackupDeps {
+export interface RamStandbyDeps {
   /** The region that holds the image. Nothing else may write to it before promotion. */
   readonly region: Region
 }
 
-export interface RamBackupInit {
+export interface RamStandbyInit {
   /**
    * The name of the replicated region. It must match the primary's.
    * @default 'region'
@@ -16,13 +16,13 @@ export interface RamBackupInit {
   readonly name?: string
   /**
    * Called and awaited for each checkpoint before it is acknowledged. If it throws, the checkpoint
-   * is rejected, and the backup holds none until the primary has compared images and sent a full
+   * is rejected, and the standby holds none until the primary has compared images and sent a full
    * one.
    */
   readonly onApplied?: (epoch: AppliedEpoch) => void | Promise<void>
   /**
    * Called for each checkpoint. If it returns false, the application could not resume from it: the
-   * checkpoint is kept, but this backup is left out of the acknowledgement.
+   * checkpoint is kept, but this standby is left out of the acknowledgement.
    * @default always true
    */
   readonly isUsable?: () => boolean
@@ -33,16 +33,16 @@ export interface RamBackupInit {
   readonly mayBlock?: boolean
 }
 
-/** A checkpoint that a backup has applied. */
+/** A checkpoint that a standby has applied. */
 export interface AppliedEpoch {
   readonly version: Version
   readonly attachment: Attachment
   readonly mismatchPages?: number
 }
 
-export interface RamBackupEvents {
+export interface RamStandbyEvents {
   applied: AppliedEpoch
-  /** The backup rejected a message. The primary will resynchronize or disconnect. */
+  /** The standby rejected a message. The primary will resynchronize or disconnect. */
   refused: { readonly code: string; readonly text: string }
   /** The channel ended, and the image is kept. `reason` is absent after a clean close. */
   detached: { readonly reason?: Error }
@@ -50,21 +50,21 @@ export interface RamBackupEvents {
 
 export interface PromoteOptions {
   /**
-   * Keeps the backup's own mapping of the region until `stop`. Unmapping it stalls this process for
-   * milliseconds, which would delay the resumption of a guest.
+   * Keeps the standby's own mapping of the region until `stop`. Unmapping it stalls this process
+   * for milliseconds, which would delay the resumption of a guest.
    * @default false
    */
   readonly staysMapped?: boolean
   /**
    * Leaves the channel open, so that the primary gets the last acknowledgement and does not count
-   * this backup as lost. A further message or `stop` aborts it.
+   * this standby as lost. A further message or `stop` aborts it.
    * @default false
    */
   readonly staysAttached?: boolean
 }
 
 /** Holds a replica of a region. After the initial sync, it always holds a complete checkpoint. */
-export interface RamBackup extends AsyncDisposable, TypedEvents<RamBackupEvents> {
+export interface RamStandby extends AsyncDisposable, TypedEvents<RamStandbyEvents> {
   /** The last complete checkpoint, or `undefined` while the image is being filled. */
   readonly applied: Version | undefined
   /** The highest fencing epoch seen. */
@@ -77,7 +77,7 @@ export interface RamBackup extends AsyncDisposable, TypedEvents<RamBackupEvents>
   attach(channel: BulkChannel): Promise<void>
   /**
    * Ends replication and hands the region to the caller. It finishes the checkpoint being applied
-   * and drops an incomplete one. Without a complete checkpoint, it stops the backup and rejects
+   * and drops an incomplete one. Without a complete checkpoint, it stops the standby and rejects
    * with `ERR_RAM_NOT_PROMOTABLE`.
    */
   promote(): Promise<Version>

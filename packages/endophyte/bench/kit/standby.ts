@@ -1,6 +1,6 @@
 /**
  * A benchmark's standby, in its own process as on a real host: an image beside a waiting QEMU.
- * {@link startBackup} starts it, and it ends when the channel to its parent closes.
+ * {@link startStandby} starts it, and it ends when the channel to its parent closes.
  */
 import { fork } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -8,14 +8,14 @@ import { once } from 'node:events'
 import { writeSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { NodeId } from '@mycelium/interface'
-import { createBackup, createBoottimeClock, type Region } from '@mycelium/ram'
+import { createStandby, createBoottimeClock, type Region } from '@mycelium/ram'
 import { createSystemRandom } from '@mycelium/identity'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 import { ownCpuSeconds } from '@mycelium/test-support/cpu-time'
 import { type GuestHost, type GuestInit, startGuest } from './guest.ts'
 
 /** The configuration that the standby receives at its start. */
-interface BackupInit {
+interface StandbyInit {
   readonly host: GuestHost
   readonly guest: GuestInit
   /** The directory for the channels' sockets. */
@@ -31,7 +31,7 @@ type Question = 'cpu' | 'hash'
 /** The standby's messages: first `ready`, then one response to each request. */
 type Answer = 'ready' | { readonly cpuSeconds: number } | { readonly hash: string }
 
-export interface BenchBackup extends AsyncDisposable {
+export interface BenchStandby extends AsyncDisposable {
   readonly id: NodeId
   /** Returns the process's user and system CPU time, excluding the idle waiting QEMU. */
   cpuSeconds(): Promise<number>
@@ -46,10 +46,10 @@ export async function hashOf(region: Region): Promise<string> {
     .digest('hex')
 }
 
-export async function startBackup(init: BackupInit): Promise<BenchBackup> {
+export async function startStandby(init: StandbyInit): Promise<BenchStandby> {
   const child = fork(fileURLToPath(import.meta.url), { serialization: 'advanced' })
   const gone = once(child, 'exit').then(([code]): never => {
-    throw new Error(`the backup of the benchmark ended with ${String(code)}`)
+    throw new Error(`the standby of the benchmark ended with ${String(code)}`)
   })
   gone.catch(() => {})
   const answer = async (): Promise<Answer> => {
@@ -76,13 +76,13 @@ export async function startBackup(init: BackupInit): Promise<BenchBackup> {
 }
 
 /** Runs the standby. This is called in the child process. */
-async function serve({ host, guest, folder, id }: BackupInit): Promise<void> {
+async function serve({ host, guest, folder, id }: StandbyInit): Promise<void> {
   const tell = (answer: Answer): void => void process.send?.(answer)
   await using waiting = await startGuest(host, guest)
   const { region } = waiting
   const deps = { clock: createBoottimeClock(), random: createSystemRandom() }
   await using channels = createUnixChannels(deps, { local: id, folder })
-  await using backup = createBackup({ region })
+  await using standby = createStandby({ region })
   await channels.start()
   process.on('message', (question: Question) => {
     if (question === 'cpu') tell({ cpuSeconds: ownCpuSeconds() })
@@ -94,7 +94,7 @@ async function serve({ host, guest, folder, id }: BackupInit): Promise<void> {
   void disconnected.then(() => accepting.abort())
   try {
     for await (const channel of channels.accept('bench', { signal: accepting.signal })) {
-      if (channel.purpose !== BARE_PURPOSE) await backup.attach(channel)
+      if (channel.purpose !== BARE_PURPOSE) await standby.attach(channel)
       else {
         let at = 0
         for await (const { bytes } of channel.receive()) {
@@ -109,6 +109,6 @@ async function serve({ host, guest, folder, id }: BackupInit): Promise<void> {
 }
 
 if (process.send !== undefined && process.argv[1] === fileURLToPath(import.meta.url)) {
-  const [init] = (await once(process, 'message')) as [BackupInit]
+  const [init] = (await once(process, 'message')) as [StandbyInit]
   await serve(init)
 }

@@ -1,6 +1,6 @@
 /**
- * The backup's protocol logic, without I/O. Native work is an effect whose outcome comes back as an
- * input. The shell passes in a message only after it has executed the previous one's effects and
+ * The standby's protocol logic, without I/O. Native work is an effect whose outcome comes back as
+ * an input. The shell passes in a message only after it has executed the previous one's effects and
  * reported their outcomes.
  */
 import type { FencingEpoch } from '@mycelium/interface'
@@ -8,7 +8,7 @@ import { BaseError, FencedError, OrderError, RegionError } from '../errors.ts'
 import type { RamMessage } from '../wire.ts'
 import { type Attachment, type EpochName, formatName, sameVersion, type Version } from './epoch.ts'
 
-export type BackupInput =
+export type StandbyInput =
   | { readonly type: 'attached' }
   | { readonly type: 'message'; readonly message: RamMessage }
   /** `apply` succeeded. */
@@ -23,7 +23,7 @@ export type BackupInput =
     }
   | { readonly type: 'detached' }
 
-export type BackupEffect =
+export type StandbyEffect =
   | { readonly type: 'hello'; readonly applied?: Version }
   | { readonly type: 'send-hashes' }
   | { readonly type: 'return-barrier' }
@@ -48,14 +48,14 @@ export type BackupEffect =
       readonly mismatchPages?: number
     }
 
-export interface BackupConfig {
+export interface StandbyConfig {
   readonly region: bigint
   readonly regionBytes: number
 }
 
-/** The state machine of a backup, which turns inputs into effects. */
-export class BackupCore {
-  readonly #config: BackupConfig
+/** The state machine of a standby, which turns inputs into effects. */
+export class StandbyCore {
+  readonly #config: StandbyConfig
   #fencing: FencingEpoch = 0n
   #applied: Version | undefined
   /** How the primary brings the image up to date. It is unset until the offer arrives. */
@@ -65,7 +65,7 @@ export class BackupCore {
   /** True from a refusal until the next offer. Messages still in flight are ignored. */
   #isAwaitingOffer = false
 
-  constructor(config: BackupConfig) {
+  constructor(config: StandbyConfig) {
     this.#config = config
   }
 
@@ -79,7 +79,7 @@ export class BackupCore {
     return this.#fencing
   }
 
-  step(input: BackupInput): BackupEffect[] {
+  step(input: StandbyInput): StandbyEffect[] {
     switch (input.type) {
       case 'attached': {
         this.#mode = undefined
@@ -101,7 +101,7 @@ export class BackupCore {
     }
   }
 
-  #message(message: RamMessage): BackupEffect[] {
+  #message(message: RamMessage): StandbyEffect[] {
     // The primary waits for its barrier even after a refusal.
     if (message.type === 'barrier') return [{ type: 'return-barrier' }]
     if (this.#isAwaitingOffer && message.type !== 'offer') return []
@@ -134,7 +134,7 @@ export class BackupCore {
     }
   }
 
-  #offer(message: Extract<RamMessage, { type: 'offer' }>): BackupEffect[] {
+  #offer(message: Extract<RamMessage, { type: 'offer' }>): StandbyEffect[] {
     if (message.regionBytes !== this.#config.regionBytes) {
       const { regionBytes } = this.#config
       return this.#refuseError(
@@ -150,7 +150,7 @@ export class BackupCore {
     return effects
   }
 
-  #chunk(message: Extract<RamMessage, { type: 'chunk' }>): BackupEffect[] {
+  #chunk(message: Extract<RamMessage, { type: 'chunk' }>): StandbyEffect[] {
     const problem = this.#enterEpoch(message)
     if (problem !== undefined) return this.#refuseError(problem)
     const building = this.#building
@@ -161,7 +161,7 @@ export class BackupCore {
     return [{ type: 'stage', payload: message.payload, checksum: message.checksum }]
   }
 
-  #hashes(message: Extract<RamMessage, { type: 'hashes' }>): BackupEffect[] {
+  #hashes(message: Extract<RamMessage, { type: 'hashes' }>): StandbyEffect[] {
     const problem = this.#enterEpoch(message)
     if (problem !== undefined) return this.#refuseError(problem)
     if (this.#building !== undefined) this.#building.hashes = true
@@ -182,7 +182,7 @@ export class BackupCore {
     return undefined
   }
 
-  #footer(message: Extract<RamMessage, { type: 'footer' }>): BackupEffect[] {
+  #footer(message: Extract<RamMessage, { type: 'footer' }>): StandbyEffect[] {
     const problem = this.#enterEpoch(message)
     if (problem !== undefined) return this.#refuseError(problem)
     const building = this.#building
@@ -200,7 +200,7 @@ export class BackupCore {
     return [{ type: 'apply', version, compare: building.hashes }]
   }
 
-  #finish(root: bigint, mismatchPages: number | undefined): BackupEffect[] {
+  #finish(root: bigint, mismatchPages: number | undefined): StandbyEffect[] {
     const applying = this.#applying
     if (applying === undefined || applying.version.root !== root) {
       throw new OrderError('nothing was being applied')
@@ -218,17 +218,17 @@ export class BackupCore {
     ]
   }
 
-  #refuseError(error: Error & { readonly code?: string }): BackupEffect[] {
+  #refuseError(error: Error & { readonly code?: string }): StandbyEffect[] {
     return this.#refuse(error.code ?? 'ERR_RAM_ORDER', error.message)
   }
 
-  #refuse(code: string, text: string): BackupEffect[] {
+  #refuse(code: string, text: string): StandbyEffect[] {
     this.#mode = undefined
     this.#isAwaitingOffer = true
     return [...this.#abandon(), { type: 'refuse', code, text }]
   }
 
-  #abandon(): BackupEffect[] {
+  #abandon(): StandbyEffect[] {
     this.#building = undefined
     this.#applying = undefined
     return [{ type: 'discard' }]

@@ -6,13 +6,13 @@ import { loadAddon, type NativeImage, type RamAddon } from './addon.ts'
 import type {
   AppliedEpoch,
   PromoteOptions,
-  RamBackup,
-  RamBackupDeps,
-  RamBackupEvents,
-  RamBackupInit,
-} from './backup-types.ts'
+  RamStandby,
+  RamStandbyDeps,
+  RamStandbyEvents,
+  RamStandbyInit,
+} from './standby-types.ts'
 import { CHUNK_BYTES_MAX, HASHES_PER_MESSAGE, PAGE_BYTES } from './constants.ts'
-import { BackupCore, type BackupEffect, type BackupInput } from './core/backup.ts'
+import { StandbyCore, type StandbyEffect, type StandbyInput } from './core/standby.ts'
 import type { Version } from './core/epoch.ts'
 import { countDiffering } from './core/page-set.ts'
 import {
@@ -29,14 +29,14 @@ import { nativeOf } from './region.ts'
 import { unpack } from './compression.ts'
 import { type Address, decodeMessage, encodeMessage } from './wire.ts'
 
-/** The I/O shell around {@link BackupCore}. */
-export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBackup {
-  readonly #deps: RamBackupDeps
-  readonly #init: RamBackupInit
+/** The I/O shell around {@link StandbyCore}. */
+export class StandbyReplica extends TypedTarget<RamStandbyEvents> implements RamStandby {
+  readonly #deps: RamStandbyDeps
+  readonly #init: RamStandbyInit
   readonly #addon: RamAddon
   readonly #image: NativeImage
   readonly #filler: ImageFiller
-  readonly #core: BackupCore
+  readonly #core: StandbyCore
   readonly #regionHash: bigint
   /** Serializes message handling, even across a change of channel. */
   readonly #work = new Serial()
@@ -52,7 +52,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
   #isOpen = false
   #isStopped = false
 
-  constructor(deps: RamBackupDeps, init: RamBackupInit) {
+  constructor(deps: RamStandbyDeps, init: RamStandbyInit) {
     super()
     this.#deps = deps
     this.#init = init
@@ -63,7 +63,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
     })
     this.#filler = new ImageFiller(this.#image)
     this.#regionHash = this.#addon.hash64(new TextEncoder().encode(name))
-    this.#core = new BackupCore({ region: this.#regionHash, regionBytes: deps.region.bytes })
+    this.#core = new StandbyCore({ region: this.#regionHash, regionBytes: deps.region.bytes })
   }
 
   get applied(): Version | undefined {
@@ -193,7 +193,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
   }
 
   /** Queues a fill without waiting for the write, so that the next one is ready in time. */
-  async #fill({ payload, checksum }: Extract<BackupEffect, { type: 'fill' }>): Promise<void> {
+  async #fill({ payload, checksum }: Extract<StandbyEffect, { type: 'fill' }>): Promise<void> {
     const channel = this.#channel
     const bytes = this.#received
     const onRead = (): void => recycleBuffer(channel, bytes)
@@ -206,11 +206,11 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
     })
   }
 
-  async #step(input: BackupInput): Promise<void> {
+  async #step(input: StandbyInput): Promise<void> {
     for (const effect of this.#core.step(input)) await this.#perform(effect)
   }
 
-  async #perform(effect: BackupEffect): Promise<void> {
+  async #perform(effect: StandbyEffect): Promise<void> {
     if (effect.type !== 'fill') await this.#filler.idle()
     switch (effect.type) {
       case 'hello': {
@@ -275,7 +275,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
     }
   }
 
-  async #apply({ version, compare }: Extract<BackupEffect, { type: 'apply' }>): Promise<void> {
+  async #apply({ version, compare }: Extract<StandbyEffect, { type: 'apply' }>): Promise<void> {
     const { root } = await native(() => this.#image.apply(version.root))
     this.#isImageChanged = true
     const kept = this.#keptHashes

@@ -2,19 +2,19 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { makeRoleWorld, type RoleNode } from './role-kit.ts'
 
 /** Returns the number of the last checkpoint that a standby has acknowledged. */
-const newestOf = (backup: RoleNode): number =>
-  Number(backup.told('applied').at(-1)?.name.split('.').at(-1))
+const newestOf = (standby: RoleNode): number =>
+  Number(standby.told('applied').at(-1)?.name.split('.').at(-1))
 
 describe('a takeover with two standbys', () => {
   it('goes to one of them, which then uses the other as its standby', async () => {
     const world = await makeRoleWorld()
-    const backups = [await world.backup('b'), await world.backup('c')]
+    const standbys = [await world.standby('b'), await world.standby('c')]
     const active = await world.active('a', ['b', 'c'])
     await active.protectedBy('b', 'c')
     await active.shows(5)
     await active.crash()
-    const winner = await world.firstToTakeOver(backups)
-    const [other] = backups.filter((node) => node !== winner)
+    const winner = await world.firstToTakeOver(standbys)
+    const [other] = standbys.filter((node) => node !== winner)
     await winner.shows(3)
     winner.host.setPeers([other?.id ?? winner.id])
     await winner.protectedBy(String(other?.id))
@@ -25,7 +25,7 @@ describe('a takeover with two standbys', () => {
 
   it('goes to the standby that is one checkpoint behind if the other fails too', async () => {
     const world = await makeRoleWorld()
-    const [newer, older] = [await world.backup('b'), await world.backup('c')]
+    const [newer, older] = [await world.standby('b'), await world.standby('c')]
     const active = await world.active('a', ['b', 'c'])
     await active.protectedBy('b', 'c')
     await active.shows(5)

@@ -1,4 +1,4 @@
-/** A backup that is killed at any moment leaves an image from which it can resync. */
+/** A standby that is killed at any moment leaves an image from which it can resync. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
@@ -20,11 +20,11 @@ import {
 
 /** There are enough pages that a kill can arrive while they are being applied. */
 const PAGES = 2 ** 14
-const BACKUP = 'backup' as NodeId
+const STANDBY = 'standby' as NodeId
 /** The number of attempts. A round is repeated if the apply finishes before the kill arrives. */
 const ROUNDS_MAX = 40
 
-const program = fileURLToPath(new URL('./programs/keeping-backup.ts', import.meta.url))
+const program = fileURLToPath(new URL('./programs/keeping-standby.ts', import.meta.url))
 const cleanups: (() => unknown)[] = []
 afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
@@ -35,7 +35,7 @@ async function setup() {
   cleanups.push(() => removeFolder(folder))
   const side = await startPrimary(PAGES * PAGE)
   cleanups.push(() => side[Symbol.asyncDispose]())
-  /** The backup's image, which outlives each of its processes. */
+  /** The standby's image, which outlives each of its processes. */
   const image = createRegion({ bytes: PAGES * PAGE })
   cleanups.push(() => {
     image.close()
@@ -52,7 +52,7 @@ async function setup() {
     })
     cleanups.push(() => child.kill('SIGKILL'))
     await once(child, 'message')
-    const channel = await channels.open(BACKUP, 'ram/killed')
+    const channel = await channels.open(STANDBY, 'ram/killed')
     side.primary.attach(channel)
     await bringInSync(side)
     return { child, channel }
@@ -100,13 +100,13 @@ it('a standby killed while it receives or applies a checkpoint resyncs correctly
     child.kill('SIGKILL')
     await once(child, 'exit')
     await suspended
-    channel.abort(new Error('the backup was killed'))
+    channel.abort(new Error('the standby was killed'))
     const { by } = await acknowledged
     const pages = Array.from({ length: PAGES }, (_, page) => isStamped(image, page, round))
     const fresh = pages.filter(Boolean).length
     if (by.length === 0) applied.push(fresh)
     else expect(fresh, 'pages of an acknowledged epoch').toBe(PAGES)
-    // Zero some pages that the backup has from the lost checkpoint. No later checkpoint has them.
+    // Zero some pages that the standby has from the lost checkpoint. No later checkpoint has them.
     region.buffer.fill(0, 0, 100 * PAGE)
     expect((await replicate({ primary })).by).toEqual([])
   }
