@@ -298,7 +298,7 @@ it('the docs say which commands need the daemon running, and which need it stopp
 it('the Grafana dashboard queries only metrics that the docs list', () => {
   const file = new URL('../../../docs/reference/grafana-dashboard.json', import.meta.url)
   const queried = readFileSync(file, 'utf8').match(/mycelium_\w+/g) ?? []
-  const listed = page('how-to/running-as-a-service') + page('how-to/volumes')
+  const listed = page('how-to/running-as-a-service') + page('reference/storage')
   expect(queried).toContain('mycelium_ready')
   expect(queried.filter((name) => !listed.includes(`\`${name}\``))).toEqual([])
 })
