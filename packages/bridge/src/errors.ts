@@ -9,7 +9,7 @@ export class BridgeTokenError extends KnownError<typeof BridgeTokenError> {
   }
 }
 
-/** The inviting side does not accept the token. */
+/** The token has been used, has expired or was replaced. Ask the inviting side for a new one. */
 export class BridgeInvitationError extends KnownError<typeof BridgeInvitationError> {
   static readonly kind = { name: 'BridgeInvitationError', code: 'ERR_BRIDGE_INVITATION' } as const
 
@@ -18,7 +18,7 @@ export class BridgeInvitationError extends KnownError<typeof BridgeInvitationErr
   }
 }
 
-/** None of the addresses of the inviting side accepts a connection. */
+/** None of the addresses of the inviting side accepts a connection. The token stays valid. */
 export class BridgeUnreachableError extends KnownError<typeof BridgeUnreachableError> {
   static readonly kind = { name: 'BridgeUnreachableError', code: 'ERR_BRIDGE_UNREACHABLE' } as const
 
@@ -44,7 +44,10 @@ const REFUSALS: Readonly<Record<string, string>> = {
   busy: 'it has reached its limit of connections',
 }
 
-/** A stream to an export was refused. No data was forwarded. */
+/**
+ * The other side does not export the service, cannot reach it, or is at its limit of streams. No
+ * data was forwarded.
+ */
 export class BridgeRefusedError extends KnownError<typeof BridgeRefusedError> {
   static readonly kind = { name: 'BridgeRefusedError', code: 'ERR_BRIDGE_REFUSED' } as const
   readonly service: string

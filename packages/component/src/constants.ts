@@ -1,17 +1,24 @@
-/** The command succeeded. The exit codes are the same for every `mycelium` command. */
+// The exit codes are the same for every `mycelium` command.
+
+/** The command succeeded. */
 export const EXIT_OK = 0
 /** The command was attempted and failed. */
 export const EXIT_FAILED = 1
-/** The command line is invalid, so nothing was attempted. */
+/**
+ * The command line, a file that it names or the configuration is invalid. Nothing was attempted.
+ */
 export const EXIT_USAGE = 2
-/** The machine lacks something or a peer is unreachable. A later retry may succeed. */
+/**
+ * The machine lacks something, the node is not ready or not running, or a peer is unreachable. A
+ * later retry may succeed.
+ */
 export const EXIT_NOT_READY = 3
 /** Someone else holds or has changed the requested resource. */
 export const EXIT_CONFLICT = 4
 /** What shells add to the number of the signal that killed a program. */
 export const EXIT_SIGNAL_BASE = 128
 
-/** The code that `-o json` reports for an error that has none. */
+/** The error has no code of its own. */
 export const CODE_OF_UNCODED = 'ERR_NODE_FAILED'
 
 /**

@@ -12,12 +12,18 @@ export class ConflictError extends KnownError<typeof ConflictError> {
   static readonly kind = { name: 'ConflictError', code: 'ERR_NODE_CONFLICT' } as const
 }
 
-/** A caller from the network has no valid key, or lacks the role that the command needs. */
+/**
+ * A caller from the network has no valid key or lacks the role that the command needs, or the
+ * command works only on a node.
+ */
 export class ForbiddenError extends KnownError<typeof ForbiddenError> {
   static readonly kind = { name: 'ForbiddenError', code: 'ERR_NODE_FORBIDDEN' } as const
 }
 
-/** The machine lacks something that the command needs; the message says what. */
+/**
+ * The machine lacks something that the command needs, or access to the daemon is denied. The
+ * message says which.
+ */
 export class NotReadyError extends KnownError<typeof NotReadyError> {
   static readonly kind = { name: 'NotReadyError', code: 'ERR_NODE_NOT_READY' } as const
   /** How to fix the problem, if known. The message ends with it. */
@@ -39,7 +45,7 @@ export type EndCause =
   | 'output failed'
   | 'parent gone'
 
-/** The program was stopped from outside. This is the abort reason of `untilEnd`. */
+/** The program was stopped from outside, and `endedBy` says by what. */
 export class EndedError extends KnownError<typeof EndedError> {
   static readonly kind = { name: 'EndedError', code: 'ERR_NODE_ENDED' } as const
   readonly endedBy: EndCause
@@ -68,7 +74,10 @@ export class NotRunningError extends KnownError<typeof NotRunningError> {
   }
 }
 
-/** The daemon's socket is open, but the daemon does not respond: it is hung or paused. */
+/**
+ * The daemon's socket is open, but the daemon has sent nothing for 15 s, or longer for a slow
+ * command. It is hung or paused.
+ */
 export class SilentError extends KnownError<typeof SilentError> {
   static readonly kind = { name: 'SilentError', code: 'ERR_NODE_SILENT' } as const
 

@@ -88,7 +88,7 @@ export interface ListenErrorOptions extends ErrorOptions {
   readonly isInUse?: boolean
 }
 
-/** The local address cannot be listened on. */
+/** The local address is in use (exit code 4), or cannot be listened on for another reason. */
 export class EndpointListenError extends KnownError<typeof EndpointListenError> {
   static readonly kind = { name: 'EndpointListenError', code: 'ERR_ENDPOINTS_LISTEN' } as const
   readonly address: string

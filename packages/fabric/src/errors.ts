@@ -1,6 +1,6 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** No address can be listened on: each is in use, not local or not permitted. */
+/** No address can be listened on: each is in use (exit code 4), not local or not permitted. */
 export class FabricListenError extends KnownError<typeof FabricListenError> {
   static readonly kind = { name: 'FabricListenError', code: 'ERR_FABRIC_LISTEN' } as const
   readonly addresses: readonly string[]

@@ -104,7 +104,10 @@ export class ThresholdError extends KnownError<typeof ThresholdError> {
   }
 }
 
-/** None of the nodes that a token names admitted its holder. */
+/**
+ * None of the nodes that a token names admitted its holder. They refused it (exit code 1), or they
+ * are unreachable or the clocks differ (3).
+ */
 export class JoinError extends KnownError<typeof JoinError> {
   static readonly kind = { name: 'JoinError', code: 'ERR_IDENTITY_JOIN' } as const
   /** The reason that the last issuer reached gave, or `undefined` if none was reached. */

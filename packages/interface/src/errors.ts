@@ -197,7 +197,10 @@ export class KeyValueOutcomeUnknownError extends KnownError<typeof KeyValueOutco
   }
 }
 
-/** A read or a watch needs a revision whose history is no longer kept. */
+/**
+ * A read or a watch needs a revision whose history is no longer kept. The message names the oldest
+ * available one.
+ */
 export class KeyValueCompactedError extends KnownError<typeof KeyValueCompactedError> {
   static readonly kind = { name: 'KeyValueCompactedError', code: 'ERR_KV_COMPACTED' } as const
   /** The oldest revision that can be read, and watched from. */
@@ -252,7 +255,7 @@ export class KeyValueDeniedError extends KnownError<typeof KeyValueDeniedError> 
   }
 }
 
-/** The reader of a watch fell too far behind. */
+/** The reader of a watch fell too far behind. Resume it, as with `kv watch --from`. */
 export class KeyValueWatchSlowError extends KnownError<typeof KeyValueWatchSlowError> {
   static readonly kind = { name: 'KeyValueWatchSlowError', code: 'ERR_KV_WATCH_SLOW' } as const
   /** A new watch from this revision continues without a gap after the last batch that was read. */
@@ -278,7 +281,10 @@ export class KeyValueLeaseNotFoundError extends KnownError<typeof KeyValueLeaseN
   }
 }
 
-/** The state has reached its quota. Only operations that do not grow it succeed. */
+/**
+ * The state has reached its quota, so only operations that do not grow it succeed. Delete some
+ * keys.
+ */
 export class KeyValueFullError extends KnownError<typeof KeyValueFullError> {
   static readonly kind = { name: 'KeyValueFullError', code: 'ERR_KV_FULL' } as const
 

@@ -109,7 +109,7 @@ export function valuesOf({
 }
 
 /** Returns a key's environment variable, such as `MYCELIUM_LOG_LEVEL` for `logLevel`. */
-function variableOf(key: string): string {
+export function variableOf(key: string): string {
   return `MYCELIUM_${key.replaceAll(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase()}`
 }
 

@@ -1,4 +1,4 @@
-/** The layout of `--help`: command groups, their order, and examples. */
+/** The layout of `--help`: command groups, their order, notes and examples. */
 import { type Command, Help, type HelpConfiguration } from 'commander'
 
 /** The built-in commands under their headings, in the order in which the help lists them. */
@@ -79,6 +79,29 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
 
 /** The heading of all other commands, which come from third-party components. It is listed last. */
 const OTHER_GROUP = 'Third-party components:'
+
+const NODE_TYPES =
+  'A full node is always on, and can replicate the shared state and vote. A light node ' +
+  'contributes spare resources, and does neither. A client only uses the network, and needs no ' +
+  'open port.'
+
+/** The paragraph that follows the summary in a command's own help, by command path. */
+const NOTES: Readonly<Record<string, string>> = {
+  init: NODE_TYPES,
+  join:
+    'In a code, letter case, dashes and spaces do not matter. O is read as 0, and I and L as 1. ' +
+    'The node that made it must accept TCP 7752, and both machines mDNS (UDP 5353). Give --at if ' +
+    'they are in different IPv4 subnets, multicast does not pass, or either node listens only on ' +
+    'loopback. Use a token if this machine has untrusted users, who can read command lines.',
+  demo:
+    'After SIGKILL, a directory mycelium-demo-* remains in the temporary directory. The same ' +
+    "user's next demo removes it.",
+  'token create': NODE_TYPES,
+  'code create':
+    'A code admits one node within one hour, and five wrong tries end it. It stays valid if a ' +
+    'join fails for another reason, such as a wrong clock. A node can have 64 open codes. ' +
+    NODE_TYPES,
+}
 
 type Example = readonly [purpose: string, args: string]
 
@@ -165,7 +188,7 @@ export const HELP: HelpConfiguration = {
       : command.summary() || command.description(),
 }
 
-/** Groups the top-level help and adds the examples. Call it after all commands have been added. */
+/** Groups the top-level help, and adds notes and examples. Call it after adding all commands. */
 export function arrangeHelp(program: Command): void {
   const standard = new Help()
   const names = Object.values(GROUPS).flat()
@@ -184,15 +207,21 @@ export function arrangeHelp(program: Command): void {
     // By default, Commander orders the groups by when their first command was added.
     groupItems: (_added, visible, groupOf) => standard.groupItems(visible, visible, groupOf),
   })
-  addExamples(program, [])
+  addDetails(program, [])
 }
 
-function addExamples(command: Command, path: readonly string[]): void {
-  const key = path.join(' ')
-  const examples = Object.hasOwn(EXAMPLES, key) ? EXAMPLES[key] : undefined
-  if (examples !== undefined) {
-    const blocks = examples.map(([purpose, args]) => `  # ${purpose}\n  mycelium ${args}`)
-    command.addHelpText('after', `\nExamples:\n${blocks.join('\n\n')}`)
+/** Returns the examples of a command such as `vm create`. */
+export function examplesOf(path: string): readonly Example[] {
+  return (Object.hasOwn(EXAMPLES, path) ? EXAMPLES[path] : undefined) ?? []
+}
+
+function addDetails(command: Command, words: readonly string[]): void {
+  const path = words.join(' ')
+  if (Object.hasOwn(NOTES, path)) {
+    const summary = command.description()
+    command.summary(summary).description(`${summary}\n\n${NOTES[path]}`)
   }
-  for (const inner of command.commands) addExamples(inner, [...path, inner.name()])
+  const blocks = examplesOf(path).map(([purpose, args]) => `  # ${purpose}\n  mycelium ${args}`)
+  if (blocks.length > 0) command.addHelpText('after', `\nExamples:\n${blocks.join('\n\n')}`)
+  for (const inner of command.commands) addDetails(inner, [...words, inner.name()])
 }

@@ -56,20 +56,26 @@ export async function removeLedger(paths: Paths): Promise<void> {
  * @throws {UsageError} if there is no such setting, or it stays local
  */
 export function sharedSetting(
-  { settings, shape }: Composition,
+  composition: Composition,
   spelling: string,
 ): { readonly key: string; readonly isPerNode: boolean } {
-  const key = Object.keys(shape).find((one) => folded(one) === folded(spelling))
+  const key = Object.keys(composition.shape).find((one) => folded(one) === folded(spelling))
   if (key === undefined) {
     throw new UsageError(`there is no setting ${spelling}. To do: see mycelium config show`)
   }
-  const declared = settings.find((one) => key in one.shape)?.sharing
-  const sharing: Sharing | undefined = typeof declared === 'string' ? declared : declared?.[key]
+  const sharing = sharingOf(composition, key)
   if (typeof sharing === 'string') return { key, isPerNode: sharing === 'node' }
-  const reason = sharing?.localBecause ?? 'its component does not let the network set it'
   throw new UsageError(
-    `${key} stays local, because ${reason}. To do: set it in config.yaml on each machine`,
+    `${key} stays local, because ${sharing.localBecause}. ` +
+      'To do: set it in config.yaml on each machine',
   )
+}
+
+/** Returns whether the network may set a key. */
+export function sharingOf({ settings }: Composition, key: string): Sharing {
+  const declared = settings.find((one) => key in one.shape)?.sharing
+  const sharing = typeof declared === 'string' ? declared : declared?.[key]
+  return sharing ?? { localBecause: 'its component does not let the network set it' }
 }
 
 /**

@@ -19,30 +19,48 @@ const shape = {
     `/ip4/0.0.0.0/tcp/${DEFAULT_PORTS.listen}`,
     `/ip6/::/tcp/${DEFAULT_PORTS.listen}`,
   ]),
-  /** The multiaddrs at which others reach this node. If empty, the listen addresses are used. */
+  /**
+   * The multiaddrs to advertise to other nodes. If empty, the listen addresses are advertised,
+   * private and public ones, except those in the subnets of VMs and pods.
+   */
   announce: addresses(16).default([]),
-  /** The multiaddrs of bootstrap peers, including `/p2p/`. */
+  /** The multiaddrs of bootstrap nodes, including `/p2p/<id>`. */
   peers: addresses(256).default([]),
-  /** Whether to discover members on the LAN. */
+  /**
+   * Whether to find the members of this network on the LAN with mDNS. It has no effect if the node
+   * listens only on loopback, and join codes do not depend on it. `up` and `join CODE` switch it on
+   * for a new node.
+   */
   mdns: yesOrNo.default(false),
-  /** Whether to relay connections between members that cannot reach each other. */
+  /**
+   * Whether to relay connections between nodes that cannot reach each other, and to relay links in
+   * addition to their direct ones.
+   */
   relay: yesOrNo.default(false),
+  /** The least severe level that the daemon logs. `log --level` changes it without a restart. */
   logLevel: z.enum(LOG_LEVELS, `must be one of ${LOG_LEVELS.join(', ')}`).default('info'),
-  /** The port of `/metrics` on 127.0.0.1. With 0, metrics are served only on the socket. */
+  /**
+   * The port of `/metrics`, `/livez` and `/readyz` on 127.0.0.1. With 0, only the admin socket
+   * serves them.
+   */
   metricsPort: wholeNumber(0, 65_535).default(0),
   /**
    * The file with the passphrase that encrypts the private keys. If empty, they are unencrypted.
    */
   keyPassphraseFile: z.string('must be a path').max(4_096, 'must be a path').default(''),
-  /** The disk space for the audit log. */
+  /** The disk space for the audit log, in MiB. See docs/explanation/security.md. */
   auditMebibytes: wholeNumber(1, 65_536).default(64),
   /**
-   * Third-party components: module paths, or packages resolved from the configuration directory.
+   * The third-party components to load: module paths, or packages that are resolved from the
+   * configuration directory. See docs/reference/components.md.
    */
   components: textList(z.string().min(1).max(4_096), 64).default([]),
-  /** The public keys whose releases and components this machine may run. */
+  /**
+   * The public keys whose releases and components this machine may run. See
+   * docs/how-to/upgrades.md.
+   */
   releaseKeys: textList(releaseKey, RELEASE_KEYS_MAX).default([]),
-  /** How many of those keys must have signed. */
+  /** How many of the `releaseKeys` must have signed a release or a component. */
   releaseSignatures: wholeNumber(1, RELEASE_KEYS_MAX).default(1),
 }
 

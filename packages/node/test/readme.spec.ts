@@ -18,7 +18,6 @@ import {
 import { CONSOLE_BYTES_MAX, CONSOLE_LINES_MAX, FIRST_VM } from '@mycelium/vms/testing'
 import { expect, it } from 'vitest'
 import { BODY_BYTES_MAX } from '../src/admin/server.ts'
-import { run } from '../src/cli.ts'
 import { TTL_SECONDS_MAX } from '../src/commands/token.ts'
 import { BUILT_IN } from '../src/composition.ts'
 import { resolveConfig } from '../src/config.ts'
@@ -37,6 +36,11 @@ const pages = globSync(['README.md', 'packages/node/README.md', 'docs/*/*.md'], 
   .map(read)
   .join('\n')
 
+let printed = ''
+const output = { write: (text: string): void => void (printed += text) }
+/** All tests share one program, because building it costs far more than parsing a line. */
+const program = createProgram({ stdout: output, stderr: output }, () => () => Promise.resolve())
+
 /** Returns the contents of the fenced code blocks of a language, from all pages. */
 function blocksOf(language: string): string[] {
   const blocks = [...pages.matchAll(/^```(\w*)[^\n]*\n(.*?)^```$/gms)]
@@ -45,7 +49,7 @@ function blocksOf(language: string): string[] {
 
 it('the error classes match the documented error table', () => {
   const rows = [
-    ...page('reference/errors-and-limits').matchAll(/^\| `(ERR_\w+)` +\| `(\w+)` +\|/gm),
+    ...page('reference/errors').matchAll(/^\| `(ERR_NODE_\w+)` \|.*\| `(\w+)` \|$/gm),
   ].map(([, code, name]) => ({
     code,
     name,
@@ -61,7 +65,7 @@ it('every code that has an exit code is in the table of some package', () => {
     .flatMap(({ exitCodes = {} }) => Object.keys(exitCodes))
     .filter((code) => code.startsWith('ERR_'))
   const tables = [
-    page('reference/errors-and-limits'),
+    page('reference/errors'),
     ...globSync('packages/*/README.md', { cwd: root }).map(read),
   ]
   expect(codes.length).toBeGreaterThan(5)
@@ -74,9 +78,9 @@ it('every code that has an exit code is in the table of some package', () => {
 })
 
 it('the docs give the correct exit codes for shared state errors', () => {
-  const rows = [
-    ...page('reference/errors-and-limits').matchAll(/^\| `(ERR_KV_\w+)` \| (\d) \|/gm),
-  ].map(([, ...row]) => row)
+  const rows = [...page('reference/errors').matchAll(/^\| `(ERR_KV_\w+)` \| (\d) \|/gm)].map(
+    ([, ...row]) => row,
+  )
   expect(rows.length).toBeGreaterThan(5)
   for (const [code, exitCode] of rows) {
     const error = Object.assign(new Error('what'), { code })
@@ -113,9 +117,7 @@ it('the parser accepts every command line in the docs', async () => {
   const inText = pages.matchAll(/`(?:npm run mycelium --|mycelium) ([^`]+)`/g)
   const lines = new Set([...inBlocks, ...inText].map(([, line = '']) => line.trim()))
   expect(lines.size).toBeGreaterThan(50)
-  const silent = { write: (): void => {} }
   for (const line of lines) {
-    const program = createProgram({ stdout: silent, stderr: silent }, () => () => Promise.resolve())
     await expect.soft(parse(program, line.split(/ +/)), line).resolves.toBeUndefined()
   }
 })
@@ -185,10 +187,9 @@ it('the tutorial and the README show the command that a dev network suggests', (
 })
 
 async function helpOf(...path: string[]): Promise<string> {
-  let help = ''
-  const write = (text: string): void => void (help += text)
-  await run([...path, '--help'], { stdout: { write }, stderr: { write } })
-  return help
+  printed = ''
+  await parse(program, [...path, '--help'])
+  return printed
 }
 
 /** Returns the commands under all headings of a help text, in order. */
@@ -202,29 +203,29 @@ const commandsIn = (help: string): string[] =>
     .filter((name) => name !== 'help')
 
 it('the docs list every command with its help text', async () => {
-  const told: string[] = []
+  const told: string[][] = []
   for (const name of commandsIn(await helpOf())) {
     const parts = commandsIn(await helpOf(name))
     for (const path of parts.length > 0 ? parts.map((part) => [name, part]) : [[name]]) {
       const [usage = '', text = ''] = (await helpOf(...path)).split('\n\n')
       const operands = usage.match(/<\w+>/g) ?? []
-      told.push(`| \`${[...path, ...operands].join(' ')}\` | ${text.replaceAll('\n', ' ')} |`)
+      told.push([path.join(' '), `${text.replaceAll('\n', ' ')}.`, ...operands])
     }
   }
-  const [, rest = ''] = page('reference/command-line').split(
-    '\n| command | what it does |\n| --- | --- |\n',
-  )
-  expect(rest.split('\n\n')[0]?.split('\n')).toEqual(told)
+  const sections = page('reference/commands').matchAll(/^###? (.*)\n\n(.*)\n\n```text\n(.*)/gm)
+  const listed = [...sections].map(([, path, text = '', usage = '']) => [
+    path,
+    text.replace(/ It is also called .*/, '').replaceAll('`', ''),
+    ...(usage.replaceAll(/--\S+ <.*?>/g, '').match(/<\w+>/g) ?? []),
+  ])
+  expect(listed).toEqual(told)
 })
 
 it('the docs list every configuration key with its default', () => {
-  const [, rest = ''] = page('reference/configuration').split(
-    '\n| key | default | what it is |\n| --- | --- | --- |\n',
-  )
-  const rows = [...(rest.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \| `(.*?)` \|/gm)]
+  const sections = page('reference/settings').matchAll(/^## (\w+)\n\n.+\n\n- Default: `(.*)`$/gm)
   const defaults = Object.entries(resolveConfig([]).config)
-  expect(rows.map(([, key, value]) => [key, value])).toEqual(
-    defaults.map(([key, value]) => [key, JSON.stringify(value)]),
+  expect(Object.fromEntries([...sections].map(([, key, value]) => [key, value]))).toEqual(
+    Object.fromEntries(defaults.map(([key, value]) => [key, JSON.stringify(value)])),
   )
 })
 

@@ -2,6 +2,9 @@ import { wholeNumber } from '@mycelium/component'
 import { DEFAULT_PORTS } from '@mycelium/component/core'
 
 export const ACCESS_SHAPE = {
-  /** The HTTPS port of a full node, once the network has a person or a key. 0 picks a free one. */
+  /**
+   * The HTTPS port for remote commands, on the host of `listen`. It is open only on full nodes, and
+   * only while the network has a person or a key. 0 picks a free port. See docs/how-to/access.md.
+   */
   accessPort: wholeNumber(0, 65_535).default(DEFAULT_PORTS.accessPort),
 }

@@ -3,7 +3,10 @@ import * as z from 'zod'
 import { RULES } from './terms.ts'
 
 const shape = {
-  /** The kinds of proposals that this node approves automatically. */
+  /**
+   * The kinds of proposals that this node approves automatically. See
+   * docs/explanation/governance.md.
+   */
   autoApprove: z
     .array(z.enum(RULES, `must be of ${RULES.join(', ')}`), 'must be a list of texts')
     .default(['exclude-proven']),

@@ -5,7 +5,10 @@ import { parseService } from './service-target.ts'
 const SERVICE_RULE = 'must be like web=127.0.0.1:8080 or web=unix:/run/web.sock'
 
 const shape = {
-  /** The local services offered to other nodes, as `NAME=HOST:PORT` or `NAME=unix:/PATH`. */
+  /**
+   * The local services offered to other nodes, as `NAME=HOST:PORT` or `NAME=unix:/PATH`. Each name
+   * may appear only once. See docs/how-to/services.md.
+   */
   services: textList(
     z
       .string()

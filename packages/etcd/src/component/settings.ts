@@ -16,12 +16,15 @@ const isHost = (text: string): boolean =>
   (isIP(text) !== 0 && !text.includes('%')) || /^[a-z\d][a-z\d.-]{0,252}$/i.test(text)
 
 export const ETCD_SHAPE = {
-  /** The address on which this node serves the etcd API, or empty for none. Port 0 picks any. */
+  /**
+   * The address on which this node serves the etcd API, such as `0.0.0.0:2379`. Port 0 picks a free
+   * port. If empty, the API is not served. See docs/how-to/etcd.md.
+   */
   etcdListen: z
     .string()
     .refine((text) => text === '' || addressOf(text), 'must be like 127.0.0.1:2379 or [::]:2379')
     .default(''),
-  /** Additional names and addresses by which clients reach this node. */
+  /** Additional host names and addresses for the certificate of the etcd server. */
   etcdNames: textList(z.string().refine(isHost, 'must be a host name or an address'), 32).default(
     [],
   ),

@@ -28,7 +28,7 @@ function treeOf(command: Command): CommandTree {
   const help = command.createHelp()
   return {
     name: command.name(),
-    summary: command.description(),
+    summary: command.summary() || command.description(),
     options: help.visibleOptions(command).flatMap(({ long, short, required: hasValue }) => {
       if (long == null) return []
       // A renamed option has its former long flag in `short`.

@@ -20,9 +20,17 @@ function isRange(text: string): boolean {
 }
 
 const shape = {
-  /** The port for links, on the hosts of `listen`. 0 picks a free port, which peers are told. */
+  /**
+   * The port for links to other nodes, on the hosts of `listen`. With 0, a free port is picked and
+   * advertised. If `listen` has only loopback addresses or port 0, the default is 0. See
+   * docs/how-to/links.md.
+   */
   linksPort: wholeNumber(0, 65_535).default(DEFAULT_PORTS.linksPort),
-  /** The ports for the host processes of VMs, and for other short-lived listeners. 0 means any. */
+  /**
+   * The ports for the host processes of VMs and projects, two for each guest, and for other
+   * short-lived listeners. The range has at most 2,000 ports, from 1024 on. With 0, free ports are
+   * picked. If `listen` has only loopback addresses or port 0, the default is 0.
+   */
   portRange: z
     .union([z.literal(0), z.string().refine(isRange, NO_RANGE)], NO_RANGE)
     .default(DEFAULT_PORTS.portRange),
@@ -35,7 +43,10 @@ const shape = {
   ).default([]),
   /** The port for WebSocket links, on the hosts of `listen`. 0 disables them. */
   webSocketPort: wholeNumber(0, 65_535).default(0),
-  /** The URLs of HTTP proxies that forward to that port. If empty, peers connect directly. */
+  /**
+   * The URLs of HTTP proxies that forward to `webSocketPort`, such as `wss://host`. If empty, peers
+   * connect directly.
+   */
   webSocketAnnounce: textList(
     z
       .string()

@@ -2,7 +2,10 @@ import { type ConfigOf, wholeNumber } from '@mycelium/component'
 import * as z from 'zod'
 
 export const STATE_SETTINGS = {
-  /** The maximum number of voters. It is odd, because an even count tolerates no more failures. */
+  /**
+   * The maximum number of voters of the shared state. It is odd, because an even count tolerates no
+   * more failures.
+   */
   voters: z
     .union([z.literal(1), z.literal(3), z.literal(5), z.literal(7)], 'must be 1, 3, 5 or 7')
     .default(5),

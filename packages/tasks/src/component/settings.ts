@@ -2,9 +2,12 @@ import { type Settings, wholeNumber } from '@mycelium/component'
 import { taskCapabilities } from './commands.ts'
 
 const shape = {
-  /** The number of threads that run tasks for other members. 0 disables them. */
+  /**
+   * The number of threads that run tasks for other nodes. With 0, this node runs none. See
+   * docs/how-to/tasks.md.
+   */
   taskThreads: wholeNumber(0, 256).default(0),
-  /** The capabilities that this node offers to tasks, such as `ffmpeg@6`. */
+  /** The capabilities that this node offers to `task run --requires`, such as `ffmpeg@6`. */
   taskCapabilities: taskCapabilities.default([]),
 }
 

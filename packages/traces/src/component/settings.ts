@@ -6,7 +6,10 @@ const isEndpoint = (text: string): boolean =>
   text === '' || (/^https?:\/\/[^\s@?#]{1,1024}$/i.test(text) && URL.canParse(text))
 
 const shape = {
-  /** The base URL of an OpenTelemetry collector, for OTLP over HTTP. */
+  /**
+   * The base URL of an OpenTelemetry collector that gets traces by OTLP over HTTP. If empty, none
+   * are sent. See docs/how-to/monitoring.md.
+   */
   otlpEndpoint: z
     .string()
     .refine(isEndpoint, 'must be a URL such as http://collector:4318, without a login')

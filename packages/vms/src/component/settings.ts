@@ -5,7 +5,7 @@ import { parseIpv4Interface } from '../core/ipv4.ts'
 const shape = {
   /**
    * This machine's address in the VM subnet, such as `10.77.0.1/24`. If empty, no gateway is
-   * configured.
+   * configured. See docs/how-to/virtual-machines.md.
    */
   gateway: z
     .string()
@@ -14,7 +14,10 @@ const shape = {
       'must be an address for a machine in a network of its own, as 10.77.0.1/24',
     )
     .default(''),
-  /** Whether virtual IPs leave the segmentation of their transfers to the network card. */
+  /**
+   * Whether the network card splits the large frames of a virtual IP. Turn it off if downloads from
+   * one stall while short responses work.
+   */
   gatewayOffload: yesOrNo.default(true),
   /** Whether this node hosts VMs if QEMU is installed. */
   vms: yesOrNo.default(true),

@@ -4,7 +4,10 @@ import { type ConfigOf, wholeNumber } from '@mycelium/component'
 export const PEERS_MAX = 1_024
 
 export const GOSSIP_SETTINGS = {
-  /** The size up to which the network keeps a link between every pair of nodes. */
+  /**
+   * The size up to which the network keeps a connection between every pair of nodes. Above it, this
+   * node keeps only a few. See docs/explanation/discovery.md.
+   */
   meshNodes: wholeNumber(2, 2_048).default(32),
 }
 

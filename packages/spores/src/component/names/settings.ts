@@ -2,7 +2,10 @@ import { nodeName, type Settings } from '@mycelium/component'
 import * as z from 'zod'
 
 const shape = {
-  /** The name that this node asks for while it has none. If empty, it is the host name. */
+  /**
+   * The name that this node asks for while it has none. If empty, it is made from the host name.
+   * See docs/how-to/node-names.md.
+   */
   nodeName: z
     .string('must be text')
     .superRefine((text, context) => {

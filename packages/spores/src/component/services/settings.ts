@@ -3,8 +3,9 @@ import * as z from 'zod'
 
 const shape = {
   /**
-   * The programs that a command probe may run. A probe runs as the daemon's user, so only who may
-   * edit the configuration can allow one, and not everyone who can open the admin socket.
+   * The absolute paths of the programs that health probes may run. A probe runs as the daemon's
+   * user, so allowing one takes the right to edit the configuration, and not just access to the
+   * admin socket. See docs/how-to/services.md.
    */
   probePrograms: textList(
     z.string().max(4_096).startsWith('/', 'must be an absolute path'),

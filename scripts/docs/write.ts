@@ -1,0 +1,28 @@
+/**
+ * Writes the references of commands, settings and errors to `docs/reference`, or to the directory
+ * in the first argument. `npm run docs` runs it.
+ */
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { BUILT_IN } from '../../packages/node/src/composition.ts'
+import { createProgram } from '../../packages/node/src/program.ts'
+import { root } from '../../test-support/system.ts'
+import { commandsPage } from './commands-page.ts'
+import { errorsPage } from './errors-page.ts'
+import { settingsPage } from './settings-page.ts'
+
+function sourceOf(pattern: string): string {
+  const files = globSync(pattern, { cwd: root }).sort()
+  return files.map((file) => readFileSync(join(root, file), 'utf8')).join('\n')
+}
+
+const [folder = join(root, 'docs/reference')] = process.argv.slice(2)
+const pages = {
+  'commands.md': commandsPage(createProgram(process, () => () => Promise.resolve())),
+  'settings.md': settingsPage(BUILT_IN, sourceOf('packages/*/src/**/settings.ts')),
+  'errors.md': errorsPage(BUILT_IN, {
+    classes: sourceOf('packages/*/src/**/*errors.ts'),
+    constants: sourceOf('packages/component/src/constants.ts'),
+  }),
+}
+for (const [name, text] of Object.entries(pages)) writeFileSync(join(folder, name), text)
