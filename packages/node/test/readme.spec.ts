@@ -173,8 +173,8 @@ it('the documented limits match the constants', () => {
 it('the docs say how much memory a guest needs', async () => {
   const help = await helpOf('drill', 'memory')
   const least = /--memory <MiB> +guest memory, at least (\d+)/.exec(help)?.[1]
-  expect(page('how-to/drills')).toContain(
-    `at least ${least} and ${GUEST_OVERHEAD_MIB} more than the working set |`,
+  expect(page('reference/drills')).toContain(
+    `at least ${least} and ${GUEST_OVERHEAD_MIB} more than the working set.`,
   )
 })
 
@@ -299,7 +299,7 @@ it('the docs say which commands need the daemon running, and which need it stopp
 it('the Grafana dashboard queries only metrics that the docs list', () => {
   const file = new URL('../../../docs/reference/grafana-dashboard.json', import.meta.url)
   const queried = readFileSync(file, 'utf8').match(/mycelium_\w+/g) ?? []
-  const listed = page('how-to/running-as-a-service') + page('reference/storage')
+  const listed = page('reference/monitoring') + page('reference/storage')
   expect(queried).toContain('mycelium_ready')
   expect(queried.filter((name) => !listed.includes(`\`${name}\``))).toEqual([])
 })
