@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import ts from 'typescript'
-import { sortLines, type Surface, type SurfaceLine } from './surface.ts'
+import { aliasLine, sortLines, type Surface, type SurfaceLine } from './surface.ts'
 import { root } from '../../test-support/system.ts'
 
 interface Manifest {
@@ -16,7 +16,14 @@ interface Library {
   /** The name of its directory in `packages/`. */
   readonly id: string
   readonly manifest: Manifest
-  readonly exported: readonly { readonly face: string; readonly symbol: ts.Symbol }[]
+  readonly exported: readonly Export[]
+}
+
+interface Export {
+  readonly face: string
+  /** The exported name. It differs from the symbol's name if it is an alias. */
+  readonly name: string
+  readonly symbol: ts.Symbol
 }
 
 /**
@@ -140,6 +147,11 @@ class Declarations {
       { text: `package ${manifest.name}` },
       { text: `engines node ${manifest.engines.node}` },
       ...Object.keys(manifest.exports).map((face) => ({ text: `face ${face}` })),
+      ...exported
+        .filter(({ name, symbol }) => name !== symbol.name)
+        .map(({ face, name: alias, symbol }) => ({
+          text: aliasLine(face, { alias, definition: symbol.name }),
+        })),
     ]
     const known = new Set(exported.map(({ symbol }) => symbol))
     const left = [...exported]
@@ -156,7 +168,7 @@ class Declarations {
         for (const found of this.#reachedFrom(declaration)) {
           if (known.has(found)) continue
           known.add(found)
-          left.push({ face: REACHED, symbol: found })
+          left.push({ face: REACHED, name: found.name, symbol: found })
         }
       }
     }
@@ -230,7 +242,11 @@ export function surfaceOfLibraries(): Surface {
     id: relative(join(root, 'packages'), library.folder),
     manifest: library.manifest,
     exported: facesOf(library).flatMap(({ face, file }) =>
-      exportsOf(file).map((symbol) => ({ face, symbol: declarations.follow(symbol) })),
+      exportsOf(file).map((symbol) => ({
+        face,
+        name: symbol.name,
+        symbol: declarations.follow(symbol),
+      })),
     ),
   }))
   for (const { symbol } of found.flatMap(({ exported }) => exported)) {

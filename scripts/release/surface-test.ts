@@ -4,7 +4,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
 import { surfaceOfCheckout } from './surface-of-checkout.ts'
-import { type Change, compareSurface, type SurfaceLine } from './surface.ts'
+import { type Change, compareSurface, type Renaming, type SurfaceLine } from './surface.ts'
 import { root } from '../../test-support/system.ts'
 
 describe('a change since a release', () => {
@@ -17,7 +17,7 @@ describe('a change since a release', () => {
   const faultsOf = (
     lines: readonly SurfaceLine[],
     nodeLines: readonly SurfaceLine[] = up,
-    changes: readonly Change[] = [],
+    changes: readonly (Change | Renaming)[] = [],
   ): readonly string[] =>
     compareSurface(
       released,
@@ -65,6 +65,32 @@ describe('a change since a release', () => {
       stale,
     ])
   })
+  test('a renamed export passes only with an alias, and with all its members', () => {
+    const renaming = { file: 'ram', renamed: 'Deps', to: 'Needs' }
+    const lines = ram.map(({ text }) => ({ text: text.replace('Deps', 'Needs') }))
+    const alias = { text: '. Deps: alias of Needs' }
+    assert.deepEqual(faultsOf([...lines, alias], up, [renaming]), [])
+    assert.deepEqual(faultsOf(lines, up, [renaming]), [`ram: gone or changed: ${alias.text}`])
+    const needed = { text: '. Needs.clone(): Needs', neededIn: '. Needs' }
+    assert.deepEqual(faultsOf([...lines.toSpliced(1, 1), alias, needed], up, [renaming]), [
+      'ram: gone or changed: . Needs.readonly clock: Clock',
+      `ram: needed now: ${needed.text}`,
+    ])
+  })
+  test('a renaming applies to whole names in its file, and to the other entries', () => {
+    const renaming = { file: 'ram', renamed: 'Region', to: 'Area' }
+    const is = '. open(x?: X): Area'
+    const entries = [renaming, { ...open, is, because: 'may be left out' }]
+    assert.deepEqual(faultsOf([...ram.slice(0, 2), { text: is }], up, entries), [])
+    const stale = [
+      { ...renaming, renamed: 'Reg' },
+      { ...renaming, file: 'node' },
+    ]
+    assert.deepEqual(faultsOf(ram, up, stale), [
+      'an entry matches nothing: ram: Reg',
+      'an entry matches nothing: node: Region',
+    ])
+  })
 })
 
 const current = await surfaceOfCheckout()
@@ -76,7 +102,7 @@ for (const folder of globSync('released/*/surface', { cwd: root }).map(dirname))
       files.map((file) => [basename(file, '.txt'), read(file).trimEnd().split('\n')]),
     )
     assert.ok(released.size > 0, 'no surface')
-    const changes = JSON.parse(read(`${folder}/changes.json`)) as readonly Change[]
+    const changes = JSON.parse(read(`${folder}/changes.json`)) as readonly (Change | Renaming)[]
     const faults = compareSurface(released, current, changes)
     if (faults.length > 0) assert.fail(`see released/README.md\n${faults.join('\n')}`)
   })

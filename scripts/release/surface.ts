@@ -28,6 +28,18 @@ export interface Change {
   readonly because: string
 }
 
+/** A definition that has another name than in the release. It stands for all lines that name it. */
+export interface Renaming {
+  readonly file: string
+  readonly renamed: string
+  readonly to: string
+}
+
+/** Returns the line for a definition that an entry point (face) exports under a further name. */
+export function aliasLine(face: string, names: { alias: string; definition: string }): string {
+  return `${face} ${names.alias}: alias of ${names.definition}`
+}
+
 /** Sorts the lines and removes duplicates. */
 export function sortLines(lines: Iterable<SurfaceLine>): readonly SurfaceLine[] {
   const byText = new Map([...lines].map((line) => [line.text, line]))
@@ -54,14 +66,54 @@ function changesIn(
   ]
 }
 
+/** Returns a released line with the present names of the definitions. */
+function withNewNames(text: string, renamings: readonly Renaming[]): string {
+  return text.replaceAll(
+    /\w+/g,
+    (word) => renamings.find(({ renamed }) => renamed === word)?.to ?? word,
+  )
+}
+
+/** Returns the lines that a release has after its renamings. Each old export needs an alias. */
+function renamedLines(lines: readonly string[], renamings: readonly Renaming[]): string[] {
+  const aliases = lines.flatMap((text) => {
+    const [, face = '', name] = /^(\.\S*) (\w+): /.exec(text) ?? []
+    return renamings
+      .filter(({ renamed }) => renamed === name)
+      .map(({ renamed, to }) => aliasLine(face, { alias: renamed, definition: to }))
+  })
+  return [...lines.map((text) => withNewNames(text, renamings)), ...new Set(aliases)]
+}
+
 /**
  * Finds breaking changes since a release: a line that was removed or changed, or a new requirement,
- * unless an entry of `changes` explains it.
+ * unless one of the `entries` of its `changes.json` explains it.
  *
- * @returns a line for each problem, including entries of `changes` that match nothing or give no
- * reason
+ * @returns a line for each problem, including entries that match nothing or give no reason
  */
 export function compareSurface(
+  released: ReadonlyMap<string, readonly string[]>,
+  current: Surface,
+  entries: readonly (Change | Renaming)[],
+): readonly string[] {
+  const renamings = entries.filter((entry) => 'renamed' in entry)
+  const within = (file: string): Renaming[] => renamings.filter((one) => one.file === file)
+  const renamed = new Map(
+    [...released].map(([file, lines]) => [file, renamedLines(lines, within(file))]),
+  )
+  const changes = entries
+    .filter((entry): entry is Change => !('renamed' in entry))
+    .map((one) => (one.was ? { ...one, was: withNewNames(one.was, within(one.file)) } : one))
+  const stale = renamings.filter(
+    (one) => !released.get(one.file)?.some((text) => withNewNames(text, [one]) !== text),
+  )
+  return [
+    ...compareLines(renamed, current, changes),
+    ...stale.map((one) => `an entry matches nothing: ${one.file}: ${one.renamed}`),
+  ]
+}
+
+function compareLines(
   released: ReadonlyMap<string, readonly string[]>,
   current: Surface,
   changes: readonly Change[],
