@@ -38,7 +38,7 @@ frame.set([0, 0, 0, 42, 255, 255, 255, 255, 255, 255, 0x52, 0x54, 0, 0, 0, 1, 0x
 frame.set([0, 1, 8, 0, 6, 4, 0, 2, 0x52, 0x54, 0, 0, 0, 1, 10, 77, 0, 2], 18)
 port.send(frame)
 port.capture() // the guest is paused: checkpoint 1 records that it has sent this frame
-console.log('every backup holds checkpoint 1')
+console.log('every standby holds checkpoint 1')
 port.release(1)
 await outside.promise
 

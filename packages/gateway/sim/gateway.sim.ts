@@ -218,11 +218,11 @@ export function simulate(seed: number, cores: Cores = { GatewayPort, HostPort })
       assert.ok(gateway.hasSeen(last), `${gateway.name} shows nothing of the guest ${when}`)
     }
   }
-  flows('with backups')
+  flows('with standbys')
   cluster.desert()
   clock.advanceSync(FLOW_MS, { stepsMax: STEPS_MAX })
   for (const gateway of cluster.gateways) active.cut(gateway)
   clock.advanceSync(FLOW_MS, { stepsMax: STEPS_MAX })
-  flows('without backups')
+  flows('without standbys')
   return world.result()
 }

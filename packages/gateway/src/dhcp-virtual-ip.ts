@@ -6,8 +6,8 @@ import { parseMac } from './core/ethernet.ts'
 import { framesIn } from './core/frame-batch.ts'
 import { finishedFrames } from './core/offload.ts'
 import { addressOf } from './core/packet.ts'
-import type { DoorSegment } from './virtual-ip-segment.ts'
-import { type Door, type DoorInit, standingOf } from './virtual-ip.ts'
+import type { VirtualIpSegment } from './virtual-ip-segment.ts'
+import { type VirtualIp, type VirtualIpInit, standingOf } from './virtual-ip.ts'
 
 /** How often the virtual IP is checked for a conflict. */
 const POLL_INTERVAL_MS = 250
@@ -21,13 +21,13 @@ export interface DhcpVirtualIpDeps {
   /** The clock of the fencing lease. */
   readonly clock: Clock
   readonly random: Random
-  readonly virtualIps: Pick<DoorSegment, 'open'>
+  readonly virtualIps: Pick<VirtualIpSegment, 'open'>
   /** Is called with each new address before it is opened, so that its ports can be published. */
   assigned(address: string): void
 }
 
 /** The settings of a virtual IP whose address comes from DHCP. */
-export interface DhcpVirtualIpInit extends Omit<DoorInit, 'address' | 'endsAt'> {
+export interface DhcpVirtualIpInit extends Omit<VirtualIpInit, 'address' | 'endsAt'> {
   /** The name under which the router lists it: one DNS label. */
   readonly hostName: string
   /** The DHCP lease of the previous holder. Until it ends, it is used without any server. */
@@ -71,7 +71,7 @@ class CardDhcpVirtualIp implements DhcpVirtualIp {
   readonly #card: NativeTap
   /** The client's lease as it was last seen. */
   #binding: Binding | undefined
-  #virtualIp: Door | undefined
+  #virtualIp: VirtualIp | undefined
   /** The address that needs no ARP probes, until the first one is opened. */
   #heldAddress: string | undefined
   #cancelTick = (): void => {}

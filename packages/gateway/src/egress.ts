@@ -6,7 +6,7 @@ import type { Segment } from './tap.ts'
 
 const ECHO = 8
 
-export interface WayOutInit {
+export interface EgressInit {
   /** The gateway's address, such as `10.77.0.1/24`. */
   readonly address: string
   /** Returns true if this guest's frame is a reply to a client that came through the interface. */
@@ -18,7 +18,7 @@ export interface WayOutInit {
  * machine forwards and masquerades. With this wrapper, connections that the guests of `passt` open
  * leave as if a local program had opened them. The result owns `segment` and `passt`.
  */
-export function withWayOut(segment: Segment, passt: PasstWay, init: WayOutInit): Segment {
+export function withEgress(segment: Segment, passt: PasstWay, init: EgressInit): Segment {
   const isNear = networkOf(init.address)
   const leaves = (frame: Uint8Array): boolean => {
     const packet = readPacket(frame)

@@ -29,7 +29,7 @@ export {
   type FirewallInit,
   type OpenPort,
 } from './core/firewall.ts'
-export { type WayOutInit, withWayOut } from './egress.ts'
+export { type EgressInit, withEgress } from './egress.ts'
 export type {
   LeadPort,
   PasstLine,
@@ -40,11 +40,15 @@ export type {
   PasstWay,
 } from './passt-types.ts'
 export type { ClaimState } from './core/address-claim.ts'
-export type { HouseLink } from './core/neighbours.ts'
+export type { LanLink } from './core/neighbours.ts'
 export type { PublishedPort } from './core/nat.ts'
 export type { OutgoingRoute } from './core/outgoing-routes.ts'
-export { type Door, type DoorInit, whyNoDoor } from './virtual-ip.ts'
-export { type DoorSegment, type SplicingSegment, withDoors } from './virtual-ip-segment.ts'
+export { type VirtualIp, type VirtualIpInit, whyNoVirtualIp } from './virtual-ip.ts'
+export {
+  type VirtualIpSegment,
+  type SplicingSegment,
+  withVirtualIps,
+} from './virtual-ip-segment.ts'
 export type { Splicing, SplicingInit } from './splicing.ts'
 export type { SpliceStats } from './core/splice.ts'
 export { HELLO_MS } from './core/splice-handshakes.ts'
@@ -76,7 +80,7 @@ export type { TunnelTarget } from './core/tunnel-filter.ts'
 export { type Tunnel, type TunnelInit, type TunnelSegment, withTunnel } from './tunnel-segment.ts'
 export { PASST_GID, VMS_MAX } from './constants.ts'
 export { type NameServiceInit, withNames } from './name-service.ts'
-export { type StandInSegment, withStandIn } from './proxy-arp.ts'
+export { type ProxyArpSegment, withProxyArp } from './proxy-arp.ts'
 export {
   AddonMissingError,
   GatewayMessageError,
@@ -84,20 +88,6 @@ export {
   PasstMissingError,
   TapError,
 } from './errors.ts'
-
-// The same exports under their standard networking names.
-export { type WayOutInit as EgressInit, withWayOut as withEgress } from './egress.ts'
-export { type StandInSegment as ProxyArpSegment, withStandIn as withProxyArp } from './proxy-arp.ts'
-export type { HouseLink as LanLink } from './core/neighbours.ts'
-export {
-  type Door as VirtualIp,
-  type DoorInit as VirtualIpInit,
-  whyNoDoor as whyNoVirtualIp,
-} from './virtual-ip.ts'
-export {
-  type DoorSegment as VirtualIpSegment,
-  withDoors as withVirtualIps,
-} from './virtual-ip-segment.ts'
 
 export type { GatewaysVmPort, VmPortDeps, VmPortInit } from './vm-port-types.ts'
 export type {
@@ -126,3 +116,35 @@ export function createGateway(deps: Defaulted<GatewayDeps>, init: GatewayInit): 
 export function createVmPort(deps: Defaulted<VmPortDeps>, init: VmPortInit): GatewaysVmPort {
   return new ChannelVmPort(withClock(deps), init)
 }
+
+// Earlier releases used these names.
+export type {
+  /** @deprecated Use `LanLink`. */
+  LanLink as HouseLink,
+} from './core/neighbours.ts'
+export {
+  /** @deprecated Use `EgressInit`. */
+  type EgressInit as WayOutInit,
+  /** @deprecated Use `withEgress`. */
+  withEgress as withWayOut,
+} from './egress.ts'
+export {
+  /** @deprecated Use `ProxyArpSegment`. */
+  type ProxyArpSegment as StandInSegment,
+  /** @deprecated Use `withProxyArp`. */
+  withProxyArp as withStandIn,
+} from './proxy-arp.ts'
+export {
+  /** @deprecated Use `VirtualIp`. */
+  type VirtualIp as Door,
+  /** @deprecated Use `VirtualIpInit`. */
+  type VirtualIpInit as DoorInit,
+  /** @deprecated Use `whyNoVirtualIp`. */
+  whyNoVirtualIp as whyNoDoor,
+} from './virtual-ip.ts'
+export {
+  /** @deprecated Use `VirtualIpSegment`. */
+  type VirtualIpSegment as DoorSegment,
+  /** @deprecated Use `withVirtualIps`. */
+  withVirtualIps as withDoors,
+} from './virtual-ip-segment.ts'

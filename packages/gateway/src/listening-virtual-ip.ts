@@ -5,11 +5,11 @@ import { loadAddon, type NativeTap, type TapAddon } from './addon.ts'
 import type { ClaimState } from './core/address-claim.ts'
 import { parseMac } from './core/ethernet.ts'
 import { batchOf, framesIn } from './core/frame-batch.ts'
-import type { HouseLink } from './core/neighbours.ts'
+import type { LanLink } from './core/neighbours.ts'
 import { readPacket, TCP } from './core/packet.ts'
 import { openRawVirtualIp, type RawVirtualIp } from './raw-virtual-ip.ts'
 import { MTU_DEFAULT } from './tap.ts'
-import { type Door, type DoorInit, whyNoDoor } from './virtual-ip.ts'
+import { type VirtualIp, type VirtualIpInit, whyNoVirtualIp } from './virtual-ip.ts'
 
 /** The most open connections per port. Further ones are closed, to save descriptors. */
 const CONNECTIONS_MAX = 1_024
@@ -19,7 +19,7 @@ const FLUSH_MS = 50
 const UNREACHABLE = 3
 
 /** The settings of a virtual IP that leads to sockets of this process. */
-export interface ListeningVirtualIpInit extends DoorInit {
+export interface ListeningVirtualIpInit extends VirtualIpInit {
   /** The TCP ports. All others refuse connections. */
   readonly ports: readonly number[]
   /** Gets each connection, which has the real addresses and ports of both ends. */
@@ -27,7 +27,7 @@ export interface ListeningVirtualIpInit extends DoorInit {
 }
 
 /** A virtual IP that leads to sockets of this process. Its connections end when it is closed. */
-export interface ListeningVirtualIp extends Door {
+export interface ListeningVirtualIp extends VirtualIp {
   /** Replaces the TCP ports, and keeps the connections of those that stay. A failure closes it. */
   setPorts(ports: readonly number[]): void
   /** Takes no more packets, and tells the clients that their connections end. Then call `close`. */
@@ -47,8 +47,8 @@ export function openListeningVirtualIp(
 }
 
 /** Returns why an interface cannot carry a listening virtual IP, or undefined if it can. */
-export function whyNoListeningVirtualIp(link: HouseLink): string | undefined {
-  const why = whyNoDoor(link)
+export function whyNoListeningVirtualIp(link: LanLink): string | undefined {
+  const why = whyNoVirtualIp(link)
   if (why !== undefined) return why
   try {
     openIsolated({ link, mac: link.mac, address: '', ports: [] }, () => {}).close()

@@ -4,7 +4,7 @@ import { truncated, failureOf, isQuestion } from './core/dns-message.ts'
 import { isTo, parseMac } from './core/ethernet.ts'
 import { validFrames, selectFrames } from './core/frame-batch.ts'
 import { type Datagram, datagramFrame, PAYLOAD_BYTES_MAX, readDatagram } from './core/udp-frame.ts'
-import type { StandInSegment } from './proxy-arp.ts'
+import type { ProxyArpSegment } from './proxy-arp.ts'
 
 const DNS_PORT = 53
 /** The most pending queries of all guests together. Further ones are dropped; resolvers retry. */
@@ -41,12 +41,12 @@ async function askOwnServers(question: Uint8Array): Promise<Uint8Array | undefin
  * @param segment - the result takes ownership of it
  * @throws {RangeError} an address is malformed
  */
-export function withNames(segment: StandInSegment, init: NameServiceInit): StandInSegment {
+export function withNames(segment: ProxyArpSegment, init: NameServiceInit): ProxyArpSegment {
   return new DnsSegment(segment, init)
 }
 
-class DnsSegment implements StandInSegment {
-  readonly #segment: StandInSegment
+class DnsSegment implements ProxyArpSegment {
+  readonly #segment: ProxyArpSegment
   readonly #mac: Uint8Array
   readonly #own: string
   readonly #ask: (question: Uint8Array, asker: string) => Promise<Uint8Array | undefined>
@@ -54,7 +54,7 @@ class DnsSegment implements StandInSegment {
   #deliver: (frames: Uint8Array) => void = () => {}
   #questions = 0
 
-  constructor(segment: StandInSegment, init: NameServiceInit) {
+  constructor(segment: ProxyArpSegment, init: NameServiceInit) {
     const { mac, address, ask = askOwnServers, answerLocally } = init
     this.#segment = segment
     this.#mac = parseMac(mac)

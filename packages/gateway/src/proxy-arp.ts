@@ -4,7 +4,7 @@ import { validFrames, selectFrames } from './core/frame-batch.ts'
 import type { Segment } from './tap.ts'
 
 /** A segment with proxy ARP, by which its gateway stands in for other gateways. */
-export interface StandInSegment extends Segment {
+export interface ProxyArpSegment extends Segment {
   /**
    * Replaces the IPv4 addresses for which this gateway answers ARP requests, so that guests send
    * their traffic here. New addresses are announced.
@@ -21,11 +21,11 @@ export interface StandInSegment extends Segment {
  * @param segment - the result takes ownership of it
  * @param mac - this gateway's MAC address on the segment
  */
-export function withStandIn(segment: Segment, mac: string): StandInSegment {
-  return new ProxyArpSegment(segment, mac)
+export function withProxyArp(segment: Segment, mac: string): ProxyArpSegment {
+  return new ProxyArp(segment, mac)
 }
 
-class ProxyArpSegment implements StandInSegment {
+class ProxyArp implements ProxyArpSegment {
   readonly #segment: Segment
   readonly #mac: string
   #addresses: readonly string[] = []

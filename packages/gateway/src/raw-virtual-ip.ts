@@ -4,10 +4,15 @@ import { framesIn } from './core/frame-batch.ts'
 import { answerTo } from './core/icmp.ts'
 import { addressOf, readPacket, UDP } from './core/packet.ts'
 import { TcpConnections } from './core/tcp-prompts.ts'
-import { CardVirtualIp, type Door, type DoorInit, type VirtualIpDeps } from './virtual-ip.ts'
+import {
+  CardVirtualIp,
+  type VirtualIp,
+  type VirtualIpInit,
+  type VirtualIpDeps,
+} from './virtual-ip.ts'
 
 /** The settings of a virtual IP whose packets are not translated. */
-export interface RawVirtualIpInit extends DoorInit {
+export interface RawVirtualIpInit extends VirtualIpInit {
   /** The only UDP port that is delivered. @default none */
   readonly udpPort?: number
   /** Gets the length-prefixed frames for the address. */
@@ -15,7 +20,7 @@ export interface RawVirtualIpInit extends DoorInit {
 }
 
 /** A virtual IP for a network stack that has the address itself, as in a network namespace. */
-export interface RawVirtualIp extends Door {
+export interface RawVirtualIp extends VirtualIp {
   /** Sends those of the length-prefixed frames that come from the address, while it is held. */
   send(frames: Uint8Array): void
 }

@@ -7,11 +7,16 @@ import type { OutgoingRoute } from './core/outgoing-routes.ts'
 import { localTest } from './core/splice-routes.ts'
 import { TcpConnections } from './core/tcp-prompts.ts'
 import { SegmentSplicing, type Splicing } from './splicing.ts'
-import { CardVirtualIp, type Door, type DoorInit, type VirtualIpDeps } from './virtual-ip.ts'
+import {
+  CardVirtualIp,
+  type VirtualIp,
+  type VirtualIpInit,
+  type VirtualIpDeps,
+} from './virtual-ip.ts'
 import type { Segment } from './tap.ts'
 
-/** A segment whose guests are reachable at virtual IPs ("doors") on this machine's LAN. */
-export interface DoorSegment extends Segment {
+/** A segment whose guests are reachable at virtual IPs on this machine's LAN. */
+export interface VirtualIpSegment extends Segment {
   /**
    * Replaces the published ports. Call it on every gateway of a guest, even one that holds no
    * virtual IP, so that none forwards the guest's replies untranslated.
@@ -22,23 +27,23 @@ export interface DoorSegment extends Segment {
   publish(ports: readonly PublishedPort[], outgoing?: readonly OutgoingRoute[]): void
   /**
    * Claims a virtual IP as soon as ARP probes find it free, and prompts the clients of its TCP
-   * connections to send again. Throws the system's error in the cases that `whyNoDoor` reports.
+   * connections to send again. Throws the system's error in the cases that `whyNoVirtualIp` reports.
    */
-  open(init: DoorInit): Door
+  open(init: VirtualIpInit): VirtualIp
 }
 
 /** A segment with virtual IPs, one of which can lead to many guests by name. */
-export interface SplicingSegment extends DoorSegment {
+export interface SplicingSegment extends VirtualIpSegment {
   readonly splicing: Splicing
 }
 
 /**
- * Adds virtual IPs ("doors") to a segment.
+ * Adds virtual IPs to a segment.
  * @param segment - the result takes ownership of it
  * @param deps - `clock` must be the clock of the leases
  * @param init - with `segmentationOffload: false`, each TCP segment is sent as a frame of its own
  */
-export function withDoors(
+export function withVirtualIps(
   segment: Segment,
   deps: { readonly clock?: Clock } = {},
   { segmentationOffload = true }: { readonly segmentationOffload?: boolean | undefined } = {},
@@ -72,7 +77,7 @@ class NatSegment implements SplicingSegment {
     this.#nat.publish(ports, outgoing)
   }
 
-  open(init: DoorInit): Door {
+  open(init: VirtualIpInit): VirtualIp {
     const address = addressOf(init.address)
     this.#virtualIps.get(address)?.close()
     for (const [other, { isClosed }] of this.#virtualIps)

@@ -10,7 +10,7 @@ import { FRAME_BYTES_MAX } from './constants.ts'
 import { fragmentsOf } from './core/fragments.ts'
 import { batchOf, framesIn } from './core/frame-batch.ts'
 import { tooLong } from './core/icmp.ts'
-import { type HouseLink, Neighbours } from './core/neighbours.ts'
+import { type LanLink, Neighbours } from './core/neighbours.ts'
 import { finishedFrames } from './core/offload.ts'
 import { addressOf, IP_AT, type Packet, readPacket } from './core/packet.ts'
 import { joinSegments } from './core/segment-runs.ts'
@@ -21,8 +21,8 @@ import { type TcpConnections, TcpPrompts } from './core/tcp-prompts.ts'
 const LATE_POLL_MS = 100
 
 /** The settings of one virtual IP. */
-export interface DoorInit {
-  readonly link: HouseLink
+export interface VirtualIpInit {
+  readonly link: LanLink
   /** The virtual IP (IPv4). */
   readonly address: string
   /** Its MAC address. Use the same one on every gateway, so that clients' ARP caches stay valid. */
@@ -51,7 +51,7 @@ export interface DoorInit {
 
 /** Returns what a holder may do at this time. */
 export function standingOf(
-  { lease, lasts }: Pick<DoorInit, 'lease' | 'lasts'>,
+  { lease, lasts }: Pick<VirtualIpInit, 'lease' | 'lasts'>,
   now: MonotonicMs,
 ): Standing {
   if (lease.lost.aborted) return 'silent'
@@ -63,7 +63,7 @@ export function standingOf(
  * A virtual IP on the LAN that is forwarded to guests. It exists only in this process, not in the
  * kernel.
  */
-export interface Door {
+export interface VirtualIp {
   readonly state: ClaimState
   /** True after `close`, after its interface went down, or after a newer holder was heard. */
   readonly isClosed: boolean
@@ -89,7 +89,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
 /**
  * Returns why an interface cannot carry a virtual IP, or undefined if it can. It sends no frames.
  */
-export function whyNoDoor({ name, mac }: HouseLink): string | undefined {
+export function whyNoVirtualIp({ name, mac }: LanLink): string | undefined {
   // A Wi-Fi access point accepts only one MAC address per station.
   if (existsSync(`/sys/class/net/${name}/phy80211`)) return 'it is on Wi-Fi'
   try {
@@ -104,9 +104,9 @@ export function whyNoDoor({ name, mac }: HouseLink): string | undefined {
 }
 
 /** A virtual IP on a virtual network card. It handles ARP itself and passes packets to the NAT. */
-export class CardVirtualIp implements Door {
+export class CardVirtualIp implements VirtualIp {
   readonly #deps: VirtualIpDeps
-  readonly #init: DoorInit
+  readonly #init: VirtualIpInit
   readonly #address: number
   readonly #mtu: number
   readonly #holder: AddressHolder
@@ -121,7 +121,7 @@ export class CardVirtualIp implements Door {
   #cancelTick = (): void => {}
   isClosed = false
 
-  constructor(deps: VirtualIpDeps, init: DoorInit) {
+  constructor(deps: VirtualIpDeps, init: VirtualIpInit) {
     const { link, address, mac, lasts, wasHeld } = init
     this.#deps = deps
     this.#init = init

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { askNameServers, type NameServer, ownNameServers } from '../src/ask-name-servers.ts'
 import { datagramFrame, readDatagram } from '../src/core/udp-frame.ts'
-import { withNames, withStandIn } from '../src/index.ts'
+import { withNames, withProxyArp } from '../src/index.ts'
 import { QUESTIONS_MAX } from '../src/name-service.ts'
 import { MemorySegment } from './gateway-kit.ts'
 
@@ -80,7 +80,7 @@ test('reads the name servers of this machine', async () => {
 /** Returns a fake guest that sends DNS queries and records the responses. */
 function guestOf(ask: (question: Uint8Array) => Promise<Uint8Array | undefined>) {
   const outside = new MemorySegment()
-  const segment = withNames(withStandIn(outside, MAC), { mac: MAC, address: ADDRESS, ask })
+  const segment = withNames(withProxyArp(outside, MAC), { mac: MAC, address: ADDRESS, ask })
   const heard: Uint8Array[] = []
   segment.receive(
     (frames) => heard.push(frames),

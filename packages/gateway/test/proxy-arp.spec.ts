@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { arpFrame, askedInArp } from '../src/core/ethernet.ts'
-import { withStandIn } from '../src/index.ts'
+import { withProxyArp } from '../src/index.ts'
 import { packet } from './frames.ts'
 import { MemorySegment } from './gateway-kit.ts'
 
@@ -13,7 +13,7 @@ const announcement = arpFrame('request', { mac: MAC, address: ROUTER }, { addres
 
 it('answers ARP for failed gateways while they are down, and announces this to guests', () => {
   const segment = new MemorySegment()
-  const wrapped = withStandIn(segment, MAC)
+  const wrapped = withProxyArp(segment, MAC)
   const heard: Uint8Array[] = []
   wrapped.receive(
     (frames) => heard.push(frames),
@@ -43,6 +43,6 @@ it('parses an ARP request, and does not mistake other frames for one', () => {
 })
 
 it('refuses an invalid address', () => {
-  expect(() => withStandIn(new MemorySegment(), '')).toThrow('mac must be a unicast address like')
-  expect(() => withStandIn(new MemorySegment(), MAC).standInFor(['x'])).toThrow('10.77.0.2')
+  expect(() => withProxyArp(new MemorySegment(), '')).toThrow('mac must be a unicast address like')
+  expect(() => withProxyArp(new MemorySegment(), MAC).standInFor(['x'])).toThrow('10.77.0.2')
 })

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { arpFrame, readArp } from '../src/core/ethernet.ts'
 import { batchOf, framesIn, join, LENGTH_BYTES } from '../src/core/frame-batch.ts'
 import { type End, IP_AT, readPacket } from '../src/core/packet.ts'
-import { openTap, withDoors } from '../src/index.ts'
+import { openTap, withVirtualIps } from '../src/index.ts'
 import { end, read, transfer } from './packets.ts'
 
 const OWN = { address: '203.0.113.240', mac: '02:00:00:00:00:f3' }
@@ -45,7 +45,7 @@ export async function checkSegmentsOnCable(
     }
     if (arrived.length >= SIZES.length) events.emit('all')
   }, assert.ifError)
-  const segment = withDoors(
+  const segment = withVirtualIps(
     { send: () => {}, receive: () => {}, close: () => {} },
     {},
     { segmentationOffload },

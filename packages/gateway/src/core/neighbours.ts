@@ -12,8 +12,8 @@ const WAITING_MAX = 64
 /** The minimum interval between ARP requests for one address (RFC 1122, 2.3.2.1). */
 const ASK_AGAIN_MS = 1_000
 
-/** This machine's network interface on the LAN ("house" is the older word for LAN). */
-export interface HouseLink {
+/** This machine's network interface on the LAN. */
+export interface LanLink {
   /** The name of the interface. */
   readonly name: string
   readonly mac: string
@@ -38,7 +38,7 @@ export class Neighbours {
   readonly #askedAt = new Recent<number, MonotonicMs>(CARDS_KEPT)
   #waiting: { readonly hop: number; readonly frame: Uint8Array; readonly at: MonotonicMs }[] = []
 
-  constructor(self: Station, link: HouseLink) {
+  constructor(self: Station, link: LanLink) {
     this.#self = self
     this.#mac = parseMac(self.mac)
     this.#isNear = networkOf(link.address)

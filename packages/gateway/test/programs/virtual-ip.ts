@@ -10,7 +10,7 @@ import { buffer } from 'node:stream/consumers'
 import { setTimeout } from 'node:timers/promises'
 import { framesIn } from '../../src/core/frame-batch.ts'
 import { readPacket } from '../../src/core/packet.ts'
-import { type Door, openTap, whyNoDoor, withDoors } from '../../src/index.ts'
+import { type VirtualIp, openTap, whyNoVirtualIp, withVirtualIps } from '../../src/index.ts'
 import { checkSegmentsOnCable } from '../segments-on-cable.ts'
 import type { Wanted } from './virtual-ip-peer.ts'
 
@@ -71,7 +71,7 @@ ip(
 
 /** Count violations, because an exception in a callback of the addon would not end the process. */
 const wrong = { secondWay: 0, tooLong: 0 }
-const virtualIps = withDoors({
+const virtualIps = withVirtualIps({
   send: (frames) => (wrong.secondWay += [...framesIn(frames)].filter(readPacket).length),
   receive: () => {},
   close: () => {},
@@ -88,15 +88,16 @@ function publishAt(address: string): void {
 }
 publishAt(host)
 const lease = { validUntil: Infinity, lost: new AbortController().signal }
-const open = (address: string, mac: string): Door => virtualIps.open({ link, address, mac, lease })
+const open = (address: string, mac: string): VirtualIp =>
+  virtualIps.open({ link, address, mac, lease })
 
 console.log('takes only a free address')
-assert.equal(whyNoDoor(link), undefined)
-assert.equal(whyNoDoor({ ...link, name: 'lo' }), 'it is not on Ethernet')
+assert.equal(whyNoVirtualIp(link), undefined)
+assert.equal(whyNoVirtualIp({ ...link, name: 'lo' }), 'it is not on Ethernet')
 const [virtualIp, taken] = [open(host, '02:00:00:00:00:f0'), open('192.0.2.2', '02:00:00:00:00:f1')]
 await until(() => virtualIp.state.is === 'held' && taken.state.is === 'taken')
 
-console.log('carries streams of the house and of its own machine, under their addresses')
+console.log('carries streams of the LAN and of its own machine, under their addresses')
 const seen: unknown[] = []
 const server = await guest.get<Server>({ kind: 'server', port: 7 })
 server.on('connection', (socket) => {
@@ -172,7 +173,7 @@ kept.write('late')
 assert.equal(await echoed(), 'late')
 
 console.log('gives way to a holder with a newer lease')
-const elsewhere = withDoors({ send: () => {}, receive: () => {}, close: () => {} })
+const elsewhere = withVirtualIps({ send: () => {}, receive: () => {}, close: () => {} })
 elsewhere.open({ ...init, lasts: { epoch: 2n, reachesGuest } })
 await until(() => lasting.isClosed)
 elsewhere.close()
