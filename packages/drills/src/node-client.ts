@@ -15,7 +15,7 @@ import { PROCESS_COMMANDS } from '@mycelium/processes/component'
 import { LINKS_COMMANDS } from '@mycelium/rhizomorph/component'
 import { PLACE_COMMANDS, primaryStatus, STATE_COMMANDS } from '@mycelium/spores/component'
 import { VOLUME_COMMANDS } from '@mycelium/storage/component'
-import { HOUSE_COMMANDS, VM_COMMANDS } from '@mycelium/vms'
+import { LAN_COMMANDS, VM_COMMANDS } from '@mycelium/vms'
 
 const status: NodeCommands['status'] = NODE_COMMANDS.status
 
@@ -28,7 +28,7 @@ type Commands = Omit<NodeCommands, 'status'> & { readonly status: Status } & typ
   typeof ENDPOINTS_COMMANDS &
   typeof VOLUME_COMMANDS &
   typeof VM_COMMANDS &
-  typeof HOUSE_COMMANDS &
+  typeof LAN_COMMANDS &
   Pick<typeof PROJECT_COMMANDS, 'project.list'> &
   Pick<typeof PROCESS_COMMANDS, 'process.list' | 'process.move'> &
   Pick<typeof BACKUP_COMMANDS, 'backup.show'> &
@@ -44,7 +44,7 @@ const COMMANDS: Commands = {
   ...ENDPOINTS_COMMANDS,
   ...VOLUME_COMMANDS,
   ...VM_COMMANDS,
-  ...HOUSE_COMMANDS,
+  ...LAN_COMMANDS,
   'project.list': PROJECT_COMMANDS['project.list'],
   'process.list': PROCESS_COMMANDS['process.list'],
   'process.move': PROCESS_COMMANDS['process.move'],

@@ -11,7 +11,7 @@ export type { GatewayOfNode } from './component/gateway/gateway-of-node.ts'
 export { checkGuestPath } from './component/gateway/guest-path.ts'
 export type { ServedGuest } from './component/gateway/served-guest.ts'
 export { gatewaySubnetOverlapping, vmSubnetsIn } from './component/gateway/gateway-offers.ts'
-export { HOUSE_COMMANDS, HOUSE_COMMANDS as LAN_COMMANDS } from './component/lan/commands.ts'
+export { LAN_COMMANDS } from './component/lan/commands.ts'
 export { type MadeImage, makeImage } from './component/images/made-images.ts'
 export {
   type NamespaceRecord,
@@ -26,3 +26,9 @@ export { SCREEN_COMMANDS } from './component/screen/commands.ts'
 export type { DiskContent } from './component/snapshots/create-from.ts'
 export { type VmTemplate, vmTemplate } from './component/snapshots/template.ts'
 export type { VmDisks, VmsOfNode } from './component/vms-of-node.ts'
+
+// Earlier releases used this name.
+export {
+  /** @deprecated Use `LAN_COMMANDS`. */
+  LAN_COMMANDS as HOUSE_COMMANDS,
+} from './component/lan/commands.ts'

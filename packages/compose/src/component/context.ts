@@ -1,11 +1,11 @@
 import type { NodeContext, OptionsOf, ResultOf } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
-import type { HOUSE_COMMANDS, VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
+import type { LAN_COMMANDS, VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
 import type { SiteStore } from './https/store.ts'
 import type { ProjectStore } from './store.ts'
 
-type Below = typeof VM_COMMANDS & typeof HOUSE_COMMANDS
+type Below = typeof VM_COMMANDS & typeof LAN_COMMANDS
 
 export type ProjectsDeps = NodeContext & PrimaryState & VmsOfNode
 

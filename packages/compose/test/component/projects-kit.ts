@@ -20,7 +20,7 @@ import type { Clock, FencingLease, NodeId } from '@mycelium/interface'
 import { createSystemClock } from '@mycelium/interface/system'
 import { createMemoryTransports } from '@mycelium/interface/testing'
 import { createPrimary, foundGroup, type Primary } from '@mycelium/spores'
-import { HOUSE_COMMANDS, VM_COMMANDS } from '@mycelium/vms'
+import { LAN_COMMANDS, VM_COMMANDS } from '@mycelium/vms'
 import { afterAll, beforeAll, expect, onTestFinished, vi } from 'vitest'
 import {
   type Commands,
@@ -45,7 +45,7 @@ export const SHOP: ProjectSource = sourceOf({ db: {}, web: {} })
 export const name = SHOP.name
 
 const logger = { log: (): void => {} }
-const BELOW = { ...VM_COMMANDS, ...HOUSE_COMMANDS }
+const BELOW = { ...VM_COMMANDS, ...LAN_COMMANDS }
 let shared: { readonly membership: Membership; readonly primary: Primary; readonly folder: string }
 
 /** Starts the shared state for the tests of one file. */
@@ -75,7 +75,7 @@ export class ProjectsKit {
   readonly self = shared.membership.node
   readonly state = shared.primary.state
   readonly clock = new ManualClock()
-  readonly house: Lan = { vms: [] }
+  readonly lan: Lan = { vms: [] }
   /** Overrides for the VM record of a new guest. */
   newGuest: Partial<Vm> = {}
   vm: Vm | undefined
@@ -226,7 +226,7 @@ export class ProjectsKit {
   }
 
   #answer(command: keyof typeof BELOW, input: Record<string, unknown>): unknown {
-    if (command === 'house.list') return this.house
+    if (command === 'house.list') return this.lan
     if (command === 'vm.plan') return { hosts: [this.self, OTHER], lacks: [...this.lacks] }
     if (command === 'vm.console') {
       const named = this.namedCertificate ?? this.engine.fingerprint
@@ -244,13 +244,13 @@ export class ProjectsKit {
     if (command === 'vm.stop') this.changeVm({ state: 'stopped' })
     if (command === 'vm.change' || command === 'vm.protect') this.changeVm(input)
     if (command === 'house.route')
-      this.house.routes = ([input] as NonNullable<Lan['routes']>).filter(({ names }) => names[0])
-    if (command === 'house.unpublish') this.house.vms = []
+      this.lan.routes = ([input] as NonNullable<Lan['routes']>).filter(({ names }) => names[0])
+    if (command === 'house.unpublish') this.lan.vms = []
     if (command === 'house.publish') {
       const host = input['isShared'] ? 'shared.local' : 'shop.local'
       const published = { vm: name, host, ports: input['ports'], urls: [], names: [], standbys: [] }
       Object.assign(published, { outgoing: input['outgoing'] })
-      this.house.vms = [published as unknown as Lan['vms'][number]]
+      this.lan.vms = [published as unknown as Lan['vms'][number]]
       return published
     }
     return { vm: this.vm, isRestarted: input['renewSystem'] }

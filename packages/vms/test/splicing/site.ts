@@ -17,14 +17,14 @@ import { createLeaseClient, createLeaseServer } from '@mycelium/lease'
 import { NamespaceProcess } from '@mycelium/test-support/namespace-process'
 import { vi } from 'vitest'
 import { macOf } from '../../src/component/definition.ts'
-import type { HOUSE_COMMANDS } from '../../src/component/lan/commands.ts'
+import type { LAN_COMMANDS } from '../../src/component/lan/commands.ts'
 import { lanHandlers } from '../../src/component/lan/handlers.ts'
 import { type DatedPlan, StoredPlan } from '../../src/component/lan/store.ts'
 import { someVm } from '../some-vm.ts'
 import type { GatewayVerbs } from './programs/gateway.ts'
 import type { PeerVerbs } from './programs/peer.ts'
 
-type Commands = typeof HOUSE_COMMANDS
+type Commands = typeof LAN_COMMANDS
 
 export const GATEWAYS = ['ann', 'bob'] as NodeId[]
 export const PATIENCE = { timeout: 90_000, interval: 50 }

@@ -169,12 +169,12 @@ describe('ports', () => {
     const kit = new ProjectsKit()
     const source = withPorts({}, { port: 81 }, { port: 53, protocol: 'udp', address: '127.0.0.2' })
     const { project } = await kit.deploy(source)
-    expect(kit.house.vms[0]?.ports).toEqual(['127.0.0.2:53:53/udp', '127.0.0.1:80-81:80-81/tcp'])
+    expect(kit.lan.vms[0]?.ports).toEqual(['127.0.0.2:53:53/udp', '127.0.0.1:80-81:80-81/tcp'])
     expect(project.notes).toEqual([expect.stringContaining('mycelium lan range')])
     expect(hostOf(kit)).toEqual({ HOST: 'localhost' })
-    kit.house.range = '192.0.2.1-9'
+    kit.lan.range = '192.0.2.1-9'
     expect((await kit.deploy(source)).project.notes).toEqual([])
-    expect(kit.house.vms[0]?.ports).toEqual(['127.0.0.2:53:53/udp', '80-81:80-81/tcp'])
+    expect(kit.lan.vms[0]?.ports).toEqual(['127.0.0.2:53:53/udp', '80-81:80-81/tcp'])
     expect(hostOf(kit)).toEqual({ HOST: 'shop.local' })
     await kit.deploy(source, { isShared: true })
     expect(hostOf(kit)).toEqual({ HOST: 'shared.local' })
@@ -183,7 +183,7 @@ describe('ports', () => {
 
   it('are planned with an address from DHCP until the project has one', async () => {
     const kit = new ProjectsKit()
-    kit.house.range = 'dhcp'
+    kit.lan.range = 'dhcp'
     const source = withPorts({})
     expect((await kit.plan(source)).changes).toEqual(['address: from the DHCP server of the LAN'])
     expect((await kit.plan(withPorts({ address: '127.0.0.1' }))).changes).toEqual([])
@@ -208,7 +208,7 @@ describe('ports', () => {
 
   it('are announced once if the file does not list them and they were closed', async () => {
     const kit = new ProjectsKit()
-    kit.house.range = '192.0.2.1-9'
+    kit.lan.range = '192.0.2.1-9'
     await kit.deploy(withPorts({}, { port: 81 }))
     const source = withPorts({}, { port: 81, isInferred: true }, { port: 82, isInferred: true })
     expect((await kit.plan(source)).warnings).toEqual([
@@ -221,14 +221,14 @@ describe('ports', () => {
   it('are closed when the file no longer lists any', async () => {
     const kit = await deployed(withPorts({}))
     expect((await kit.deploy(withPorts())).changes).toEqual(['ports: none'])
-    expect(kit.house.vms).toEqual([])
+    expect(kit.lan.vms).toEqual([])
   })
 })
 
 describe('subnets', () => {
   it('of the file that overlap the LAN are named in the plan of a new project', async () => {
     const kit = new ProjectsKit()
-    kit.house.subnets = ['192.168.1.0/24']
+    kit.lan.subnets = ['192.168.1.0/24']
     const networks = { back: { ipam: { config: [{ subnet: '192.168.0.0/16' }] } } }
     const { warnings } = await kit.plan({ ...SHOP, model: { ...SHOP.model, networks } })
     expect(warnings).toEqual([expect.stringContaining('network back overlaps 192.168.1.0/24')])
@@ -236,7 +236,7 @@ describe('subnets', () => {
 
   it('of the LAN make the default bridge move, with one reboot', async () => {
     const kit = await deployed()
-    kit.house.subnets = ['172.17.0.0/24']
+    kit.lan.subnets = ['172.17.0.0/24']
     const changes = [expect.stringContaining('moves from 172.17.0.0/16 to 172.18.0.0/16')]
     expect((await kit.plan()).changes).toEqual(changes)
     expect((await kit.deploy()).changes).toEqual(changes)

@@ -70,7 +70,7 @@ it('rm needs --volumes, and completes an interrupted removal', async () => {
   await expect(kit.deploy()).rejects.toThrow('is being removed')
   delete kit.before['vm.delete']
   await kit.run('project.remove', { name, volumes: true })
-  expect([kit.vm, kit.house.vms]).toEqual([undefined, []])
+  expect([kit.vm, kit.lan.vms]).toEqual([undefined, []])
   await expect(kit.view()).rejects.toThrow('there is no project shop')
 })
 
@@ -182,7 +182,7 @@ describe('the failover drill', () => {
     onTestFinished(() => void server.close())
     await once(server.listen(0, '127.0.0.1'), 'listening')
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-    kit.house.vms[0]!.urls = [url, url.replace('http', 'udp')]
+    kit.lan.vms[0]!.urls = [url, url.replace('http', 'udp')]
     kit.before['vm.failover'] = () => {
       kit.engine.change('db', { StartedAt: 'later' })
       // The port stays taken, so that no other test can get it.

@@ -21,7 +21,7 @@ const shop = (image: string, https = siteOf(false)) => sourceOf({ web: { image }
 
 async function start(): Promise<ProjectsKit> {
   const kit = new ProjectsKit()
-  kit.house.range = 'dhcp'
+  kit.lan.range = 'dhcp'
   const store = new NamedStore(kit.deps, DOMAIN_KEY, z.object({ domain: z.string() }))
   await store.replace('', () => ({ domain }), {})
   return kit
@@ -33,7 +33,7 @@ it('--no-public holds after a failed deploy, and after a rollback', async () => 
   kit.engine.unknown.add('web:2')
   await expect(kit.deploy(shop('web:2'))).rejects.toThrow('cannot be pulled')
   const reach = async () => [
-    kit.house.routes?.[0]?.isPublic,
+    kit.lan.routes?.[0]?.isPublic,
     (await kit.run('project.https', { name })).choice?.isPublic,
   ]
   expect.soft(await reach()).toEqual([false, false])
@@ -80,7 +80,7 @@ it('--shared is kept for a project whose only port is 443', async () => {
   const ports = [{ service: 'web', port: 443, protocol: 'tcp' as const }]
   await kit.deploy({ ...shop('web:1'), ports }, { isShared: true })
   await kit.deploy({ ...shop('web:1'), ports })
-  expect(kit.house.vms).toEqual([])
+  expect(kit.lan.vms).toEqual([])
 })
 
 it('a proxy that has not been started yet is not checked', async () => {

@@ -43,10 +43,10 @@ const using = ({ name, revision }: { name: string; revision: string }): ProjectS
 
 it('a share is mounted through a route of the project, and stays while it is used', async () => {
   const { kit, run } = withShares()
-  kit.house.range = 'dhcp'
+  kit.lan.range = 'dhcp'
   const { share } = await run('share.add', PAPERS)
   await kit.deploy(using(share))
-  expect(kit.house.vms).toMatchObject([{ outgoing: [{ address: '192.0.2.5', port: 445 }] }])
+  expect(kit.lan.vms).toMatchObject([{ outgoing: [{ address: '192.0.2.5', port: 445 }] }])
   expect(kit.engine.files.get('shares')).toMatch(
     / cifs hard,.*uid=7,domain=HOME,username=ann,password=top\\040secret$/m,
   )
@@ -55,7 +55,7 @@ it('a share is mounted through a route of the project, and stays while it is use
   ])
   await expect(run('share.remove', { name: 'papers' })).rejects.toThrow('is used by shop')
   await kit.deploy()
-  expect(kit.house.vms).toEqual([])
+  expect(kit.lan.vms).toEqual([])
   expect(kit.engine.files.get('shares')).not.toContain('secret')
   await run('share.remove', { name: 'papers' })
   await expect(run('share.remove', { name: 'papers' })).rejects.toThrow('there is no share')
@@ -65,7 +65,7 @@ it('a deploy is refused without the share or an address of its own', async () =>
   const { kit, run } = withShares()
   const { share } = await run('share.add', { name: 'media', url: 'nfs://192.0.2.5/media' })
   await expect(kit.deploy(using(share))).rejects.toThrow('mycelium lan range dhcp')
-  kit.house.range = 'dhcp'
+  kit.lan.range = 'dhcp'
   await expect(kit.deploy(using(share), { isShared: true })).rejects.toThrow('--no-shared')
   await expect(kit.deploy(using({ ...share, name: 'other' }))).rejects.toThrow('no share other')
   const url = `nfs://192.0.2.5/${'a'.repeat(480)}`

@@ -22,8 +22,8 @@ function version(number: number, settings: object = {}): ProjectSource {
 const reasonsOf = (kit: ProjectsKit): string[] => kit.vmDisks.snapshots.map((one) => one.reason)
 
 /** Returns the running image, the published ports and the data. */
-function stateOf({ engine, house }: ProjectsKit): string {
-  const ports = house.vms[0]?.ports.map((port) => /\b8\d\b/.exec(port)?.[0]).join()
+function stateOf({ engine, lan }: ProjectsKit): string {
+  const ports = lan.vms[0]?.ports.map((port) => /\b8\d\b/.exec(port)?.[0]).join()
   return `${engine.containers.get('web')?.Image} ${ports} ${engine.data}`.trim()
 }
 
@@ -116,17 +116,17 @@ describe('rollback', () => {
     await kit.deploy(version(2), { isShared: true })
     kit.engine.data = 'new'
     const undo = await kit.disks.rollBack(name, 'deploy-1', {})
-    expect([stateOf(kit), kit.house.vms[0]?.host]).toEqual(['web:1#0 81 old', 'shop.local'])
+    expect([stateOf(kit), kit.lan.vms[0]?.host]).toEqual(['web:1#0 81 old', 'shop.local'])
     expect((await kit.plan(version(1))).changes).toEqual([])
     await kit.disks.rollBack(name, undo.name, {})
-    expect([stateOf(kit), kit.house.vms[0]?.host]).toEqual(['web:2#0 82 new', 'shared.local'])
+    expect([stateOf(kit), kit.lan.vms[0]?.host]).toEqual(['web:2#0 82 new', 'shared.local'])
   })
 
   it('closes the ports that the project did not have', async () => {
     const kit = await deployed()
     await kit.deploy(version(1))
     await kit.disks.rollBack(name, 'deploy-1', {})
-    expect(kit.house.vms).toEqual([])
+    expect(kit.lan.vms).toEqual([])
   })
 
   it('moves the ports when it is repeated after the gateways failed', async () => {
@@ -136,7 +136,7 @@ describe('rollback', () => {
     await expect(kit.disks.rollBack(name, 'deploy-1', {})).rejects.toThrow('cut off')
     delete kit.before['house.publish']
     await kit.disks.rollBack(name, 'deploy-1', {})
-    expect(kit.house.vms[0]?.host).toBe('shop.local')
+    expect(kit.lan.vms[0]?.host).toBe('shop.local')
   })
 })
 
@@ -254,7 +254,7 @@ describe('a project from a template', () => {
     expect(template.deployment).toMatchObject({ stage: 'deployed', ports: [expect.any(String)] })
     await kit.disks.createFrom(template, contentOf(fill), {})
     expect((await kit.disks.settle(name, {})).notes.join()).toContain('without a route out')
-    expect(kit.house.vms).toEqual([])
+    expect(kit.lan.vms).toEqual([])
     expect((await kit.plan(version(1))).changes.join()).toContain('give this copy a route out')
     await kit.deploy(version(1))
     expect([kit.vm?.isIsolated, stateOf(kit)]).toEqual([undefined, 'web:1#0 81'])

@@ -15,9 +15,9 @@ import {
   pathsOf,
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
-import { HOUSE_COMMANDS, type Published } from './commands.ts'
+import { LAN_COMMANDS, type Published } from './commands.ts'
 
-type Commands = Omit<typeof HOUSE_COMMANDS, 'house.route' | 'house.reserve-shared'>
+type Commands = Omit<typeof LAN_COMMANDS, 'house.route' | 'house.reserve-shared'>
 
 interface Options extends NodeOptions {
   readonly publish?: string[]
@@ -65,7 +65,7 @@ export const addLan: AddCommand = (program, act) => {
           return EXIT_CONFLICT
         const input = inputOf(argument, options)
         const init = { paths: pathsOf(options), signal: context.signal }
-        const result = await clientOf(HOUSE_COMMANDS)(name, input, init)
+        const result = await clientOf(LAN_COMMANDS)(name, input, init)
         context.result(`mycelium.${name}/1`, result, () =>
           lines(result).map((line) => context.typed(line)),
         )

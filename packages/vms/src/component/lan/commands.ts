@@ -48,7 +48,7 @@ const published = z.lazy(() =>
 export type Published = z.output<typeof published>
 
 /** The daemon's commands for publishing VMs on the LAN. */
-export const HOUSE_COMMANDS = {
+export const LAN_COMMANDS = {
   'house.list': {
     summary: 'List the LAN address range and the published VMs',
     access: { role: 'read', on: 'anywhere', lists: { field: 'vms', by: 'vm', also: ['routes'] } },

@@ -1,20 +1,20 @@
 import { clientOf, type Component, defineComponent } from '@mycelium/component'
 import { addLan } from './cli.ts'
-import { HOUSE_COMMANDS, LAN_KEY } from './commands.ts'
+import { LAN_COMMANDS, LAN_KEY } from './commands.ts'
 
 /** The LAN component, which gives VMs virtual IPs and mDNS names. Its released name is `house`. */
 export const lan: Component = defineComponent({
   name: 'house',
   needs: ['links', 'state', 'vms'],
   records: LAN_KEY,
-  commands: HOUSE_COMMANDS,
+  commands: LAN_COMMANDS,
   cli: addLan,
   offer: {
     name: 'dhcp',
     description: "get the addresses of published projects from the LAN's DHCP server",
     question: "Give each deployed project its own address from the LAN's DHCP server?",
     accept: async (init) => {
-      await clientOf(HOUSE_COMMANDS)('house.range', { range: 'dhcp' }, init)
+      await clientOf(LAN_COMMANDS)('house.range', { range: 'dhcp' }, init)
       return "Projects that publish ports get their addresses from the LAN's DHCP server."
     },
   },

@@ -1,11 +1,11 @@
 /** Says which LAN addresses a drained gateway has to hand over. */
 import type { Departure, Duty, ResultOf } from '@mycelium/component'
 import { NAME_ROUTER } from '../../core/lan/plan.ts'
-import type { HOUSE_COMMANDS } from './commands.ts'
+import type { LAN_COMMANDS } from './commands.ts'
 
 /** A drained gateway releases an address by itself, as soon as another one can hold it. */
 export function addressDuties(
-  { vms, shared, routes }: ResultOf<(typeof HOUSE_COMMANDS)['house.list']>,
+  { vms, shared, routes }: ResultOf<(typeof LAN_COMMANDS)['house.list']>,
   { node, moved }: Departure,
 ): Duty[] {
   const all = [...vms, ...(shared && routes?.length ? [{ ...shared, vm: NAME_ROUTER }] : [])]

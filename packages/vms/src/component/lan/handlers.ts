@@ -43,7 +43,7 @@ import { isSameNetwork, parseIpv4Interface } from '../../core/ipv4.ts'
 import { checkPrivate, type VmDefinition } from '../definition.ts'
 import { describeAddress } from '../network-address/describe.ts'
 import { ALLOCATION_KEY, allocationStore, VPN_ADDRESS } from '../network-address/store.ts'
-import type { HOUSE_COMMANDS } from './commands.ts'
+import type { LAN_COMMANDS } from './commands.ts'
 import { describePublication, describeShared, type Found, silenceNote } from './describe.ts'
 import { Holders, type HoldersDeps } from './holders.ts'
 import { linksTo } from './link.ts'
@@ -54,7 +54,7 @@ import type { DatedPlan, StoredPlan } from './store.ts'
 const UNDO_MS_MAX = 10_000
 const KEY_BYTES = 32
 
-type Commands = typeof HOUSE_COMMANDS
+type Commands = typeof LAN_COMMANDS
 type Input<Name extends keyof Commands> = InputOf<Commands[Name]>
 type Result<Name extends keyof Commands> = Promise<ResultOf<Commands[Name]>>
 

@@ -2,14 +2,14 @@ import { NotReadyError, type RunningComponent } from '@mycelium/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { ALLOCATION_KEY, allocationStore } from '../network-address/store.ts'
 import { AddressChecker } from './address-checker.ts'
-import type { HOUSE_COMMANDS } from './commands.ts'
+import type { LAN_COMMANDS } from './commands.ts'
 import { addressDuties } from './duties.ts'
 import { lanHandlers } from './handlers.ts'
 import { type LanDeps, Publisher } from './publisher.ts'
 import { StoredPlan } from './store.ts'
 
 /** Creates the LAN component. Every node answers its commands, and gateways run a publisher. */
-export function createLan(deps: LanDeps): RunningComponent<typeof HOUSE_COMMANDS> {
+export function createLan(deps: LanDeps): RunningComponent<typeof LAN_COMMANDS> {
   const stored = new StoredPlan(deps)
   const ends = new AsyncDisposableStack()
   const stop = new AbortController()
