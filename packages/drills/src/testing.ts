@@ -24,7 +24,7 @@ export type { MajorityReport } from './drill/majority-report.ts'
 export type { PairReport } from './drill/pair-report.ts'
 export type { ProcessDrillReport } from './drill/process/report.ts'
 export { ProjectDrill } from './drill/project/drill.ts'
-export { type Deployed, House } from './drill/project/lan.ts'
+export { type Deployed, DrillLan } from './drill/project/lan.ts'
 export { prepareShop, SHOP } from './drill/project/shop.ts'
 export type { NetworkReport, PrimaryReport } from './drill/report.ts'
 export type { ServiceReport } from './drill/service-report.ts'
@@ -41,3 +41,9 @@ export {
   type FullStatus,
 } from './node-client.ts'
 export type { RebootReport } from './drill/reboot-report.ts'
+
+// Earlier releases used this name.
+export {
+  /** @deprecated Use `DrillLan`. */
+  DrillLan as House,
+} from './drill/project/lan.ts'

@@ -6,17 +6,9 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
-import { type House, SHOP } from '@mycelium/drills/testing'
+import { type DrillLan, SHOP } from '@mycelium/drills/testing'
 import { cpuSecondsOf } from '@mycelium/test-support/cpu-time'
-import {
-  figure,
-  inHouse,
-  kibibytesIn,
-  kilobytesOf,
-  megabytesOn,
-  pidsOf,
-  rateOf,
-} from './lan/kit.ts'
+import { figure, onLan, kibibytesIn, kilobytesOf, megabytesOn, pidsOf, rateOf } from './lan/kit.ts'
 
 const BLOCKS = 3
 /** The time for the writes of a deploy or a load to reach the disk and the standby. */
@@ -38,7 +30,7 @@ const MEASURES = {
 /** One block's results. Memory is in MB and covers the guest's host process and QEMU. */
 type Block = Readonly<Record<keyof typeof MEASURES | 'host' | 'backup' | 'guest', number>>
 
-async function load({ laptop }: House, address: string, clients: number) {
+async function load({ laptop }: DrillLan, address: string, clients: number) {
   const [execPath = '', ...prefix] = laptop.prefix
   const child = fork(LOAD, [address, '6379'], { execPath, execArgv: [...prefix, process.execPath] })
   const failed = new AbortController()
@@ -51,24 +43,24 @@ async function load({ laptop }: House, address: string, clients: number) {
   return report
 }
 
-async function measureBlock(house: House, address: string): Promise<Block> {
-  const { vm } = await house.nodes[0].command('vm.show', { name: SHOP })
-  const runner = house.nodes.find(({ id }) => id === vm.node) ?? house.nodes[0]
+async function measureBlock(lan: DrillLan, address: string): Promise<Block> {
+  const { vm } = await lan.nodes[0].command('vm.show', { name: SHOP })
+  const runner = lan.nodes.find(({ id }) => id === vm.node) ?? lan.nodes[0]
   await delay(SETTLE_MS)
   const pids = [
-    ...house.nodes.flatMap(({ pid }) => pid ?? []),
-    ...(await Promise.all(house.nodes.map(pidsOf))).flat(),
+    ...lan.nodes.flatMap(({ pid }) => pid ?? []),
+    ...(await Promise.all(lan.nodes.map(pidsOf))).flat(),
   ]
   const cpuSeconds = (): number => pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0)
   const [traffic, idle] = [rateOf(() => kilobytesOf(runner)), rateOf(cpuSeconds)]
   await delay(IDLE_MS)
   const [idleKilobytes, idleCpus] = [traffic(), idle()]
-  const [host, backup] = [await megabytesOn(runner), await megabytesOn(house.otherThan(runner))]
+  const [host, backup] = [await megabytesOn(runner), await megabytesOn(lan.otherThan(runner))]
   const memory = await runner.type(['exec', SHOP, 'web', 'cat', '/proc/meminfo'])
   const guest = ((kibibytesIn(memory, 'MemTotal') - kibibytesIn(memory, 'MemFree')) * 1_024) / 1e6
-  const { answerMs } = await load(house, address, 1)
+  const { answerMs } = await load(lan, address, 1)
   const busy = rateOf(cpuSeconds)
-  const { perSecond: answers } = await load(house, address, CLIENTS)
+  const { perSecond: answers } = await load(lan, address, CLIENTS)
   const block = {
     idleKilobytes,
     idleCpus,
@@ -97,40 +89,40 @@ function figuresOf(survive: string, ours: readonly Block[], peer: readonly Block
 }
 
 /** Measures the outage after a host failure, compared with the time of the first deploy. */
-async function failoverFigure(house: House, survive: string, deployMs: number): Promise<object> {
-  await house.waitProtected(SHOP)
-  const said = await house.nodes[0].type(['drill', 'failover', SHOP, '-o', 'json'])
+async function failoverFigure(lan: DrillLan, survive: string, deployMs: number): Promise<object> {
+  await lan.waitProtected(SHOP)
+  const said = await lan.nodes[0].type(['drill', 'failover', SHOP, '-o', 'json'])
   const { waitMs } = JSON.parse(said) as { readonly waitMs: number }
   const name = `${survive}: the wait when its host is killed`
   return figure(name, 'ms', [waitMs], 'its first deploy', [deployMs])
 }
 
-async function measure(house: House): Promise<object[]> {
-  const [node] = house.nodes
+async function measure(lan: DrillLan): Promise<object[]> {
+  const [node] = lan.nodes
   const figures: object[] = []
   const peer: Block[] = []
   for (const survive of ['memory', 'disk', 'restart']) {
     console.error(`--survive ${survive}`)
     const startedAt = performance.now()
-    await house.deployShop(node, 1, ['--survive', survive])
+    await lan.deployShop(node, 1, ['--survive', survive])
     const deployMs = performance.now() - startedAt
-    const { address } = await house.waitProtected(SHOP)
+    const { address } = await lan.waitProtected(SHOP)
     const ours: Block[] = []
     for (let block = 0; block < BLOCKS; block++) {
-      ours.push(await measureBlock(house, address))
+      ours.push(await measureBlock(lan, address))
       if (survive !== 'memory') continue
-      await house.deployShop(node, 1, ['--backups', '0'])
-      peer.push(await measureBlock(house, address))
-      await house.deployShop(node, 1, ['--backups', '1'])
+      await lan.deployShop(node, 1, ['--backups', '0'])
+      peer.push(await measureBlock(lan, address))
+      await lan.deployShop(node, 1, ['--backups', '1'])
     }
     figures.push(...figuresOf(survive, ours, peer))
     // The drill refuses a failover that would empty volumes.
-    if (survive !== 'restart') figures.push(await failoverFigure(house, survive, deployMs))
+    if (survive !== 'restart') figures.push(await failoverFigure(lan, survive, deployMs))
     await node.type(['rm', SHOP, '--volumes'])
   }
   return figures
 }
 
 export async function bench(): Promise<readonly object[]> {
-  return await inHouse(measure)
+  return await onLan(measure)
 }

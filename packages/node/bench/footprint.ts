@@ -14,11 +14,11 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { type DrillNode, type House, SHOP } from '@mycelium/drills/testing'
+import { type DrillNode, type DrillLan, SHOP } from '@mycelium/drills/testing'
 import {
   figure,
-  type HouseFiles,
-  inHouse,
+  type LanFiles,
+  onLan,
   kibibytesIn,
   kilobytesOf,
   megabytesOn,
@@ -87,14 +87,14 @@ async function trafficOf(node: DrillNode): Promise<{ host: number[]; machine: nu
   return { host, machine }
 }
 
-async function measure(house: House, { folder, archive }: HouseFiles): Promise<object[]> {
+async function measure(lan: DrillLan, { folder, archive }: LanFiles): Promise<object[]> {
   const project = join(folder, SHOP)
   mkdirSync(project)
   writeFileSync(join(project, 'compose.yaml'), PROJECT)
   const deploy = (backups: number): Promise<string> =>
-    house.nodes[0].type(['deploy', project, '--archive', archive, '--backups', `${backups}`])
+    lan.nodes[0].type(['deploy', project, '--archive', archive, '--backups', `${backups}`])
   await deploy(1)
-  const { runner } = await house.waitProtected(SHOP)
+  const { runner } = await lan.waitProtected(SHOP)
   await runner.type(['exec', SHOP, 'db', ...FILL])
   await delay(SETTLE_MS)
   const traffic = await trafficOf(runner)
@@ -102,7 +102,7 @@ async function measure(house: House, { folder, archive }: HouseFiles): Promise<o
     figure(name, 'MB', [await of(node)], 'what the guest has touched', [await touchedOn(runner)])
   const figures = [
     await memory('memory on the host, beyond that of the guest', beyondOn, runner),
-    await memory('memory on the backup, likewise', beyondOn, house.otherThan(runner)),
+    await memory('memory on the backup, likewise', beyondOn, lan.otherThan(runner)),
     await memory('translated code of the emulator, beside these', translatedOn, runner),
   ]
   await deploy(0)
@@ -116,5 +116,5 @@ async function measure(house: House, { folder, archive }: HouseFiles): Promise<o
 }
 
 export async function bench(): Promise<readonly object[]> {
-  return await inHouse(measure)
+  return await onLan(measure)
 }

@@ -7,9 +7,9 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { PROXY_IMAGE } from '@mycelium/compose/testing'
-import { type House, SHOP } from '@mycelium/drills/testing'
+import { type DrillLan, SHOP } from '@mycelium/drills/testing'
 import { prepareContainerArchive, prepareProxyArchive } from '@mycelium/images'
-import { figure, type HouseFiles, inHouse } from './lan/kit.ts'
+import { figure, type LanFiles, onLan } from './lan/kit.ts'
 
 const ROUNDS = 12
 const CLIENTS = 16
@@ -34,7 +34,11 @@ const COMPOSE = `services:
     volumes: ["./file:/usr/share/nginx/html/file:ro"]
 `
 
-async function compare({ laptop, nodes }: House, mode: string, caFile: string): Promise<object[]> {
+async function compare(
+  { laptop, nodes }: DrillLan,
+  mode: string,
+  caFile: string,
+): Promise<object[]> {
   const {
     vms: [own],
     shared,
@@ -64,8 +68,8 @@ async function compare({ laptop, nodes }: House, mode: string, caFile: string): 
   return figures
 }
 
-async function measure(house: House, files: HouseFiles): Promise<object[]> {
-  const [node] = house.nodes
+async function measure(lan: DrillLan, files: LanFiles): Promise<object[]> {
+  const [node] = lan.nodes
   const [folder, caFile] = [join(files.folder, SHOP), join(files.folder, 'ca.pem')]
   await mkdir(folder)
   await writeFile(join(folder, 'compose.yaml'), COMPOSE)
@@ -75,12 +79,12 @@ async function measure(house: House, files: HouseFiles): Promise<object[]> {
   const deploy = ['deploy', folder, '--archive', archivePath, '--https', '80', '--cpus', '1']
   await node.type([...deploy, '--survive', 'memory', '--standbys', '0'])
   await writeFile(caFile, await node.type(['https', 'ca']))
-  const unprotected = await compare(house, 'unprotected', caFile)
+  const unprotected = await compare(lan, 'unprotected', caFile)
   await node.type([...deploy, '--standbys', '1'])
-  await house.waitProtected(SHOP)
-  return [...unprotected, ...(await compare(house, 'protected', caFile))]
+  await lan.waitProtected(SHOP)
+  return [...unprotected, ...(await compare(lan, 'protected', caFile))]
 }
 
 export async function bench(): Promise<readonly object[]> {
-  return await inHouse(measure)
+  return await onLan(measure)
 }

@@ -7,8 +7,8 @@ import { execFile } from 'node:child_process'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { type House, SHOP } from '@mycelium/drills/testing'
-import { figure, inHouse } from './lan/kit.ts'
+import { type DrillLan, SHOP } from '@mycelium/drills/testing'
+import { figure, onLan } from './lan/kit.ts'
 
 const BLOCKS = 5
 /** The transfers of each block and direction. A health check slows down one of them. */
@@ -20,7 +20,7 @@ const LOAD = fileURLToPath(new URL('lan/transfer-load.ts', import.meta.url))
 
 type Rates = Record<(typeof DIRECTIONS)[number], number[]>
 
-async function setStandbys({ nodes: [node], formation }: House, count: number): Promise<void> {
+async function setStandbys({ nodes: [node], formation }: DrillLan, count: number): Promise<void> {
   await node.command('vm.protect', { name: SHOP, backups: count })
   const missing = async (): Promise<string | undefined> => {
     const { vm } = await node.command('vm.show', { name: SHOP })
@@ -29,16 +29,16 @@ async function setStandbys({ nodes: [node], formation }: House, count: number): 
   await formation.wait(missing, `${count} standbys`, WAIT_MS_MAX)
 }
 
-async function measureTransfers(house: House): Promise<object[]> {
-  const { address } = await house.waitProtected(SHOP)
-  const [program, ...words] = [...house.laptop.prefix, process.execPath, LOAD, address]
+async function measureTransfers(lan: DrillLan): Promise<object[]> {
+  const { address } = await lan.waitProtected(SHOP)
+  const [program, ...words] = [...lan.laptop.prefix, process.execPath, LOAD, address]
   const transfer = async (direction: string): Promise<number> =>
     Number((await promisify(execFile)(program, [...words, direction])).stdout)
   const ours: Rates = { download: [], upload: [] }
   const peer: Rates = { download: [], upload: [] }
   for (let block = 0; block < BLOCKS; block++) {
     for (const [standbys, rates] of [peer, ours].entries()) {
-      await setStandbys(house, standbys)
+      await setStandbys(lan, standbys)
       for (const direction of DIRECTIONS) {
         await transfer(direction) // The first one runs code that is not compiled yet.
         for (let count = 0; count < TRANSFERS; count++)
@@ -49,7 +49,7 @@ async function measureTransfers(house: House): Promise<object[]> {
   return DIRECTIONS.map((name) => figure(name, 'MiB/s', ours[name], 'unprotected', peer[name]))
 }
 
-async function measureStart({ nodes }: House): Promise<object> {
+async function measureStart({ nodes }: DrillLan): Promise<object> {
   const [node] = nodes
   await node.type(['stop', SHOP])
   const startedAt = performance.now()
@@ -68,8 +68,8 @@ async function measureStart({ nodes }: House): Promise<object> {
 }
 
 export async function bench(): Promise<readonly object[]> {
-  return await inHouse(async (house) => {
-    await house.deployShop(house.nodes[0], 1)
-    return [...(await measureTransfers(house)), await measureStart(house)]
+  return await onLan(async (lan) => {
+    await lan.deployShop(lan.nodes[0], 1)
+    return [...(await measureTransfers(lan)), await measureStart(lan)]
   })
 }

@@ -4,7 +4,7 @@ import { execFile, execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { promisify } from 'node:util'
 import { startLocalRegistry } from '@mycelium/compose/testing'
-import { type House, SHOP } from '@mycelium/drills/testing'
+import { type DrillLan, SHOP } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
 import { pushArchive } from './push-archive.ts'
 
@@ -19,18 +19,18 @@ const CLIENT = `const answer = await fetch(process.argv[1])
  * @param address - the project's virtual IP
  */
 export async function runFirstContainer(
-  house: House,
+  lan: DrillLan,
   address: string,
   directory: string,
 ): Promise<void> {
   const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8')
   const [, port] = /-- run -p (\d+):80 nginx /.exec(readme) ?? assert.fail('no line in README')
-  const { prefix, address: laptop } = house.laptop
-  const [one, other] = house.nodes
+  const { prefix, address: laptop } = lan.laptop
+  const [one, other] = lan.nodes
   const [program = '', ...args] = [...prefix, process.execPath, '-e', CLIENT]
   // A container that has started may not listen yet.
   const waitForPage = () =>
-    house.formation.wait(async () => {
+    lan.formation.wait(async () => {
       const asking = promisify(execFile)(program, [...args, `http://${address}:${port}`])
       const said = await asking.then(({ stdout }) => stdout, String)
       return PAGE.test(said) ? undefined : said

@@ -5,7 +5,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
-import { type Deployed, type DrillNode, House } from '@mycelium/drills/testing'
+import { type Deployed, type DrillNode, DrillLan } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
 
 const [bundle = '', folder = ''] = process.argv.slice(2)
@@ -15,7 +15,7 @@ const DNSMASQ = '/usr/sbin/dnsmasq'
 
 export const note = (line: string): void =>
   console.log(`${Math.round(process.uptime())} s: ${line}`)
-export const lan: House = await House.form(
+export const lan: DrillLan = await DrillLan.form(
   { folder, signal: new AbortController().signal, note },
   SLACK,
 )

@@ -5,10 +5,10 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { type DrillNode, House, prepareShop, SHOP } from '@mycelium/drills/testing'
+import { type DrillNode, DrillLan, prepareShop, SHOP } from '@mycelium/drills/testing'
 import { median, spread } from '@mycelium/test-support/statistics'
 
-export interface HouseFiles {
+export interface LanFiles {
   /** A temporary directory that is removed afterwards. */
   readonly folder: string
   /** The archive of the Redis image. */
@@ -64,18 +64,18 @@ export function interruption(): AbortSignal {
   return ended.signal
 }
 
-export async function inHouse(
-  measure: (house: House, files: HouseFiles) => Promise<readonly object[]>,
+export async function onLan(
+  measure: (lan: DrillLan, files: LanFiles) => Promise<readonly object[]>,
 ): Promise<readonly object[]> {
   // The LAN's nodes are started from `process.argv[1]`.
   process.argv[1] = fileURLToPath(new URL('../../dist/bin.js', import.meta.url))
   const signal = interruption()
   const archive = await prepareShop({ signal, onProgress: console.error })
-  const folder = mkdtempSync(join(tmpdir(), 'bench-house-'))
+  const folder = mkdtempSync(join(tmpdir(), 'bench-lan-'))
   chmodSync(folder, 0o711) // QEMU runs as another user
   try {
-    await using house = await House.form({ folder, signal, note: console.error }, 1)
-    return await measure(house, { folder, archive })
+    await using lan = await DrillLan.form({ folder, signal, note: console.error }, 1)
+    return await measure(lan, { folder, archive })
   } finally {
     rmSync(folder, { recursive: true })
   }

@@ -10,7 +10,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { startLocalRegistry } from '@mycelium/compose/testing'
-import { type Deployed, House } from '@mycelium/drills/testing'
+import { type Deployed, DrillLan } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
 import { pushArchive } from '../push-archive.ts'
 import { STORE_TEMPLATES } from '../store-templates.ts'
@@ -54,8 +54,8 @@ const adminerFile = (registry: string): string => `services:
     volumes: [ROOT/database:/var/lib/postgresql, ../dump:/dump, /run/dbus:/run/dbus:ro]
 networks: {proxy: {external: true}}`
 
-const house = await House.form({ folder, signal: new AbortController().signal, note }, 3)
-const [one, other] = house.nodes
+const lan = await DrillLan.form({ folder, signal: new AbortController().signal, note }, 3)
+const [one, other] = lan.nodes
 // This process cannot reach the LAN, so it fills the registry through a local one.
 execFileSync('ip', ['link', 'set', 'lo', 'up'])
 const own = await startLocalRegistry({ prefix: [], address: '127.0.0.1', directory: folder })
@@ -63,7 +63,7 @@ for (const kind of ['busybox', 'postgres', 'adminer'] as const) {
   const { archivePath } = await prepareContainerArchive(kind)
   await pushArchive(archivePath, new URL(`http://${own.host}/v2/${kind}/`))
 }
-const { prefix, address: laptop } = house.laptop
+const { prefix, address: laptop } = lan.laptop
 const registry = await startLocalRegistry({ prefix, address: laptop, directory: folder })
 
 function write(place: string, files: Readonly<Record<string, string>>): string {
@@ -92,7 +92,7 @@ async function expectPage(
   const { address, host = '' } = vms.find(({ vm }) => vm === NAME) ?? assert.fail('no address')
   const url = `http://${address}:${client.port}/`
   const [program = '', ...args] = [...prefix, process.execPath, '-e', client.script, url]
-  await house.formation.wait(async () => {
+  await lan.formation.wait(async () => {
     const asking = promisify(execFile)(program, [...args, client.password ?? ''])
     const said = await asking.then(({ stdout }) => stdout, String)
     return page(host).test(said) ? undefined : said.slice(0, 4_000)
@@ -137,6 +137,6 @@ for (const [name, { files, port, page }] of Object.entries(STORE_TEMPLATES)) {
 }
 await attempt('adminer', runAdminer)
 assert.equal(failures.join('\n'), '')
-await Promise.all(house.nodes.map((node) => node.stopDaemon()))
+await Promise.all(lan.nodes.map((node) => node.stopDaemon()))
 // Exiting ends the PID namespace, and with it every process that was started.
 process.exit(0)

@@ -7,17 +7,17 @@ import assert from 'node:assert/strict'
 import { hash, randomBytes } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { addCeph, type DrillNode, House, startDrillCeph } from '@mycelium/drills/testing'
+import { addCeph, type DrillNode, DrillLan, startDrillCeph } from '@mycelium/drills/testing'
 
 const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle
 const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
-const house = await House.form({ folder, signal: new AbortController().signal, note }, 5)
+const lan = await DrillLan.form({ folder, signal: new AbortController().signal, note }, 5)
 const {
   formation,
   nodes: [one, other],
-} = house
-const ceph = await startDrillCeph(house.laptop, folder)
+} = lan
+const ceph = await startDrillCeph(lan.laptop, folder)
 await addCeph(formation, ceph)
 
 const mounted = join(folder, 'mounted')

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { addCeph, type DrillNode, House, startDrillCeph } from '@mycelium/drills/testing'
+import { addCeph, type DrillNode, DrillLan, startDrillCeph } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
 
 const COMPOSE = `services:
@@ -27,12 +27,12 @@ const STEP_MS_MAX = 120_000
 const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle
 const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
-const house = await House.form({ folder, signal: new AbortController().signal, note }, 5)
+const lan = await DrillLan.form({ folder, signal: new AbortController().signal, note }, 5)
 const {
   formation,
   nodes: [one],
-} = house
-const ceph = await startDrillCeph(house.laptop, folder)
+} = lan
+const ceph = await startDrillCeph(lan.laptop, folder)
 await addCeph(formation, ceph)
 
 const sql = async (at: DrillNode, text: string): Promise<string> =>
@@ -51,8 +51,8 @@ assert.deepEqual(
   volumes.map(({ engine }) => engine),
   ['ceph'],
 )
-const { runner } = await house.waitProtected('shop')
-const survivor = house.otherThan(runner)
+const { runner } = await lan.waitProtected('shop')
+const survivor = lan.otherThan(runner)
 note(`${runner.name} runs the project on Ceph`)
 
 // The image appends to postgresql.conf without a flush, which no power failure may follow at once.

@@ -15,7 +15,7 @@ import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import type { ProjectView } from '@mycelium/compose/component'
 import { KEY_OBSERVATIONS, observeKeyCases, writeKeyCases } from '@mycelium/compose/testing'
-import { type Deployed, House, ProjectDrill, SHOP } from '@mycelium/drills/testing'
+import { type Deployed, DrillLan, ProjectDrill, SHOP } from '@mycelium/drills/testing'
 import { ENGINE_PORT, prepareContainerArchive } from '@mycelium/images'
 import { IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
 import { runFirstContainer } from '../compose-registry.ts'
@@ -26,8 +26,8 @@ const SLACK = 3
 const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
 const deps = { folder, signal: new AbortController().signal, note }
 
-const house = await House.form(deps, SLACK)
-const [one, other] = house.nodes
+const lan = await DrillLan.form(deps, SLACK)
+const [one, other] = lan.nodes
 
 async function mycelium(at: typeof one, ...words: string[]): Promise<string> {
   note(`${at.name} $ mycelium ${words.join(' ').slice(0, 80)}`)
@@ -65,7 +65,7 @@ const init = {
   slack: SLACK,
   deployOptions: shortOrLong(['--cpus', '1'], []),
 } as const
-const report = await new ProjectDrill(house, init, deps).run().catch(async (error: unknown) => {
+const report = await new ProjectDrill(lan, init, deps).run().catch(async (error: unknown) => {
   for (const command of ['ps', 'logs', 'vm console'])
     console.error(await mycelium(one, ...command.split(' '), SHOP).catch(String))
   throw error
@@ -80,7 +80,7 @@ assert.deepEqual(
 )
 assert(report.acknowledged !== null && report.acknowledged > 0 && report.missing === 0)
 
-const { address } = await house.waitProtected(SHOP)
+const { address } = await lan.waitProtected(SHOP)
 const history = await mycelium(other, 'events', SHOP)
 note(`the client waited ${report.kills[0]?.clientGapMs} ms\n${history}`)
 assert.match(history, /shop was deployed[^]* took over shop, with its memory\. Clients waited \d/)
@@ -90,13 +90,13 @@ for (let tries = 1; ; tries++, await setTimeout(1_000)) {
   if (status.startsWith('verdict  All is well. Any one machine may fail.')) break
   assert(tries < 60, status)
 }
-assert.equal(knock(house.laptop.prefix, address, 80), 'open')
-assert.equal(knock(house.laptop.prefix, address, ENGINE_PORT), 'ECONNREFUSED')
+assert.equal(knock(lan.laptop.prefix, address, 80), 'open')
+assert.equal(knock(lan.laptop.prefix, address, ENGINE_PORT), 'ECONNREFUSED')
 const guest = (await one.command('vm.show', { name: SHOP })).vm.address ?? ''
 const ofGateway = ['nsenter', `--net=/proc/${one.pid}/ns/net`, '--']
 assert.equal(knock(ofGateway, guest, ENGINE_PORT), 'ECONNREFUSED')
 
-if (IS_LONG_FORM) assert.equal((await house.deployShop(one, 2)).outcome, 'unchanged')
+if (IS_LONG_FORM) assert.equal((await lan.deployShop(one, 2)).outcome, 'unchanged')
 assert.match(await mycelium(other, 'logs', SHOP, 'db'), /Ready to accept connections/)
 await assert.rejects(mycelium(other, 'exec', SHOP, 'web', 'sh', '-c', 'exit 7'), /ended with 7/)
 const password = await mycelium(one, 'exec', SHOP, 'web', 'sh', '-c', 'printf %s $ADMIN_PASSWORD')
@@ -125,8 +125,8 @@ if (IS_LONG_FORM) {
   assert.deepEqual(await conditions(), { db: 'healthy', web: 'stopped' })
   await runKeyCases()
   note("the README's first container replaces the services")
-  await runFirstContainer(house, address, folder)
-  assert.equal(knock(house.laptop.prefix, address, 80), 'ECONNREFUSED')
+  await runFirstContainer(lan, address, folder)
+  assert.equal(knock(lan.laptop.prefix, address, 80), 'ECONNREFUSED')
 }
 
 await assert.rejects(mycelium(one, 'rm', SHOP), /with 4: .*--volumes/)
@@ -136,7 +136,7 @@ assert.deepEqual((await one.command('vm.list', {})).vms, [])
 assert.deepEqual((await one.command('house.list', {})).vms, [])
 note('all held')
 // A daemon that is killed reports no coverage.
-await Promise.all(house.nodes.map((node) => node.stopDaemon()))
+await Promise.all(lan.nodes.map((node) => node.stopDaemon()))
 // Exiting ends the PID namespace, and with it every process that was started.
 process.exit(0)
 
@@ -150,7 +150,7 @@ async function runKeyCases(): Promise<void> {
     stdout: await mycelium(other, 'exec', SHOP, service, ...command),
   }))
   assert.deepEqual(seen, KEY_OBSERVATIONS)
-  assert.equal(knock(house.laptop.prefix, address, 18_080), 'open')
+  assert.equal(knock(lan.laptop.prefix, address, 18_080), 'open')
 }
 
 /** Reads a file that may have vanished, because processes exit and logs are replaced. */

@@ -15,7 +15,7 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { globSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Deployed, House } from '@mycelium/drills/testing'
+import { type Deployed, DrillLan } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
 
 const [bundle = '', folder = '', first = '', ...steps] = process.argv.slice(2)
@@ -51,8 +51,8 @@ const FILL = `for folder in /named /; do
     done
   done 2> /dev/null; ! head -c 100000 /dev/zero > /named/filler`
 
-const house = await House.form({ folder, signal: new AbortController().signal, note }, 5)
-const [one, other] = house.nodes
+const lan = await DrillLan.form({ folder, signal: new AbortController().signal, note }, 5)
+const [one, other] = lan.nodes
 const project = join(folder, NAME)
 mkdirSync(join(project, 'bound'), { recursive: true })
 writeFileSync(join(project, 'bound', 'log'), '')
@@ -62,7 +62,7 @@ let diskMebibytes = 512
 
 await deploy('--survive', first, '--disk', `${diskMebibytes}`, '--memory', '512', '--cpus', '1')
 await inside(WRITE)
-const { address } = await house.waitProtected(NAME)
+const { address } = await lan.waitProtected(NAME)
 let expected = await inside(`${APPEND}; ${READ}`, 'first')
 const failures: unknown[] = []
 // A boot is expensive, so one failure does not end the run.
@@ -86,7 +86,7 @@ async function takeStep(step: string): Promise<void> {
   else if (step === 'outage') await cutPowerDuringChange()
   else if (step === 'failover') await one.command('vm.failover', { name: NAME })
   else await convert(step)
-  assert.equal((await house.waitProtected(NAME)).address, address)
+  assert.equal((await lan.waitProtected(NAME)).address, address)
   const [found, next = ''] = (await inside(`${READ}; echo =; ${APPEND}; ${READ}`, step)).split(
     '=\n',
   )
@@ -153,13 +153,13 @@ async function refuseCrowded(): Promise<void> {
 /** The project must wait for that machine, and then boot there without a command. */
 async function cutPowerDuringChange(): Promise<void> {
   await inside('sync')
-  const { runner } = await house.waitProtected(NAME)
+  const { runner } = await lan.waitProtected(NAME)
   const survivor = runner === one ? other : one
   const line = ['deploy', project, '--archive', archivePath, '--survive', 'disk']
   const refusal = survivor.type(line).catch(String)
   const hasBegun = async (): Promise<string | undefined> =>
     (await survivor.command('vm.show', { name: NAME })).vm.convertsTo ? undefined : 'not yet'
-  await house.formation.wait(hasBegun, 'the change', WAIT_MS_MAX)
+  await lan.formation.wait(hasBegun, 'the change', WAIT_MS_MAX)
   await runner.pullPlug()
   try {
     assert.match(await refusal, /stays stopped.*its volumes are on/)
@@ -190,14 +190,10 @@ async function checkStorage(): Promise<void> {
 function fetchPage(): string {
   const script = `fetch('http://${address}', { signal: AbortSignal.timeout(30_000) })
     .then((response) => response.text()).then((text) => process.stdout.write(text))`
-  const [program = '', ...args] = [...house.laptop.prefix, process.execPath, '-e', script]
+  const [program = '', ...args] = [...lan.laptop.prefix, process.execPath, '-e', script]
   return spawnSync(program, args, { encoding: 'utf8' }).stdout
 }
 
 async function until(what: string, isSo: () => boolean): Promise<void> {
-  await house.formation.wait(
-    () => Promise.resolve(isSo() ? undefined : 'not yet'),
-    what,
-    WAIT_MS_MAX,
-  )
+  await lan.formation.wait(() => Promise.resolve(isSo() ? undefined : 'not yet'), what, WAIT_MS_MAX)
 }

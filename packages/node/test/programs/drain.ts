@@ -8,7 +8,7 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { createWire, DrillNode, Formation, House, SHOP } from '@mycelium/drills/testing'
+import { createWire, DrillNode, Formation, DrillLan, SHOP } from '@mycelium/drills/testing'
 import { makeShellDisk } from '../shell-disk.ts'
 
 const [bundle = '', folder = '', part] = process.argv.slice(2)
@@ -53,7 +53,7 @@ async function startRedis(formation: Formation, node: DrillNode, prefix: readonl
 }
 
 async function two(): Promise<void> {
-  const lan = await House.form({ folder, signal, note: console.log }, 3)
+  const lan = await DrillLan.form({ folder, signal, note: console.log }, 3)
   await lan.deployShop(lan.nodes[0], 1, ['--survive', 'memory'])
   const { runner } = await lan.waitProtected(SHOP)
   const other = lan.otherThan(runner)

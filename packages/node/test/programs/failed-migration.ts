@@ -8,7 +8,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { BackupOverview } from '@mycelium/backup/component'
-import { House } from '@mycelium/drills/testing'
+import { DrillLan } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
 
 const [bundle = '', folder = ''] = process.argv.slice(2)
@@ -36,8 +36,8 @@ const FIRST = `-c, "create table if not exists items (n int)"`
 const BAD = `-c, "delete from items", -c, "select nothing"`
 const WATCHED = 'deploy: { update_config: { failure_action: rollback } }'
 
-const house = await House.form({ folder, signal: new AbortController().signal, note }, 5)
-const [one, other] = house.nodes
+const lan = await DrillLan.form({ folder, signal: new AbortController().signal, note }, 5)
+const [one, other] = lan.nodes
 const run = (line: string): Promise<string> => other.type(line.split(' '))
 const sql = async (name: string, text: string): Promise<string> =>
   (await one.type(['exec', name, 'db', 'psql', '-At', '-c', text])).trim()

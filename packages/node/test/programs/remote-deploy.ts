@@ -10,7 +10,7 @@ import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { type Deployed, House } from '@mycelium/drills/testing'
+import { type Deployed, DrillLan } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
 
 const [bundle = '', folder = ''] = process.argv.slice(2)
@@ -28,8 +28,8 @@ const SERVER = `http.createServer((_, to) => to.end('hello')).listen(80, () => c
 const CLIENT = `process.stdout.write(await (await fetch(process.argv[1])).text())`
 
 const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
-const house = await House.form({ folder, signal: new AbortController().signal, note }, SLACK)
-const { laptop, nodes } = house
+const lan = await DrillLan.form({ folder, signal: new AbortController().signal, note }, SLACK)
+const { laptop, nodes } = lan
 const home = join(folder, 'laptop')
 const env = { ...process.env, MYCELIUM_CONFIG_DIR: home }
 const nodeOnLaptop = [...laptop.prefix, process.execPath]
@@ -53,7 +53,7 @@ function mycelium(line: string, context = 'node-1'): Promise<string> {
 }
 
 const until = (what: string, attempt: () => Promise<unknown>): Promise<unknown> =>
-  house.formation.wait(() => attempt().then(() => undefined, String), what)
+  lan.formation.wait(() => attempt().then(() => undefined, String), what)
 
 mkdirSync(join(home, 'site'), { recursive: true })
 writeFileSync(join(home, 'site/index.html'), 'from the laptop')

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Deployed, House, injectFailure } from '@mycelium/drills/testing'
+import { type Deployed, DrillLan, injectFailure } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
 import { startNas } from '../nas.ts'
 
@@ -29,9 +29,9 @@ const TURNS = [
 ] as const
 
 const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
-const house = await House.form({ folder, signal: new AbortController().signal, note }, SLACK)
-const [one, other] = house.nodes
-const { laptop: nas } = house
+const lan = await DrillLan.form({ folder, signal: new AbortController().signal, note }, SLACK)
+const [one, other] = lan.nodes
+const { laptop: nas } = lan
 const exported = join(folder, 'nas')
 startNas({ folder: exported, prefix: nas.prefix, client: ADDRESS, password: PASSWORD })
 mkdirSync(join(exported, 'nfs/new films'))
@@ -62,7 +62,7 @@ const counts = (): number[] => files.map((file) => linesOf(file).length)
 
 async function until(what: string, check: () => Promise<boolean> | boolean): Promise<void> {
   const problem = async (): Promise<string | undefined> => ((await check()) ? undefined : 'not yet')
-  await house.formation.wait(() => problem().catch(String), what, WAIT_MS_MAX)
+  await lan.formation.wait(() => problem().catch(String), what, WAIT_MS_MAX)
 }
 
 /** Waits for more lines than can have been on their way. */
@@ -102,13 +102,13 @@ async function fail(number: number): Promise<void> {
     KINDS[number % KINDS.length],
     TURNS[number % TURNS.length],
   ]
-  let parts = await house.waitProtected(name)
-  const victim = turn.holds ? parts.holder : house.otherThan(parts.holder)
+  let parts = await lan.waitProtected(name)
+  const victim = turn.holds ? parts.holder : lan.otherThan(parts.holder)
   if (turn.runs !== (victim === parts.runner)) {
     await victim.command('vm.migrate', { name })
-    parts = await house.waitProtected(name)
+    parts = await lan.waitProtected(name)
   }
-  const [survivor, shown] = [house.otherThan(victim), await victim.command('vm.show', { name })]
+  const [survivor, shown] = [lan.otherThan(victim), await victim.command('vm.show', { name })]
   const recover = await injectFailure(how, { victim, shown, asker: survivor })
   const failedAt = performance.now()
   await untilWritten()
@@ -192,5 +192,5 @@ if (part === 'boot') {
   assert.deepEqual(connections(), connected)
   note(`${counts().join(' and ')} lines are there once, over the same two connections`)
 }
-await house[Symbol.asyncDispose]()
+await lan[Symbol.asyncDispose]()
 process.exit(0)

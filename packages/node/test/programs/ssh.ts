@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { House } from '@mycelium/drills/testing'
+import { DrillLan } from '@mycelium/drills/testing'
 import { ENGINE_PORT, prepareContainerArchive, prepareDebianProgram } from '@mycelium/images'
 import { SshClient } from '@mycelium/test-support/ssh-client'
 import { addDocker, COMPOSE, DROPBEAR, openShell, sendInput, useDocker } from '../ssh/uses.ts'
@@ -14,8 +14,8 @@ import { addDocker, COMPOSE, DROPBEAR, openShell, sendInput, useDocker } from '.
 const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle
 const note = (line: string): void => console.log(`${process.uptime().toFixed(1)} s: ${line}`)
-const house = await House.form({ folder, signal: new AbortController().signal, note }, 3)
-const { laptop, nodes, formation } = house
+const lan = await DrillLan.form({ folder, signal: new AbortController().signal, note }, 3)
+const { laptop, nodes, formation } = lan
 const mycelium = (line: string): Promise<string> => nodes[0].type(line.split(' '))
 const audits = () => Promise.all(nodes.map((node) => node.type(['audit', 'show'])))
 

@@ -10,7 +10,7 @@ import { hash } from 'node:crypto'
 import { globSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { BackupOverview } from '@mycelium/backup/component'
-import { House } from '@mycelium/drills/testing'
+import { DrillLan } from '@mycelium/drills/testing'
 import type { SnapshotView } from '@mycelium/storage/component'
 import { makeCountingSystem } from '@mycelium/test-support/counting-system'
 import { openSnapshotVolume } from '@mycelium/volume'
@@ -26,13 +26,13 @@ read boots </boots; boots=$((boots + 1)); echo $boots >/boots; sync
 while sleep 0.2; do tick=$((tick + 1)); echo $tick >/tick; sync /tick; echo "boot $boots"; done
 `
 
-const house = await House.form({ folder, signal: new AbortController().signal, note }, 5)
-const [one, other] = house.nodes
+const lan = await DrillLan.form({ folder, signal: new AbortController().signal, note }, 5)
+const [one, other] = lan.nodes
 const run = (line: string, at = one): Promise<string> => at.type(line.split(' '))
 const json = async <Result>(line: string, at = one): Promise<Result> =>
   JSON.parse(await run(`${line} -o json`, at)) as Result
 const until = (what: string, check: () => Promise<boolean>) =>
-  house.formation.wait(
+  lan.formation.wait(
     () => check().then((isSo) => (isSo ? undefined : 'not yet'), String),
     what,
     WAIT_MS_MAX,
@@ -197,6 +197,6 @@ for (const step of steps) {
 }
 // A process that is killed reports no coverage.
 await run('vm stop box')
-for (const node of house.nodes) await node.stopDaemon()
+for (const node of lan.nodes) await node.stopDaemon()
 note('done')
 process.exit(0)

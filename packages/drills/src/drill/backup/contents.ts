@@ -4,7 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { DrillNode } from '../drill-node.ts'
 import { NbdDisk } from '../nbd-disk.ts'
-import type { House } from '../project/lan.ts'
+import type { DrillLan } from '../project/lan.ts'
 import { prepareShop } from '../project/shop.ts'
 
 const MEBIBYTE = 2 ** 20
@@ -68,14 +68,14 @@ export async function createVolume(at: DrillNode): Promise<Content> {
 }
 
 export async function createProject(
-  house: House,
+  lan: DrillLan,
   { folder, signal }: { readonly folder: string; readonly signal: AbortSignal },
 ): Promise<Content> {
   const source = join(folder, PROJECT)
   await mkdir(source)
   await writeFile(join(source, 'compose.yaml'), COMPOSE)
   const archivePath = await prepareShop({ signal, onProgress: () => {} })
-  await house.nodes[0].type([
+  await lan.nodes[0].type([
     'deploy',
     source,
     '--archive',
@@ -100,7 +100,7 @@ export async function createProject(
       let sum = ''
       const check = () =>
         inside(node, 'sha256sum /pages/index.html').then((said) => void (sum = said.trim()), String)
-      await house.formation.wait(check, `the boot of ${PROJECT}`, BOOT_MS_MAX)
+      await lan.formation.wait(check, `the boot of ${PROJECT}`, BOOT_MS_MAX)
       const { address, ports } =
         (await node.command('house.list', {})).vms.find(({ vm }) => vm === PROJECT) ?? {}
       return `${sum} at ${address}, ports ${ports?.join()}`

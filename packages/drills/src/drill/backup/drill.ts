@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { BackupOverview } from '@mycelium/backup/component'
 import type { DrillNode } from '../drill-node.ts'
 import type { FailoverDeps } from '../failover.ts'
-import { House } from '../project/lan.ts'
+import { DrillLan } from '../project/lan.ts'
 import { DrillFailedError } from '../until.ts'
 import { type Content, createProject, createVolume } from './contents.ts'
 import type { BackupReport } from './report.ts'
@@ -25,13 +25,13 @@ type Deps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'>
  */
 export async function drillBackup(init: BackupDrillInit, deps: Deps): Promise<BackupReport> {
   const { folder, note } = deps
-  await using house = await House.form(deps, init.slack)
-  const [one, other] = house.nodes
+  await using lan = await DrillLan.form(deps, init.slack)
+  const [one, other] = lan.nodes
   const sentBytes: number[] = []
   try {
     const contents = [
       await createVolume(one),
-      ...(init.project ? [await createProject(house, deps)] : []),
+      ...(init.project ? [await createProject(lan, deps)] : []),
     ]
     for (const content of contents) await content.write(one, 16)
     note(`written: ${contents.map(({ what }) => what).join(' and ')}`)
@@ -40,24 +40,24 @@ export async function drillBackup(init: BackupDrillInit, deps: Deps): Promise<Ba
     const { passphrase } = JSON.parse(await one.type(['backup', 'to', target, '-o', 'json'])) as {
       passphrase: string
     }
-    sentBytes.push(sentBy(await untilWell(house, other, 'the first backup')))
+    sentBytes.push(sentBy(await untilWell(lan, other, 'the first backup')))
     note('the first backup is made')
     for (const content of contents) await content.write(other, 1)
     await other.type(['backup', 'run'])
-    sentBytes.push(sentBy(await untilWell(house, other, 'the second backup')))
+    sentBytes.push(sentBy(await untilWell(lan, other, 'the second backup')))
     const before = await readAll(contents, one)
     note('the other machine has backed up further writes')
-    for (const node of house.nodes) await node.loseEverything()
+    for (const node of lan.nodes) await node.loseEverything()
     note('both machines are lost, with their data directories')
     const startedAt = performance.now()
-    await recover(house, { target, passphrase })
+    await recover(lan, { target, passphrase })
     const recoveryMs = Math.round(performance.now() - startedAt)
     note('a new machine has recovered the network, and another has joined it')
     const after = await readAll(contents, other)
     for (const [at, { what }] of contents.entries())
       if (after[at] !== before[at])
         throw new DrillFailedError(`${what} had ${before[at]}, and has ${after[at]}`)
-    for (const node of house.nodes) await node.stopDaemon()
+    for (const node of lan.nodes) await node.stopDaemon()
     return { ok: true, sentBytes, recoveryMs }
   } catch (error) {
     if (!(error instanceof DrillFailedError)) throw error
@@ -66,10 +66,10 @@ export async function drillBackup(init: BackupDrillInit, deps: Deps): Promise<Ba
 }
 
 async function recover(
-  house: House,
+  lan: DrillLan,
   { target, passphrase }: { readonly target: string; readonly passphrase: string },
 ): Promise<void> {
-  const [one, other] = house.nodes
+  const [one, other] = lan.nodes
   await one.type(['recover', target, '--passphrase-file', '-'], passphrase)
   one.up()
   const isRecovered = async (): Promise<string | undefined> => {
@@ -78,18 +78,18 @@ async function recover(
       ? undefined
       : (problems[0]?.message ?? 'it has not begun')
   }
-  await house.formation.wait(() => isRecovered().catch(String), 'the recovery', RUN_MS_MAX)
+  await lan.formation.wait(() => isRecovered().catch(String), 'the recovery', RUN_MS_MAX)
   await other.join((await one.command('token.create', {})).token)
   other.up()
   const hasReplicas = async (): Promise<string | undefined> =>
     (await other.command('volume.list', {})).volumes.find(({ state }) => state !== 'healthy')
       ?.message
-  await house.formation.wait(() => hasReplicas().catch(String), 'the second replica', RUN_MS_MAX)
+  await lan.formation.wait(() => hasReplicas().catch(String), 'the second replica', RUN_MS_MAX)
 }
 
 /** Waits until everything is saved and no run is under way. */
 async function untilWell(
-  { formation }: House,
+  { formation }: DrillLan,
   node: DrillNode,
   what: string,
 ): Promise<BackupOverview> {

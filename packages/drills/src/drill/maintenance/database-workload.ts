@@ -2,7 +2,7 @@ import type { StandbyFigures } from '../../core/standby-record.ts'
 import type { DrillNode } from '../drill-node.ts'
 import { BOOT_MS_MAX, REDIS_PORT, TAKEOVER_MS_MAX } from '../failover-options.ts'
 import type { Waits } from '../paced-requests.ts'
-import { deployShop, type HouseDeps, RANGE, waitProtected } from '../project/lan.ts'
+import { deployShop, type DrillLanDeps, RANGE, waitProtected } from '../project/lan.ts'
 import { SHOP } from '../project/shop.ts'
 import { DrillFailedError } from '../until.ts'
 import { WriterProcess } from '../writer-process.ts'
@@ -14,7 +14,7 @@ import type { Workload } from './workload.ts'
 export async function startDatabase(
   machines: Machines,
   slack: number,
-  deps: HouseDeps,
+  deps: DrillLanDeps,
 ): Promise<Workload> {
   const { formation, laptop, nodes } = machines
   deps.note(`deploying ${SHOP}: Redis with a volume, and a web server with a directory`)

@@ -7,7 +7,7 @@ import { createSeededRandom } from '@mycelium/simulator'
 import { type ScheduledStep, scheduleSoak } from '../../core/soak-schedule.ts'
 import type { DrillNode } from '../drill-node.ts'
 import type { Waits } from '../paced-requests.ts'
-import type { HouseDeps } from '../project/lan.ts'
+import type { DrillLanDeps } from '../project/lan.ts'
 import { DrillFailedError } from '../until.ts'
 import { startDatabase } from './database-workload.ts'
 import { KeyWorkload } from './key-workload.ts'
@@ -58,7 +58,7 @@ interface Plan extends MachinesInit {
  */
 export async function drillUpgrade(
   init: UpgradeDrillInit,
-  deps: HouseDeps,
+  deps: DrillLanDeps,
 ): Promise<MaintenanceReport> {
   const steps = init.steps.map((kind) => ({ kind, round: 0 }))
   const random = createSeededRandom(1)
@@ -66,7 +66,7 @@ export async function drillUpgrade(
 }
 
 /** Runs one step in each interval, under a client. It ends like {@link drillUpgrade}. */
-export async function drillSoak(init: SoakDrillInit, deps: HouseDeps): Promise<SoakReport> {
+export async function drillSoak(init: SoakDrillInit, deps: DrillLanDeps): Promise<SoakReport> {
   const [durationMs, intervalMs] = [Math.round(init.minutes * 60_000), init.interval * 1_000]
   const random = createSeededRandom(init.seed)
   const count = Math.ceil(durationMs / intervalMs)
@@ -78,7 +78,7 @@ export async function drillSoak(init: SoakDrillInit, deps: HouseDeps): Promise<S
   return judgeSoak(await run(plan, deps), init)
 }
 
-async function run(plan: Plan, deps: HouseDeps): Promise<MaintenanceReport> {
+async function run(plan: Plan, deps: DrillLanDeps): Promise<MaintenanceReport> {
   await using machines = await Machines.create(plan, deps)
   return await new MaintenanceDrill(machines, plan, deps).run()
 }
@@ -86,14 +86,14 @@ async function run(plan: Plan, deps: HouseDeps): Promise<MaintenanceReport> {
 class MaintenanceDrill {
   readonly #machines: Machines
   readonly #plan: Plan
-  readonly #deps: HouseDeps
+  readonly #deps: DrillLanDeps
   readonly #releases: Releases
   readonly #done: StepReport[] = []
   /** The waits of the client during the steps and between them. */
   readonly #waits: Waits[] = []
   #volume: MountedVolume | undefined
 
-  constructor(machines: Machines, plan: Plan, deps: HouseDeps) {
+  constructor(machines: Machines, plan: Plan, deps: DrillLanDeps) {
     this.#machines = machines
     this.#plan = plan
     this.#deps = deps

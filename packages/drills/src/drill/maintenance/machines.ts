@@ -3,7 +3,7 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { CommandName, CommandOptions, CommandResult } from '../../node-client.ts'
 import { DrillNode } from '../drill-node.ts'
 import { Formation } from '../formation.ts'
-import type { HouseDeps } from '../project/lan.ts'
+import type { DrillLanDeps } from '../project/lan.ts'
 import { createWire, type Place, type Wire } from '../wire.ts'
 import type { UpgradeDrillInit } from './options.ts'
 
@@ -21,7 +21,7 @@ export class Machines implements AsyncDisposable {
   /** The node that has answered last. */
   #preferred: DrillNode
 
-  private constructor(wire: Wire, { guest, slack }: MachinesInit, deps: HouseDeps) {
+  private constructor(wire: Wire, { guest, slack }: MachinesInit, deps: DrillLanDeps) {
     const { folder, signal, note: progress } = deps
     const [first, second, third, laptop] = wire.places
     if (!first || !second || !third || !laptop?.signalAll)
@@ -38,7 +38,7 @@ export class Machines implements AsyncDisposable {
   }
 
   /** Creates the machines, on which nothing runs yet. */
-  static async create(init: MachinesInit, deps: HouseDeps): Promise<Machines> {
+  static async create(init: MachinesInit, deps: DrillLanDeps): Promise<Machines> {
     await using made = new AsyncDisposableStack()
     const machines = new Machines(made.use(await createWire(4, deps.signal)), init, deps)
     made.move()

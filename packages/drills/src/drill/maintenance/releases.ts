@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { cp, readFile, realpath, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { CliProcess } from '../cli-process.ts'
-import type { HouseDeps } from '../project/lan.ts'
+import type { DrillLanDeps } from '../project/lan.ts'
 import type { Machines } from './machines.ts'
 
 /** What a bad release does in place of running a daemon. */
@@ -29,7 +29,7 @@ export class Releases {
   readonly #keyPath: string
   #count = 0
 
-  constructor(machines: Machines, { folder, signal }: HouseDeps) {
+  constructor(machines: Machines, { folder, signal }: DrillLanDeps) {
     this.#signal = signal
     this.#machines = machines
     this.#folder = folder

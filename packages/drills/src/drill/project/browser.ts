@@ -1,21 +1,21 @@
 import { Child, ownProgram } from '../../demo/child.ts'
 import { DrillFailedError } from '../until.ts'
-import type { House } from './lan.ts'
+import type { DrillLan } from './lan.ts'
 import type { PageEvent } from './page-reader.ts'
 import { PAGE, WEB_PORT } from './shop.ts'
 
 /** A web client in its own process, on the LAN's laptop. */
 export class Browser implements AsyncDisposable {
-  readonly #house: House
+  readonly #lan: DrillLan
   readonly #child: Child<object, PageEvent>
   #body: string | undefined
 
-  constructor(house: House, host: string) {
-    this.#house = house
+  constructor(lan: DrillLan, host: string) {
+    this.#lan = lan
     this.#child = new Child(
       ['page-reader', '--host', host, '--port', `${WEB_PORT}`],
       ({ body }) => (this.#body = body),
-      { ...ownProgram(), prefix: house.laptop.prefix },
+      { ...ownProgram(), prefix: lan.laptop.prefix },
     )
   }
 
@@ -25,7 +25,7 @@ export class Browser implements AsyncDisposable {
     this.#child.tell({})
     const check = (): Promise<string | undefined> =>
       Promise.resolve(this.#body === undefined ? this.#child.complaint || 'no answer' : undefined)
-    const ms = await this.#house.formation.wait(check, 'a new connection', timeoutMs)
+    const ms = await this.#lan.formation.wait(check, 'a new connection', timeoutMs)
     if (this.#body !== PAGE) throw new DrillFailedError(`the page says ${String(this.#body)}`)
     return ms
   }

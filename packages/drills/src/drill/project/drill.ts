@@ -12,7 +12,7 @@ import { injectFailure } from '../inject-failure.ts'
 import { DrillFailedError } from '../until.ts'
 import { WriterProcess } from '../writer-process.ts'
 import { Browser } from './browser.ts'
-import { House, type HouseDeps, type Parts } from './lan.ts'
+import { DrillLan, type DrillLanDeps, type Parts } from './lan.ts'
 import { DEATHS_OF_MACHINE, type ProjectDrillInit } from './options.ts'
 import { inSeconds, partOf, type ProjectReport } from './report.ts'
 import { SHOP } from './shop.ts'
@@ -36,17 +36,17 @@ interface Clients {
  */
 export async function drillProject(
   init: ProjectDrillInit,
-  deps: HouseDeps,
+  deps: DrillLanDeps,
 ): Promise<ProjectReport> {
-  await using house = await House.form(deps, init.slack)
-  return await new ProjectDrill(house, init, deps).run()
+  await using lan = await DrillLan.form(deps, init.slack)
+  return await new ProjectDrill(lan, init, deps).run()
 }
 
 /** The steps of the project drill on an existing LAN. It leaves the shop running. */
 export class ProjectDrill {
-  readonly #house: House
+  readonly #lan: DrillLan
   readonly #init: ProjectDrillInit
-  readonly #deps: HouseDeps
+  readonly #deps: DrillLanDeps
   #found: Omit<ProjectReport, 'ok' | 'failures'> = {
     deployMs: null,
     kills: [],
@@ -56,8 +56,8 @@ export class ProjectDrill {
     missing: null,
   }
 
-  constructor(house: House, init: ProjectDrillInit, deps: HouseDeps) {
-    this.#house = house
+  constructor(lan: DrillLan, init: ProjectDrillInit, deps: DrillLanDeps) {
+    this.#lan = lan
     this.#init = init
     this.#deps = deps
   }
@@ -76,8 +76,8 @@ export class ProjectDrill {
     const { signal, note } = this.#deps
     const { kills, deaths, slack } = this.#init
     const host = await this.#deploy()
-    await using browser = new Browser(this.#house, host)
-    const { prefix } = this.#house.laptop
+    await using browser = new Browser(this.#lan, host)
+    const { prefix } = this.#lan.laptop
     await using writer = new WriterProcess({ host, port: REDIS_PORT }, prefix, signal)
     await browser.open(BOOT_MS_MAX)
     await writer.report(BOOT_MS_MAX * slack)
@@ -98,25 +98,25 @@ export class ProjectDrill {
 
   /** Deploys the shop, and returns its virtual IP. */
   async #deploy(): Promise<string> {
-    const house = this.#house
+    const lan = this.#lan
     this.#deps.note(`deploying ${SHOP}: Redis with a volume, and a web server with a directory`)
     const startedAt = performance.now()
-    await house.deployShop(house.nodes[0], 1, this.#init.deployOptions)
-    const { runner, address } = await house.waitProtected(SHOP)
+    await lan.deployShop(lan.nodes[0], 1, this.#init.deployOptions)
+    const { runner, address } = await lan.waitProtected(SHOP)
     const deployMs = Math.round(performance.now() - startedAt)
     this.#note(`${runner.name} runs it, protected after ${inSeconds(deployMs)}`, { deployMs })
     return address
   }
 
   async #survive(how: Death, turn: (typeof TURNS)[number], clients: Clients): Promise<void> {
-    const house = this.#house
+    const lan = this.#lan
     const { victim, runner, holder } = await this.#chooseVictim(how, turn)
-    const ledPrimary = (await house.formation.leader()) === victim
+    const ledPrimary = (await lan.formation.leader()) === victim
     const part = { ranGuest: victim === runner, heldAddress: victim === holder }
     await setTimeout(this.#init.seconds * 1_000, undefined, { signal: this.#deps.signal })
     const shown = await victim.command('vm.show', { name: SHOP })
     await this.#gapOf(clients.writer)
-    const survivor = house.otherThan(victim)
+    const survivor = lan.otherThan(victim)
     const recover = await injectFailure(how, { victim, shown, asker: survivor })
     this.#deps.note(`${victim.name}, which ${partOf(part)}: ${DEATHS[how]}`)
     const pageMs = await clients.browser.open(TAKEOVER_MS_MAX)
@@ -129,7 +129,7 @@ export class ProjectDrill {
       { kills: [...this.#found.kills, { how, ...part, ledPrimary, clientGapMs, pageMs }] },
     )
     await recover()
-    await house.waitProtected(SHOP)
+    await lan.waitProtected(SHOP)
     const { traffic } = await survivor.command('vm.show', { name: SHOP })
     if (traffic?.secondCopies) throw new DrillFailedError('a second copy of the guest was heard')
   }
@@ -139,35 +139,35 @@ export class ProjectDrill {
     how: Death,
     turn: (typeof TURNS)[number],
   ): Promise<Parts & { victim: DrillNode }> {
-    const house = this.#house
-    const parts = await house.waitProtected(SHOP)
+    const lan = this.#lan
+    const parts = await lan.waitProtected(SHOP)
     if (!DEATHS_OF_MACHINE.includes(how)) {
-      return { ...parts, victim: how === 'backup' ? house.otherThan(parts.runner) : parts.runner }
+      return { ...parts, victim: how === 'backup' ? lan.otherThan(parts.runner) : parts.runner }
     }
-    const victim = turn.holds ? parts.holder : house.otherThan(parts.holder)
+    const victim = turn.holds ? parts.holder : lan.otherThan(parts.holder)
     if (turn.runs === (victim === parts.runner)) return { ...parts, victim }
     await victim.command('vm.migrate', { name: SHOP })
-    return { ...(await house.waitProtected(SHOP)), victim }
+    return { ...(await lan.waitProtected(SHOP)), victim }
   }
 
   /** Waits until the survivor runs the guest and no longer relies on the victim. */
   async #waitMissed(how: Death, victim: DrillNode): Promise<void> {
     if (how === 'daemon') return
-    const survivor = this.#house.otherThan(victim)
+    const survivor = this.#lan.otherThan(victim)
     const isBackSoon = !DEATHS_OF_MACHINE.includes(how) && how !== 'backup'
     const check = async (): Promise<string | undefined> => {
       const { vm } = await survivor.command('vm.show', { name: SHOP })
       const isMissed = vm.node === survivor.id && (isBackSoon || vm.protectedBy.length === 0)
       return isMissed ? undefined : vm.message
     }
-    await this.#house.formation.wait(() => check().catch(String), 'the takeover', TAKEOVER_MS_MAX)
+    await this.#lan.formation.wait(() => check().catch(String), 'the takeover', TAKEOVER_MS_MAX)
   }
 
   /** Deploys a new web service, from the machine that did not make the first deployment. */
   async #update({ writer, browser }: Clients): Promise<void> {
-    const house = this.#house
+    const lan = this.#lan
     await this.#gapOf(writer)
-    const { changes } = await house.deployShop(house.nodes[1], 2)
+    const { changes } = await lan.deployShop(lan.nodes[1], 2)
     if (changes.join() !== 'service web: replaced') {
       throw new DrillFailedError(`a new web service changed: ${changes.join(', ') || 'nothing'}`)
     }
@@ -180,7 +180,7 @@ export class ProjectDrill {
   }
 
   async #cutAllPower(browser: Browser): Promise<void> {
-    const { nodes, formation } = this.#house
+    const { nodes, formation } = this.#lan
     await Promise.all(nodes.map((node) => node.pullPlug()))
     this.#deps.note('both machines lose power, and start again')
     await Promise.all(nodes.map((node) => node.restorePower()))

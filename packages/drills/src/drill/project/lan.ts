@@ -14,7 +14,7 @@ import { prepareShop, SHOP, writeShop } from './shop.ts'
 /** The range of virtual IPs. It is in the test subnet, above the machines' addresses. */
 export const RANGE = '10.203.0.240-249'
 
-export type HouseDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'>
+export type DrillLanDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'>
 
 /** What `mycelium deploy -o json` prints. */
 export interface Deployed {
@@ -32,15 +32,15 @@ export interface Parts {
 }
 
 /** A test LAN: two default nodes, a bucket as their witness, and a laptop with no route to VMs. */
-export class House implements AsyncDisposable {
+export class DrillLan implements AsyncDisposable {
   readonly formation: Formation
   readonly nodes: readonly [DrillNode, DrillNode]
   readonly laptop: Place
-  readonly #deps: HouseDeps
+  readonly #deps: DrillLanDeps
   readonly #wire: Wire
   readonly #bucket: DrillBucket
 
-  private constructor(deps: HouseDeps, wire: Wire, slack: number) {
+  private constructor(deps: DrillLanDeps, wire: Wire, slack: number) {
     const { folder, signal, note: progress } = deps
     const [one, other, bucket, laptop] = wire.places
     if (!one || !other || !bucket || !laptop?.signalAll) {
@@ -61,14 +61,14 @@ export class House implements AsyncDisposable {
    * Forms the LAN, and waits until either machine may fail.
    * @param slack - multiplies time limits
    */
-  static async form(deps: HouseDeps, slack: number): Promise<House> {
+  static async form(deps: DrillLanDeps, slack: number): Promise<DrillLan> {
     await using made = new AsyncDisposableStack()
-    const house = made.use(new House(deps, await createWire(4, deps.signal), slack))
-    await house.#bucket.form(house.formation)
-    await house.nodes[0].command('house.range', { range: RANGE })
+    const lan = made.use(new DrillLan(deps, await createWire(4, deps.signal), slack))
+    await lan.#bucket.form(lan.formation)
+    await lan.nodes[0].command('house.range', { range: RANGE })
     deps.note(`formed: 2 machines and a witness; the LAN reserves ${RANGE} for virtual IPs`)
     made.move()
-    return house
+    return lan
   }
 
   /** See {@link deployShop}. */
@@ -105,7 +105,7 @@ export class House implements AsyncDisposable {
  */
 export async function deployShop(
   { at, edition, options }: { at: DrillNode; edition: number; options: readonly string[] },
-  { signal, note, ...deps }: HouseDeps,
+  { signal, note, ...deps }: DrillLanDeps,
 ): Promise<Deployed> {
   const folder = join(deps.folder, SHOP)
   await writeShop(folder, edition)
