@@ -8,7 +8,7 @@ export { PEERS_MAX } from './gossip/settings.ts'
 export { gossipComponent } from './gossip/component.ts'
 export type { WithGossip } from './gossip/running.ts'
 export { keepsState } from './known-replicas.ts'
-export { LeaseDoor, LeaseDoor as LeaseListener } from './lease-listener.ts'
+export { LeaseListener } from './lease-listener.ts'
 export { NamedStore } from './named-store.ts'
 export { NAME_COMMANDS } from './names/commands.ts'
 export { namesComponent } from './names/component.ts'
@@ -39,3 +39,9 @@ export {
   shareKey,
 } from './shared-key.ts'
 export { explained } from './state-trouble.ts'
+
+// Earlier releases used this name.
+export {
+  /** @deprecated Use `LeaseListener`. */
+  LeaseListener as LeaseDoor,
+} from './lease-listener.ts'

@@ -11,7 +11,7 @@ const DELEGATES_MAX = 1_024
  * process connects over its own channel, so it depends on no daemon but the leader's. It appears as
  * a peer named `<node>/<vm>`.
  */
-export class LeaseDoor extends TypedTarget<MessageTransportEvents> implements LeaseTransport {
+export class LeaseListener extends TypedTarget<MessageTransportEvents> implements LeaseTransport {
   readonly #nodes: LeaseTransport
   readonly #delegates = new Map<NodeId, BulkChannel>()
 

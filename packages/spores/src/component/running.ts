@@ -5,7 +5,7 @@ import type { Registry } from '../registry.ts'
 import type { CommandResult } from './commands.ts'
 import { checkOf, metricsOf, primaryStatusOf } from './describe.ts'
 import { leaseList, stateHandlers } from './handlers.ts'
-import type { LeaseDoor } from './lease-listener.ts'
+import type { LeaseListener } from './lease-listener.ts'
 import type { KeptPlaces } from './witness/cached-witnesses.ts'
 import { type StateContext, StateManager } from './state-manager.ts'
 import { ServiceDirectory } from './service-directory.ts'
@@ -20,7 +20,8 @@ import type { STATE_COMMANDS } from './commands.ts'
 export interface PrimaryState extends SharedState {
   readonly primary: Primary
   readonly network: NetworkId
-  readonly leaseDoor: Pick<LeaseDoor, 'serve'>
+  /** The lease listener, under its released key. */
+  readonly leaseDoor: Pick<LeaseListener, 'serve'>
   readonly keptPlaces: KeptPlaces
   readonly listLeases: () => Promise<CommandResult<'lease.list'>>
   /** Runs `ask`. If it fails for lack of a quorum, the error says so and how to fix it. */
@@ -54,7 +55,7 @@ export function createState(
   config: StateConfig,
 ): RunningComponent<typeof STATE_COMMANDS> {
   const part = new StateManager(context, config)
-  const { primary, network, leaseDoor } = part
+  const { primary, network, leaseListener } = part
   const directory = new ServiceDirectory({ ...context, registry: () => part.registry })
   return {
     start: () => part.start(),
@@ -68,7 +69,7 @@ export function createState(
       network,
       serviceDirectory: directory,
       registry: () => part.registry,
-      leaseDoor,
+      leaseDoor: leaseListener,
       keptPlaces: part.keptPlaces,
       listLeases: () => leaseList(part),
       askState: (ask) => askState(primary, ask),

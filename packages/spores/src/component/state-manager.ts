@@ -11,7 +11,7 @@ import { type NodeRecord, Registry } from '../registry.ts'
 import { createPrimaryTransports } from '../transports.ts'
 import { createWritePolicy } from '../write-policy.ts'
 import { keepsState, KnownReplicas } from './known-replicas.ts'
-import { LeaseDoor } from './lease-listener.ts'
+import { LeaseListener } from './lease-listener.ts'
 import { KeptPlaces } from './witness/cached-witnesses.ts'
 import { primaryFolder } from './primary-folder.ts'
 import { RevokedRemoval } from './revoked-removal.ts'
@@ -29,7 +29,7 @@ export interface StateContext extends NodeContext {
 export class StateManager implements AsyncDisposable {
   readonly primary: Primary & WithKeySpaces
   readonly network: NetworkId
-  readonly leaseDoor: LeaseDoor
+  readonly leaseListener: LeaseListener
   readonly keptPlaces: KeptPlaces
   readonly #deps: NodeContext
   readonly #ends = new AsyncDisposableStack()
@@ -49,7 +49,7 @@ export class StateManager implements AsyncDisposable {
       membership.state !== undefined && authorityIdsOf(membership.state).includes(node)
     const replicas = new KnownReplicas(membership)
     const transports = createPrimaryTransports({ transport })
-    this.leaseDoor = new LeaseDoor(transports.leases)
+    this.leaseListener = new LeaseListener(transports.leases)
     this.keptPlaces = this.#ends.use(new KeptPlaces({ ...deps, network: network.id }))
     const crypto = createCrypto()
     const places = () => this.keptPlaces.usable
@@ -58,7 +58,7 @@ export class StateManager implements AsyncDisposable {
         clock,
         random,
         logger,
-        transports: { ...transports, leases: this.leaseDoor },
+        transports: { ...transports, leases: this.leaseListener },
         hasDiskFault: (node) => deps.hasDiskFault?.(node) ?? false,
         isDrained: (node) => isDrained(deps.workload?.drainOf?.(node)),
         watchMachine: (...watch) => deps.links.watchMachine(...watch),

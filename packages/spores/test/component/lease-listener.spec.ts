@@ -4,7 +4,7 @@ import { createMemoryChannelPair } from '@mycelium/interface/testing'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import type { LeaseTransport } from '../../src/client/ports.ts'
 import { LEASE_MESSAGE_BYTES_MAX } from '../../src/component/constants.ts'
-import { LeaseDoor } from '../../src/component/lease-listener.ts'
+import { LeaseListener } from '../../src/component/lease-listener.ts'
 
 const HOST = 'a/db' as NodeId
 const NODE = 'b' as NodeId
@@ -27,18 +27,18 @@ class Nodes extends TypedTarget<MessageTransportEvents> implements LeaseTranspor
 }
 
 let nodes: Nodes
-let door: LeaseDoor
+let listener: LeaseListener
 let events: string[]
 
 beforeEach(() => {
   nodes = new Nodes()
-  door = new LeaseDoor(nodes)
+  listener = new LeaseListener(nodes)
   events = []
-  door.addEventListener('message', ({ detail: { from, message } }) => {
+  listener.addEventListener('message', ({ detail: { from, message } }) => {
     events.push(`${from}: ${textOf(message)}`)
   })
-  door.addEventListener('peer:up', ({ detail }) => events.push(`+${detail.peer}`))
-  door.addEventListener('peer:down', ({ detail }) => events.push(`-${detail.peer}`))
+  listener.addEventListener('peer:up', ({ detail }) => events.push(`+${detail.peer}`))
+  listener.addEventListener('peer:down', ({ detail }) => events.push(`-${detail.peer}`))
 })
 
 function textOf(message: Bytes): string {
@@ -51,41 +51,41 @@ function textOf(message: Bytes): string {
  */
 function come(delegate = HOST): { readonly channel: BulkChannel; readonly served: Promise<void> } {
   const { opener, acceptor } = createMemoryChannelPair({ bufferBytesMax: 2 ** 20 })
-  return { channel: opener, served: door.serve(delegate, acceptor) }
+  return { channel: opener, served: listener.serve(delegate, acceptor) }
 }
 
 describe('the lease listener', () => {
   it('exchanges messages with both nodes and VM hosts', async () => {
     const { channel, served } = come()
-    expect(door.peers()).toEqual([NODE, HOST])
+    expect(listener.peers()).toEqual([NODE, HOST])
     await channel.send(Buffer.from('mine'))
     nodes.say('ours')
     await vi.waitFor(() => expect(events).toHaveLength(3))
-    expect(door.send(HOST, Buffer.from('yours'))).toBe(true)
-    expect(door.send(NODE, Buffer.from('theirs'))).toBe(true)
+    expect(listener.send(HOST, Buffer.from('yours'))).toBe(true)
+    expect(listener.send(NODE, Buffer.from('theirs'))).toBe(true)
     const { value } = await channel.receive().next()
     expect([textOf(value?.bytes ?? []), nodes.sent]).toEqual(['yours', ['b: theirs']])
     await channel.close()
     await served
     expect(events).toEqual(['+a/db', 'b: ours', 'a/db: mine', '-a/db'])
-    expect(door.peers()).toEqual([NODE])
+    expect(listener.peers()).toEqual([NODE])
   })
 
   it("replaces a host's channel with its newest one", async () => {
     const old = come()
     const { channel } = come()
     await old.served
-    expect([old.channel.state, door.peers()]).toEqual(['closed', [NODE, HOST]])
-    expect(door.send(HOST, Buffer.from('yours'))).toBe(true)
+    expect([old.channel.state, listener.peers()]).toEqual(['closed', [NODE, HOST]])
+    expect(listener.send(HOST, Buffer.from('yours'))).toBe(true)
     const { value } = await channel.receive().next()
     expect([textOf(value?.bytes ?? []), events]).toEqual(['yours', ['+a/db', '+a/db']])
   })
 
   it('returns false when a message cannot be sent', async () => {
     const pair = createMemoryChannelPair()
-    void door.serve(HOST, pair.acceptor)
+    void listener.serve(HOST, pair.acceptor)
     pair.suspend()
-    expect(door.send(HOST, Buffer.from('yours'))).toBe(false)
+    expect(listener.send(HOST, Buffer.from('yours'))).toBe(false)
   })
 
   it('accepts messages up to the size limit, and closes on a larger one', async () => {
@@ -100,7 +100,7 @@ describe('the lease listener', () => {
     for (let count = 0; count < 1_024; count++) come(`a/${count}` as NodeId)
     const { channel, served } = come()
     await served
-    expect([channel.state, door.peers().length]).toEqual(['closed', 1_025])
+    expect([channel.state, listener.peers().length]).toEqual(['closed', 1_025])
     const again = come('a/7' as NodeId)
     expect(again.channel.state).toBe('open')
   })

@@ -208,7 +208,7 @@ export class VmManager implements AsyncDisposable {
   }
 
   async start(): Promise<void> {
-    const { clock, logger, links, primary, leaseDoor, transport, hosting, paths } = this.#deps
+    const { clock, logger, links, primary, transport, hosting, paths } = this.#deps
     const changed = (): void => this.loops.forEach((loop) => loop.changed())
     const definitions = new VmStore(this.#deps, changed)
     this.#definitions = this.#ends.use(definitions)
@@ -222,7 +222,7 @@ export class VmManager implements AsyncDisposable {
         near: this.#near,
         vmLinks: transport('vm-links'),
         askNode: (to, question) => links.ask(to, question),
-        leaseDoor,
+        leaseListener: this.#deps.leaseDoor,
         serveDisk: (channel) => serveDisk(this.#deps, channel),
         ttlMsMin: () => this.pair?.leaseTtlMs ?? 0,
         refusals: hosting.refusals,

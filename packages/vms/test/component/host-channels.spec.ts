@@ -10,8 +10,12 @@ it("a remote host gets leases under its node's name, and no control channel", as
   const served: NodeId[] = []
   const run = new AbortController()
   onTestFinished(() => run.abort())
-  const leaseDoor = { serve: async (delegate: NodeId) => void served.push(delegate) }
-  const context = { channels: network.provider(self), logger: { log: () => {} }, leaseDoor }
+  const listener = { serve: async (delegate: NodeId) => void served.push(delegate) }
+  const context = {
+    channels: network.provider(self),
+    logger: { log: () => {} },
+    leaseDoor: listener,
+  }
   await createHostLeases(context).start?.(run)
   await network.provider(other).open(self, leasesPurpose('db'))
   const control = await network.provider(other).open(self, controlPurpose('db'))

@@ -58,7 +58,7 @@ export interface LocalHostsDeps {
   readonly vmLinks: MessageTransport
   /** Asks the daemon of another node for an introduction. */
   readonly askNode: (to: NodeId, question: Uint8Array) => Promise<Uint8Array>
-  readonly leaseDoor: PrimaryState['leaseDoor']
+  readonly leaseListener: PrimaryState['leaseDoor']
   /** Serves a VM's volume over the channel. Never rejects. */
   readonly serveDisk: (channel: BulkChannel) => Promise<void>
   /**
@@ -177,7 +177,7 @@ export class LocalHosts implements AsyncDisposable {
   async serve(channel: BulkChannel): Promise<void> {
     const { vm, what } = partsOf(channel.purpose)
     if (what === 'leases') {
-      await this.#deps.leaseDoor.serve(`${this.#init.self}/${vm}` as NodeId, channel)
+      await this.#deps.leaseListener.serve(`${this.#init.self}/${vm}` as NodeId, channel)
     } else if (what === 'control' && channel.remote === hostSocketName(vm)) {
       await this.#attach(vm, channel)
     } else if (what === 'disk' && channel.remote === hostSocketName(vm)) {

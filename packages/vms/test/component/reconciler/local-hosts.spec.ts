@@ -4,7 +4,7 @@ import type { BulkChannel, Clock, Logger, NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair, createMemoryTransports } from '@mycelium/interface/testing'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 import { createVirtualClock } from '@mycelium/simulator'
-import { LeaseDoor } from '@mycelium/spores/component'
+import { LeaseListener } from '@mycelium/spores/component'
 import { beforeEach, expect, it, vi } from 'vitest'
 import {
   DAEMON,
@@ -32,7 +32,7 @@ const db = someVm({ hosts: [SELF, OTHER], unprotected: 'hold', disk: { bytes: 8_
 
 let unixMs: number
 let hosts: LocalHosts
-let leaseDoor: LeaseDoor
+let leaseListener: LeaseListener
 const warnings: string[] = []
 let refusals: string[][]
 let changeCount: number
@@ -54,7 +54,7 @@ beforeEach(() => {
   const [vmLinks, other] = transports
   if (vmLinks === undefined || other === undefined) throw new Error('no transports')
   askOther = async (message) => await other.request(SELF, message)
-  leaseDoor = new LeaseDoor(vmLinks)
+  leaseListener = new LeaseListener(vmLinks)
   const near = createUnixChannels(
     { clock, random: createSystemRandom() },
     { local: DAEMON, folder: '/never/started' },
@@ -71,7 +71,14 @@ beforeEach(() => {
   }
   hosts = new LocalHosts(
     {
-      ...{ clock, near, vmLinks, leaseDoor, logger, refusals: (refused = new FailedStarts(clock)) },
+      ...{
+        clock,
+        near,
+        vmLinks,
+        leaseListener,
+        logger,
+        refusals: (refused = new FailedStarts(clock)),
+      },
       failures: (failed = new FailedStarts(clock, 'failed')),
       serveDisk: () => Promise.resolve(),
       ttlMsMin: () => db.ttlMs + 0.5,
@@ -249,5 +256,5 @@ it("a control channel with another VM's name or an unknown purpose is closed", (
 
 it('a host holds leases in the name of its node', () => {
   come(leasesPurpose('db'))
-  expect(leaseDoor.peers().at(-1)).toBe(`${SELF}/db`)
+  expect(leaseListener.peers().at(-1)).toBe(`${SELF}/db`)
 })
