@@ -24,7 +24,7 @@ import {
 /**
  * The most standbys. A lease record could list 16, but the initial copies would take all bandwidth.
  */
-const BACKUPS_MAX = 4
+const STANDBYS_MAX = 4
 /** The longest reason for a failed migration that a definition holds. */
 export const REFUSAL_CHARS_MAX = 512
 
@@ -85,7 +85,7 @@ const definition = z.object({
   /** Whether the guest is rebooted after it exits by itself. */
   restart: restartPolicy.default('no'),
   /** The desired number of standbys. */
-  backups: z.int().min(0).max(BACKUPS_MAX),
+  backups: z.int().min(0).max(STANDBYS_MAX),
   unprotected: unprotectedPolicy,
   /** Its hosts. The first one boots it when it is new or was stopped. */
   hosts: z.array(node).min(1).max(16),

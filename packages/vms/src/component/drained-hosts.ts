@@ -10,11 +10,17 @@ type Drains = Pick<Workload, 'drainOf'> | undefined
  * Returns the number of standbys to plan for. A drained host stays listed, so that it keeps its
  * files, but it does not count. The host that was added for it stays until it has resumed.
  */
-export function standbysWanted({ hosts, backups, isStopped }: Hosted, drains: Drains): number {
+export function standbysWanted(
+  { hosts, backups: standbyCount, isStopped }: Hosted,
+  drains: Drains,
+): number {
   const states = hosts.flatMap((node) => drains?.drainOf?.(node) ?? [])
   // The disk of a stopped VM is not copied for a machine that will return.
   const missing = states.filter((state) => (isStopped ? state === 'for-good' : isDrained(state)))
-  return backups + Math.max(missing.length, Math.min(states.length, hosts.length - 1 - backups))
+  return (
+    standbyCount +
+    Math.max(missing.length, Math.min(states.length, hosts.length - 1 - standbyCount))
+  )
 }
 
 /** Returns true for a host that is not replaced while it is unreachable. */

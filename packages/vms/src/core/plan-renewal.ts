@@ -102,7 +102,7 @@ function obstacleOf(
   extra: RenewedVm['spare'],
   mayLackStandby: boolean,
 ): string | undefined {
-  const { name, backups, moveFailure } = vm
+  const { name, backups: standbyCount, moveFailure } = vm
   const standbys = [...standbysOf(vm), ...(extra ? [extra] : [])]
   const active = vm.hosts.find(({ node }) => node === vm.active)
   const migrate = `run mycelium vm migrate ${name}`
@@ -110,12 +110,12 @@ function obstacleOf(
     return `it runs on ${active.node}, which is unreachable or not upgraded. ${reboot(vm)}`
   if (active?.process === 'old') {
     if (moveFailure !== undefined) {
-      const fix = backups > 0 ? `To do: when it is less busy, ${migrate}` : reboot(vm)
+      const fix = standbyCount > 0 ? `To do: when it is less busy, ${migrate}` : reboot(vm)
       return `it could not be moved (${moveFailure}). ${fix}`
     }
     if (!standbys.some(({ mayRun }) => mayRun)) return `no other machine can run it. ${reboot(vm)}`
   }
-  if (backups === 0 || mayLackStandby || standbys.length >= 2) return undefined
+  if (standbyCount === 0 || mayLackStandby || standbys.length >= 2) return undefined
   return (
     'no further machine can be its standby meanwhile. ' +
     `To do: if it may be unprotected for a while, ${migrate} twice`

@@ -70,8 +70,8 @@ export interface VmHostsPlan extends GuestSize {
  * no replacement, since it may return.
  */
 export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
-  const { hosts, backups, active, lost, candidates } = plan
-  const wanted = backups + 1
+  const { hosts, backups: standbyCount, active, lost, candidates } = plan
+  const wanted = standbyCount + 1
   const unfit = new Set(candidates.flatMap((one) => (one.unfit === undefined ? [] : one.node)))
   const staying = hosts.filter((node) => node === active || !(lost.has(node) || unfit.has(node)))
   const mayBe = (role: HostRole) => (candidate: HostCandidate) => hasRoom(candidate, plan, role)
@@ -163,12 +163,12 @@ export function hasRoom(
 
 /** Returns a message that compares the memory a VM needs with what the nodes have free. */
 export function describeLack({
-  backups,
+  backups: standbyCount,
   candidates,
   ...guest
 }: GuestSize & Pick<VmHostsPlan, 'backups' | 'candidates'>): string {
   const needs = [`${memoryFor(guest, 'active')} MiB on the node that runs it`]
-  if (backups > 0) needs.push(`${memoryFor(guest, 'backup')} MiB on each standby`)
+  if (standbyCount > 0) needs.push(`${memoryFor(guest, 'backup')} MiB on each standby`)
   const free = candidates
     .toSorted((one, other) => (other.freeMebibytes ?? 0) - (one.freeMebibytes ?? 0))
     .map(({ node, freeMebibytes = 0 }) => `${Math.max(0, freeMebibytes)} MiB on ${node}`)

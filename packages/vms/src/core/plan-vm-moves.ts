@@ -20,7 +20,7 @@ import { type SurveyedVm, VmLayout } from './vm-layout.ts'
 function isSteady({
   active,
   hosts,
-  backups,
+  backups: standbyCount,
   standbys,
   candidates,
   isChanging,
@@ -28,7 +28,9 @@ function isSteady({
   if (isChanging) return false
   const isWell = (node: NodeId): boolean =>
     (node === active || standbys.includes(node)) && candidates.some((one) => one.node === node)
-  return hosts.length <= backups + 1 && hosts.some((node) => node === active) && hosts.every(isWell)
+  return (
+    hosts.length <= standbyCount + 1 && hosts.some((node) => node === active) && hosts.every(isWell)
+  )
 }
 
 /** Plans for each VM in turn. Only a strictly better machine causes a move, so moves end. */
@@ -140,7 +142,7 @@ function mayLead(host: HostCandidate, vm: SurveyedVm): boolean {
 
 function describeMove(
   kind: (typeof VM_MOVES)[number],
-  { name, survive, backups, tuning }: SurveyedVm,
+  { name, survive, backups: standbyCount, tuning }: SurveyedVm,
   [from, to]: Replacement,
 ): PlannedMove {
   const what = kind === 'guest' ? `The VM ${name}` : `A standby of the VM ${name}`
@@ -152,7 +154,7 @@ function describeMove(
         : compareVerdicts(to, from) === 0 && tuning?.selection
           ? 'of its selectionCriteria'
           : 'of its --prefer or --avoid'
-  const gap = backups > 0 ? ' Its standbys are then out of sync for a moment.' : ''
+  const gap = standbyCount > 0 ? ' Its standbys are then out of sync for a moment.' : ''
   const effect = kind === 'standby' ? '' : survive === 'disk' ? ' It boots again there.' : gap
   const message = `${what} moves from ${from.node} to ${to.node}, because ${why}.${effect}`
   return { kind, name, from: from.node, to: to.node, message }

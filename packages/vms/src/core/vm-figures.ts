@@ -11,11 +11,11 @@ export interface VmFigures {
 }
 
 /** Returns why a VM that runs here needs attention, or undefined if it is healthy. */
-export function alertOf(figures: VmFigures, backupsWanted: number): string | undefined {
-  const { role, backupCount, pace } = figures
+export function alertOf(figures: VmFigures, standbysWanted: number): string | undefined {
+  const { role, backupCount: standbysInSync, pace } = figures
   if (role !== 'active') return undefined
-  // `backupCount` is undefined until the first standby is in sync, which is no reason for an alert.
-  if (backupsWanted > 0 && backupCount === 0) return 'it has no standby in sync'
+  // The count is undefined until the first standby is in sync, which is no reason for an alert.
+  if (standbysWanted > 0 && standbysInSync === 0) return 'it has no standby in sync'
   if (pace === undefined || pace.state === 'normal') return undefined
   return `its standbys do not keep up: ${pace.state}`
 }
@@ -38,7 +38,7 @@ export function vmMetrics(hosts: readonly (readonly [string, VmFigures])[]): rea
   })
   const seconds = (ms: number | undefined): number | undefined => ms && ms / 1_000
   return [
-    gauge('backups', 'Number of standbys that are in sync.', ({ backupCount }) => backupCount),
+    gauge('backups', 'Number of standbys that are in sync.', (figures) => figures.backupCount),
     gauge('pause_seconds', 'How long the last checkpoint paused the VM.', ({ pauseMs }) =>
       seconds(pauseMs),
     ),

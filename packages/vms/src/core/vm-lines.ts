@@ -48,21 +48,23 @@ export function loginLines(
   return [`to log in as the image's user, such as debian or ubuntu: ${ssh} USER@${host}`]
 }
 
-function safetyOf({ name, hosts, backups, protectedBy, survive }: NewVmView['vm']): string {
+function safetyOf(vm: NewVmView['vm']): string {
+  const { name, hosts, backups: standbyCount, protectedBy, survive } = vm
   const count = protectedBy.length
   if (count > 0 && survive === 'disk') {
     return `${name} runs; if its machine fails, another boots it from all that it has flushed`
   }
   if (count > 0) return `${name} runs, and ${count} other ${nodes(count)} can take over`
   const lost = 'no node takes over if its machine fails'
-  if (backups === 0) return `${name} runs without a standby: ${lost}`
+  if (standbyCount === 0) return `${name} runs without a standby: ${lost}`
   if (hosts.length > 1) return `${name} runs, and its standby is syncing`
   return `${name} runs without a standby, as no other node can be one: ${lost}`
 }
 
 /** Returns lines that explain why the VM has too few standbys. */
-function reasonsOf({ hosts, backups, unable = [] }: NewVmView['vm']): readonly string[] {
-  if (hosts.length > backups) return []
+function reasonsOf(vm: NewVmView['vm']): readonly string[] {
+  const { hosts, backups: standbyCount, unable = [] } = vm
+  if (hosts.length > standbyCount) return []
   return unable.map(({ node, why }) => `${node} cannot take it over: ${why}`)
 }
 

@@ -2,8 +2,8 @@
 import type { NodeId } from '@mycelium/interface'
 
 /**
- * The `active` host runs the guest. A `backup` (standby) holds a checkpoint from which it can
- * resume.
+ * The `active` host runs the guest. A standby holds a checkpoint from which it can resume. Its
+ * role keeps the released name `backup`.
  */
 export type HostRole = 'active' | 'backup'
 

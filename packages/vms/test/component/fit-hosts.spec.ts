@@ -62,8 +62,8 @@ describe('a VM that reboots', () => {
 
 describe('a new VM', () => {
   it('uses KVM if enough hosts are compatible, and emulation otherwise', () => {
-    const plan = (hosts: readonly KnownHost[], backups = 1) => {
-      const found = planPlatform(hosts, wishes, { ...request, backups })
+    const plan = (hosts: readonly KnownHost[], standbyCount = 1) => {
+      const found = planPlatform(hosts, wishes, { ...request, backups: standbyCount })
       return [found?.platform.accelerator, found?.hosts.join('')]
     }
     expect(plan([host('a', AMD), host('b', INTEL), host('c', INTEL)])).toEqual(['kvm', 'bc'])

@@ -48,8 +48,8 @@ function nodesOf(
 const RANKS = { a: 'barred', b: 'unproven', c: 'trusted' } as const
 const x86 = { architecture: 'x86_64' as const, machineTypes: ['pc-q35-7.2'] }
 
-async function planNew(ranks: Record<string, Standing['rank']>, backups: number) {
-  const wish = { name: 'db', image: 'redis', network: false, backups }
+async function planNew(ranks: Record<string, Standing['rank']>, standbyCount: number) {
+  const wish = { name: 'db', image: 'redis', network: false, backups: standbyCount }
   const input: CommandInput<'vm.plan'> = VM_COMMANDS['vm.plan'].input.parse(wish)
   return await vmPlan(nodesOf(ranks), input, {})
 }

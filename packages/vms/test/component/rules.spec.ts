@@ -57,8 +57,8 @@ function nodesOf(
   } as unknown as VmManager
 }
 
-const planNew = (backups: number, rules: object, old = '') => {
-  const wish = { name: 'db', image: 'redis', network: false, backups, rules }
+const planNew = (standbyCount: number, rules: object, old = '') => {
+  const wish = { name: 'db', image: 'redis', network: false, backups: standbyCount, rules }
   const vms = nodesOf(someVm(), { old, architecture: hostArchitecture() })
   return vmPlan(vms, VM_COMMANDS['vm.plan'].input.parse(wish), {})
 }

@@ -19,7 +19,7 @@ const networks = fc.record({
     fc.record({ isOld: fc.boolean(), mayRun: fc.constantFrom(true, true, true, false) }),
     { minLength: 1, maxLength: 5 },
   ),
-  backups: fc.integer({ min: 0, max: 3 }),
+  standbyCount: fc.integer({ min: 0, max: 3 }),
   mayLackStandby: fc.boolean(),
 })
 type Network = typeof networks extends fc.Arbitrary<infer Value> ? Value : never
@@ -31,7 +31,7 @@ const events = (...faults: string[]) =>
 
 class Model {
   readonly machines: Machine[]
-  readonly backups: number
+  readonly standbyCount: number
   hosts: Machine[]
   active: Machine
   renewal: RenewedVm['renewal']
@@ -39,14 +39,17 @@ class Model {
   failedMoves = 0
   readonly #mayLackStandby: boolean
 
-  constructor({ machines, backups, mayLackStandby }: Network) {
+  constructor({ machines, standbyCount, mayLackStandby }: Network) {
     this.machines = machines.map(({ isOld, mayRun }, index) => ({
       ...{ node: `${index}` as NodeId, mayRun: mayRun || index === 0 },
-      ...{ isOld: isOld && index <= backups, phase: index <= backups ? 'in-sync' : 'starting' },
+      ...{
+        isOld: isOld && index <= standbyCount,
+        phase: index <= standbyCount ? 'in-sync' : 'starting',
+      },
     }))
-    this.hosts = this.machines.slice(0, backups + 1)
+    this.hosts = this.machines.slice(0, standbyCount + 1)
     this.active = this.hosts[0]!
-    this.backups = backups
+    this.standbyCount = standbyCount
     this.#mayLackStandby = mayLackStandby
   }
 
@@ -67,15 +70,15 @@ class Model {
   }
 
   #survey(): RenewedVm {
-    const { backups, renewal, active } = this
+    const { standbyCount, renewal, active } = this
     const describe = ({ node, mayRun, isOld, phase }: Machine): RenewedHost => ({
       ...{ node, mayRun, isDrained: false, isInSync: node !== active.node && phase === 'in-sync' },
       process: phase === 'off' ? 'absent' : isOld ? 'old' : 'current',
       isStandby: node !== active.node && (phase === 'syncing' || phase === 'in-sync'),
     })
     return {
-      ...{ name: 'db', backups, renewal, isStopped: false, isChanging: false },
-      ...{ active: active.node, hosts: this.hosts.map(describe), hostCount: backups + 1 },
+      ...{ name: 'db', backups: standbyCount, renewal, isStopped: false, isChanging: false },
+      ...{ active: active.node, hosts: this.hosts.map(describe), hostCount: standbyCount + 1 },
       spare: this.machines.find((one) => !this.hosts.includes(one) && one.phase !== 'off'),
       moveFailure: this.failedMoves >= MOVES_MAX ? 'it is too busy' : undefined,
     }
@@ -84,7 +87,7 @@ class Model {
   #step(isRefused: boolean): readonly string[] | undefined {
     const step = planRenewal(this.#survey(), this.#mayLackStandby)
     const at = (node: NodeId): Machine => this.machines[Number(node)]!
-    const wasProtected = this.backups > 0 && this.protectors.length > 0
+    const wasProtected = this.standbyCount > 0 && this.protectors.length > 0
     if (step.type === 'leave') return step.left
     if (step.type === 'begin') {
       if (step.extra) this.hosts.push(at(step.extra))
@@ -93,7 +96,7 @@ class Model {
       expect(at(step.node)).not.toBe(this.active)
       expect(at(step.node).isOld).toBe(true)
       at(step.node).phase = 'ending'
-      if (this.backups > 0 && !this.#mayLackStandby) expect(this.protectors).not.toEqual([])
+      if (this.standbyCount > 0 && !this.#mayLackStandby) expect(this.protectors).not.toEqual([])
     } else if (step.type === 'move') {
       expect(at(step.to)).toMatchObject({ isOld: false, phase: 'in-sync', mayRun: true })
       if (isRefused) this.failedMoves++
@@ -143,13 +146,13 @@ it('without failures, the VM ends on its former hosts, which are current or repo
   fc.assert(
     fc.property(networks, events(), (network, all) => {
       const model = new Model(network)
-      const { active, backups, machines } = model
+      const { active, standbyCount, machines } = model
       const hosts = [...model.hosts]
       const wasOld = active.isOld
       const left = model.run(all)
       expect([model.active, model.hosts, model.renewal]).toEqual([active, hosts, undefined])
       expect(model.moves).toBe(wasOld && !active.isOld ? 2 : 0)
-      const isEnough = machines.length >= (backups === 0 || network.mayLackStandby ? 2 : 3)
+      const isEnough = machines.length >= (standbyCount === 0 || network.mayLackStandby ? 2 : 3)
       if (isEnough && machines.every(({ mayRun }) => mayRun)) expect(left).toEqual([])
       expect(left.length).toBe(Number(hosts.some(({ isOld }) => isOld)))
     }),
@@ -169,7 +172,7 @@ it.each([
       const sentence = `old host process on ${old.map(({ node }) => node).join(' and ')}, because`
       expect(left.join().includes(sentence)).toBe(old.length > 0)
       expect(model.renewal).toBeUndefined()
-      expect(model.hosts.length).toBeLessThanOrEqual(model.backups + 1)
+      expect(model.hosts.length).toBeLessThanOrEqual(model.standbyCount + 1)
     }),
     { numRuns: 1_000 },
   )

@@ -5,7 +5,7 @@ import { type HostCandidate, planVmHosts, type VmHostsPlan } from '../../src/cor
 import { memoryNeeded } from '../../src/core/vm-memory.ts'
 
 const GUEST = 256
-const [ACTIVE, BACKUP] = [memoryNeeded(GUEST, 'active'), memoryNeeded(GUEST, 'backup')]
+const [ACTIVE, STANDBY] = [memoryNeeded(GUEST, 'active'), memoryNeeded(GUEST, 'backup')]
 const NODES = [...'abcdefgh'] as NodeId[]
 
 const someNodes = fc.subarray(NODES).chain((nodes) => fc.shuffledSubarray(nodes))
@@ -16,7 +16,7 @@ const candidate = fc.record(
     rivals: fc.nat(1),
     isGateway: fc.boolean(),
     rttMs: fc.nat(2),
-    freeMebibytes: fc.constantFrom(BACKUP - 1, BACKUP, ACTIVE - 1, ACTIVE),
+    freeMebibytes: fc.constantFrom(STANDBY - 1, STANDBY, ACTIVE - 1, ACTIVE),
   },
   { requiredKeys: ['node', 'vms', 'rivals', 'isGateway'] },
 )
@@ -47,7 +47,7 @@ function newcomers({ hosts, lost, active, candidates }: VmHostsPlan): VmHostsPla
   const having = (needed: number): VmHostsPlan['candidates'] =>
     others.filter(({ freeMebibytes = Infinity }) => freeMebibytes >= needed)
   const isHeld = hosts.some((node) => !lost.has(node) || node === active)
-  return isHeld || having(ACTIVE).length > 0 ? having(BACKUP) : []
+  return isHeld || having(ACTIVE).length > 0 ? having(STANDBY) : []
 }
 
 it('picks the requested number of distinct hosts, if there are enough', () => {

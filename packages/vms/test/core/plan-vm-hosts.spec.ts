@@ -13,17 +13,23 @@ const candidate = (node: string, rest: Partial<HostCandidate> = {}): HostCandida
 
 interface Plan {
   readonly hosts?: string
-  readonly backups?: number
+  readonly standbyCount?: number
   readonly active?: string
   readonly lost?: string
   readonly candidates?: readonly HostCandidate[]
 }
 
 /** Plans the hosts. Each letter of a string names one node. */
-function planned({ hosts = '', backups = 1, active, lost = '', candidates = [] }: Plan): string {
+function planned({
+  hosts = '',
+  standbyCount = 1,
+  active,
+  lost = '',
+  candidates = [],
+}: Plan): string {
   const plan: VmHostsPlan = {
     hosts: [...hosts] as NodeId[],
-    backups,
+    backups: standbyCount,
     memoryMebibytes: 256, // The active host needs 564 MiB, and a standby 512.
     lost: new Set([...lost] as NodeId[]),
     candidates,
@@ -39,13 +45,13 @@ describe('hosts of a new VM', () => {
       candidate('b', { rank: 'unproven' }),
       candidate('c'),
     ]
-    expect(planned({ backups: 2, candidates })).toBe('cb')
+    expect(planned({ standbyCount: 2, candidates })).toBe('cb')
     expect(planned({ hosts: 'c', active: 'c', candidates })).toBe('cb')
   })
 
   it('are never demoted nodes, which keep the VMs that they have', () => {
     const candidates = [candidate('a', { isDemoted: true }), candidate('b'), candidate('c')]
-    expect(planned({ backups: 2, candidates })).toBe('bc')
+    expect(planned({ standbyCount: 2, candidates })).toBe('bc')
     expect(planned({ hosts: 'ba', active: 'b', candidates })).toBe('ba')
   })
 
@@ -57,7 +63,7 @@ describe('hosts of a new VM', () => {
       candidate('e', { rttMs: 1 }),
       candidate('d', { rttMs: 1 }),
     ]
-    expect(planned({ backups: 4, candidates })).toBe('decba')
+    expect(planned({ standbyCount: 4, candidates })).toBe('decba')
   })
 
   it('are ranked by anti-affinity before VM count and gateway role', () => {
@@ -66,13 +72,13 @@ describe('hosts of a new VM', () => {
       candidate('b', { vms: 9, isGateway: true }),
       candidate('c', { vms: 5, rivals: 2 }),
     ]
-    expect(planned({ backups: 2, candidates })).toBe('bac')
+    expect(planned({ standbyCount: 2, candidates })).toBe('bac')
   })
 
   it('are gateways only if no other node is left', () => {
     const candidates = [candidate('a', { isGateway: true }), candidate('b', { vms: 9 })]
-    expect(planned({ backups: 0, candidates })).toBe('b')
-    expect(planned({ backups: 1, candidates })).toBe('ba')
+    expect(planned({ standbyCount: 0, candidates })).toBe('b')
+    expect(planned({ standbyCount: 1, candidates })).toBe('ba')
   })
 })
 
@@ -81,7 +87,7 @@ describe('hosts that cannot run a VM', () => {
 
   it('are never chosen, and are replaced by others', () => {
     const candidates = [candidate('a'), candidate('b', { unfit }), candidate('c', { vms: 9 })]
-    expect(planned({ backups: 2, candidates })).toBe('ac')
+    expect(planned({ standbyCount: 2, candidates })).toBe('ac')
     expect(planned({ hosts: 'ab', active: 'a', candidates })).toBe('ac')
     expect(planned({ hosts: 'ba', candidates })).toBe('ac')
     expect(planned({ hosts: 'ab', active: 'a', candidates: candidates.slice(0, 2) })).toBe('a')
@@ -104,7 +110,7 @@ describe('memory on the hosts of a new VM', () => {
       candidate('c', { freeMebibytes: 563 }),
       candidate('d', { freeMebibytes: 564 }),
     ]
-    expect(planned({ backups: 3, candidates })).toBe('dbc')
+    expect(planned({ standbyCount: 3, candidates })).toBe('dbc')
   })
 
   it('yields no hosts if no node has enough to run it', () => {
@@ -135,7 +141,7 @@ describe('hosts of a VM', () => {
   })
 
   it('that are lost are replaced, or kept if there is no replacement', () => {
-    const lost = { hosts: 'abc', backups: 2, lost: 'ab' }
+    const lost = { hosts: 'abc', standbyCount: 2, lost: 'ab' }
     expect(planned({ ...lost, candidates: [candidate('d')] })).toBe('cda')
     expect(planned(lost)).toBe('cab')
   })
@@ -143,7 +149,7 @@ describe('hosts of a VM', () => {
   it('are dropped from the end when fewer are needed, except the active one', () => {
     expect(planned({ hosts: 'abc', active: 'a' })).toBe('ab')
     expect(planned({ hosts: 'abc', active: 'c' })).toBe('ac')
-    expect(planned({ hosts: 'abc', active: 'c', backups: 0 })).toBe('c')
+    expect(planned({ hosts: 'abc', active: 'c', standbyCount: 0 })).toBe('c')
   })
 
   it('include the active one, even if it seems lost', () => {

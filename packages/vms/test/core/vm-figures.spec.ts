@@ -19,10 +19,10 @@ describe('a VM raises an alert', () => {
 })
 
 it('metrics cover only VMs that are active here, and omit unknown values', () => {
-  const backup = { role: 'backup', pauseMs: 7 } as const
+  const standby = { role: 'backup', pauseMs: 7 } as const
   const metrics = vmMetrics([
     ['db', { ...well, pauseMs: 2 }],
-    ['other', backup],
+    ['other', standby],
   ])
   expect(Object.fromEntries(metrics.map(({ name, values }) => [name, values]))).toMatchObject({
     mycelium_vm_pause_seconds: [{ value: 0.002, labels: { vm: 'db' } }],

@@ -147,10 +147,10 @@ async function showPlan(
     return { wanted: vm, hosts: [], warnings: unknownWithoutNode(vm), changes: [] }
   })
   const { wanted, hosts, changes } = found
-  const { name, image, memoryMebibytes, backups, cpus, diskMebibytes, pacing, survive } = wanted
+  const { name, image, memoryMebibytes, cpus, diskMebibytes, pacing, survive } = wanted
   const all = [...warnings, ...found.warnings]
   const plan = {
-    ...{ name, image, memoryMebibytes, cpus, backups, hosts, changes },
+    ...{ name, image, memoryMebibytes, cpus, backups: wanted.backups, hosts, changes },
     ...(diskMebibytes && { diskMebibytes }),
     ...(wanted.tuning && { tuning: wanted.tuning }),
     ...(pacing && { pacing }),
@@ -161,7 +161,7 @@ async function showPlan(
     ...all.map(warningLine),
     ...renderTable(
       ['NAME', 'IMAGE', 'MEMORY', 'STANDBYS', 'NODES'],
-      [[name, image, `${memoryMebibytes} MiB`, `${backups}`, hosts.join(' ')]],
+      [[name, image, `${memoryMebibytes} MiB`, `${wanted.backups}`, hosts.join(' ')]],
     ),
     ...(rows.length > 0
       ? ['', ...renderTable(['SETTING', 'NOW', 'MANIFEST', 'CHANGE'], rows)]
@@ -195,11 +195,11 @@ async function planWithNode(
 
 function unknownWithoutNode({ image, ...guest }: NewVm): string[] {
   const active = memoryFor(guest, 'active')
-  const backup = memoryFor(guest, 'backup')
+  const standby = memoryFor(guest, 'backup')
   const why = 'is not known, because no node runs here'
   return [
     ...(isMadeHere(image) ? [] : [`image: whether there is one with the name ${image} ${why}`]),
-    `memory: whether a node has ${active} MiB to run it, and others ${backup} MiB each, ${why}`,
+    `memory: whether a node has ${active} MiB to run it, and others ${standby} MiB each, ${why}`,
   ]
 }
 

@@ -47,7 +47,7 @@ interface ManifestForm {
   /**
    * The path of the node count. `isWithActive` says whether that count includes the active host.
    */
-  readonly backupsPath: string
+  readonly standbysPath: string
   readonly isWithActive: boolean
   readonly note?: string
 }
@@ -144,7 +144,7 @@ const isolation: Field = {
 const ENDOPHYTE_VM: ManifestForm = {
   imagePath: 'spec.vmSpec.osConfig.type',
   memoryPath: 'spec.vmSpec.memorySize',
-  backupsPath: 'spec.backupStrategy.nodeCount',
+  standbysPath: 'spec.backupStrategy.nodeCount',
   isWithActive: false,
   fields: new Map<string, Field>([
     ['metadata.name', { schema: vmName }],
@@ -225,7 +225,7 @@ const ENDOPHYTE_VM: ManifestForm = {
 const ENDOPHYTE: ManifestForm = {
   note: 'v1 Endophyte is an early form of mycelium.network/v1 EndophyteVM, and read as that',
   imagePath: 'spec.image',
-  backupsPath: 'spec.virtualComputer.dedicatedNodes',
+  standbysPath: 'spec.virtualComputer.dedicatedNodes',
   isWithActive: true,
   fields: new Map<string, Field>([
     ['metadata.name', { schema: vmName }],
@@ -249,9 +249,9 @@ export function planDeployment(manifest: unknown, overrides: DeploymentOverrides
   const form = formOf(apiVersion, kind)
   const { values, warnings } = readFields(form.fields, rest)
   if (!values.has('metadata.name')) throw new UsageError('metadata.name: is missing')
-  const { note, imagePath, memoryPath = '', backupsPath, isWithActive } = form
+  const { note, imagePath, memoryPath = '', standbysPath, isWithActive } = form
   const memorySize = values.get(memoryPath)
-  const nodes = values.get(backupsPath) as number | undefined
+  const nodes = values.get(standbysPath) as number | undefined
   const vm = newVm.parse({
     name: values.get('metadata.name'),
     image: overrides.image ?? imageOf(imagePath, values.get(imagePath)),

@@ -72,7 +72,7 @@ export async function replaceVm(
   existing: Vm,
   { plan, wanted, changes }: Review,
 ): Promise<Vm> {
-  const { name, backups } = wanted
+  const { name, backups: standbyCount } = wanted
   const fixed = changes.filter(({ effect }) => effect === 'never').map(describeDifference)
   if (fixed.length > 0) {
     throw new ConflictError(
@@ -81,7 +81,9 @@ export async function replaceVm(
   }
   if (plan.unmet === undefined) throw new NotReadyError(OLD_DAEMON, { fix: RESTART })
   const { vm } = await call('vm.change', changeInputOf(existing, wanted))
-  return backups === vm.backups ? vm : (await call('vm.protect', { name, backups })).vm
+  return standbyCount === vm.backups
+    ? vm
+    : (await call('vm.protect', { name, backups: standbyCount })).vm
 }
 
 /** @throws {ConflictError} a project or a Kubernetes object decides the VM's settings */

@@ -20,22 +20,22 @@ export async function moveAway(
   options: AbortOptions,
 ): Promise<void> {
   const { vms, workload } = deps
-  const { name, hosts, backups, isStopped } = vm
+  const { name, hosts, backups: standbyCount, isStopped } = vm
   const isForGood = state === 'for-good'
   if (vm.conversion ?? vm.rollback ?? vm.isFilling) return
   if (isStopped ? !isForGood : active === undefined) return
   const targets = others.map((one) => one.node)
   // A replica that stays needs one more beside it. The volume itself moves one that goes for good.
   const isSpare = (one: NodeId): boolean => !volume?.copies.some((copy) => copy.node === one)
-  if (volume && !isForGood && volume.copiesWanted === backups + 1 && targets.some(isSpare))
-    await vms.volumes.protect({ ...vm, backups: backups + 1 }, options)
+  if (volume && !isForGood && volume.copiesWanted === standbyCount + 1 && targets.some(isSpare))
+    await vms.volumes.protect({ ...vm, backups: standbyCount + 1 }, options)
   if (!hosts.includes(node) && active !== node) return
   const all = drainedLast({ ...vm, hosts: [...new Set([...hosts, ...targets])] }, workload)
   if (all.join() !== hosts.join()) return await setHosts(vms, vm, { hosts: all }, options)
   const ready = targets.filter((one) => inSync.includes(one))
   const [to] = ready
   // The guest waits for its next standby, unless the system is going down anyway.
-  const wanted = state === 'shutdown' ? 1 : Math.min(targets.length, backups + 1)
+  const wanted = state === 'shutdown' ? 1 : Math.min(targets.length, standbyCount + 1)
   if (to === undefined || ready.length < wanted) return
   if (active === node) await vmMigrate(vms, { name, to }, options)
   else if (isForGood && !mayBeOutdated(deps, vm)) {
@@ -65,7 +65,7 @@ export async function bringBack(
   options: AbortOptions,
 ): Promise<string | undefined> {
   const { vms, workload } = deps
-  const { name, hosts, backups, survive } = vm
+  const { name, hosts, backups: standbyCount, survive } = vm
   if (vm.isStopped) return undefined
   if (volume?.copies.some((copy) => copy.node === node && copy.state !== 'in-sync'))
     return `the disk of ${name} to be in sync on ${node}`
@@ -85,7 +85,7 @@ export async function bringBack(
     if (late) return `${name} to be in sync on ${late.node}`
     if (kept.length < hosts.length) await setHosts(vms, vm, { hosts: kept }, options)
   }
-  if (moved.includes(volumeIdOf(name)) && volume?.copiesWanted === backups + 2)
+  if (moved.includes(volumeIdOf(name)) && volume?.copiesWanted === standbyCount + 2)
     await vms.volumes.protect(vm, options)
   return undefined
 }

@@ -80,10 +80,10 @@ export async function defineVm(
   { find, fields, ...options }: DefineOptions,
 ): Promise<VmDefinition> {
   const { definitions } = vms
-  const { name, image: imageName, memoryMebibytes, backups, unprotected } = asked
+  const { name, image: imageName, memoryMebibytes, backups: standbyCount, unprotected } = asked
   const { ttlMs, pacing, sendMbitMax, apartFrom, rules } = asked
   checkPrivate(asked, asked.ports ?? [])
-  checkHolding(unprotected, backups)
+  checkHolding(unprotected, standbyCount)
   if (await definitions.find(name)) throw new ConflictError(`there is a VM ${name} already`)
   if (asked.network) await networkFor(vms, asked, options)
   const found = await find()
@@ -112,7 +112,7 @@ export async function defineVm(
     ...(input.accelerator && { keepsAccelerator: true }),
     cpus,
     restart: input.restart,
-    backups,
+    backups: standbyCount,
     unprotected,
     hosts: [...hosts],
     ...(way ? connectionOf(way) : { gateways: [] }),
@@ -304,7 +304,7 @@ async function platformFor(
     const reasons = plan?.candidates.map((one) => `${one.node}: ${whyNotNew(one)}`) ?? ['no KVM']
     throw new NotReadyError(`no node can run it (${reasons.join('; ')})`)
   }
-  if (plan.hosts.length >= Math.min(backups + 1, fit.length)) return plan
+  if (plan.hosts.length >= Math.min(request.backups + 1, fit.length)) return plan
   throw new NotReadyError(describeLack({ ...request, candidates: fit }), {
     fix: 'choose a smaller --memory or fewer --standbys, or delete VMs',
   })

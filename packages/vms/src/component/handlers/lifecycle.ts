@@ -203,22 +203,26 @@ export async function vmStart(
 
 export async function vmProtect(
   vms: VmManager,
-  { name, backups }: CommandInput<'vm.protect'>,
+  { name, backups: standbyCount }: CommandInput<'vm.protect'>,
   options: AbortOptions,
 ): Promise<CommandResult<'vm.protect'>> {
   const before = await definitionOf(vms, name)
-  checkHolding(before.unprotected, backups)
-  await vms.volumes.protect({ ...before, backups }, options)
-  const hosts = await vms.placement.plan({ ...before, backups })
-  const change = (now: VmDefinition): VmDefinition => ({ ...now, backups, hosts: [...hosts] })
+  checkHolding(before.unprotected, standbyCount)
+  await vms.volumes.protect({ ...before, backups: standbyCount }, options)
+  const hosts = await vms.placement.plan({ ...before, backups: standbyCount })
+  const change = (now: VmDefinition): VmDefinition => ({
+    ...now,
+    backups: standbyCount,
+    hosts: [...hosts],
+  })
   const definition = await vms.definitions.change(name, change, options)
   await vms.volumes.follow(definition, options)
   return { vm: await describeNow(vms, definition) }
 }
 
 /** Refuses `hold` without standbys, because the VM's output would never be released. */
-export function checkHolding(unprotected: VmDefinition['unprotected'], backups: number): void {
-  if (unprotected === 'continue' || backups > 0) return
+export function checkHolding(unprotected: VmDefinition['unprotected'], standbyCount: number): void {
+  if (unprotected === 'continue' || standbyCount > 0) return
   throw new UsageError('--unprotected hold needs a standby, or the output is never released')
 }
 
@@ -229,7 +233,7 @@ export async function vmMigrate(
   options: AbortOptions,
 ): Promise<CommandResult<'vm.migrate'>> {
   const before = await definitionOf(vms, name)
-  const { hosts, backups } = before
+  const { hosts, backups: standbyCount } = before
   const now = await vms.leases.view(name)
   const { view, active } = now
   if (active === undefined) throw new NotReadyError(`${name} does not run`)
@@ -237,10 +241,10 @@ export async function vmMigrate(
   const target = (to as NodeId | undefined) ?? bestStandby(standbysIn(now), all)
   if (target === active) throw new ConflictError(`${name} runs there already`)
   // Without standbys, the repair loop would remove the extra host before the guest got there.
-  if (target === undefined || (backups === 0 && !hosts.includes(target))) {
+  if (target === undefined || (standbyCount === 0 && !hosts.includes(target))) {
     const copy = `add a standby: mycelium vm protect ${name} --standbys 1`
     throw new NotReadyError(`${name} has no standby in sync`, {
-      fix: backups === 0 ? copy : 'name one with --to, or wait',
+      fix: standbyCount === 0 ? copy : 'name one with --to, or wait',
     })
   }
   const { unmet } = all.find(({ node }) => node === target) ?? {}
@@ -255,7 +259,7 @@ export async function vmMigrate(
       throw new NotReadyError(describeLack({ ...before, backups: 0, candidates }))
     }
     // The target replaces one standby, and the others protect the guest meanwhile.
-    const wanted = [...new Set([active, target, ...standbysIn(now)])].slice(0, backups + 1)
+    const wanted = [...new Set([active, target, ...standbysIn(now)])].slice(0, standbyCount + 1)
     const change = (latest: VmDefinition): VmDefinition => ({ ...latest, hosts: wanted })
     await vms.volumes.follow(await vms.definitions.change(name, change, options), options)
   }

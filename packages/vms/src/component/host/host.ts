@@ -40,7 +40,7 @@ const CHANNEL_TIMES = { ...DAEMON_TIMES, isRefusalFinal: true } as const
 /** The roles, keyed by what survives a host failure. */
 const ROLES = { memory: hostWithMemory, disk: hostWithDisk } as const
 /** How long a standby waits for the active host to record that the guest has ended. */
-const BACKUP_END_MS = 5_000
+const STANDBY_END_MS = 5_000
 /**
  * The reconnect delay, and so the time within which a restarted daemon finds its host processes.
  */
@@ -234,7 +234,7 @@ class HostProcess implements AsyncDisposable {
     if (this.#setup?.survive === undefined && !this.#reporter.hasMemory) return this.end()
     await this.#askToShutDown()
     if (this.#epoch === undefined && this.#setup?.survive === undefined) {
-      await pause(BACKUP_END_MS, this.#ended.signal, this.#deps.clock)
+      await pause(STANDBY_END_MS, this.#ended.signal, this.#deps.clock)
     }
     if (this.#guest === undefined) this.end()
     else await this.#guest.host.shutDown()

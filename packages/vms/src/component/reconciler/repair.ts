@@ -157,13 +157,13 @@ export class HostRepair implements AsyncDisposable {
   ): Promise<void> {
     const { view, plan, change, logger, unfitFor, canBoot, self } = this.#deps
     const { name, hosts } = definition
-    const { backups, lost: gone } = this.#deps.withDrains?.(definition, lost) ?? {
+    const { backups: standbyCount, lost: gone } = this.#deps.withDrains?.(definition, lost) ?? {
       ...definition,
       lost,
     }
     const unfit = isPollDue ? await unfitFor(definition) : new Set()
     const mayStay = (node: NodeId): boolean => !gone.has(node) && !unfit.has(node)
-    if (hosts.length === backups + 1 && hosts.every(mayStay)) return
+    if (hosts.length === standbyCount + 1 && hosts.every(mayStay)) return
     const { active, record } = await view(name)
     // A standby that is not known yet is taking over the memory. A VM on a volume can boot
     // anywhere.

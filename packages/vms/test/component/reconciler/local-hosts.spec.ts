@@ -195,9 +195,9 @@ it('a host gets a currently valid certificate after each clock correction', asyn
 
 it('warns once when a guest has no standby in sync, or its standbys fall behind', async () => {
   const channel = come(controlPurpose('db'))
-  const runs = async (backupCount: number, state: 'normal' | 'degraded'): Promise<void> => {
+  const runs = async (standbysInSync: number, state: 'normal' | 'degraded'): Promise<void> => {
     const pace = { state, level: 1, intensity: 0.9, profile: 'low' } as const
-    const message = { role: 'active', text: 'runs it', backupCount, pace } as const
+    const message = { role: 'active', text: 'runs it', backupCount: standbysInSync, pace } as const
     await channel.send(encodeControl({ type: 'state', state: message }))
   }
   await vi.waitFor(() => expect(hosts.vms).toEqual(['db']))

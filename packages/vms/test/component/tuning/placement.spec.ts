@@ -112,9 +112,9 @@ it.each([
   [0, 8],
   [1, 4],
   [2, 2],
-])('a manifest with %i standbys gets %i of its 16 CPUs', async (backups, instead) => {
+])('a manifest with %i standbys gets %i of its 16 CPUs', async (standbyCount, instead) => {
   const unmet = [{ setting: 'cpus', instead }]
-  expect(await planNew({ cpus: 16, backups })).toMatchObject({ lacks: [], unmet })
+  expect(await planNew({ cpus: 16, backups: standbyCount })).toMatchObject({ lacks: [], unmet })
 })
 
 it.each<[object, object, string]>([
