@@ -28,7 +28,7 @@ const MEASURES = {
 } as const
 
 /** One block's results. Memory is in MB and covers the guest's host process and QEMU. */
-type Block = Readonly<Record<keyof typeof MEASURES | 'host' | 'backup' | 'guest', number>>
+type Block = Readonly<Record<keyof typeof MEASURES | 'host' | 'standby' | 'guest', number>>
 
 async function load({ laptop }: DrillLan, address: string, clients: number) {
   const [execPath = '', ...prefix] = laptop.prefix
@@ -55,7 +55,7 @@ async function measureBlock(lan: DrillLan, address: string): Promise<Block> {
   const [traffic, idle] = [rateOf(() => kilobytesOf(runner)), rateOf(cpuSeconds)]
   await delay(IDLE_MS)
   const [idleKilobytes, idleCpus] = [traffic(), idle()]
-  const [host, backup] = [await megabytesOn(runner), await megabytesOn(lan.otherThan(runner))]
+  const [host, standby] = [await megabytesOn(runner), await megabytesOn(lan.otherThan(runner))]
   const memory = await runner.type(['exec', SHOP, 'web', 'cat', '/proc/meminfo'])
   const guest = ((kibibytesIn(memory, 'MemTotal') - kibibytesIn(memory, 'MemFree')) * 1_024) / 1e6
   const { answerMs } = await load(lan, address, 1)
@@ -68,7 +68,7 @@ async function measureBlock(lan: DrillLan, address: string): Promise<Block> {
     answers,
     busyCpus: busy(),
     host,
-    backup,
+    standby,
     guest,
   }
   console.error(JSON.stringify(block)) // shows progress in a run of 15 minutes
@@ -84,7 +84,7 @@ function figuresOf(survive: string, ours: readonly Block[], peer: readonly Block
       return figure(`${survive}: ${name}`, unit, mine, bare, others)
     }),
     figure(`${survive}: memory on its machine`, 'MB', of(ours, 'host'), used, of(ours, 'guest')),
-    figure(`${survive}: memory on the other`, 'MB', of(ours, 'backup'), used, of(ours, 'guest')),
+    figure(`${survive}: memory on the other`, 'MB', of(ours, 'standby'), used, of(ours, 'guest')),
   ]
 }
 
@@ -111,9 +111,9 @@ async function measure(lan: DrillLan): Promise<object[]> {
     for (let block = 0; block < BLOCKS; block++) {
       ours.push(await measureBlock(lan, address))
       if (survive !== 'memory') continue
-      await lan.deployShop(node, 1, ['--backups', '0'])
+      await lan.deployShop(node, 1, ['--standbys', '0'])
       peer.push(await measureBlock(lan, address))
-      await lan.deployShop(node, 1, ['--backups', '1'])
+      await lan.deployShop(node, 1, ['--standbys', '1'])
     }
     figures.push(...figuresOf(survive, ours, peer))
     // The drill refuses a failover that would empty volumes.

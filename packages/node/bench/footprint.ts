@@ -91,8 +91,8 @@ async function measure(lan: DrillLan, { folder, archive }: LanFiles): Promise<ob
   const project = join(folder, SHOP)
   mkdirSync(project)
   writeFileSync(join(project, 'compose.yaml'), PROJECT)
-  const deploy = (backups: number): Promise<string> =>
-    lan.nodes[0].type(['deploy', project, '--archive', archive, '--backups', `${backups}`])
+  const deploy = (standbyCount: number): Promise<string> =>
+    lan.nodes[0].type(['deploy', project, '--archive', archive, '--standbys', `${standbyCount}`])
   await deploy(1)
   const { runner } = await lan.waitProtected(SHOP)
   await runner.type(['exec', SHOP, 'db', ...FILL])
@@ -102,7 +102,7 @@ async function measure(lan: DrillLan, { folder, archive }: LanFiles): Promise<ob
     figure(name, 'MB', [await of(node)], 'what the guest has touched', [await touchedOn(runner)])
   const figures = [
     await memory('memory on the host, beyond that of the guest', beyondOn, runner),
-    await memory('memory on the backup, likewise', beyondOn, lan.otherThan(runner)),
+    await memory('memory on the standby, likewise', beyondOn, lan.otherThan(runner)),
     await memory('translated code of the emulator, beside these', translatedOn, runner),
   ]
   await deploy(0)
@@ -110,8 +110,8 @@ async function measure(lan: DrillLan, { folder, archive }: LanFiles): Promise<ob
   const bare = await trafficOf(runner)
   return [
     ...figures,
-    figure('sent by the host process', 'KiB/s', traffic.host, 'no backup', bare.host),
-    figure('all between the machines', 'kB/s', traffic.machine, 'no backup', bare.machine),
+    figure('sent by the host process', 'KiB/s', traffic.host, 'no standby', bare.host),
+    figure('all between the machines', 'kB/s', traffic.machine, 'no standby', bare.machine),
   ]
 }
 

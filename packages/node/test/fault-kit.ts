@@ -33,8 +33,8 @@ export interface FaultKit {
   readonly folder: string
   readonly signal: AbortSignal
   /** Starts an active host whose guest is printing, and an in-sync standby. */
-  protectedPair(): Promise<{ readonly active: HostProcess; readonly backup: HostProcess }>
-  protect(active: HostProcess, backup: HostProcess): Promise<void>
+  protectedPair(): Promise<{ readonly active: HostProcess; readonly standby: HostProcess }>
+  protect(active: HostProcess, standby: HostProcess): Promise<void>
   /** Starts an in-sync standby for a host that has taken over, so that no new guest must boot. */
   addStandby(active: HostProcess): Promise<HostProcess>
 }
@@ -73,10 +73,10 @@ export async function makeFaultKit({ load, changes }: FaultInit = {}): Promise<F
   })
   const signal = AbortSignal.timeout(PATIENCE_MS)
   await cluster.startLeaseServer(signal)
-  const protect = async (active: HostProcess, backup: HostProcess): Promise<void> => {
-    await backup.until(() => backup.isReady, signal)
-    active.tell({ type: 'peers', peers: [backup.id] })
-    await active.until(() => active.inSync.includes(backup.id), signal)
+  const protect = async (active: HostProcess, standby: HostProcess): Promise<void> => {
+    await standby.until(() => standby.isReady, signal)
+    active.tell({ type: 'peers', peers: [standby.id] })
+    await active.until(() => active.inSync.includes(standby.id), signal)
   }
   return {
     cluster,
@@ -84,16 +84,16 @@ export async function makeFaultKit({ load, changes }: FaultInit = {}): Promise<F
     signal,
     protect,
     addStandby: async (active) => {
-      const backup = cluster.startHost('backup')
-      await protect(active, backup)
-      return backup
+      const standby = cluster.startHost('backup')
+      await protect(active, standby)
+      return standby
     },
     protectedPair: async () => {
       const active = cluster.startHost('active')
-      const backup = cluster.startHost('backup')
+      const standby = cluster.startHost('backup')
       await active.until(() => active.firstTick, signal)
-      await protect(active, backup)
-      return { active, backup }
+      await protect(active, standby)
+      return { active, standby }
     },
   }
 }

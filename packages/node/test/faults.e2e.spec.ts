@@ -20,25 +20,25 @@ describe('the guest, on its own,', () => {
   // In CI, qemu.node.spec.ts shuts a real guest down, and roles.node.spec.ts has the standby.
   it.skipIf(ONLY_LONG)(`shuts down, and is not resumed by its standby${ONLY_LONG}`, async () => {
     const kit = await makeFaultKit({ load: { exit: { how: 'poweroff', atTick: 200 } } })
-    const { active, backup } = await kit.protectedPair()
+    const { active, standby } = await kit.protectedPair()
     await active.exited
-    await backup.exited
+    await standby.exited
     expect(active.ending?.text).toBe('the guest has shut down')
-    expect(backup.ending?.text).toBe('the guest has shut down')
-    expect(backup.takeover).toBeUndefined()
+    expect(standby.ending?.text).toBe('the guest has shut down')
+    expect(standby.takeover).toBeUndefined()
   })
 
   it.skipIf(ONLY_LONG)(`restarts, stays protected, and survives a kill${ONLY_LONG}`, async () => {
     const kit = await makeFaultKit({ load: { exit: { how: 'reboot', atTick: 200 } } })
-    const { active, backup } = await kit.protectedPair()
+    const { active, standby } = await kit.protectedPair()
     await active.until(() => active.status.includes('the guest restarted'), kit.signal)
     // The guest's counter starts again from zero.
     await active.until(() => (active.lastTick?.tick ?? 1_000) < 100, kit.signal)
     await ticks(active, 20, kit.signal)
     killHost(active)
-    await backup.until(() => backup.firstTick, kit.signal)
-    await ticks(backup, 20, kit.signal)
-    expect(backup.guestErrors).toBe(0)
+    await standby.until(() => standby.firstTick, kit.signal)
+    await ticks(standby, 20, kit.signal)
+    expect(standby.guestErrors).toBe(0)
   })
 })
 
@@ -46,15 +46,15 @@ describe('the guest, on its own,', () => {
 describe.skipIf(ONLY_LONG)(`a standby fails${ONLY_LONG}`, () => {
   it('repeatedly: it is resynced, and takes over only once it is in sync', async () => {
     const kit = await makeFaultKit({ load: { memoryMebibytes: 16, pagesPerTick: 400 } })
-    const { active, backup } = await kit.protectedPair()
-    let current = backup
+    const { active, standby } = await kit.protectedPair()
+    let current = standby
     for (let round = 0; round < 2; round++) {
       // Kill the standby just after it applies a checkpoint, while the next one is in transit.
       const { lastApplied } = current
       await current.until(() => current.lastApplied !== lastApplied, kit.signal)
       killHost(current)
       await active.until(() => active.inSync.length === 0, kit.signal)
-      current = kit.cluster.startHost('backup', { self: backup.id })
+      current = kit.cluster.startHost('backup', { self: standby.id })
       await kit.protect(active, current)
     }
     await ticks(active, 20, kit.signal)
@@ -68,10 +68,10 @@ describe.skipIf(ONLY_LONG)(`a standby fails${ONLY_LONG}`, () => {
 
 /** Lets a standby fail and rejoin, and kills the active host before the standby is in sync. */
 async function expectRefusalBeforeSync(kit: FaultKit, active: HostProcess): Promise<void> {
-  const backup = await kit.addStandby(active)
-  killHost(backup)
+  const standby = await kit.addStandby(active)
+  killHost(standby)
   await active.until(() => active.inSync.length === 0, kit.signal)
-  const again = kit.cluster.startHost('backup', { self: backup.id })
+  const again = kit.cluster.startHost('backup', { self: standby.id })
   await active.until(() => active.backups.get(again.id) === 'filling', kit.signal)
   killHost(active)
   const refusal = await again.until(() => again.refusal, kit.signal)
@@ -82,82 +82,82 @@ async function expectRefusalBeforeSync(kit: FaultKit, active: HostProcess): Prom
 describe("one byte of a standby's memory is corrupted", () => {
   it('and both a compared checkpoint and the takeover report one differing page', async () => {
     const kit = await makeFaultKit()
-    const { active, backup } = await kit.protectedPair()
+    const { active, standby } = await kit.protectedPair()
     active.tell({ type: 'hashing', isOn: true })
     await active.until(() => active.lastEpoch?.mismatchPages === 0, kit.signal)
-    damageMemory(backup)
+    damageMemory(standby)
     // A checkpoint that was compared before the damage may still be in transit.
     await active.until(() => active.lastEpoch?.mismatchPages !== 0, kit.signal)
     expect(active.lastEpoch?.mismatchPages).toBe(1)
-    await backup.until(() => backup.lastApplied?.mismatchPages === 1, kit.signal)
+    await standby.until(() => standby.lastApplied?.mismatchPages === 1, kit.signal)
 
     // The takeover must find the page by itself, after a checkpoint that was not compared.
     active.tell({ type: 'hashing', isOn: false })
-    await backup.until(() => backup.lastApplied?.mismatchPages === undefined, kit.signal)
+    await standby.until(() => standby.lastApplied?.mismatchPages === undefined, kit.signal)
     killHost(active)
-    const takeover = await backup.until(() => backup.takeover, kit.signal)
+    const takeover = await standby.until(() => standby.takeover, kit.signal)
     expect(takeover.mismatchPages).toBe(1)
-    expect(backup.lastApplied?.mismatchPages).toBeUndefined()
+    expect(standby.lastApplied?.mismatchPages).toBeUndefined()
   })
 })
 
 describe('the active host is stopped for longer than its lease', () => {
   it('without or with its QEMU: the guest continues on the standby only', async () => {
     const kit = await makeFaultKit()
-    const { active, backup } = await kit.protectedPair()
+    const { active, standby } = await kit.protectedPair()
     await expectLife(active, kit.signal)
     active.kill('SIGSTOP')
-    await backup.until(() => backup.leaseEpoch > active.leaseEpoch, kit.signal)
+    await standby.until(() => standby.leaseEpoch > active.leaseEpoch, kit.signal)
     const afterlife = lifeOf(active)
-    await backup.until(() => backup.firstTick, kit.signal)
-    await ticks(backup, 20, kit.signal)
+    await standby.until(() => standby.firstTick, kit.signal)
+    await ticks(standby, 20, kit.signal)
     expect(afterlife.hasRun).toBe(false)
     active.kill('SIGCONT')
     await active.exited
     expect(active.ending?.text).toMatch(/^lease 1 on tested is lost: the guest was stopped$/)
-    await ticks(backup, 20, kit.signal)
-    expect(backup.guestErrors).toBe(0)
-    await expectKillAtDeadline(kit, backup)
+    await ticks(standby, 20, kit.signal)
+    expect(standby.guestErrors).toBe(0)
+    await expectKillAtDeadline(kit, standby)
   })
 })
 
 /** Stops the active host with its QEMU and its guard, which the kernel must then kill. */
 async function expectKillAtDeadline(kit: FaultKit, active: HostProcess): Promise<void> {
-  const backup = await kit.addStandby(active)
+  const standby = await kit.addStandby(active)
   const guardPid = parentOf(active.qemuPid)
   await expectLife(active, kit.signal)
   for (const pid of [active.pid, guardPid, active.qemuPid]) process.kill(pid, 'SIGSTOP')
-  await backup.until(() => backup.leaseEpoch > active.leaseEpoch, kit.signal)
+  await standby.until(() => standby.leaseEpoch > active.leaseEpoch, kit.signal)
   // No process has been resumed yet, so whatever exits now was killed by the kernel.
   const afterlife = lifeOf(active)
-  await backup.until(() => !isRunning(active.qemuPid), kit.signal)
+  await standby.until(() => !isRunning(active.qemuPid), kit.signal)
   for (const pid of [active.pid, guardPid, active.qemuPid]) signalIfAlive(pid, 'SIGCONT')
   await active.exited
-  await backup.until(() => backup.firstTick, kit.signal)
+  await standby.until(() => standby.firstTick, kit.signal)
   expect(afterlife.hasRun).toBe(false)
-  expect(backup.guestErrors).toBe(0)
+  expect(standby.guestErrors).toBe(0)
 }
 
 describe('the lease server', () => {
   it.skipIf(ONLY_LONG)(`is restarted, and the guest keeps running${ONLY_LONG}`, async () => {
     const kit = await makeFaultKit({ changes: { ttlMs: 5_000 } })
-    const { active, backup } = await kit.protectedPair()
+    const { active, standby } = await kit.protectedPair()
     const { leaseServer } = kit.cluster
     leaseServer.kill('SIGKILL')
     await leaseServer.exited
     await kit.cluster.startLeaseServer(kit.signal)
     await ticks(active, 50, kit.signal)
     killHost(active)
-    await backup.until(() => backup.firstTick, kit.signal)
-    expect(backup.leaseEpoch).toBeGreaterThan(active.leaseEpoch)
-    expect(backup.guestErrors).toBe(0)
+    await standby.until(() => standby.firstTick, kit.signal)
+    expect(standby.leaseEpoch).toBeGreaterThan(active.leaseEpoch)
+    expect(standby.guestErrors).toBe(0)
   })
 
   // In CI, `drill majority` silences a guest whose lease cannot be renewed.
   it.skipIf(ONLY_LONG)(`is lost: the guest stops in time, and says why${ONLY_LONG}`, async () => {
     const ttlMs = 2_000
     const kit = await makeFaultKit({ changes: { ttlMs } })
-    const { active, backup } = await kit.protectedPair()
+    const { active, standby } = await kit.protectedPair()
     const clock = createBoottimeClock()
     const killedAt = clock.now()
     kit.cluster.leaseServer.kill('SIGKILL')
@@ -172,8 +172,8 @@ describe('the lease server', () => {
     expect(active.status.filter((text) => /lease|record/.test(text))).toEqual([])
     // The standby retries forever, but reports the problem only once.
     const complaint = 'the lease server does not answer, trying again'
-    await backup.until(() => backup.status.includes(complaint), kit.signal)
-    expect(backup.status.filter((text) => text === complaint)).toHaveLength(1)
+    await standby.until(() => standby.status.includes(complaint), kit.signal)
+    expect(standby.status.filter((text) => text === complaint)).toHaveLength(1)
   })
 })
 
@@ -220,9 +220,9 @@ describe('an external client', () => {
         'chardev=other,mode=control',
       ],
     })
-    const backup = kit.cluster.startHost('backup')
+    const standby = kit.cluster.startHost('backup')
     await active.until(() => active.firstTick, kit.signal)
-    await kit.protect(active, backup)
+    await kit.protect(active, standby)
     const socket = connect(`\0${monitor}`)
     onTestFinished(() => {
       socket.destroy()
@@ -243,7 +243,7 @@ describe('an external client', () => {
     await ticks(active, 20, kit.signal)
     expect(active.lastTick?.tick).toBeGreaterThan(atPause ?? 0)
     killHost(active)
-    await backup.until(() => backup.firstTick, kit.signal)
-    expect(backup.guestErrors).toBe(0)
+    await standby.until(() => standby.firstTick, kit.signal)
+    expect(standby.guestErrors).toBe(0)
   })
 })

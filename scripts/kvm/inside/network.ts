@@ -40,12 +40,14 @@ export class Network {
 
   async addStandby(daemon: Daemon): Promise<void> {
     await this.#start(daemon)
-    const backups = this.#hosts.push(daemon) - 1
+    const standbyCount = this.#hosts.push(daemon) - 1
     // The command is refused until the new node offers to host VMs.
     await wait('the new host', () =>
-      this.#gateway.command('vm.protect', { name, backups }).then(() => undefined, String),
+      this.#gateway
+        .command('vm.protect', { name, backups: standbyCount })
+        .then(() => undefined, String),
     )
-    await this.waitProtected(backups)
+    await this.waitProtected(standbyCount)
   }
 
   async #start(daemon: Daemon): Promise<void> {

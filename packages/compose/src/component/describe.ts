@@ -158,9 +158,9 @@ function awaitedOf(
 /** If a running guest has no in-sync standby, returns its standbys and what blocks each. */
 function emptyStandbysOf(
   { fabric }: Context,
-  { state, node: active, hosts, backups, protectedBy, unable = [] }: Vm,
+  { state, node: active, hosts, backups: standbyCount, protectedBy, unable = [] }: Vm,
 ): { readonly node: string; readonly obstacle: string | undefined }[] {
-  if (state !== 'running' || backups === 0 || protectedBy.length > 0) return []
+  if (state !== 'running' || standbyCount === 0 || protectedBy.length > 0) return []
   const answering = fabric.peers.filter(({ isSilent }) => !isSilent)
   const reached = new Set<string>([fabric.nodeId, ...answering.map(({ peer }) => peer)])
   return hosts
@@ -203,7 +203,7 @@ function guestStatusMessage(
   isEmpty: boolean,
   { actor }: Options,
 ): string {
-  const { state, node, backups, hosts, survive = 'memory', message } = vm
+  const { state, node, backups: standbyCount, hosts, survive = 'memory', message } = vm
   if (vm.convertsTo) return message
   if (vm.startsAgain) return 'its guest reboots for a change'
   if (state === 'stopped') return 'its data is kept'
@@ -212,7 +212,7 @@ function guestStatusMessage(
   const where = `on ${isHere ? 'this machine' : node}`
   if (isEmpty) return `its guest runs ${where}, and has no services`
   if (vm.isProtected) return `${where}; survives a host failure ${SURVIVES[survive]}`
-  if (backups === 0) return `${where}, without a standby: it does not survive a host failure`
+  if (standbyCount === 0) return `${where}, without a standby: it does not survive a host failure`
   const trouble = standbyTroubleOf(context, vm)
   if (trouble) return `${where}; not protected: ${trouble}`
   if (hosts.length > 1) return `${where}; ${message}`

@@ -111,22 +111,22 @@ export class Demo implements AsyncDisposable {
     const { context } = this.#deps
     await this.#cluster.startLeaseServer(this.#waitSignal())
     let active = this.#cluster.startHost('active')
-    let backup = this.#cluster.startHost('backup')
+    let standby = this.#cluster.startHost('backup')
     context.progress(
       `${active.id} (pid ${active.pid}) boots a guest of ${this.#options.memory} MiB; ` +
-        `${backup.id} (pid ${backup.pid}) will be its standby`,
+        `${standby.id} (pid ${standby.pid}) will be its standby`,
     )
     await active.until(() => active.firstTick, this.#waitSignal(), 'the first output of the guest')
-    await this.#protect(active, backup)
+    await this.#protect(active, standby)
     const kills: KillReport[] = []
     for (let number = 1; number <= this.#options.kills; number++) {
       await this.#replicate(active, this.#options.seconds * 1000)
-      const kill = await this.#kill(number, active, backup)
+      const kill = await this.#kill(number, active, standby)
       if (kill === undefined) break
       kills.push(kill)
-      active = backup
-      backup = this.#cluster.startHost('backup')
-      await this.#protect(active, backup)
+      active = standby
+      standby = this.#cluster.startHost('backup')
+      await this.#protect(active, standby)
     }
     // After a failed takeover no guest is left.
     const isAlive = kills.length === this.#options.kills
@@ -209,18 +209,18 @@ export class Demo implements AsyncDisposable {
 
   // ---- acts ------------------------------------------------------------------------------------
 
-  async #protect(active: HostProcess, backup: HostProcess): Promise<void> {
+  async #protect(active: HostProcess, standby: HostProcess): Promise<void> {
     const { clock } = this.#deps
     const startedAt = clock.now()
-    await backup.until(() => backup.isReady, this.#waitSignal(), 'its waiting QEMU')
-    active.tell({ type: 'peers', peers: [backup.id] })
+    await standby.until(() => standby.isReady, this.#waitSignal(), 'its waiting QEMU')
+    active.tell({ type: 'peers', peers: [standby.id] })
     await active.until(
-      () => active.inSync.includes(backup.id),
+      () => active.inSync.includes(standby.id),
       this.#waitSignal(),
-      `protection by ${backup.id}`,
+      `protection by ${standby.id}`,
     )
     const seconds = ((clock.now() - startedAt) / 1000).toFixed(1)
-    this.#view.note(`protected: ${backup.id} holds the memory of ${active.id}, after ${seconds} s`)
+    this.#view.note(`protected: ${standby.id} holds the memory of ${active.id}, after ${seconds} s`)
   }
 
   /** Lets replication run for `ms`, and for at least one checkpoint. */
@@ -256,7 +256,7 @@ export class Demo implements AsyncDisposable {
   async #kill(
     number: number,
     active: HostProcess,
-    backup: HostProcess,
+    standby: HostProcess,
   ): Promise<KillReport | undefined> {
     const { clock } = this.#deps
     // From now on every checkpoint carries the hashes of all memory, so the standby has verified
@@ -288,20 +288,20 @@ export class Demo implements AsyncDisposable {
     )
     await active.exited
     try {
-      await backup.until(
-        () => backup.takeover ?? backup.refusal,
+      await standby.until(
+        () => standby.takeover ?? standby.refusal,
         this.#waitSignal(),
         'the takeover',
       )
-      const { takeover, refusal } = backup
+      const { takeover, refusal } = standby
       if (takeover === undefined) throw new Error(refusal)
-      const first = await backup.until(
-        () => backup.firstTick,
+      const first = await standby.until(
+        () => standby.firstTick,
         this.#waitSignal(),
         'output of the guest',
       )
       await this.#watch()
-      this.#mismatchPages += this.#mismatches(active, backup, takeover)
+      this.#mismatchPages += this.#mismatches(active, standby, takeover)
       this.#guestErrors = Math.max(this.#guestErrors, active.guestErrors)
       const report: KillReport = {
         detectMs: Math.round(takeover.missedAt - killedAt),
@@ -326,10 +326,10 @@ export class Demo implements AsyncDisposable {
   /** Counts the pages that differed when the standby applied the checkpoint, and after loading. */
   #mismatches(
     active: HostProcess,
-    backup: HostProcess,
+    standby: HostProcess,
     { epoch, mismatchPages: afterLoad }: NonNullable<HostProcess['takeover']>,
   ): number {
-    const applied = backup.lastApplied
+    const applied = standby.lastApplied
     if (applied?.name !== epoch || applied.mismatchPages === undefined) {
       this.#failures.push(`checkpoint ${epoch} was not compared`)
       return 0

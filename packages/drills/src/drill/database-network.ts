@@ -46,20 +46,20 @@ export class DatabaseNetwork implements AsyncDisposable {
   }
 
   /** Waits until enough nodes have announced that they host VMs. */
-  async waitHosts(backups: number): Promise<void> {
+  async waitHosts(standbyCount: number): Promise<void> {
     await this.formation.wait(async () => {
       const { hosts } = await this.gateway.command('vm.plan', {
         name: VM,
         image: 'postgres',
-        backups,
+        backups: standbyCount,
       })
-      return hosts.length > backups ? undefined : `there are ${hosts.length}`
+      return hosts.length > standbyCount ? undefined : `there are ${hosts.length}`
     }, 'finding hosts')
   }
 
   /** Waits until the VM has this many standbys, and returns its active host. */
-  async waitProtected(backups: number): Promise<DrillNode> {
-    const isProtected = ({ protectedBy }: Vm): boolean => protectedBy.length >= backups
+  async waitProtected(standbyCount: number): Promise<DrillNode> {
+    const isProtected = ({ protectedBy }: Vm): boolean => protectedBy.length >= standbyCount
     return await this.waitHost(isProtected, 'protection', PROTECTED_MS_MAX)
   }
 

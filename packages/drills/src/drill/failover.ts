@@ -56,10 +56,10 @@ export async function drillFailover(
   init: FailoverInit,
   deps: FailoverDeps,
 ): Promise<FailoverReport> {
-  const { backups, deaths, kills, delay: delayMs, mbit: megabits, loss: lossPercent = 0 } = init
+  const { deaths, kills, delay: delayMs, mbit: megabits, loss: lossPercent = 0 } = init
   const line = delayMs > 0 || lossPercent > 0 ? { delayMs, megabits, lossPercent } : undefined
   const spares = deaths.slice(0, kills).includes('loss') ? 1 : 0
-  const hosts = Math.max(backups + 1 + spares, init.qemu.length + 1)
+  const hosts = Math.max(init.backups + 1 + spares, init.qemu.length + 1)
   // The extra machine is the gateway, which never fails.
   await using wire = await createWire(hosts + 1, deps.signal, line)
   await using drill = new FailoverDrill(deps, init, { folder: deps.folder, wire })
@@ -199,25 +199,25 @@ class FailoverDrill implements AsyncDisposable {
   async #survive(
     how: Death,
     writer: WriterProcess,
-    hitsBackup = how === 'backup' || how === 'loss',
+    hitsStandby = how === 'backup' || how === 'loss',
   ): Promise<void> {
     const { note, clock } = this.#deps
     const { vm } = await this.#show(this.#gateway)
     const active = this.#nodeOf(vm.node)
-    const [backup] = vm.protectedBy
-    const victim = hitsBackup ? this.#nodeOf(backup) : active
+    const [standby] = vm.protectedBy
+    const victim = hitsStandby ? this.#nodeOf(standby) : active
     const here = await this.#show(victim)
     const ledPrimary = (await this.#formation.leader()) === victim
     await writer.report(this.#bound(TAKEOVER_MS_MAX))
     const diedAt = clock.now()
-    if (how === 'both') killHost(await this.#show(this.#nodeOf(backup)))
+    if (how === 'both') killHost(await this.#show(this.#nodeOf(standby)))
     const recover = await injectFailure(how, { victim, shown: here, asker: this.#gateway })
-    note(`${victim.name}, which ${hitsBackup ? 'is its standby' : 'runs it'}: ${DEATHS[how]}`)
-    const hasStayed = how === 'daemon' || hitsBackup
-    if (hitsBackup) await this.#missBackup(victim)
+    note(`${victim.name}, which ${hitsStandby ? 'is its standby' : 'runs it'}: ${DEATHS[how]}`)
+    const hasStayed = how === 'daemon' || hitsStandby
+    if (hitsStandby) await this.#missStandby(victim)
     const times = hasStayed ? UNSEEN : await this.#takeover(victim, diedAt)
     const { gapMs, problem } = await writer.report(this.#bound(TAKEOVER_MS_MAX))
-    const ran = this.#rotated && { ranVm: !hitsBackup }
+    const ran = this.#rotated && { ranVm: !hitsStandby }
     this.#deaths.push({ how, ledPrimary, ...ran, ...times, clientGapMs: gapMs })
     note(
       problem === undefined
@@ -253,7 +253,7 @@ class FailoverDrill implements AsyncDisposable {
   }
 
   /** Waits until the standby is out of sync. Until then the VM wrongly counts as protected. */
-  async #missBackup({ id, name }: DrillNode): Promise<void> {
+  async #missStandby({ id, name }: DrillNode): Promise<void> {
     await this.#formation.wait(async () => {
       const { vm } = await this.#show(this.#gateway)
       return vm.protectedBy.some((node) => node === id) ? 'it is still in sync' : undefined
@@ -315,8 +315,8 @@ class FailoverDrill implements AsyncDisposable {
     )
     const { vm } = await this.#show(this.#gateway)
     this.#judgeUnable(vm)
-    const [active, backups] = [this.#nodeOf(vm.node), vm.protectedBy.map((id) => this.#nodeOf(id))]
-    const names = backups.map(({ name }) => name).join(' and ')
+    const [active, standbys] = [this.#nodeOf(vm.node), vm.protectedBy.map((id) => this.#nodeOf(id))]
+    const names = standbys.map(({ name }) => name).join(' and ')
     const seconds = (ms / 1_000).toFixed(1)
     this.#deps.note(`protected after ${seconds} s: ${active.name} runs it, ${names} can take over`)
   }

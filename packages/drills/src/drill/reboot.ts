@@ -48,12 +48,17 @@ class RebootDrill implements AsyncDisposable {
 
   async run(): Promise<RebootReport> {
     const { note } = this.#deps
-    const { backups, deaths } = this.#init
+    const { backups: standbyCount, deaths } = this.#init
     const { formation, gateway } = this.#network
     await formation.form()
-    await this.#network.waitHosts(backups)
+    await this.#network.waitHosts(standbyCount)
     note(`${gateway.name} creates a VM that runs PostgreSQL on a volume, and is its gateway`)
-    const wanted = { name: VM, image: VM_IMAGES.reboot, backups, survive: 'disk' } as const
+    const wanted = {
+      name: VM,
+      image: VM_IMAGES.reboot,
+      backups: standbyCount,
+      survive: 'disk',
+    } as const
     const { vm } = await gateway.command('vm.create', wanted)
     this.#address = vm.address ?? ''
     const [kills, failures]: [RebootDeath[], string[]] = [[], []]

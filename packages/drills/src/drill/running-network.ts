@@ -126,10 +126,10 @@ class RunningNetworkDrill implements AsyncDisposable {
 
   async #waitProtected(): Promise<void> {
     const { signal, note } = this.#deps
-    const { backups, slack } = this.#init
+    const { backups: standbyCount, slack } = this.#init
     const isProtected = async (): Promise<string | undefined> => {
       const { state, protectedBy, message } = await this.#vm()
-      return state === 'running' && protectedBy.length >= backups ? undefined : message
+      return state === 'running' && protectedBy.length >= standbyCount ? undefined : message
     }
     const timeoutMs = PROTECTED_MS_MAX * slack
     const ms = await until(isProtected, { signal, timeoutMs, what: 'protection' })

@@ -125,8 +125,8 @@ async function three(): Promise<void> {
   await type(stays, `resume ${node.id}`)
   await countUp()
   for (const name of ['cache', 'box', 'alone']) {
-    const { node: runner, hosts, backups } = await vmAt(stays, name)
-    assert.deepEqual([runner, hosts.length], [node.id, backups + 1])
+    const { node: runner, hosts, backups: standbyCount } = await vmAt(stays, name)
+    assert.deepEqual([runner, hosts.length], [node.id, standbyCount + 1])
   }
   assert.deepEqual((await vmAt(stays, 'cache')).hosts.toSorted(), before.hosts.toSorted())
   await type(stays, 'volume list')

@@ -124,7 +124,7 @@ export function choiceLines(
   shown: 'all' | 'chosen',
   guess: { readonly names: readonly string[]; readonly flag: string },
 ): string[] {
-  const { survive, memoryMebibytes, cpus, diskMebibytes, backups } = settings
+  const { survive, memoryMebibytes, cpus, diskMebibytes, backups: standbyCount } = settings
   const describe = (one: Survival): string[] => {
     const { outcome, traffic, waiting } = SURVIVAL_COSTS[one]
     const guest = { memoryMebibytes, survive: one }
@@ -145,7 +145,7 @@ export function choiceLines(
     ]),
     ...rows(
       'on failure',
-      backups === 0 ? ['--standbys 0: no other machine can take over'] : describe(survive),
+      standbyCount === 0 ? ['--standbys 0: no other machine can take over'] : describe(survive),
     ),
     ...others.flatMap((one) => rows('or', describe(one))),
     ...rows('advice', [adviceLine(selection, survive)]),

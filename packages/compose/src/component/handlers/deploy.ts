@@ -143,13 +143,15 @@ async function prepareGuest(
       call.onProgress(`no newer system could be downloaded: this one is ${days} days old`)
     return
   }
-  const { memoryMebibytes, cpus, diskMebibytes, survive, backups = vm.backups } = settings
+  const { memoryMebibytes, cpus, diskMebibytes, survive } = settings
+  const standbyCount = settings.backups ?? vm.backups
   call.waitFor(`the hosts of ${name} to change or start its guest`)
   if (describeRules(settings.rules) !== describeRules(vm.rules)) {
     await context.call('vm.rules', { name, rules }, call)
   }
   // A standby that is given up must not block the change.
-  if (backups < vm.backups) await context.call('vm.protect', { name, backups }, call)
+  if (standbyCount < vm.backups)
+    await context.call('vm.protect', { name, backups: standbyCount }, call)
   const change = { name, memoryMebibytes, cpus, diskMebibytes, survive, connect: vm.isIsolated }
   if (isConverted(vm, settings) || vm.convertsTo) {
     call.onProgress(`stopping the guest of ${name}, to boot it with --survive ${survive}`)
@@ -162,7 +164,8 @@ async function prepareGuest(
     call.onProgress(`restarting the guest of ${name} with a route out`)
     await context.call('vm.change', { name, connect: true }, call)
   }
-  if (backups > vm.backups) await context.call('vm.protect', { name, backups }, call)
+  if (standbyCount > vm.backups)
+    await context.call('vm.protect', { name, backups: standbyCount }, call)
   if (vm.state === 'stopped') await context.call('vm.start', { name }, call)
 }
 

@@ -190,7 +190,7 @@ function changesOf(
   { isPublished }: PortsSurvey,
   ports: readonly string[],
 ): string[] {
-  const { memoryMebibytes, cpus, backups } = settings
+  const { memoryMebibytes, cpus, backups: standbyCount } = settings
   const rules = describeRules(settings.rules)
   const restarts = 'which restarts all services'
   return [
@@ -201,7 +201,7 @@ function changesOf(
     memoryMebibytes !== vm.memoryMebibytes && `memory: ${memoryMebibytes} MiB, ${restarts}`,
     cpus !== vm.cpus && `CPUs: ${cpus}, ${restarts}`,
     ...diskChanges(vm, settings),
-    backups !== vm.backups && `standbys: ${backups}`,
+    standbyCount !== vm.backups && `standbys: ${standbyCount}`,
     rules !== describeRules(vm.rules) && `rules: ${rules}; mycelium rebalance applies them`,
     !isPublished && `ports: ${ports.join(', ') || 'none'}`,
   ].filter((line) => line !== false)

@@ -8,7 +8,7 @@ useSharedState()
 const UNPROTECTED = {
   protectedBy: [],
   isProtected: false,
-  message: 'unprotected: its backup is being filled',
+  message: 'unprotected: its standby is being filled',
 }
 const CHECKED = sourceOf({ db: { healthcheck: {} } })
 
