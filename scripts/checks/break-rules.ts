@@ -251,6 +251,7 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       append('export const p = async (): Promise<void> => {\n  await p()\n}'),
       'is synchronous',
     ],
+    ['former name', shell('door'), append('export interface DoorInit {}'), 'no-former-names'],
     ['long line', shell('line'), append(`// ${'x'.repeat(100)}`), 'max-len'],
     [
       'long function',

@@ -13,6 +13,8 @@ interface Rule {
 
 const COLUMNS_MAX = 100
 const LOOPS = 'ForStatement, ForOfStatement, ForInStatement, WhileStatement, DoWhileStatement'
+/** Matches "door" and "house" as a word of a name, in any of our cases. */
+const FORMER_WORD = '/(^door|^house|Door|House)s?([A-Z]|$)|(^|_)(DOOR|HOUSE)S?(_|$)/'
 
 /** The formatter wraps code, but leaves long comments and strings as they are. */
 const maxLen: Rule = {
@@ -41,6 +43,16 @@ const rules: Readonly<Record<string, Rule>> = {
   'no-current-date': forbid(
     'NewExpression[callee.name="Date"][arguments.length=0]',
     'src/core/ is deterministic: take it as an argument.',
+  ),
+  // Aliases at a package's entry and the keys of data match none of these selectors.
+  'no-former-names': forbid(
+    [
+      `[id.name=${FORMER_WORD}]`,
+      `:function > Identifier.params[name=${FORMER_WORD}]`,
+      `ClassBody > [key.name=${FORMER_WORD}]`,
+      `ImportSpecifier[imported.name=${FORMER_WORD}]`,
+    ].join(', '),
+    'Write "virtual IP" for "door", and "LAN" for "house".',
   ),
   'no-async': forbid('AwaitExpression, :function[async=true]', 'src/core/ is synchronous.'),
 }
