@@ -72,7 +72,7 @@ async function expectRefusalBeforeSync(kit: FaultKit, active: HostProcess): Prom
   killHost(standby)
   await active.until(() => active.inSync.length === 0, kit.signal)
   const again = kit.cluster.startHost('backup', { self: standby.id })
-  await active.until(() => active.backups.get(again.id) === 'filling', kit.signal)
+  await active.until(() => active.standbys.get(again.id) === 'filling', kit.signal)
   killHost(active)
   const refusal = await again.until(() => again.refusal, kit.signal)
   expect(refusal).toBe(`${again.id} is not in the in-sync set of tested: it does not take over`)

@@ -35,7 +35,9 @@ export class HostProcess {
   /** Its last {@link STATUS_LINES_MAX} status lines, in order. */
   readonly status: string[] = []
   /** The replication phase of each of its standbys. */
-  readonly backups: Map<NodeId, EndophyteEvents['backup']['phase']> = new Map()
+  readonly standbys: Map<NodeId, EndophyteEvents['backup']['phase']> = new Map()
+  /** @deprecated Use `standbys`. */
+  readonly backups: Map<NodeId, EndophyteEvents['backup']['phase']> = this.standbys
 
   constructor(
     config: HostConfig,
@@ -170,7 +172,7 @@ export class HostProcess {
         if (this.status.length > STATUS_LINES_MAX) this.status.shift()
         break
       case 'backup':
-        this.backups.set(event.detail.id, event.detail.phase)
+        this.standbys.set(event.detail.id, event.detail.phase)
         break
       case 'lease':
         this.leaseEpoch = event.detail.epoch

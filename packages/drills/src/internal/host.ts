@@ -87,7 +87,7 @@ async function serve(
   tell: (event: HostEvent) => void,
 ): Promise<void> {
   await channels.start()
-  await (role === 'active' ? host.startActive() : host.startBackup())
+  await (role === 'active' ? host.startActive() : host.startStandby())
   tell({ type: 'ready' })
   const reason = await host.ended
   const { code } = (reason ?? {}) as { code?: string }

@@ -65,7 +65,7 @@ async function runRole(
   reporter.listenToEpochs(host, deps.clock)
   leaseRelease.follow((heirs) => host.setHeirs(heirs))
   try {
-    if (role === 'backup') await host.startBackup()
+    if (role === 'backup') await host.startStandby()
     else {
       const fromDisk = disk !== undefined && !isNew
       await host.startActive({ after: BigInt(bootEpoch), isNew, fromDisk })
