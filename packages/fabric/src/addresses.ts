@@ -2,6 +2,28 @@ import type { NodeId } from '@mycelium/interface'
 
 const LOOPBACK = /^\/(?:ip4\/127\.|ip6\/::1\/)/
 const LOCALHOST = /^\/dns[46]?\/localhost\//
+/** The addresses that stay ahead of public ones: loopback, and one for each of four LANs. */
+const LEADING_MAX = 5
+/** The public addresses that follow them. IPv6 may add a temporary one each day. */
+const EARLY_PUBLIC_MAX = 4
+
+/**
+ * Orders a node's addresses for its peers, which take only the first 16. Private ones lead, since
+ * they are the shorter way within a LAN. But a machine has one for each bridge of its containers,
+ * and those must not displace the public ones.
+ */
+export function inAdvertisedOrder<Address>(own: {
+  readonly privates: readonly Address[]
+  readonly publics: readonly Address[]
+}): Address[] {
+  const { privates, publics } = own
+  return [
+    ...privates.slice(0, LEADING_MAX),
+    ...publics.slice(0, EARLY_PUBLIC_MAX),
+    ...privates.slice(LEADING_MAX),
+    ...publics.slice(EARLY_PUBLIC_MAX),
+  ]
+}
 
 /** Returns true if there are listen addresses, and no other machine can reach any of them. */
 export function isLoopbackOnly(listen: readonly string[]): boolean {

@@ -8,7 +8,7 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import type { NodeId } from '@mycelium/interface'
 import { guestSubnetTest } from '@mycelium/interface/net'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
-import { hostOf, isOwnAddress } from './addresses.ts'
+import { hostOf, inAdvertisedOrder, isOwnAddress } from './addresses.ts'
 import {
   ADDRESSES_MAX,
   CONNECTIONS_MAX,
@@ -109,8 +109,7 @@ export async function createHost(
 
 /**
  * Returns the addresses to advertise. libp2p withholds a public address until AutoNAT has verified
- * it, which no member offers, so this adds those of the listeners. They come after the private
- * ones, which are the shorter way within a LAN.
+ * it, which no member offers, so this adds those of the listeners.
  */
 function advertised(
   verified: readonly Multiaddr[],
@@ -121,9 +120,16 @@ function advertised(
   const listening = (transports?.getAddrs() ?? []).map((address) =>
     address.toString().endsWith(suffix) ? address : address.encapsulate(suffix),
   )
-  const all = new Map([...verified, ...listening].map((address) => [address.toString(), address]))
   const isOfGuests = guestSubnetTest()
-  return [...all].flatMap(([text, address]) => (isOfGuests(hostOf(text)) ? [] : [address]))
+  const seen = new Set<string>()
+  const isWanted = (address: Multiaddr): boolean => {
+    const text = address.toString()
+    const isNew = !seen.has(text)
+    seen.add(text)
+    return isNew && !isOfGuests(hostOf(text))
+  }
+  const privates = verified.filter(isWanted)
+  return inAdvertisedOrder({ privates, publics: listening.filter(isWanted) })
 }
 
 function meshHostOf(host: Libp2p<FabricServices>, encryptions: readonly string[]): MeshHost {
@@ -141,16 +147,22 @@ function meshHostOf(host: Libp2p<FabricServices>, encryptions: readonly string[]
 }
 
 /** Checks the gate at every stage, because a peer may be revoked during a handshake. */
-function createGater(
+export function createGater(
   mayConnect: (peer: NodeId) => boolean,
   ownAddresses: () => readonly string[],
 ): ConnectionGater {
   const denies = (peer: PeerId): boolean => !mayConnect(peer.toString() as NodeId)
+  // A dial asks about all of its addresses in one turn of the event loop. Reading this machine's
+  // addresses takes 30 ms with 180 interfaces, so that happens once in each turn.
+  let here: { own: readonly string[]; isOfGuests: (host: string) => boolean } | undefined
+  const leadsHere = (address: string): boolean => {
+    if (here === undefined) setImmediate(() => (here = undefined))
+    here ??= { own: ownAddresses(), isOfGuests: guestSubnetTest() }
+    return isOwnAddress(address, here.own) || here.isOfGuests(hostOf(address))
+  }
   return {
     denyDialPeer: denies,
-    denyDialMultiaddr: (address) =>
-      isOwnAddress(address.toString(), ownAddresses()) ||
-      guestSubnetTest()(hostOf(address.toString())),
+    denyDialMultiaddr: (address) => leadsHere(address.toString()),
     denyOutboundConnection: denies,
     denyInboundEncryptedConnection: denies,
     denyOutboundEncryptedConnection: denies,

@@ -73,6 +73,15 @@ for (const [index, place] of [one, two].entries()) {
   admit(place, documented)
 }
 
+// Each Compose project of Docker adds a private address. Peers take only 16 addresses of a node.
+const bridges = Array.from({ length: 16 }, (_, index) => `172.${16 + index}.0.1`)
+const bridgeLines = [
+  'link add docker0 up type veth peer name container',
+  'link set container up',
+  ...bridges.map((address) => `address add ${address}/16 dev docker0`),
+]
+feed(one, 'ip -batch -', `${bridgeLines.join('\n')}\n`)
+
 const vms = form === 'long' ? '' : ' --no-vms'
 await mycelium(one, 'init --name garden')
 const daemons = [start(one, `up --gateway 10.77.0.1/24${vms}`)]
@@ -87,7 +96,7 @@ assert.match(execFileSync(program, args, { encoding: 'utf8' }), /10\.77\.0\.1/)
 const { listening } = await carryOut('status', {}, at(one))
 assert.deepEqual(
   new Set(listening.map((address) => address.split('/')[2])),
-  new Set(['127.0.0.1', '::1', '11.22.33.1', '2a00:63::1']),
+  new Set(['127.0.0.1', '::1', '11.22.33.1', '2a00:63::1', ...bridges]),
 )
 assert.deepEqual(await closedPorts(one), [])
 
