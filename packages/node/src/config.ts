@@ -73,7 +73,8 @@ export function resolveConfig(
   const config = Object.fromEntries(settings.map(([key, one]) => [key, one.parse(merged[key])]))
   // A component that the network has loaded is resolved without the settings of the node.
   if (composition.settings.includes(NODE_SETTINGS)) {
-    for (const [key, value] of Object.entries(portDefaultsFor(config['listen'] as string[])))
+    const defaults = portDefaultsFor({ ...config, listen: config['listen'] as string[] })
+    for (const [key, value] of Object.entries(defaults))
       if (key in config && !(key in origins)) config[key] = value
   }
   const sources = Object.fromEntries(settings.map(([key]) => [key, origins[key] ?? 'default']))

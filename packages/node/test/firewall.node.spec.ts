@@ -68,6 +68,15 @@ it.each(['/ip4/127.0.0.1/tcp/7752', '/ip4/0.0.0.0/tcp/0'])('%s implies free port
   expect(firewallPortsOf(portUsesOf(config))).toEqual([])
 })
 
+it.each([
+  [{ webSocketPort: 7_755 }, { linksPort: 0, volumePort: 7_756 }],
+  [{ volumePort: 7_755 }, { linksPort: 0, volumePort: 7_755 }],
+  [{ pagePort: 7_756 }, { linksPort: 7_755, volumePort: 0 }],
+  [{ linksPort: 7_756 }, { linksPort: 7_756, volumePort: 0 }],
+])('a default port gives way to the settings %j', (values, ports) => {
+  expect(configWith(values)).toMatchObject(ports)
+})
+
 it.each(['9000', 9_000, '9001-9000', '1023-1100', '2000-4000', '65000-65536', 'any'])(
   'refuses the portRange %s',
   (portRange) => {

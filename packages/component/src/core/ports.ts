@@ -60,18 +60,29 @@ function fixedPortsIn(listen: readonly string[]): number[] {
     .map(Number)
 }
 
+type PortConfig = { readonly listen: readonly string[] } & Readonly<Record<string, unknown>>
+
 /**
- * Returns the defaults that depend on `listen`. A node on loopback or on port 0 has no use for a
- * firewall's list, and often shares its machine with other nodes, so it picks free ports.
+ * Returns the defaults that depend on other settings. A node on loopback or on port 0 has no use
+ * for a firewall's list, and often shares its machine with other nodes, so it picks free ports. A
+ * default also gives way to another setting that names its port, as earlier releases allowed.
  */
-export function portDefaultsFor(listen: readonly string[]): Readonly<Record<string, number>> {
-  return fixedPortsIn(listen).length > 0 ? {} : { linksPort: 0, volumePort: 0, portRange: 0 }
+export function portDefaultsFor(config: PortConfig): Readonly<Record<string, number>> {
+  const uses = portUsesOf(config)
+  if (uses.length === 0) return { linksPort: 0, volumePort: 0, portRange: 0 }
+  // The ports of `listen` are bound first, so a listener that wants one falls back with a finding.
+  const others = uses.filter(({ setting }) => setting !== 'listen')
+  const named = (['linksPort', 'volumePort'] as const).filter((key) => {
+    const port = DEFAULT_PORTS[key]
+    return others.some(
+      ({ setting, first, last }) => setting !== key && first <= port && port <= last,
+    )
+  })
+  return Object.fromEntries(named.map((key) => [key, 0]))
 }
 
 /** Lists the fixed TCP ports of a configuration. It has none if `listen` has none. */
-export function portUsesOf(
-  config: { readonly listen: readonly string[] } & Readonly<Record<string, unknown>>,
-): PortUse[] {
+export function portUsesOf(config: PortConfig): PortUse[] {
   const listen = [...new Set(fixedPortsIn(config.listen))]
   if (listen.length === 0) return []
   return Object.entries(SETTINGS).flatMap(([setting, usedBy]) =>
