@@ -79,6 +79,17 @@ it('offers no service to a join whose input is no terminal', async () => {
   expect(terminal.shown).toMatch(/^mycelium: a join code has 12/)
 })
 
+it.each([
+  ['input', 'echo y | JOIN'],
+  ['output', 'JOIN | cat'],
+  ['input and output', 'echo y | JOIN | cat'],
+])('offers nothing to a join with a pipe as its %s', async (_, line) => {
+  const join = [process.execPath, BUNDLE, 'join 7QK4', ...at()].join(' ')
+  await using terminal = new Terminal(line.replace('JOIN', join))
+  await terminal.until(/a join code has 12|\[Y\/n\]/)
+  expect(terminal.shown).toMatch(/^mycelium: a join code has 12/)
+})
+
 it('says how to repeat an answer if the node fails to start', async () => {
   const taken = createServer().listen(0, '127.0.0.1')
   onTestFinished(() => void taken.close())
