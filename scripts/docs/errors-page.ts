@@ -49,6 +49,7 @@ export function errorsPage(composition: Composition, sources: ErrorSources): str
   const systemCodes = composition.words
     .flatMap(({ exitCodes = {} }) => Object.keys(exitCodes))
     .filter((one) => !one.startsWith('ERR_'))
+    .map((one) => `${code(one)} (${exitCodeText(one)})`)
   return page('the error classes', [
     '# Errors',
     'A failed command prints one line that says what went wrong, with which value, and what to ' +
@@ -58,10 +59,10 @@ export function errorsPage(composition: Composition, sources: ErrorSources): str
     '## Exit codes',
     table(['exit code', 'meaning'], exitCodeRows(sources)),
     'An error of the operating system keeps its code from errno(3). These have an exit code ' +
-      `other than 1: ${systemCodes.map((one) => `${code(one)} (${exitCodeText(one)})`).join(', ')}.`,
+      `other than 1: ${systemCodes.join(', ')}.`,
     '## Error codes',
     'Any command may report the first group. The others come from the ' +
-      '[libraries](libraries.md), and many of them reach only programs that use a library directly.',
+      '[libraries](libraries.md). Many of those reach only programs that use a library directly.',
     groups.map(([prefix]) => linkTo(prefix)).join(', '),
     ...groups.flatMap(([prefix, members]) => [
       `### ${prefix}`,

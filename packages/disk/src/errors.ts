@@ -1,8 +1,6 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/**
- * Thrown when other users could read or replace a path, or it is not a regular file or directory.
- */
+/** Other users could read or replace a path, or it is not a regular file or directory. */
 export class UnsafePathError extends KnownError<typeof UnsafePathError> {
   static readonly kind = { name: 'UnsafePathError', code: 'ERR_DISK_UNSAFE_PATH' } as const
   readonly path: string
@@ -16,7 +14,7 @@ export class UnsafePathError extends KnownError<typeof UnsafePathError> {
   }
 }
 
-/** Thrown when fsync of a directory fails. A restart may find either the old or the new entry. */
+/** The fsync of a directory failed. A restart may find either the old or the new entry. */
 export class FolderSyncError extends KnownError<typeof FolderSyncError> {
   static readonly kind = { name: 'FolderSyncError', code: 'ERR_DISK_FOLDER_SYNC' } as const
   readonly folder: string

@@ -1,6 +1,6 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** Thrown when another process, or another object in this one, is using the directory. */
+/** Another process, or another object in this one, is using the directory. */
 export class IdentityLockedError extends KnownError<typeof IdentityLockedError> {
   static readonly kind = { name: 'IdentityLockedError', code: 'ERR_IDENTITY_LOCKED' } as const
   readonly folder: string
@@ -10,7 +10,7 @@ export class IdentityLockedError extends KnownError<typeof IdentityLockedError> 
   }
 }
 
-/** Thrown when other users could read or replace secrets, or a path has the wrong file type. */
+/** Other users could read or replace secrets, or a path has the wrong file type. */
 export class IdentityUnsafePathError extends KnownError<typeof IdentityUnsafePathError> {
   static readonly kind = {
     name: 'IdentityUnsafePathError',
@@ -23,7 +23,7 @@ export class IdentityUnsafePathError extends KnownError<typeof IdentityUnsafePat
   }
 }
 
-/** Thrown when durable data is missing or has changed. Nothing was repaired or deleted. */
+/** Durable data is missing or has changed. Nothing was repaired or deleted. */
 export class IdentityDamagedError extends KnownError<typeof IdentityDamagedError> {
   static readonly kind = { name: 'IdentityDamagedError', code: 'ERR_IDENTITY_DAMAGED' } as const
   readonly path: string
@@ -36,7 +36,7 @@ export class IdentityDamagedError extends KnownError<typeof IdentityDamagedError
   }
 }
 
-/** Thrown when a write to the disk fails. */
+/** A write to the disk failed. */
 export class IdentityWriteError extends KnownError<typeof IdentityWriteError> {
   static readonly kind = { name: 'IdentityWriteError', code: 'ERR_IDENTITY_WRITE' } as const
   readonly path: string
@@ -53,7 +53,7 @@ export class IdentityWriteError extends KnownError<typeof IdentityWriteError> {
   }
 }
 
-/** Thrown when a limit on stored data or pending calls is reached. */
+/** A limit on stored data or pending calls is reached. */
 export class IdentityFullError extends KnownError<typeof IdentityFullError> {
   static readonly kind = { name: 'IdentityFullError', code: 'ERR_IDENTITY_FULL' } as const
   readonly what: string
@@ -65,7 +65,7 @@ export class IdentityFullError extends KnownError<typeof IdentityFullError> {
   }
 }
 
-/** Thrown when the store or log is already closed. */
+/** The store or log is already closed. */
 export class IdentityClosedError extends KnownError<typeof IdentityClosedError> {
   static readonly kind = { name: 'IdentityClosedError', code: 'ERR_IDENTITY_CLOSED' } as const
   constructor(what: string, options?: ErrorOptions) {
@@ -73,7 +73,7 @@ export class IdentityClosedError extends KnownError<typeof IdentityClosedError> 
   }
 }
 
-/** Thrown when a file is not a key file of the expected kind. */
+/** A file is not a key file of the expected kind. */
 export class KeyFileForeignError extends KnownError<typeof KeyFileForeignError> {
   static readonly kind = { name: 'KeyFileForeignError', code: 'ERR_IDENTITY_KEY_FOREIGN' } as const
   constructor(what: string, options?: ErrorOptions) {
@@ -81,7 +81,7 @@ export class KeyFileForeignError extends KnownError<typeof KeyFileForeignError> 
   }
 }
 
-/** Thrown when a key file has changed since it was written. */
+/** A key file has changed since it was written. */
 export class KeyFileDamagedError extends KnownError<typeof KeyFileDamagedError> {
   static readonly kind = { name: 'KeyFileDamagedError', code: 'ERR_IDENTITY_KEY_DAMAGED' } as const
   constructor(what: string, options?: ErrorOptions) {
@@ -111,7 +111,7 @@ export class PassphraseWrongError extends KnownError<typeof PassphraseWrongError
   }
 }
 
-/** Thrown when the audit log differs from what this node wrote. Nothing was repaired or deleted. */
+/** The audit log differs from what this node wrote. Nothing was repaired or deleted. */
 export class AuditDamagedError extends KnownError<typeof AuditDamagedError> {
   static readonly kind = { name: 'AuditDamagedError', code: 'ERR_IDENTITY_AUDIT_DAMAGED' } as const
   readonly path: string
@@ -123,7 +123,7 @@ export class AuditDamagedError extends KnownError<typeof AuditDamagedError> {
   }
 }
 
-/** Thrown when a file is not an identity backup, is damaged, or has a newer version. */
+/** A file is not an identity backup, is damaged, or has a newer version. */
 export class BackupForeignError extends KnownError<typeof BackupForeignError> {
   static readonly kind = {
     name: 'BackupForeignError',
@@ -134,7 +134,7 @@ export class BackupForeignError extends KnownError<typeof BackupForeignError> {
   }
 }
 
-/** Thrown when a restore would overwrite a node that is already a member. */
+/** A restore would overwrite a node that is already a member. */
 export class BackupNotEmptyError extends KnownError<typeof BackupNotEmptyError> {
   static readonly kind = {
     name: 'BackupNotEmptyError',

@@ -1,5 +1,6 @@
 /** The layout of `--help`: command groups, their order, notes and examples. */
 import { type Command, Help, type HelpConfiguration } from 'commander'
+import { NOTES } from './help-notes.ts'
 
 /** The built-in commands under their headings, in the order in which the help lists them. */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
@@ -79,29 +80,6 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
 
 /** The heading of all other commands, which come from third-party components. It is listed last. */
 const OTHER_GROUP = 'Third-party components:'
-
-const NODE_TYPES =
-  'A full node is always on, and can replicate the shared state and vote. A light node ' +
-  'contributes spare resources, and does neither. A client only uses the network, and needs no ' +
-  'open port.'
-
-/** The paragraph that follows the summary in a command's own help, by command path. */
-const NOTES: Readonly<Record<string, string>> = {
-  init: NODE_TYPES,
-  join:
-    'In a code, letter case, dashes and spaces do not matter. O is read as 0, and I and L as 1. ' +
-    'The node that made it must accept TCP 7752, and both machines mDNS (UDP 5353). Give --at if ' +
-    'they are in different IPv4 subnets, multicast does not pass, or either node listens only on ' +
-    'loopback. Use a token if this machine has untrusted users, who can read command lines.',
-  demo:
-    'After SIGKILL, a directory mycelium-demo-* remains in the temporary directory. The same ' +
-    "user's next demo removes it.",
-  'token create': NODE_TYPES,
-  'code create':
-    'A code admits one node within one hour, and five wrong tries end it. It stays valid if a ' +
-    'join fails for another reason, such as a wrong clock. A node can have 64 open codes. ' +
-    NODE_TYPES,
-}
 
 type Example = readonly [purpose: string, args: string]
 

@@ -221,6 +221,19 @@ it('the docs list every command with its help text', async () => {
   expect(listed).toEqual(told)
 })
 
+it('the docs list the options of every command, as its help does', async () => {
+  const [, common = '', ...sections] = page('reference/commands').split(/^###? /m)
+  const flagsIn = (text: string): string[] =>
+    [...text.matchAll(/^(?: {2}|\| `)(?:-\w, )?(--[\w-]+)/gm)].map(([, flag = '']) => flag)
+  const isOwn = (flag: string): boolean => !['--help', ...flagsIn(common)].includes(flag)
+  expect(flagsIn(common)).toContain('--data-dir')
+  for (const section of sections) {
+    const [path = ''] = section.split('\n')
+    const told = flagsIn(await helpOf(...path.split(' '))).filter(isOwn)
+    expect.soft(flagsIn(section), path).toEqual(told)
+  }
+})
+
 it('the docs list every configuration key with its default', () => {
   const sections = page('reference/settings').matchAll(/^## (\w+)\n\n.+\n\n- Default: `(.*)`$/gm)
   const defaults = Object.entries(resolveConfig([]).config)

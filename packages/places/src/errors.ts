@@ -9,7 +9,7 @@ const FLAW_DESCRIPTIONS: Readonly<Record<PlaceFlaw, string>> = {
   'wrong-content': 'it does not return what the winner of a name wrote',
 }
 
-/** Thrown when the race test shows that a witness cannot break ties between machines. */
+/** The race test shows that a witness cannot break ties between machines. */
 export class PlaceUnfitError extends KnownError<typeof PlaceUnfitError> {
   static readonly kind = { name: 'PlaceUnfitError', code: 'ERR_PLACE_UNFIT' } as const
   readonly flaw: PlaceFlaw

@@ -72,7 +72,7 @@ export function addMachineAnswers(command: Command): void {
 
 function addAnswers(command: Command, name: string, description: string): void {
   addSetupOption(command, `--${name}`, description)
-  addSetupOption(command, `--no-${name}`, 'decline that without being asked')
+  addSetupOption(command, `--no-${name}`, `decline --${name} without being asked`)
 }
 
 function addSetupOption(command: Command, flags: string, description: string): void {

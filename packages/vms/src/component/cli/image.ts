@@ -46,7 +46,7 @@ export const addImage: AddCommand = (program, act) => {
       ]),
     )
     .option('--sha256 <hex>', 'checksum that the file must have')
-    .option('--sha512 <hex>', 'the same with SHA-512')
+    .option('--sha512 <hex>', 'SHA-512 checksum that the file must have')
     .option(
       '--root <device>',
       'for a disk: root file system device (default: /dev/vda, the whole disk)',
