@@ -131,8 +131,7 @@ it('every configuration in the docs is valid', () => {
 })
 
 it('the documented limits match the constants', () => {
-  const [, chapter = ''] = page('reference/errors-and-limits').split('\n## Limits\n')
-  const [table = ''] = chapter.split('\n## ')
+  const table = page('reference/limits')
   const rows = [...table.matchAll(/^\| (.+) \| (.+) \|$/gm)].slice(2).map(([, ...row]) => row)
   expect(rows).toEqual([
     ['admin socket path', `${SOCKET_BYTES_MAX} bytes`],
