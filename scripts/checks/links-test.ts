@@ -1,6 +1,6 @@
 /**
- * Checks that the links between Markdown files resolve, and that the indexes are complete. Prints
- * TAP.
+ * Checks that the links between Markdown files resolve, that the indexes are complete, and that the
+ * manual stays short. Prints TAP.
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -8,6 +8,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { root } from '../../test-support/system.ts'
+import { GENERATED_NOTICE } from '../docs/markdown.ts'
 
 interface Link {
   /** The target's path, relative to the repository root. */
@@ -21,6 +22,13 @@ const INDEXES: Readonly<Record<string, RegExp>> = {
   'docs/explanation/decisions.md': /^docs\/explanation\/adr\//,
   'docs/reference/libraries.md': /^packages\/[^/]+\/README\.md$/,
 }
+
+/** The pages of the manual, which the decision records and the benchmarks are not. */
+const MANUAL =
+  /^(?:README|CONTRIBUTING|docs\/(?!explanation\/adr\/|reference\/benchmarks\.).*)\.md$/
+
+/** The size of the manual without its generated pages. The benchmarks may add 3,000 words. */
+const MANUAL_WORDS_MAX = 62_000
 
 const listing = ['ls-files', '-z', '--cached', '--others', '--exclude-standard', '*.md']
 const files = execFileSync('git', listing, { cwd: root, encoding: 'utf8' })
@@ -82,3 +90,13 @@ for (const [index, pattern] of Object.entries(INDEXES)) {
     )
   })
 }
+
+test(`the manual has at most ${MANUAL_WORDS_MAX} words, as wc -w counts them`, () => {
+  const words = files
+    .filter((file) => MANUAL.test(file))
+    .map((file) => readFileSync(join(root, file), 'utf8'))
+    .filter((text) => !text.startsWith(GENERATED_NOTICE))
+    .flatMap((text) => text.match(/\S+/g) ?? [])
+  assert.ok(words.length > 0, 'no page was found')
+  assert.ok(words.length <= MANUAL_WORDS_MAX, `it has ${words.length}. To do: shorten a page`)
+})

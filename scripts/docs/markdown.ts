@@ -3,9 +3,12 @@
 /** A heading, a paragraph, a list, a table or a code block. An empty one is left out. */
 export type Block = string
 
+/** How each generated page begins. */
+export const GENERATED_NOTICE = '_This page is generated'
+
 /** Joins the blocks of a page, below a line that says where the page comes from. */
 export function page(source: string, blocks: readonly Block[]): string {
-  const notice = `_This page is generated from ${source} by \`npm run docs\`. Do not edit it._`
+  const notice = `${GENERATED_NOTICE} from ${source} by \`npm run docs\`. Do not edit it._`
   return `${[notice, ...blocks].filter((block) => block !== '').join('\n\n')}\n`
 }
 
