@@ -130,7 +130,7 @@ export default {
       'package-not-to-scripts',
       'Code that tests and benchmarks share belongs in test-support/.',
       { path: '^packages/' },
-      { path: '^scripts/' },
+      { path: '^(?:e2e|scripts)/' },
     ),
     rule(
       'src-not-to-test',

@@ -11,6 +11,111 @@ importers:
 
   .: {}
 
+  e2e:
+    devDependencies:
+      '@libp2p/crypto':
+        specifier: 5.1.23
+        version: 5.1.23
+      '@mycelium/backup':
+        specifier: workspace:^
+        version: link:../packages/backup
+      '@mycelium/bridge':
+        specifier: workspace:^
+        version: link:../packages/bridge
+      '@mycelium/ceph':
+        specifier: workspace:^
+        version: link:../packages/ceph
+      '@mycelium/cni':
+        specifier: workspace:^
+        version: link:../packages/cni
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../packages/component
+      '@mycelium/compose':
+        specifier: workspace:^
+        version: link:../packages/compose
+      '@mycelium/consensus':
+        specifier: workspace:^
+        version: link:../packages/consensus
+      '@mycelium/csi':
+        specifier: workspace:^
+        version: link:../packages/csi
+      '@mycelium/drills':
+        specifier: workspace:^
+        version: link:../packages/drills
+      '@mycelium/endophyte':
+        specifier: workspace:^
+        version: link:../packages/endophyte
+      '@mycelium/etcd':
+        specifier: workspace:^
+        version: link:../packages/etcd
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../packages/fabric
+      '@mycelium/grpc':
+        specifier: workspace:^
+        version: link:../packages/grpc
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../packages/identity
+      '@mycelium/images':
+        specifier: workspace:^
+        version: link:../packages/images
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../packages/interface
+      '@mycelium/kubernetes':
+        specifier: workspace:^
+        version: link:../packages/kubernetes
+      '@mycelium/names':
+        specifier: workspace:^
+        version: link:../packages/names
+      '@mycelium/processes':
+        specifier: workspace:^
+        version: link:../packages/processes
+      '@mycelium/ram':
+        specifier: workspace:^
+        version: link:../packages/ram
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../packages/spores
+      '@mycelium/storage':
+        specifier: workspace:^
+        version: link:../packages/storage
+      '@mycelium/tasks':
+        specifier: workspace:^
+        version: link:../packages/tasks
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../test-support
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../packages/vms
+      '@mycelium/volume':
+        specifier: workspace:^
+        version: link:../packages/volume
+      '@mycelium/vpn':
+        specifier: workspace:^
+        version: link:../packages/vpn
+      '@types/ssh2':
+        specifier: ^1.15.6
+        version: 1.15.6
+      axe-core:
+        specifier: 4.14.1
+        version: 4.14.1
+      playwright-core:
+        specifier: 1.66.1
+        version: 1.66.1
+      smtp-server:
+        specifier: ^3.21.7
+        version: 3.21.7
+      ssh2:
+        specifier: 2.0.0
+        version: 2.0.0
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+
   native:
     devDependencies:
       lz4:
@@ -1011,36 +1116,18 @@ importers:
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms
-      '@mycelium/volume':
-        specifier: workspace:^
-        version: link:../volume
       '@mycelium/vpn':
         specifier: workspace:^
         version: link:../vpn
-      '@types/ssh2':
-        specifier: ^1.15.6
-        version: 1.15.6
-      axe-core:
-        specifier: 4.14.1
-        version: 4.14.1
       commander:
         specifier: 15.1.0
         version: 15.1.0
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
-      playwright-core:
-        specifier: 1.66.1
-        version: 1.66.1
       rolldown:
         specifier: 1.2.19
         version: 1.2.19
-      smtp-server:
-        specifier: ^3.21.7
-        version: 3.21.7
-      ssh2:
-        specifier: 2.0.0
-        version: 2.0.0
       yaml:
         specifier: 2.9.1
         version: 2.9.1

@@ -1,25 +1,22 @@
+import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import {
-  ALL,
-  BUSY_SYSTEM,
-  COMMANDS,
-  COMPILE_CACHE,
-  EXCLUSIVE_COMMANDS,
-  LONG_SEARCHES,
-  SEARCHES,
-  SMOKE,
-  SYSTEM,
-} from './scripts/ci/test-sets.ts'
+import { SMOKE } from './e2e/quick.ts'
+import { SUBJECTS } from './e2e/subjects.ts'
 
+const ALL = 'packages/*/test/**/*.spec.ts'
+/** Property tests and simulations. Measuring their coverage would triple their time. */
+const SEARCHES = 'packages/*/test/**/*.{property,sim}.spec.ts'
+/** Tests with real processes, sockets, disks and guests. */
+const SYSTEM = 'packages/*/test/**/*.node.spec.ts'
+const LONG_SEARCHES = SUBJECTS.find(({ name }) => name === 'simulations')?.tests ?? []
+
+/** The directory in which Node keeps compiled modules, and sources without their types. */
+const COMPILE_CACHE = join(import.meta.dirname, 'node_modules/.cache/sources')
 const IS_MEASURED = process.env['MYCELIUM_WORKER_COVERAGE'] !== undefined
 
 const SEEDS = 'scripts/ci/property-seed-setup.ts'
-const SET_UP = [
-  SEEDS,
-  'scripts/ci/child-coverage-setup.ts',
-  ...(IS_MEASURED ? ['scripts/ci/worker-coverage-setup.ts'] : []),
-]
+const COVERAGE = ['scripts/ci/child-coverage-setup.ts', 'scripts/ci/worker-coverage-setup.ts']
 
 /**
  * These V8 flags make full collections rare. A worker has all packages in its heap, and would mark
@@ -38,41 +35,11 @@ const UNIT_TEST_TIMEOUT_MS = 60_000
 /** The time limit of a search: a minute of CPU time, at a low priority on a busy machine. */
 const SEARCH_TIMEOUT_MS = 600_000
 
-/**
- * These files take the longest in their project, and start in this order. Vitest would start them
- * last, because they are small. The drills mostly wait, and keep the guests apart.
- */
-const FIRST = [
-  'compose',
-  'maintenance-drills',
-  'health-drill',
-  'pair',
-  'backups',
-  'bridge-backups',
-  'tutorial',
-  'pods',
-  'https',
-  'lan',
-  'bridge',
-  'vpn',
-  'survive-disk',
-  'primary',
-]
-/** These files start early, so that a project does not end with one of them running alone. */
-const LONG =
-  /(?:[.]sim|[.]e2e|\/(?:backups|disk|faults|network|processes|restic|commands-\w+)[.]node)[.]spec/
-/** These files have short leases, and must not run beside the demo among CI's first checks. */
-const LAST = /(?:faults|memory-drill)[.]e2e/
-
+/** Starts the simulations first. They are small files, which vitest would start last. */
 class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const sorted = await super.sort(files)
-    const rank = ({ moduleId }: TestSpecification): number => {
-      const index = FIRST.findIndex((name) => moduleId.endsWith(`/${name}.e2e.spec.ts`))
-      if (index >= 0) return index
-      return FIRST.length + (LONG.test(moduleId) && !LAST.test(moduleId) ? 0 : 1)
-    }
-    return sorted.toSorted((one, other) => rank(one) - rank(other))
+    const rank = ({ moduleId }: TestSpecification): number => (/[.]sim[.]/.test(moduleId) ? 0 : 1)
+    return (await super.sort(files)).toSorted((one, other) => rank(one) - rank(other))
   }
 }
 
@@ -85,7 +52,7 @@ const common = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
   // Tests run on the sources, never on a stale build.
   execArgv: ['--conditions=@mycelium/source', ...FEW_COLLECTIONS],
-  setupFiles: SET_UP,
+  setupFiles: [SEEDS, ...(IS_MEASURED ? COVERAGE : [])],
   // The cache has one entry for each path, so sources with line markers need their own.
   env: { NODE_COMPILE_CACHE: IS_MEASURED ? `${COMPILE_CACHE}-measured` : COMPILE_CACHE },
 }
@@ -130,19 +97,14 @@ export default defineConfig({
     reporters: ['default', './scripts/ci/vitest-last-line.ts'],
     sequence: { sequencer: LongFirst },
     projects: [
-      project('unit', unit, [ALL], [[SEARCHES, SYSTEM, COMMANDS]]),
+      project('unit', unit, [ALL], [[SEARCHES, SYSTEM]]),
       project('searches', search, [SEARCHES], [LONG_SEARCHES]),
       project('long-searches', search, LONG_SEARCHES),
       project('smoke', system({ maxWorkers: 2, groupOrder: 1 }), SMOKE),
-      project('busy-system', system({ maxWorkers: 2, groupOrder: 2 }), BUSY_SYSTEM, [SMOKE]),
-      project('system', system({ maxWorkers: 4, groupOrder: 3 }), [SYSTEM], [SMOKE, BUSY_SYSTEM]),
-      project('commands', system({ maxWorkers: 1, groupOrder: 4 }), EXCLUSIVE_COMMANDS),
-      project(
-        'light-commands',
-        system({ maxWorkers: 2, groupOrder: 5 }),
-        [COMMANDS],
-        [SMOKE, EXCLUSIVE_COMMANDS],
-      ),
+      project('system', system({ maxWorkers: 2, groupOrder: 2 }), [SYSTEM], [SMOKE]),
+      project('e2e', system({ maxWorkers: 1, groupOrder: 3 }), [
+        'e2e/!(node_modules)/**/*.spec.ts',
+      ]),
     ],
   },
 })

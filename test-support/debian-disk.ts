@@ -14,7 +14,7 @@ const SCRIPT = join(import.meta.dirname, 'debian-disk.sh')
 /** Returns a directory in `cache` with a minimal Debian 12 and these packages. It needs root. */
 export function installDebian(cache: string, packages: string): string {
   return cached(join(cache, 'debian'), packages, (folder) => {
-    runTool('unshare', ['--mount', 'sh', 'scripts/kvm/debian-root.sh', folder, packages])
+    runTool('unshare', ['--mount', 'sh', 'test-support/debian-root.sh', folder, packages])
   })
 }
 

@@ -8,13 +8,17 @@ import { createHash, randomBytes } from 'node:crypto'
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { AwsClient } from 'aws4fetch'
+import { missingPrograms, programDirectory } from './conda-programs.ts'
+import { ONLY_LONG } from './long-form.ts'
 import { freePorts } from './member-process.ts'
 import { scratch, startServer } from './server-process.ts'
 import type { Stack } from './server-process.ts'
 
 export const APACHE = '/usr/sbin/apache2'
-/** The directory of the programs from conda-forge. `npm run place-servers` sets it. */
-export const PROGRAMS: string = process.env['MYCELIUM_PLACE_SERVERS'] ?? ''
+/** The directory of the programs from conda-forge. */
+export const PROGRAMS: string = programDirectory('place-servers')
+/** A suffix for the name of a test with one of those programs. It is empty if the test can run. */
+export const NO_PROGRAMS: string = ONLY_LONG || missingPrograms('place-servers')
 
 const hex = (bytes: number): string => randomBytes(bytes).toString('hex')
 /** Credentials in the format that Garage requires. */

@@ -5,12 +5,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { commandLineOf } from '../../packages/node/test/process-family.ts'
-import {
-  endCommand,
-  NOTHING_LEFT,
-  type Seen,
-  ways,
-} from '../../packages/node/test/ended-command.ts'
+import { endCommand, NOTHING_LEFT, type Seen, ways } from '../../e2e/support/ended-command.ts'
 
 const GUESTS = 'packages/endophyte/test/qemu/qemu.node'
 

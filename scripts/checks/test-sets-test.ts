@@ -1,50 +1,106 @@
-/** Checks that CI runs each test file once, and what `npm test` selects. Reports in TAP. */
+/** Checks the manifest in e2e/ against the repository, and what `npm test` selects. Prints TAP. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { globSync } from 'node:fs'
+import { globSync, readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { test } from 'node:test'
+import { SMOKE, STATIC_CHECKS } from '../../e2e/quick.ts'
+import { FORMS } from '../../e2e/subject.ts'
+import { SUBJECTS } from '../../e2e/subjects.ts'
 import { root } from '../../test-support/system.ts'
-import { COMMAND_TESTS, SEARCH_TESTS, SYSTEM_TESTS } from '../ci/ci-order.ts'
-import { ALL, listed, QUICK_PROJECTS, SMOKE } from '../ci/test-sets.ts'
+import { stepsOf } from '../ci/jobs.ts'
+import { Sources } from '../ci/subject-hash.ts'
+import { matchingFiles, QUICK_PROJECTS, testFilesOf } from '../ci/test-sets.ts'
 
-const TESTS = [...SYSTEM_TESTS, ...SEARCH_TESTS, ...COMMAND_TESTS]
+const PACKAGES = readdirSync(join(root, 'packages'))
+const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+  readonly scripts: Readonly<Record<string, string>>
+}
 
-const node = (...args: readonly string[]): string =>
-  execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8', stdio: 'pipe' })
+const run = (program: string, ...args: readonly string[]): string =>
+  execFileSync(program, args, { cwd: root, encoding: 'utf8', stdio: 'pipe' })
+const packageOf = (file: string): string | undefined => /^packages\/([^/]+)\//.exec(file)?.[1]
 
-test('CI runs each test file exactly once', () => {
+test('each test file is in npm test or in exactly one subject, and vitest knows it', () => {
   const vitest = join(root, 'node_modules/vitest/vitest.mjs')
-  const files = JSON.parse(node(vitest, 'list', '--filesOnly', '--json')) as {
+  const known = JSON.parse(run(process.execPath, vitest, 'list', '--filesOnly', '--json')) as {
     readonly file: string
     readonly projectName: string
   }[]
-  const inCi = TESTS.flatMap(({ projects }) => projects).flatMap((project) =>
-    files.filter(({ projectName }) => projectName === project),
-  )
+  const paths = (some: typeof known): string[] => some.map(({ file }) => relative(root, file))
+  const quick = paths(known.filter(({ projectName }) => QUICK_PROJECTS.includes(projectName)))
+  const all = globSync('{e2e/!(node_modules),packages/*/test}/**/*.spec.ts', { cwd: root }).sort()
+  assert.deepEqual([...quick, ...SUBJECTS.flatMap(testFilesOf)].sort(), all)
+  assert.deepEqual(paths(known).sort(), all)
+})
+
+test('end-to-end tests are in the directories of subjects', () => {
+  assert.deepEqual(globSync('packages/*/test/**/*.e2e.spec.ts', { cwd: root }), [])
+  const allowed = ['logs', 'node_modules', 'support', ...SUBJECTS.map(({ name }) => name)]
+  const directories = readdirSync(join(root, 'e2e')).filter((name) => !name.includes('.'))
+  assert.deepEqual(new Set(directories).difference(new Set(allowed)), new Set())
+})
+
+test('each check is static, the coverage gate, or a step of one short form', () => {
+  const steps = [...STATIC_CHECKS, ...SUBJECTS.flatMap((subject) => stepsOf(subject, 'short'))]
+  const checks = (names: readonly string[]) =>
+    names.filter((one) => one.startsWith('check:')).sort()
   assert.deepEqual(
-    inCi.map(({ file }) => relative(root, file)).sort(),
-    globSync(ALL, { cwd: root }).sort(),
+    checks(['check:coverage', ...steps.map(({ script }) => script)]),
+    checks(Object.keys(scripts)),
   )
 })
 
-test('CI runs the quick projects through npm test', () => {
-  const quick = TESTS.filter(({ script }) => script === 'test').flatMap(({ projects }) => projects)
-  assert.deepEqual(quick.sort(), QUICK_PROJECTS.toSorted())
+test('each subject has two forms, whose scripts exist, and names the packages of its tests', () => {
+  assert.equal(new Set(SUBJECTS.map(({ name }) => name)).size, SUBJECTS.length)
+  for (const subject of SUBJECTS) {
+    for (const steps of FORMS.map((form) => stepsOf(subject, form))) {
+      assert.ok(steps.length > 0, subject.name)
+      for (const { script } of steps) assert.ok(script in scripts, script)
+    }
+    for (const name of subject.packages) assert.ok(PACKAGES.includes(name), name)
+    for (const owner of testFilesOf(subject).flatMap((file) => packageOf(file) ?? [])) {
+      assert.ok([...subject.packages, 'interface', 'component'].includes(owner), subject.name)
+    }
+    matchingFiles(subject.reads ?? [])
+  }
+})
+
+test('each package is named by a subject that does not name all', () => {
+  const narrow = SUBJECTS.filter(({ packages }) => packages.length < PACKAGES.length)
+  const named = new Set(narrow.flatMap(({ packages }) => packages))
+  assert.deepEqual(new Set(PACKAGES).difference(named), new Set(['component', 'interface']))
+})
+
+test('CI always runs npm test, the tutorial, the first command and the checks of releases', () => {
+  const steps = SUBJECTS.filter(({ isAlways }) => isAlways).flatMap((one) => stepsOf(one, 'short'))
+  assert.deepEqual(
+    steps.map(({ script, args }) => [script, ...args].join(' ')),
+    ['test', 'test:stock', 'check:first-command', 'check:surface', 'check:data'],
+  )
+})
+
+test('a hash covers the pages that its tests read, and no others', () => {
+  const sources = new Sources()
+  const readersOf = (file: string): string[] =>
+    SUBJECTS.filter((subject) => sources.inputsOf(subject).includes(file)).map(({ name }) => name)
+  assert.deepEqual(readersOf('docs/tutorials/first-deploy.md'), ['stock', 'tutorial'])
+  assert.deepEqual(readersOf('docs/explanation/architecture.md'), [])
+  assert.ok(readersOf('packages/backup/src/index.ts').includes('backup'))
 })
 
 test('each package that has system tests has a smoke test', () => {
-  const packagesOf = (files: readonly string[]) => new Set(files.map((file) => file.split('/')[1]))
   const system = globSync('packages/*/test/**/*.node.spec.ts', { cwd: root })
-  assert.deepEqual(packagesOf(SMOKE), packagesOf(system))
+  assert.deepEqual(new Set(matchingFiles(SMOKE).map(packageOf)), new Set(system.map(packageOf)))
 })
 
 test('a listed file that does not exist is an error', () => {
-  assert.throws(() => listed('ram/test/gone.node'), /packages\/ram\/test\/gone\.node\.spec\.ts/)
+  assert.throws(() => matchingFiles(['packages/ram/test/gone.spec.ts']), /ram\/test\/gone\.spec/)
 })
 
 test('npm test with a filter finds a file outside the quick projects', () => {
   const file = 'packages/disk/test/private-file.node.spec.ts'
   assert.ok(!SMOKE.includes(file))
-  assert.match(node('scripts/ci/quick-tests.ts', file), /^[1-9]\d* passed, 0 failed/m)
+  const said = run(process.execPath, 'scripts/ci/quick-tests.ts', file)
+  assert.match(said, /^[1-9]\d* passed, 0 failed/m)
 })

@@ -17,6 +17,21 @@ const NOTHING: Counts = { passed: 0, failed: 0, failures: [], skipped: [], fault
 
 const faulty = (fault: string): Counts => ({ ...NOTHING, failed: 1, faults: [fault] })
 
+/** Returns the counts of something that could not run. */
+export function skippedWith(reason: string): Counts {
+  return { ...NOTHING, skipped: [reason] }
+}
+
+export function addCounts(all: readonly Counts[]): Counts {
+  return {
+    passed: all.reduce((sum, { passed }) => sum + passed, 0),
+    failed: all.reduce((sum, { failed }) => sum + failed, 0),
+    failures: all.flatMap(({ failures }) => failures),
+    skipped: all.flatMap(({ skipped }) => skipped),
+    faults: all.flatMap(({ faults }) => faults),
+  }
+}
+
 interface VitestReport {
   readonly testResults: readonly {
     readonly name: string

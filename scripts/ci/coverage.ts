@@ -42,7 +42,7 @@ function addLine(file: string, line: number): void {
 
 function addWorkers(): void {
   const reports = globSync(join(root, 'coverage/workers/*.json'))
-  if (reports.length === 0) throw new Error('coverage/workers has no report: run .ci/run')
+  if (reports.length === 0) throw new Error('coverage/workers has no report: run npm run test:all')
   for (const report of reports) {
     const ran = JSON.parse(readFileSync(report, 'utf8')) as Record<string, readonly number[]>
     for (const [file, ofFile] of Object.entries(ran)) for (const line of ofFile) addLine(file, line)

@@ -11,7 +11,7 @@ import { json } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { carryOut } from '../../packages/drills/src/node-client.ts'
 import { qemuIo } from '../../packages/node/test/volumes-kit.ts'
-import { ROUTER, shell, VpnDevice } from '../../packages/node/test/vpn-device.ts'
+import { ROUTER, shell, VpnDevice } from '../../e2e/support/vpn-device.ts'
 import { addressOf, CLIENT_ADDRESS, DIRECTORY, eventually } from './released-network.ts'
 
 const ETCD_PORT = 2379

@@ -1,4 +1,4 @@
-// Process 1 of the guest that scripts/manual/arm64-guest.ts boots: mounts what the tests look at,
+// Process 1 of the guest that e2e/native/arm64-guest.ts boots: mounts what the tests look at,
 // runs them with its own arguments and environment (the kernel passes both on from its command
 // line), says how they ended, and powers the guest off.
 #define _GNU_SOURCE

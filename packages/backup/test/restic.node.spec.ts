@@ -41,7 +41,6 @@ interface Site {
 
 const lacking = (path: string, name: string): string =>
   existsSync(path) ? '' : ` (skipped without ${name})`
-const noConda = real.PROGRAMS === '' ? ' (skipped: run by npm run place-servers)' : ''
 
 function newStack(): InstanceType<typeof AsyncDisposableStack> {
   const stack = new AsyncDisposableStack()
@@ -145,17 +144,16 @@ const noWebDav = lacking(real.APACHE, 'apache2-bin') || lacking('/usr/bin/rclone
 
 for (const [version, program, noRestic] of [
   ["Debian's restic", '/usr/bin/restic', lacking('/usr/bin/restic', 'restic')],
-  ['a recent restic', NEWEST, noConda],
+  ['a recent restic', NEWEST, real.NO_PROGRAMS],
 ] as const) {
   describe.skipIf(noRestic)(version + noRestic, { timeout: 600_000 }, () => {
     for (const [where, start, lack] of [
       ['in a directory', inFolder, ''],
       ['on Apache', onApache, noWebDav],
-      ['on MinIO', onMinio, noConda],
+      ['on MinIO', onMinio, real.NO_PROGRAMS],
     ] as const) {
       // The short form runs each of the next two tests on one kind of target.
-      const unless = (short: typeof start): string =>
-        lack || (start === short || real.PROGRAMS !== '' ? '' : ONLY_LONG)
+      const unless = (short: typeof start): string => lack || (start === short ? '' : ONLY_LONG)
       const [noReads, noAbort] = [unless(inFolder), unless(onApache)]
 
       it.skipIf(noReads)(`checks, prunes and reads backups ${where}${noReads}`, async () => {
@@ -219,7 +217,7 @@ for (const [version, program, noRestic] of [
       })
 
       // The short form has the single kill above.
-      if (!IS_LONG_FORM && real.PROGRAMS === '') continue
+      if (!IS_LONG_FORM) continue
       it.skipIf(lack)(`finds no harm after a kill at each step ${where}${lack}`, async () => {
         const site = await start()
         const restic = resticAt(program, site)

@@ -1,4 +1,4 @@
-import { chmod, chown, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { chmod, chown, mkdtemp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Duplex, PassThrough } from 'node:stream'
@@ -49,12 +49,12 @@ test('suggests usermod or chown as the fix for an inaccessible KVM device', asyn
   }
 })
 
-test('a KVM device that may not be opened is the reason for emulation', async ({ skip }) => {
-  skip(process.getuid?.() === 0, 'root may open every file')
+test('a KVM device that may not be opened is the reason for emulation', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'mycelium-test-'))
   try {
     const device = join(folder, 'kvm')
-    await writeFile(device, '', { mode: 0 })
+    // Root may open every ordinary file for writing, but not a read-only one of procfs.
+    await symlink('/proc/sys/kernel/osrelease', device)
     expect(await probeAccelerator({ qemu, image, kvmDevice: device })).toEqual({
       accelerator: 'tcg',
       reason: `${device} may not be opened by this user`,

@@ -14,7 +14,6 @@ const { login } = real
 const init = { login, timeoutMs: 60_000 }
 const data = Uint8Array.of(1)
 const noApache = existsSync(real.APACHE) ? '' : ' (skipped without apache2-bin)'
-const noStores = real.PROGRAMS === '' ? ' (skipped: run by npm run place-servers)' : ''
 
 function against(
   server: { name: string; lacks?: string; start: (stack: Stack) => Promise<real.NewPlace> },
@@ -94,8 +93,8 @@ against({ name: 'Apache with DAV', lacks: noApache, start: real.startApache }, (
     expect(found).toEqual([data, data, undefined])
   })
 })
-against({ name: 'MinIO', lacks: noStores, start: real.startMinio }, isFit)
-against({ name: 'SeaweedFS', lacks: noStores, start: real.startSeaweed }, isFit)
-against({ name: 'Garage', lacks: noStores, start: real.startGarage }, isUnfit)
+against({ name: 'MinIO', lacks: real.NO_PROGRAMS, start: real.startMinio }, isFit)
+against({ name: 'SeaweedFS', lacks: real.NO_PROGRAMS, start: real.startSeaweed }, isFit)
+against({ name: 'Garage', lacks: real.NO_PROGRAMS, start: real.startGarage }, isUnfit)
 against({ name: 'a stand-in for S3', start: startS3StandIn }, isFit)
 against({ name: 'one that ignores conditions', start: (s) => startS3StandIn(s, false) }, isUnfit)

@@ -13,7 +13,7 @@ import { type NativeEngine, nativeEngineLack, startNativeEngine } from '../../sr
 import { busyboxArchive, execute, open, sourceOf } from './engine-kit.ts'
 
 const lack = nativeEngineLack()
-const notLong = IS_LONG_FORM ? '' : ' (only in npm run test:long)'
+const notLong = IS_LONG_FORM ? '' : ' (only in the long form)'
 const NAME = 'shop.example.test'
 const { publicKey, privateKey: issuerKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
 let native: NativeEngine

@@ -1,0 +1,17 @@
+/** Runs programs/shares.ts, in which a guest mounts an NFS and an SMB share. */
+import { prepareComposeGuest, prepareContainerArchive } from '@mycelium/images'
+import { ONLY_LONG } from '@mycelium/test-support/long-form'
+import { it } from 'vitest'
+import { NOT_CONTAINED, runContained } from '../support/contained-kit.ts'
+import { NO_NAS } from './nas.ts'
+
+const NOT_TRIED = ONLY_LONG || NOT_CONTAINED || NO_NAS
+
+it.skipIf(NOT_TRIED).for([
+  { part: 'boot', what: 'a guest that boots without its NAS waits, and starts when it is back' },
+  { part: 'deaths', what: 'each line on NFS and on SMB is there once after 20 failures' },
+])(`$what${NOT_TRIED}`, { timeout: 3_600_000 }, async ({ part }, { signal }) => {
+  await prepareComposeGuest({ signal })
+  await prepareContainerArchive('busybox', { signal })
+  console.log(await runContained('shares', signal, part))
+})

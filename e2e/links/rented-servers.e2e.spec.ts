@@ -1,0 +1,11 @@
+/** Runs programs/rented-servers.ts, the end-to-end test of public addresses and firewalls. */
+import { shortOrLong } from '@mycelium/test-support/long-form'
+import { it } from 'vitest'
+import { NOT_CONTAINED, runContained } from '../support/contained-kit.ts'
+
+it.skipIf(NOT_CONTAINED)(
+  `machines with public addresses work behind the documented firewall${NOT_CONTAINED}`,
+  { timeout: 900_000 },
+  async ({ signal }) =>
+    void (await runContained('rented-servers', signal, shortOrLong('short', 'long'))),
+)

@@ -1,0 +1,36 @@
+/** Turns the manifest into jobs. A job is a static check, or one form of a subject. */
+import { STATIC_CHECKS } from '../../e2e/quick.ts'
+import { type FormName, type Need, type Step, type Subject, vitest } from '../../e2e/subject.ts'
+import type { Planned, Timing } from './schedule.ts'
+import { testFilesOf } from './test-sets.ts'
+
+export interface Job extends Timing {
+  readonly name: string
+  readonly form: FormName
+  readonly needs: readonly Need[]
+  readonly steps: readonly Step[]
+  /** It is undefined for a check. */
+  readonly subject?: Subject
+}
+
+export function stepsOf(subject: Subject, form: FormName): Step[] {
+  const files = testFilesOf(subject)
+  // The runner runs several subjects at once, so each gets one worker.
+  const tests = files.length === 0 ? [] : [vitest('test', '--no-file-parallelism', ...files)]
+  return [...tests, ...(subject[form].steps ?? subject.short.steps ?? [])]
+}
+
+export function subjectJob({ standing: { subject, form }, startByMs }: Planned): Job {
+  const { needs = [], isExclusive = false } = subject[form]
+  const name = form === 'short' ? subject.name : `${subject.name} (long)`
+  const steps = stepsOf(subject, form)
+  return { name, form, needs: [...subject.needs, ...needs], steps, subject, isExclusive, startByMs }
+}
+
+export function checkJob(step: Step): Job {
+  const needs: readonly Need[] = step.script === 'check:format-native' ? ['format'] : []
+  const timing = { isExclusive: false, startByMs: Infinity }
+  return { name: step.script, form: 'short', needs, steps: [step], ...timing }
+}
+
+export const STATIC_JOBS: readonly Job[] = STATIC_CHECKS.map(checkJob)
