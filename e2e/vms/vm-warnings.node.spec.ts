@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { NodeStatus } from '@mycelium/component'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { eventually, Garden } from './decisions-kit.ts'
+import { eventually, Garden } from '../support/decisions-kit.ts'
 
 it('status has the warnings about definitions beside those about hosts', async () => {
   vi.stubEnv('MYCELIUM_COMPONENTS', join(import.meta.dirname, 'programs/aged-guests.ts'))
