@@ -455,7 +455,7 @@ const EVENTS: readonly EventName[] = Object.keys({
   machine: 0,
   fault: 0,
   tracker: 0,
-  standby: 0,
+  backup: 0,
   'in-sync': 0,
   pacing: 0,
   epoch: 0,
