@@ -8,12 +8,7 @@ import { announceLeave, askForCertificate } from './authority-requests.ts'
 import { gatherSignatures } from './co-signing.ts'
 import { createConnectionEncrypter } from './connection-encrypter.ts'
 import type { EncrypterComponents } from './connection-encrypter.ts'
-import {
-  COMPATIBILITY_VERSION,
-  ISSUER_ADDRESSES_MAX,
-  KEY_BYTES,
-  RENEWAL_RETRY_MS,
-} from './constants.ts'
+import { COMPATIBILITY_VERSION, KEY_BYTES, RENEWAL_RETRY_MS } from './constants.ts'
 import { signedBytes } from './core/envelope.ts'
 import { nodeIdOf, publicKeyOf } from './core/ids.ts'
 import type {
@@ -250,10 +245,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
   createToken(init: CreateTokenInit = {}): Promise<CreatedToken> {
     return this.#serial.run(async () => {
       const addresses = init.addresses ?? this.#service?.addresses() ?? []
-      const token = await this.#admission.createToken(
-        init,
-        addresses.slice(0, ISSUER_ADDRESSES_MAX),
-      )
+      const token = await this.#admission.createToken(init, addresses.slice(0, 16))
       this.#deps.audit?.append({ event: 'token:created', detail: { id: token.id } })
       return token
     })
@@ -432,9 +424,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
   #peersForJoiner(): readonly PeerAddresses[] {
     const service = this.#service
     if (service === undefined) return []
-    // A joiner rejects a welcome with more addresses.
-    const addresses = service.addresses().slice(0, ISSUER_ADDRESSES_MAX)
-    return [{ node: this.node, addresses }, ...service.peerAddresses()]
+    return [{ node: this.node, addresses: service.addresses() }, ...service.peerAddresses()]
   }
 
   #checkNoMember(): void {

@@ -12,6 +12,7 @@ import { messageOf } from '@mycelium/interface/errors'
 import { HANDSHAKE_PROTOCOL } from './connection-encrypter.ts'
 import {
   HANDSHAKE_TIMEOUT_MS,
+  ISSUER_ADDRESSES_MAX,
   PUSH_FACTS_MAX,
   SESSION_MARGIN_MS,
   SWEEP_INTERVAL_MS,
@@ -80,7 +81,7 @@ export interface MembershipServiceDeps {
 
 /** The libp2p service of a membership. */
 export interface MembershipService extends Startable {
-  /** Returns this node's addresses, for use in tokens. */
+  /** Returns as many of this node's addresses as a token or a welcome may have. */
   addresses(): readonly string[]
 }
 
@@ -128,7 +129,7 @@ export class Libp2pMembershipService implements MembershipService {
   }
 
   addresses(): readonly string[] {
-    return this.#components.addressManager.getAddresses().map((address) => address.toString())
+    return this.#components.addressManager.getAddresses().slice(0, ISSUER_ADDRESSES_MAX).map(String)
   }
 
   /** Returns the sessions of connected members, in no particular order. */
