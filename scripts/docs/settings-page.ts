@@ -49,7 +49,7 @@ export function settingsPage(composition: Composition, source: string): string {
 }
 
 function valuesOf(schema: Schema): string {
-  const { type, anyOf, items = {}, minimum = 0, maximum = 0, maxItems } = schema
+  const { type = '', anyOf, items = {}, minimum = 0, maximum = 0, maxItems } = schema
   const choices = schema.enum ?? ('const' in schema ? [schema.const] : undefined)
   if (choices) return oneOf(choices.map((choice) => code(String(choice))))
   if (anyOf) return oneOf(anyOf.map(valuesOf))
