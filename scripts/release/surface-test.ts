@@ -7,31 +7,31 @@ import { surfaceOfCheckout } from './surface-of-checkout.ts'
 import { type Change, compareSurface, type Renaming, type SurfaceLine } from './surface.ts'
 import { root } from '../../test-support/system.ts'
 
-describe('a change since a release', () => {
-  const released = new Map([
-    ['ram', ['. Deps: interface', '. Deps.readonly clock: Clock', '. open(): Region']],
-    ['node', ['mycelium up', 'mycelium up --name VALUE', 'mycelium up --name must be given']],
-  ])
-  const ram: readonly SurfaceLine[] = (released.get('ram') ?? []).map((text) => ({ text }))
-  const up: readonly SurfaceLine[] = (released.get('node') ?? []).map((text) => ({ text }))
-  const faultsOf = (
-    lines: readonly SurfaceLine[],
-    nodeLines: readonly SurfaceLine[] = up,
-    changes: readonly (Change | Renaming)[] = [],
-  ): readonly string[] =>
-    compareSurface(
-      released,
-      new Map([
-        ['ram', lines],
-        ['node', nodeLines],
-        ['new', [{ text: '. anything' }]],
-      ]),
-      changes,
-    )
-  const open = { file: 'ram', was: '. open(): Region', is: '. open(x?: X): Region' }
-  const changed = [...ram.slice(0, 2), { text: open.is }]
-  const clone: SurfaceLine = { text: '. Deps.clone(): Deps', neededIn: '. Deps' }
+const sample = new Map([
+  ['ram', ['. Deps: interface', '. Deps.readonly clock: Clock', '. open(): Region']],
+  ['node', ['mycelium up', 'mycelium up --name VALUE', 'mycelium up --name must be given']],
+])
+const ram: readonly SurfaceLine[] = (sample.get('ram') ?? []).map((text) => ({ text }))
+const up: readonly SurfaceLine[] = (sample.get('node') ?? []).map((text) => ({ text }))
+const faultsOf = (
+  lines: readonly SurfaceLine[],
+  nodeLines: readonly SurfaceLine[] = up,
+  changes: readonly (Change | Renaming)[] = [],
+): readonly string[] =>
+  compareSurface(
+    sample,
+    new Map([
+      ['ram', lines],
+      ['node', nodeLines],
+      ['new', [{ text: '. anything' }]],
+    ]),
+    changes,
+  )
+const open = { file: 'ram', was: '. open(): Region', is: '. open(x?: X): Region' }
+const changed = [...ram.slice(0, 2), { text: open.is }]
+const clone: SurfaceLine = { text: '. Deps.clone(): Deps', neededIn: '. Deps' }
 
+describe('a change since a release', () => {
   test('what is new breaks nobody', () => {
     assert.deepEqual(faultsOf([...ram, { text: '. close(): void' }]), [])
     assert.deepEqual(faultsOf([...ram, { ...clone, neededIn: '. Other' }]), [])
@@ -65,6 +65,9 @@ describe('a change since a release', () => {
       stale,
     ])
   })
+})
+
+describe('a renamed definition', () => {
   test('a renamed export passes only with an alias, and with all its members', () => {
     const renaming = { file: 'ram', renamed: 'Deps', to: 'Needs' }
     const lines = ram.map(({ text }) => ({ text: text.replace('Deps', 'Needs') }))

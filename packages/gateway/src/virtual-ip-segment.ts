@@ -27,7 +27,8 @@ export interface VirtualIpSegment extends Segment {
   publish(ports: readonly PublishedPort[], outgoing?: readonly OutgoingRoute[]): void
   /**
    * Claims a virtual IP as soon as ARP probes find it free, and prompts the clients of its TCP
-   * connections to send again. Throws the system's error in the cases that `whyNoVirtualIp` reports.
+   * connections to send again. Throws the system's error in the cases that `whyNoVirtualIp`
+   * reports.
    */
   open(init: VirtualIpInit): VirtualIp
 }
