@@ -95,6 +95,8 @@ export class Libp2pMembershipService implements MembershipService {
   #isStarted = false
   #cancelSweep: () => void = () => undefined
   #nextSyncAt = 0
+  /** The time by which every handshake with this node's previous certificate has ended. */
+  #oldCertificateUntil = -Infinity
 
   constructor(deps: MembershipServiceDeps, components: MembershipComponents) {
     this.#deps = deps
@@ -347,10 +349,13 @@ export class Libp2pMembershipService implements MembershipService {
     this.#prune()
     const now = clock.now()
     for (const connection of this.#connections()) {
-      // Only the side that dialled starts the re-authentication.
-      const session = host.sessions.get(nodeOf(connection.remotePeer))
-      const isDue = session !== undefined && now >= session.endsAt - SESSION_MARGIN_MS
+      const session = this.#sessionOf(connection)
+      if (session === undefined) continue
+      // Only the side that dialled renews a session.
+      const isDue = now >= session.endsAt - SESSION_MARGIN_MS
       if (isDue && connection.direction === 'outbound') this.#proveAgain(connection)
+      const until = this.#oldCertificateUntil
+      if (session.provenAt < until && now >= until) this.#present(connection)
     }
     if (now >= this.#nextSyncAt) {
       this.#nextSyncAt = now + SYNC_INTERVAL_MS
@@ -362,17 +367,25 @@ export class Libp2pMembershipService implements MembershipService {
   }
 
   /**
-   * Presents a new certificate on every connection, so that a revocation of its serial takes
-   * effect. It skips peers whose certificate is not yet valid by our clock, which must have been
-   * set back: the handshake would close the connection. Any new fact, including a revocation,
-   * closes it anyway.
+   * Presents a new certificate to every connected peer, so that its type counts and a revocation of
+   * its serial takes effect. A connection may close meanwhile, and a handshake that began with the
+   * old certificate may end later and replace the session. So once all of those have ended, the
+   * sweep presents it again until that succeeds.
    */
   proveAgain(): void {
+    this.#oldCertificateUntil = this.#deps.clock.now() + HANDSHAKE_TIMEOUT_MS
+    for (const connection of this.#connections()) this.#present(connection)
+  }
+
+  /**
+   * Presents this node's certificate. It skips a peer whose certificate is not yet valid by our
+   * clock, which must have been set back: the handshake would close the connection. Any new fact,
+   * including a revocation, closes it anyway.
+   */
+  #present(connection: Connection): void {
+    const theirs = this.#sessionOf(connection)?.peer.certificate
     const now = unixSecondsOf(this.#deps.clock)
-    for (const connection of this.#connections()) {
-      const theirs = this.#sessionOf(connection)?.peer.certificate
-      if (!theirs || validityOf(theirs, now) !== 'not-yet-valid') this.#proveAgain(connection)
-    }
+    if (!theirs || validityOf(theirs, now) !== 'not-yet-valid') this.#proveAgain(connection)
   }
 
   /** Re-authenticates a connection without interrupting its streams. */

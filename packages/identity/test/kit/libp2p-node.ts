@@ -7,6 +7,7 @@ import { yamux } from '@libp2p/yamux'
 import type { Clock } from '@mycelium/interface'
 import { createLibp2p } from 'libp2p'
 import type { AuditEntry } from '../../src/core/audit-entry.ts'
+import type { TrustSource } from '../../src/core/model.ts'
 import { createMembership } from '../../src/membership.ts'
 import type { MembershipService } from '../../src/membership-service.ts'
 import type { Membership, MembershipInit } from '../../src/membership-types.ts'
@@ -25,16 +26,18 @@ export interface TestNode extends AsyncDisposable {
 export interface TestNodeInit extends MembershipInit {
   readonly store?: IdentityStore
   readonly clock?: Clock
+  readonly trust?: TrustSource
 }
 
 export async function startNode(init: TestNodeInit = {}): Promise<TestNode> {
   const audit: AuditEntry[] = []
-  const { store = createMemoryStore(), clock, ...rest } = init
+  const { store = createMemoryStore(), clock, trust, ...rest } = init
   const membership = await createMembership(
     {
       store,
       audit: { append: (entry) => void audit.push(entry) },
       ...(clock !== undefined && { clock }),
+      ...(trust !== undefined && { trust }),
     },
     rest,
   )

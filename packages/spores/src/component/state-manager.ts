@@ -88,10 +88,9 @@ export class StateManager implements AsyncDisposable {
     await this.keptPlaces.open()
     await this.primary.start()
     this.#ends.use(this.primary)
-    membership.addEventListener('certificate:renewed', ({ detail: { certificate } }) => {
-      const folder = primaryFolder(this.#deps.paths.dataFolder)
-      this.primary.setFolder?.(keepsState(certificate.nodeType) ? folder : undefined)
-    })
+    membership.addEventListener('certificate:renewed', () => this.#followType())
+    // The type may have changed while this node was starting.
+    this.#followType()
     const { state } = this.primary
     const crypto = createCrypto()
     this.#registry = this.#ends.use(
@@ -159,6 +158,14 @@ export class StateManager implements AsyncDisposable {
         if (this.#announced === text) this.#announced = ''
         this.#deps.logger.log('debug', 'node record not published', { error: String(error) })
       })
+  }
+
+  /** Starts or stops the local replica, as the type in this node's certificate demands. */
+  #followType(): void {
+    const { membership, paths } = this.#deps
+    const { nodeType } = membership.status().network?.certificate ?? {}
+    if (nodeType === undefined) return
+    this.primary.setFolder?.(keepsState(nodeType) ? primaryFolder(paths.dataFolder) : undefined)
   }
 
   #makeRemoval(registry: Registry): RevokedRemoval {
