@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
-import { EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
+import { EXIT_NOT_READY, EXIT_USAGE, type NodeStatus } from '@mycelium/component'
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
@@ -44,6 +44,23 @@ it('creates the network that a person names, and never asks a member again', asy
   await using second = new Terminal(`exec ${up()}`)
   await second.until(/home is up, on this machine only/)
   expect(await must('config', 'show', ...at())).toMatch(/^mdns +false /m)
+})
+
+it('says that a member is up when it becomes ready after its first report', async () => {
+  const atVoter = ['--data-dir', place.path('voter')]
+  await must('init', '--name', 'home', ...atVoter)
+  const voter = await place.start('voter', { vms: false })
+  const token = place.put('token', await must('token', 'create', '--type', 'light', ...atVoter))
+  await must('join', '--token-file', token, ...at())
+  await voter[Symbol.asyncDispose]()
+
+  await using terminal = new Terminal(`exec ${up('--no-vms')}`)
+  await terminal.until(/^home is not ready yet: /m)
+  const { listening } = JSON.parse(
+    (await mycelium('status', '-o', 'json', ...at())).stdout,
+  ) as NodeStatus
+  await place.start('voter', { vms: false, peers: listening })
+  await terminal.until(/^home is up: 1 of 1 other node connected/m)
 })
 
 it.each([

@@ -5,7 +5,7 @@ import { createServer, type RequestListener } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { askCommand, EXIT_NOT_READY, EXIT_SIGNAL_BASE } from '@mycelium/component'
 import type { CommandOptions, CommandResult } from '@mycelium/drills/testing'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { startAdminServer } from '../src/admin/server.ts'
 import { BUILT_IN } from '../src/composition.ts'
 import { BUNDLE } from './bundle.ts'
@@ -68,7 +68,14 @@ describe('an unresponsive daemon', () => {
   })
 })
 
-it('status --wait prints one waiting message when no daemon is running', async () => {
+it.for([
+  ['many polls', 0],
+  ['a first poll that outlasts the time limit', 60_000],
+] as const)('status --wait prints one waiting message after %s', async ([, leapMs]) => {
+  const now = performance.now.bind(performance)
+  let aheadMs = 0
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + (aheadMs += leapMs))
+  onTestFinished(() => clock.mockRestore())
   const outcome = await mycelium('status', '--wait', '--timeout', '1', '-o', 'json', ...at)
   expect(outcome.exitCode).toBe(EXIT_NOT_READY)
   expect(outcome.stderr.split('\n')).toEqual([

@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises'
 import type { ReleaseTry, SettingsTry } from '@mycelium/component'
 import type { CommandContext } from '@mycelium/component/cli'
 import type { Daemon, DaemonInit } from '../daemon.ts'
@@ -5,16 +6,23 @@ import { ignoredConfig } from '../read-config.ts'
 
 type Order = SettingsTry | ReleaseTry
 
+/** How often a node that has started unready is checked, which may go on for days. */
+const POLL_INTERVAL_MS = 250
+
+/** Reports on a node that has become ready. */
+export type OnReady = (daemon: Daemon) => Promise<void>
+
 /**
  * Runs the daemon until the signal aborts, and restarts it to try the network's settings or a
  * release. The log goes to standard error: as sentences on a terminal, otherwise as JSON.
  *
  * @param init - with the options of `up` besides the directories as `args`
+ * @param onStarted - reports on the node. If that is not ready yet, it returns the later report
  */
 export async function runNode(
   init: DaemonInit & { readonly args: readonly string[] },
   { signal }: CommandContext,
-  onStarted: (daemon: Daemon) => Promise<void>,
+  onStarted: (daemon: Daemon) => Promise<OnReady | undefined>,
 ): Promise<void> {
   const { createDaemonLogger } = await import('../daemon-logger.ts')
   const logger = createDaemonLogger(init.effective)
@@ -35,6 +43,7 @@ export async function runNode(
     : startDaemon
   let next: Daemon | undefined = await start(deps, init)
   await releases.confirm()
+  let onReady: OnReady | undefined
   for (let isFirst = true; next !== undefined; isFirst = false) {
     const stopped = await serve(next, isFirst)
     if (stopped === undefined) return
@@ -56,8 +65,13 @@ export async function runNode(
   /** Stops the daemon when it asks for a try, or for good when the signal aborts. */
   async function serve(started: Daemon, isFirst: boolean) {
     await using daemon = started
-    if (isFirst) await onStarted(daemon)
-    const order = await Promise.race([aborted, asked.promise])
+    if (isFirst) onReady = await onStarted(daemon)
+    const ended = Promise.race([aborted, asked.promise])
+    if (onReady !== undefined && (await isReadyBefore(daemon, ended))) {
+      await onReady(daemon)
+      onReady = undefined
+    }
+    const order = await ended
     if (order !== undefined) {
       if ('settings' in order) {
         logger.log('info', 'node restarts to try settings', { revision: order.settings.revision })
@@ -72,6 +86,14 @@ export async function runNode(
     logger.log('info', 'node stops', { socket: daemon.socket, reason })
     return undefined
   }
+}
+
+/** Waits until the node is ready or `end` resolves, and returns whether it was ready first. */
+async function isReadyBefore(daemon: Daemon, end: Promise<unknown>): Promise<boolean> {
+  const wait = { isOver: false }
+  void end.then(() => (wait.isOver = true))
+  while (!wait.isOver && !daemon.status.isReady) await setTimeout(POLL_INTERVAL_MS)
+  return !wait.isOver
 }
 
 async function untilAborted(signal: AbortSignal): Promise<undefined> {

@@ -26,14 +26,14 @@ import { messageOf } from '@mycelium/interface/errors'
 import { writeNodeDefaults } from '../config-files.ts'
 import type { ConfigSource } from '../config.ts'
 import { answerOf, creates, isForeground, obstacleOf, type Situation } from '../core/setup-plan.ts'
-import { setupLines, undoLine } from '../core/up-lines.ts'
+import { setupLines, undoLine, upLines } from '../core/up-lines.ts'
 import { exitCodeOf } from '../failures.ts'
 import { offerPorts } from '../firewall.ts'
 import { compositionOf, configOf } from '../read-config.ts'
 import { runCommand } from '../run-command.ts'
 import { examineMachine, unitState } from '../systemd.ts'
 import { version } from '../version.ts'
-import { runNode } from './run-node.ts'
+import { type OnReady, runNode } from './run-node.ts'
 import { startService } from './start-service.ts'
 
 const NETWORK_NAME_DEFAULT = 'garden'
@@ -233,12 +233,18 @@ async function start(init: Start, context: CommandContext): Promise<number> {
   serveUntilEnd({ isDetached: true })
   const effective = await configOf(paths, flags?.sources)
   const args = flags?.args ?? []
+  const reportLate: OnReady = ({ status }) => {
+    for (const line of upLines(status, context.typed)) context.hint(line)
+    return Promise.resolve()
+  }
   await runNode({ paths, effective, version: version(), args }, context, async () => {
     try {
-      await report(init, await untilReady(init, context), context)
+      const exitCode = await report(init, await untilReady(init, context), context)
+      return exitCode === EXIT_OK ? undefined : reportLate
     } catch (error) {
       // The node keeps running, whatever becomes of its report.
       if (!context.signal.aborted) context.note(`warning: ${messageOf(error)}`)
+      return undefined
     }
   })
   return EXIT_OK

@@ -96,11 +96,11 @@ async function untilReady(options: StatusOptions, context: CommandContext): Prom
       if (status.isReady || isLast) return status
     } catch (error) {
       context.signal.throwIfAborted()
-      if (performance.now() >= endMs || exitCodeOf(error) !== EXIT_NOT_READY) throw error
       if (!isSaid && codeOf(error) === 'ERR_NODE_NOT_RUNNING') {
         isSaid = true
         context.note(`no node listens on ${pathsOf(options).socket} yet; waiting`)
       }
+      if (performance.now() >= endMs || exitCodeOf(error) !== EXIT_NOT_READY) throw error
     }
     await setTimeout(POLL_INTERVAL_MS, undefined, { signal: context.signal })
   }

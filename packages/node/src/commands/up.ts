@@ -17,7 +17,7 @@ import { checkConfig, configOf } from '../read-config.ts'
 import { version } from '../version.ts'
 import type { UpInit } from './setup.ts'
 
-/** How long `up` waits for the node to be ready before it reports that it is not. */
+/** How long `up` waits for the node to be ready before it reports that it is not yet. */
 const READY_MS_MAX = 5_000
 const POLL_INTERVAL_MS = 50
 
@@ -126,13 +126,18 @@ async function up(
   const { signal, isLive, progress, hint, typed } = context
   const init = { paths, effective, version: version(), args: given.flags.args, ...kind }
   const { runNode } = await import('./run-node.ts')
-  await runNode(init, context, async (daemon) => {
-    if (!isLive && !process.stderr.isTTY) return
-    await untilReady(daemon, signal)
-    const { upLines } = await import('../core/up-lines.ts')
-    const lines = dev ? await dev.lines() : upLines(daemon.status, typed)
-    const names = namesOfNodes(daemon.status.members)
+  const { upLines } = await import('../core/up-lines.ts')
+  const report = async ({ status }: Pick<Daemon, 'status'>): Promise<void> => {
+    const lines = dev && status.isReady ? await dev.lines() : upLines(status, typed)
+    const names = namesOfNodes(status.members)
     for (const line of lines) (isLive ? progress : hint)(withNodeNames(line, names))
+  }
+  await runNode(init, context, async (daemon) => {
+    if (!isLive && !process.stderr.isTTY) return undefined
+    await untilReady(daemon, signal)
+    const { status } = daemon
+    await report({ status })
+    return status.isReady ? undefined : report
   })
   return EXIT_OK
 }
