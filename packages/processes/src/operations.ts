@@ -9,7 +9,7 @@ import {
   REPLICA_COUNT,
 } from './constants.ts'
 import { nodesOf, type ProcessDefinition } from './core/definition.ts'
-import type { ProcessReport } from './core/process-report.ts'
+import { isElecting, type ProcessReport } from './core/process-report.ts'
 import { encodeImage } from './core/stored-format.ts'
 import { ProcessConflictError, ProcessNotFoundError, ProcessUnavailableError } from './errors.ts'
 import type { HostContext } from './host-context.ts'
@@ -23,6 +23,8 @@ const PLACE_MS_MAX = 20_000
 const CHANGE_MS_MAX = 300_000
 /** How long a new process waits for its replicas to open their logs. */
 const FOUND_MS_MAX = 30_000
+/** How long a move waits for a leader. An election takes about a second, unless links are cut. */
+const ELECTION_MS_MAX = 20_000
 
 /** A move of a replica. Without `to`, the node with the fewest replicas is chosen. */
 export interface Move {
@@ -80,7 +82,10 @@ export class Operations {
 
   async move(name: string, { from, to }: Move, options: AbortOptions): Promise<ProcessReport> {
     const { definitions } = this.#context
-    const { definition, state, problems } = await this.#manager.inspect(definitions.named(name))
+    const { definition, state, problems } = await this.#poll(options, async (waitedMs) => {
+      const report = await this.#manager.inspect(definitions.named(name))
+      return isElecting(report) && waitedMs < ELECTION_MS_MAX ? undefined : report
+    })
     if (state === 'down' || definition.founders.length === 0) {
       throw new ProcessUnavailableError(`${name} does not run: ${problems.join('; ')}`)
     }

@@ -83,6 +83,7 @@ export async function startCluster(nodes: readonly NodeId[], { depsOf }: Cluster
   return {
     start,
     stop,
+    network,
     giveUp: (node: NodeId) => givenUp.add(node),
     on: (node: NodeId) => hosts.get(node)!,
     pathOf: (node: NodeId, ...names: string[]) => join(folder, node, ...names),

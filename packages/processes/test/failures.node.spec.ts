@@ -130,6 +130,28 @@ describe('a process', () => {
     )
   })
 
+  it('moves a replica when it is asked to during an election', async () => {
+    const cluster = await startCluster([A, B, C, D])
+    await cluster.on(A).run({ ...(await counter()), nodes: [B, C, D] })
+    const pairs = [
+      [B, C],
+      [B, D],
+      [C, D],
+    ] as const
+    for (const [one, other] of pairs) cluster.network.disconnect(one, other)
+    await cluster.until('counter', ({ problems }) => problems.length === 3)
+    const reconnect = async () => {
+      // The replicas answer this after they have answered the move's first request.
+      expect(await cluster.on(A).list()).toMatchObject([{ state: 'down' }])
+      for (const [one, other] of pairs) cluster.network.connect(one, other)
+    }
+    const [{ definition }] = await Promise.all([
+      cluster.on(A).move('counter', { from: B }),
+      reconnect(),
+    ])
+    expect(definition.replicas.map(({ node }) => node).sort()).toEqual([A, C, D])
+  })
+
   it('names the remedy when an input takes more CPU time than it may', async () => {
     const cluster = await startCluster([A, B, C])
     const module = await program('(drop (call $sock_accept #3 #0 #12)) (loop $spin (br $spin))')

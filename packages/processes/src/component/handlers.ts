@@ -14,7 +14,7 @@ import type { ProcessHost } from '../process-host.ts'
 import type { PROCESS_COMMANDS } from './commands.ts'
 import type { Context } from './context.ts'
 import { viewOf } from './describe.ts'
-import { type Listeners, tryAddress } from './listeners.ts'
+import type { Listeners } from './listeners.ts'
 import type { ProcessStore } from './store.ts'
 
 type ProcessHandlers = Handlers<typeof PROCESS_COMMANDS>
@@ -82,7 +82,8 @@ function runHandler(deps: Deps): ProcessHandlers['process.run'] {
   return async (input, { conversation, signal }) => {
     await prepare(deps, input.pipe?.to, { signal })
     const node = input.isEverywhere ? undefined : fabric.nodeId
-    const address = input.listen && { ...(await tryAddress(input.listen)), node }
+    using reserved = input.listen && (await listeners.reserve(input.name, input.listen))
+    const address = reserved && { ...reserved.address, node }
     await conversation.send({})
     const module = await receiveBytes(conversation, input.moduleBytes)
     const files: ProgramFile[] = []

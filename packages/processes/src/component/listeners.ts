@@ -8,6 +8,11 @@ import { Serial } from '@mycelium/interface/serial'
 import { CONNECTIONS_MAX } from '../constants.ts'
 import type { ProcessAddress, ProcessDefinition } from '../core/definition.ts'
 
+/** An address that is kept for a process that is starting. Disposing it frees an unused one. */
+export interface Reservation extends Disposable {
+  readonly address: ProcessAddress
+}
+
 /** Listens on the addresses that the process table names for this node. */
 export class Listeners implements AsyncDisposable {
   readonly #self: NodeId
@@ -15,6 +20,8 @@ export class Listeners implements AsyncDisposable {
   /** The servers and the reasons for missing ones, by the id of their process. */
   readonly #servers = new Map<string, Server>()
   readonly #faults = new Map<string, Fault>()
+  /** The servers of reservations, by {@link reservationKey}. */
+  readonly #reserved = new Map<string, Server>()
   readonly #passes = new Serial()
 
   constructor(self: NodeId, services: InnerServices) {
@@ -24,6 +31,24 @@ export class Listeners implements AsyncDisposable {
 
   get faults(): ReadonlyMap<string, Fault> {
     return this.#faults
+  }
+
+  /**
+   * Binds an address before its process exists, and replaces port 0. The process later gets the
+   * same socket, so that no other program can take the port. Rejects with `ERR_ENDPOINTS_LISTEN`.
+   */
+  async reserve(name: string, wanted: ProcessAddress): Promise<Reservation> {
+    const { server, address } = await bind(wanted)
+    const key = reservationKey(name, address)
+    this.#reserved.set(key, server)
+    return {
+      address,
+      [Symbol.dispose]: () => {
+        if (this.#reserved.get(key) !== server) return
+        this.#reserved.delete(key)
+        server.close()
+      },
+    }
   }
 
   async reconcile(definitions: readonly ProcessDefinition[]): Promise<void> {
@@ -48,22 +73,17 @@ export class Listeners implements AsyncDisposable {
   }
 
   async #open({ id, name, address }: ProcessDefinition): Promise<void> {
-    const server = createServer(
-      { allowHalfOpen: true, noDelay: true, keepAlive: true },
-      (socket) => {
+    const key = reservationKey(name, address!)
+    const reserved = this.#reserved.get(key)
+    this.#reserved.delete(key)
+    try {
+      const server = reserved ?? (await bind(address!)).server
+      server.off('connection', cutOff).on('connection', (socket) => {
         // A client that keeps its end open must not keep the daemon from exiting.
         if (this.#services.has(name)) joinStreams(socket.unref(), this.#services.connect(name))
         else cutOff(socket)
-      },
-    )
-    server.maxConnections = 2 * CONNECTIONS_MAX
-    try {
-      await listenOn(server, { host: address!.host, port: address!.port })
-      // A failed accept, as without free descriptors, concerns only that client.
-      this.#servers.set(
-        id,
-        server.on('error', () => {}),
-      )
+      })
+      this.#servers.set(id, server)
       this.#faults.delete(id)
     } catch (error) {
       const message = `the process ${name} ${messageOf(error)}`
@@ -73,10 +93,18 @@ export class Listeners implements AsyncDisposable {
   }
 }
 
-/** Checks that an address is free, and replaces port 0. Rejects with `ERR_ENDPOINTS_LISTEN`. */
-export async function tryAddress(address: ProcessAddress): Promise<ProcessAddress> {
-  const server = createServer((socket) => socket.destroy())
-  const bound = await listenOn(server, address)
-  server.close()
-  return { ...address, ...bound }
+function reservationKey(name: string, { host, port }: ProcessAddress): string {
+  return `${name} ${host} ${port}`
+}
+
+/** Starts a server that cuts off its clients, until it is given another listener. */
+async function bind({
+  host,
+  port,
+}: ProcessAddress): Promise<{ readonly server: Server; readonly address: ProcessAddress }> {
+  const server = createServer({ allowHalfOpen: true, noDelay: true, keepAlive: true }, cutOff)
+  server.maxConnections = 2 * CONNECTIONS_MAX
+  const bound = await listenOn(server, { host, port })
+  // A failed accept, as without free descriptors, concerns only that client.
+  return { server: server.on('error', () => {}), address: { host, port, ...bound } }
 }

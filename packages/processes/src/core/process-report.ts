@@ -27,7 +27,7 @@ export function reportOn(
 ): ProcessReport {
   const all = [...statuses.values()]
   const { replicas, founders } = definition
-  const members = [...raftIdsOf(replicas, 'voter'), ...raftIdsOf(replicas, 'leaving')]
+  const members = membersOf(definition)
   const ready = [...statuses]
     .filter(([node, { state, disk, voters }]) => {
       const id = `${node}/${disk}`
@@ -52,4 +52,18 @@ export function reportOn(
   let state: ProcessReport['state'] = isLoading || founders.length === 0 ? 'starting' : 'down'
   if (ready.length >= QUORUM) state = ready.length >= REPLICA_COUNT ? 'running' : 'degraded'
   return { definition, state: exit ? 'exited' : state, problems, statuses, ready, exit, outvoted }
+}
+
+/** Returns true if a process is down although it has enough replicas to elect a leader. */
+export function isElecting({ state, definition, statuses }: ProcessReport): boolean {
+  const members = membersOf(definition)
+  const able = [...statuses].filter(
+    ([node, status]) => status.state !== 'failed' && members.includes(`${node}/${status.disk}`),
+  )
+  return state === 'down' && able.length >= QUORUM
+}
+
+/** Returns the Raft ids of the replicas that vote. */
+function membersOf({ replicas }: ProcessDefinition): readonly string[] {
+  return [...raftIdsOf(replicas, 'voter'), ...raftIdsOf(replicas, 'leaving')]
 }

@@ -81,17 +81,7 @@ export class CounterNetwork implements AsyncDisposable {
 
   /** Moves a node's replica to the spare node. */
   async moveFrom({ id }: DrillNode): Promise<void> {
-    await this.formation.wait(async () => {
-      try {
-        await this.#entry.command('process.move', { name: NAME, from: id })
-        return undefined
-      } catch (error) {
-        // A process is also down during an election. That refusal has changed nothing.
-        const isDown = error instanceof DrillFailedError && error.message.includes('does not run')
-        if (!isDown) throw error
-        return error.message
-      }
-    }, 'moving the replica')
+    await this.#entry.command('process.move', { name: NAME, from: id })
   }
 
   /** Kills all daemons. They are paused first, so that none sees another die. */
