@@ -1,6 +1,7 @@
-import type { NodeId } from '@mycelium/interface'
+import type { Clock, NodeId } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
 import { createBoottimeClock } from '@mycelium/ram'
+import { createVirtualClock } from '@mycelium/simulator'
 import { expect, test } from 'vitest'
 import { encodeVmRecord } from '../src/core/vm-record.ts'
 import { OutputCommit } from '../src/output-commit.ts'
@@ -10,11 +11,12 @@ function createCommit(
   lease: Partial<HeldLease>,
   shown: string[],
   unsettled: () => Promise<void> | undefined,
+  clock: Clock = createBoottimeClock(),
 ): OutputCommit {
   return new OutputCommit(
     {
       lease: lease as HeldLease,
-      clock: createBoottimeClock(),
+      clock,
       unprotected: 'continue',
       lines: new StatusLines(() => {}),
       signal: new AbortController().signal,
@@ -65,4 +67,32 @@ test('the screen waits for the next checkpoint, and asks for it', () => {
   commit.isBestEffort = true
   commit.whenCommitted(() => shown.push('third'))
   expect(shown).toEqual(['first', 'second', 'third'])
+})
+
+test.for([
+  ['is recorded after the slowest election without a split vote', 2_500, 'departed'],
+  [
+    'is given up if no leader appears, so that the guest goes on',
+    Infinity,
+    'ERR_ENDOPHYTE_NOT_MOVED',
+  ],
+] as const)('a departure %s', async ([, leaderlessMs, expected]) => {
+  const clock = createVirtualClock()
+  const update = async (): Promise<void> => {
+    if (clock.now() < leaderlessMs) throw new Error('there is no leader')
+  }
+  const commit = createCommit({ update }, [], () => undefined, clock)
+  const [node, to] = ['a', 'b'] as [NodeId, NodeId]
+  commit.protect({ type: 'acknowledged', epoch: 1, by: [to] })
+  commit.protect({
+    type: 'depart',
+    departure: { node, to, checkpoint: 2, stoppedAt: 0, bootId: 'x' },
+  })
+  commit.protect({ type: 'acknowledged', epoch: 2, by: [to] })
+  const outcome = commit.departed(to).then(
+    () => 'departed',
+    ({ code }: { code: string }) => code,
+  )
+  await clock.advance(10_000)
+  expect(await outcome).toBe(expected)
 })
