@@ -30,7 +30,12 @@ export class LeasedVolume<Opened extends AsyncDisposable> {
     })
     this.opened = init.acquire(this.signal).then((lease) => {
       this.lease = lease
-      lease.lost.addEventListener('abort', () => this.#end.abort(lease.lost.reason))
+      lease.lost.addEventListener('abort', () => {
+        if (this.signal.aborted) return
+        const fields = { lease: lease.name, why: String(lease.lost.reason) }
+        init.logger.log('warn', 'a volume has lost its lease, and is closed', fields)
+        this.#end.abort(lease.lost.reason)
+      })
       return init.open(lease, this.signal)
     })
     this.opened.then(
