@@ -24,7 +24,8 @@ describe.skipIf(why !== '')(
       async ([role, faults], { expect, signal }) => {
         const args = ['health', '--faults', faults.join(), '--roles', role]
         const report = await runDrill<HealthReport>(args, signal)
-        expect(report, report.problem).toMatchObject({ ok: true, exitCode: 0 })
+        const failure = JSON.stringify([report.problem, report.logs], undefined, 2)
+        expect(report, failure).toMatchObject({ ok: true, exitCode: 0 })
         expect(report.trials).toMatchObject(faults.map((fault) => ({ fault, role })))
       },
     )

@@ -58,9 +58,14 @@ export class CliProcess {
     return this.#process.pid
   }
 
+  /** The last lines of its standard error. */
+  get errorLines(): readonly string[] {
+    return this.#errors.trim().split('\n')
+  }
+
   /** The last line of its standard error. */
   get complaint(): string {
-    return this.#errors.trim().split('\n').at(-1) ?? ''
+    return this.errorLines.at(-1) ?? ''
   }
 
   /** Resolves with its output. Rejects unless it exits with 0. An abort kills the process. */

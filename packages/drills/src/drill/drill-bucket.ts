@@ -23,6 +23,8 @@ export class DrillBucket {
   async form(formation: Formation): Promise<void> {
     await formation.gather()
     await formation.waitVoters()
+    // Both machines take part in the test of a new witness.
+    await formation.waitReady(formation.nodes)
     const listens = (): Promise<string | undefined> =>
       Promise.resolve(this.#url === undefined ? this.#child.complaint : undefined)
     await formation.wait(listens, 'the start of the witness')

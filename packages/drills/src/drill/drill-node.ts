@@ -1,4 +1,4 @@
-import { rm } from 'node:fs/promises'
+import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { primaryFolder } from '@mycelium/spores/component'
 import {
@@ -61,6 +61,11 @@ export class DrillNode implements AsyncDisposable {
   /** The ids of all processes of the machine. */
   get pids(): readonly number[] {
     return this.#init.place.pids?.() ?? []
+  }
+
+  /** The end of the running daemon's log. */
+  get logLines(): readonly string[] {
+    return this.#daemon?.errorLines ?? []
   }
 
   get address(): string {
@@ -189,12 +194,12 @@ export class DrillNode implements AsyncDisposable {
 
   /** Removes its volume replicas, as if their disk had been replaced. */
   async loseCopies(): Promise<void> {
-    await rm(join(this.#dataFolder, 'components', 'volumes', 'copies'), { recursive: true })
+    await removeAtOnce(join(this.#dataFolder, 'components', 'volumes', 'copies'))
   }
 
   /** Removes the disks of its VMs. */
   async loseVmDisks(): Promise<void> {
-    await rm(join(this.#dataFolder, 'disks'), { recursive: true, maxRetries: 10 })
+    await removeAtOnce(join(this.#dataFolder, 'disks'))
   }
 
   async command<Name extends CommandName>(
@@ -275,4 +280,11 @@ export class DrillNode implements AsyncDisposable {
     const { node } = JSON.parse(output) as { readonly node: string }
     this.id = node
   }
+}
+
+/** Removes a directory in one step, because a running daemon may refill it during a deletion. */
+async function removeAtOnce(folder: string): Promise<void> {
+  const aside = `${folder}.removed`
+  await rename(folder, aside)
+  await rm(aside, { recursive: true, maxRetries: 10 })
 }

@@ -1,7 +1,10 @@
-/** Tests what the peers of a drill node observe when it is killed or loses power. */
+/** Tests the faults that a drill node is given: a kill, a power failure and a lost directory. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { whyNotContained } from '../../src/drill/contained.ts'
 import { DrillNode } from '../../src/drill/drill-node.ts'
@@ -64,4 +67,26 @@ describe.skipIf(why)(`the failure of a machine${why && ` (not tried: ${why})`}`,
     await new DrillNode({ ...init, place: { ...init.place, setConnected } }).pullPlug()
     expect.hasAssertions()
   })
+})
+
+it('loses its replicas although its daemon keeps adding files to them', async ({ signal }) => {
+  const folder = mkdtempSync(join(tmpdir(), 'mycelium-drill-node-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const volumes = join(folder, 'victim', 'components', 'volumes')
+  const copies = join(volumes, 'copies')
+  mkdirSync(join(copies, 'first'), { recursive: true })
+  const place = { prefix: [], address: '', listen: '' }
+  const loss = new DrillNode({ name: 'victim', place, folder, signal }).loseCopies()
+  const daemon = { isRunning: true }
+  const refill = async (): Promise<void> => {
+    for (let count = 0; daemon.isRunning; await setImmediate()) {
+      try {
+        mkdirSync(join(copies, `${count++}`))
+      } catch (error) {
+        expect(error).toMatchObject({ code: 'ENOENT' })
+      }
+    }
+  }
+  await Promise.all([loss.finally(() => (daemon.isRunning = false)), refill()])
+  expect(readdirSync(volumes)).toEqual([])
 })

@@ -1,10 +1,12 @@
 import { basename, join } from 'node:path'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { messageOf } from '@mycelium/interface/errors'
 import { createSeededRandom } from '@mycelium/simulator'
 import { DiskWorkload } from '../disk-workload.ts'
 import { DrillNode } from '../drill-node.ts'
 import { DrilledVolume } from '../drilled-volume.ts'
 import { Formation } from '../formation.ts'
+import { DrillFailedError } from '../until.ts'
 import type { Wire } from '../wire.ts'
 import { LoopDisk } from './loop-disk.ts'
 import { type HealthFault, REPORTED_MS_MAX, type Role } from './options.ts'
@@ -16,8 +18,12 @@ import {
   writeKey,
 } from './scenario.ts'
 
-/** The TTL of the volume's lease. It is shorter than the time a leader tolerates a hung disk. */
-const TTL_MS = 3_500
+/**
+ * The TTL of the volume's lease. Under a hung disk it is shorter than the time for which a leader
+ * tolerates that. Other faults may end the leader's replica, and an election with a split vote
+ * outlasts so short a lease. They get the default TTL of volumes.
+ */
+const TTL_MS = { hung: 3_500, other: 10_000, max: 30_000 } as const
 /** The pause between rounds of the workload. These faults last, so a light load meets them too. */
 const REST_MS = 100
 
@@ -34,6 +40,7 @@ export class DiskScenario implements Scenario {
   readonly #failed = new AbortController()
   readonly #user: DiskWorkload
   readonly #volume: DrilledVolume
+  readonly #slack: number
 
   constructor({ folder, note: progress, slack, ...deps }: ScenarioDeps, { places }: Wire) {
     const signal = AbortSignal.any([deps.signal, this.#failed.signal])
@@ -42,21 +49,25 @@ export class DiskScenario implements Scenario {
     })
     this.formation = new Formation({ signal, progress }, { nodes, slack })
     this.#disks = new Map(nodes.map((node) => [node, new LoopDisk(join(folder, node.name))]))
-    const onFailed = (error: unknown): void => this.#failed.abort(error)
+    const onFailed = (cause: unknown): void => {
+      const message = `the volume failed on ${this.#volume.owner.name}: ${messageOf(cause)}`
+      this.#failed.abort(new DrillFailedError(message, { cause }))
+    }
     this.#user = new DiskWorkload({ random: createSeededRandom(1), onFailed }, REST_MS)
-    const ttlMs = Math.min(Math.round(TTL_MS * Math.max(1, slack)), 30_000)
-    this.#volume = new DrilledVolume({ formation: this.formation, user: this.#user }, ttlMs)
+    this.#slack = slack
+    this.#volume = new DrilledVolume({ formation: this.formation, user: this.#user }, this.#ttlMs())
   }
 
   async form(): Promise<void> {
     for (const disk of this.#disks.values()) await disk.create()
     await this.formation.form()
+    await this.formation.waitReady(this.formation.nodes)
     await this.#volume.create()
   }
 
   async inject(fault: HealthFault, role: Role): Promise<Injection> {
     const { victim, other } = await chooseVictim(this.formation, role)
-    await this.#volume.handOver(other)
+    await this.#volume.handOver(other, this.#ttlMs(fault))
     const { names, isOut, repair } = await this.#injectFault(fault, victim, other)
     const expectWorking = async (): Promise<void> => {
       await writeKey(this.formation, other)
@@ -82,6 +93,11 @@ export class DiskScenario implements Scenario {
     }
     // This is not awaited, because its requests end only when the daemons do.
     void this.#user.stop()
+  }
+
+  #ttlMs(fault?: HealthFault): number {
+    const ms = fault === 'disk-hung' ? TTL_MS.hung : TTL_MS.other
+    return Math.min(Math.round(ms * Math.max(1, this.#slack)), TTL_MS.max)
   }
 
   async #injectFault(
@@ -124,7 +140,8 @@ export class DiskScenario implements Scenario {
   async #waitOut(victim: DrillNode): Promise<void> {
     const check = async (): Promise<string | undefined> => {
       const status = await victim.look()
-      if (status?.isReady !== false) return `${victim.name} says: ${status?.message}`
+      if (status === undefined) return `${victim.name} does not respond`
+      if (status.isReady) return `${victim.name} is still ready: ${status.message}`
       return status.primary.isLeader ? `${victim.name} still leads` : undefined
     }
     await this.formation.wait(check, 'stepping down', REPORTED_MS_MAX)
@@ -135,8 +152,9 @@ export class DiskScenario implements Scenario {
     await this.formation.wait(async () => {
       for (const node of this.formation.nodes) {
         const status = await node.look()
-        const left = status?.warnings?.find(({ name }) => name.startsWith('data-disk-'))
-        if (!status?.isReady || left) return `${node.name}: ${left?.message ?? status?.message}`
+        if (status === undefined) return `${node.name} does not respond`
+        const left = status.warnings?.find(({ name }) => name.startsWith('data-disk-'))
+        if (!status.isReady || left) return `${node.name}: ${left?.message ?? status.message}`
       }
       return undefined
     }, 'the recovery')

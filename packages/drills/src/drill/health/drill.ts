@@ -1,3 +1,5 @@
+import { NotReadyError } from '@mycelium/component'
+import { messageOf } from '@mycelium/interface/errors'
 import type { Formation } from '../formation.ts'
 import { DrillFailedError } from '../until.ts'
 import { createWire, type Wire } from '../wire.ts'
@@ -14,6 +16,10 @@ import type { Injection, Scenario, ScenarioDeps } from './scenario.ts'
 import { VmScenario } from './vm-scenario.ts'
 import { WitnessScenario } from './witness-scenario.ts'
 
+/** How many lines of each daemon's log the report of a failure has. */
+const LOG_LINES = 20
+
+type Named = Pick<HealthTrial, 'namedMs' | 'message' | 'fix'>
 type ScenarioClass = new (deps: ScenarioDeps, wire: Wire) => Scenario
 
 const SCENARIOS: Readonly<Record<HealthFault, ScenarioClass>> = {
@@ -36,39 +42,54 @@ export async function drillHealth(
   deps: Omit<ScenarioDeps, 'slack'>,
 ): Promise<HealthReport> {
   const trials: HealthTrial[] = []
-  let doing = ''
-  const runScenario = async (
-    Class: ScenarioClass,
-    faults: readonly HealthFault[],
-  ): Promise<void> => {
-    doing = 'forming'
+  const wanted = inOrderOf(HEALTH_FAULTS, init.faults)
+  for (const [Class, faults] of Map.groupBy(wanted, (fault) => SCENARIOS[fault])) {
     await using wire = await createWire(3, deps.signal)
     await using scenario = new Class({ ...deps, slack: init.slack }, wire)
-    await scenario.form()
-    for (const fault of faults) {
-      for (const role of inOrderOf(ROLES, init.roles)) {
-        doing = `on ${ROLES[role]}, ${HEALTH_FAULTS[fault]}`
-        const injection = await scenario.inject(fault, role)
-        const named = await waitReported(scenario.formation, injection)
-        await injection.expectWorking()
-        await injection.repair()
-        trials.push({ fault, role, ...named })
-        deps.note(`${doing}: reported by all after ${named.namedMs} ms, and repaired`)
+    let doing = 'forming'
+    try {
+      await scenario.form()
+      for (const fault of faults) {
+        for (const role of inOrderOf(ROLES, init.roles)) {
+          const what = `on ${ROLES[role]}, ${HEALTH_FAULTS[fault]}`
+          const named = await runTrial(scenario, { fault, role }, (step) => {
+            doing = `${what}, ${step}`
+          })
+          trials.push({ fault, role, ...named })
+          deps.note(`${what}: reported by all after ${named.namedMs} ms, and repaired`)
+        }
       }
+    } catch (caught) {
+      deps.signal.throwIfAborted()
+      // Node's own timers wrap the abort reason in an `AbortError`.
+      const error = caught instanceof Error && caught.name === 'AbortError' ? caught.cause : caught
+      if (error instanceof NotReadyError) throw error
+      const problem = `${doing}: ${messageOf(error)}`
+      if (!(error instanceof DrillFailedError)) throw new Error(problem, { cause: caught })
+      return { ok: false, trials, problem, logs: logsOf(scenario.formation) }
     }
   }
-  try {
-    const wanted = inOrderOf(HEALTH_FAULTS, init.faults)
-    for (const [Class, faults] of Map.groupBy(wanted, (fault) => SCENARIOS[fault])) {
-      await runScenario(Class, faults)
-    }
-    return { ok: true, trials }
-  } catch (caught) {
-    // Node's own timers wrap the abort reason in an `AbortError`.
-    const error = caught instanceof Error && caught.name === 'AbortError' ? caught.cause : caught
-    if (!(error instanceof DrillFailedError)) throw error
-    return { ok: false, trials, problem: `${doing}: ${error.message}` }
-  }
+  return { ok: true, trials }
+}
+
+/** @param begin - is told each step, worded for the report of a failure */
+async function runTrial(
+  scenario: Scenario,
+  { fault, role }: Pick<HealthTrial, 'fault' | 'role'>,
+  begin: (step: string) => void,
+): Promise<Named> {
+  begin('while injecting that')
+  const injection = await scenario.inject(fault, role)
+  begin(`while ${injection.victim.name} has that fault`)
+  const named = await waitReported(scenario.formation, injection)
+  await injection.expectWorking()
+  begin(`while repairing ${injection.victim.name}`)
+  await injection.repair()
+  return named
+}
+
+function logsOf({ nodes }: Formation): NonNullable<HealthReport['logs']> {
+  return Object.fromEntries(nodes.map(({ name, logLines }) => [name, logLines.slice(-LOG_LINES)]))
 }
 
 function inOrderOf<Name extends string>(table: object, names: readonly Name[]): readonly Name[] {
@@ -76,22 +97,24 @@ function inOrderOf<Name extends string>(table: object, names: readonly Name[]): 
 }
 
 /** Waits until `status` of every node has named the victim, the cause and a remedy. */
-async function waitReported(
-  formation: Formation,
-  { victim, names }: Injection,
-): Promise<Pick<HealthTrial, 'namedMs' | 'message' | 'fix'>> {
-  const silent = new Set(formation.nodes)
+async function waitReported(formation: Formation, { victim, names }: Injection): Promise<Named> {
+  /** The nodes that have not named the fault yet, each with what it says instead. */
+  const silent = new Map(formation.nodes.map((node) => [node, '']))
   let said = { message: '', fix: '' }
   const check = async (): Promise<string | undefined> => {
-    for (const asked of silent) {
-      const { warnings = [] } = (await asked.look()) ?? {}
+    for (const asked of silent.keys()) {
+      const status = await asked.look()
+      const { warnings = [] } = status ?? {}
       const found = warnings.find(({ node, name }) => node === victim.id && names.includes(name))
-      if (found === undefined || found.fix === '') continue
+      if (found === undefined || found.fix === '') {
+        const others = warnings.map(({ name }) => name).join(', ') || 'nothing'
+        silent.set(asked, status === undefined ? 'does not respond' : `warns of ${others}`)
+        continue
+      }
       said = { message: found.message.replace(`${victim.id}: `, ''), fix: found.fix }
       silent.delete(asked)
     }
-    const missing = [...silent].map(({ name }) => name).join(', ')
-    return missing === '' ? undefined : `status says nothing of it on ${missing}`
+    return [...silent].map(([{ name }, instead]) => `${name} ${instead}`).join('; ') || undefined
   }
   return { namedMs: await formation.wait(check, 'reporting the fault', REPORTED_MS_MAX), ...said }
 }

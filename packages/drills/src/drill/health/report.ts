@@ -17,14 +17,18 @@ export interface HealthReport {
   readonly trials: readonly HealthTrial[]
   /** The guarantee that was violated, if any. */
   readonly problem?: string
+  /** With a problem, the last lines that each running daemon has logged, by its name. */
+  readonly logs?: Readonly<Record<string, readonly string[]>>
 }
 
-export function describeHealth({ ok, trials, problem = '' }: HealthReport): readonly string[] {
+export function describeHealth(report: HealthReport): readonly string[] {
+  const { ok, trials, problem = '', logs = {} } = report
   const rows = trials.map(({ fault, role, namedMs, message }) => {
     return [fault, role, `${(namedMs / 1_000).toFixed(1)} s`, message]
   })
   return [
     ...renderTable(['FAULT', 'ON', 'REPORTED AFTER', 'STATUS SAYS'], rows),
+    ...Object.entries(logs).flatMap(([name, lines]) => lines.map((line) => `${name}: ${line}`)),
     ok
       ? 'ok: every node reported each fault with its machine and a fix, and the rest kept working'
       : `FAILED: ${problem}`,

@@ -1,8 +1,7 @@
 import { DatabaseNetwork, type RowClient, VM } from '../database-network.ts'
 import type { DrillNode } from '../drill-node.ts'
-import { BOOT_MS_MAX } from '../failover-options.ts'
+import { BOOT_MS_MAX, PROTECTED_MS_MAX } from '../failover-options.ts'
 import type { Formation } from '../formation.ts'
-import { DrillFailedError } from '../until.ts'
 import { VM_IMAGES } from '../vm-images.ts'
 import { sendIfAlive, type Wire } from '../wire.ts'
 import type { HealthFault, Role } from './options.ts'
@@ -36,19 +35,47 @@ export class VmScenario implements Scenario {
     const active = await this.#network.waitProtected(1)
     const standby = this.formation.nodes.find((node) => node !== active && node !== gateway)
     const victim = role === 'leader' ? active : (standby ?? active)
-    if (fault === 'qemu-hung') await stopQemu(victim)
+    const qemuPid = await this.#waitQemu(victim, role === 'leader' ? 'active' : 'backup')
+    if (fault === 'qemu-hung') sendIfAlive(qemuPid, 'SIGSTOP')
     else await victim.loseVmDisks()
     return {
       victim,
       names: [fault === 'qemu-hung' ? 'qemu-hung' : 'vm-disk-missing'],
       expectWorking: () => this.#waitRows(),
-      repair: async () => void (await this.#network.waitProtected(1)),
+      repair: () => this.#waitRepaired(victim, qemuPid),
     }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#client?.[Symbol.asyncDispose]()
     await this.#network[Symbol.asyncDispose]()
+  }
+
+  /**
+   * Waits until the victim is a standby with a new QEMU. The VM may count as protected long before:
+   * a faulty standby is dropped only after a check, and a faulty active host has yet to move it.
+   */
+  async #waitRepaired(victim: DrillNode, formerPid: number): Promise<void> {
+    await this.#waitQemu(victim, 'backup', formerPid)
+    await this.#network.waitHost(
+      ({ protectedBy }) => protectedBy.includes(victim.id),
+      `protection by ${victim.name}`,
+      PROTECTED_MS_MAX,
+    )
+  }
+
+  /** Waits until a host has this role and a QEMU other than a former one, and returns its id. */
+  async #waitQemu(host: DrillNode, role: 'active' | 'backup', formerPid?: number): Promise<number> {
+    let pid = 0
+    const check = async (): Promise<string | undefined> => {
+      const { here } = await host.command('vm.show', { name: VM })
+      if (here?.role !== role || here.qemuPid === undefined) return here?.text ?? 'it hosts no VM'
+      pid = here.qemuPid
+      return pid === formerPid ? 'it has not been replaced' : undefined
+    }
+    const what = `finding the ${role === 'active' ? 'active' : 'standby'} QEMU on ${host.name}`
+    await this.formation.wait(() => check().catch(String), what, PROTECTED_MS_MAX)
+    return pid
   }
 
   async #waitRows(): Promise<void> {
@@ -58,10 +85,4 @@ export class VmScenario implements Scenario {
     const check = (): string | undefined => client.lacks(client.acknowledged >= wanted)
     await this.#network.until(check, 'committing rows', BOOT_MS_MAX)
   }
-}
-
-async function stopQemu(host: DrillNode): Promise<void> {
-  const { here } = await host.command('vm.show', { name: VM })
-  if (here?.qemuPid === undefined) throw new DrillFailedError(`${host.name} shows no QEMU`)
-  sendIfAlive(here.qemuPid, 'SIGSTOP')
 }
