@@ -18,7 +18,6 @@ import {
   SWEEP_INTERVAL_MS,
   SYNC_BYTES_MAX,
   SYNC_INTERVAL_MS,
-  VECTOR_ENTRIES_PER_FRAME,
 } from './constants.ts'
 import { validityOf } from './core/certificate.ts'
 import type { Handshake, ProvenPeer } from './core/handshake.ts'
@@ -26,6 +25,7 @@ import { publicKeyOf } from './core/ids.ts'
 import type { CoSignedDocument, ServiceMessage, ServiceRequest } from './core/service-messages.ts'
 import type { PeerAddresses } from './core/welcome.ts'
 import { ExchangeError, HandshakeRefusedError } from './errors.ts'
+import { readFacts, readVector, writeFacts, writeVector } from './fact-frames.ts'
 import { exchange } from './framed-stream.ts'
 import type { FramedStream } from './framed-stream.ts'
 import { runHandshake, unixSecondsOf } from './handshake-run.ts'
@@ -463,38 +463,3 @@ const isTransient = ({ reason }: HandshakeRefusedError): boolean =>
   ['timeout', 'busy', 'malformed'].includes(reason)
 
 const nodeOf = (peer: PeerId): NodeId => peer.toString() as NodeId
-
-async function readVector(framed: FramedStream): Promise<ReadonlyMap<string, number>> {
-  const vector = new Map<string, number>()
-  for (;;) {
-    const message = await framed.read('vector', 'end')
-    if (message.kind === 'end') return vector
-    for (const [issuer, number] of message.entries) vector.set(issuer, number)
-  }
-}
-
-async function writeVector(
-  framed: FramedStream,
-  vector: ReadonlyMap<string, number>,
-): Promise<void> {
-  const entries = [...vector]
-  for (let index = 0; index < entries.length; index += VECTOR_ENTRIES_PER_FRAME) {
-    const some = entries.slice(index, index + VECTOR_ENTRIES_PER_FRAME)
-    await framed.write({ kind: 'vector', entries: some })
-  }
-  await framed.write({ kind: 'end' })
-}
-
-async function readFacts(framed: FramedStream): Promise<readonly Uint8Array[]> {
-  const facts: Uint8Array[] = []
-  for (;;) {
-    const message = await framed.read('fact', 'end')
-    if (message.kind === 'end') return facts
-    facts.push(message.envelope)
-  }
-}
-
-async function writeFacts(framed: FramedStream, facts: readonly Uint8Array[]): Promise<void> {
-  for (const envelope of facts) await framed.write({ kind: 'fact', envelope })
-  await framed.write({ kind: 'end' })
-}

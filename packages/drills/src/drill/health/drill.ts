@@ -42,8 +42,11 @@ export async function drillHealth(
   deps: Omit<ScenarioDeps, 'slack'>,
 ): Promise<HealthReport> {
   const trials: HealthTrial[] = []
-  const wanted = inOrderOf(HEALTH_FAULTS, init.faults)
-  for (const [Class, faults] of Map.groupBy(wanted, (fault) => SCENARIOS[fault])) {
+  /** Runs the trials of one scenario, and returns the report if one fails. */
+  const runScenario = async (
+    Class: ScenarioClass,
+    faults: readonly HealthFault[],
+  ): Promise<HealthReport | undefined> => {
     await using wire = await createWire(3, deps.signal)
     await using scenario = new Class({ ...deps, slack: init.slack }, wire)
     let doing = 'forming'
@@ -59,6 +62,7 @@ export async function drillHealth(
           deps.note(`${what}: reported by all after ${named.namedMs} ms, and repaired`)
         }
       }
+      return undefined
     } catch (caught) {
       deps.signal.throwIfAborted()
       // Node's own timers wrap the abort reason in an `AbortError`.
@@ -68,6 +72,11 @@ export async function drillHealth(
       if (!(error instanceof DrillFailedError)) throw new Error(problem, { cause: caught })
       return { ok: false, trials, problem, logs: logsOf(scenario.formation) }
     }
+  }
+  const wanted = inOrderOf(HEALTH_FAULTS, init.faults)
+  for (const [Class, faults] of Map.groupBy(wanted, (fault) => SCENARIOS[fault])) {
+    const failure = await runScenario(Class, faults)
+    if (failure !== undefined) return failure
   }
   return { ok: true, trials }
 }
