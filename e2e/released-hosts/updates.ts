@@ -15,12 +15,7 @@ import { PAGE, SHOP, WEB_PORT } from '../../packages/drills/src/drill/project/sh
 import type { CommandResult } from '../../packages/drills/src/testing.ts'
 import { openGuestCache } from '../../packages/images/src/guest/cache.ts'
 import { commandLineOf, familyOf } from '../../packages/node/test/process-family.ts'
-import {
-  deployShop,
-  exitWith,
-  isolateWithGuests,
-  LAN_RANGE,
-} from '../../scripts/release/released-guests.ts'
+import { deployShop, isolateWithGuests, LAN_RANGE } from '../../scripts/release/released-guests.ts'
 import {
   CURRENT_PROGRAM,
   DIRECTORY,

@@ -38,7 +38,10 @@ test('end-to-end tests are in the directories of subjects', () => {
   assert.deepEqual(globSync('packages/*/test/**/*.e2e.spec.ts', { cwd: root }), [])
   const allowed = ['logs', 'node_modules', 'support', ...SUBJECTS.map(({ name }) => name)]
   const directories = readdirSync(join(root, 'e2e')).filter((name) => !name.includes('.'))
-  assert.deepEqual(new Set(directories).difference(new Set(allowed)), new Set())
+  assert.deepEqual(
+    directories.filter((name) => !allowed.includes(name)),
+    [],
+  )
 })
 
 test('each check is static, the coverage gate, or a step of one short form', () => {
@@ -69,7 +72,10 @@ test('each subject has two forms, whose scripts exist, and names the packages of
 test('each package is named by a subject that does not name all', () => {
   const narrow = SUBJECTS.filter(({ packages }) => packages.length < PACKAGES.length)
   const named = new Set(narrow.flatMap(({ packages }) => packages))
-  assert.deepEqual(new Set(PACKAGES).difference(named), new Set(['component', 'interface']))
+  assert.deepEqual(
+    PACKAGES.filter((name) => !named.has(name)),
+    ['component', 'interface'],
+  )
 })
 
 test('CI always runs npm test, the tutorial, the first command and the checks of releases', () => {
