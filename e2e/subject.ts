@@ -6,7 +6,7 @@ export type FormName = (typeof FORMS)[number]
 
 /**
  * What a subject needs besides the tools that `npm test` installs. The runner installs all but
- * `root` and `nas`, whose packages start file servers. scripts/with-node.sh lists Debian's packages.
+ * `root` and `nas`, whose packages start file servers. with-node.sh lists Debian's packages.
  */
 export type Need =
   | 'root'

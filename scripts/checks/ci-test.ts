@@ -1,4 +1,4 @@
-/** Tests whole runs of CI and of the other commands of the runner in a fake checkout. Prints TAP. */
+/** Tests whole runs of CI and of the runner's other commands in a fake checkout. Prints TAP. */
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -82,7 +82,9 @@ describe('.ci/run', () => {
     assert.match(stdout, /^FAILED .* s {2}backup: /m)
     assert.deepEqual(checkout.results(), recorded)
   })
+})
 
+describe('.ci/run, ended', () => {
   for (const [signal, code, what, programs, sleepers] of [
     ['SIGTERM', 143, 'the tests', { test: PARENT }, 2],
     ['SIGINT', 130, 'the checks', { tool: PARENT, tap: PARENT }, 2],
@@ -164,8 +166,10 @@ describe('the recorded results', () => {
     assert.match(checkout.run('test-subjects', 'lan').stdout, /lan is not recorded/)
     assert.ok(!existsSync(join(checkout.folder, 'e2e/results.json')))
   })
+})
 
-  test('test:long resumes, keeps to a budget, and refuses an unknown subject', () => {
+describe('test:long', () => {
+  test('resumes, keeps to a budget, and refuses an unknown subject', () => {
     const checkout = new FakeCheckout()
     checkout.runLong('lan')
     assert.match(

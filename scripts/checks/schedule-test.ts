@@ -82,7 +82,7 @@ test('nothing runs beside an exclusive subject', async () => {
   assert.deepEqual((await simulate(plan)).starts, ['one 0', 'exclusive 5', 'two 10', 'three 10'])
 })
 
-test('a recorded run takes unknown outcomes first, and only what fits into its budget', async () => {
+test('a recorded run takes unknown outcomes first, and keeps to its budget', async () => {
   const standings = [
     standing('passed', 'passed', 10, 1),
     standing('huge', 'stale', 61, 2),

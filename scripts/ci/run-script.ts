@@ -1,4 +1,4 @@
-/** Runs scripts of package.json, and ends them with all their processes if this process is ended. */
+/** Runs scripts of package.json, and ends all their processes if this process is ended. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** Decides in which order jobs start, which run side by side, and which are left for lack of time. */
+/** Decides in which order jobs start, which run together, and which are left for lack of time. */
 import type { Standing } from './results.ts'
 
 const MINUTE_MS = 60_000
