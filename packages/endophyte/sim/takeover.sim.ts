@@ -1,17 +1,15 @@
 /**
- * Simulates takeovers of one VM on two or three hosts, with the real cores of output commit,
- * succession and leases. `takeover/judge.ts` has the invariants.
+ * Simulates takeovers of one VM on two or three hosts, with the real cores of the standby, the
+ * active host and the leases. Only their I/O and the daemons are modelled. `takeover/judge.ts` has
+ * the invariants.
  *
  * Once the faults end, a guest that is not lost must serve again, with all other hosts in sync. A
  * VM that was stopped must end on all hosts.
  */
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
-import { LeaseTable } from '@mycelium/lease/core'
 import { createWorld, type SimulationResult } from '@mycelium/simulator'
 import { holdsAll } from '../src/core/disk-state.ts'
-import { ProtectionCore } from '../src/core/protection.ts'
-import * as succession from '../src/core/succession.ts'
 import { holdersIn } from '../src/core/vm-record.ts'
 import { Authority } from './takeover/authority.ts'
 import { Faults } from './takeover/faults.ts'
@@ -21,7 +19,7 @@ import { Machine } from './takeover/machine.ts'
 import { Network } from './takeover/network.ts'
 import { note, pick } from './takeover/events.ts'
 import type { Scenario } from './takeover/scenario.ts'
-import { chooseSetup, type Code } from './takeover/setup.ts'
+import { chooseSetup, type DaemonBug } from './takeover/setup.ts'
 
 export const name = 'takeover'
 
@@ -34,13 +32,11 @@ const LIMIT = { stepsMax: 100_000 }
 /** The number of events that a failure prints. */
 const TRACE_EVENTS = 60
 
-const REAL: Code = { ...succession, ProtectionCore, LeaseTable }
-
-/** @param replaced - parts with a known bug that the simulation must find */
-export function simulate(seed: number, replaced: Partial<Code> = {}): SimulationResult {
+/** @param daemonBug - a known bug that the simulation must find */
+export function simulate(seed: number, daemonBug?: DaemonBug): SimulationResult {
   const world = createWorld({ seed, keepTrace: TRACE_EVENTS })
   const setup = chooseSetup(world)
-  const parts = { world, setup, code: { ...REAL, ...replaced } }
+  const parts = { world, setup, daemonBug }
   const judge = new Judge(setup.isBestEffort)
   const grantor = new Grantor({ ...parts, judge })
   try {

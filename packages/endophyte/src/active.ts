@@ -3,19 +3,15 @@ import { errorOf, messageOf } from '@mycelium/interface/errors'
 import type { HeldLease } from '@mycelium/lease'
 import type { RamPrimary } from '@mycelium/ram'
 import { readBootId } from '@mycelium/storage'
-import { GUARD_LEAD_MS, PROTECTED_CHECKS_MIN, SAVE_MS_MAX } from './constants.ts'
+import { SAVE_MS_MAX } from './constants.ts'
+import type { ActiveEffect, ActiveInput, EndEffect } from './core/active-steps.ts'
+import { ActiveCore } from './core/active.ts'
 import { decodeVmRecord, type VmDeparture } from './core/vm-record.ts'
 import type { DiskSource } from './disk/disk-source.ts'
 import { CheckpointLoop, type FinalCheckpoint } from './checkpoint-loop.ts'
-import { DiskError, GuestEndedError, QmpLostError, VmLeaseLostError } from './errors.ts'
+import { GuestEndedError, QmpLostError } from './errors.ts'
 import { giveBack, handOver } from './give-back.ts'
-import type {
-  EndophyteEvents,
-  EndophyteStats,
-  MachineFault,
-  VmConfig,
-  WatchPeer,
-} from './host-types.ts'
+import type { EndophyteEvents, EndophyteStats, VmConfig, WatchPeer } from './host-types.ts'
 import type { Machine } from './machine.ts'
 import { OutputCommit } from './output-commit.ts'
 import { forwardFrames } from './forward-frames.ts'
@@ -39,11 +35,13 @@ export interface ActiveDeps {
 }
 
 /**
- * The active role: runs the guest, replicates it to the standbys, and decides when it must stop.
+ * The active role: runs the guest, and replicates it to the standbys. This is the I/O shell around
+ * {@link ActiveCore}.
  */
 export class ActiveVm {
   readonly #deps: ActiveDeps
   readonly #config: VmConfig
+  readonly #core: ActiveCore
   readonly #lines: StatusLines
   readonly #commit: OutputCommit
   /** The sending side of memory replication. It is set by `start` at the latest. */
@@ -56,13 +54,11 @@ export class ActiveVm {
   readonly #epochs: CheckpointLoop
   /** Resolves when starting has ended. Never rejects. */
   #started: Promise<void> = Promise.resolve()
-  #isDeposed = false
   #closing: Promise<unknown> = Promise.resolve()
-  #hasLeft = false
   #kept: FinalCheckpoint | undefined
-  #isShuttingDown = false
-  /** How many consecutive checks found the disk's files missing while a standby was in sync. */
-  #protectedChecks = 0
+  /** Settles when the core has handed the guest over, or has cancelled the move. */
+  #moved: PromiseWithResolvers<void> | undefined
+  #cancelTick: (() => void) | undefined
   /** Where and when the guest was paused, if it was migrated here. */
   readonly #departure: VmDeparture | undefined
   /** True if standbys have the checkpoint with which the guest migrated here. */
@@ -77,6 +73,7 @@ export class ActiveVm {
     this.#hasKeptStandbys = kept.length > 0
     this.#departure = decodeVmRecord(record).departure
     this.#config = config
+    this.#core = new ActiveCore(config.vm)
     const { machine, clock, lease, emit } = deps
     const { signal } = this.#stopping
     this.#lines = new StatusLines((text) => emit('status', { text }))
@@ -92,10 +89,10 @@ export class ActiveVm {
         waiting: () => this.#epochs.wake(),
         unsettled: () => this.#disk?.unsettled,
         blocked: () => this.#standbys.detachAll(),
-        stopped: () => {
-          // The lease record says `stopped`, so no standby restarts the guest from a checkpoint.
-          this.#finish(new GuestEndedError('the guest has shut down'))
-        },
+        leaseChanged: (isInTime) => this.#standbys.leaseChanged(isInTime),
+        confirmed: (channels) => this.#standbys.confirmed(channels),
+        updated: () => this.#step({ type: 'tick' }),
+        stopped: () => this.#step({ type: 'stopped' }),
       },
       record,
       kept,
@@ -105,7 +102,8 @@ export class ActiveVm {
       config,
     )
     const changed = (): void => this.#epochs.wake()
-    const shared = { commit: this.#commit, lines: this.#lines, signal }
+    const hasDisk = machine.disk !== undefined
+    const shared = { commit: this.#commit, lines: this.#lines, signal, hasDisk }
     this.#standbys = new StandbyLinks({ ...deps, ...shared, changed }, config, kept)
   }
 
@@ -122,8 +120,8 @@ export class ActiveVm {
       await started
     } catch (error) {
       // A host that was deposed meanwhile keeps the guest, and `ended` reports that.
-      if (this.#isDeposed) return
-      this.#finish(errorOf(error))
+      if (this.#core.state === 'deposed') return
+      this.#step({ type: 'end', reason: errorOf(error) })
       await this.stop()
       throw error
     }
@@ -133,7 +131,7 @@ export class ActiveVm {
     this.#listenToMachine()
     const { machine, lease, port, clock } = this.#deps
     const { signal } = this.#stopping
-    const loseLease = (): void => this.#deposed()
+    const loseLease = (): void => this.#step({ type: 'lease-lost' })
     const send = (frames: Uint8Array): void => {
       this.#epochs.carried(frames)
       this.#commit.send(frames)
@@ -150,10 +148,10 @@ export class ActiveVm {
     lease.lost.addEventListener('abort', loseLease, { signal })
     this.#disk = machine.disk?.use(lease.epoch, this.#commit, {
       failed: (cause) => this.#diskFailed(cause),
-      broken: (cause) => this.#endByDisk(cause),
+      broken: (cause) => this.#step({ type: 'disk-broken', cause }),
     })
     if (this.#hasKeptStandbys) this.#disk?.beginContinuation()
-    watchFaults({ ...this.#deps, signal, found: (fault, reason) => this.#faulted(fault, reason) })
+    watchFaults({ ...this.#deps, signal, found: (type, error) => this.#step({ type, error }) })
     await machine.cont()
     this.#emitMoved(clock.now())
     // The record is updated only once the guest runs. Until then other hosts may resume it.
@@ -171,7 +169,7 @@ export class ActiveVm {
     if (tracking !== undefined) this.#lines.say(tracking)
     this.#loop = this.#replicate(primary).catch((error: unknown) => {
       // If QEMU is gone, its exit event gives the better reason.
-      if (!(error instanceof QmpLostError)) this.#fail(error)
+      if (!(error instanceof QmpLostError)) this.#step({ type: 'failed', error: errorOf(error) })
     })
   }
 
@@ -225,42 +223,10 @@ export class ActiveVm {
     machine.addEventListener(
       'exited',
       ({ detail }) => {
-        this.#fail(new GuestEndedError(`QEMU ended: ${detail.reason}`))
+        this.#step({ type: 'failed', error: new GuestEndedError(`QEMU ended: ${detail.reason}`) })
       },
       { signal },
     )
-  }
-
-  /** Handles a disk error. Returns true if a standby takes over, so the guest never sees it. */
-  #diskFailed(cause: unknown): boolean {
-    if (!this.#isProtected) {
-      this.#lines.say(`the disk of the guest fails: ${messageOf(cause)}`, 'disk')
-      return false
-    }
-    this.#endByDisk(cause)
-    return true
-  }
-
-  #endByDisk(cause: unknown): void {
-    const message = messageOf(cause)
-    this.#finish(new DiskError(`the disk of the guest fails here: ${message}`, { cause }))
-  }
-
-  /**
-   * Handles a detected fault. Without a standby the guest keeps running, because its memory or its
-   * open disk is the only copy.
-   */
-  #faulted(fault: MachineFault, reason: Error): void {
-    if (fault === 'disk-missing') {
-      this.#protectedChecks = this.#isProtected ? this.#protectedChecks + 1 : 0
-      if (this.#protectedChecks >= PROTECTED_CHECKS_MIN) this.#finish(reason)
-    } else if (this.#isShuttingDown) this.#shutDown(false)
-    else if (this.#isProtected) this.#finish(reason)
-  }
-
-  /** True if another host could take over. Without a quorum, the record names a lost one too. */
-  get #isProtected(): boolean {
-    return this.#commit.inSync.some((id) => this.#standbys.hasCheckpoint(id))
   }
 
   /** Sets the nodes that may be standbys. */
@@ -306,42 +272,21 @@ export class ActiveVm {
 
   /** Ends the VM permanently. If it has a disk, tries to send a final checkpoint first. */
   async shutDown(): Promise<void> {
-    this.#beginShutdown(this.#disk !== undefined)
+    this.#step({ type: 'shut-down' })
     await this.ended
   }
 
-  /** A final checkpoint gives the standbys the guest's last writes, so that it can boot there. */
   #poweredOff(): void {
     this.#commit.hasEndedByItself = true
     this.#epochs.poweredOff()
-    this.#beginShutdown(this.#disk !== undefined && this.#isProtected)
-  }
-
-  #beginShutdown(hasFinalCheckpoint: boolean): void {
-    if (this.#isShuttingDown) return
-    this.#isShuttingDown = true
-    if (!hasFinalCheckpoint) return this.#shutDown(false)
-    // A hung QEMU yields no final checkpoint. `#faulted` handles that case.
-    this.#epochs.leave().then(
-      () => this.#shutDown(true),
-      () => this.#shutDown(false), // no standby has the final checkpoint
-    )
-  }
-
-  /**
-   * Records in the lease that the guest has stopped, which ends the VM here. The guest may run
-   * until the record is committed, but none of its further output is released.
-   */
-  #shutDown(isCaptured: boolean): void {
-    this.#epochs.shutDown()
-    this.#commit.protect({ type: 'shutdown', isCaptured })
+    this.#step({ type: 'powered-off' })
   }
 
   /**
    * True once the guest was handed over. It may still have to resume here: see {@link handOver}.
    */
   get hasLeft(): boolean {
-    return this.#hasLeft
+    return this.#core.state === 'handed-over'
   }
 
   /**
@@ -358,54 +303,104 @@ export class ActiveVm {
    * keeps running.
    */
   async handOver(to: NodeId): Promise<FinalCheckpoint> {
-    const { self: node, holderOf = (id) => id } = this.#config
+    const place = { node: this.#config.self, to }
     const bootId = readBootId()
     let last: FinalCheckpoint
     try {
       last = await this.#epochs.leave(to, (stoppedAt) => {
-        // The record is updated while the checkpoint is in flight, which adds no downtime.
         const checkpoint = this.#commit.openEpoch - 1
-        const departure = { node, to, checkpoint, stoppedAt, bootId }
-        this.#commit.protect({ type: 'depart', departure })
+        this.#step({ type: 'paused', departure: { ...place, checkpoint, stoppedAt, bootId } })
       })
-      await this.#commit.departed(to)
-      this.#stopping.signal.throwIfAborted()
     } catch (error) {
-      this.#commit.protect({ type: 'stay' })
-      this.#epochs.stay(errorOf(error))
+      this.#step({ type: 'not-arrived', error: errorOf(error) })
       throw error
     }
-    this.#hasLeft = true
-    const { lease, clock } = this.#deps
-    this.#finish(new GuestEndedError(`the guest was moved to ${to}`), () =>
-      // If the outcome of the transfer is unknown, the next attempt to acquire the lease decides.
-      handOver(lease, holderOf(to), clock),
-    )
+    this.#moved = Promise.withResolvers()
+    this.#step({ type: 'arrived', to })
+    await this.#moved.promise
     await this.#closing
     return last
   }
 
   /** Stops the guest here, and releases the lease once QEMU is gone. Idempotent. */
   async stop(): Promise<void> {
-    this.#finish(undefined)
+    this.#step({ type: 'end', reason: undefined })
     await this.#closing
   }
 
-  /** Handles the loss of the lease. Under one that lasts, the successor may fail before it runs. */
-  #deposed(): void {
+  /** Handles a disk error. Returns true if a standby takes over, so the guest never sees it. */
+  #diskFailed(cause: unknown): boolean {
+    const effects = this.#decide({ type: 'disk-error', cause })
+    for (const effect of effects) this.#perform(effect)
+    return effects.every(({ type }) => type !== 'show-disk-error')
+  }
+
+  #step(input: ActiveInput): void {
+    for (const effect of this.#decide(input)) this.#perform(effect)
+  }
+
+  /** Gives the core an input with the current facts, and sets its timer. */
+  #decide(input: ActiveInput): ActiveEffect[] {
     const { lease, clock } = this.#deps
-    if (lease.lasts !== true || this.#isShuttingDown || this.#stopping.signal.aborted) {
-      return this.#finish(this.#leaseLost())
+    const { inSync, hasDeparted } = this.#commit
+    const connected = inSync.filter((id) => this.#standbys.hasCheckpoint(id))
+    const hasDisk = this.#disk !== undefined
+    const facts = { now: clock.now(), lease, hasDisk, inSync, connected, hasDeparted }
+    const effects = this.#core.step(input, facts)
+    this.#cancelTick?.()
+    const at = this.#core.nextDeadline()
+    const tick = (): void => this.#step({ type: 'tick' })
+    this.#cancelTick = at === undefined ? undefined : clock.schedule(at, tick)
+    return effects
+  }
+
+  #perform(effect: ActiveEffect): void {
+    switch (effect.type) {
+      case 'protect':
+        return this.#commit.protect(effect.input)
+      case 'stay':
+        this.#moved?.reject(effect.error)
+        return this.#epochs.stay(effect.error)
+      case 'capture-last':
+        this.#epochs.leave().then(
+          () => this.#step({ type: 'captured-last', isCaptured: true }),
+          () => this.#step({ type: 'captured-last', isCaptured: false }), // no standby has it
+        )
+        return
+      case 'end-checkpoints':
+        return this.#epochs.shutDown()
+      case 'show-disk-error':
+        return this.#lines.say(`the disk of the guest fails: ${messageOf(effect.cause)}`, 'disk')
+      case 'end':
+        return this.#finish(effect)
     }
-    this.#isDeposed = true
-    this.#finish(this.#leaseLost(), async () => {
-      const late = new AbortController()
-      // A guest whose state cannot be saved ends, as it does under any other lease.
-      const saved = this.#save().catch(() => undefined)
-      const limit = sleep(clock, SAVE_MS_MAX, late.signal).then(() => undefined)
-      this.#kept = await Promise.race([saved, limit])
-      late.abort()
-    })
+  }
+
+  #finish({ reason, first }: EndEffect): void {
+    this.#stopping.abort(reason)
+    const before = first && (first.type === 'save' ? this.#keep() : this.#transfer(first.to))
+    this.#closing = Promise.all([
+      // Stopping the guest is the most urgent step.
+      before ? before.then(() => this.#endGuest(reason)) : this.#endGuest(reason),
+      // This also ends the loop's wait for an acknowledgement, and disconnects the standbys.
+      this.#primary?.stop().then(() => this.#loop),
+    ])
+  }
+
+  /** If the outcome of the transfer is unknown, the next attempt to acquire the lease decides. */
+  async #transfer(to: NodeId): Promise<void> {
+    const { holderOf = (id) => id } = this.#config
+    this.#moved?.resolve()
+    await handOver(this.#deps.lease, holderOf(to), this.#deps.clock)
+  }
+
+  async #keep(): Promise<void> {
+    const late = new AbortController()
+    // A guest whose state cannot be saved ends, as it does under any other lease.
+    const saved = this.#save().catch(() => undefined)
+    const limit = sleep(this.#deps.clock, SAVE_MS_MAX, late.signal).then(() => undefined)
+    this.#kept = await Promise.race([saved, limit])
+    late.abort()
   }
 
   /** Pauses the guest of a host that is ending, and returns what is needed to resume it. */
@@ -417,38 +412,6 @@ export class ActiveVm {
     const state = await this.#epochs.saveState()
     await this.#disk?.unsettled
     return { name: { fencing: this.#deps.lease.epoch, counter: this.#commit.openEpoch }, state }
-  }
-
-  #leaseLost(): VmLeaseLostError {
-    const { lease } = this.#deps
-    const text = `lease ${lease.epoch} on ${this.#config.vm} is lost: the guest was stopped`
-    return new VmLeaseLostError(text, { cause: lease.lost.reason })
-  }
-
-  /**
-   * Ends the VM after an error. Near the deadline of a lease that does not last, the guard kills
-   * QEMU, so an error at that time is reported as a lost lease.
-   */
-  #fail(error: unknown): void {
-    const { lease, clock } = this.#deps
-    const killedAt = lease.lasts === true ? Infinity : lease.validUntil - GUARD_LEAD_MS
-    if (lease.lost.aborted || clock.now() >= killedAt) this.#finish(this.#leaseLost())
-    else this.#finish(errorOf(error))
-  }
-
-  /**
-   * Ends the VM here.
-   * @param passOn - runs before QEMU ends, to transfer the lease or to save the guest
-   */
-  #finish(reason: Error | undefined, passOn?: () => Promise<void>): void {
-    if (this.#stopping.signal.aborted) return
-    this.#stopping.abort(reason)
-    this.#closing = Promise.all([
-      // Stopping the guest is the most urgent step.
-      passOn ? passOn().then(() => this.#endGuest(reason)) : this.#endGuest(reason),
-      // This also ends the loop's wait for an acknowledgement, and disconnects the standbys.
-      this.#primary?.stop().then(() => this.#loop),
-    ])
   }
 
   async #endGuest(reason: Error | undefined): Promise<void> {

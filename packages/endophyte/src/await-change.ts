@@ -3,7 +3,7 @@ import type { Clock, FencingLeases, LeaseView } from '@mycelium/interface'
 /** Waits for a lease to change after `view`. Returns false if it does not, or `signal` aborts. */
 export async function awaitChange(
   { leases, clock }: { readonly leases: FencingLeases; readonly clock: Clock },
-  { name, version }: LeaseView,
+  { name, version }: Pick<LeaseView, 'name' | 'version'>,
   { withinMs, signal }: { readonly withinMs: number; readonly signal: AbortSignal },
 ): Promise<boolean> {
   const waiting = new AbortController()

@@ -6,6 +6,7 @@ import { createRegion, type Region } from '@mycelium/ram'
 import { cpuModelOf } from './core/qemu-probe.ts'
 import { deviceMemorySizes, SEPARATE_BLOCKS } from './core/firmware.ts'
 import { withoutBlocks } from './core/head-pages.ts'
+import { guardDeadline } from './core/lease-request.ts'
 import { joinStream } from './core/migration-stream.ts'
 import type {
   BootDevices,
@@ -272,13 +273,13 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   bind(lease: HeldLease): void {
     const { signal } = this.#unbinding
     const extend = (): void => {
-      this.#deadline = lease.validUntil
-      this.#guarded?.setDeadline(lease.validUntil)
+      const deadline = guardDeadline(lease)
+      if (deadline === undefined) return
+      this.#deadline = deadline
+      this.#guarded?.setDeadline(deadline)
     }
-    if (lease.lasts !== true) {
-      lease.addEventListener('renewed', extend, { signal })
-      extend()
-    }
+    lease.addEventListener('renewed', extend, { signal })
+    extend()
     this.#release = lease.releaseMessage()
     this.#writeWill()
   }

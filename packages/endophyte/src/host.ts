@@ -6,6 +6,7 @@ import type { Region } from '@mycelium/ram'
 import { ActiveVm } from './active.ts'
 import { StandbyVm, type TakenOver } from './standby.ts'
 import { holdsAll, type LastLease } from './core/disk-state.ts'
+import { bootRecords, isLasting } from './core/lease-request.ts'
 import type { QemuRole } from './core/qemu-command.ts'
 import { decodeVmRecord, encodeVmRecord } from './core/vm-record.ts'
 import type { FinalCheckpoint } from './checkpoint-loop.ts'
@@ -22,7 +23,6 @@ import type {
 } from './host-types.ts'
 import type { Machine } from './machine.ts'
 import type { Heirs } from './machine.ts'
-import { isLasting } from './lease-request.ts'
 import { regain } from './regain.ts'
 
 /** The host's dependencies without the machine, which a factory supplies. */
@@ -85,7 +85,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
 
   async #startActive({ fromDisk = false, after, isNew }: StartOptions): Promise<void> {
     const { leases, clock } = this.#deps
-    const { vm, ttlMs, self, unprotected } = this.#config
+    const { vm, ttlMs } = this.#config
     const { signal } = this.#stopping
     const view = await leases.read(vm, { signal })
     const last = view.record.length > 0 ? decodeVmRecord(view.record) : undefined
@@ -105,18 +105,12 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     const before = isNew === true ? undefined : last
     await this.#openDisk(machine, before && { epoch: view.epoch, record: before }, isNew)
     const lasts = isLasting(this.#config)
-    const terms = {
-      ...(unprotected === 'hold' && { isWaiting: true }),
-      ...(lasts && { isLasting: true }),
-    }
-    const record = encodeVmRecord({ state: 'running', inSync: [], ...terms })
-    // If this host fails before its disk is marked as used, it may still boot from that disk.
-    const inSync = machine.disk ? [self] : []
-    const named = encodeVmRecord({ state: 'running', inSync, ...terms })
+    const { requested, initial } = bootRecords(this.#config, machine.disk !== undefined)
+    const record = encodeVmRecord(requested)
     const lease = await leases.acquire(
       vm,
       // The previous hosts may have failed only just now, so wait for their lease to expire.
-      { ttlMs, record: named, expectVersion: view.version, wait: fromDisk, lasts },
+      { ttlMs, record, expectVersion: view.version, wait: fromDisk, lasts },
       { signal },
     )
     this.emit('lease', { epoch: lease.epoch, at: clock.now() })
@@ -126,7 +120,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
       await machine.start()
       this.#emitMachine(machine)
       await this.#deps.port?.activate({ fencing: lease.epoch }, { signal })
-      await this.#activate({ lease, record })
+      await this.#activate({ lease, record: encodeVmRecord(initial) })
     } catch (error) {
       await machine.stop()
       await giveBack(lease, clock)
@@ -166,7 +160,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     const deps = { ...this.#deps, machine, createTrial, emit }
     const standby = new StandbyVm(deps, this.#config)
     this.#standby = standby
-    standby.isLeaseRequired = this.#isLeaseRequired
+    standby.setLeaseRequired(this.#isLeaseRequired)
     await standby.start()
     this.#emitMachine(machine)
     this.#continued = this.#continue(standby)
@@ -198,7 +192,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   setLeaseRequired(isOn: boolean): void {
     this.#isLeaseRequired = isOn
     this.#active?.setLeaseRequired(isOn)
-    if (this.#standby) this.#standby.isLeaseRequired = isOn
+    this.#standby?.setLeaseRequired(isOn)
   }
 
   openScreen(): Promise<Duplex> | undefined {

@@ -1,8 +1,11 @@
-import type { Clock } from '@mycelium/interface'
-import type { HeldLease } from '@mycelium/lease'
+import type { Clock, MonotonicMs } from '@mycelium/interface'
 
 export interface LeaseTimerDeps {
-  readonly lease: HeldLease
+  readonly lease: {
+    readonly lasts?: boolean
+    readonly validUntil: MonotonicMs
+    addEventListener(type: 'renewed', listener: () => void, options: { signal: AbortSignal }): void
+  }
   readonly clock: Clock
   readonly signal: AbortSignal
   /** Called when the lease becomes late, and when it is in time again. */
@@ -16,7 +19,6 @@ export interface LeaseTimerDeps {
 export class LeaseTimer {
   readonly #deps: LeaseTimerDeps
   #isInTime = true
-  #late = new AbortController()
   #renewed = Promise.withResolvers<void>()
   #cancel = (): void => {}
 
@@ -36,11 +38,6 @@ export class LeaseTimer {
     return this.#isInTime
   }
 
-  /** A signal that aborts when the lease is late, or that has aborted if it is late now. */
-  get late(): AbortSignal {
-    return this.#late.signal
-  }
-
   /** Resolves when the lease is in time, or the signal has aborted. */
   async untilInTime(): Promise<void> {
     if (!this.#isInTime) await this.#renewed.promise
@@ -53,10 +50,9 @@ export class LeaseTimer {
     if (isInTime === this.#isInTime) return
     this.#isInTime = isInTime
     if (isInTime) {
-      this.#late = new AbortController()
       this.#renewed.resolve()
       this.#renewed = Promise.withResolvers()
-    } else this.#late.abort(new Error('the lease was not renewed in time'))
+    }
     changed(isInTime)
   }
 

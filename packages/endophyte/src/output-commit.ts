@@ -3,14 +3,15 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Clock, NodeId, VmPort } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import type { HeldLease } from '@mycelium/lease'
-import { DEPARTURE_MS_MAX, UPDATE_RETRY_MS } from './constants.ts'
-import { type CapturedLines, OutputGate } from './core/output-gate.ts'
+import { UPDATE_RETRY_MS } from './constants.ts'
 import {
-  ProtectionCore,
-  type ProtectionEffect,
-  type ProtectionInput,
-  type UnprotectedPolicy,
-} from './core/protection.ts'
+  OutputCommitCore,
+  type OutputEffect,
+  type OutputInput,
+  type RecordInput,
+} from './core/output-commit.ts'
+import { type CapturedLines, OutputGate } from './core/output-gate.ts'
+import type { UnprotectedPolicy } from './core/protection.ts'
 import {
   decodeVmRecord,
   encodeVmRecord,
@@ -18,7 +19,6 @@ import {
   lastLinesOf,
   type VmRecord,
 } from './core/vm-record.ts'
-import { NotMovedError } from './errors.ts'
 import type { EndophyteEvents } from './host-types.ts'
 import { LeaseTimer } from './lease-timer.ts'
 import { sleep } from './sleep.ts'
@@ -43,6 +43,12 @@ export interface OutputCommitDeps {
   unsettled(): Promise<void> | undefined
   /** Called while no output can be released until the lease is renewed. */
   blocked(): void
+  /** Called when the lease becomes late, and when it is in time again. */
+  leaseChanged(isInTime: boolean): void
+  /** Called with the numbers of the opened channels that may now be used. */
+  confirmed(channels: readonly number[]): void
+  /** Called when an update of the record is committed. */
+  updated(): void
   /** Called once the lease record says that the guest has shut down. */
   stopped(): void
 }
@@ -54,53 +60,39 @@ const UNPROTECTED_LINES: Readonly<Record<UnprotectedPolicy, string>> = {
 
 /**
  * Buffers and releases console and network output, and maintains the lease record. This is the I/O
- * shell around {@link ProtectionCore} and {@link OutputGate}.
+ * shell around {@link OutputCommitCore} and {@link OutputGate}.
  */
 export class OutputCommit {
   readonly #deps: OutputCommitDeps
-  readonly #protection: ProtectionCore
+  readonly #core: OutputCommitCore
   readonly #output = new OutputGate()
   readonly leaseTimer: LeaseTimer
-  #isLeaseRequired = false
-  /** The callbacks of the channels that wait for their confirmation, by number. */
-  readonly #unconfirmed = new Map<number, () => void>()
   /** The screen's output that waits for its checkpoint, in order. Each viewer bounds its own. */
   readonly #uncommitted: { readonly epoch: number; readonly release: () => void }[] = []
-  #lastChannel = 0
-  /** True if output must wait for the standbys, unless best-effort mode overrides that. */
-  #isHeld = true
-  #isBestEffort = false
-  /** True if output passes at once. It follows the two flags above once the disk has settled. */
-  #isOpen = false
-  #holds = 0
   /** The tail of the queue of steps that wait for the local disk. */
   #deferred: Promise<void> | undefined
   #captures = 0
   /** True if frames sent since the last capture are buffered. */
   #hasSent = false
-  /** Called when the record has changed. */
-  #updated: () => void = () => {}
   #isDiskWaiting = false
-  #releasedEpoch = 0
   /** True once a status line has reported that the VM is unprotected. */
   #isUnprotected = false
   #lastLines: readonly string[] = []
   /** True if the guest shut down by itself. Its last console lines then explain why. */
   hasEndedByItself = false
 
-  /** See {@link ProtectionCore} for `record` and `kept`. */
+  /** See {@link OutputCommitCore} for `record` and `kept`. */
   constructor(deps: OutputCommitDeps, record: Uint8Array, kept: readonly NodeId[] = []) {
     this.#deps = deps
-    this.#protection = new ProtectionCore(decodeVmRecord(record), deps.unprotected, kept)
+    this.#core = new OutputCommitCore(decodeVmRecord(record), deps.unprotected, kept)
     const { lease, clock, signal } = deps
-    this.leaseTimer = new LeaseTimer({ lease, clock, signal, changed: () => this.#leaseChanged() })
+    const changed = (isInTime: boolean): void => this.#leaseChanged(isInTime)
+    this.leaseTimer = new LeaseTimer({ lease, clock, signal, changed })
   }
 
   /** While this is on, even output that the standbys have acknowledged needs a lease in time. */
   set isLeaseRequired(isOn: boolean) {
-    if (isOn === this.#isLeaseRequired) return
-    this.#isLeaseRequired = isOn
-    this.#stepLease()
+    this.#step({ type: 'lease-required', isOn })
   }
 
   /** The number of the checkpoint that the guest's latest output belongs to. */
@@ -108,64 +100,31 @@ export class OutputCommit {
     return this.#captures + 1
   }
 
-  /** Resolves when a channel that was just opened may be used. Rejects if `signal` aborts first. */
-  async confirm(signal: AbortSignal): Promise<void> {
-    signal.throwIfAborted()
-    const channel = ++this.#lastChannel
-    const { promise, resolve, reject } = Promise.withResolvers<void>()
-    const abort = (): void => reject(signal.reason)
-    signal.addEventListener('abort', abort)
-    this.#unconfirmed.set(channel, resolve)
-    this.protect({ type: 'opened', channel })
-    try {
-      await promise
-    } finally {
-      signal.removeEventListener('abort', abort)
-      this.#unconfirmed.delete(channel)
-    }
-  }
-
   /** The committed in-sync set. */
   get inSync(): readonly NodeId[] {
-    return this.#protection.inSync
+    return this.#core.protection.inSync
   }
 
-  /**
-   * Resolves when the committed record has the departure and names `to` as in sync. Rejects if that
-   * fails or takes longer than {@link DEPARTURE_MS_MAX}.
-   */
-  async departed(to: NodeId): Promise<void> {
-    const { clock, signal } = this.#deps
-    const until = clock.now() + DEPARTURE_MS_MAX
-    while (!this.#protection.hasDeparted && !signal.aborted && clock.now() < until) {
-      await new Promise<void>((resolve) => {
-        const cancel = clock.schedule(until, resolve)
-        this.#updated = () => {
-          cancel()
-          resolve()
-        }
-        signal.addEventListener('abort', this.#updated, { once: true })
-      })
-    }
-    if (this.#protection.hasDeparted && this.inSync.includes(to)) return
-    throw new NotMovedError(`the move to ${to} was not recorded in the lease in time`)
+  /** True once the committed record has the departure of the current move. */
+  get hasDeparted(): boolean {
+    return this.#core.protection.hasDeparted
   }
 
   /**
    * Returns true if the node may still take over with its current state, so must not be resynced.
    */
   mustStay(node: NodeId): boolean {
-    return this.#protection.mustStay(node)
+    return this.#core.protection.mustStay(node)
   }
 
   /** True if output waits until the standbys have its checkpoint. */
   get isHeld(): boolean {
-    return this.#isHeld && !this.#isBestEffort
+    return this.#core.state === 'held'
   }
 
   /** The latest checkpoint that every standby which could take over has, or 0. */
   get releasedEpoch(): number {
-    return this.#releasedEpoch
+    return this.#core.releasedEpoch
   }
 
   /** True if output or a disk write waits for the next checkpoint. */
@@ -188,16 +147,11 @@ export class OutputCommit {
 
   /** While this is on, output is released at once, and a failover may undo it. */
   set isBestEffort(isOn: boolean) {
-    if (isOn === this.#isBestEffort) return
-    this.#isBestEffort = isOn
-    if (isOn) this.#open()
-    else if (this.#isHeld) this.#hold()
+    this.#step({ type: 'best-effort', isOn })
   }
 
-  protect(input: ProtectionInput): void {
-    this.leaseTimer.check()
-    for (const effect of this.#protection.step(input)) this.#perform(effect)
-    if (this.#protection.isBlocked) this.#deps.blocked()
+  protect(input: RecordInput): void {
+    this.#step(input)
   }
 
   /** Accepts console lines from the guest. */
@@ -217,7 +171,7 @@ export class OutputCommit {
     const { port } = this.#deps
     this.leaseTimer.check()
     port?.send(frames)
-    if (port === undefined || this.#isOpen) return
+    if (port === undefined || this.#core.state === 'open') return
     this.#hasSent = true
     this.#deps.waiting()
   }
@@ -225,7 +179,7 @@ export class OutputCommit {
   /** Calls `release` when output that the guest has produced until now may be shown. */
   whenCommitted(release: () => void): void {
     this.leaseTimer.check()
-    if (this.#isOpen) return release()
+    if (this.#core.state === 'open') return release()
     this.#uncommitted.push({ epoch: this.openEpoch, release })
     this.#hasSent = true
     this.#deps.waiting()
@@ -247,9 +201,9 @@ export class OutputCommit {
     this.#show(this.#output.sealed(captured, epoch))
   }
 
-  #leaseChanged(): void {
-    this.#stepLease()
-    const { isInTime } = this.leaseTimer
+  #leaseChanged(isInTime: boolean): void {
+    this.#deps.leaseChanged(isInTime)
+    this.#step({ type: 'lease-time', isInTime })
     this.#deps.lines.say(
       isInTime
         ? 'the lease is renewed again'
@@ -257,35 +211,12 @@ export class OutputCommit {
     )
   }
 
-  #stepLease(): void {
-    const { isInTime } = this.leaseTimer
-    this.protect({ type: 'lease', isInTime, isRequired: this.#isLeaseRequired })
+  #step(input: OutputInput): void {
+    this.leaseTimer.check()
+    for (const effect of this.#core.step(input)) this.#perform(effect)
   }
 
-  #hold(): void {
-    this.#holds++
-    this.#isOpen = false
-    this.#output.hold()
-    this.#deps.port?.hold()
-  }
-
-  #open(): void {
-    const holds = this.#holds
-    this.#whenSettled(() => {
-      this.leaseTimer.check()
-      if (this.#holds !== holds) return // a standby has joined, or the lease is late
-      this.#isOpen = true
-      this.#hasSent = false
-      this.#show(this.#output.open())
-      this.#deps.port?.open()
-      this.#releaseUpTo(Infinity)
-    })
-  }
-
-  /**
-   * Runs `step` once the local disk has settled. After a power failure of all hosts the guest may
-   * boot from this disk, so output waits for it just as for the standbys' disks.
-   */
+  /** Runs `step` once the local disk has settled, and after all earlier steps. */
   #whenSettled(step: () => void): void {
     const unsettled = this.#deps.unsettled()
     if (unsettled === undefined && this.#deferred === undefined) return step()
@@ -306,37 +237,34 @@ export class OutputCommit {
     if (lines.length > 0) this.#deps.emit('output', { lines })
   }
 
-  #perform(effect: ProtectionEffect): void {
+  #perform(effect: OutputEffect): void {
+    const { port } = this.#deps
     switch (effect.type) {
       case 'update':
-        void this.#update(effect.record)
-        break
+        return void this.#update(effect.record)
+      case 'await-flush':
+        return this.#whenSettled(() => this.#step({ type: 'flushed', next: effect.next }))
       case 'hold':
-        this.#isHeld = true
-        if (!this.#isBestEffort) this.#hold()
-        break
+        this.#output.hold()
+        return port?.hold()
       case 'release':
-        this.#releasedEpoch = effect.epoch
-        this.#whenSettled(() => {
-          this.#show(this.#output.release(effect.epoch))
-          this.#deps.port?.release(effect.epoch)
-          this.#releaseUpTo(effect.epoch)
-        })
-        break
+        this.#show(this.#output.release(effect.epoch))
+        port?.release(effect.epoch)
+        return this.#releaseUpTo(effect.epoch)
       case 'open':
-        this.#isHeld = false
-        this.#open()
-        break
+        this.#hasSent = false
+        this.#show(this.#output.open())
+        port?.open()
+        return this.#releaseUpTo(Infinity)
       case 'confirmed':
-        for (const channel of effect.channels) this.#unconfirmed.get(channel)?.()
-        break
+        return this.#deps.confirmed(effect.channels)
       case 'in-sync':
         this.#deps.emit('in-sync', { members: effect.members })
-        this.#reportProtection(effect.members)
-        break
+        return this.#reportProtection(effect.members)
+      case 'blocked':
+        return this.#deps.blocked()
       case 'stopped':
-        this.#whenSettled(() => this.#deps.stopped())
-        break
+        return this.#deps.stopped()
     }
   }
 
@@ -376,6 +304,7 @@ export class OutputCommit {
     }
     lines.over('record')
     this.protect({ type: 'updated' })
-    this.#updated()
+    // A further update that this step has begun must leave before a handover ends the lease.
+    queueMicrotask(() => this.#deps.updated())
   }
 }

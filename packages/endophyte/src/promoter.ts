@@ -1,4 +1,5 @@
-import type { CheckpointName, NodeId } from '@mycelium/interface'
+import assert from 'node:assert/strict'
+import type { NodeId } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
 import { giveBack } from './give-back.ts'
 import type { VmConfig } from './host-types.ts'
@@ -18,8 +19,6 @@ export class Promoter {
   readonly #deps: () => PromotionDeps
   readonly #config: VmConfig
   #last: Promise<LastCheckpoint> | undefined
-  /** The checkpoint with which the guest is migrating here, according to the lease. */
-  final: CheckpointName | undefined
 
   /** @param deps - returns the standby's parts, some of which exist only after its start */
   constructor(deps: () => PromotionDeps, config: VmConfig) {
@@ -27,28 +26,19 @@ export class Promoter {
     this.#config = config
   }
 
-  /** True once replication is ending, so that this standby can follow no further checkpoint. */
-  get hasBegun(): boolean {
-    return this.#last !== undefined
-  }
-
   /** Resolves when no checkpoint is on its way to the memory or the disk. Never rejects. */
   async settled(): Promise<void> {
     await this.#last?.catch(() => {})
   }
 
-  /** Loads a migration's final checkpoint without waiting for the source to close its channel. */
-  loadIfFinal(applied: CheckpointName | undefined): void {
-    const { final } = this
-    if (final === undefined || this.hasBegun) return
-    const { signal, disk } = this.#deps()
-    const isFinal = final.fencing === applied?.fencing && final.counter === applied.counter
-    if (isFinal && !signal.aborted && disk?.isWhole !== false) void this.loadEarly()
+  /** Ends the replication. `promote` must follow at once, and reports a failure. */
+  endReplication(): void {
+    this.#last = endReplication(this.#deps(), this.#config)
   }
 
-  /** Starts the load, which takes longer than getting the lease. `promote` reports a failure. */
+  /** Resolves when the replication has ended and the load has begun. `promote` reports failures. */
   async loadEarly(): Promise<void> {
-    this.#last ??= endReplication(this.#deps(), this.#config, true)
+    this.#last = endReplication(this.#deps(), this.#config, true)
     const last = await this.#last.catch(() => {})
     last?.load().catch(() => {})
   }
@@ -57,7 +47,7 @@ export class Promoter {
   async promote(lease: HeldLease, standbys: readonly NodeId[]): Promise<Promotion> {
     const deps = this.#deps()
     try {
-      const last = await (this.#last ??= endReplication(deps, this.#config))
+      const last = await (this.#last ?? assert.fail('the replication has not ended'))
       return await promote(deps, this.#config, { lease, last, standbys })
     } catch (error) {
       // The guest never ran here, so another standby may take over at once.

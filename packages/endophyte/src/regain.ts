@@ -1,15 +1,13 @@
 import type { Clock, FencingEpoch } from '@mycelium/interface'
-import { RECONNECT_MS } from './constants.ts'
-import { mayReturn } from './core/succession.ts'
-import { decodeVmRecord } from './core/vm-record.ts'
+import type { HeldLease } from '@mycelium/lease'
+import { RegainCore } from './core/regain.ts'
 import type { HeldLeases, VmConfig } from './host-types.ts'
-import { requestAfter, TRANSIENT_REFUSALS } from './lease-request.ts'
-import { sleep } from './sleep.ts'
+import { runLeaseOperation } from './lease-operations.ts'
 import type { TakenOver } from './standby.ts'
 
 /**
  * Waits, after a handover or the loss of the lease, until the guest runs elsewhere or must resume
- * here. The successor may fail before it resumes the guest, and this host then returns.
+ * here. This is the I/O shell around {@link RegainCore}.
  *
  * @param epochs - the leases under which this copy of the guest has run here
  * @returns the lease, if the guest must resume here
@@ -19,20 +17,14 @@ export async function regain(
   config: VmConfig,
   { epochs, signal }: { readonly epochs: readonly FencingEpoch[]; readonly signal: AbortSignal },
 ): Promise<TakenOver | undefined> {
-  const { vm, self } = config
-  while (!signal.aborted) {
-    try {
-      const view = await leases.read(vm, { signal })
-      const record = decodeVmRecord(view.record)
-      if (!mayReturn({ epoch: view.epoch, record }, { self, epochs })) return undefined
-      const init = requestAfter(view, record, config)
-      return { lease: await leases.acquire(vm, init, { signal }), record: init.record }
-    } catch (error) {
-      const { code } = error as { code?: string }
-      if (signal.aborted || code === 'ERR_LEASE_CHANGED') continue
-      if (!TRANSIENT_REFUSALS.has(code)) throw error
-      await sleep(clock, RECONNECT_MS, signal)
-    }
+  const core = new RegainCore<HeldLease>(config, epochs)
+  let effect = core.step({ type: 'begin' })
+  for (;;) {
+    if (effect.type === 'resume') return { lease: effect.lease, record: effect.record }
+    if (effect.type === 'discard') return undefined
+    if (effect.type === 'fail') throw effect.error
+    const result = await runLeaseOperation({ leases, clock, name: config.vm }, effect, signal)
+    if (result === undefined) return undefined
+    effect = core.step(result)
   }
-  return undefined
 }

@@ -1,13 +1,15 @@
 import type { BulkChannel, BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
 import { errorOf, messageOf } from '@mycelium/interface/errors'
 import type { HeldLease } from '@mycelium/lease'
-import type { StandbyPhase, RamPrimary } from '@mycelium/ram'
+import type { RamPrimary } from '@mycelium/ram'
+import { KEPT_STANDBY_MS_MAX } from './constants.ts'
+import { LinksCore, type LinksEffect, type LinksInput } from './core/standby-links.ts'
 import type { DiskSource } from './disk/disk-source.ts'
 import { NotInSyncError } from './errors.ts'
 import type { EndophyteEvents, VmConfig, WatchPeer } from './host-types.ts'
-import { KeptStandbys } from './kept-standbys.ts'
 import type { OutputCommit } from './output-commit.ts'
 import { PeerDialer } from './peer-dialer.ts'
+import { sleep } from './sleep.ts'
 import type { StatusLines } from './status-lines.ts'
 
 export interface StandbyLinksDeps {
@@ -15,6 +17,7 @@ export interface StandbyLinksDeps {
   readonly channels: BulkChannelProvider
   readonly clock: Clock
   readonly watchPeer?: WatchPeer | undefined
+  readonly hasDisk: boolean
   readonly commit: OutputCommit
   readonly lines: StatusLines
   /** Aborts when the guest no longer runs here. */
@@ -24,20 +27,29 @@ export interface StandbyLinksDeps {
   emit(name: 'backup', detail: EndophyteEvents['backup']): void
 }
 
-/** The active host's connections to its standbys: it opens, watches and ends them. */
+/** A new channel. The promise resolves when it may be used, with true if its standby is kept. */
+interface Opened extends PromiseWithResolvers<boolean> {
+  readonly channel: BulkChannel
+}
+
+/**
+ * The active host's connections to its standbys: it opens, watches and ends them. This is the I/O
+ * shell around {@link LinksCore}.
+ */
 export class StandbyLinks {
   readonly #deps: StandbyLinksDeps
   readonly #dialer: PeerDialer
-  readonly #kept: KeptStandbys
+  readonly #core: LinksCore<Opened>
+  /** Aborts when no kept standby is awaited any more. */
+  readonly #ready = new AbortController()
   #primary: RamPrimary | undefined
   #disk: DiskSource | undefined
 
   /** @param kept - the standbys that have the checkpoint with which the guest migrated here */
   constructor(deps: StandbyLinksDeps, { vm, peers }: VmConfig, kept: readonly NodeId[]) {
     this.#deps = deps
-    const { channels, clock, lease, signal, commit } = deps
-    const dropped = (standby: NodeId): void => commit.protect({ type: 'left', standby })
-    this.#kept = new KeptStandbys({ clock, signal, dropped }, kept)
+    const { channels, clock, lease, signal, commit, hasDisk } = deps
+    this.#core = new LinksCore({ lasts: lease.lasts === true, hasDisk, kept })
     this.#dialer = new PeerDialer(
       {
         ...{ channels, clock, signal },
@@ -47,7 +59,7 @@ export class StandbyLinks {
         mayOpen: () => commit.leaseTimer.untilInTime(),
         attach: (channel) =>
           this.#attach(channel).catch((error: unknown) => {
-            this.#kept.drop(channel.remote)
+            this.#step({ type: 'give-up', peers: [channel.remote] })
             throw error
           }),
       },
@@ -64,7 +76,7 @@ export class StandbyLinks {
     this.#disk = disk
     this.#listenTo(primary)
     this.#dialer.start()
-    await this.#kept.wait()
+    if (this.#core.awaited.length > 0) await this.#awaitKept()
     disk?.endContinuation()
   }
 
@@ -72,7 +84,8 @@ export class StandbyLinks {
   setPeers(peers: readonly NodeId[]): void {
     this.#dialer.setPeers(peers)
     // Before the start, the guest does not run yet and the record must not change.
-    if (this.#primary) this.#kept.dropAllBut(peers)
+    const removed = this.#core.awaited.filter((id) => !peers.includes(id))
+    if (this.#primary) this.#step({ type: 'give-up', peers: removed })
     for (const id of this.#attached()) if (!peers.includes(id)) void this.#primary?.detach(id)
   }
 
@@ -92,7 +105,44 @@ export class StandbyLinks {
 
   /** Returns true if this standby was kept across a migration, and has yet to connect. */
   isAwaited(peer: NodeId): boolean {
-    return this.#kept.isAwaited(peer)
+    return this.#core.awaited.includes(peer)
+  }
+
+  leaseChanged(isInTime: boolean): void {
+    this.#step({ type: 'lease-time', isInTime })
+  }
+
+  confirmed(numbers: readonly number[]): void {
+    this.#step({ type: 'confirmed', numbers })
+  }
+
+  #step(input: LinksInput<Opened>): void {
+    for (const effect of this.#core.step(input)) this.#perform(effect)
+  }
+
+  #perform(effect: LinksEffect<Opened>): void {
+    switch (effect.type) {
+      case 'confirm':
+        return this.#watchAndConfirm(effect.channel.channel, effect.number)
+      case 'use':
+        return effect.channel.resolve(effect.isKept)
+      case 'refuse':
+        return effect.channel.reject(new NotInSyncError(effect.why))
+      case 'drop':
+        // The caller may be handling an event of the primary, which is not reentrant.
+        return queueMicrotask(() => this.#drop(effect.channel))
+      case 'left':
+        return this.#deps.commit.protect(effect)
+      case 'ready':
+        return this.#ready.abort()
+    }
+  }
+
+  /** Resolves when each kept standby has arrived or was given up, or the guest has ended here. */
+  async #awaitKept(): Promise<void> {
+    const { clock, signal } = this.#deps
+    await sleep(clock, KEPT_STANDBY_MS_MAX, AbortSignal.any([signal, this.#ready.signal]))
+    if (!signal.aborted) this.#step({ type: 'give-up', peers: this.#core.awaited })
   }
 
   #attached(): readonly NodeId[] {
@@ -106,8 +156,7 @@ export class StandbyLinks {
       ({ detail: { id, phase } }) => {
         emit('backup', { id, phase })
         if (phase === 'in-sync') lines.over(`standby ${id}`)
-        else if (this.#kept.isAwaited(id)) this.#keptChanged(id, phase)
-        else if (phase !== 'joining') commit.protect({ type: 'left', standby: id })
+        this.#step({ type: 'phase', peer: id, phase, hasCheckpoint: this.hasCheckpoint(id) })
         changed()
       },
       { signal },
@@ -117,8 +166,7 @@ export class StandbyLinks {
       ({ detail: { id, reason } }) => {
         emit('backup', { id, phase: 'lost', reason: reason.message })
         lines.say(`${id} is no longer a standby: ${reason.message}`, `standby ${id}`)
-        commit.protect({ type: 'left', standby: id })
-        this.#kept.drop(id)
+        this.#step({ type: 'lost', peer: id })
         this.#dialer.redial(id)
       },
       { signal },
@@ -131,45 +179,38 @@ export class StandbyLinks {
     )
   }
 
-  #keptChanged(id: NodeId, phase: StandbyPhase): void {
-    if (this.hasCheckpoint(id)) this.#kept.arrived(id)
-    else if (phase !== 'greeting') this.#kept.drop(id)
-  }
-
   async #attach(channel: BulkChannel): Promise<void> {
-    const { commit, lease } = this.#deps
     const { remote } = channel
-    const isKept = this.#kept.isAwaited(remote)
-    if (this.#disk !== undefined && !isKept && commit.mustStay(remote)) {
-      throw new NotInSyncError(`${remote} may still take over, so its disk cannot be resynced yet`)
-    }
-    if (lease.lasts === true) await this.#watchAndConfirm(channel)
+    const opened = { ...Promise.withResolvers<boolean>(), channel }
+    const mustStay = this.#deps.commit.mustStay(remote)
+    this.#step({ type: 'opened', channel: opened, peer: remote, mustStay })
+    const isKept = await opened.promise
     const memory =
       this.#disk === undefined ? channel : await this.#join(this.#disk, channel, isKept)
     if (!this.#dialer.isPeer(remote)) throw new NotInSyncError(`${remote} is no longer a peer`)
     this.#primary?.attach(memory)
   }
 
-  /** Ends the channel as soon as its machine is down. Resolves when the channel may be used. */
-  async #watchAndConfirm(channel: BulkChannel): Promise<void> {
-    const { commit, watchPeer, lines } = this.#deps
-    if (channel.state === 'closed') throw new NotInSyncError(`${channel.remote} has refused`)
+  #watchAndConfirm(channel: BulkChannel, number: number): void {
+    const { commit, watchPeer } = this.#deps
     const closed = new AbortController()
-    channel.addEventListener('closed', () => closed.abort(new Error('the channel was closed')))
     const signal = AbortSignal.any([closed.signal, this.#deps.signal])
-    let isStillDown = false
-    const drop = (): void => {
-      if (!isStillDown || signal.aborted) return
-      const text = `the machine of ${channel.remote} does not respond`
-      lines.say(text)
-      channel.abort(new NotInSyncError(text))
-    }
+    const forget = (): void => this.#step({ type: 'closed', number })
+    if (channel.state === 'closed' || signal.aborted) return forget()
+    channel.addEventListener('closed', () => closed.abort())
+    signal.addEventListener('abort', forget)
     watchPeer?.({ channel, role: 'active', signal }, (isDown) => {
-      isStillDown = isDown
-      // Under a late lease, output needs this standby and no new channel could replace this one.
-      if (isDown) void commit.leaseTimer.untilInTime().then(drop)
+      this.#step({ type: 'machine', number, isDown })
     })
-    await commit.confirm(AbortSignal.any([signal, commit.leaseTimer.late]))
+    commit.protect({ type: 'opened', channel: number })
+  }
+
+  #drop({ channel, reject }: Opened): void {
+    const error = new NotInSyncError(`the machine of ${channel.remote} does not respond`)
+    reject(error)
+    if (channel.state === 'closed' || this.#deps.signal.aborted) return
+    this.#deps.lines.say(error.message)
+    channel.abort(error)
   }
 
   /** Resyncs the standby's disk unless it is kept, and returns the channel for its memory. */

@@ -3,6 +3,8 @@ import type { HeldLease } from '@mycelium/lease'
 import { createBoottimeClock } from '@mycelium/ram'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, test } from 'vitest'
+import type { ActiveEffect, ActiveInput } from '../src/core/active-steps.ts'
+import { ActiveCore } from '../src/core/active.ts'
 import { encodeVmRecord } from '../src/core/vm-record.ts'
 import { OutputCommit } from '../src/output-commit.ts'
 import { StatusLines } from '../src/status-lines.ts'
@@ -26,6 +28,9 @@ function createCommit(
       waiting: () => {},
       unsettled,
       blocked: () => {},
+      leaseChanged: () => {},
+      confirmed: () => {},
+      updated: () => {},
       stopped: () => {},
     },
     encodeVmRecord({ state: 'running', inSync: ['b' as NodeId] }),
@@ -70,11 +75,15 @@ test('the screen waits for the next checkpoint, and asks for it', () => {
 })
 
 test.for([
-  ['is recorded after the slowest election without a split vote', 2_500, 'departed'],
+  [
+    'is recorded after the slowest election without a split vote',
+    2_500,
+    { first: { type: 'transfer' } },
+  ],
   [
     'is given up if no leader appears, so that the guest goes on',
     Infinity,
-    'ERR_ENDOPHYTE_NOT_MOVED',
+    { type: 'stay', error: { code: 'ERR_ENDOPHYTE_NOT_MOVED' } },
   ],
 ] as const)('a departure %s', async ([, leaderlessMs, expected]) => {
   const clock = createVirtualClock()
@@ -89,10 +98,28 @@ test.for([
     departure: { node, to, checkpoint: 2, stoppedAt: 0, bootId: 'x' },
   })
   commit.protect({ type: 'acknowledged', epoch: 2, by: [to] })
-  const outcome = commit.departed(to).then(
-    () => 'departed',
-    ({ code }: { code: string }) => code,
-  )
-  await clock.advance(10_000)
-  expect(await outcome).toBe(expected)
+  const core = new ActiveCore('vm')
+  const lease = { epoch: 1n, lasts: true, validUntil: 0, lost: new AbortController().signal }
+  const step = (input: ActiveInput): ActiveEffect | undefined => {
+    const { inSync, hasDeparted } = commit
+    const facts = { lease, hasDisk: false, inSync, connected: [to], hasDeparted }
+    return core.step(input, { ...facts, now: clock.now() }).at(-1)
+  }
+  let effect = step({ type: 'arrived', to })
+  while (effect === undefined && clock.now() < 10_000) {
+    await clock.advance(50)
+    effect = step({ type: 'tick' })
+  }
+  expect(effect).toMatchObject(expected)
+})
+
+test('a lease that becomes required holds output, even if it is found late just then', () => {
+  const shown: string[] = []
+  const late = { lasts: true, validUntil: 0, addEventListener: () => {}, update: async () => {} }
+  const commit = createCommit(late, shown, () => undefined)
+  commit.isLeaseRequired = true
+  commit.print(['line'])
+  commit.sealed(commit.capture(), 1)
+  commit.protect({ type: 'acknowledged', epoch: 1, by: ['b' as NodeId] })
+  expect(shown).toEqual([])
 })

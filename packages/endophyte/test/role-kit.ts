@@ -187,7 +187,8 @@ export class RoleNode {
       if (found !== undefined && found !== false) resolve(found)
     }
     const timer = setTimeout(() => {
-      reject(new Error(`${this.id} waited in vain: ${what}; said: ${this.status.join('; ')}`))
+      const facts = `ended: ${String(this.ended)}; said: ${this.status.join('; ')}`
+      reject(new Error(`${this.id} waited in vain: ${what}; ${facts}`))
     }, PATIENCE_MS)
     this.#checks.add(check)
     check()

@@ -1,6 +1,7 @@
 /** The known bugs of a takeover, which the simulation must find. */
-import type { Code, ShellBug } from '../sim/takeover/setup.ts'
-import { type Changes, importPatched } from './patched-module.ts'
+import { importPatched, type Patch } from '@mycelium/test-support/patched-sources'
+import * as takeover from '../sim/takeover.sim.ts'
+import type { DaemonBug } from '../sim/takeover/setup.ts'
 
 export interface KnownBug {
   readonly name: string
@@ -8,12 +9,9 @@ export interface KnownBug {
   readonly breaks: RegExp
   /** A seed that finds it. The search starts there, and goes on if the simulation has changed. */
   readonly seed: number
-  load(): Promise<Partial<Code>>
+  /** Returns the simulation with the bug in it. */
+  load(): Promise<(seed: number) => unknown>
 }
-
-const PROTECTION = new URL('../src/core/protection.ts', import.meta.url)
-const SUCCESSION = new URL('../src/core/succession.ts', import.meta.url)
-const LEASE_TABLE = new URL('../../lease/src/core/lease-table.ts', import.meta.url)
 
 const DIVERGES = /^(ONE|KEPT):/
 const OFF = /^OFF:/
@@ -22,118 +20,162 @@ const HANGS = /^CALM:/
 
 type Finding = Pick<KnownBug, 'breaks' | 'seed'>
 
-function inCore(name: string, finding: Finding, source: URL, ...changes: Changes): KnownBug {
-  return { name, ...finding, load: () => importPatched(source, changes) }
+function core(name: string, right: string, wrong: string): Patch {
+  return { file: `endophyte/src/core/${name}.ts`, right, wrong }
 }
 
-function inShell(shellBug: ShellBug, finding: Finding): KnownBug {
-  return { name: shellBug, ...finding, load: () => Promise.resolve({ shellBug }) }
+function leaseTable(right: string, wrong: string): Patch {
+  return { file: 'lease/src/core/lease-table.ts', right, wrong }
+}
+
+function inSource(name: string, finding: Finding, ...patches: readonly Patch[]): KnownBug {
+  const load = async (): Promise<typeof takeover.simulate> =>
+    ((await importPatched('endophyte/sim/takeover.sim.ts', patches)) as typeof takeover).simulate
+  return { name, ...finding, load }
+}
+
+function inDaemon(name: DaemonBug, finding: Finding): KnownBug {
+  return { name, ...finding, load: async () => (seed) => takeover.simulate(seed, name) }
 }
 
 /** The 17 bugs that were put into the model of the protocol. */
 export const BUGS_OF_THE_MODEL: readonly KnownBug[] = [
-  inCore('one of two acknowledgements is enough', { breaks: DIVERGES, seed: 20 }, PROTECTION, [
-    `candidates.every(`,
-    `candidates.some(`,
-  ]),
-  inCore(
+  inSource(
+    'one of two acknowledgements is enough',
+    { breaks: DIVERGES, seed: 20 },
+    core('protection', `candidates.every(`, `candidates.some(`),
+  ),
+  inSource(
     'a standby is left out before that is committed',
-    { breaks: DIVERGES, seed: 18 },
-    PROTECTION,
-    [
+    { breaks: DIVERGES, seed: 32 },
+    core(
+      'protection',
       `...this.#committed.inSync, ...(this.#pending?.inSync ?? [])`,
       `...(this.#pending ?? this.#committed).inSync`,
-    ],
+    ),
   ),
-  inCore(
+  inSource(
     'a standby is named that lacks released output',
-    { breaks: DIVERGES, seed: 221 },
-    PROTECTION,
-    [`this.#heldFrom = epoch + 1`, `this.#heldFrom = epoch`],
+    { breaks: DIVERGES, seed: 309 },
+    core('protection', `this.#heldFrom = epoch + 1`, `this.#heldFrom = epoch`),
   ),
-  inCore(
+  inSource(
     'a standby that is about to be named replaces time',
-    { breaks: OFF, seed: 489 },
-    PROTECTION,
-    [`!this.#mayNameNobody && `, `this.#mayTakeOver().length > 0 && `],
+    { breaks: OFF, seed: 462 },
+    core('protection', `!this.#mayNameNobody && `, `this.#mayTakeOver().length > 0 && `),
   ),
-  inCore('an unprotected guest speaks late', { breaks: OFF, seed: 61 }, PROTECTION, [
-    `return this.#suspend(isLate)`,
-    `return []`,
-  ]),
-  inShell('output does not wait for the own flush', { breaks: DIVERGES, seed: 4 }),
-  inCore('a seizure does not compare the version', { breaks: DIVERGES, seed: 115 }, LEASE_TABLE, [
-    `!isExpected(entry, request)`,
-    `!isExpected(entry, request) && !isSeized(entry, request)`,
-  ]),
-  inShell('the winner goes on acknowledging', { breaks: DIVERGES, seed: 18 }),
-  inCore('the winner speaks before its update', { breaks: ALIVE, seed: 18 }, PROTECTION, [
-    `const candidates = this.#mayTakeOver()`,
-    `const candidates = this.#committed.formerEpoch ? [] : this.#mayTakeOver()`,
-  ]),
-  inShell('a best-effort active host is seized', { breaks: DIVERGES, seed: 160 }),
-  {
-    name: 'a released active host is seized',
-    breaks: DIVERGES,
-    seed: 2333,
+  inSource(
+    'an unprotected guest speaks late',
+    { breaks: OFF, seed: 85 },
+    core('protection', `return this.#suspend(isLate)`, `return []`),
+  ),
+  inSource(
+    'output does not wait for the own flush',
+    { breaks: DIVERGES, seed: 19 },
+    core('output-commit', `= effect.epoch\n`, `= effect.epoch\n return [effect]\n`),
+  ),
+  inSource(
+    'a seizure does not compare the version',
+    { breaks: DIVERGES, seed: 115 },
+    leaseTable(
+      `!isExpected(entry, request)`,
+      `!isExpected(entry, request) && !isSeized(entry, request)`,
+    ),
+  ),
+  inSource(
+    'the winner goes on acknowledging',
+    { breaks: DIVERGES, seed: 32 },
+    core('standby', `if (!isLoading) this.#effects.push({ type: 'end-replication' })`, ``),
+  ),
+  inSource(
+    'the winner speaks before its update',
+    { breaks: ALIVE, seed: 20 },
+    core(
+      'protection',
+      `const candidates = this.#mayTakeOver()`,
+      `const candidates = this.#committed.formerEpoch ? [] : this.#mayTakeOver()`,
+    ),
+  ),
+  inSource(
+    'a best-effort active host is seized',
+    { breaks: DIVERGES, seed: 218 },
+    core('lease-request', ` && outputCommit !== 'best-effort'`, ``),
+  ),
+  inSource(
+    'a released active host is seized',
+    { breaks: DIVERGES, seed: 398 },
     // Both the grantor and the standby prevent this.
-    load: async () => ({
-      ...(await importPatched<Partial<Code>>(LEASE_TABLE, [[` && termsOf(token).lasts`, ``]])),
-      shellBug: 'a standby seizes beside released nodes',
-    }),
-  },
-  inCore('a new channel is used at once', { breaks: DIVERGES, seed: 752 }, PROTECTION, [
-    `this.#opened = [...this.#opened, input.channel]`,
-    `return [{ type: 'confirmed', channels: [input.channel] }]`,
-  ]),
-  inCore(
+    leaseTable(` && termsOf(token).lasts`, ``),
+    core('standby', ` && !this.#isLeaseRequired`, ``),
+  ),
+  inSource(
+    'a new channel is used at once',
+    { breaks: DIVERGES, seed: 233 },
+    core(
+      'protection',
+      `this.#opened = [...this.#opened, input.channel]`,
+      `return [{ type: 'confirmed', channels: [input.channel] }]`,
+    ),
+  ),
+  inSource(
     'an update that left earlier confirms a channel',
     { breaks: DIVERGES, seed: 2118 },
-    PROTECTION,
-    [
+    core(
+      'protection',
       `this.#committed = this.#pending`,
       `this.#committed = this.#pending; this.#confirming.push(...this.#opened.splice(0))`,
-    ],
+    ),
   ),
-  inShell('the guard kills at the deadline', { breaks: ALIVE, seed: 1 }),
-  inShell('a deposed host ends at once', { breaks: ALIVE, seed: 4 }),
-  inCore(
+  inSource(
+    'the guard kills at the deadline',
+    { breaks: ALIVE, seed: 5 },
+    core('lease-request', `lease.lasts === true ? undefined : `, ``),
+  ),
+  inSource(
+    'a deposed host ends at once',
+    { breaks: ALIVE, seed: 11 },
+    core('active', `mayReturn ? { type: 'save' } : undefined`, `undefined`),
+  ),
+  inSource(
     'a host returns after its successor has updated',
     { breaks: DIVERGES, seed: 32 },
-    SUCCESSION,
-    [`held === epoch`, `held <= epoch`],
+    core('succession', `held === epoch`, `held <= epoch`),
   ),
-  inCore('a write-off asks nobody', { breaks: OFF, seed: 62 }, SUCCESSION, [
-    `inSync.length === 0`,
-    `inSync.length >= 0`,
-  ]),
+  inSource(
+    'a write-off asks nobody',
+    { breaks: OFF, seed: 129 },
+    core('succession', `inSync.length === 0`, `inSync.length >= 0`),
+  ),
 ]
 
 /** The bugs of the implementation, where it goes beyond the model. */
 export const BUGS_BEYOND_THE_MODEL: readonly KnownBug[] = [
-  inCore(
+  inSource(
     'a standby replaces time while its removal is under way',
-    { breaks: OFF, seed: 1_200 },
-    PROTECTION,
-    [`this.#mayNameNobody ||= record.inSync.length === 0`, ``],
+    { breaks: OFF, seed: 462 },
+    core('protection', `this.#mayNameNobody ||= record.inSync.length === 0`, ``),
   ),
-  inCore(
+  inSource(
     'a record that waits for a standby forgets a move',
-    { breaks: ALIVE, seed: 2879 },
-    PROTECTION,
-    [`isWaiting: true, ...departure,`, `isWaiting: true,`],
+    { breaks: ALIVE, seed: 969 },
+    core('protection', `isWaiting: true, ...departure,`, `isWaiting: true,`),
   ),
-  inCore(
+  inSource(
     'output passes until a kept standby has connected',
-    { breaks: DIVERGES, seed: 530 },
-    PROTECTION,
-    [
+    { breaks: DIVERGES, seed: 135 },
+    core(
+      'protection',
       `this.#hasBegun = true\n`,
       `this.#hasBegun = true\n if (this.#holders.length > 0) return [{ type: 'open' }]\n`,
-    ],
+    ),
   ),
-  inShell('a VM with a disk is stopped without a write', { breaks: OFF, seed: 187 }),
-  inShell('an order to boot is never withdrawn', { breaks: HANGS, seed: 2033 }),
-  inShell('a late update ends an attempt to boot', { breaks: HANGS, seed: 6465 }),
-  inShell('output needs no lease beside a released standby', { breaks: OFF, seed: 2125 }),
+  inSource(
+    'a move overtakes a shutdown',
+    { breaks: HANGS, seed: 141 },
+    core('active', `(this.#state !== 'running') {`, `(this.isOver) {`),
+  ),
+  inDaemon('a VM with a disk is stopped without a write', { breaks: OFF, seed: 78 }),
+  inDaemon('an order to boot is never withdrawn', { breaks: HANGS, seed: 1048 }),
+  inDaemon('a late update ends an attempt to boot', { breaks: HANGS, seed: 61_949 }),
+  inDaemon('output needs no lease beside a released standby', { breaks: OFF, seed: 2125 }),
 ]

@@ -11,6 +11,12 @@ const SEEDS_TO_FIND = 30_000
 
 /** The rare events that the seeds must cover. */
 const RARE = [
+  ...['running', 'shutting-down', 'handed-over', 'deposed', 'ended'].map(
+    (state) => `active state: ${state}`,
+  ),
+  ...['following', 'reading', 'awaiting-update', 'preparing', 'requesting', 'backing-off']
+    .concat('refused', 'promoting', 'taken-over', 'ended')
+    .map((state) => `standby state: ${state}`),
   'boot from disk',
   'link: a late host ends one that is confirming',
   'move: a standby is given up',
@@ -26,6 +32,7 @@ const RARE = [
   'setup: 3 hosts with disks, continue',
   'setup: 3 hosts with disks, hold',
   'standby: tries to seize',
+  'stop: with a final checkpoint',
   'takeover by a released host',
   'write-off: a host has ended',
   'write-off: the holder has no memory',
@@ -39,10 +46,10 @@ test(`takeovers keep one history and every healthy guest: ${SEEDS} fault seeds`,
 describe('the simulation detects the injected bug', () => {
   for (const bug of [...BUGS_OF_THE_MODEL, ...BUGS_BEYOND_THE_MODEL]) {
     test(bug.name, async () => {
-      const code = await bug.load()
+      const simulate = await bug.load()
       const breaks = (seed: number): boolean => {
         try {
-          takeover.simulate(seed, code)
+          simulate(seed)
           return false
         } catch (error) {
           return bug.breaks.test((error as Error).message)

@@ -1,145 +1,183 @@
-/** The active role. It mirrors active.ts and checkpoint-loop.ts. */
-import type { MonotonicMs, NodeId } from '@mycelium/interface'
+/** The simulated guest, guard and checkpoints around the real {@link ActiveCore}. */
+import type { NodeId } from '@mycelium/interface'
+import type { ActiveEffect, ActiveInput, EndEffect } from '../../src/core/active-steps.ts'
+import { ActiveCore } from '../../src/core/active.ts'
+import { guardDeadline } from '../../src/core/lease-request.ts'
 import type { VmRecord } from '../../src/core/vm-record.ts'
 import { Flusher } from './disk.ts'
+import { after, note } from './events.ts'
 import type { Host } from './host-types.ts'
 import type { Guest } from './judge.ts'
 import type { Lease } from './lease-client.ts'
 import { OutputCommit } from './output-commit.ts'
-import { after, note } from './events.ts'
+import { VM } from './setup.ts'
 import { StandbyLinks } from './standby-links.ts'
 
-/** How long a move waits for each answer of the grantor. */
-const MOVE_MS_MAX = 150
+/** How long a handover waits for the answer to its transfer. */
+const TRANSFER_MS_MAX = 150
+const NOT_ARRIVED = new Error('no standby has the last checkpoint')
 
-interface Move {
-  readonly to: NodeId
-  phase: 'wanted' | 'sent' | 'arrived'
-  until: MonotonicMs
+/** The request for a final checkpoint, after which the guest stays paused. */
+interface Leaving {
+  /** The target of a move. It is undefined for a shutdown. */
+  readonly to: NodeId | undefined
+  isCaptured: boolean
 }
 
 export class Active {
-  readonly lease: Lease
   readonly links: StandbyLinks
   readonly #host: Host
   readonly #guest: Guest
+  readonly #lease: Lease
+  readonly #core = new ActiveCore(VM)
   readonly #flusher: Flusher
   readonly #commit: OutputCommit
-  #move: Move | undefined
-  #isShuttingDown = false
+  readonly #stopping = new AbortController()
+  #leaving: Leaving | undefined
+  #takesCheckpoints = true
 
   constructor(host: Host, guest: Guest, lease: Lease, record: VmRecord, kept: readonly NodeId[]) {
-    const { scenario, clock, machine, isLeaseRequired } = host
+    const { scenario, clock, machine } = host
     this.#host = host
     this.#guest = guest
-    this.lease = lease
+    this.#lease = lease
     const flusher = new Flusher(scenario, clock, guest, machine.disk)
     this.#flusher = flusher
     this.#commit = new OutputCommit(
       {
-        ...{ scenario, clock, guest, lease, flusher, isLeaseRequired },
+        ...{ scenario, clock, guest, lease, flusher, signal: this.#stopping.signal },
+        leaseChanged: (isInTime) => this.links.leaseChanged(isInTime),
         confirmed: (channels) => this.links.confirmed(channels),
-        late: () => this.links.dropAll('confirming'),
-        blocked: () => this.links.dropAll('attached'),
-        stopped: () => host.end('the guest has shut down'),
+        blocked: () => this.links.detachAll(),
+        updated: () => this.#step({ type: 'tick' }),
+        stopped: () => this.#step({ type: 'stopped' }),
       },
       record,
       kept,
     )
-    this.links = new StandbyLinks(host, this.#commit, lease.epoch, kept)
+    this.links = new StandbyLinks(host, this.#commit, lease, kept)
   }
 
   start(): void {
-    if (this.lease.isLost) return this.#deposed()
-    this.lease.onLost = () => this.#deposed()
-    this.#commit.start()
+    const { scenario, isLeaseRequired } = this.#host
+    this.#commit.step({ type: 'best-effort', isOn: scenario.setup.isBestEffort })
+    this.#commit.step({ type: 'lease-required', isOn: isLeaseRequired })
+    this.#lease.onLost = () => this.#step({ type: 'lease-lost' })
+    if (this.#lease.lost.aborted) this.#lease.onLost()
+    this.#commit.step({ type: 'begin' })
   }
 
   /** Lets the guest take a step, and does what else is due. */
   poll(): void {
     const { scenario, clock } = this.#host
-    const hasDeadline =
-      !this.#guest.lasts || scenario.code.shellBug === 'the guard kills at the deadline'
-    if (hasDeadline && !this.lease.isInTime) return this.#host.end('the guard ends the guest')
-    if (this.#isShuttingDown) return
-    const move = this.#move
-    if (move === undefined || move.phase === 'wanted') {
+    const deadline = guardDeadline(this.#lease) ?? Infinity
+    if (clock.now() >= deadline) return this.#host.end('the guard ends the guest')
+    if (clock.now() >= (this.#core.nextDeadline() ?? Infinity)) this.#step({ type: 'tick' })
+    const leaving = this.#leaving
+    if (leaving?.isCaptured !== true) {
       scenario.judge.step(this.#guest)
-      this.#flusher.flush(this.#commit.isHeld)
+      this.#flusher.flush(this.#commit.core.state === 'held')
       this.#commit.print()
     }
     this.links.poll()
-    if (move?.phase === 'arrived') {
-      const { hasDeparted, inSync } = this.#commit.core
-      if (hasDeparted && inSync.includes(move.to)) this.#handOver(move.to)
-      else if (hasDeparted || clock.now() >= move.until) this.#stay()
-    } else if (this.links.canSend && scenario.world.random.below(4) > 0) this.#checkpoint(move)
+    if (leaving?.isCaptured === true || this.#core.isOver) return
+    if (!this.#takesCheckpoints || this.links.isEmpty) this.#finishLeaving(leaving, [])
+    else if (this.links.canSend && scenario.world.random.below(4) > 0) this.#checkpoint(leaving)
   }
 
   move(to: NodeId): void {
-    if (this.#commit.core.inSync.includes(to)) this.#move ??= { to, phase: 'wanted', until: 0 }
+    const isInSync = this.#commit.core.protection.inSync.includes(to)
+    if (isInSync) this.#leaving ??= { to, isCaptured: false }
   }
 
   shutDown(): void {
-    this.#isShuttingDown = true
-    this.#commit.protect({ type: 'shutdown', isCaptured: false })
+    this.#step({ type: 'shut-down' })
   }
 
   /** Stops the guest and its replication. */
   finish(): void {
-    this.#commit.isOver = true
-    this.lease.onLost = () => {}
+    this.#stopping.abort('the guest no longer runs here')
     this.#host.active = undefined
     this.links.close()
   }
 
-  #checkpoint(move: Move | undefined): void {
-    const { clock, id: node } = this.#host
-    if (move !== undefined) {
-      move.phase = 'sent'
-      const target = !this.#host.isReleased && { to: move.to, checkpoint: this.#commit.openEpoch }
-      const departure = { node, ...target, stoppedAt: clock.now(), bootId: node }
-      this.#commit.protect({ type: 'depart', departure })
-    }
-    this.links.send(this.#guest.memory, (by) => {
-      if (move === undefined) return
-      if (!by.includes(move.to)) return this.#stay()
-      move.phase = 'arrived'
-      move.until = clock.now() + MOVE_MS_MAX
+  #step(input: ActiveInput): void {
+    if (this.#stopping.signal.aborted) return
+    const { clock, machine, scenario } = this.#host
+    const { inSync, hasDeparted } = this.#commit.core.protection
+    const effects = this.#core.step(input, {
+      ...{ now: clock.now(), lease: this.#lease, inSync, hasDeparted },
+      hasDisk: machine.disk !== undefined,
+      connected: this.links.attached,
     })
+    scenario.world.coverage.hit(`active state: ${this.#core.state}`)
+    for (const effect of effects) this.#perform(effect)
   }
 
-  #stay(): void {
-    note(this.#host.scenario, this.#host.id, 'move: cancelled')
-    this.#move = undefined
-    this.#commit.protect({ type: 'stay' })
+  #perform(effect: ActiveEffect): void {
+    switch (effect.type) {
+      case 'protect':
+        return this.#commit.step(effect.input)
+      case 'stay':
+        note(this.#host.scenario, this.#host.id, 'move: cancelled')
+        this.#leaving = undefined
+        return
+      case 'capture-last':
+        if (this.#leaving) return this.#step({ type: 'captured-last', isCaptured: false })
+        this.#leaving = { to: undefined, isCaptured: false }
+        return
+      case 'end-checkpoints':
+        this.#takesCheckpoints = false
+        return
+      case 'show-disk-error':
+        throw new Error('no simulated disk fails')
+      case 'end':
+        return this.#end(effect)
+    }
   }
 
-  #handOver(to: NodeId): void {
+  #checkpoint(leaving: Leaving | undefined): void {
+    const { clock, id: node, isReleased } = this.#host
+    if (leaving !== undefined) leaving.isCaptured = true
+    if (leaving?.to !== undefined) {
+      const target = !isReleased && { to: leaving.to, checkpoint: this.#commit.openEpoch }
+      const departure = { node, ...target, stoppedAt: clock.now(), bootId: node }
+      this.#step({ type: 'paused', departure })
+    }
+    this.links.send(this.#guest.memory, (by) => this.#finishLeaving(leaving, by))
+  }
+
+  /** Reports which standbys have got the final checkpoint, if one was asked for. */
+  #finishLeaving(leaving: Leaving | undefined, by: readonly NodeId[]): void {
+    if (leaving === undefined) return
+    const { to } = leaving
+    if (to === undefined) {
+      const isCaptured = by.length > 0
+      if (isCaptured) note(this.#host.scenario, this.#host.id, 'stop: with a final checkpoint')
+      else this.#leaving = undefined
+      this.#step({ type: 'captured-last', isCaptured })
+    } else if (by.includes(to)) this.#step({ type: 'arrived', to })
+    else this.#step({ type: 'not-arrived', error: NOT_ARRIVED })
+  }
+
+  #end({ reason, first }: EndEffect): void {
     const { scenario, clock, id } = this.#host
+    if (first === undefined) return this.#host.end(reason?.message ?? 'the host was stopped')
+    this.finish()
+    const keep = (): void => this.#flusher.whenSettled(() => this.#host.regain(this.#guest))
+    if (first.type === 'save') {
+      note(scenario, id, 'a deposed host keeps its guest')
+      return keep()
+    }
     note(scenario, id, 'move: handed over')
-    this.finish()
-    const goOn = (): void => {
-      cancel()
-      this.lease.change({ op: 'release' })
-      this.#keep()
+    let isReleased = false
+    const release = (): void => {
+      if (isReleased) return
+      isReleased = true
+      this.#lease.change({ op: 'release' })
+      keep()
     }
-    const cancel = after(clock, MOVE_MS_MAX, goOn)
-    this.lease.change({ op: 'transfer', to }, goOn)
-  }
-
-  #deposed(): void {
-    const { scenario, id } = this.#host
-    const endsAtOnce = scenario.code.shellBug === 'a deposed host ends at once'
-    if (!this.#guest.lasts || this.#isShuttingDown || endsAtOnce) {
-      return this.#host.end('the lease is lost')
-    }
-    note(scenario, id, 'a deposed host keeps its guest')
-    this.finish()
-    this.#keep()
-  }
-
-  #keep(): void {
-    this.#flusher.whenSettled(() => this.#host.regain(this.#guest))
+    after(clock, TRANSFER_MS_MAX, release)
+    this.#lease.change({ op: 'transfer', to: first.to }, release)
   }
 }

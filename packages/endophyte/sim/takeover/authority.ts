@@ -3,8 +3,9 @@
  * `HostSurvey` and `HostRepair` of @mycelium/vms.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
+import type { KnownLease } from '../../src/core/lease-request.ts'
+import { hostsThatCanEnd } from '../../src/core/succession.ts'
 import type { VmRecord } from '../../src/core/vm-record.ts'
-import type { KnownLease } from './grantor.ts'
 import { LeaseClient } from './lease-client.ts'
 import type { Holding, Machine } from './machine.ts'
 import { QUORUM } from './network.ts'
@@ -57,12 +58,12 @@ export class Authority {
   }
 
   #repair({ epoch, holder, record }: KnownLease): void {
-    const { world, setup, code } = this.#scenario
+    const { world, setup, daemonBug } = this.#scenario
     const { bootEpoch } = this.definition
     if (holder !== undefined || epoch <= bootEpoch) {
       this.#lostSince = undefined
       const isBack = holder !== undefined && epoch === bootEpoch
-      if (!isBack || code.shellBug === 'an order to boot is never withdrawn') return
+      if (!isBack || daemonBug === 'an order to boot is never withdrawn') return
       if (!this.#ask(setup.hosts).includes('memory')) return
       return this.#setBootEpoch(epoch - 1n, 'repair: withdraws its order')
     }
@@ -85,9 +86,9 @@ export class Authority {
 
   /** Returns why the guest is silent once this lease has expired, or undefined if it may not be. */
   #whyEnded({ record, holder }: KnownLease): string | undefined {
-    const { code, setup } = this.#scenario
+    const { setup } = this.#scenario
     if (setup.hasReleasedAuthority) return 'a released authority asks nobody'
-    const hosts = record ? code.hostsThatCanEnd(record, holder) : []
+    const hosts = record ? hostsThatCanEnd(record, holder) : []
     if (hosts.length === 0) return holder ? 'the expiry is enough' : 'the lease was released'
     const answers = this.#ask(hosts)
     if (answers.includes('ended')) return 'a host has ended'
@@ -118,7 +119,7 @@ export class Authority {
   }
 
   #writeOff(): void {
-    const { grantor, world, setup, judge, code } = this.#scenario
+    const { grantor, world, setup, judge, daemonBug } = this.#scenario
     const view = grantor.lastGrant
     const record = this.#recordOfEnded(view)
     this.isDone = record === undefined
@@ -131,7 +132,7 @@ export class Authority {
       judge.writesOff()
       this.isDone = true
     }
-    if (setup.hasDisk && code.shellBug === 'a VM with a disk is stopped without a write') {
+    if (setup.hasDisk && daemonBug === 'a VM with a disk is stopped without a write') {
       return done()
     }
     this.#leases.acquire({

@@ -139,6 +139,12 @@ const SEQUENCES: Readonly<Record<string, Fault>> = {
     strike.target.process?.active?.move(strike.other.id)
     meanwhile({ ...strike, ms: 150 }, () => strike.other.endProcess(true))
   },
+  'a third host is cut off during a move': (strike) => {
+    const { target, other } = strike
+    target.process?.active?.move(other.id)
+    const thirds = [...target.peers.keys()].filter((id) => id !== target.id && id !== other.id)
+    cut({ ...strike, ms: strike.ms + 300 }, other.id, thirds)
+  },
 }
 
 const ALL = { ...FAULTS, ...SEQUENCES }

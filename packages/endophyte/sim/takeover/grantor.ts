@@ -1,34 +1,21 @@
 /** The leader of the shared state, around the real {@link LeaseTable}. */
-import type { LeaseView } from '@mycelium/interface'
-import type {
-  LeaseEntry,
-  LeaseReply,
-  LeaseRequest,
+import {
+  type LeaseEntry,
+  type LeaseReply,
+  type LeaseRequest,
   LeaseTable,
-  LeaseTableInput,
+  type LeaseTableInput,
 } from '@mycelium/lease/core'
 import type { World } from '@mycelium/simulator'
-import { decodeVmRecord, type VmRecord } from '../../src/core/vm-record.ts'
+import { decodeLease, type KnownLease } from '../../src/core/lease-request.ts'
 import { after, note } from './events.ts'
 import type { Judge } from './judge.ts'
-import { type Code, type Setup, VM } from './setup.ts'
+import type { Setup } from './setup.ts'
 
 interface GrantorDeps {
   readonly world: World
-  readonly code: Code
   readonly setup: Setup
   readonly judge: Judge
-}
-
-/** A view of the lease with its decoded record. The record is undefined before the first grant. */
-export interface KnownLease extends Omit<LeaseView, 'record'> {
-  readonly record: VmRecord | undefined
-}
-
-export function decodeView(view: LeaseView): KnownLease {
-  const { name, epoch, version, holder, record } = view
-  const decoded = record.length > 0 ? decodeVmRecord(record) : undefined
-  return { name, epoch, version, record: decoded, ...(holder && { holder }) }
 }
 
 /** Hides the terms in a token from the table, or shows them again. */
@@ -38,7 +25,7 @@ function masked<Holder extends { readonly token: Uint8Array }>(holder: Holder): 
 
 export class Grantor {
   /** What a watch shows, which names the holder even after the expiry. */
-  lastGrant: KnownLease = { name: VM, epoch: 0n, version: 0n, record: undefined }
+  lastGrant: KnownLease = { epoch: 0n, version: 0n, record: undefined }
   /** Called after each change, before anybody hears of it. */
   onCommit: (isUpdate: boolean) => void = () => {}
   readonly #deps: GrantorDeps
@@ -65,12 +52,12 @@ export class Grantor {
 
   /** Elects a leader, which may be a released one. It does nothing if there is a leader. */
   start(): void {
-    const { world, setup, code } = this.#deps
+    const { world, setup } = this.#deps
     if (this.#table !== undefined) return
     this.#isReleased = setup.hasReleasedLeaders && world.random.below(3) > 0
     note(this.#deps, 'quorum', this.#isReleased ? 'a released node leads' : 'a node leads')
     const entries = this.#entry ? [this.#isReleased ? masked(this.#entry) : this.#entry] : []
-    this.#table = new code.LeaseTable(entries, world.clock.now())
+    this.#table = new LeaseTable(entries, world.clock.now())
   }
 
   stop(): void {
@@ -109,7 +96,7 @@ export class Grantor {
     const { world, judge } = this.#deps
     const isUpdate = entry.sequence > 0 && entry.holder !== undefined
     this.#entry = this.#isReleased ? masked(entry) : entry
-    this.lastGrant = decodeView(entry)
+    this.lastGrant = decodeLease(entry)
     const { epoch, holder, record } = this.lastGrant
     const former = record?.formerEpoch ?? ''
     world.trace.add(`${world.clock.now()} ${epoch} ${holder} [${record?.inSync.join()}] ${former}`)

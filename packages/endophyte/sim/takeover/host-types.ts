@@ -1,10 +1,10 @@
 /** What the roles may use of their host process, and what that may use of its machine. */
 import type { Clock, NodeId } from '@mycelium/interface'
-import type { LastLease } from '../../src/core/disk-state.ts'
+import type { StandbyConfig } from '../../src/core/standby-steps.ts'
 import type { VmRecord } from '../../src/core/vm-record.ts'
 import type { Disk } from './disk.ts'
 import type { Guest } from './judge.ts'
-import type { Acquisition, Lease, LeaseClient } from './lease-client.ts'
+import type { Lease, LeaseClient } from './lease-client.ts'
 import type { ChannelEnd } from './network.ts'
 import type { Scenario } from './scenario.ts'
 
@@ -25,13 +25,12 @@ export interface Host {
   readonly clock: Clock
   readonly leases: LeaseClient
   readonly isReleased: boolean
-  readonly lasts: boolean
+  readonly config: StandbyConfig
   readonly isLeaseRequired: boolean
   readonly isResponsive: boolean
   readonly standby: { listen(channel: ChannelEnd): void } | undefined
   active: object | undefined
   hasMemory: boolean
-  requestAfter(last: LastLease, expectVersion: bigint): Omit<Acquisition, 'granted' | 'refused'>
   holds(lease: Lease): void
   run(guest: Guest, lease: Lease, record: VmRecord, kept?: readonly NodeId[]): void
   regain(guest: Guest): void

@@ -1,14 +1,18 @@
-/** The VM's host process on one machine. It mirrors host.ts, regain.ts and lease-request.ts. */
+/** The VM's host process on one machine. It holds the roles, and the real {@link RegainCore}. */
 import type { Clock, FencingEpoch, NodeId } from '@mycelium/interface'
 import { holdsAll, type LastLease } from '../../src/core/disk-state.ts'
-import type { VmRecord } from '../../src/core/vm-record.ts'
+import { bootRecords, isLasting, type KnownLease } from '../../src/core/lease-request.ts'
+import { RegainCore, type RegainEffect } from '../../src/core/regain.ts'
+import type { StandbyConfig } from '../../src/core/standby-steps.ts'
+import { decodeVmRecord, type VmRecord } from '../../src/core/vm-record.ts'
 import { Active } from './active.ts'
-import type { KnownLease } from './grantor.ts'
 import type { Host, HostMachine } from './host-types.ts'
 import { type Guest, NEW_GUEST } from './judge.ts'
-import { type Acquisition, type Lease, LeaseClient } from './lease-client.ts'
+import { type Lease, LeaseClient } from './lease-client.ts'
+import { LeaseOperations } from './lease-operations.ts'
 import { after, note } from './events.ts'
 import type { Scenario } from './scenario.ts'
+import { VM } from './setup.ts'
 import { Standby } from './standby.ts'
 
 /** The longest time between two steps of the guest, and between two checks of any role. */
@@ -21,8 +25,7 @@ export class HostProcess implements Host {
   readonly clock: Clock
   readonly leases: LeaseClient
   readonly isReleased: boolean
-  /** True if it asks for leases that last. */
-  readonly lasts: boolean
+  readonly config: StandbyConfig
   readonly isLeaseRequired: boolean
   active: Active | undefined
   standby: Standby | undefined
@@ -35,18 +38,21 @@ export class HostProcess implements Host {
   #isEnding = false
 
   constructor(scenario: Scenario, machine: HostMachine, clock: Clock) {
-    const { setup, code } = scenario
+    const { setup, daemonBug } = scenario
     this.scenario = scenario
     this.machine = machine
     this.id = machine.id
     this.clock = clock
     this.leases = new LeaseClient(scenario, machine.id, clock)
     this.isReleased = setup.releasedHosts.includes(machine.id)
-    const isGuarded = !setup.isBestEffort || code.shellBug === 'a best-effort active host is seized'
-    this.lasts = !this.isReleased && isGuarded
+    this.config = {
+      ...{ vm: VM, self: machine.id, ttlMs: setup.ttlMs, unprotected: setup.unprotected },
+      outlastsLease: !this.isReleased,
+      outputCommit: setup.isBestEffort ? 'best-effort' : 'strict',
+    }
     const hasReleasedHost =
       setup.releasedHosts.length > 0 &&
-      code.shellBug !== 'output needs no lease beside a released standby'
+      daemonBug !== 'output needs no lease beside a released standby'
     this.isLeaseRequired = !this.isReleased && (setup.hasReleasedAuthority || hasReleasedHost)
   }
 
@@ -57,14 +63,6 @@ export class HostProcess implements Host {
   start(bootEpoch: FencingEpoch): void {
     this.leases.read((view) => this.#chooseRole(view, bootEpoch))
     this.#poll()
-  }
-
-  /** Returns the request for the lease of a running guest. A released host drops newer fields. */
-  requestAfter(last: LastLease, expectVersion: bigint): Omit<Acquisition, 'granted' | 'refused'> {
-    const { isLasting: _, formerEpoch: __, ...older } = last.record
-    const { lasts, isReleased } = this
-    const record = isReleased ? older : this.scenario.code.recordOfSuccessor(last, lasts)
-    return { record, expectVersion, lasts, seize: false, mayDiscard: isReleased }
   }
 
   holds(lease: Lease): void {
@@ -85,21 +83,22 @@ export class HostProcess implements Host {
 
   /** Keeps a paused guest until it runs elsewhere, or resumes it. */
   regain(guest: Guest): void {
-    const { scenario, id: self } = this
-    this.leases.read(({ epoch, version, record }) => {
-      const own = { self, epochs: this.#epochs }
-      const mayReturn = this.isReleased
-        ? record?.departure?.node === self
-        : record !== undefined && scenario.code.mayReturn({ epoch, record }, own)
-      if (record === undefined || !mayReturn) return this.end('the guest runs elsewhere')
-      const request = this.requestAfter({ epoch, record }, version)
-      const granted = (lease: Lease): void => {
-        note(scenario, self, `return: ${reasonToReturn({ epoch, record }, this.#epochs)}`)
-        this.holds(lease)
-        after(this.clock, scenario.network.delayMs(), () => this.run(guest, lease, request.record))
-      }
-      this.leases.acquire({ ...request, granted, refused: () => this.regain(guest) })
-    })
+    // A released host returns only after a move.
+    const core = new RegainCore<Lease>(this.config, this.isReleased ? [] : this.#epochs)
+    let reason = ''
+    const perform = (effect: RegainEffect<Lease>): void => {
+      if (effect.type === 'discard') return this.end('the guest runs elsewhere')
+      if (effect.type === 'fail') return this.end(effect.error.message)
+      if (effect.type === 'acquire') reason = reasonToReturn(effect.claim.after, this.#epochs)
+      if (effect.type !== 'resume') return operations.start(effect)
+      note(this.scenario, this.id, `return: ${reason}`)
+      const { lease, record } = effect
+      this.holds(lease)
+      const resume = (): void => this.run(guest, lease, decodeVmRecord(record))
+      after(this.clock, this.scenario.network.delayMs(), resume)
+    }
+    const operations = new LeaseOperations(this, (result) => perform(core.step(result)))
+    perform(core.step({ type: 'begin' }))
   }
 
   /** Ends the VM here, because the operator has stopped it. */
@@ -145,25 +144,21 @@ export class HostProcess implements Host {
   }
 
   #boot(expectVersion: bigint, bootEpoch: FencingEpoch): void {
-    const { scenario, id: host, lasts } = this
+    const { scenario, id: host, config } = this
     const { disk } = this.machine
-    const record: VmRecord = {
-      state: 'running',
-      inSync: [],
-      ...(scenario.setup.unprotected === 'hold' && { isWaiting: true }),
-      ...(lasts && { isLasting: true }),
-    }
+    const lasts = isLasting(config)
+    const { requested, initial } = bootRecords(config, disk !== undefined)
     this.leases.acquire({
       ...{ expectVersion, lasts, seize: false, mayDiscard: true },
-      record: { ...record, inSync: disk ? [host] : [] },
+      record: requested,
       granted: (lease) => {
         note(scenario, host, expectVersion > 0n ? 'boot from disk' : 'first boot')
         this.holds(lease)
-        this.run({ host, lasts, memory: disk?.flushed ?? NEW_GUEST }, lease, record)
+        this.run({ host, lasts, memory: disk?.flushed ?? NEW_GUEST }, lease, initial)
       },
       refused: (why) => {
         if (why !== 'changed') this.end('the grantor is away')
-        else if (scenario.code.shellBug === 'a late update ends an attempt to boot') {
+        else if (scenario.daemonBug === 'a late update ends an attempt to boot') {
           this.standby = new Standby(this)
         } else this.leases.read((view) => this.#chooseRole(view, bootEpoch))
       },

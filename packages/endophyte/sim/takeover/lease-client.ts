@@ -12,8 +12,8 @@ import {
   type LeaseTerms,
   tokenWith,
 } from '@mycelium/lease/core'
+import { decodeLease, type KnownLease } from '../../src/core/lease-request.ts'
 import { encodeVmRecord, type VmRecord } from '../../src/core/vm-record.ts'
-import { decodeView, type KnownLease } from './grantor.ts'
 import { QUORUM } from './network.ts'
 import { after } from './events.ts'
 import type { Scenario } from './scenario.ts'
@@ -23,7 +23,7 @@ const READ_RETRY_MS = 100
 
 export interface Acquisition extends LeaseTerms {
   readonly record: VmRecord
-  readonly expectVersion: bigint
+  readonly expectVersion: bigint | undefined
   /** True if the grant may discard the running guest without breaking ALIVE. */
   readonly mayDiscard: boolean
   granted(lease: Lease): void
@@ -74,7 +74,7 @@ export class LeaseClient {
     this.send(this.scenario.grantor.nextKey(), { op: 'read', name: VM }, (reply) => {
       if (isRepeated || reply.kind !== 'view') return
       cancel()
-      answered(decodeView(reply.view))
+      answered(decodeLease(reply.view))
     })
   }
 
@@ -89,14 +89,15 @@ export class LeaseClient {
 /** One lease, from its request to its loss. */
 export class Lease {
   epoch: FencingEpoch = 0n
-  isLost = false
-  onRenewed = (): void => {}
+  readonly lasts: boolean
+  readonly lost = { aborted: false, reason: undefined }
   onLost = (): void => {}
   readonly #client: LeaseClient
   readonly #acquisition: Acquisition
   readonly #core: LeaseHolder
   readonly #token: Uint8Array
   #changed: (isDone: boolean) => void = () => {}
+  #onRenewed = (): void => {}
   #timerAt = Infinity
   #cancelTimer = (): void => {}
 
@@ -105,14 +106,16 @@ export class Lease {
     const { ttlMs } = setup
     this.#client = client
     this.#acquisition = acquisition
+    this.lasts = acquisition.lasts
     const unique = new Uint8Array(LEASE_TOKEN_BYTES)
     new DataView(unique.buffer).setUint32(LEASE_TOKEN_BYTES - 4, grantor.nextKey())
     this.#token = tokenWith(acquisition, unique)
     const record = encodeVmRecord(acquisition.record)
     if (acquisition.mayDiscard) judge.mayDiscard(record)
     const { expectVersion } = acquisition
+    const expected = expectVersion !== undefined && { expectVersion }
     const claim = { name: VM, holder: client.id, token: this.#token }
-    const request = { ...claim, ttlMs, record, expectVersion, wait: true }
+    const request = { ...claim, ttlMs, record, wait: true, ...expected }
     const config = { request, stopBudgetMs: 5, unavailableAfterMs: ttlMs }
     this.#core = new LeaseHolder(config, () => grantor.nextKey())
   }
@@ -121,12 +124,15 @@ export class Lease {
     return this.#core.isEnded
   }
 
-  get isInTime(): boolean {
-    return this.#client.clock.now() < this.#core.validUntil
+  get validUntil(): number {
+    return Math.ceil(this.#core.validUntil)
   }
 
-  get validUntil(): number {
-    return this.#core.validUntil
+  /** Sets the only listener. */
+  addEventListener(_: 'renewed', listener: () => void, { signal }: { signal: AbortSignal }): void {
+    this.#onRenewed = () => {
+      if (!signal.aborted) listener()
+    }
   }
 
   /** Requests a change. It supersedes an unanswered one, whose callback is then never called. */
@@ -170,7 +176,7 @@ export class Lease {
         this.epoch = effect.epoch
         return this.#acquisition.granted(this)
       case 'valid':
-        return this.onRenewed()
+        return this.#onRenewed()
       case 'refused':
         return this.#acquisition.refused(effect.why)
       case 'changed':
@@ -180,7 +186,7 @@ export class Lease {
         return void after(client.clock, 0, () => changed(effect.type === 'changed'))
       }
       case 'lost':
-        this.isLost = true
+        this.lost.aborted = true
         return this.onLost()
     }
   }

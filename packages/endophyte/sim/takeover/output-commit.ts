@@ -1,15 +1,16 @@
-/** The shell around the real {@link ProtectionCore}. It mirrors output-commit.ts and its timer. */
+/** The simulated output and record updates around the real {@link OutputCommitCore}. */
 import type { Clock, NodeId } from '@mycelium/interface'
-import type {
-  ProtectionCore,
-  ProtectionEffect,
-  ProtectionInput,
-} from '../../src/core/protection.ts'
+import {
+  OutputCommitCore,
+  type OutputEffect,
+  type OutputInput,
+} from '../../src/core/output-commit.ts'
 import { encodeVmRecord, type VmRecord } from '../../src/core/vm-record.ts'
+import { LeaseTimer } from '../../src/lease-timer.ts'
 import type { Flusher } from './disk.ts'
+import { after, note } from './events.ts'
 import type { Guest, History } from './judge.ts'
 import type { Lease } from './lease-client.ts'
-import { after, note } from './events.ts'
 import type { Scenario } from './scenario.ts'
 
 const UPDATE_RETRY_MS = 20
@@ -20,139 +21,96 @@ export interface OutputCommitDeps {
   readonly guest: Guest
   readonly lease: Lease
   readonly flusher: Flusher
-  readonly isLeaseRequired: boolean
+  /** Aborts when the guest no longer runs under this lease. */
+  readonly signal: AbortSignal
+  leaseChanged(isInTime: boolean): void
   confirmed(channels: readonly number[]): void
-  /** Called when the lease becomes late. */
-  late(): void
   blocked(): void
+  updated(): void
   stopped(): void
 }
 
 export class OutputCommit {
-  readonly core: ProtectionCore
-  isInTime = true
-  /** True once the guest no longer runs under this lease. */
-  isOver = false
+  readonly core: OutputCommitCore
+  readonly leaseTimer: LeaseTimer
   readonly #deps: OutputCommitDeps
   readonly #captured: History[] = []
-  #isHeld = true
-  #isOpen = false
-  #holds = 0
-  #cancelTimer = (): void => {}
 
   constructor(deps: OutputCommitDeps, record: VmRecord, kept: readonly NodeId[]) {
-    const { code, setup } = deps.scenario
+    const { scenario, guest } = deps
     this.#deps = deps
-    this.core = new code.ProtectionCore(record, setup.unprotected, kept)
+    this.core = new OutputCommitCore(record, scenario.setup.unprotected, kept)
+    const changed = (isInTime: boolean): void => {
+      note(scenario, guest.host, isInTime ? 'lease: in time again' : 'lease: late')
+      deps.leaseChanged(isInTime)
+      this.step({ type: 'lease-time', isInTime })
+    }
+    this.leaseTimer = new LeaseTimer({ ...deps, changed })
   }
 
-  get isHeld(): boolean {
-    return this.#isHeld && !this.#deps.scenario.setup.isBestEffort
-  }
-
-  start(): void {
-    this.#deps.lease.onRenewed = () => this.#followLease()
-    if (this.#deps.isLeaseRequired) this.#stepLease()
-    this.#followLease()
-    this.protect({ type: 'begin' })
-  }
-
-  protect(input: ProtectionInput): void {
-    if (this.isOver) return
-    this.#checkTime()
-    for (const effect of this.core.step(input)) this.#perform(effect)
-    if (this.core.isBlocked) this.#deps.blocked()
-  }
-
-  /** Accepts the output of the guest's last step. */
-  print(): void {
-    const { scenario, guest } = this.#deps
-    this.#checkTime()
-    if (this.#isOpen || scenario.setup.isBestEffort) scenario.judge.sees(guest, guest.memory)
-  }
-
-  /** Assigns the buffered output to a new checkpoint, and returns its number. */
   /** The number of the next checkpoint. */
   get openEpoch(): number {
     return this.#captured.length + 1
   }
 
+  step(input: OutputInput): void {
+    // Output that was released before the end may still be waiting for the disk.
+    if (this.#deps.signal.aborted && input.type !== 'flushed') return
+    this.leaseTimer.check()
+    for (const effect of this.core.step(input)) this.#perform(effect)
+  }
+
+  /** Accepts the output of the guest's last step. */
+  print(): void {
+    const { scenario, guest } = this.#deps
+    this.leaseTimer.check()
+    if (this.core.state === 'open') scenario.judge.sees(guest, guest.memory)
+  }
+
+  /** Assigns the buffered output to a new checkpoint, and returns its number. */
   capture(): number {
     return this.#captured.push(this.#deps.guest.memory)
   }
 
-  #followLease(): void {
-    const { clock, lease, guest } = this.#deps
-    if (this.isOver || !guest.lasts) return
-    this.#checkTime()
-    this.#cancelTimer()
-    if (!this.isInTime) return
-    this.#cancelTimer = clock.schedule(Math.ceil(lease.validUntil), () => this.#followLease())
-  }
-
-  #checkTime(): void {
-    const { scenario, lease, guest } = this.#deps
-    const isInTime = !guest.lasts || lease.isInTime
-    if (isInTime === this.isInTime) return
-    this.isInTime = isInTime
-    note(scenario, guest.host, isInTime ? 'lease: in time again' : 'lease: late')
-    if (!isInTime) this.#deps.late()
-    this.#stepLease()
-  }
-
-  #stepLease(): void {
-    this.protect({ type: 'lease', isInTime: this.isInTime, isRequired: this.#deps.isLeaseRequired })
-  }
-
-  #perform(effect: ProtectionEffect): void {
+  #perform(effect: OutputEffect): void {
+    const deps = this.#deps
     switch (effect.type) {
       case 'update':
-        return this.#deps.flusher.whenSettled(() => this.#update(effect.record))
-      case 'hold':
-        this.#holds++
-        this.#isHeld = true
-        this.#isOpen = false
-        return
+        return deps.flusher.whenSettled(() => this.#update(effect.record))
+      case 'await-flush':
+        return deps.flusher.whenSettled(() => this.step({ type: 'flushed', next: effect.next }))
       case 'release':
         return this.#release(this.#captured[effect.epoch - 1])
       case 'open':
-        return this.#open()
+        return this.print()
       case 'confirmed':
-        return this.#deps.confirmed(effect.channels)
+        return deps.confirmed(effect.channels)
+      case 'blocked':
+        return deps.blocked()
+      case 'stopped':
+        return deps.stopped()
+      case 'hold':
       case 'in-sync':
         return
-      case 'stopped':
-        return this.#deps.flusher.whenSettled(() => this.#deps.stopped())
     }
   }
 
   #release(history: History | undefined): void {
-    const { scenario, guest, flusher } = this.#deps
+    const { scenario, guest } = this.#deps
     if (history === undefined) return
-    if (!this.isInTime) scenario.world.coverage.hit('output: released under a late lease')
-    const show = (): void => scenario.judge.sees(guest, history)
-    if (scenario.code.shellBug === 'output does not wait for the own flush') show()
-    else flusher.whenSettled(show)
-  }
-
-  #open(): void {
-    const holds = this.#holds
-    this.#isHeld = false
-    this.#deps.flusher.whenSettled(() => {
-      if (this.isOver) return
-      this.#checkTime()
-      if (this.#holds !== holds) return
-      this.#isOpen = true
-      this.print()
-    })
+    const { coverage } = scenario.world
+    if (!this.leaseTimer.isInTime) coverage.hit('output: released under a late lease')
+    scenario.judge.sees(guest, history)
   }
 
   #update(record: VmRecord): void {
-    const { lease, clock } = this.#deps
-    if (this.isOver) return
+    const { lease, clock, signal, updated } = this.#deps
+    if (signal.aborted) return
     lease.change({ op: 'update', record: encodeVmRecord(record) }, (isDone) => {
-      if (isDone) this.protect({ type: 'updated' })
-      else after(clock, UPDATE_RETRY_MS, () => this.protect({ type: 'update-failed' }))
+      if (isDone) {
+        this.step({ type: 'updated' })
+        updated()
+      } else after(clock, UPDATE_RETRY_MS, () => this.step({ type: 'update-failed' }))
     })
   }
 }

@@ -1,34 +1,22 @@
-/** The code, the VM and the network that one seed of the takeover simulation tests. */
+/** The VM and the network that one seed of the takeover simulation tests. */
 import type { NodeId } from '@mycelium/interface'
-import type { LeaseTable } from '@mycelium/lease/core'
 import type { World } from '@mycelium/simulator'
-import type { ProtectionCore, UnprotectedPolicy } from '../../src/core/protection.ts'
-import type * as succession from '../../src/core/succession.ts'
+import type { UnprotectedPolicy } from '../../src/core/protection.ts'
 import { pick } from './events.ts'
 
 export const VM = 'vm'
 
-/** The known bugs of the I/O shells, which are switches in the simulated shells. */
-export type ShellBug =
-  | 'output does not wait for the own flush'
-  | 'the winner goes on acknowledging'
-  | 'a best-effort active host is seized'
-  | 'the guard kills at the deadline'
-  | 'a deposed host ends at once'
+/**
+ * The known bugs of the daemons in `@mycelium/vms`, which the simulation only models. Bugs of the
+ * hosts are patched into the sources of their cores.
+ */
+export type DaemonBug =
   | 'a VM with a disk is stopped without a write'
   | 'an order to boot is never withdrawn'
   | 'a late update ends an attempt to boot'
   | 'output needs no lease beside a released standby'
-  | 'a standby seizes beside released nodes'
 
-/** The code under test. A test replaces one part to put a known bug back. */
-export interface Code extends Readonly<typeof succession> {
-  readonly ProtectionCore: typeof ProtectionCore
-  readonly LeaseTable: typeof LeaseTable
-  readonly shellBug?: ShellBug
-}
-
-/** The VM and its network. "Released" means the last release, whose leases only time ends. */
+/** The VM and its network. "Released" means an earlier release, whose leases only time ends. */
 export interface Setup {
   readonly hosts: readonly NodeId[]
   readonly hasDisk: boolean

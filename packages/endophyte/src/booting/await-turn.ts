@@ -1,6 +1,6 @@
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
-import { TRANSIENT_REFUSALS } from '../lease-request.ts'
+import { TRANSIENT_REFUSALS } from '../core/lease-request.ts'
 import { RECONNECT_MS } from '../constants.ts'
 import { bootTurn } from '../core/boot-turn.ts'
 import { decodeVmRecord, encodeVmRecord } from '../core/vm-record.ts'
