@@ -17,6 +17,8 @@ export type Need =
   | 'browser'
   | 'ceph'
   | 'format'
+  | 'lintian'
+  | 'mmdebstrap'
   | 'nas'
   | 'places'
   | 'pods'

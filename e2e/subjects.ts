@@ -27,7 +27,7 @@ export const SUBJECTS: readonly Subject[] = [
   {
     name: 'stock',
     packages: ['node', 'compose', 'vms', 'gateway', 'fabric'],
-    needs: ['root', 'qemu', 'registry'],
+    needs: ['root', 'qemu', 'registry', 'mmdebstrap'],
     isAlways: true,
     reads: ['scripts/package/**'],
     short: {
@@ -48,6 +48,7 @@ export const SUBJECTS: readonly Subject[] = [
     },
     long: {
       covers: 'its native code compiled again, and a bare Debian 12 with `npm test`',
+      needs: ['mmdebstrap'],
       steps: [tap('check:first-command'), exitCode('new-machine', '--tests')],
       isExclusive: true,
     },
@@ -212,6 +213,7 @@ export const SUBJECTS: readonly Subject[] = [
     short: { covers: 'imports, pulls and the guests that are built from Debian' },
     long: {
       covers: 'a stock Debian through ten deaths, a move and a power cut, on two QEMUs',
+      needs: ['mmdebstrap'],
       isExclusive: true,
     },
   },
@@ -229,7 +231,7 @@ export const SUBJECTS: readonly Subject[] = [
   {
     name: 'kvm',
     packages: ['endophyte', 'ram', 'vms', 'gateway'],
-    needs: ['root', 'qemu'],
+    needs: ['root', 'qemu', 'mmdebstrap'],
     short: { covers: 'a guest starts under nested KVM on Debian 13', steps: [tap('check:kvm')] },
     long: {
       covers: 'all parts of e2e/kvm/systems.ts on all systems; this takes hours',
@@ -309,7 +311,7 @@ export const SUBJECTS: readonly Subject[] = [
         tap('check:git'),
       ],
     },
-    long: { covers: 'lintian, and a daemon on emulated arm64' },
+    long: { covers: 'lintian, and a daemon on emulated arm64', needs: ['lintian'] },
   },
   {
     name: 'pods',
@@ -394,7 +396,7 @@ export const SUBJECTS: readonly Subject[] = [
   {
     name: 'systemd',
     packages: ['node', 'management'],
-    needs: ['root', 'qemu'],
+    needs: ['root', 'qemu', 'mmdebstrap'],
     short: {
       covers: '`up`, `join` and `witness add` under systemd on stock Debian 12',
       steps: [tap('systemd-guest', 'setup')],

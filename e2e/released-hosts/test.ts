@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { shortOrLong } from '../../test-support/long-form.ts'
 import { requireRoot } from '../stock/isolation.ts'
-import { buildRelease, releasedCommits } from '../support/release-checkouts.ts'
+import { buildRelease, releasedCommits, whyNoReleases } from '../support/release-checkouts.ts'
 
 function testWith(checkout: string, env: NodeJS.ProcessEnv = {}): void {
   const program = [
@@ -25,7 +25,9 @@ function testWith(checkout: string, env: NodeJS.ProcessEnv = {}): void {
 
 requireRoot('npm run released-hosts')
 const [named] = process.argv.slice(2)
+const lacks = whyNoReleases()
 if (named !== undefined) testWith(named, { MYCELIUM_LONG_TESTS: '1' })
+else if (lacks !== undefined) console.log(`1..0 # SKIP ${lacks}`)
 else {
   for (const commit of releasedCommits().slice(0, shortOrLong(1, Infinity))) {
     console.log(`# the release ${commit}`)
