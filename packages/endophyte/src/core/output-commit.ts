@@ -92,7 +92,15 @@ export class OutputCommitCore {
         return this.#mustWait ? this.#hold() : []
       case 'flushed':
         return this.#flushed(input.next)
-      default:
+      case 'acknowledged':
+      case 'begin':
+      case 'depart':
+      case 'left':
+      case 'opened':
+      case 'shutdown':
+      case 'stay':
+      case 'update-failed':
+      case 'updated':
         return this.#protect(input)
     }
   }
