@@ -10,6 +10,8 @@ export interface TypedCommand extends NamedCommand {
 
 /** The package name of this project's checkout, where the command is an npm script. */
 const WORKSPACE = 'mycelium-workspace'
+/** Matches a suggested command, with the `sudo` that it may have already. */
+const COMMAND = /(?<![\w./@:-])(sudo |)mycelium((?: [a-z]+)+| --help)/g
 
 /** Returns the command that invokes this program, based on the variables of npm and sudo. */
 export function calledAs(environment: Readonly<Record<string, string | undefined>>): string {
@@ -47,7 +49,7 @@ export function typedForm(
     readonly dataDir?: string | undefined
   },
 ): string {
-  return text.replaceAll(/(?<![\w./@:-])mycelium((?: [a-z]+)+| --help)/g, (all, words: string) => {
+  return text.replaceAll(COMMAND, (all, sudo: string, words: string) => {
     let command = program
     for (const word of words.trim().split(' ')) {
       const below = command.commands.find((one) => isNamed(one, word))
@@ -59,6 +61,7 @@ export function typedForm(
       value !== undefined && command.options.some(({ long }) => long === flag)
         ? ` ${flag} ${shellWord(value)}`
         : ''
-    return `${caller}${option('--data-dir', dataDir)}${option('--context', context)}${words}`
+    const start = caller.startsWith(sudo) ? caller : `${sudo}${caller}`
+    return `${start}${option('--data-dir', dataDir)}${option('--context', context)}${words}`
   })
 }

@@ -41,6 +41,13 @@ describe('commands in a text', () => {
     expect(typed(text)).toMatch(form)
   })
 
+  it.each([
+    ['sudo mycelium', 'run sudo mycelium status, then sudo mycelium up'],
+    ['mycelium', 'run sudo mycelium status, then mycelium up'],
+  ])('have sudo at most once for the caller %s', (caller, form) => {
+    expect(typedForm('run sudo mycelium status, then mycelium up', program, { caller })).toBe(form)
+  })
+
   it('get --data-dir where it is needed and supported', () => {
     expect(typed('mycelium up, or mycelium demo', 'my node')).toBe(
       "npm run mycelium -- --data-dir 'my node' up, or npm run mycelium -- demo",
