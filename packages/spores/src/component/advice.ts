@@ -2,13 +2,17 @@ import type { Advice } from '@mycelium/component'
 import type { StateStatus } from './commands.ts'
 
 /** Says which failures the network tolerates, and what to do next. One machine gets no advice. */
-export function adviceOf({
-  voters,
-  learners,
-  pair,
-  message,
-}: StateStatus['primary']): Advice | undefined {
+export function adviceOf(
+  { voters, learners, pair, message }: StateStatus['primary'],
+  hasWitness = false,
+): Advice | undefined {
   if (voters + learners < 2) return undefined
+  if (pair === undefined && voters + learners === 2 && hasWitness) {
+    return {
+      line: 'The network has a witness, which gets the third vote once both machines can use it.',
+      steps: [['mycelium overview', 'shows which machine may fail']],
+    }
+  }
   if (pair === undefined && voters + learners === 2) {
     return {
       line: 'To survive the failure of either machine, the network needs a third vote.',

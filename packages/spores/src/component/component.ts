@@ -23,7 +23,8 @@ export const stateComponent: Component = defineComponent({
     lines: ({ primary }: StateStatus) => [
       ['state', `${primary.message}${primary.isLeader ? '; this node is the leader' : ''}`],
     ],
-    advice: ({ primary }: StateStatus) => adviceOf(primary),
+    advice: ({ primary, places = [] }: StateStatus & { readonly places?: readonly unknown[] }) =>
+      adviceOf(primary, places.length > 0),
   },
   words: STATE_WORDS,
   dev: () =>

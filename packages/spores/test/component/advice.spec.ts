@@ -12,3 +12,8 @@ it.each([
   const advice = adviceOf({ phase: 'member', isLeader: true, message: '', ...state })
   expect(advice?.steps[0]?.[0]).toBe(command)
 })
+
+it('a machine that replaces one of two is not told to add the witness again', () => {
+  const state = { phase: 'member', isLeader: false, message: '', voters: 1, learners: 1 } as const
+  expect(adviceOf(state, true)?.steps[0]?.[0]).toBe('mycelium overview')
+})
