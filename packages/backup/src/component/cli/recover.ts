@@ -170,8 +170,9 @@ function linesOf(result: {
     ...settings.map(([key, value]) => `  ${key}: ${JSON.stringify(value)}`),
     'Next:',
     `  1. Start the node, which restores ${restored.join(', ') || 'no disks'}: mycelium up`,
+    '     As a service, with its ports open: mycelium up --systemd --open-ports',
     '  2. Follow its progress: mycelium backup',
-    '  3. Join the other machines as new ones: mycelium code',
+    '  3. Join the other machines as new ones: mycelium code create',
     '  4. When all is well, turn backups on again: mycelium backup resume',
   ]
 }
