@@ -160,6 +160,12 @@ describe('the recorded results', () => {
     assert.deepEqual(outcomesWith('only in the long form'), ['passed', 'skipped'])
   })
 
+  test('the tests still run if a tool cannot be installed, and the output says why', () => {
+    const install = "console.error('no micromamba'); process.exit(3)"
+    const { stdout } = new FakeCheckout({ install }).run('test-subjects', 'lan')
+    assert.match(stdout, /lan: 1 passed\nno micromamba\n/)
+  })
+
   test('a run whose sources change meanwhile is not recorded', () => {
     const edits = `${doubleOfVitest(PASSING)}writeFileSync('docs/lan.md', 'edited')`
     const checkout = new FakeCheckout({ test: edits })

@@ -3,13 +3,13 @@
  * schedule.ts has time for. It reads the recorded results, and never writes them.
  */
 import { SUBJECTS } from '../../e2e/subjects.ts'
-import { STATIC_JOBS, subjectJob } from './jobs.ts'
+import { plannedJob, STATIC_JOBS } from './jobs.ts'
 import { standingsOf } from './results.ts'
 import { Runner } from './runner.ts'
 import { planCi } from './schedule.ts'
 import { Sources } from './subject-hash.ts'
 
 const plan = planCi(standingsOf(SUBJECTS, 'short', new Sources()))
-const runner = new Runner()
-await runner.run([...STATIC_JOBS, ...plan.map(subjectJob)])
+const runner = new Runner({ isInstallationRequired: true })
+await runner.run([...STATIC_JOBS, ...plan.map(plannedJob)])
 runner.finish()

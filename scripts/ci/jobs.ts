@@ -13,6 +13,16 @@ export interface Job extends Timing {
   readonly subject?: Subject
 }
 
+/** The tools that `npm test` installs, and on which every subject may count. */
+const BASIC_TOOLS = ['qemu', 'disks', 'network', 'wasm']
+const NOT_INSTALLED: readonly Need[] = ['root', 'nas']
+
+/** Returns the arguments for install.ts. */
+export function toolsOf({ subject, needs }: Job): string[] {
+  const own = needs.filter((need) => !NOT_INSTALLED.includes(need))
+  return subject === undefined ? own : [...BASIC_TOOLS, ...own]
+}
+
 export function stepsOf(subject: Subject, form: FormName): Step[] {
   const files = testFilesOf(subject)
   // The runner runs several subjects at once, so each gets one worker.
@@ -20,11 +30,16 @@ export function stepsOf(subject: Subject, form: FormName): Step[] {
   return [...tests, ...(subject[form].steps ?? subject.short.steps ?? [])]
 }
 
-export function subjectJob({ standing: { subject, form }, startByMs }: Planned): Job {
+export function plannedJob({ standing: { subject, form }, startByMs }: Planned): Job {
+  return { ...subjectJob(subject, form), startByMs }
+}
+
+export function subjectJob(subject: Subject, form: FormName): Job {
   const { needs = [], isExclusive = false } = subject[form]
   const name = form === 'short' ? subject.name : `${subject.name} (long)`
   const steps = stepsOf(subject, form)
-  return { name, form, needs: [...subject.needs, ...needs], steps, subject, isExclusive, startByMs }
+  const timing = { isExclusive, startByMs: Infinity }
+  return { name, form, needs: [...subject.needs, ...needs], steps, subject, ...timing }
 }
 
 export function checkJob(step: Step): Job {

@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join, relative } from 'node:path'
-import type { FormName, Need, Step } from '../../e2e/subject.ts'
+import type { FormName, Step } from '../../e2e/subject.ts'
 import { EXIT_MACHINE_LACKS, root } from '../../test-support/system.ts'
 import {
   addCounts,
@@ -16,11 +16,13 @@ import {
   skippedWith,
   summarize,
 } from './ci-report.ts'
-import type { Job } from './jobs.ts'
+import { type Job, toolsOf } from './jobs.ts'
 import { type Ended, runScript } from './run-script.ts'
 import { runInLanes } from './schedule.ts'
 
 export interface RunnerInit {
+  /** If true, a job fails if its tools cannot be installed. Otherwise its tests skip themselves. */
+  readonly isInstallationRequired?: boolean
   /** Further environment variables for the steps that run vitest. */
   readonly vitestEnv?: NodeJS.ProcessEnv
   /** It is called before a job's steps, and returns a function that gets their result. */
@@ -30,9 +32,6 @@ export interface RunnerInit {
 const LOGS = join(root, 'e2e/logs')
 /** The time limits of one step. */
 const TIMEOUTS_MS: Readonly<Record<FormName, number>> = { short: 30 * 60_000, long: 8 * 3_600_000 }
-/** The tools that `npm test` installs, and on which every subject may count. */
-const BASIC_TOOLS = ['qemu', 'disks', 'network', 'wasm']
-const NOT_INSTALLED: readonly Need[] = ['root', 'nas']
 const ONLY_LONG = /only in the long form/
 const IS_ROOT = process.getuid?.() === 0
 
@@ -75,19 +74,15 @@ export class Runner {
     const log = join(LOGS, `${job.name.replace(/\W+/, '-').replace(/\W+$/, '')}.log`)
     writeFileSync(log, '')
     const failed = (await this.#install(toolsOf(job))).find(({ code }) => code !== 0)
-    if (failed !== undefined) {
-      // This says nothing about the sources, so it is not recorded.
-      const counts = {
-        ...judge(undefined, failed.code),
-        failures: ['its tools were not installed'],
-      }
-      this.#report(job.name, counts, 0, [failed.stderr])
+    if (failed !== undefined && this.#init.isInstallationRequired) {
+      const failures = ['its tools were not installed']
+      this.#report(job.name, { ...judge(undefined, failed.code), failures }, 0, [failed.stderr])
       return
     }
     const onEnd = this.#init.onStart?.(job)
     const startMs = performance.now()
     const parts = job.needs.includes('root') && !IS_ROOT ? [skippedWith('it needs root')] : []
-    const outputs: string[] = []
+    const outputs = [failed?.stderr.trim() ?? '']
     for (const step of job.steps) {
       const { counts, ended } = await this.#runStep(job, step, log)
       parts.push(job.steps.length === 1 ? counts : named(step.script, counts))
@@ -152,11 +147,6 @@ export class Runner {
     const start = `${failed === 0 ? 'ok    ' : 'FAILED'} ${String(seconds).padStart(5)} s`
     console.log([`${start}  ${name}: ${sum}`, ...outputs.filter((text) => text !== '')].join('\n'))
   }
-}
-
-function toolsOf({ subject, needs }: Job): string[] {
-  const own = needs.filter((need) => !NOT_INSTALLED.includes(need))
-  return subject === undefined ? own : [...BASIC_TOOLS, ...own]
 }
 
 /** Puts a name before each skip and failure. A failure that has no words gets the name alone. */

@@ -1,4 +1,5 @@
 /** Runs subjects and records their results, for `npm run test:all` and `npm run test:long`. */
+import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -6,11 +7,12 @@ import { type FormName, tap } from '../../e2e/subject.ts'
 import { SUBJECTS } from '../../e2e/subjects.ts'
 import { IS_LONG_FORM } from '../../test-support/long-form.ts'
 import { root } from '../../test-support/system.ts'
-import { checkJob, type Job, STATIC_JOBS, subjectJob } from './jobs.ts'
+import { checkJob, type Job, plannedJob, STATIC_JOBS, subjectJob, toolsOf } from './jobs.ts'
 import { describeStanding, outcomeOf, record, type Standing, standingsOf } from './results.ts'
 import { Runner, type RunnerInit } from './runner.ts'
 import { isKnown, planRecorded } from './schedule.ts'
 import { Sources } from './subject-hash.ts'
+import { testFilesOf } from './test-sets.ts'
 
 const FORM: FormName = IS_LONG_FORM ? 'long' : 'short'
 const COMMAND = IS_LONG_FORM ? 'test:long' : 'test:all'
@@ -42,7 +44,17 @@ if (values.help) console.log(USAGE)
 else if (strangers.length === 0) await runSubjects()
 else if (Object.keys(OPTIONS).some((name) => name in values)) {
   refuse(`'${strangers[0]}' is neither a subject nor an option; --list shows the subjects`)
-} else await import('./quick-tests.ts')
+} else await runFiltered()
+
+/** Installs the tools of the subjects whose files match a filter, and hands over to vitest. */
+async function runFiltered(): Promise<void> {
+  const isMatch = (file: string): boolean => positionals.some((filter) => file.includes(filter))
+  const subjects = SUBJECTS.filter((one) => one.name === 'quick' || testFilesOf(one).some(isMatch))
+  const tools = subjects.flatMap((subject) => toolsOf(subjectJob(subject, FORM)))
+  const install = join(import.meta.dirname, 'install.ts')
+  spawnSync(process.execPath, [install, ...new Set(tools)], { stdio: 'inherit' })
+  await import('./quick-tests.ts')
+}
 
 async function runSubjects(): Promise<void> {
   const budgetMs = values.budget === undefined ? Infinity : parseBudget(String(values.budget))
@@ -51,7 +63,7 @@ async function runSubjects(): Promise<void> {
   if (values.list) return list(all)
   const standings = values.resume ? all.filter((one) => !isKnown(one)) : all
   if (standings.length === 0) return list(all)
-  const jobs = planRecorded(standings, budgetMs).map(subjectJob)
+  const jobs = planRecorded(standings, budgetMs).map(plannedJob)
   if (FORM === 'short' && process.argv.length === 2) return await runWithCoverage(jobs)
   const runner = new Runner({ onStart: recordResult })
   await runner.run(jobs)
