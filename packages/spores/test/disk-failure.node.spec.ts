@@ -14,8 +14,8 @@ it("a disk failure stops the node's replica, but not the node", async () => {
   const args = ['--conditions=@mycelium/source', PROGRAM, folder]
   const child = spawn(process.execPath, args, {
     stdio: ['ignore', 'pipe', 'pipe'],
-    // Coverage is off, because the process could not write its report at exit.
-    env: { ...process.env, NODE_V8_COVERAGE: undefined },
+    // Coverage and the compile cache are off, because the process could not write them at exit.
+    env: { ...process.env, NODE_V8_COVERAGE: undefined, NODE_COMPILE_CACHE: undefined },
   })
   onTestFinished(() => {
     child.kill('SIGKILL')
