@@ -1,10 +1,10 @@
 /** Runs programs/full-guest.ts. It boots a guest more than once, so only the long form has it. */
 import { prepareComposeGuest, prepareContainerArchive } from '@mycelium/images'
-import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { it } from 'vitest'
 import { NOT_CONTAINED, runContained } from '../support/contained-kit.ts'
 
-const why = NOT_CONTAINED || (IS_LONG_FORM ? '' : ' (not tried: it needs the long form)')
+const why = ONLY_LONG || NOT_CONTAINED
 
 it.skipIf(why)(
   `a guest whose disk or memory is full says so, and can be repaired${why}`,
