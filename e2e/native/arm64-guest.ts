@@ -1,7 +1,7 @@
 /**
  * Boots an arm64 guest, runs the C++ core's tests in it, and prints TAP. User-mode emulation (see
  * `arm64-test.ts`) has no userfaultfd and no ptrace, so only this tests the tiers `async` and
- * `sync` and descriptor injection on arm64. It takes minutes, so CI does not run it.
+ * `sync` and descriptor injection on arm64.
  *
  *     npm run arm64-guest -- [--flavor FLAVOR] [FILTER]
  *

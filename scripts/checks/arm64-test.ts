@@ -1,8 +1,7 @@
 /**
  * Builds the arm64 prebuilds, and runs the C++ core's tests and the addon suites
  * (`packages/NAME/test/*.arm64.ts`, in Node for arm64) and the slot of a release under user-mode
- * emulation. Prints TAP. The emulator has no userfaultfd, so the tests of the tiers `async` and
- * `sync` are skipped.
+ * emulation. Prints TAP.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { globSync } from 'node:fs'
@@ -14,6 +13,9 @@ import { nodeFolderFor } from '../package/targets.ts'
 const emulator = 'qemu-aarch64-static'
 const libraries = ['-L', '/usr/aarch64-linux-gnu']
 const prefix = 'aarch64-linux-gnu-'
+/** Matches a case that was skipped because the emulator lacks a feature of the kernel. */
+const NEEDS_KERNEL = /^ok \d+ - (.*) # SKIP .*(?:userfaultfd|ptrace|PTRACE_|mount namespace).*$/gm
+const env = { ...process.env, TEST_ROUNDS_DIVISOR: '10' } // Emulation is ten times slower.
 const missing =
   process.arch === 'arm64'
     ? 'this machine is arm64: the other checks cover it'
@@ -26,10 +28,11 @@ async function test(): Promise<void> {
     cwd: root,
     stdio: ['ignore', 2, 2],
   })
-  emulate([await buildNativeTests({ name: 'native-test-arm64', prefix, flags: ['-O1'] })])
+  testCore(await buildNativeTests({ name: 'native-test-arm64', prefix, flags: ['-O1'] }))
   const node = join(nodeFolderFor('arm64'), 'bin/node')
   // The emulator cannot start child processes, which rules out test isolation and vitest's forks.
-  emulate([
+  run(emulator, [
+    ...libraries,
     node,
     '--conditions=@mycelium/source',
     '--test',
@@ -45,15 +48,25 @@ async function test(): Promise<void> {
   ])
 }
 
-function emulate(command: readonly string[]): void {
-  run(emulator, [...libraries, ...command])
+/**
+ * Runs the core's tests. The cases that need a real arm64 kernel are left out of the report,
+ * because they belong to `e2e/native/arm64-guest.ts`, which runs the same program.
+ */
+function testCore(program: string): void {
+  const { status, stdout } = spawnSync(emulator, [...libraries, program], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+    encoding: 'utf8',
+    env,
+  })
+  const left = [...stdout.matchAll(NEEDS_KERNEL)].length
+  const report = stdout
+    .replaceAll(NEEDS_KERNEL, '# needs a real kernel: $1')
+    .replace(/(?<=^1\.\.)\d+$/m, (planned) => String(Number(planned) - left))
+  console.log(`${report}# say: ${left} cases are left to the long form of the subject native`)
+  if (status !== 0) process.exitCode = 1
 }
 
 function run(program: string, args: readonly string[]): void {
-  const { status } = spawnSync(program, args, {
-    cwd: root,
-    stdio: 'inherit',
-    env: { ...process.env, TEST_ROUNDS_DIVISOR: '10' }, // Emulation is ten times slower.
-  })
+  const { status } = spawnSync(program, args, { cwd: root, stdio: 'inherit', env })
   if (status !== 0) process.exitCode = 1
 }
