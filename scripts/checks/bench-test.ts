@@ -1,9 +1,9 @@
 /** Tests the list, report and errors of `npm run bench` in a fake checkout. Prints TAP. */
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { root } from '../../test-support/system.ts'
 
@@ -44,6 +44,18 @@ function bench(folder: string, ...args: readonly string[]) {
   return { status, stdout, stderr }
 }
 
+const git = (...args: readonly string[]): string =>
+  execFileSync('git', args, { cwd: checkout, encoding: 'utf8' }).trim()
+
+/** Commits all files of the checkout, and returns the commit's short hash. */
+function commitAll(): string {
+  git('init', '--quiet')
+  git('add', '.')
+  const author = ['-c', 'user.name=x', '-c', 'user.email=x@example.org']
+  git(...author, '-c', 'commit.gpgsign=false', 'commit', '--quiet', '--message', 'x')
+  return git('rev-parse', '--short', 'HEAD')
+}
+
 describe('without a name it lists', () => {
   test('what there is', () => {
     assert.deepEqual(bench(checkout), { status: 0, stdout: 'broken\ntoy\n', stderr: '' })
@@ -79,17 +91,11 @@ describe('-o json', () => {
   })
 
   test('names the commit, and says when it has been edited since', () => {
-    const git = (...args: readonly string[]): string =>
-      execFileSync('git', args, { cwd: checkout, encoding: 'utf8' }).trim()
     const commit = (): unknown => {
       const { stdout } = bench(checkout, 'toy', '-o', 'json')
       return (JSON.parse(stdout) as { readonly commit: unknown }).commit
     }
-    git('init', '--quiet')
-    git('add', '.')
-    const author = ['-c', 'user.name=x', '-c', 'user.email=x@example.org']
-    git(...author, '-c', 'commit.gpgsign=false', 'commit', '--quiet', '--message', 'x')
-    const head = git('rev-parse', '--short', 'HEAD')
+    const head = commitAll()
     assert.equal(commit(), head)
     writeFileSync(join(checkout, 'package.json'), '{ "type": "module" }\n')
     assert.equal(commit(), `${head}+`)
@@ -105,9 +111,65 @@ test('as a table: one line for each figure, and where it was measured', () => {
   assert.match(where ?? '', /^\d+ x .*, load .*, Node v\d.*, commit unknown$/)
 })
 
+describe('--write', () => {
+  const path = join(checkout, 'docs/reference/benchmarks.md')
+  const tableOf = (benchmark: string, ...rows: readonly string[]): string =>
+    `<!-- bench ${benchmark} -->\n\n| what | baseline | aim |\n| - | - | - |\n${rows.join('\n')}\n`
+  function write(page: string) {
+    mkdirSync(dirname(path), { recursive: true })
+    writeFileSync(path, page)
+    const head = commitAll()
+    return { ...bench(checkout, '--write'), head, page: readFileSync(path, 'utf8') }
+  }
+  after(() => {
+    rmSync(join(checkout, '.git'), { recursive: true })
+  })
+
+  test('fills the rows, judges their aims, names the commit, and keeps the text', () => {
+    const aims = ['', 'at most 3: **missed**', 'at most 2.5', 'ratio at least 0.5']
+    const rows = aims.map((aim) => `| sum | a loop 1.2 | ${aim} |`)
+    const { status, head, page } = write(
+      `<!-- origin -->\n\nold\n\n${tableOf('toy', ...rows)}\nText\n`,
+    )
+    assert.equal(status, 0)
+    const [, origin, , table, text] = page.split('\n\n')
+    assert.match(origin ?? '', new RegExp(`^The figures are from commit ${head}, .* Node \\d`))
+    assert.deepEqual(table?.split('\n'), [
+      '| what | result | baseline | its result | ratio | aim |',
+      '| --- | --- | --- | --- | --- | --- |',
+      '| sum | 3 ms | a loop | 12 | 0.25 |  |',
+      '| sum | 3 ms | a loop | 12 | 0.25 | at most 3 |',
+      '| sum | 3 ms | a loop | 12 | 0.25 | at most 2.5: **missed** |',
+      '| sum | 3 ms | a loop | 12 | 0.25 | ratio at least 0.5: **missed** |',
+    ])
+    assert.equal(text, 'Text\n')
+  })
+
+  test('refuses a checkout with changes', () => {
+    const { status, stderr } = bench(checkout, '--write')
+    assert.equal(status, 2)
+    assert.match(stderr, /commit your changes/)
+  })
+
+  const faults = [
+    ['a benchmark fails', tableOf('broken', '| sum | a loop | |'), /broken has failed/],
+    ['a figure is missing', tableOf('toy', '| sum | a map | |'), /no figure 'sum' beside 'a map'/],
+    ['an aim is no bound', tableOf('toy', '| sum | a loop | fast |'), /the aim 'fast' is no bound/],
+  ] as const
+  for (const [name, faulty, says] of faults) {
+    test(`writes nothing if ${name}`, () => {
+      const before = `${tableOf('toy', '| sum | a loop | |')}\n${faulty}`
+      const { status, stderr, page } = write(before)
+      assert.deepEqual({ status, page }, { status: 1, page: before })
+      assert.match(stderr, says)
+    })
+  }
+})
+
 const refusals: readonly (readonly [args: readonly string[], exitCode: number, says: RegExp])[] = [
   [['nonesuch'], 2, /^bench: no benchmark is called nonesuch; there are: broken, toy\n$/],
   [['toy', 'broken'], 2, /^bench: NAME must be one benchmark[^\n]*\n$/],
+  [['toy', '--write'], 2, /^bench: --write takes no NAME[^\n]*\n$/],
   [['toy', '-o', 'yaml'], 2, /^bench: --output must be table or json, got yaml[^\n]*\n$/],
   [['broken', '-o', 'json'], 1, /^bench: no userfaultfd\n$/],
 ]

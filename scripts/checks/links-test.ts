@@ -24,11 +24,11 @@ const INDEXES: Readonly<Record<string, RegExp>> = {
 }
 
 /** The pages of the manual, which the decision records and the benchmarks are not. */
-const MANUAL =
-  /^(?:README|CONTRIBUTING|docs\/(?!explanation\/adr\/|reference\/benchmarks\.).*)\.md$/
+const MANUAL = /^(?:README|CONTRIBUTING|docs\/(?!explanation\/adr\/).*)\.md$/
 
-/** The size of the manual without its generated pages. The benchmarks may add 3,000 words. */
-const MANUAL_WORDS_MAX = 62_000
+/** The size of the manual without its generated pages. */
+const MANUAL_WORDS_MAX = 65_000
+const BENCHMARKS_WORDS_MAX = 3_000
 
 const listing = ['ls-files', '-z', '--cached', '--others', '--exclude-standard', '*.md']
 const files = execFileSync('git', listing, { cwd: root, encoding: 'utf8' })
@@ -99,4 +99,10 @@ test(`the manual has at most ${MANUAL_WORDS_MAX} words, as wc -w counts them`, (
     .flatMap((text) => text.match(/\S+/g) ?? [])
   assert.ok(words.length > 0, 'no page was found')
   assert.ok(words.length <= MANUAL_WORDS_MAX, `it has ${words.length}. To do: shorten a page`)
+})
+
+test(`the benchmarks have at most ${BENCHMARKS_WORDS_MAX} words, and name their commit`, () => {
+  const text = readFileSync(join(root, 'docs/reference/benchmarks.md'), 'utf8')
+  assert.ok(text.split(/\s+/).length <= BENCHMARKS_WORDS_MAX, 'To do: shorten the page')
+  assert.match(text, /^The figures are from commit [\da-f]+,/m)
 })

@@ -28,7 +28,7 @@ import { startQemuNbd } from './storage/qemu-nbd.ts'
 
 const SAMPLES = 5
 const RATE = 'per s'
-const COST = 'us of processor time'
+const COST = 'µs of CPU time'
 
 type Sample = Record<typeof RATE | typeof COST, number>
 type Side = readonly [Contender, Load]
@@ -99,7 +99,7 @@ async function measure(rows: readonly Row[], folder: string): Promise<object[]> 
     const valuesOf = (side: Side): number[] =>
       runs.get(nameOf(side))?.samples.map((sample) => sample[unit]) ?? []
     return {
-      name: nameOf(ours),
+      name: unit === COST ? `${nameOf(ours)}: cost` : nameOf(ours),
       unit,
       samples: SAMPLES,
       ours: median(valuesOf(ours)),

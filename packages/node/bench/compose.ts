@@ -20,11 +20,11 @@ const CLIENTS = 50
 const LOAD = new URL('../../endophyte/bench/kit/redis-load.ts', import.meta.url)
 
 const MEASURES = {
-  idleKilobytes: ['idle: traffic between the machines', 'kB/s'],
-  idleCpus: ['idle: processor time of both machines', 's/s'],
-  answerMs: ['a durable write of a lone client', 'ms'],
-  answers: [`durable writes of ${CLIENTS} clients`, '1/s'],
-  busyCpus: [`processor time of both machines under ${CLIENTS} clients`, 's/s'],
+  idleKilobytes: ['idle traffic between the machines', 'kB/s'],
+  idleCpus: ['idle CPU time of both machines', 's/s'],
+  answerMs: ['write latency of 1 client', 'ms'],
+  answers: [`writes of ${CLIENTS} clients`, 'per s'],
+  busyCpus: [`CPU time of both machines with ${CLIENTS} clients`, 's/s'],
 } as const
 
 /** One block's results. Memory is in MB and covers the guest's host process and QEMU. */
@@ -77,14 +77,20 @@ async function measureBlock(lan: DrillLan, address: string): Promise<Block> {
 
 function figuresOf(survive: string, ours: readonly Block[], peer: readonly Block[]): object[] {
   const of = (blocks: readonly Block[], key: keyof Block): number[] => blocks.map((one) => one[key])
-  const [bare, used] = ['unprotected', 'what the guest uses, with its caches']
+  const [bare, used] = ['unprotected', 'used by the guest']
   return [
     ...Object.entries(MEASURES).map(([key, [name, unit]]) => {
       const [mine, others] = [of(ours, key as keyof Block), of(peer, key as keyof Block)]
       return figure(`${survive}: ${name}`, unit, mine, bare, others)
     }),
-    figure(`${survive}: memory on its machine`, 'MB', of(ours, 'host'), used, of(ours, 'guest')),
-    figure(`${survive}: memory on the other`, 'MB', of(ours, 'standby'), used, of(ours, 'guest')),
+    figure(
+      `${survive}: memory on the active host`,
+      'MB',
+      of(ours, 'host'),
+      used,
+      of(ours, 'guest'),
+    ),
+    figure(`${survive}: memory on the standby`, 'MB', of(ours, 'standby'), used, of(ours, 'guest')),
   ]
 }
 
@@ -93,7 +99,7 @@ async function failoverFigure(lan: DrillLan, survive: string, deployMs: number):
   await lan.waitProtected(SHOP)
   const said = await lan.nodes[0].type(['drill', 'failover', SHOP, '-o', 'json'])
   const { waitMs } = JSON.parse(said) as { readonly waitMs: number }
-  const name = `${survive}: the wait when its host is killed`
+  const name = `${survive}: stall when the host process is killed`
   return figure(name, 'ms', [waitMs], 'its first deploy', [deployMs])
 }
 

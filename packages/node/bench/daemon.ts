@@ -203,7 +203,7 @@ export async function bench(): Promise<readonly object[]> {
     samples.map(({ ownBytes }) => ownBytes / 1e6)
   const starts = (samples: readonly Sample[]): number[] => samples.map(({ startMs }) => startMs)
   const memory = { name: 'idle daemon, resident', unit: 'MB' }
-  const start = { name: 'start until the admin socket answers', unit: 'ms' }
+  const start = { name: 'start until the admin socket responds', unit: 'ms' }
   const peerName = 'bare Node with an HTTP socket'
   const member = (part: string) => ({ name: `idle member of three, ${part}`, unit: 'MB', peerName })
   return [
@@ -214,7 +214,7 @@ export async function bench(): Promise<readonly object[]> {
     figure(member('anonymous'), anonymous, own(bare)),
     figure({ ...start, peerName }, starts(ours), starts(bare)),
     ...commands.map(({ words, ms }) => {
-      const name = `processor time of mycelium ${words.join(' ')}`
+      const name = `CPU time of mycelium ${words.join(' ')}`
       return figure({ name, unit: 'ms', peerName: 'bare Node' }, ms, nothing)
     }),
   ]

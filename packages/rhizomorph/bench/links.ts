@@ -73,7 +73,7 @@ async function measureLoopbacks(): Promise<readonly object[]> {
     beside('node:net', socket.megabytes),
     beside('node:tls', tls.megabytes),
     beside('AES-GCM over a bare socket, C++', sealed),
-    figure('loopback: processor time of both ends', 's per GiB', channel.processorSeconds, {
+    figure('loopback: CPU time of both ends', 's per GiB', channel.processorSeconds, {
       peerName: 'node:tls',
       peers: tls.processorSeconds,
     }),

@@ -35,7 +35,7 @@ export async function startEngines(
     servers.push(server)
   }
   const { uri, dataPath } = await readyOf('node0')
-  const name = `${copies === 1 ? 'one copy' : `${copies} copies`}, ${dataPath}`
+  const name = `${copies === 1 ? '1 replica' : `${copies} replicas`}, ${dataPath}`
   let count = 0
   const takeSnapshot = async (): Promise<void> => {
     const [owner, done] = [servers.at(-1)!, join(folder, `snapshot${++count}`)]

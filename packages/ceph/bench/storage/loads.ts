@@ -35,10 +35,10 @@ function timed(name: string, depth: number, args: readonly string[]): Load {
 }
 
 export const small = (verb: 'read' | 'write', depth: number): Load =>
-  timed(`${verb} 4 KiB anywhere`, depth, [`--rw=rand${verb}`, '--bs=4k'])
+  timed(`random ${verb}s of 4 KiB`, depth, [`--rw=rand${verb}`, '--bs=4k'])
 
 export const large = (verb: 'read' | 'write'): Load =>
-  timed(`${verb} 1 MiB in a row`, 4, [`--rw=${verb}`, '--bs=1m'])
+  timed(`sequential ${verb}s of 1 MiB`, 4, [`--rw=${verb}`, '--bs=1m'])
 
 /** Runs a load right after a snapshot, so that most of its writes must save their chunk first. */
 export const afterSnapshot = (load: Load): Load => ({
@@ -62,7 +62,7 @@ export const withSavedChunks = (load: Load): Load => ({
  * durable.
  */
 export const durable: Load = {
-  name: 'write 4 KiB durably, 16 at once',
+  name: 'durable writes of 4 KiB, 16 at once',
   run: async (contender) => {
     const { reach } = contender
     if ('rbd' in reach) return await small('write', 16).run(contender)

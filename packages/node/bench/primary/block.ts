@@ -120,8 +120,8 @@ async function measureThroughput(
       { name: `${what}: rate`, unit: 'per s', value: operations / seconds },
       ...latencies(kind === 'mixed' ? `${what}: put` : what, report.puts),
       ...latencies(kind === 'mixed' ? `${what}: get` : what, report.gets),
-      { name: `${what}: processor time of the members`, unit, value: costUs(membersMs) },
-      { name: `${what}: processor time of the client`, unit, value: costUs(report.processorMs) },
+      { name: `${what}: CPU time of the members`, unit, value: costUs(membersMs) },
+      { name: `${what}: CPU time of the client`, unit, value: costUs(report.processorMs) },
     )
   }
   return { samples, puts }
