@@ -71,7 +71,7 @@ export class Runner {
   }
 
   async #runJob(job: Job): Promise<void> {
-    const log = join(LOGS, `${job.name.replace(/\W+/, '-').replace(/\W+$/, '')}.log`)
+    const log = join(LOGS, `${job.name.replaceAll(/\W+/g, '-').replace(/-$/, '')}.log`)
     writeFileSync(log, '')
     const failed = (await this.#install(toolsOf(job))).find(({ code }) => code !== 0)
     if (failed !== undefined && this.#init.isInstallationRequired) {
