@@ -303,6 +303,8 @@ export class ActiveVm {
    * keeps running.
    */
   async handOver(to: NodeId): Promise<FinalCheckpoint> {
+    // This refusal must not reach the core, which would cancel the other final checkpoint.
+    this.#epochs.throwIfLeaving()
     const place = { node: this.#config.self, to }
     const bootId = readBootId()
     let last: FinalCheckpoint

@@ -182,8 +182,7 @@ export class CheckpointLoop {
    */
   async leave(to?: NodeId, stopped: Leaving['stopped'] = () => {}): Promise<FinalCheckpoint> {
     const { clock } = this.#deps
-    if (this.#leaving !== undefined)
-      throw new NotMovedError('the guest is already being moved or shut down')
+    this.throwIfLeaving()
     const leaving = { ...Promise.withResolvers<FinalCheckpoint>(), to, stopped }
     this.#leaving = leaving
     const endsAt = to === undefined ? Infinity : this.#pacing.converge()
@@ -198,6 +197,12 @@ export class CheckpointLoop {
     } finally {
       cancel()
     }
+  }
+
+  /** @throws {NotMovedError} if a {@link leave} has begun, and was not cancelled */
+  throwIfLeaving(): void {
+    if (this.#leaving === undefined) return
+    throw new NotMovedError('the guest is already being moved or shut down')
   }
 
   /** Cancels a pending {@link leave}, and lets the guest continue here. */

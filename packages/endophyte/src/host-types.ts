@@ -293,7 +293,7 @@ export interface EndophyteHost extends AsyncDisposable, TypedEvents<EndophyteEve
   stats(): EndophyteStats | undefined
   /**
    * Ends the VM permanently, as if the guest had shut down, so that no standby takes over. Resolves
-   * once that is committed. On a standby this equals `stop`.
+   * once that is committed. On a standby, or after a handover, this equals `stop`.
    */
   shutDown(): Promise<void>
   /** Asks the guest to shut down, if it runs here. A guest that is still booting may miss this. */

@@ -206,8 +206,10 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   }
 
   async shutDown(): Promise<void> {
-    if (this.#active === undefined) return await this.stop()
-    await this.#active.shutDown()
+    const active = this.#active
+    await active?.shutDown()
+    // A guest that was handed over or kept meanwhile could otherwise still return to this host.
+    if (active === undefined || active.hasLeft || active.kept) await this.stop()
   }
 
   async handOver(to: NodeId): Promise<void> {

@@ -198,7 +198,8 @@ export class StandbyLinks {
     const forget = (): void => this.#step({ type: 'closed', number })
     if (channel.state === 'closed' || signal.aborted) return forget()
     channel.addEventListener('closed', () => closed.abort())
-    signal.addEventListener('abort', forget)
+    // Node keeps a combined signal alive for as long as it has a listener.
+    signal.addEventListener('abort', forget, { once: true })
     watchPeer?.({ channel, role: 'active', signal }, (isDown) => {
       this.#step({ type: 'machine', number, isDown })
     })

@@ -118,6 +118,21 @@ describe('a guest with a disk', () => {
     },
   )
 
+  test('restarts on a standby although a handover was refused during its shutdown', async () => {
+    const world = await makeDiskWorld()
+    const { active, standby } = await world.pair()
+    await active.shows(5)
+    const shutDown = active.host.shutDown()
+    await expect(active.host.handOver(standby.id)).rejects.toMatchObject({
+      code: 'ERR_ENDOPHYTE_NOT_MOVED',
+    })
+    await Promise.all([shutDown, standby.over()])
+    const { count } = active.machine
+    await Promise.all([active, standby].map(die))
+    const next = await world.active('b')
+    expect(await next.machine.readDisk(count % PAGES)).toBeGreaterThanOrEqual(count)
+  })
+
   test("starts fresh under a former VM's name, unless another host did so first", async () => {
     const world = await makeDiskWorld()
     const { active, standby } = await world.pair()

@@ -204,3 +204,21 @@ describe('a guest keeps running when its migration fails', () => {
     world.checkOutput()
   })
 })
+
+describe('a shutdown', () => {
+  it('during a handover keeps the guest from returning to the source', async () => {
+    const world = await makeRoleWorld()
+    const { active, standby: target } = await world.pair()
+    target.machine.load = () => Promise.reject(new Error('it fails'))
+    let shutDown: Promise<void> | undefined
+    const stop = active.machine.stop.bind(active.machine)
+    active.machine.stop = () => {
+      shutDown ??= active.host.shutDown()
+      return stop()
+    }
+    await Promise.allSettled([active.host.handOver(b)])
+    await shutDown
+    expect(active.told('lease')).toHaveLength(1)
+    await active.over()
+  })
+})
