@@ -63,7 +63,10 @@ export const SUBJECTS: readonly Subject[] = [
       covers: 'the interfaces and the stored data of every release',
       steps: [tap('check:surface'), tap('check:data')],
     },
-    long: { covers: 'nothing' },
+    long: {
+      covers: 'an image and a disk of the first release, from the directory in RELEASED',
+      needs: ['qemu'],
+    },
   },
   {
     name: 'access',
@@ -278,8 +281,8 @@ export const SUBJECTS: readonly Subject[] = [
     needs: [],
     short: { covers: 'the C++ tests under ASan and UBSan', steps: [tap('check:native')] },
     long: {
-      covers: 'the same tests in an emulated arm64 guest, with userfaultfd and ptrace',
-      steps: [tap('check:native'), tap('arm64-guest')],
+      covers: 'the same tests in emulated arm64 guests, with pages of 4 and 16 KiB',
+      steps: [tap('check:native'), tap('arm64-guest'), tap('arm64-guest', '--flavor', 'arm64-16k')],
     },
   },
   {

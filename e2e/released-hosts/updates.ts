@@ -24,6 +24,7 @@ import {
   withNetwork,
 } from '../../scripts/release/released-network.ts'
 import { ONLY_LONG } from '../../test-support/long-form.ts'
+import { releasedCommits } from '../support/release-checkouts.ts'
 
 /** Bounds a wait for a guest, which is emulated where there is no KVM. */
 const GUEST_MS_MAX = 300_000
@@ -42,6 +43,8 @@ const helpOf = (...words: readonly string[]): string =>
 /** A release with Compose projects also publishes ports on the LAN. */
 const hasProjects = helpOf('deploy').includes('Compose')
 const hasUpgrade = /^ +upgrade\b/m.test(helpOf())
+// A mistake in these patterns would silently leave tests out.
+if (released.includes(`/${releasedCommits()[0]}/`)) assert.ok(hasProjects && hasUpgrade)
 
 /** Declares a test of the long form, if the release has the features that it uses. */
 function longTest(name: string, applies: boolean, run: (context: TestContext) => Promise<void>) {

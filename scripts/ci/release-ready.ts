@@ -10,6 +10,7 @@ const missing = all.filter(({ state }) => state !== 'passed')
 for (const standing of missing) console.log(describeStanding(standing))
 console.log(`${all.length - missing.length} of ${all.length} forms have passed with these sources`)
 if (missing.length > 0) {
-  console.log('Run `npm run test:all -- --resume` and `npm run test:long -- --resume` as root.')
+  // Only a whole run of the short forms measures the coverage.
+  console.log('Run `npm run test:all` and `npm run test:long -- --resume` as root.')
   process.exitCode = 1
 }

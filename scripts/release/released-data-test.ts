@@ -16,6 +16,7 @@ import {
 import { basename, dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { prepareWireGuardProgram } from '../../packages/images/src/index.ts'
+import { ONLY_LONG } from '../../test-support/long-form.ts'
 import {
   ARCHIVE_SETTINGS,
   callBySsh,
@@ -147,7 +148,7 @@ async function boot(network: Network, vm: string): Promise<void> {
 const whole = process.env['RELEASED']
 const lacksWhole =
   whole === undefined
-    ? 'RELEASED names no folder with the whole archives'
+    ? ONLY_LONG || 'RELEASED names no folder with the whole archives'
     : !isRoot && 'only root may run a guest as somebody else'
 
 for (const release of globSync('released/*/answers.json', { cwd: root }).map(dirname)) {
