@@ -33,6 +33,14 @@ const service = (script: string, more: object): object => ({
 const inShop = (script: string): Promise<string> =>
   at.type(['exec', 'shop', 'app', 'sh', '-c', `exec 2>&1; ${script}; true`])
 
+async function untilShopSays(script: string, expected: string): Promise<void> {
+  const check = async (): Promise<string | undefined> => {
+    const said = await inShop(script)
+    return said.includes(expected) ? undefined : said
+  }
+  await lan.formation.wait(check, `the output of ${script}`, WAIT_MS_MAX)
+}
+
 async function untilCountGrows(): Promise<void> {
   let first: number | undefined
   const check = async (): Promise<string | undefined> => {
@@ -73,16 +81,13 @@ for (const victim of [runner, lan.otherThan(runner)]) {
     await victim.pullPlug()
     at = lan.otherThan(victim)
     await untilCountGrows()
-    assert.match(await inShop('nslookup -type=a db.store'), /10\.199\.2\.2/)
+    // If the victim was the guest's router, names resolve once the other gateway has replaced it.
+    await untilShopSays('nslookup -type=a db.store', '10.199.2.2')
   })
 }
 await step('a service has its address again after a boot', async () => {
   for (const verb of ['stop', 'start']) await at.type([verb, 'store'])
-  const check = async (): Promise<string | undefined> => {
-    const said = await inShop('ping -c 1 db')
-    return said.includes('bytes from 10.199.2.2') ? undefined : said
-  }
-  await lan.formation.wait(check, 'the service', WAIT_MS_MAX)
+  await untilShopSays('ping -c 1 db', 'bytes from 10.199.2.2')
 })
 await step('a project that has left gets neither name nor packet, at its old address', async () => {
   write('shop', { app: service('sleep 1d', { network_mode: 'host', cap_add: ['NET_ADMIN'] }) })
