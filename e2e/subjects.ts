@@ -5,9 +5,34 @@
  */
 import { readdirSync } from 'node:fs'
 import { readSessions } from '../scripts/checks/readmes.ts'
-import { exitCode, packageTests, type Subject, systemTests, tap, vitest } from './subject.ts'
+import type { SystemName } from './kvm/systems.ts'
+import {
+  exitCode,
+  packageTests,
+  type Step,
+  type Subject,
+  systemTests,
+  tap,
+  vitest,
+} from './subject.ts'
 
 const ALL = readdirSync(new URL('../packages', import.meta.url))
+
+/** Returns the subject for one system of kvm/systems.ts. Each takes most of an hour. */
+function kvm(name: string, system: SystemName, start?: Step): Subject {
+  const args = ['--system', system]
+  return {
+    name,
+    packages: ['endophyte', 'ram', 'vms', 'gateway'],
+    needs: ['root', 'qemu', 'mmdebstrap'],
+    reads: ['e2e/kvm/**'],
+    short: {
+      covers: `a guest starts under nested KVM on the system ${system}`,
+      steps: [start ?? tap('test:kvm', ...args, '--part', 'start')],
+    },
+    long: { covers: 'all parts of e2e/kvm/systems.ts', steps: [tap('test:kvm', ...args)] },
+  }
+}
 
 /* oxlint-disable max-lines -- The manifest is one table. */
 export const SUBJECTS: readonly Subject[] = [
@@ -231,16 +256,9 @@ export const SUBJECTS: readonly Subject[] = [
       isExclusive: true,
     },
   },
-  {
-    name: 'kvm',
-    packages: ['endophyte', 'ram', 'vms', 'gateway'],
-    needs: ['root', 'qemu', 'mmdebstrap'],
-    short: { covers: 'a guest starts under nested KVM on Debian 13', steps: [tap('check:kvm')] },
-    long: {
-      covers: 'all parts of e2e/kvm/systems.ts on all systems; this takes hours',
-      steps: [tap('test:kvm')],
-    },
-  },
+  kvm('kvm', 'debian-13', tap('check:kvm')),
+  kvm('kvm-debian-12', 'debian-12'),
+  kvm('kvm-no-uffd', 'no-userfaultfd'),
   {
     name: 'lan',
     packages: ['gateway', 'endpoints', 'vms'],
@@ -263,8 +281,8 @@ export const SUBJECTS: readonly Subject[] = [
     needs: ['root', 'qemu'],
     short: { covers: 'drains, reboots and placement without guests' },
     long: {
-      covers: 'drains under guests, `drill upgrade`, and the hour of `drill soak`',
-      steps: [exitCode('mycelium', 'drill', 'upgrade'), exitCode('mycelium', 'drill', 'soak')],
+      covers: 'drains under guests, and `drill upgrade`',
+      steps: [exitCode('mycelium', 'drill', 'upgrade')],
     },
   },
   {
@@ -388,6 +406,16 @@ export const SUBJECTS: readonly Subject[] = [
     needs: ['root', 'qemu'],
     short: { covers: 'snapshots and backups of VMs, and `drill backup`' },
     long: { covers: 'disks through deaths, and projects after a failed migration or a total loss' },
+  },
+  {
+    name: 'soak',
+    packages: ['management', 'vms', 'drills'],
+    needs: ['root', 'qemu'],
+    short: { covers: 'each kind of step of `drill soak`, without a guest' },
+    long: {
+      covers: 'its whole hour with a project, without a bound on the waits',
+      steps: [exitCode('mycelium', 'drill', 'soak', '--aim', '0')],
+    },
   },
   {
     name: 'ssh',

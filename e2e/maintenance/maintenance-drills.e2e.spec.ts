@@ -1,5 +1,5 @@
-import { type MaintenanceReport, type SoakReport, whyNotContained } from '@mycelium/drills/testing'
-import { IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
+import { type MaintenanceReport, whyNotContained } from '@mycelium/drills/testing'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, expect, it } from 'vitest'
 import { DRILL_MS_MAX, runDrill } from '../support/drill-kit.ts'
 
@@ -19,15 +19,5 @@ describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX * shortOrLong(2, 4) },
     expect(report.steps.map(({ kind }) => kind)).toEqual(steps)
     expect(report.steps[0]?.volumeWaitMs).toBeGreaterThan(0)
     expect(report.client?.requests).toBeGreaterThan(0)
-  })
-
-  if (!IS_LONG_FORM) return
-  it('mixes each kind of step into a soak, and counts the late answers', async ({ signal }) => {
-    const args = ['soak', '--no-guest', '--minutes', '0.2', '--interval', '3', '--aim', '0']
-    const report = await runDrill<SoakReport>(args, signal)
-    expect(report, report.problem).toMatchObject({ ok: true, exitCode: 0 })
-    const kinds = report.steps.map(({ kind }) => kind)
-    expect(kinds.toSorted()).toEqual(['death', 'drain', 'settings', 'upgrade'])
-    expect(report.promptPercent).toBeGreaterThan(0)
   })
 })
