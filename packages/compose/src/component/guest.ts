@@ -67,9 +67,13 @@ export async function guestOf(
 }
 
 /** @throws {NotReadyError} if the VM is stopped */
-export function checkStarted({ name, state }: Vm): void {
-  if (state === 'stopped')
-    throw new NotReadyError(`${name} is stopped`, { fix: `mycelium start ${name}` })
+export function checkStarted({ name, state, convertsTo }: Vm): void {
+  if (state !== 'stopped') return
+  if (convertsTo) {
+    const message = `${name} stays stopped until its change of --survive is finished or undone`
+    throw new NotReadyError(message, { fix: `mycelium ps ${name}` })
+  }
+  throw new NotReadyError(`${name} is stopped`, { fix: `mycelium start ${name}` })
 }
 
 /** Returns the message for a project whose removal has not finished. */

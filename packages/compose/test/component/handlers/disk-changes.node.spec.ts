@@ -82,6 +82,7 @@ describe('--survive', () => {
   it('is shown as unfinished if interrupted, and undone by a deploy without it', async () => {
     const kit = await deployed()
     kit.changeVm({ state: 'stopped', convertsTo: 'disk' })
+    await expect(kit.run('project.logs', { name })).rejects.toThrow('shop stays stopped until')
     expect(await kit.view()).toMatchObject({ state: 'unfinished' })
     kit.before['vm.change'] = () => kit.changeVm({ convertsTo: undefined })
     const { changes, project } = await kit.deploy()
