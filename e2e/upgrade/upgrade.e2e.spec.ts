@@ -19,6 +19,8 @@ let place: Place
 let daemon: ChildProcess
 let log = ''
 
+const EXIT_CONFLICT = 4
+
 const at = (): string[] => ['--data-dir', place.path('node'), '--config-dir', place.path('etc')]
 const on = (line: string): Promise<Outcome> => mycelium(...line.split(' '), ...at())
 const said = (line: string): Promise<string> => must(...line.split(' '), ...at())
@@ -29,13 +31,17 @@ const script = () => readFileSync(`/proc/${daemon.pid}/cmdline`, 'utf8').split('
 const installed = (...args: string[]) =>
   promisify(execFile)(process.execPath, [BUNDLE, ...args, ...at()], { env: environment() })
 
-async function start(): Promise<void> {
+function spawnDaemon(): void {
   const flags = ['--listen', '/ip4/127.0.0.1/tcp/0', '--no-vms', '--node-name', 'ash']
   daemon = spawn(process.execPath, [BUNDLE, ...at(), 'up', ...flags], {
     stdio: ['ignore', 'ignore', 'pipe'],
     env: environment(),
   })
   daemon.stderr?.setEncoding('utf8').on('data', (text: string) => (log += text))
+}
+
+async function start(): Promise<void> {
+  spawnDaemon()
   await eventually(() => said('status --wait'))
 }
 
@@ -136,8 +142,12 @@ describe('mycelium upgrade', { timeout: TEST_MS_MAX }, () => {
     await said(`upgrade ${await pack('90.0.4')} --accept majority --no-wait`)
     await eventually(() => expect(log).toContain('node restarts to try a release'))
     await end('SIGKILL')
-    await start()
-    await eventually(async () => expect(await said('status')).toContain('stopped during the try'))
+    spawnDaemon()
+    await eventually(async () => {
+      // Like systemd, this starts it again if the child process still had the data directory.
+      if (daemon.exitCode === EXIT_CONFLICT) spawnDaemon()
+      expect((await on('status')).stdout, log).toContain('stopped during the try')
+    })
     expect(script()).toBe(BUNDLE)
   })
 })
