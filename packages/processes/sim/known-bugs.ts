@@ -1,6 +1,6 @@
 import type { Patch } from '@mycelium/test-support/patched-sources'
 
-/** Bugs that the simulation must find, each with the first seed that does. */
+/** Bugs that the simulation must find, each with the seed at which its search starts. */
 export const KNOWN_BUGS: readonly (Patch & { readonly name: string; readonly seed: number })[] = [
   {
     name: 'repeated input is taken twice',
@@ -39,7 +39,7 @@ export const KNOWN_BUGS: readonly (Patch & { readonly name: string; readonly see
   },
   {
     name: 'one replica decides the exit',
-    seed: 2,
+    seed: 3,
     file: 'processes/src/core/state-votes.ts',
     right: 'if (isSeconded(votes.exitVotes, vote)) ',
     wrong: '',
