@@ -36,7 +36,9 @@ async function askText(server = '', name = ''): Promise<string> {
 
 /** Sends random data, and prints its hash, the time until the first reply, and all replies. */
 async function upload(host = '', port = '', mebibytes = ''): Promise<string> {
-  const socket = connect({ host, port: Number(port), allowHalfOpen: true })
+  // Without probes, the wait for the reply would never end if the guest booted again.
+  const probes = { keepAlive: true, keepAliveInitialDelay: 30_000 }
+  const socket = connect({ host, port: Number(port), allowHalfOpen: true, ...probes })
   const hash = createHash('sha256')
   const began = performance.now()
   let ms = 0
