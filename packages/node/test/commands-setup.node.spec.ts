@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { EXIT_NOT_READY, EXIT_USAGE, type NodeStatus } from '@mycelium/component'
-import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest'
+import { afterEach, beforeEach, expect, it, onTestFailed, onTestFinished } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 import { Terminal } from './terminal.ts'
@@ -14,6 +14,13 @@ const at = (): string[] => ['--data-dir', place.path('node')]
 const up = (...args: string[]): string =>
   [process.execPath, BUNDLE, 'up', '--listen /ip4/127.0.0.1/tcp/0', ...at(), ...args].join(' ')
 
+/** Opens a terminal whose text is printed if the test fails, as it does after a wait in vain. */
+function openTerminal(line: string): Terminal {
+  const terminal = new Terminal(line)
+  onTestFailed(() => console.error(terminal.shown))
+  return terminal
+}
+
 beforeEach(() => {
   place = new Place()
 })
@@ -23,7 +30,7 @@ afterEach(async () => {
 })
 
 it('creates the network that a person names, and never asks a member again', async () => {
-  await using first = new Terminal(`exec ${up()}`)
+  await using first = openTerminal(`exec ${up()}`)
   await first.until(/Name of the new network \[garden\]: $/)
   first.type('home\n')
   await first.until(/DHCP server\? \[Y\/n\] $/)
@@ -41,7 +48,7 @@ it('creates the network that a person names, and never asks a member again', asy
   expect(await first.exited).toBe(0)
 
   place.put('etc/config.yaml', 'mdns: false')
-  await using second = new Terminal(`exec ${up()}`)
+  await using second = openTerminal(`exec ${up()}`)
   await second.until(/home is up, on this machine only/)
   expect(await must('config', 'show', ...at())).toMatch(/^mdns +false /m)
 })
@@ -54,7 +61,7 @@ it('says that a member is up when it becomes ready after its first report', asyn
   await must('join', '--token-file', token, ...at())
   await voter[Symbol.asyncDispose]()
 
-  await using terminal = new Terminal(`exec ${up('--no-vms')}`)
+  await using terminal = openTerminal(`exec ${up('--no-vms')}`)
   await terminal.until(/^home is not ready yet: /m)
   const { listening } = JSON.parse(
     (await mycelium('status', '-o', 'json', ...at())).stdout,
@@ -68,7 +75,7 @@ it.each([
   ['Ctrl-C at a later question', ['\n', '\u0003'], 130],
   ['a refusal', ['no\n'], EXIT_USAGE],
 ])('%s leaves nothing behind', async (_, [first = '', second], exitCode) => {
-  await using terminal = new Terminal(`exec ${up()}`)
+  await using terminal = openTerminal(`exec ${up()}`)
   await terminal.until(/\[garden\]: $/)
   terminal.type(first)
   if (second !== undefined) {
@@ -83,7 +90,7 @@ it.each([
   ['in the background', () => `set -m; ${up()} & wait $!`],
   ['as a unit, even with --create', () => `SYSTEMD_EXEC_PID=$$ exec ${up('--create')}`],
 ])('creates nothing %s', async (_, line) => {
-  await using terminal = new Terminal(line())
+  await using terminal = openTerminal(line())
   await terminal.until(/member of no network|\[garden\]|\[Y\/n\]/)
   expect(terminal.shown).toContain('member of no network')
   expect(await terminal.exited).toBe(EXIT_NOT_READY)
@@ -91,7 +98,7 @@ it.each([
 
 it('offers no service to a join whose input is no terminal', async () => {
   const join = [process.execPath, BUNDLE, 'join 7QK4', ...at()].join(' ')
-  await using terminal = new Terminal(`exec ${join} </dev/null`)
+  await using terminal = openTerminal(`exec ${join} </dev/null`)
   expect(await terminal.exited).toBe(EXIT_USAGE)
   expect(terminal.shown).toMatch(/^mycelium: a join code has 12/)
 })
@@ -102,7 +109,7 @@ it.each([
   ['input and output', 'echo y | JOIN | cat'],
 ])('offers nothing to a join with a pipe as its %s', async (_, line) => {
   const join = [process.execPath, BUNDLE, 'join 7QK4', ...at()].join(' ')
-  await using terminal = new Terminal(line.replace('JOIN', join))
+  await using terminal = openTerminal(line.replace('JOIN', join))
   await terminal.until(/a join code has 12|\[Y\/n\]/)
   expect(terminal.shown).toMatch(/^mycelium: a join code has 12/)
 })
@@ -112,7 +119,7 @@ it('says how to repeat an answer if the node fails to start', async () => {
   onTestFinished(() => void taken.close())
   await once(taken, 'listening')
   const { port } = taken.address() as AddressInfo
-  await using terminal = new Terminal(
+  await using terminal = openTerminal(
     `exec ${up('--create --dhcp --page').replace('/tcp/0', `/tcp/${port}`)}`,
   )
   expect(await terminal.exited).not.toBe(0)
@@ -120,7 +127,7 @@ it('says how to repeat an answer if the node fails to start', async () => {
 })
 
 it('a script answers with flags, and gets the code as JSON', async () => {
-  await using terminal = new Terminal(`exec ${up('--create --name lab --dhcp -o json')}`)
+  await using terminal = openTerminal(`exec ${up('--create --name lab --dhcp -o json')}`)
   const [line] = await terminal.until(/^\{"schema".*\}$/m)
   expect(JSON.parse(line)).toMatchObject({
     ...{ schema: 'mycelium.up/1', networkName: 'lab', isCreated: true, isService: false },
@@ -130,7 +137,7 @@ it('a script answers with flags, and gets the code as JSON', async () => {
 })
 
 it('refuses an impossible --systemd before it creates anything', async () => {
-  await using terminal = new Terminal(`exec ${up('--create --no-dhcp --no-page --systemd')}`)
+  await using terminal = openTerminal(`exec ${up('--create --no-dhcp --no-page --systemd')}`)
   expect(await terminal.exited).toBe(EXIT_NOT_READY)
   expect(terminal.shown).toMatch(/^mycelium: --systemd: /)
   expect(existsSync(place.path('node'))).toBe(false)
