@@ -4,6 +4,7 @@
  * Kills a daemon under a file system on Ceph, and then machines in the middle of moves.
  */
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { hash, randomBytes } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -34,7 +35,15 @@ async function until(at: DrillNode, wanted: RegExp): Promise<void> {
   await formation.wait(() => check().catch(String), String(wanted))
 }
 
+/** Adds or deletes the queueing discipline of the link of the machine that moves the volume. */
+function changeQueue(verb: 'add' | 'delete', ...queue: readonly string[]): void {
+  const line = ['tc', 'qdisc', verb, 'dev', 'eth0', 'root', ...queue]
+  execFileSync('nsenter', [`--net=/proc/${one.pid}/ns/net`, '--', ...line])
+}
+
 async function killMove(engine: string, whileOff = async () => {}): Promise<void> {
+  // At full speed, the move could end between its first report of progress and the kill.
+  changeQueue('add', 'tbf', 'rate', '80mbit', 'burst', '128kb', 'latency', '20ms')
   const moving = assert.rejects(volume(one, `change data --engine ${engine}`))
   await until(one, /has reached \d+ MiB/)
   await one.failMachine()
@@ -42,6 +51,7 @@ async function killMove(engine: string, whileOff = async () => {}): Promise<void
   await whileOff()
   one.up()
   await formation.waitVoters()
+  changeQueue('delete')
   await assert.rejects(volume(other, `mount data ${mounted}`), /if that was cut off/)
 }
 
