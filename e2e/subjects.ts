@@ -18,7 +18,7 @@ import {
 
 const ALL = readdirSync(new URL('../packages', import.meta.url))
 
-/** Returns the subject for one system of kvm/systems.ts. Each takes most of an hour. */
+/** Returns the subject for one system of kvm/systems.ts. Each takes over an hour. */
 function kvm(name: string, system: SystemName, start?: Step): Subject {
   const args = ['--system', system]
   return {
