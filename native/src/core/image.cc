@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -275,7 +276,14 @@ void Image::AllocateHoles() const {
     if (Allocate(runs[index].first, runs[index].second, 0)) continue;
     const int error = errno;
     if (error == EOPNOTSUPP) return;
-    while (index-- > 0) Allocate(runs[index].first, runs[index].second, FALLOC_FL_PUNCH_HOLE);
+    // The kernel frees only whole pages of the machine, which can be larger than ours.
+    const size_t group = static_cast<size_t>(sysconf(_SC_PAGESIZE)) / kPageBytes;
+    while (index-- > 0) {
+      auto [first, end] = runs[index];
+      while (first % group != 0 && hashes_[first - 1] == 0) --first;
+      while (end % group != 0 && end < hashes_.size() && hashes_[end] == 0) ++end;
+      Allocate(first, end, FALLOC_FL_PUNCH_HOLE);
+    }
     throw SystemFailure(error, "fallocate", "fallocate: no memory for the image");
   }
 }
