@@ -26,8 +26,7 @@ const [folder = ''] = process.argv.slice(3)
 await startDnsmasq({ prefix: lan.laptop.prefix, folder, range: ['10.203.0.100', '10.203.0.200'] })
 await one.command('house.range', { range: 'dhcp' })
 writeProject('shop', ['8080:80', '9000:9000'])
-// No host fails here. With the default lease, a stall of this machine for 3 s reboots the guest.
-await deploy(one, 'shop', '--memory', '512', '--survive', 'disk', '--ttl', '20000')
+await deploy(one, 'shop', '--memory', '512', '--survive', 'disk')
 const { address, names } = await publicationOf(one, 'shop')
 
 for (const host of [address, ...names])

@@ -1,6 +1,6 @@
 import type { Patch } from '@mycelium/test-support/patched-sources'
 
-/** Bugs that the simulation must find, each with the seed at which its search starts. */
+/** Bugs that the simulation must find, each with the first seed that does. */
 export const KNOWN_BUGS: readonly (Patch & { readonly name: string; readonly seed: number })[] = [
   {
     name: 'repeated input is taken twice',

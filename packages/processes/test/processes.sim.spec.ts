@@ -5,8 +5,6 @@ import { expect, it } from 'vitest'
 import { KNOWN_BUGS } from '../sim/known-bugs.ts'
 import * as processes from '../sim/processes.sim.ts'
 
-const SEARCHED_SEEDS = 20
-
 it('connections and pipes deliver each byte once, whatever happens to the nodes', async () => {
   const seeds = shortOrLong(3, 60)
   const { coverage } = await runSeeds(processes, { packageName: 'processes', seeds })
@@ -22,9 +20,5 @@ it('connections and pipes deliver each byte once, whatever happens to the nodes'
 
 it.each(sampleOf(KNOWN_BUGS))('finds the bug: $name', async (bug) => {
   const { simulate } = (await importPatched('processes/sim/processes.sim.ts', [bug])) as Simulation
-  // A change of the code can change the schedule of the seed that used to find the bug.
-  const search = async (): Promise<void> => {
-    for (let seed = bug.seed; seed < bug.seed + SEARCHED_SEEDS; seed++) await simulate(seed)
-  }
-  await expect(search()).rejects.toThrow()
+  await expect(simulate(bug.seed)).rejects.toThrow()
 })
