@@ -367,7 +367,10 @@ export const SUBJECTS: readonly Subject[] = [
       covers: 'a VM of the latest release runs on under this build',
       steps: [tap('released-hosts')],
     },
-    long: { covers: 'every release: upgrades, mixed networks, and a Compose project' },
+    long: {
+      covers: 'every release: upgrades, mixed networks, and a Compose project',
+      isExclusive: true,
+    },
   },
   {
     name: 'shared-state',

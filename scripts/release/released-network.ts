@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { chmodSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { until } from '../../packages/drills/src/drill/until.ts'
@@ -152,7 +152,13 @@ export class Network implements AsyncDisposable {
   async start(node: string): Promise<void> {
     const line = this.#lineOf(node, ['up', '--listen', `/ip4/${addressOf(node)}/tcp/7752`])
     if (this.gateways.has(node)) line.push('--gateway', `10.77.0.${node}/24`)
-    const daemon = spawn('nsenter', line, { env: this.#env, stdio: ['ignore', 'ignore', 'pipe'] })
+    const daemon = spawn('nsenter', line, {
+      env: this.#env,
+      stdio: ['ignore', 'ignore', 'pipe'],
+      // The kernel shares the CPU equally among sessions (autogroups, see sched(7)). In one session
+      // with the commands that poll them, the daemons would renew leases late on a busy machine.
+      detached: true,
+    })
     daemon.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.log += text.replaceAll(/^(?=.)/gm, `${node}: `)
     })
@@ -242,7 +248,7 @@ export class Network implements AsyncDisposable {
 }
 
 /**
- * Runs `use` with a new network, and prints the log of its daemons if that fails.
+ * Runs `use` with a new network, and prints the logs of its daemons and hosts if that fails.
  *
  * @param settings - variables that configure all nodes
  */
@@ -255,6 +261,8 @@ export async function withNetwork(
     await use(network)
   } catch (error) {
     console.error(network.log)
+    for (const path of globSync(join(DIRECTORY, '*/endophytes/*.log*')).sort())
+      console.error(`${path}:\n${readFileSync(path, 'utf8')}`)
     throw error
   }
 }
