@@ -60,14 +60,17 @@ for group; do
 done
 exec unshare --cgroup sh -c "$inner"`
 
-/** Runs one boot. A line of input causes a reboot, and the end of input a shutdown. */
+/**
+ * Runs one boot. A line of input causes a reboot, and the end of input a shutdown. The engine has
+ * its own device files, because crun makes the user of each container the owner of `/dev/null`.
+ */
 const INNER = `set -eu
 read -r pid _ < /proc/self/stat
 cd root; mkdir -p proc sys dev kit old var/lib/docker
 mount --bind ../docker var/lib/docker; mount --bind ../srv srv; mount --bind ../../kit kit
 mount -t proc proc proc; mount -o bind,ro proc/sys/kernel proc/sys/kernel
-mount -t sysfs -o ro sysfs sys; mount -t tmpfs tmpfs run; mount -t tmpfs tmpfs dev
-for name in null zero urandom; do : > dev/$name; mount --bind /dev/$name dev/$name; done
+mount -t sysfs -o ro sysfs sys; mount -t tmpfs tmpfs run; mount -t tmpfs -o mode=755 tmpfs dev
+mknod -m 666 dev/null c 1 3; mknod -m 666 dev/zero c 1 5; mknod -m 666 dev/urandom c 1 9
 at=sys/fs/cgroup
 if [ -e /$at/cgroup.controllers ]; then
   mount -t cgroup2 cgroup2 $at; mkdir $at/init

@@ -1,4 +1,5 @@
 /** Tests what a project uses and leaves behind, against the guest's engine run natively. */
+import { stat } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { conditionOf } from '../../src/core/project-health.ts'
 import type { ComposeService, ProjectSource } from '../../src/core/project-source.ts'
@@ -35,6 +36,14 @@ describe.skipIf(lack)(`what a project uses${lack}`, { timeout: 300_000 }, () => 
     expect(await api.json('GET /containers/shop-db-1/json')).toMatchObject({
       HostConfig: { LogConfig: { Config: { 'max-size': '10m', 'max-file': '3' } } },
     })
+  })
+
+  it("leaves this machine's /dev/null alone, whichever user runs a command", async () => {
+    const before = await stat('/dev/null')
+    expect((await stat(`/proc/${native.pid}/root/dev/null`)).dev).not.toBe(before.dev)
+    await execute(engine, { service: 'db', command: ['true'], user: '70' })
+    expect(await native.run('sh', '-c', 'echo lost > /dev/null')).toBe('')
+    expect(await stat('/dev/null')).toMatchObject({ uid: before.uid, ctimeMs: before.ctimeMs })
   })
 
   it('measures disk, images and memory anew for each caller', async () => {
