@@ -13,6 +13,8 @@ export class MuxPair {
   }
   /** Called with each effect, and the end that produced it. */
   onEffect: (at: MuxRole, effect: MuxEffect) => void = () => {}
+  /** Called with each frame that an end puts on the wire. */
+  onSent: (from: MuxRole, frame: MuxFrame) => void = () => {}
   /** Called when all data written to a stream has been sent. */
   onDrained: (at: MuxRole, id: number) => void = () => {}
 
@@ -31,6 +33,7 @@ export class MuxPair {
     const send = this.ends[from].next(priority)
     if (send === undefined) return false
     this.wires[from][priority].push(send.frame)
+    this.onSent(from, send.frame)
     if (send.isDrained) this.onDrained(from, send.frame.id)
     return true
   }

@@ -15,6 +15,8 @@ interface End {
   written: number
   isWriting: boolean
   isEnded: boolean
+  hasSentEnd: boolean
+  hasSentReset: boolean
   received: number
   read: number
   hasPeerEnded: boolean
@@ -25,12 +27,17 @@ const newEnd = (): End => ({
   written: 0,
   isWriting: false,
   isEnded: false,
+  hasSentEnd: false,
+  hasSentReset: false,
   received: 0,
   read: 0,
   hasPeerEnded: false,
   isReleased: false,
   isReset: false,
 })
+/** A released stream counts toward the limit while the peer still needs its reset. */
+const isCounted = (end: End): boolean =>
+  !end.isReleased || !(end.hasSentReset || end.isReset || (end.hasSentEnd && end.hasPeerEnded))
 /** Returns the expected byte at an offset of a stream. */
 const byteAt = (id: number, at: number): number => (id * 31 + at * 7 + (at >> 8)) & 0xff
 
@@ -42,6 +49,12 @@ class Judge {
 
   constructor() {
     this.pair.onEffect = (at, effect) => this.#onEffect(at, effect)
+    this.pair.onSent = (from, { id, type }) => {
+      const end = this.streams.get(id)?.[from]
+      assert(end !== undefined)
+      if (type === 'end') end.hasSentEnd = true
+      if (type === 'reset') end.hasSentReset = true
+    }
     this.pair.onDrained = (at, id) => {
       const end = this.streams.get(id)?.[at]
       if (end !== undefined) end.isWriting = false
@@ -85,10 +98,11 @@ class Judge {
   }
 
   open(): void {
+    const count = [...this.streams.values()].filter(({ opener }) => isCounted(opener)).length
+    assert.equal(this.pair.ends.opener.streamCount, count)
     const id = this.pair.ends.opener.open()
-    const open = [...this.streams.values()].filter(({ opener }) => !opener.isReleased).length
-    if (id === undefined) assert(open > 0 && this.pair.ends.opener.streamCount === STREAMS_MAX)
-    else this.streams.set(id, { opener: newEnd(), acceptor: newEnd() })
+    assert.equal(id === undefined, count === STREAMS_MAX)
+    if (id !== undefined) this.streams.set(id, { opener: newEnd(), acceptor: newEnd() })
   }
 
   accept(): void {
