@@ -15,11 +15,16 @@ interface Replicated {
   inSync: string[]
 }
 
+interface Guest extends Replicated {
+  /** True if it fits on no machines but its hosts, so that a drain cannot replace its standby. */
+  readonly isPinned: boolean
+}
+
 export class ToyNetwork {
   readonly machines: readonly ToyMachine[]
   /** Counts the deaths, which no planned step can foresee. */
   deaths = 0
-  readonly #guests: readonly Replicated[]
+  readonly #guests: readonly Guest[]
   readonly #volume: Replicated
 
   constructor(random: Random) {
@@ -34,7 +39,10 @@ export class ToyNetwork {
       const hosts = Array.from({ length: copies }, (_, at) => `m${(first + at) % count}`)
       return { hosts: new Set(hosts), inSync: hosts }
     }
-    this.#guests = [placed(2), placed(2)]
+    this.#guests = [
+      { ...placed(2), isPinned: false },
+      { ...placed(2), isPinned: random.below(3) === 0 },
+    ]
     this.#volume = placed(2)
   }
 
@@ -81,17 +89,17 @@ export class ToyNetwork {
     return [
       duty('majority', on, (this.machines.length + 1) / 2, []),
       ...(this.#volume.hosts.has(node) ? [duty('volume', this.#volume.inSync, 1, stored)] : []),
-      ...this.#hostedOn(node).flatMap(({ inSync }) => [
-        duty('guest', inSync.slice(0, 1), 1, on),
-        duty('standby', inSync, 2, on),
+      ...this.#hostedOn(node).flatMap((guest) => [
+        duty('guest', guest.inSync.slice(0, 1), 1, this.#fitting(guest)),
+        duty('standby', guest.inSync, 2, this.#fitting(guest)),
       ]),
     ]
   }
 
   /** What the `drain` hooks do. */
   move(node: string, closed: readonly string[]): void {
-    const open = this.on.filter((one) => !closed.includes(one))
     for (const guest of this.#hostedOn(node)) {
+      const open = this.#fitting(guest).filter((one) => !closed.includes(one))
       const spare = open.find((one) => !guest.hosts.has(one))
       if (spare && open.filter((one) => guest.hosts.has(one)).length < 2) guest.hosts.add(spare)
       guest.inSync.sort((a, b) => Number(closed.includes(a)) - Number(closed.includes(b)))
@@ -118,7 +126,12 @@ export class ToyNetwork {
     }).flatMap(([name, isLost]) => (isLost ? name : []))
   }
 
-  #hostedOn(node: string): readonly Replicated[] {
+  /** Returns the machines that are on and can host the guest. */
+  #fitting({ hosts, isPinned }: Guest): string[] {
+    return this.on.filter((node) => !isPinned || hosts.has(node))
+  }
+
+  #hostedOn(node: string): readonly Guest[] {
     return this.#guests.filter(({ hosts }) => hosts.has(node))
   }
 }

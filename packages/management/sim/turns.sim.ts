@@ -122,7 +122,20 @@ class Run {
       this.#store(
         beginDrain(this.#record, { ...held, accepted: ['majority', 'standby', 'volume'] }),
       )
+    else this.#acceptStandby(held)
     return turn === undefined && queue === undefined && drains.length === 0
+  }
+
+  /** Accepts the loss of a standby if a reboot asks for that, as it does for a pinned guest. */
+  #acceptStandby(held: Drain | undefined): void {
+    const record = this.#record
+    const accepted = ['standby']
+    const asks = (waits: readonly string[] = []): boolean =>
+      waits.some((wait) => wait.startsWith('--accept standby'))
+    const [first, ...rest] = record.queue ?? []
+    if (held && asks(held.waits)) this.#store(beginDrain(record, { ...held, accepted }))
+    else if (first && asks(record.rebootWaits))
+      this.#store({ ...record, queue: [{ ...first, accepted }, ...rest], rebootWaits: undefined })
   }
 
   #any(): ToyMachine {
