@@ -252,7 +252,6 @@ export const SUBJECTS: readonly Subject[] = [
     short: { covers: 'a cluster of three machines through a power failure', isExclusive: true },
     long: {
       covers: 'a recovery after all machines are lost, and 1,000 services',
-      steps: [vitest('kubernetes-services')],
       isExclusive: true,
     },
   },

@@ -91,22 +91,26 @@ export async function checkPolicy(cluster: Cluster): Promise<void> {
   })
 }
 
+/** `kubectl` creates one object after the other, and each command has a time limit. */
+const SERVICES_PER_COMMAND = 250
+
 /** Creates `count` services, and checks that each leads to the three pods of `web`. */
 export async function useServices(cluster: Cluster, count: number): Promise<void> {
   const { node: outsider } = cluster.outsider
   const names = Array.from({ length: count }, (_, index) => `service-${index}`)
   const spec = { selector: OF_WEB, ports: [{ port: 80, targetPort: 8080 }] }
   const labels = { 'mycelium.network/service-spore': 'true' }
+  const services = names.map((name) => ({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name, labels },
+    spec,
+  }))
+  const began = performance.now()
+  for (let at = 0; at < count; at += SERVICES_PER_COMMAND)
+    await cluster.apply(...services.slice(at, at + SERVICES_PER_COMMAND))
+  await cluster.until(`${count} services are made`, () => {}, began)
   const since = performance.now()
-  await cluster.apply(
-    ...names.map((name) => ({
-      apiVersion: 'v1',
-      kind: 'Service',
-      metadata: { name, labels },
-      spec,
-    })),
-  )
-  await cluster.until(`${count} services are made`, () => {}, since)
   const open = (name: string) =>
     outsider.command('endpoint.open', { service: `k8s.${name}.default`, listen: '127.0.0.1:0' })
   const unfound = new Set(names)

@@ -7,7 +7,7 @@ import { missingTools } from '@mycelium/test-support/system'
 import { NOT_CONTAINED, runContained } from '../support/contained-kit.ts'
 
 /** The number of services to test. `npm run kubernetes-services` sets it. */
-const { KUBERNETES_SERVICES: SERVICES = shortOrLong('3', '10') } = process.env
+const { KUBERNETES_SERVICES: SERVICES = shortOrLong('3', '1000') } = process.env
 
 const missing = missingTools(
   ['containerd', 'ctr', 'runc', 'busybox', 'nft'],
