@@ -313,7 +313,8 @@ export const SUBJECTS: readonly Subject[] = [
   {
     name: 'packaging',
     packages: ALL,
-    needs: ['root', 'arm64'],
+    // The example in the README of `ceph` starts a cluster.
+    needs: ['root', 'arm64', 'ceph'],
     reads: [
       'scripts/{build,package}/**',
       'packages/*/{README.md,examples/*}',
