@@ -97,7 +97,7 @@ export default {
           '^packages/interface/src/(?:errors|ipv4|net|serial|system|tar)[.]ts$',
           '^packages/identity/src/x509[.]ts$',
           '^packages/storage/src/engine[.]ts$',
-          '^packages/component/src/(?:conversation|signed|ssh-key|yaml)[.]ts$',
+          '^packages/component/src/(?:conversation|host|signed|ssh-key|yaml)[.]ts$',
           '^packages/[^/]+/src/component/index[.]ts$',
         ],
       },
@@ -119,6 +119,12 @@ export default {
         path: '^packages/',
         pathNot: folders(['node', 'component', 'interface', 'disk', 'identity', 'fabric']),
       },
+    ),
+    rule(
+      'only-node-hosts',
+      'Only the node runs components. Their tests use @mycelium/component/testing.',
+      { path: '^packages/(?!(?:component|node)/)' },
+      { path: '^packages/component/src/host[.]ts$' },
     ),
     rule(
       'no-relative-import-of-a-package',

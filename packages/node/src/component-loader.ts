@@ -8,13 +8,12 @@ import {
   UsageError,
   withRemedy,
 } from '@mycelium/component'
+import type { ComponentHost, ComponentSlot } from '@mycelium/component/host'
 import type { AbortOptions, Clock } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import { Command } from 'commander'
 import { declaredCommands } from './commands/declared.ts'
-import type { ComponentHost } from './component-host.ts'
-import type { ComponentSlot } from './component-slot.ts'
 import { Composition } from './composition.ts'
 import { readConfigFiles } from './config-files.ts'
 import { environmentSources, type NodeConfig, resolveConfig } from './config.ts'

@@ -1,5 +1,4 @@
 import {
-  type CommandSpec,
   type Component,
   defineComponent,
   NODE_COMMANDS,
@@ -9,6 +8,7 @@ import {
   type Words,
 } from '@mycelium/component'
 import { folded } from '@mycelium/component/core'
+import type { OwnedCommand } from '@mycelium/component/host'
 import { COMPONENTS } from './components.ts'
 import { NODE_SETTINGS } from './settings.ts'
 import { NODE_WORDS } from './words.ts'
@@ -25,18 +25,6 @@ export const NODE: Component = defineComponent({
   commands: NODE_COMMANDS,
   words: NODE_WORDS,
 })
-
-/** A request to run a command. `input` has been parsed with the schema of `name`. */
-export interface NodeCommand {
-  readonly name: string
-  readonly input: Record<string, unknown>
-}
-
-/** A command's spec and the component that declares it. */
-export interface OwnedCommand {
-  readonly spec: CommandSpec
-  readonly owner: Component
-}
 
 /** The combined declarations of all components of a node. */
 export class Composition {

@@ -16,6 +16,7 @@ import {
   type Releases,
 } from '@mycelium/component'
 import { type Health, portUsesOf } from '@mycelium/component/core'
+import { checkedCommand, ComponentHost, EventFeed, execute, screen } from '@mycelium/component/host'
 import {
   createFabric,
   createSystemRandom,
@@ -35,15 +36,12 @@ import {
   startAdminServer,
 } from './admin/server.ts'
 import { BootstrapRunner } from './bootstrap-runner.ts'
-import { checkedCommand } from './checked-command.ts'
-import { ComponentHost } from './component-host.ts'
 import { createDaemonClock } from './daemon-clock.ts'
 import { DaemonConfiguration, type DaemonConfigurationDeps } from './daemon-configuration.ts'
 import { DaemonView, type Running, type ViewedNode } from './daemon-view.ts'
 import { discover } from './discover.ts'
 import { DiskWatch } from './disk-watch.ts'
-import { EventFeed } from './event-feed.ts'
-import { execute, screen } from './execute.ts'
+import { createDispatcher } from './dispatcher.ts'
 import { FaultExchange } from './fault-exchange.ts'
 import type { Executor } from './handlers.ts'
 import { JoinCodes } from './join-codes.ts'
@@ -52,7 +50,7 @@ import { NetworkComponents } from './network-components.ts'
 import { type NodeParts, offlineContextOf, openNodeParts } from './node-parts.ts'
 import type { LoadedConfig } from './read-config.ts'
 import { DaemonReleases } from './releases/daemon-releases.ts'
-import { scoresBy } from './trust.ts'
+import { scoresBy } from './trust-scores.ts'
 import { WarningWatch } from './warning-watch.ts'
 
 export interface DaemonDeps extends DaemonConfigurationDeps {
@@ -179,8 +177,8 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     return {
       composition: this.init.effective.composition,
       network: this.network,
-      execute: (command, options) => execute(this.executor, command, options),
-      screen: (name, caller) => void screen(this.executor, name, caller),
+      execute: (command, options) => execute(createDispatcher(this.executor), command, options),
+      screen: (name, caller) => void screen(createDispatcher(this.executor), name, caller),
       checks: () => this.view.checks(),
       metrics: () => this.view.metrics(),
       names: () => this.view.names(),
@@ -315,7 +313,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       call: async (name, input, options) => {
         await this.network.supplyFor(name, options)
         const command = checkedCommand(this.network.composition, name, input, this.view.names())
-        return await execute(this.executor, command, options)
+        return await execute(createDispatcher(this.executor), command, options)
       },
       serveCommands: (server, authenticate) => serveRemote(server, { ...this.admin, authenticate }),
       callAs: callerCommands(this.admin),

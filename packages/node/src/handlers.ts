@@ -11,6 +11,7 @@ import {
   type ResultOf,
   UsageError,
 } from '@mycelium/component'
+import type { EventFeed, NodeCommand } from '@mycelium/component/host'
 import {
   type CreateCodeInit,
   MemberAlreadyError,
@@ -23,9 +24,8 @@ import { createSystemRandom, IdentityWriteError, NotMemberError } from '@myceliu
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { verifyAuditFolder } from './audit-folder.ts'
-import type { Composition, NodeCommand } from './composition.ts'
+import type { Composition } from './composition.ts'
 import { type EffectiveConfig, valuesOf } from './config.ts'
-import type { EventFeed } from './event-feed.ts'
 import type { LeveledLogger } from './logger.ts'
 import { removeLedger } from './network-settings.ts'
 import { type NodeParts, offlineContextOf, rotateNodeKey } from './node-parts.ts'

@@ -1,9 +1,9 @@
 /** What the daemon tells its fabric and its components about peers. */
 import { type MeshControl, type NodeContext, NotReadyError } from '@mycelium/component'
+import type { ComponentHost } from '@mycelium/component/host'
 import type { Fabric, KnownPeer } from '@mycelium/fabric'
 import type { Membership } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
-import type { ComponentHost } from './component-host.ts'
 import type { EffectiveConfig } from './config.ts'
 
 /**

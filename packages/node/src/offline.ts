@@ -11,6 +11,7 @@ import {
   type Paths,
   UsageError,
 } from '@mycelium/component'
+import { execute, type NodeCommand } from '@mycelium/component/host'
 import { diskRefusalOf } from '@mycelium/disk'
 import { createFabric, createSystemClock, createSystemRandom, lazyTls } from '@mycelium/fabric'
 import {
@@ -22,8 +23,7 @@ import {
   unpackIdentity,
 } from '@mycelium/identity'
 import type { AbortOptions, Logger } from '@mycelium/interface'
-import type { NodeCommand } from './composition.ts'
-import { execute } from './execute.ts'
+import { createDispatcher } from './dispatcher.ts'
 import type { Executor } from './handlers.ts'
 import { withClockSkew } from './join-clock.ts'
 import { createLogger } from './logger.ts'
@@ -108,7 +108,7 @@ async function executeOn(
     rejoin: (token) => joinNetwork(parts, token, { ...(signal && { signal }), isRejoin: true }),
     tokenAddresses: () => init.effective.config.announce,
   }
-  return await execute(executor, command, signal && { signal })
+  return await execute(createDispatcher(executor), command, signal && { signal })
 }
 
 /**

@@ -1,8 +1,8 @@
 import { type CommandSpec, NODE_COMMANDS, nodeId } from '@mycelium/component'
+import { METRICS_TYPE } from '@mycelium/component/host'
 import * as z from 'zod'
 import type { Composition } from './composition.ts'
 import { COMPONENT_PATH } from './constants.ts'
-import { METRICS_TYPE } from './core/metrics.ts'
 
 /** Generates the OpenAPI 3.1 document of the admin interface, with one operation per command. */
 export function openApiDocument(version: string, { commands, components }: Composition): object {

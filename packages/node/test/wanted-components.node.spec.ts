@@ -1,9 +1,9 @@
 /** Tests that a real daemon starts and stops its components on demand. */
 import { ask } from '@mycelium/component'
+import { LINGER_MS } from '@mycelium/component/host'
 import { createSystemClock } from '@mycelium/fabric'
 import type { Clock } from '@mycelium/interface'
 import { expect, it, vi } from 'vitest'
-import { LINGER_MS } from '../src/component-host.ts'
 import { must, Place } from './commands-kit.ts'
 
 it('components start on a command, stop when unused, and start again', async () => {

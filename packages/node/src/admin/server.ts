@@ -15,13 +15,16 @@ import {
   UsageError,
 } from '@mycelium/component'
 import type { Metric, NodeNames } from '@mycelium/component/core'
+import {
+  checkedCommand,
+  type ExecuteOptions,
+  METRICS_TYPE,
+  type NodeCommand,
+  renderMetrics,
+} from '@mycelium/component/host'
 import { makeFolders } from '@mycelium/disk'
 import type { AbortOptions } from '@mycelium/interface'
-import { checkedCommand } from '../checked-command.ts'
-import type { NodeCommand } from '../composition.ts'
 import { COMPONENT_PATH } from '../constants.ts'
-import { METRICS_TYPE, renderMetrics } from '../core/metrics.ts'
-import type { ExecuteOptions } from '../execute.ts'
 import type { Composition } from '../composition.ts'
 import type { NetworkComponents } from '../network-components.ts'
 import type { ConversationInit } from './conversation.ts'

@@ -3,9 +3,10 @@ import { request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { AlreadyRunningError, ask, askCommand, NotReadyError } from '@mycelium/component'
+import type { NodeCommand } from '@mycelium/component/host'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type AdminDeps, BODY_BYTES_MAX, startAdminServer } from '../../src/admin/server.ts'
-import { BUILT_IN, type NodeCommand } from '../../src/composition.ts'
+import { BUILT_IN } from '../../src/composition.ts'
 
 let folder: string
 let socket: string

@@ -1,7 +1,22 @@
-import { examine, nodeId, UsageError } from '@mycelium/component'
-import { type NodeNames, resolveNodeName } from '@mycelium/component/core'
 import type * as z from 'zod'
-import type { Composition, NodeCommand } from './composition.ts'
+import type { CommandSpec } from '../command-spec.ts'
+import { nodeId } from '../command-values.ts'
+import { examine } from '../complaint.ts'
+import type { Component } from '../component.ts'
+import { type NodeNames, resolveNodeName } from '../core/node-names.ts'
+import { UsageError } from '../errors.ts'
+
+/** A request to run a command. `input` has been parsed with the schema of `name`. */
+export interface NodeCommand {
+  readonly name: string
+  readonly input: Record<string, unknown>
+}
+
+/** A command's spec and the component that declares it. */
+export interface OwnedCommand {
+  readonly spec: CommandSpec
+  readonly owner: Component
+}
 
 /**
  * Validates a command's input and applies its defaults. Wherever the input takes a node id, it may
@@ -10,7 +25,7 @@ import type { Composition, NodeCommand } from './composition.ts'
  * @throws {UsageError} if the command or a name is unknown, or the input is invalid
  */
 export function checkedCommand(
-  { commands }: Composition,
+  { commands }: { readonly commands: ReadonlyMap<string, OwnedCommand> },
   name: string,
   given: unknown,
   names: NodeNames = new Map(),

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { FailedChecks, FAILING_MS_MIN } from '../src/failed-checks.ts'
+import { FailedChecks, FAILING_MS_MIN } from '../../src/host/failed-checks.ts'
 
 it('a check is a fault once it has failed for long enough without a break', () => {
   const checks = new FailedChecks()

@@ -1,5 +1,5 @@
 /** Renders metrics as OpenMetrics 1.0 text (openmetrics.io, "Text format"). */
-import type { Metric } from '@mycelium/component/core'
+import type { Metric } from '../core/metric.ts'
 
 const NAME = /^[a-zA-Z_:][a-zA-Z0-9_:]*$/
 const LABEL = /^[a-zA-Z_][a-zA-Z0-9_]*$/

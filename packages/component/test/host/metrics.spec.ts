@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { renderMetrics } from '../../src/core/metrics.ts'
+import { renderMetrics } from '../../src/host/metrics.ts'
 
 describe('metrics', () => {
   it('are rendered in the OpenMetrics text format', () => {

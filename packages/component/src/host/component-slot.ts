@@ -1,14 +1,9 @@
-import type {
-  Check,
-  Component,
-  ConfigOf,
-  CreateComponent,
-  NodeContext,
-  RunningComponent,
-  SettingsShape,
-} from '@mycelium/component'
 import type { Clock, Logger, MonotonicMs } from '@mycelium/interface'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
+import type { Component, CreateComponent } from '../component.ts'
+import type { NodeContext } from '../node-context.ts'
+import type { Check, RunningComponent } from '../running-component.ts'
+import type { ConfigOf, SettingsShape } from '../settings.ts'
 
 /** How long a stopping node waits for a component that is still starting. */
 const LATE_START_MS_MAX = 10_000

@@ -1,6 +1,5 @@
-import type { Judge, Trust } from '@mycelium/component'
-import type { TrustSource } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
+import type { Judge, Trust } from '../trust.ts'
 
 /** Gives access to the judge: the component that maintains trust scores and evaluates evidence. */
 export interface JudgeSource {
@@ -30,19 +29,5 @@ export function trustBy(source: JudgeSource): Trust {
     verifyFinally: (task, options) => source.withJudge((one) => one.verifyFinally(task, options)),
     report: (evidence, options) => source.withJudge((one) => one.report(evidence, options)),
     compute: undefined,
-  }
-}
-
-/**
- * Supplies the judge's scores to the handshake. They never count as history, so a Byzantine node is
- * accepted until the members decide otherwise.
- */
-export function scoresBy(judge: () => Judge | undefined): TrustSource {
-  return {
-    historyOf: () => undefined,
-    consensusOf: (node) => {
-      const points = judge()?.standingOf(node).points
-      return points && 500 + Math.floor(points / 2)
-    },
   }
 }

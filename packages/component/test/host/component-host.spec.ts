@@ -1,14 +1,10 @@
-import {
-  type Component,
-  type Management,
-  type NodeContext,
-  type Offer,
-  type RunningComponent,
-  systemPaths,
-} from '@mycelium/component'
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import { beforeEach, expect, it } from 'vitest'
-import { ComponentHost, LINGER_MS, RETRY_MS } from '../src/component-host.ts'
+import type { Component } from '../../src/component.ts'
+import type { NodeContext, Offer } from '../../src/node-context.ts'
+import { systemPaths } from '../../src/paths.ts'
+import type { Management, RunningComponent } from '../../src/running-component.ts'
+import { ComponentHost, LINGER_MS, RETRY_MS } from '../../src/host/component-host.ts'
 
 const LONG_MS = 5 * LINGER_MS
 

@@ -1,31 +1,28 @@
-import {
-  type Check,
-  type CommandTracer,
-  type Component,
-  type ComponentStatus,
-  type Discovery,
-  type Fault,
-  isDrained,
-  type Judge,
-  type Maintenance,
-  type Management,
-  type Naming,
-  NotReadyError,
-  type Offer,
-  type Paths,
-  type Promotions,
-  type RunningComponent,
-  type Supplier,
-  type Trust,
-  withRemedy,
-  type Workload,
-} from '@mycelium/component'
-import type { Metric } from '@mycelium/component/core'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { CommandTracer } from '../command-tracer.ts'
+import type { Supplier } from '../component-loader.ts'
+import type { Component } from '../component.ts'
+import type { Metric } from '../core/metric.ts'
+import { isDrained, type Maintenance } from '../departure.ts'
+import { NotReadyError } from '../errors.ts'
+import type { Offer, Workload } from '../node-context.ts'
+import type { Paths } from '../paths.ts'
+import { withRemedy } from '../remedy.ts'
+import type {
+  Check,
+  ComponentStatus,
+  Discovery,
+  Fault,
+  Management,
+  Naming,
+  Promotions,
+  RunningComponent,
+} from '../running-component.ts'
+import type { Judge, Trust } from '../trust.ts'
+import type { NodeCommand } from './checked-command.ts'
 import { ComponentSlot, type SlotDeps } from './component-slot.ts'
-import type { NodeCommand } from './composition.ts'
-import { renderMetrics } from './core/metrics.ts'
 import { FailedChecks } from './failed-checks.ts'
+import { renderMetrics } from './metrics.ts'
 import { type JudgeSource, trustBy } from './trust.ts'
 
 /** How long an unused component keeps running. Commands tend to come in bursts. */

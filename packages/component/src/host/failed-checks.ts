@@ -1,5 +1,5 @@
-import type { Check, Fault } from '@mycelium/component'
 import type { MonotonicMs } from '@mycelium/interface'
+import type { Check, Fault } from '../running-component.ts'
 
 /** Checks fail for a moment while their component starts. One that fails this long is a fault. */
 export const FAILING_MS_MIN = 10_000

@@ -1,5 +1,6 @@
-import type { EventWords, History, NewEvent } from '@mycelium/component/core'
 import type { Logger, NodeId } from '@mycelium/interface'
+import type { EventWords } from '../core/event-words.ts'
+import type { History, NewEvent } from '../core/history.ts'
 
 /** Passes the events of this node from the parts that report them to those that keep them. */
 export class EventFeed implements History {

@@ -1,20 +1,31 @@
-import {
-  type AccessRule,
-  type ActorOptions,
-  codeOf,
-  type Conversation,
-  ForbiddenError,
-  type HandlerOptions,
-  type NodeCommands,
-  type RemoteCaller,
-  type TracedCommand,
-  UsageError,
-} from '@mycelium/component'
+import type { AuditSink } from '@mycelium/identity'
 import { messageOf } from '@mycelium/interface/errors'
 import { unlessAborted } from '@mycelium/interface/system'
-import { BUILT_IN, NODE, type NodeCommand } from './composition.ts'
-import { type Executor, NODE_HANDLERS } from './handlers.ts'
+import type { Conversation, HandlerOptions } from '../command-spec.ts'
+import type { CommandTracer, TracedCommand } from '../command-tracer.ts'
+import type { Component } from '../component.ts'
+import type { AccessRule } from '../core/access-rule.ts'
+import type { NodeNames } from '../core/node-names.ts'
+import { codeOf, ForbiddenError, UsageError } from '../errors.ts'
+import type { ActorOptions, RemoteCaller } from '../remote-caller.ts'
+import type { NodeCommand, OwnedCommand } from './checked-command.ts'
+import type { EventFeed } from './event-feed.ts'
 import { namedResult } from './named-result.ts'
+
+/** The commands of a node, and where their calls are recorded. */
+export interface Dispatcher {
+  readonly audit: AuditSink
+  /** @throws {UsageError} if the command does not exist */
+  command(name: string): OwnedCommand
+  /** Returns who may run a command from the network. Without a rule, nobody may. */
+  ruleOf(name: string): AccessRule | undefined
+  /** Calls the handler of a command. */
+  call(owner: Component, command: NodeCommand, options: HandlerOptions): Promise<unknown>
+  readonly history?: EventFeed | undefined
+  readonly tracer?: CommandTracer | undefined
+  /** Returns the names of the nodes, which are added to results. */
+  readonly names?: (() => NodeNames) | undefined
+}
 
 export interface ExecuteOptions extends HandlerOptions, ActorOptions {
   /** A caller from the network. Without one, the command has the node's rights. */
@@ -31,19 +42,19 @@ const eventOf = (name: string): string => `command:${name.replaceAll('.', '-')}`
  * the caller, such as remote work and measurements.
  */
 export async function execute(
-  executor: Executor,
+  dispatcher: Dispatcher,
   command: NodeCommand,
   { caller, ...options }: ExecuteOptions = {},
 ): Promise<unknown> {
-  if (caller === undefined) return await runAudited(executor, command, options)
-  const rule = screen(executor, command.name, caller)
+  if (caller === undefined) return await runAudited(dispatcher, command, options)
+  const rule = screen(dispatcher, command.name, caller)
   using admission = await caller
     .admit(rule, command.input)
-    .catch((error: unknown) => refuse(executor, command.name, caller, error))
+    .catch((error: unknown) => refuse(dispatcher, command.name, caller, error))
   const { actor, revoked } = admission
   const signal = AbortSignal.any([revoked, ...(options.signal ? [options.signal] : [])])
   const stream = options.conversation && { conversation: until(revoked, options.conversation) }
-  const running = runAudited(executor, command, { ...options, actor, signal, ...stream })
+  const running = runAudited(dispatcher, command, { ...options, actor, signal, ...stream })
   return await admission.filter(await unlessAborted(running, revoked))
 }
 
@@ -53,20 +64,20 @@ export async function execute(
  *
  * @throws {ForbiddenError} after the refusal has been audited
  */
-export function screen(executor: Executor, name: string, caller: RemoteCaller): AccessRule {
+export function screen(dispatcher: Dispatcher, name: string, caller: RemoteCaller): AccessRule {
   try {
-    const rule = BUILT_IN.commands.get(name)?.spec.access
+    const rule = dispatcher.ruleOf(name)
     if (rule === undefined)
       throw new ForbiddenError(`${name} works only on the local socket: run it on a node`)
     caller.screen(rule)
     return rule
   } catch (error) {
-    return refuse(executor, name, caller, error)
+    return refuse(dispatcher, name, caller, error)
   }
 }
 
-function refuse({ parts }: Executor, name: string, caller: RemoteCaller, error: unknown): never {
-  parts.audit.append({
+function refuse({ audit }: Dispatcher, name: string, caller: RemoteCaller, error: unknown): never {
+  audit.append({
     event: eventOf(name),
     address: caller.address,
     reason: `refused: ${messageOf(error)}`,
@@ -88,13 +99,13 @@ function until(revoked: AbortSignal, conversation: Conversation): Conversation {
 }
 
 async function runAudited(
-  executor: Executor,
+  dispatcher: Dispatcher,
   command: NodeCommand,
   { request, ...options }: Omit<ExecuteOptions, 'caller'>,
 ): Promise<unknown> {
   const { name, input } = command
-  const { audit, effective } = executor.parts
-  const { spec, owner } = (executor.composition?.() ?? effective.composition).command(name)
+  const { audit } = dispatcher
+  const { spec, owner } = dispatcher.command(name)
   const event = eventOf(name)
   if (spec.isStreamed && options.conversation === undefined) {
     throw new UsageError(`${name} is streamed: it takes CONNECT, not POST`)
@@ -108,16 +119,12 @@ async function runAudited(
   const entry = { event, ...(fields.length > 0 && { detail }) }
   // A stream may outlast the daemon, so its start is audited too.
   if (spec.isAudited && spec.isStreamed) audit.append({ ...entry, reason: 'begun' })
-  // SAFETY: the handler and the input belong to the same command name.
-  const run = async (): Promise<unknown> =>
-    await (owner === NODE
-      ? NODE_HANDLERS[name as keyof NodeCommands](executor, input as never)
-      : executor.call(owner, command, options))
+  const run = async (): Promise<unknown> => await dispatcher.call(owner, command, options)
   try {
-    const result = await (executor.tracer?.trace({ name, fields: detail, request }, run) ?? run())
+    const result = await (dispatcher.tracer?.trace({ name, fields: detail, request }, run) ?? run())
     if (spec.isAudited) audit.append(entry)
-    if (request) executor.history?.tell(owner.words, name, input)
-    return executor.names ? namedResult(spec.output, result, executor.names()) : result
+    if (request) dispatcher.history?.tell(owner.words, name, input)
+    return dispatcher.names ? namedResult(spec.output, result, dispatcher.names()) : result
   } catch (error) {
     const message = messageOf(error)
     const reason = spec.auditedFields ? codeOf(error) : message

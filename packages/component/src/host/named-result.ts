@@ -1,7 +1,7 @@
 /** Adds the names of nodes to the results of commands. */
-import { nameOfNode } from '@mycelium/component'
-import type { NodeNames } from '@mycelium/component/core'
 import type * as z from 'zod'
+import { nameOfNode } from '../command-values.ts'
+import type { NodeNames } from '../core/node-names.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 

@@ -1,0 +1,11 @@
+/**
+ * The code with which a node runs components and their commands. A component needs none of it.
+ *
+ * @packageDocumentation
+ */
+export { checkedCommand, type NodeCommand, type OwnedCommand } from './host/checked-command.ts'
+export { ComponentHost, LINGER_MS } from './host/component-host.ts'
+export type { ComponentSlot } from './host/component-slot.ts'
+export { EventFeed } from './host/event-feed.ts'
+export { type Dispatcher, execute, type ExecuteOptions, screen } from './host/execute.ts'
+export { METRICS_TYPE, renderMetrics } from './host/metrics.ts'
