@@ -38,7 +38,7 @@ export function recoveryOf(membership: Membership): Recovery {
   return nodeOf(membership).recovery
 }
 
-function nodeOf(membership: Membership): MemberNode {
+export function nodeOf(membership: Membership): MemberNode {
   if (membership instanceof MemberNode) return membership
   throw new TypeError('membership: must be one that createMembership has made')
 }

@@ -1,10 +1,11 @@
 /** Tests the client over links other than sockets. */
 import assert from 'node:assert/strict'
 import { fencingLeasesCases } from '@mycelium/interface/testing'
+import { createVirtualClock } from '@mycelium/simulator'
 import { describe, test } from 'vitest'
 import type { LeaseClientFrame } from '../src/wire.ts'
 import { decodeLeaseClientFrame } from '../src/wire.ts'
-import { MemoryGrantor, type MemoryLink } from './memory-grantor.ts'
+import { MemoryGrantor, type MemoryLink } from '../src/testing/memory-grantor.ts'
 
 const TTL_MS = 1_000
 const record = new Uint8Array([1])
@@ -19,7 +20,7 @@ describe('fencing leases over an in-memory link', () => {
   for (const { name, run } of fencingLeasesCases) {
     test(name, () =>
       run(async () => {
-        const grantor = new MemoryGrantor()
+        const grantor = new MemoryGrantor(createVirtualClock())
         const clients = ['a', 'b', 'c'].map((self) => grantor.createClient(self))
         await Promise.resolve()
         return {
@@ -47,7 +48,7 @@ describe('fencing leases over an in-memory link', () => {
 
 describe('a client', () => {
   test('does not connect before its first request', async () => {
-    const grantor = new MemoryGrantor()
+    const grantor = new MemoryGrantor(createVirtualClock())
     const { leases, link } = grantor.createClient('a')
     await grantor.clock.advance(10)
     assert.equal(link.isUp, false)
@@ -58,7 +59,7 @@ describe('a client', () => {
   })
 
   test('resolves ready() once the grantor is reachable, however long that takes', async () => {
-    const grantor = new MemoryGrantor()
+    const grantor = new MemoryGrantor(createVirtualClock())
     const [one, other] = [grantor.createClient('a'), grantor.createClient('b')]
     for (const { link } of [one, other]) link.setConnected(false)
     let isReady = false
@@ -84,7 +85,7 @@ describe('a client', () => {
   })
 
   test("releases another client's lease with its release message", async () => {
-    const grantor = new MemoryGrantor()
+    const grantor = new MemoryGrantor(createVirtualClock())
     const [one, other] = [grantor.createClient('a'), grantor.createClient('b')]
     const held = await one.leases.acquire('x', { ttlMs: TTL_MS, record })
     await assert.rejects(other.leases.giveBack(new Uint8Array([1])), { code: 'ERR_LEASE_FRAME' })
@@ -98,7 +99,7 @@ describe('a client', () => {
   })
 
   test('resends all unanswered requests on reconnect', async () => {
-    const grantor = new MemoryGrantor()
+    const grantor = new MemoryGrantor(createVirtualClock())
     const { leases, link } = grantor.createClient('a')
     const held = await leases.acquire('x', { ttlMs: TTL_MS, record })
     grantor.isMute = true
@@ -125,7 +126,7 @@ describe('a client', () => {
   })
 
   test('sends nothing while the link is down, and fails after a timeout', async () => {
-    const grantor = new MemoryGrantor()
+    const grantor = new MemoryGrantor(createVirtualClock())
     const { leases, link } = grantor.createClient('a')
     link.setConnected(false)
     const failed = assert.rejects(leases.read('x'), { code: 'ERR_LEASE_UNAVAILABLE' })
@@ -139,7 +140,7 @@ describe('a client', () => {
   })
 
   test('provides a release message as a length-prefixed frame', async () => {
-    const grantor = new MemoryGrantor()
+    const grantor = new MemoryGrantor(createVirtualClock())
     const { leases } = grantor.createClient('a')
     const { epoch, releaseMessage } = await leases.acquire('x', { ttlMs: TTL_MS, record })
     const message = releaseMessage()

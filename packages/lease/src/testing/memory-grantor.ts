@@ -1,14 +1,13 @@
-/** An in-memory lease server with links and clients, on a virtual clock. */
-import type { NodeId } from '@mycelium/interface'
-import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
-import type { LeaseEntry } from '../src/core/lease-entry.ts'
-import type { LeaseTableInput } from '../src/core/lease-table.ts'
-import { LeaseTable } from '../src/core/lease-table.ts'
-import { createLeaseClientOver, type LeaseClient } from '../src/lease-client.ts'
-import type { LeaseLink, LeaseLinkHandlers } from '../src/lease-link.ts'
-import type { LeaseClientFrame, LeaseServerFrame } from '../src/wire.ts'
+/** An in-memory lease server with links and clients. */
+import type { Clock, NodeId } from '@mycelium/interface'
+import type { LeaseEntry } from '../core/lease-entry.ts'
+import type { LeaseTableInput } from '../core/lease-table.ts'
+import { LeaseTable } from '../core/lease-table.ts'
+import { createLeaseClientOver, type LeaseClient } from '../lease-client.ts'
+import type { LeaseLink, LeaseLinkHandlers } from '../lease-link.ts'
+import type { LeaseClientFrame, LeaseServerFrame } from '../wire.ts'
 
-/** A link to an in-memory grantor. Frames take one event loop turn and no virtual time. */
+/** A link to an in-memory grantor. Frames arrive in later microtasks. */
 export class MemoryLink implements LeaseLink {
   /** The frames that the client sent while the link was up. */
   readonly sent: LeaseClientFrame[] = []
@@ -79,17 +78,22 @@ export interface MemoryClient {
   readonly link: MemoryLink
 }
 
-/** A lease table with an instant disk, and its clients on in-memory links, all in virtual time. */
-export class MemoryGrantor {
-  readonly clock: VirtualClock = createVirtualClock()
-  readonly disk = new Map<string, LeaseEntry>()
+/** A lease table with an instant disk, and its clients on in-memory links. */
+export class MemoryGrantor<Time extends Clock = Clock> {
+  readonly clock: Time
+  readonly disk: Map<string, LeaseEntry> = new Map()
   /** If true, requests are executed but their replies are dropped. */
   isMute = false
   readonly #links = new Set<MemoryLink>()
-  #table = new LeaseTable([], 0)
+  #table: LeaseTable
   #askers = new Map<number, { readonly link: MemoryLink; readonly id: number }>()
   #key = 0
   #cancelTimer: (() => void) | undefined
+
+  constructor(clock: Time) {
+    this.clock = clock
+    this.#table = new LeaseTable([], clock.now())
+  }
 
   createClient(self: string): MemoryClient {
     let made: MemoryLink | undefined
@@ -114,6 +118,11 @@ export class MemoryGrantor {
     this.#askers.clear()
     this.#table = new LeaseTable(this.disk.values(), this.clock.now())
     for (const link of this.#links) link.reset()
+  }
+
+  /** Cancels the timer with which leases expire. */
+  stop(): void {
+    this.#cancelTimer?.()
   }
 
   #onFrame(link: MemoryLink, frame: LeaseClientFrame): void {
