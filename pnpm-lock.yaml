@@ -164,6 +164,10 @@ importers:
       zod:
         specifier: ^4.6.7
         version: 4.6.7
+    devDependencies:
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
 
   packages/backup:
     dependencies:
@@ -333,6 +337,9 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
+      '@mycelium/lease':
+        specifier: workspace:^
+        version: link:../lease
       commander:
         specifier: ^15.1.0
         version: 15.1.0
@@ -346,6 +353,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      fast-check:
+        specifier: 4.10.2
+        version: 4.10.2
 
   packages/compose:
     dependencies:

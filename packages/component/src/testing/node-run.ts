@@ -1,0 +1,156 @@
+/** One run of a node of a test network, from its start to its end. It replaces the daemon. */
+import { join } from 'node:path'
+import { type AuditSink, createSigner, type Membership } from '@mycelium/identity'
+import type { Clock, Logger, Random } from '@mycelium/interface'
+import type { Component } from '../component.ts'
+import type { NewEvent } from '../core/history.ts'
+import { UsageError } from '../errors.ts'
+import { checkedCommand } from '../host/checked-command.ts'
+import { ComponentHost } from '../host/component-host.ts'
+import { EventFeed } from '../host/event-feed.ts'
+import { type Dispatcher, execute, type ExecuteOptions } from '../host/execute.ts'
+import type { MemberStatus } from '../node-commands.ts'
+import type { NodeContext } from '../node-context.ts'
+import type { Paths } from '../paths.ts'
+import type { Fault } from '../running-component.ts'
+import type { Shared } from './state-component.ts'
+import { checkNeeds, type TestComposition } from './test-composition.ts'
+
+const VERSION = '0.0.0'
+/** Components derive the hosts of their listeners from it, so a test listens on loopback only. */
+const ADDRESS = '/ip4/127.0.0.1/tcp/0'
+const SEED_BYTES = 32
+
+export interface NodeRunDeps extends Shared {
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  readonly composition: TestComposition
+  readonly membership: Membership
+  readonly paths: Paths
+  readonly audit: AuditSink
+  readonly onEvent: (event: NewEvent) => void
+  readonly isRevoked: () => boolean
+}
+
+export class NodeRun implements AsyncDisposable {
+  readonly #deps: NodeRunDeps
+  readonly #history: EventFeed
+  readonly #host: ComponentHost
+
+  constructor(deps: NodeRunDeps) {
+    const { clock, logger, membership, composition } = deps
+    const { components, config } = composition
+    this.#deps = deps
+    this.#history = new EventFeed(logger, membership.node)
+    this.#history.follow(deps.onEvent)
+    const contextOf = (component: Component): NodeContext => this.#createContext(component)
+    this.#host = new ComponentHost({ clock, logger, contextOf, config }, components)
+  }
+
+  async start(): Promise<void> {
+    const { membership, paths } = this.#deps
+    const { nodeType = '', roles = [] } = membership.status().network?.certificate ?? {}
+    await this.#host.prepare(paths)
+    const description = { addresses: [ADDRESS], nodeType, roles, version: VERSION }
+    this.#host.management?.announce({ ...description, cores: 0, memoryBytes: 0 })
+    await this.#host.start()
+  }
+
+  async call(name: string, input: object, options: ExecuteOptions): Promise<unknown> {
+    const { audit, composition } = this.#deps
+    const command = checkedCommand(composition, name, input, this.#host.naming?.names())
+    const owned = composition.commands.get(name)
+    if (!owned || owned.spec.where === 'offline')
+      throw new UsageError(`${name} works only without a daemon`)
+    const dispatcher: Dispatcher = {
+      audit,
+      command: () => owned,
+      ruleOf: () => owned.spec.access,
+      call: (...args) => this.#host.call(...args),
+      history: this.#history,
+    }
+    return await execute(dispatcher, command, options)
+  }
+
+  async contextWith(needs: readonly string[]): Promise<NodeContext> {
+    const context = Promise.withResolvers<NodeContext>()
+    const user: Component = {
+      name: 'test',
+      needs,
+      starts: 'always',
+      load: async () => (given) => {
+        context.resolve(given)
+        return { handlers: {} }
+      },
+    }
+    checkNeeds(user, this.#deps.composition.components)
+    await this.#host.attach(user, {}).start()
+    return await context.promise
+  }
+
+  problems(): readonly Fault[] {
+    const warnings = this.#host.statuses().flatMap((status) => status.warnings ?? [])
+    return [...this.#host.faults(), ...this.#host.faultsOfChecks(), ...warnings]
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#host[Symbol.asyncDispose]()
+  }
+
+  #createContext({ name, words }: Component): NodeContext {
+    const { clock, random, membership, audit, paths, links, isRevoked } = this.#deps
+    const seed = membership.nodePrivateKey().subarray(0, SEED_BYTES)
+    const { node } = membership
+    return {
+      clock,
+      random,
+      membership,
+      audit,
+      paths,
+      seed,
+      folder: join(paths.dataFolder, 'components', name),
+      logger: this.#history.loggerFor(words),
+      history: this.#history,
+      signer: createSigner(seed),
+      fabric: {
+        nodeId: node,
+        addresses: [ADDRESS],
+        get peers() {
+          const link = { address: ADDRESS, isOutbound: true, isRelayed: false }
+          return links.peersOf(node).map((peer) => ({ peer, ...link }))
+        },
+        roundTripMs: () => undefined,
+        learn: () => {},
+      },
+      transport: (protocol, init) => links.transportOf(node, protocol, init),
+      members: () => this.#members(),
+      isSelfRevoked: isRevoked,
+      warnings: () => [...this.problems()],
+      call: (...args) => this.call(...args),
+      trust: this.#host.trust,
+      workload: this.#host.workload,
+      listen: [ADDRESS],
+      isRelay: false,
+      isTemporary: true,
+      version: VERSION,
+    }
+  }
+
+  #members(): MemberStatus[] {
+    const { membership, links, directory } = this.#deps
+    const { node: self, network } = membership.status()
+    const reached = [self, ...links.peersOf(self)]
+    return directory.nodes.map(({ node, nodeType, roles, addresses }) => ({
+      node,
+      // SAFETY: `start` has announced the type of a certificate.
+      nodeType: nodeType as MemberStatus['nodeType'],
+      roles: [...roles],
+      addresses: [...addresses],
+      isSelf: node === self,
+      isAuthority: network?.authorities.includes(node) ?? false,
+      state: reached.includes(node) ? 'connected' : 'away',
+      message: '',
+    }))
+  }
+}

@@ -1,0 +1,36 @@
+import * as z from 'zod'
+import { examine } from '../complaint.ts'
+import type { Component } from '../component.ts'
+import { UsageError } from '../errors.ts'
+import type { OwnedCommand } from '../host/checked-command.ts'
+import type { ConfigOf, SettingsShape } from '../settings.ts'
+
+/** The components of a test network, with their commands and settings. */
+export interface TestComposition {
+  readonly components: readonly Component[]
+  readonly commands: ReadonlyMap<string, OwnedCommand>
+  readonly config: ConfigOf<SettingsShape>
+}
+
+/** @throws {UsageError} if a component lacks one that it needs, or a setting is invalid */
+export function composeForTest(
+  components: readonly Component[],
+  settings: Readonly<Record<string, unknown>>,
+): TestComposition {
+  for (const [index, component] of components.entries())
+    checkNeeds(component, components.slice(0, index))
+  const shape = components.flatMap((one) => Object.entries(one.settings?.shape ?? {}))
+  const { data, complaint } = examine(z.strictObject(Object.fromEntries(shape)), settings)
+  if (complaint !== undefined) throw new UsageError(`settings: ${complaint}`)
+  const commands = components.flatMap((owner) =>
+    Object.entries(owner.commands ?? {}).map(([name, spec]) => [name, { spec, owner }] as const),
+  )
+  return { components, commands: new Map(commands), config: data }
+}
+
+/** @throws {UsageError} if the component needs one that is not among `before` */
+export function checkNeeds({ name, needs = [] }: Component, before: readonly Component[]): void {
+  const missing = needs.find((need) => !before.some((one) => one.name === need))
+  if (missing === undefined) return
+  throw new UsageError(`the component ${name} needs ${missing}, which does not come before it`)
+}
