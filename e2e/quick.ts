@@ -22,6 +22,7 @@ export const STATIC_CHECKS: readonly Step[] = [
  * `npm test` also has all unit tests, and all searches that belong to no other subject.
  */
 export const SMOKE: readonly string[] = packageTests(
+  'access/test/component/people.node',
   'backup/test/repository.node',
   'bridge/test/pairing.node',
   'ceph/test/client.node',

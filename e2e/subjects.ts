@@ -97,7 +97,8 @@ export const SUBJECTS: readonly Subject[] = [
     name: 'access',
     packages: ['access', 'vms'],
     needs: ['root', 'qemu'],
-    short: { covers: 'every command with every role' },
+    tests: systemTests('access'),
+    short: { covers: 'logins, keys and the CA, and every command with every role' },
     long: { covers: 'every role by SSH, and a laptop that deploys within its quota' },
   },
   {
