@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { checkNames, COMPONENT_NAME } from './host/check-names.ts'
 export { checkedCommand, type NodeCommand, type OwnedCommand } from './host/checked-command.ts'
 export { ComponentHost, LINGER_MS } from './host/component-host.ts'
 export type { ComponentSlot } from './host/component-slot.ts'

@@ -7,10 +7,10 @@ import {
   NotReadyError,
   type Paths,
 } from '@mycelium/component'
-import type { ComponentHost } from '@mycelium/component/host'
+import { COMPONENT_NAME, type ComponentHost } from '@mycelium/component/host'
 import type { AbortOptions, Clock } from '@mycelium/interface'
 import { withTimeout } from '@mycelium/interface/system'
-import { COMPONENT_NAME, Composition, NODE } from './composition.ts'
+import { Composition, NODE } from './composition.ts'
 import type { EffectiveConfig } from './config.ts'
 import { COMPONENT_LOOKUP_MS_MAX } from './constants.ts'
 

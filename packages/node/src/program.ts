@@ -7,6 +7,7 @@ import {
   type Streams,
   untilEnd,
 } from '@mycelium/component/cli'
+import { COMPONENT_NAME } from '@mycelium/component/host'
 import { Command, CommanderError, Option } from 'commander'
 import { addAudit } from './commands/audit.ts'
 import { addCompletion } from './commands/completion.ts'
@@ -19,7 +20,7 @@ import { addStatus } from './commands/status.ts'
 import { addSupportBundle } from './commands/support-bundle.ts'
 import { addToken } from './commands/token.ts'
 import { upOf } from './commands/up.ts'
-import { BUILT_IN, COMPONENT_NAME, NODE } from './composition.ts'
+import { BUILT_IN, NODE } from './composition.ts'
 import {
   lastValueOf,
   nodeOptionsIn,

@@ -5,7 +5,7 @@ import type { Directory, NodeDescription, Offer } from '../node-context.ts'
 export class MemoryDirectory {
   readonly #descriptions = new Map<NodeId, NodeDescription>()
   readonly #offers = new Map<NodeId, readonly Offer[]>()
-  readonly #changes = new EventTarget()
+  readonly #watchers = new Set<{ changed: () => void; signal: AbortSignal }>()
 
   get nodes(): (NodeDescription & { readonly node: NodeId })[] {
     return [...this.#descriptions].map(([node, description]) => ({ ...description, node }))
@@ -38,11 +38,14 @@ export class MemoryDirectory {
             .filter((offer) => offer.service === service)
             .map((offer) => ({ endpoints: [], ...offer, node, isReached: isReached(node) })),
         ),
-      watch: (changed, signal) => this.#changes.addEventListener('change', changed, { signal }),
+      watch: (changed, signal) => void this.#watchers.add({ changed, signal }),
     }
   }
 
   #tell(): void {
-    this.#changes.dispatchEvent(new Event('change'))
+    for (const watcher of this.#watchers) {
+      if (watcher.signal.aborted) this.#watchers.delete(watcher)
+      else watcher.changed()
+    }
   }
 }

@@ -1,23 +1,37 @@
+import { setMaxListeners } from 'node:events'
 import type { FabricTransport, TransportInit } from '@mycelium/fabric'
-import type { Clock, KeyValueState, NodeId } from '@mycelium/interface'
+import type { Clock, FencingLeases, KeyValueState, NodeId } from '@mycelium/interface'
 import {
   createMemoryKeyValueStates,
   createMemoryTransports,
   type MemoryKeyValueStates,
   type MemoryTransports,
 } from '@mycelium/interface/testing'
-import {
-  createMemoryLeases,
-  type MemoryLeaseClient,
-  type MemoryLeases,
-} from '@mycelium/lease/testing'
+import { createMemoryLeases, type MemoryLeases } from '@mycelium/lease/testing'
+import { NotReadyError } from '../errors.ts'
+import { RunTransport } from './run-transport.ts'
 
 /** The default of the fabric, which is larger than that of a transport in memory. */
 const MESSAGE_BYTES_DEFAULT = 262_144
+/** Each start of a node takes a client of the state, and their number is fixed in advance. */
+const STARTS_MAX = 1_024
+
+/** What one run of a node has of the network. */
+export interface Connection {
+  readonly state: KeyValueState
+  readonly leases: FencingLeases
+  /** Aborts when the connection is closed. */
+  readonly ended: AbortSignal
+  /** @throws {TypeError} if another component of this node has used the name, as a fabric does */
+  transport(component: string, name: string, init?: TransportInit): FabricTransport
+  setOnline(isOnline: boolean): void
+  /** Ends it for good. Pending calls reject, and its leases are left to expire. */
+  close(): Promise<void>
+}
 
 /**
  * Connects the nodes of a test network. A node that is online reaches the shared state, the grantor
- * of leases and the other nodes that are online. All nodes are offline at first.
+ * of leases and the other nodes that are online.
  */
 export class MemoryLinks implements AsyncDisposable {
   readonly #clock: Clock
@@ -25,16 +39,15 @@ export class MemoryLinks implements AsyncDisposable {
   readonly #online = new Set<NodeId>()
   readonly #states: MemoryKeyValueStates
   readonly #leases: MemoryLeases
-  readonly #leaseClients = new Map<NodeId, MemoryLeaseClient>()
   readonly #transports = new Map<string, MemoryTransports>()
+  #starts = 0
 
   constructor(clock: Clock, nodes: readonly NodeId[]) {
     this.#clock = clock
     this.#nodes = nodes
-    const init = { clientsCount: nodes.length, disconnected: 'reject' } as const
+    const init = { clientsCount: STARTS_MAX, disconnected: 'reject' } as const
     this.#states = createMemoryKeyValueStates({ clock }, init)
     this.#leases = createMemoryLeases({ clock })
-    for (const node of nodes) this.setOnline(node, false)
   }
 
   isOnline(node: NodeId): boolean {
@@ -45,40 +58,56 @@ export class MemoryLinks implements AsyncDisposable {
     return this.isOnline(node) ? [...this.#online].filter((other) => other !== node) : []
   }
 
-  setOnline(node: NodeId, isOnline: boolean): void {
-    if (isOnline) this.#online.add(node)
-    else this.#online.delete(node)
-    this.#states[isOnline ? 'connect' : 'disconnect'](this.#nodes.indexOf(node))
-    this.#leaseClients.get(node)?.setConnected(isOnline)
-    for (const transports of this.#transports.values()) this.#link(transports, node)
-  }
-
-  stateOf(node: NodeId): KeyValueState {
-    return this.#elementOf(this.#states.states, node)
-  }
-
-  /** Returns a new client of the grantor, for one run of a node. The caller stops it. */
-  openLeases(node: NodeId): MemoryLeaseClient['leases'] {
+  /** Brings a node online. Its former connection must have been closed. */
+  open(node: NodeId): Connection {
+    const index = this.#starts++
+    const state = this.#states.states[index]
+    if (!state) throw new RangeError(`a test network starts nodes at most ${STARTS_MAX} times`)
     const client = this.#leases.createClient(node)
-    client.setConnected(this.isOnline(node))
-    this.#leaseClients.set(node, client)
-    return client.leases
-  }
-
-  /** Returns a node's end of a transport. The first node that asks for a name sets its limits. */
-  transportOf(node: NodeId, name: string, init: TransportInit = {}): FabricTransport {
-    const { versions = ['1.0'], ...limits } = init
-    const { transports } = this.#transports.get(name) ?? this.#createTransports(name, limits)
-    // SAFETY: a transport in memory is a whole event target, with `removeEventListener`.
-    return Object.assign(this.#elementOf(transports, node) as FabricTransport, {
-      protocols: versions.map((version) => `/mycelium/${name}/${version}`),
-      versionOf: () => versions[0],
-    })
+    const closed = new AbortController()
+    setMaxListeners(0, closed.signal)
+    const setOnline = (isOnline: boolean): void => {
+      if (closed.signal.aborted) return
+      this.#online[isOnline ? 'add' : 'delete'](node)
+      this.#states[isOnline ? 'connect' : 'disconnect'](index)
+      client.setConnected(isOnline)
+      for (const transports of this.#transports.values()) this.#link(transports, node)
+    }
+    setOnline(true)
+    return {
+      state,
+      leases: client.leases,
+      ended: closed.signal,
+      transport: this.#transportsOf(node, closed.signal),
+      setOnline,
+      close: async () => {
+        setOnline(false)
+        closed.abort(new NotReadyError('this test node has been killed', { fix: 'start it' }))
+        this.#states.close(index)
+        await client.leases.stop()
+      },
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#leases[Symbol.dispose]()
     await this.#states.stop()
+  }
+
+  /** The first node that asks for a name sets the limits of that transport. */
+  #transportsOf(node: NodeId, ended: AbortSignal): Connection['transport'] {
+    const opened = new Map<string, { owner: string; transport: FabricTransport }>()
+    return (owner, name, { versions = ['1.0'], ...limits } = {}) => {
+      const known = opened.get(name)
+      if (known?.owner === owner) return known.transport
+      if (known) throw new TypeError(`name must be new, got ${name}`)
+      const { transports } = this.#transports.get(name) ?? this.#createTransports(name, limits)
+      const inner = transports.find(({ self }) => self === node)
+      if (!inner) throw new RangeError(`node must be of this network, got ${node}`)
+      const transport = new RunTransport(inner, { name, versions, ended })
+      opened.set(name, { owner, transport })
+      return transport
+    }
   }
 
   #createTransports(name: string, limits: Omit<TransportInit, 'versions'>): MemoryTransports {
@@ -93,11 +122,5 @@ export class MemoryLinks implements AsyncDisposable {
     const peers = this.peersOf(node)
     for (const other of this.#nodes.filter((one) => one !== node))
       transports[peers.includes(other) ? 'connect' : 'disconnect'](node, other)
-  }
-
-  #elementOf<Element>(elements: readonly Element[], node: NodeId): Element {
-    const element = elements[this.#nodes.indexOf(node)]
-    if (element === undefined) throw new RangeError(`node must be of this network, got ${node}`)
-    return element
   }
 }

@@ -1,10 +1,12 @@
 /** One run of a node of a test network, from its start to its end. It replaces the daemon. */
 import { join } from 'node:path'
 import { type AuditSink, createSigner, type Membership } from '@mycelium/identity'
-import type { Clock, Logger, Random } from '@mycelium/interface'
+import type { Logger, Random } from '@mycelium/interface'
+import { unlessAborted } from '@mycelium/interface/system'
 import type { Component } from '../component.ts'
 import type { NewEvent } from '../core/history.ts'
 import { UsageError } from '../errors.ts'
+import { checkNames } from '../host/check-names.ts'
 import { checkedCommand } from '../host/checked-command.ts'
 import { ComponentHost } from '../host/component-host.ts'
 import { EventFeed } from '../host/event-feed.ts'
@@ -13,16 +15,16 @@ import type { MemberStatus } from '../node-commands.ts'
 import type { NodeContext } from '../node-context.ts'
 import type { Paths } from '../paths.ts'
 import type { Fault } from '../running-component.ts'
-import type { Shared } from './state-component.ts'
-import { checkNeeds, type TestComposition } from './test-composition.ts'
+import type { Connection } from './memory-links.ts'
+import { createStateComponent, type StateDeps } from './state-component.ts'
+import type { TestComposition } from './test-composition.ts'
 
 const VERSION = '0.0.0'
 /** Components derive the hosts of their listeners from it, so a test listens on loopback only. */
 const ADDRESS = '/ip4/127.0.0.1/tcp/0'
 const SEED_BYTES = 32
 
-export interface NodeRunDeps extends Shared {
-  readonly clock: Clock
+export interface NodeRunDeps extends Omit<StateDeps, 'connection'> {
   readonly random: Random
   readonly logger: Logger
   readonly composition: TestComposition
@@ -34,18 +36,25 @@ export interface NodeRunDeps extends Shared {
 }
 
 export class NodeRun implements AsyncDisposable {
+  readonly connection: Connection
   readonly #deps: NodeRunDeps
+  readonly #components: readonly Component[]
   readonly #history: EventFeed
   readonly #host: ComponentHost
 
   constructor(deps: NodeRunDeps) {
     const { clock, logger, membership, composition } = deps
-    const { components, config } = composition
+    const connection = deps.links.open(membership.node)
+    this.connection = connection
     this.#deps = deps
+    this.#components = [createStateComponent({ ...deps, connection }), ...composition.components]
     this.#history = new EventFeed(logger, membership.node)
     this.#history.follow(deps.onEvent)
     const contextOf = (component: Component): NodeContext => this.#createContext(component)
-    this.#host = new ComponentHost({ clock, logger, contextOf, config }, components)
+    this.#host = new ComponentHost(
+      { clock, logger, contextOf, config: composition.config },
+      this.#components,
+    )
   }
 
   async start(): Promise<void> {
@@ -70,13 +79,15 @@ export class NodeRun implements AsyncDisposable {
       call: (...args) => this.#host.call(...args),
       history: this.#history,
     }
-    return await execute(dispatcher, command, options)
+    const { ended } = this.connection
+    const signal = AbortSignal.any([ended, ...(options.signal ? [options.signal] : [])])
+    return await unlessAborted(execute(dispatcher, command, { ...options, signal }), ended)
   }
 
   async contextWith(needs: readonly string[]): Promise<NodeContext> {
     const context = Promise.withResolvers<NodeContext>()
     const user: Component = {
-      name: 'test',
+      name: 'context-of-test',
       needs,
       starts: 'always',
       load: async () => (given) => {
@@ -84,7 +95,7 @@ export class NodeRun implements AsyncDisposable {
         return { handlers: {} }
       },
     }
-    checkNeeds(user, this.#deps.composition.components)
+    checkNames([...this.#components, user])
     await this.#host.attach(user, {}).start()
     return await context.promise
   }
@@ -95,6 +106,8 @@ export class NodeRun implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    // The connection ends first, so that no component tells others of its end or waits for them.
+    await this.connection.close()
     await this.#host[Symbol.asyncDispose]()
   }
 
@@ -123,7 +136,7 @@ export class NodeRun implements AsyncDisposable {
         roundTripMs: () => undefined,
         learn: () => {},
       },
-      transport: (protocol, init) => links.transportOf(node, protocol, init),
+      transport: (protocol, init) => this.connection.transport(name, protocol, init),
       members: () => this.#members(),
       isSelfRevoked: isRevoked,
       warnings: () => [...this.problems()],

@@ -1,56 +1,54 @@
 /** The component `state` of a test network, which has no replicas and no elections. */
-import type { KeyValueState } from '@mycelium/interface'
+import type { Clock, RangePage } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import { type Component, defineComponent } from '../component.ts'
+import { codeOf } from '../errors.ts'
 import { isFullNode } from '../full-node.ts'
 import type { NodeContext, SharedState } from '../node-context.ts'
 import { isReachable } from '../reachability.ts'
 import type { Management, RunningComponent } from '../running-component.ts'
 import type { MemoryDirectory } from './memory-directory.ts'
-import type { MemoryLinks } from './memory-links.ts'
+import type { Connection, MemoryLinks } from './memory-links.ts'
 
-/** What the nodes of a test network have in common. */
-export interface Shared {
+/** How often a node that is cut off tries to read the keys that start its components. */
+const RETRY_MS = 100
+
+export interface StateDeps {
+  readonly clock: Clock
   readonly links: MemoryLinks
   readonly directory: MemoryDirectory
+  readonly connection: Connection
 }
 
-export function createStateComponent(shared: Shared): Component {
+export function createStateComponent(deps: StateDeps): Component {
   return defineComponent({
     name: 'state',
     starts: 'always',
-    load: async () => (context) => createState(shared, context),
+    load: async () => (context) => createState(deps, context),
   })
 }
 
-function createState(shared: Shared, context: NodeContext): RunningComponent<Record<never, never>> {
-  const { node, network } = context.membership.status()
-  const state = shared.links.stateOf(node)
-  const leases = shared.links.openLeases(node)
-  const directory = shared.directory.viewWith((other) => isReachable(context, other))
-  const stopped = new AbortController()
+function createState(
+  deps: StateDeps,
+  context: NodeContext,
+): RunningComponent<Record<never, never>> {
+  const { state, leases } = deps.connection
+  const directory = deps.directory.viewWith((node) => isReachable(context, node))
   return {
     handlers: {},
     provides: {
       ...({ state, leases, directory } satisfies SharedState),
       // The built-in components also use these two members of the real component.
-      network: network?.id,
+      network: context.membership.status().network?.id,
       askState: async <Result>(ask: () => Promise<Result>) => await ask(),
     },
-    management: createManagement(shared, context, stopped.signal),
-    [Symbol.asyncDispose]: async () => {
-      stopped.abort()
-      await leases.stop()
-    },
+    management: createManagement(deps, context),
   }
 }
 
-function createManagement(
-  { links, directory }: Shared,
-  context: NodeContext,
-  signal: AbortSignal,
-): Management {
+function createManagement(deps: StateDeps, context: NodeContext): Management {
+  const { links, directory, connection } = deps
   const { node } = context.membership
-  const state = links.stateOf(node)
   return {
     isSelfSufficient: () => true,
     isVoter: () => isFullNode(context),
@@ -62,26 +60,40 @@ function createManagement(
     },
     nodes: () => directory.nodes,
     watch: (prefix, changed) => {
-      void followKeys(state, { prefix, signal }, changed).catch((error: unknown) => {
-        if (!signal.aborted) throw error
+      void followKeys(deps, prefix, changed).catch((error: unknown) => {
+        if (!connection.ended.aborted) throw error
       })
     },
     hasRecords: async (prefix, options) =>
-      (await state.range({ prefix }, { ...options, limit: 1 })).items.length > 0,
+      (await connection.state.range({ prefix }, { ...options, limit: 1 })).items.length > 0,
   }
 }
 
 /** Reports whether any key has the prefix: first for the present keys, then after each change. */
 async function followKeys(
-  state: KeyValueState,
-  { prefix, signal }: { readonly prefix: string; readonly signal: AbortSignal },
+  deps: StateDeps,
+  prefix: string,
   changed: (areThere: boolean) => void,
 ): Promise<void> {
-  const { items, revision } = await state.range({ prefix }, { signal })
+  const { state, ended: signal } = deps.connection
+  const { items, revision } = await readWhenOnline(deps, prefix)
   const keys = new Set(items.map(({ key }) => key))
   changed(keys.size > 0)
   for await (const { changes } of state.watch({ prefix }, { from: revision + 1n, signal })) {
     for (const { key, current } of changes) keys[current ? 'add' : 'delete'](key)
     changed(keys.size > 0)
+  }
+}
+
+async function readWhenOnline(
+  { clock, connection }: StateDeps,
+  prefix: string,
+): Promise<RangePage> {
+  for (; ; await pause(RETRY_MS, connection.ended, clock)) {
+    try {
+      return await connection.state.range({ prefix })
+    } catch (error) {
+      if (codeOf(error) !== 'ERR_KV_UNAVAILABLE') throw error
+    }
   }
 }

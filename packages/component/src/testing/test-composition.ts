@@ -2,23 +2,23 @@ import * as z from 'zod'
 import { examine } from '../complaint.ts'
 import type { Component } from '../component.ts'
 import { UsageError } from '../errors.ts'
+import { checkNames } from '../host/check-names.ts'
 import type { OwnedCommand } from '../host/checked-command.ts'
 import type { ConfigOf, SettingsShape } from '../settings.ts'
 
-/** The components of a test network, with their commands and settings. */
+/** The components of a test network besides `state`, with their commands and settings. */
 export interface TestComposition {
   readonly components: readonly Component[]
   readonly commands: ReadonlyMap<string, OwnedCommand>
   readonly config: ConfigOf<SettingsShape>
 }
 
-/** @throws {UsageError} if a component lacks one that it needs, or a setting is invalid */
+/** @throws {UsageError} if a daemon would refuse the components, or a setting is invalid */
 export function composeForTest(
   components: readonly Component[],
   settings: Readonly<Record<string, unknown>>,
 ): TestComposition {
-  for (const [index, component] of components.entries())
-    checkNeeds(component, components.slice(0, index))
+  checkNames([{ name: 'state' }, ...components])
   const shape = components.flatMap((one) => Object.entries(one.settings?.shape ?? {}))
   const { data, complaint } = examine(z.strictObject(Object.fromEntries(shape)), settings)
   if (complaint !== undefined) throw new UsageError(`settings: ${complaint}`)
@@ -26,11 +26,4 @@ export function composeForTest(
     Object.entries(owner.commands ?? {}).map(([name, spec]) => [name, { spec, owner }] as const),
   )
   return { components, commands: new Map(commands), config: data }
-}
-
-/** @throws {UsageError} if the component needs one that is not among `before` */
-export function checkNeeds({ name, needs = [] }: Component, before: readonly Component[]): void {
-  const missing = needs.find((need) => !before.some((one) => one.name === need))
-  if (missing === undefined) return
-  throw new UsageError(`the component ${name} needs ${missing}, which does not come before it`)
 }

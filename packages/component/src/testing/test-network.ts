@@ -5,13 +5,13 @@ import { createMembership, type Membership, type RevocationReason } from '@mycel
 import { admitDirectly, createMemoryStore } from '@mycelium/identity/testing'
 import type { Logger, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { Serial } from '@mycelium/interface/serial'
 import { createSystemClock, createSystemRandom } from '@mycelium/interface/system'
 import { NotReadyError } from '../errors.ts'
 import { isFullNode } from '../full-node.ts'
 import { socketIn } from '../paths.ts'
 import { MemoryDirectory } from './memory-directory.ts'
 import { MemoryLinks } from './memory-links.ts'
-import { createStateComponent } from './state-component.ts'
 import { composeForTest } from './test-composition.ts'
 import { MemoryNode, type MemoryNodeDeps } from './test-node.ts'
 import type {
@@ -29,7 +29,7 @@ const NODE_TYPE_OF = { full: 'sclerotium-dedicated', light: 'rhizomorph' } as co
 /**
  * Creates a network whose nodes run the given components in this process, and starts its nodes.
  *
- * Rejects with `ERR_NODE_USAGE` if a component lacks one that it needs or a setting is invalid, or
+ * Rejects with `ERR_NODE_USAGE` if a daemon would refuse the components or a setting is invalid, or
  * with the error of a component that fails to start with its node.
  */
 export async function createTestNetwork(
@@ -51,7 +51,7 @@ export async function createTestNetwork(
     links: opened.use(new MemoryLinks(clock, ids)),
     directory: new MemoryDirectory(),
   }
-  const composition = composeForTest([createStateComponent(shared), ...components], settings)
+  const composition = composeForTest(components, settings)
   const ends = opened.move()
   const common = { ...shared, clock, random, composition }
   const network = new MemoryNetwork({ common, logger: deps.logger, memberships, folder, ends })
@@ -76,6 +76,7 @@ interface MemoryNetworkDeps {
 class MemoryNetwork implements TestNetwork {
   readonly nodes: MemoryNode[] = []
   readonly #deps: MemoryNetworkDeps
+  readonly #admissions = new Serial()
 
   constructor(deps: MemoryNetworkDeps) {
     this.#deps = deps
@@ -86,7 +87,11 @@ class MemoryNetwork implements TestNetwork {
     return memberships.filter(({ node }) => common.links.isOnline(node))
   }
 
-  async add(type: TestNodeType): Promise<TestNode> {
+  add(type: TestNodeType): Promise<TestNode> {
+    return this.#admissions.run(() => this.#add(type))
+  }
+
+  async #add(type: TestNodeType): Promise<TestNode> {
     const { common, logger, memberships, folder, ends } = this.#deps
     const index = this.nodes.length
     const membership = memberships[index]

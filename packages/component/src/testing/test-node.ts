@@ -46,12 +46,12 @@ export class MemoryNode implements TestNode {
   }
 
   disconnect(): void {
-    this.#deps.links.setOnline(this.id, false)
+    this.#run?.connection.setOnline(false)
   }
 
   async connect(): Promise<void> {
-    if (this.#isRevoked || this.#run === undefined) return
-    this.#deps.links.setOnline(this.id, true)
+    if (this.#isRevoked) return
+    this.#run?.connection.setOnline(true)
     await this.#deps.spreadFacts()
   }
 
@@ -64,20 +64,25 @@ export class MemoryNode implements TestNode {
   async kill(): Promise<void> {
     const run = this.#run
     this.#run = undefined
-    this.disconnect()
     await run?.[Symbol.asyncDispose]()
   }
 
   async start(): Promise<void> {
     if (this.#run) return
     if (this.#isRevoked) throw new NotReadyError('a revoked test node cannot start again')
-    this.#run = new NodeRun({
+    const run = new NodeRun({
       ...this.#deps,
       audit: { append: (entry) => void this.audit.push(entry) },
       onEvent: (event) => void this.events.push(event),
       isRevoked: () => this.#isRevoked,
     })
-    await this.connect()
-    await this.#running.start()
+    this.#run = run
+    try {
+      await this.#deps.spreadFacts()
+      await run.start()
+    } catch (error) {
+      if (this.#run === run) await this.kill()
+      throw error
+    }
   }
 }

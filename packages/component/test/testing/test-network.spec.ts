@@ -171,12 +171,92 @@ it('keeps the files of a node until the network ends, and then leaves no timer',
   expect([existsSync(folder), clock.pendingCount]).toEqual([false, 0])
 })
 
+it('leaves nothing of a killed run working, also after the next start', async () => {
+  const { clock, one, two } = await open()
+  const [here, dead] = [await contextOf(one), await contextOf(two)]
+  const heard: string[] = []
+  const listen = ({ transport }: typeof dead, name: string): void => {
+    transport('echo').handle(async () => Buffer.from(name))
+    transport('echo').addEventListener('message', () => heard.push(name))
+  }
+  listen(dead, 'dead')
+  await two.kill()
+  await two.start()
+  listen(await contextOf(two), 'alive')
+  here.transport('echo').send(two.id, BYTE)
+  const answer = await here.transport('echo').request(two.id, BYTE)
+  await clock.advance(0)
+  expect([Buffer.from(answer).toString(), heard]).toEqual(['alive', ['alive']])
+  expect(dead.transport('echo').send(one.id, BYTE)).toBe(false)
+  await expect(dead.state.get('kv/a')).rejects.toMatchObject({ code: 'ERR_KV_CLOSED' })
+})
+
+it('a kill ends running commands, and does not wait for the release of a lease', async () => {
+  const holder = defineComponent({
+    name: 'holder',
+    needs: ['state'],
+    starts: 'always',
+    commands: { hang: { ...COMMAND, input: z.object({}) } },
+    load: async () => async (context) => {
+      const lease = await context.leases.acquire('held', { ttlMs: TTL_MS, record: BYTE })
+      const handlers = { hang: () => new Promise(() => {}) }
+      return { handlers, [Symbol.asyncDispose]: () => lease.release() }
+    },
+  })
+  const { one } = await open({ components: [holder], nodes: ['full'] })
+  await Promise.all([expect(one.call('hang')).rejects.toThrow('killed'), one.kill()])
+})
+
+it('a node whose start fails is off, and can be started again', async () => {
+  let isBroken = false
+  const load = async () => () => {
+    if (isBroken) throw new Error('broken')
+    return { handlers: {} }
+  }
+  const { one, two } = await open({ components: [{ name: 'a', starts: 'always', load }] })
+  const { fabric } = await contextOf(one)
+  await two.kill()
+  isBroken = true
+  await expect(two.start()).rejects.toThrow('broken')
+  expect(fabric.peers).toHaveLength(1)
+  isBroken = false
+  await two.start()
+  expect(fabric.peers).toHaveLength(2)
+})
+
+it('a node that starts cut off finds its records when it is connected', async () => {
+  const { clock, one, two } = await open()
+  await one.call('bell.install')
+  await two.kill()
+  await Promise.all([two.start(), two.disconnect()])
+  await clock.advance(1_000)
+  expect(two.problems()).toEqual([])
+  await two.connect()
+  await clock.advance(1_000)
+  expect(two.problems()).toMatchObject([{ name: 'loud' }])
+})
+
+it('admits several nodes at once', async () => {
+  const { network } = await open()
+  await Promise.all([network.add('light'), network.add('full')])
+  expect(new Set(network.nodes.map(({ id }) => id)).size).toBe(5)
+})
+
 it('gives the nodes the same ids for the same seed', async () => {
   expect((await open()).light.id).toBe((await open()).light.id)
 })
 
+const withTransport = (name: string) =>
+  defineComponent({
+    name,
+    starts: 'always',
+    load: async () => (context) => ({ handlers: {}, provides: context.transport('same') }),
+  })
+
 it.each([
   [{ components: [{ name: 'a', needs: ['links'] }] }, 'a needs links'],
+  [{ components: [{ name: 'a' }, { name: 'a' }] }, 'has the name a'],
+  [{ components: [withTransport('a'), withTransport('b')] }, 'name must be new'],
   [{ settings: { tone: 1 } }, 'tone'],
   [{ settings: { tune: 'x' } }, 'tune'],
   [{ nodes: ['light'] }, 'must begin with full'],
