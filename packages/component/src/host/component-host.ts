@@ -1,4 +1,5 @@
-import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { AbortOptions, Defaulted, NodeId } from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
 import type { CommandTracer } from '../command-tracer.ts'
 import type { Supplier } from '../component-loader.ts'
 import type { Component } from '../component.ts'
@@ -67,11 +68,11 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   #isStopped = false
   #cancel = (): void => {}
 
-  constructor(deps: SlotDeps, components: readonly Component[]) {
-    this.#deps = deps
+  constructor(deps: Defaulted<SlotDeps>, components: readonly Component[]) {
+    this.#deps = withClock(deps)
     for (const component of components) {
       const needs = this.#slots.filter((one) => component.needs?.includes(one.component.name))
-      this.#slots.push(new ComponentSlot(deps, component, needs))
+      this.#slots.push(new ComponentSlot(this.#deps, component, needs))
     }
   }
 

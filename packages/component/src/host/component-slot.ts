@@ -1,5 +1,5 @@
-import type { Clock, Logger, MonotonicMs } from '@mycelium/interface'
-import { unlessAborted, withTimeout } from '@mycelium/interface/system'
+import type { Clock, Defaulted, Logger, MonotonicMs } from '@mycelium/interface'
+import { unlessAborted, withClock, withTimeout } from '@mycelium/interface/system'
 import type { Component, CreateComponent } from '../component.ts'
 import type { NodeContext } from '../node-context.ts'
 import type { Check, RunningComponent } from '../running-component.ts'
@@ -43,8 +43,8 @@ export class ComponentSlot {
   #started: Promise<RunningComponent> | undefined
   #ended: Promise<void> = Promise.resolve()
 
-  constructor(deps: SlotDeps, component: Component, needs: readonly ComponentSlot[]) {
-    this.#deps = deps
+  constructor(deps: Defaulted<SlotDeps>, component: Component, needs: readonly ComponentSlot[]) {
+    this.#deps = withClock(deps)
     this.component = component
     this.needs = needs
   }
