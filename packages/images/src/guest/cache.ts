@@ -1,4 +1,4 @@
-import { access, mkdtemp, readdir, rename, rm, stat } from 'node:fs/promises'
+import { access, mkdir, mkdtemp, readdir, rename, rm, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { makeFolders } from '@mycelium/disk'
@@ -57,14 +57,18 @@ async function getOrBuild(
   const folder = join(cache, name)
   if (await exists(folder)) return folder
   const temporary = await makeTemporary(cache)
+  // Unpacking an archive backdates its target, and `sweep` would take that for abandoned.
+  const content = join(temporary, 'content')
   try {
-    await make(temporary)
-    await rename(temporary, folder)
+    await mkdir(content, { mode: 0o700 })
+    await make(content)
+    await rename(content, folder)
   } catch (error) {
-    await rm(temporary, { recursive: true, force: true })
     // Another caller finished first, and its result is equivalent.
     if (await exists(folder)) return folder
     throw error
+  } finally {
+    await rm(temporary, { recursive: true, force: true })
   }
   await keepNewest(cache, name.replace(/[^-]*$/, ''))
   return folder

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { FOLDERS_MAX, TEMPORARY_AGE_MAX_MS } from '../../src/guest/cache.ts'
+import { FOLDERS_MAX, openGuestCache, TEMPORARY_AGE_MAX_MS } from '../../src/guest/cache.ts'
 import {
   type GuestImage,
   type GuestImageInit,
@@ -256,6 +256,17 @@ test('removes stale temporary files, keeps recent ones, and limits cached images
   expect(names).toContain('temporary-new')
   expect(names).not.toContain('temporary-old')
   expect(names.filter((name) => name.startsWith('guest-image-'))).toHaveLength(FOLDERS_MAX)
+})
+
+test('keeps a build that an unpacked archive has backdated while the cache is opened again', async () => {
+  const cache = await openGuestCache(cacheFolder)
+  const built = await cache.getOrBuild('package-1', async (empty) => {
+    await writeFile(join(empty, 'file'), 'content')
+    await utimes(empty, new Date(0), new Date(0))
+    await openGuestCache(cacheFolder)
+  })
+  expect(await readFile(join(built, 'file'), 'utf8')).toBe('content')
+  expect(await readdir(cacheFolder)).toEqual(['package-1'])
 })
 
 test('an abort rejects with its reason', async () => {
