@@ -94,10 +94,10 @@ export default {
         pathNot: [
           '^packages/$1/',
           '^packages/[^/]+/src/(?:index|cli|core|disposal|events|testing)[.]ts$',
-          '^packages/interface/src/(?:errors|ipv4|net|serial|system|tar)[.]ts$',
+          '^packages/interface/src/(?:errors|ipv4|mirror|net|serial|system|tar)[.]ts$',
           '^packages/identity/src/x509[.]ts$',
           '^packages/storage/src/engine[.]ts$',
-          '^packages/component/src/(?:conversation|host|signed|ssh-key|yaml)[.]ts$',
+          '^packages/component/src/(?:conversation|host|records|signed|ssh-key|yaml)[.]ts$',
           '^packages/[^/]+/src/component/index[.]ts$',
         ],
       },

@@ -1,8 +1,9 @@
 /** A test component that stores a project as a deploy does before it creates the guest. */
 import type { Component } from '@mycelium/component'
+import { NamedStore } from '@mycelium/component/records'
 import { PROJECTS_PREFIX } from '@mycelium/compose/component'
 import { NetworkStore } from '@mycelium/names'
-import { NamedStore, type PrimaryState } from '@mycelium/spores/component'
+import type { PrimaryState } from '@mycelium/spores/component'
 import * as z from 'zod'
 
 const input = z.object({

@@ -117,6 +117,13 @@ export type { FileStore, FileStoreInit } from './file-store.ts'
 export { describeKeyFile, openKeyFile, sealKeyFile } from './key-file.ts'
 export type { KeyFileInfo, KeyKind, OpenedKey, SealKeyInit } from './key-file.ts'
 export { openSealed, sealForNode } from './sealed.ts'
+export {
+  type RecordPlace,
+  type RecordRefusal,
+  type SignedRecord,
+  signRecord,
+  verifyRecord,
+} from './signed-record.ts'
 export { createSecurityMonitor } from './security-monitor.ts'
 export type { SecurityMonitor, SecurityMonitorDeps } from './security-monitor.ts'
 export type { IdentityStore, RecordName } from './store.ts'

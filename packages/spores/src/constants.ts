@@ -337,9 +337,6 @@ export const RECORD_TEXT_CHARS_MAX = 512
 /** The longest list in a registry record. */
 export const RECORD_LIST_MAX = 64
 
-/** The delay before a mirror retries a failed read. */
-export const MIRROR_RETRY_MS = 500
-
 // ---- lease client links
 
 /** The heartbeat interval of a link. A lost frame is noticed after this time. */

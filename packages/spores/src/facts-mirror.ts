@@ -5,8 +5,8 @@
 import { decodeEnvelope, decodeFact, nodeIdOf } from '@mycelium/identity'
 import { KeyValueDeniedError, type KeyValueState } from '@mycelium/interface'
 import type { Defaulted } from '@mycelium/interface'
+import { Mirror, type MirrorDeps } from '@mycelium/interface/mirror'
 import { FACTS_PREFIX } from './constants.ts'
-import { Mirror, type MirrorDeps } from './mirror.ts'
 import { factKey } from './write-policy.ts'
 
 /** This node's store of facts, as the identity package provides it. */

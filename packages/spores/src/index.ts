@@ -77,8 +77,7 @@ export { type FactSource, FactsMirror, type FactsMirrorDeps } from './facts-mirr
 export { foundGroup, type FoundInit, readOwnState, restoreGroup } from './founding.ts'
 export { type GroupName, newGeneration } from './group.ts'
 export { LeaseLoop } from './lease-loop.ts'
-export { Mirror, type MirrorDeps, type MirrorInit } from './mirror.ts'
-export { readPrefix } from './read-prefix.ts'
+export { Mirror, type MirrorDeps, type MirrorInit, readPrefix } from '@mycelium/interface/mirror'
 export { createPrimary, createPrimary as createSharedState } from './primary.ts'
 export type { KeySpace, SpaceListener, SpaceReadOptions } from './key-spaces.ts'
 export type {

@@ -20,6 +20,7 @@ import type {
   NodeId,
   UnixMs,
 } from '@mycelium/interface'
+import { Mirror, readPrefix } from '@mycelium/interface/mirror'
 import { withClock } from '@mycelium/interface/system'
 import {
   NODES_PREFIX,
@@ -31,8 +32,6 @@ import {
 import type { Health } from './core/discovery/entry.ts'
 import { SporesRecordError } from './errors.ts'
 import { quoted } from './quoted.ts'
-import { Mirror } from './mirror.ts'
-import { readPrefix } from './read-prefix.ts'
 import { readRecord, signRecord } from './records.ts'
 
 /** What a node announces about itself. */

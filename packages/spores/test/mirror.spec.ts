@@ -4,11 +4,11 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createMemoryKeyValueStates, type MemoryKeyValueStates } from '@mycelium/interface/testing'
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { MIRROR_RETRY_MS } from '../src/constants.ts'
 import { Mirror, type MirrorDeps } from '../src/index.ts'
 import { put, remove } from './core/state-kit.ts'
 
 const PREFIX = 'a/'
+const MIRROR_RETRY_MS = 500
 
 let clock: VirtualClock
 let group: MemoryKeyValueStates

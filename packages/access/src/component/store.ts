@@ -1,15 +1,15 @@
 /** Reads and writes the records of people, keys and the CA, and looks up namespaces. */
 import { ConflictError } from '@mycelium/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
-import { PROJECTS_PREFIX } from '@mycelium/compose/component'
-import type { AbortOptions, Clock } from '@mycelium/interface'
-import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import {
   jsonCodec,
   NamedStore,
   SignedRecordStore,
   type SignedRecordStoreDeps,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
+import { PROJECTS_PREFIX } from '@mycelium/compose/component'
+import type { AbortOptions, Clock } from '@mycelium/interface'
+import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import { type NamespaceRecord, namespaceStore, VMS_PREFIX } from '@mycelium/vms'
 import * as z from 'zod'
 import {

@@ -4,7 +4,7 @@ import {
   openSharedKey,
   type SharedKey,
   shareKey,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
 import * as z from 'zod'
 import { login } from './commands.ts'
 import type { Context } from './context.ts'

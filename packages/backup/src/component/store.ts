@@ -1,7 +1,7 @@
 /** The records about backups in the shared state. Their schemas are loose, for later versions. */
 import { nodeId, NotReadyError } from '@mycelium/component'
+import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/component/records'
 import type { AbortOptions } from '@mycelium/interface'
-import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { settings, storeUsage } from './commands.ts'
 import { BACKUPS_PREFIX, NO_TARGET_FIX } from './constants.ts'

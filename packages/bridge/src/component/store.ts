@@ -1,15 +1,15 @@
 /** Keeps all bridges in one record, so that their count and their ports are checked atomically. */
 import { type NodeContext, NotReadyError, UsageError } from '@mycelium/component'
-import type { AbortOptions } from '@mycelium/interface'
-import { pause } from '@mycelium/interface/system'
 import {
   fullNodeHolders,
   jsonCodec,
   openSharedKey,
-  type PrimaryState,
   shareKey,
   SignedRecordStore,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
+import type { AbortOptions } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
+import type { PrimaryState } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { BRIDGES_KEY, KINDS } from './constants.ts'
 

@@ -4,11 +4,11 @@ import {
   fullNodeHolders,
   jsonCodec,
   openSharedKey,
-  type PrimaryState,
   type SharedKey,
   shareKey,
   SignedRecordStore,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
+import type { PrimaryState } from '@mycelium/spores/component'
 import type { CephRegistry } from '@mycelium/storage/component'
 import * as z from 'zod'
 import type { CephCluster } from '../core/cluster.ts'

@@ -1,13 +1,13 @@
 /** The CA that a project's guest trusts. Only full nodes can decrypt its key. */
 import { createPrivateKey, generateKeyPairSync, randomBytes } from 'node:crypto'
 import { NEEDS_FULL_NODE, type NodeContext, NotReadyError } from '@mycelium/component'
-import { buildCertificate } from '@mycelium/identity/x509'
 import {
   fullNodeHolders,
   openSharedKey,
   type SharedKey,
   shareKey,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
+import { buildCertificate } from '@mycelium/identity/x509'
 import type { ProjectRecord } from './store.ts'
 
 /**

@@ -1,7 +1,7 @@
 import { type ActorOptions, ForbiddenError, nodeId, UsageError } from '@mycelium/component'
+import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/component/records'
 import type { AbortOptions } from '@mycelium/interface'
 import { PROCESS_TABLE_PREFIX } from '@mycelium/processes/component'
-import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { PROJECTS_PREFIX } from './commands.ts'

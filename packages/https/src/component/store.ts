@@ -1,14 +1,14 @@
 /** The record of the network's domain. Only full nodes can decrypt its secrets. */
 import { type NodeContext, nodeId } from '@mycelium/component'
-import { DOMAIN_KEY } from '@mycelium/compose/component'
-import type { AbortOptions } from '@mycelium/interface'
 import {
   fullNodeHolders,
   NamedStore,
   openSharedKey,
   shareKey,
   type SignedRecordStoreDeps,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
+import { DOMAIN_KEY } from '@mycelium/compose/component'
+import type { AbortOptions } from '@mycelium/interface'
 import * as z from 'zod'
 import type { AcmeAccount } from '../acme.ts'
 

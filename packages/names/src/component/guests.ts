@@ -1,5 +1,5 @@
 import type { NodeContext } from '@mycelium/component'
-import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/spores/component'
+import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/component/records'
 import { VMS_PREFIX } from '@mycelium/vms'
 import { internalZoneOf } from '@mycelium/vms/core'
 import * as z from 'zod'

@@ -1,6 +1,6 @@
 import { ConflictError } from '@mycelium/component'
+import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/component/records'
 import type { AbortOptions } from '@mycelium/interface'
-import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { NETWORKS_PREFIX, RECORD_BYTES_MAX } from '../constants.ts'
 import type { Attachment, PrivateNetwork } from '../core/networks.ts'

@@ -1,5 +1,5 @@
 /** The record of the page, which exists while the page is on. */
-import { jsonCodec, SignedRecordStore } from '@mycelium/spores/component'
+import { jsonCodec, SignedRecordStore } from '@mycelium/component/records'
 import * as z from 'zod'
 import type { Context } from './context.ts'
 

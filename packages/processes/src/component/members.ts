@@ -1,8 +1,8 @@
 /** Tells the process host what the network knows and has decided about its members. */
 import { totalmem } from 'node:os'
 import { isDrained, isReachable, type Offer } from '@mycelium/component'
+import type { NamedStore } from '@mycelium/component/records'
 import type { NodeId } from '@mycelium/interface'
-import type { NamedStore } from '@mycelium/spores/component'
 import { DISTRUST_MS } from '../constants.ts'
 import type { Candidate } from '../core/placement.ts'
 import type { NodePolicy } from '../host-deps.ts'

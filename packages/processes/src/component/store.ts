@@ -1,7 +1,7 @@
 /** Keeps the process table, and the nodes that were outvoted, in the shared state. */
 import { nodeId } from '@mycelium/component'
+import { jsonCodec, NamedStore, SignedRecordStore } from '@mycelium/component/records'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
-import { jsonCodec, NamedStore, SignedRecordStore } from '@mycelium/spores/component'
 import * as z from 'zod'
 import {
   BLOB_NAME,

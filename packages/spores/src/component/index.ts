@@ -9,7 +9,6 @@ export { gossipComponent } from './gossip/component.ts'
 export type { WithGossip } from './gossip/running.ts'
 export { keepsState } from './known-replicas.ts'
 export { LeaseListener } from './lease-listener.ts'
-export { NamedStore } from './named-store.ts'
 export { NAME_COMMANDS } from './names/commands.ts'
 export { namesComponent } from './names/component.ts'
 export { NODE_TYPE_COMMANDS } from './node-types/commands.ts'
@@ -17,27 +16,10 @@ export { nodeTypesComponent } from './node-types/component.ts'
 export { PLACE_COMMANDS } from './witness/commands.ts'
 export { placesComponent } from './witness/component.ts'
 export { primaryFolder } from './primary-folder.ts'
-export {
-  jsonCodec,
-  type RecordCodec,
-  type RecordUpdate,
-  SignedRecordStore,
-  type SignedRecordStoreDeps,
-  type SignedRecordStoreInit,
-  type StoredRecord,
-} from './record-store.ts'
 export { seedsComponent } from './seeds/component.ts'
 export type { PrimaryState } from './running.ts'
 export { SERVICE_COMMANDS } from './services/commands.ts'
 export { servicesComponent } from './services/component.ts'
-export {
-  fullNodeHolders,
-  keyHolders,
-  openSharedKey,
-  type SealedCopies,
-  type SharedKey,
-  shareKey,
-} from './shared-key.ts'
 export { explained } from './state-trouble.ts'
 
 // Earlier releases used this name.
@@ -45,3 +27,35 @@ export {
   /** @deprecated Use `LeaseListener`. */
   LeaseListener as LeaseDoor,
 } from './lease-listener.ts'
+
+// Earlier releases had the stores here.
+export {
+  /** @deprecated Import it from `@mycelium/component/records`. */
+  fullNodeHolders,
+  /** @deprecated Import it from `@mycelium/component/records`. */
+  jsonCodec,
+  /** @deprecated Import it from `@mycelium/component/records`. */
+  keyHolders,
+  /** @deprecated Import it from `@mycelium/component/records`. */
+  NamedStore,
+  /** @deprecated Import it from `@mycelium/component/records`. */
+  openSharedKey,
+  /** @deprecated Import it from `@mycelium/component/records`. */
+  type RecordCodec,
+  /** @deprecated Import it from `@mycelium/component/records`. */
+  type RecordUpdate,
+  /** @deprecated Import it from `@mycelium/component/records`. */
+  type SealedCopies,
+  /** @deprecated Import it from `@mycelium/component/records`. */
+  type SharedKey,
+  /** @deprecated Import it from `@mycelium/component/records`. */
+  shareKey,
+  /** @deprecated Import it from `@mycelium/component/records`. */
+  SignedRecordStore,
+  /** @deprecated Import it from `@mycelium/component/records`. */
+  type SignedRecordStoreDeps,
+  /** @deprecated Import it from `@mycelium/component/records`. */
+  type SignedRecordStoreInit,
+  /** @deprecated Import it from `@mycelium/component/records`. */
+  type StoredRecord,
+} from '@mycelium/component/records'

@@ -2,7 +2,7 @@ import {
   jsonCodec,
   SignedRecordStore,
   type SignedRecordStoreDeps,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
 import * as z from 'zod'
 
 const schema = z.looseObject({ version: z.literal(1) })

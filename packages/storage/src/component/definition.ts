@@ -10,7 +10,7 @@ import {
   type RecordCodec,
   type SharedKey,
   shareKey,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
 import * as z from 'zod'
 import { COPIES_MAX } from '../constants.ts'
 import { DATA_CLASSES, scrubResult, volumeName } from './commands.ts'

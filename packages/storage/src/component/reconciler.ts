@@ -1,7 +1,7 @@
 import { ReconcileLoop } from '@mycelium/component'
+import { keyHolders } from '@mycelium/component/records'
 import type { NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
-import { keyHolders } from '@mycelium/spores/component'
 import { type CheckedCopy, type CheckedRecord, isAnswering } from '../core/findings.ts'
 import { MEASURED_MAX, orderToMeasure } from '../core/placement.ts'
 import {

@@ -10,7 +10,7 @@ import {
 import type { ServiceReport } from '@mycelium/component/core'
 import { changeRules, type PlacementRules } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
-import { Mirror } from '@mycelium/spores'
+import { Mirror } from '@mycelium/interface/mirror'
 import { StorageClosedError } from '../errors.ts'
 import { CephAccess, type CephRegistry } from './ceph-provider.ts'
 import type { EngineName, VOLUME_COMMANDS } from './commands.ts'

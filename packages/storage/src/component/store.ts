@@ -1,10 +1,10 @@
-import type { AbortOptions, KeyValueState, Mutation } from '@mycelium/interface'
-import { type Mirror, readPrefix } from '@mycelium/spores'
 import {
   type RecordUpdate,
   SignedRecordStore,
   type SignedRecordStoreDeps,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
+import type { AbortOptions, KeyValueState, Mutation } from '@mycelium/interface'
+import { type Mirror, readPrefix } from '@mycelium/interface/mirror'
 import { encodeJson } from '../core/record.ts'
 import { StorageExistsError, StorageFormatError, StorageNotFoundError } from '../errors.ts'
 import { definitionCodec, idsOf, type VolumeDefinition, withVersion } from './definition.ts'

@@ -4,7 +4,7 @@ import {
   jsonCodec,
   SignedRecordStore,
   type SignedRecordStoreDeps,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
 import * as z from 'zod'
 
 const schema = z.lazy(() => {

@@ -1,13 +1,14 @@
 import { ConflictError, UsageError } from '@mycelium/component'
-import type { AbortOptions, UnixMs } from '@mycelium/interface'
-import { withTimeout } from '@mycelium/interface/system'
-import { type Mirror, SporesRecordError } from '@mycelium/spores'
 import {
   type RecordCodec,
   type RecordUpdate,
   SignedRecordStore,
   type SignedRecordStoreDeps,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
+import type { AbortOptions, UnixMs } from '@mycelium/interface'
+import type { Mirror } from '@mycelium/interface/mirror'
+import { withTimeout } from '@mycelium/interface/system'
+import { SporesRecordError } from '@mycelium/spores'
 import { NAMESPACES_PREFIX, VMS_PREFIX } from '../constants.ts'
 import {
   addressKeyOf,

@@ -1,6 +1,6 @@
 /** Exchanges the sightings of devices among the full nodes. */
+import { jsonCodec } from '@mycelium/component/records'
 import type { MessageTransport, NodeId } from '@mycelium/interface'
-import { jsonCodec } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { DEVICES_MAX } from '../constants.ts'
 import type { Sightings } from '../core/sightings.ts'

@@ -1,12 +1,12 @@
 /** Keeps the server's record. Devices are part of their person's record, and end with it. */
-import type { AbortOptions } from '@mycelium/interface'
 import {
   fullNodeHolders,
   jsonCodec,
   openSharedKey,
   shareKey,
   SignedRecordStore,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
+import type { AbortOptions } from '@mycelium/interface'
 import * as z from 'zod'
 import { VPN_KEY } from '../constants.ts'
 import { isDeviceSubnet } from '../core/addresses.ts'

@@ -1,7 +1,7 @@
 /** The records through which projects ask the component `https` for certificates. */
+import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/component/records'
 import type { AbortOptions, Clock } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
-import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { CERTIFICATE_KINDS } from '../../core/https/proxy-scripts.ts'
 import { HTTPS_PREFIX } from './schemas.ts'

@@ -1,5 +1,5 @@
 /** Encrypts the password of a share, so that only full nodes can read it. */
-import { openSharedKey, type SharedKey, shareKey } from '@mycelium/spores/component'
+import { openSharedKey, type SharedKey, shareKey } from '@mycelium/component/records'
 import type { ShareLogin } from '../../core/shares/share-mount.ts'
 import { holdersOf, type KeyDeps } from '../project-ca.ts'
 import type { ShareRecord } from './store.ts'

@@ -1,5 +1,5 @@
 import { nodeId } from '@mycelium/component'
-import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/spores/component'
+import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/component/records'
 import * as z from 'zod'
 import { SHARES_PREFIX } from './commands.ts'
 

@@ -1,6 +1,6 @@
 /** Tests the names of a project through failed deploys and rollbacks. */
 import { type Actor, ConflictError } from '@mycelium/component'
-import { NamedStore } from '@mycelium/spores/component'
+import { NamedStore } from '@mycelium/component/records'
 import { expect, it } from 'vitest'
 import * as z from 'zod'
 import { type CertificatesOfProjects, DOMAIN_KEY } from '../../../src/component/index.ts'

@@ -5,7 +5,7 @@ import {
   openSharedKey,
   type SharedKey,
   shareKey,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
 import * as z from 'zod'
 import { RECEIVERS_PREFIX } from '../../constants.ts'
 import type { Context } from '../context.ts'

@@ -1,8 +1,8 @@
 /** The requests with which members add to the history of a full node, and read it. */
 import { isFullNode, NotReadyError, UsageError, wholeNumber } from '@mycelium/component'
+import { jsonCodec } from '@mycelium/component/records'
 import type { MessageTransport, NodeId } from '@mycelium/interface'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
-import { jsonCodec } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { EVENTS_LISTED_MAX, EVENTS_PENDING_MAX } from '../../constants.ts'
 import { EventLimit } from '../../core/event-limit.ts'

@@ -1,8 +1,8 @@
 /** The requests between the manager of a drain and the drained machine. */
 import { ConflictError, isDrained, NotReadyError, withRemedy } from '@mycelium/component'
+import { jsonCodec } from '@mycelium/component/records'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { withTimeout } from '@mycelium/interface/system'
-import { jsonCodec } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { beginDrain, mayReboot } from '../../core/drain-steps.ts'
 import { loss } from './commands.ts'

@@ -7,7 +7,7 @@ import {
   type RunningComponent,
 } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
-import type { Mirror } from '@mycelium/spores'
+import type { Mirror } from '@mycelium/interface/mirror'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { drainIn, hasTurn, NO_TURN, withoutTurn, withTurn } from '../../core/turn.ts'
 import { MANAGER_LEASES } from '../manager-lease.ts'

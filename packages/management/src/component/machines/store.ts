@@ -1,11 +1,11 @@
 /** The one signed record of the turn, the drains and the reboots. */
-import type { AbortOptions } from '@mycelium/interface'
-import type { Mirror } from '@mycelium/spores'
 import {
   jsonCodec,
   SignedRecordStore,
   type SignedRecordStoreDeps,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
+import type { AbortOptions } from '@mycelium/interface'
+import type { Mirror } from '@mycelium/interface/mirror'
 import * as z from 'zod'
 import { NO_TURN, type TurnRecord } from '../../core/turn.ts'
 

@@ -1,7 +1,7 @@
 /** One component of the network on this node. */
 import { type Fault, isFullNode, type LoadedComponent, withRemedy } from '@mycelium/component'
+import { Mirror } from '@mycelium/interface/mirror'
 import { Serial } from '@mycelium/interface/serial'
-import { Mirror } from '@mycelium/spores'
 import { type ComponentStep, nextStep } from '../../core/component-steps.ts'
 import type { Listed } from './commands.ts'
 import type { Context } from './context.ts'

@@ -1,7 +1,7 @@
 /** The request with which `component add` has another full node try a version. */
+import { jsonCodec } from '@mycelium/component/records'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { withTimeout } from '@mycelium/interface/system'
-import { jsonCodec } from '@mycelium/spores/component'
 import * as z from 'zod'
 import type { TrialReport } from '../../core/trial-watch.ts'
 import type { Context } from './context.ts'

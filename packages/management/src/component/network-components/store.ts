@@ -1,12 +1,12 @@
 /** The signed records of the network's components, one for each name. */
 import type { ComponentOutline } from '@mycelium/component'
-import type { AbortOptions } from '@mycelium/interface'
-import type { Mirror } from '@mycelium/spores'
 import {
   jsonCodec,
   SignedRecordStore,
   type SignedRecordStoreDeps,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
+import type { AbortOptions } from '@mycelium/interface'
+import type { Mirror } from '@mycelium/interface/mirror'
 import * as z from 'zod'
 import { COMPONENTS_PREFIX } from './constants.ts'
 

@@ -1,13 +1,14 @@
 /** The signed records of the settings: one for each revision, and one for the rollout. */
 import { isDeepStrictEqual } from 'node:util'
-import { createCrypto } from '@mycelium/identity'
-import type { AbortOptions, Mutation } from '@mycelium/interface'
-import { type Mirror, readPrefix, readRecord } from '@mycelium/spores'
 import {
   jsonCodec,
   SignedRecordStore,
   type SignedRecordStoreDeps,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
+import { createCrypto } from '@mycelium/identity'
+import type { AbortOptions, Mutation } from '@mycelium/interface'
+import { type Mirror, readPrefix } from '@mycelium/interface/mirror'
+import { readRecord } from '@mycelium/spores'
 import * as z from 'zod'
 import { NO_ROLL } from '../../core/roll.ts'
 import type { SettingEntry } from '../../core/setting-entries.ts'

@@ -1,13 +1,13 @@
 /** The signed record of the network's release. */
 import { isDeepStrictEqual } from 'node:util'
 import { VERSION } from '@mycelium/component/core'
-import type { AbortOptions } from '@mycelium/interface'
-import type { Mirror } from '@mycelium/spores'
 import {
   jsonCodec,
   SignedRecordStore,
   type SignedRecordStoreDeps,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
+import type { AbortOptions } from '@mycelium/interface'
+import type { Mirror } from '@mycelium/interface/mirror'
 import * as z from 'zod'
 import { NO_UPGRADE, type Upgrade } from '../../core/upgrade.ts'
 import { rollFields } from '../roll/record.ts'

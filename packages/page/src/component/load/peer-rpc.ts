@@ -1,8 +1,8 @@
 /** The request with which a member asks another for its load. */
 import type { NodeContext } from '@mycelium/component'
+import { jsonCodec } from '@mycelium/component/records'
 import type { AbortOptions, MessageTransport, NodeId } from '@mycelium/interface'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
-import { jsonCodec } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { type MachineLoad, machineLoad } from './commands.ts'
 import type { Sampler } from './sampler.ts'

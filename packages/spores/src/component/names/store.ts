@@ -5,18 +5,18 @@
  */
 import { ConflictError, nodeId, nodeLabels, nodeName, NotReadyError } from '@mycelium/component'
 import type { NodeLabels, NodeNames } from '@mycelium/component/core'
-import { createCrypto } from '@mycelium/identity'
-import type { AbortOptions, KeyValue, Mutation } from '@mycelium/interface'
-import * as z from 'zod'
-import { MACHINES_PREFIX } from '../../constants.ts'
-import { freeName } from '../../core/node-name-choice.ts'
-import type { Mirror } from '../../mirror.ts'
 import {
   jsonCodec,
   openRecord,
   SignedRecordStore,
   type SignedRecordStoreDeps,
-} from '../record-store.ts'
+} from '@mycelium/component/records'
+import { createCrypto } from '@mycelium/identity'
+import type { AbortOptions, KeyValue, Mutation } from '@mycelium/interface'
+import type { Mirror } from '@mycelium/interface/mirror'
+import * as z from 'zod'
+import { MACHINES_PREFIX } from '../../constants.ts'
+import { freeName } from '../../core/node-name-choice.ts'
 
 const BY_ID = `${MACHINES_PREFIX}by-id/`
 const BY_NAME = `${MACHINES_PREFIX}by-name/`

@@ -7,11 +7,11 @@ import {
   NotReadyError,
   withRemedy,
 } from '@mycelium/component'
+import { jsonCodec } from '@mycelium/component/records'
 import { nodeTypesOf } from '@mycelium/identity'
 import type { AbortOptions, MessageTransport, NodeId } from '@mycelium/interface'
 import { withTimeout } from '@mycelium/interface/system'
 import * as z from 'zod'
-import { jsonCodec } from '../record-store.ts'
 import { promotionView } from './commands.ts'
 import type { PromotionReconciler } from './reconciler.ts'
 

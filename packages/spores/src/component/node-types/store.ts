@@ -1,10 +1,10 @@
 /** The promotion of this node, in a file of its own so that it is known without the network. */
 import { join } from 'node:path'
 import { readStateFile, writeStateFile } from '@mycelium/component'
+import { jsonCodec } from '@mycelium/component/records'
 import { DEFAULT_PROMOTION, type PromotionState } from '@mycelium/fabric'
 import type { Logger } from '@mycelium/interface'
 import * as z from 'zod'
-import { jsonCodec } from '../record-store.ts'
 
 const FILE = 'promotion.json'
 

@@ -1,7 +1,7 @@
 import { ReconcileLoop } from '@mycelium/component'
 import type { ReadOptions } from '@mycelium/interface'
+import { Mirror } from '@mycelium/interface/mirror'
 import { Serial } from '@mycelium/interface/serial'
-import { Mirror } from '../../mirror.ts'
 import {
   WITNESSES_MAX,
   WITNESSES_PREFIX,

@@ -1,13 +1,12 @@
 /** A witness's record in the shared state: JSON, signed by an authority. */
 import { createHash } from 'node:crypto'
 import { type NodeContext, nodeId } from '@mycelium/component'
+import { jsonCodec, openKeyCopy, openRecord, shareKey } from '@mycelium/component/records'
 import { createCrypto, type NetworkId } from '@mycelium/identity'
 import type { Mutation, NodeId } from '@mycelium/interface'
 import type { PlaceLogin } from '@mycelium/places'
 import * as z from 'zod'
 import { putRecord } from '../../records.ts'
-import { jsonCodec, openRecord } from '../record-store.ts'
-import { openKeyCopy, shareKey } from '../shared-key.ts'
 import { WITNESSES_PREFIX } from './constants.ts'
 
 /** The schema is loose, so that rewriting a record keeps the fields of later versions. */

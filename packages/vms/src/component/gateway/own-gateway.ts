@@ -3,8 +3,8 @@ import { NotReadyError } from '@mycelium/component'
 import { hasPasst } from '@mycelium/gateway'
 import type { NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import type { MirrorDeps } from '@mycelium/interface/mirror'
 import { Serial } from '@mycelium/interface/serial'
-import type { MirrorDeps } from '@mycelium/spores'
 import {
   firstOf,
   formatIpv4Interface,

@@ -1,5 +1,5 @@
 import type { Clock, MonotonicMs } from '@mycelium/interface'
-import { Mirror, type MirrorDeps } from '@mycelium/spores'
+import { Mirror, type MirrorDeps } from '@mycelium/interface/mirror'
 import { LAN_KEY } from './commands.ts'
 
 /**

@@ -1,7 +1,7 @@
 /** What the gateways of the LAN report about themselves, in leases and in the directory. */
 import type { Directory, Offer } from '@mycelium/component'
+import { jsonCodec, type RecordCodec } from '@mycelium/component/records'
 import type { NodeId } from '@mycelium/interface'
-import { jsonCodec, type RecordCodec } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { formatRange, type Pool } from '../../core/lan/plan.ts'
 

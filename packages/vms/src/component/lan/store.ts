@@ -1,13 +1,13 @@
 import { ConflictError, UsageError } from '@mycelium/component'
-import type { AbortOptions } from '@mycelium/interface'
-import { SporesRecordError } from '@mycelium/spores'
 import {
   jsonCodec,
   type RecordCodec,
   SignedRecordStore,
   type SignedRecordStoreDeps,
   type StoredRecord,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
+import type { AbortOptions } from '@mycelium/interface'
+import { SporesRecordError } from '@mycelium/spores'
 import * as z from 'zod'
 import {
   type LanPlan,

@@ -5,9 +5,9 @@ import {
   type Offer,
   type ReconcileLoop,
 } from '@mycelium/component'
+import type { SignedRecordStore } from '@mycelium/component/records'
 import { whyNoListeningVirtualIp } from '@mycelium/gateway'
 import type { AbortOptions, MonotonicMs, NodeId } from '@mycelium/interface'
-import type { SignedRecordStore } from '@mycelium/spores/component'
 import { VMS_PREFIX } from '../../constants.ts'
 import { CutOff } from '../../core/lan/cut-off.ts'
 import {

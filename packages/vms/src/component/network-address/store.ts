@@ -2,7 +2,7 @@ import {
   jsonCodec,
   SignedRecordStore,
   type SignedRecordStoreDeps,
-} from '@mycelium/spores/component'
+} from '@mycelium/component/records'
 import * as z from 'zod'
 import type { Allocation } from '../../core/lan/network-address.ts'
 import { NETWORK_DHCP_SLOT, RANGE_ADDRESSES_MAX, VPN_DHCP_SLOT } from '../../core/lan/plan.ts'

@@ -1,6 +1,11 @@
 /** Typed, signed records in the shared state: what the `store.ts` of a component is built on. */
-import { type NodeContext, NotReadyError } from '@mycelium/component'
-import { createCrypto, type Crypto, type NetworkId } from '@mycelium/identity'
+import {
+  createCrypto,
+  type Crypto,
+  type NetworkId,
+  signRecord,
+  verifyRecord,
+} from '@mycelium/identity'
 import type {
   AbortOptions,
   Compare,
@@ -10,11 +15,11 @@ import type {
   Mutation,
   UnixMs,
 } from '@mycelium/interface'
+import { Mirror, readPrefix } from '@mycelium/interface/mirror'
 import { withClock } from '@mycelium/interface/system'
 import type { ZodType } from 'zod'
-import { Mirror } from '../mirror.ts'
-import { readPrefix } from '../read-prefix.ts'
-import { readRecord, signRecord } from '../records.ts'
+import { NotReadyError } from '../errors.ts'
+import type { NodeContext } from '../node-context.ts'
 
 /** How often an update is tried by default, while other nodes change the same record. */
 const ATTEMPTS_MAX = 8
@@ -94,10 +99,14 @@ export function openRecord<Value>(
   { crypto, network }: { readonly crypto: Crypto; readonly network: NetworkId },
   { key, value: bytes }: Pick<KeyValue, 'key' | 'value'>,
 ): StoredRecord<Value> {
+  const record = verifyRecord(crypto, { network, key }, bytes)
+  if ('refused' in record) {
+    const { refused, ...options } = record
+    throw new NotReadyError(`the record at ${key} is not valid: ${refused}`, options)
+  }
   try {
-    const { at, content } = readRecord(crypto, { network, key }, bytes)
-    const value = codec.decode(content, key)
-    if (value !== undefined) return { value, at }
+    const value = codec.decode(record.content, key)
+    if (value !== undefined) return { value, at: record.at }
   } catch (cause) {
     throw new NotReadyError((cause as Error).message, { cause })
   }

@@ -1,16 +1,11 @@
-/** Follows the keys under a prefix of a shared state. */
-import {
-  type Clock,
-  type Defaulted,
-  type KeyRange,
-  keyRangeAfter,
-  type KeyValue,
-  type KeyValueState,
-  type Logger,
-  type Revision,
-} from '@mycelium/interface'
-import { withClock } from '@mycelium/interface/system'
-import { MIRROR_RETRY_MS } from './constants.ts'
+/** Reads and follows the keys under a prefix of a shared state. */
+import type { AbortOptions, Clock, Defaulted, Logger, Revision } from './base.ts'
+import { keyRangeAfter } from './key-range.ts'
+import type { KeyRange, KeyValue, KeyValueState } from './key-value-state.ts'
+import { withClock } from './system.ts'
+
+/** The delay before a mirror retries a failed read. */
+const RETRY_MS = 500
 
 export interface MirrorDeps {
   readonly clock: Clock
@@ -116,7 +111,7 @@ export class Mirror implements AsyncDisposable {
   async #pause(signal: AbortSignal): Promise<void> {
     const { clock } = this.#deps
     const { promise, resolve } = Promise.withResolvers<void>()
-    const cancel = clock.schedule(clock.now() + MIRROR_RETRY_MS, resolve)
+    const cancel = clock.schedule(clock.now() + RETRY_MS, resolve)
     const abort = (): void => {
       cancel()
       resolve()
@@ -124,5 +119,21 @@ export class Mirror implements AsyncDisposable {
     signal.addEventListener('abort', abort)
     await promise
     signal.removeEventListener('abort', abort)
+  }
+}
+
+/** Reads all items under a prefix, page by page. Rejects as {@link KeyValueState.range} does. */
+export async function readPrefix(
+  state: Pick<KeyValueState, 'range'>,
+  prefix: string,
+  options: AbortOptions = {},
+): Promise<KeyValue[]> {
+  const all: KeyValue[] = []
+  for (let range: KeyRange = { prefix }; ;) {
+    const { items, more } = await state.range(range, options)
+    all.push(...items)
+    const last = items.at(-1)
+    if (!more || last === undefined) return all
+    range = keyRangeAfter(range, last.key)
   }
 }

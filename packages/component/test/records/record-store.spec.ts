@@ -1,14 +1,9 @@
-import { createCrypto, createSigner, networkIdOf } from '@mycelium/identity'
+import { createCrypto, createSigner, networkIdOf, signRecord } from '@mycelium/identity'
 import { createMemoryKeyValueStates } from '@mycelium/interface/testing'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished } from 'vitest'
 import * as z from 'zod'
-import {
-  jsonCodec,
-  SignedRecordStore,
-  type SignedRecordStoreInit,
-} from '../../src/component/record-store.ts'
-import { signRecord } from '../../src/records.ts'
+import { jsonCodec, SignedRecordStore, type SignedRecordStoreInit } from '../../src/records.ts'
 
 const signer = createSigner(new Uint8Array(32).fill(1))
 const network = networkIdOf(createCrypto(), signer.publicKey)

@@ -1,6 +1,6 @@
 import { createSigner, nodeIdOf } from '@mycelium/identity'
 import { expect, it } from 'vitest'
-import { keyHolders, openSharedKey, shareKey } from '../../src/component/shared-key.ts'
+import { keyHolders, openSharedKey, shareKey } from '../../src/records.ts'
 
 const holder = (number: number) => {
   const seed = new Uint8Array(32).fill(number)

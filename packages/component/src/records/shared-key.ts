@@ -2,8 +2,8 @@
  * A shared key is a secret in a record of the shared state, sealed once for each node that may use
  * it. Any holder can seal it for a node that joins later.
  */
-import { NotReadyError } from '@mycelium/component'
 import { type Membership, openSealed, publicKeyOf, sealForNode } from '@mycelium/identity'
+import { NotReadyError } from '../errors.ts'
 
 /** The sealed copies of a shared key in base64, by the id of the node that can open each. */
 export type SealedCopies = Readonly<Record<string, string>>
