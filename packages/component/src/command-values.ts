@@ -119,12 +119,29 @@ export const status = z.object({
         subject: z.string().optional(),
         /** True if nothing is broken. */
         isAdvice: z.boolean().optional(),
+        /** True if something does not work. */
+        isCritical: z.boolean().optional(),
         /** The member that reports this fault of its own machine. */
         node: nodeId.optional(),
       }),
     )
     .optional(),
 })
+
+/** A list of `KnownSecret`s. */
+export const knownSecrets = z.lazy(() =>
+  z.array(
+    z.object({
+      id: z.string(),
+      content: z.string(),
+      name: z.string().optional(),
+      title: z.string(),
+      fix: z.string(),
+      nodes: z.array(z.string()),
+      isCompromised: z.boolean(),
+    }),
+  ),
+)
 
 export const token = z.object({
   tokenId: hex16,

@@ -6,6 +6,7 @@ import type { EventWords } from './core/event-words.ts'
 import type { Metric } from './core/metric.ts'
 import type { Links, NodeContext, OfflineContext, SharedState } from './node-context.ts'
 import type { Paths } from './paths.ts'
+import type { SharedSecret } from './records/secret.ts'
 import type { RemedyOf } from './remedy.ts'
 import type { RunningComponent } from './running-component.ts'
 import type { ConfigOf, Configured, Settings, SettingsShape } from './settings.ts'
@@ -63,6 +64,11 @@ export interface Component<
    * Imports its code, once for each daemon process. Absent if it has nothing to run in the daemon.
    */
   load?(): Promise<CreateComponent<Shape, Specs, Needs>>
+  /**
+   * Imports the declaration of the secret in its records. Every full node loads it, so it should
+   * import little else.
+   */
+  loadSecret?(): Promise<SharedSecret>
   /** Imports the code that it runs without a daemon. */
   loadOffline?(): Promise<OfflinePart<Specs>>
   /** Its metrics while it is stopped, so that a collector always sees the same names. */

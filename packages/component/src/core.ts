@@ -64,3 +64,11 @@ export {
   type Role,
   ROLES,
 } from './core/access-rule.ts'
+export {
+  defineFindings,
+  type Finding,
+  type FindingKind,
+  type Findings,
+  type Severity,
+} from './core/findings.ts'
+export { type KnownSecret, summarizeSecrets } from './core/known-secrets.ts'

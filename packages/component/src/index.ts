@@ -78,7 +78,7 @@ export {
 } from './renewal.ts'
 export type { CommandTracer, TracedCommand } from './command-tracer.ts'
 export { checkReleases } from './check-releases.ts'
-export { isFullNode } from './full-node.ts'
+export { isFullNode, requireFullNode } from './full-node.ts'
 export { diskFault, type DiskFaultKind, isDiskFault } from './disk-faults.ts'
 export { examine, type Examined } from './complaint.ts'
 export {
@@ -112,6 +112,7 @@ export {
 } from './constants.ts'
 export type { AccessRule, AccessTarget, Role } from './core/access-rule.ts'
 export type { EventFields, EventWords } from './core/event-words.ts'
+export { defineFindings, type Finding, type FindingKind } from './core/findings.ts'
 export type { History, NewEvent } from './core/history.ts'
 export type { ServiceReport, ServiceState } from './core/survey.ts'
 export type { Metric } from './core/metric.ts'
@@ -158,6 +159,7 @@ export type {
   Offer,
   OfflineContext,
   SharedState,
+  StateService,
   Workload,
 } from './node-context.ts'
 export type {

@@ -4,6 +4,7 @@ import {
   auditEntry,
   hex16,
   identity,
+  knownSecrets,
   member,
   name,
   names,
@@ -131,7 +132,8 @@ export const NODE_COMMANDS = {
     where: 'daemon',
     isAudited: true,
     input: z.lazy(() => z.object({ node: nodeId, reason: reason.default('removed') })),
-    output: losses,
+    /** `secrets` are those that the node knows, and that are still in use. */
+    output: z.lazy(() => losses.unwrap().extend({ secrets: knownSecrets.optional() })),
   },
   leave: {
     summary: 'Remove this node from the network',

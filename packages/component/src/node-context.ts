@@ -1,5 +1,5 @@
 import type { Fabric } from '@mycelium/fabric'
-import type { AuditSink, Membership, Signer } from '@mycelium/identity'
+import type { AuditSink, Membership, NetworkId, Signer } from '@mycelium/identity'
 import type {
   AbortOptions,
   BulkChannelProvider,
@@ -17,6 +17,7 @@ import type { Placer } from './core/placer.ts'
 import type { PortUse } from './core/ports.ts'
 import type { ServiceReport } from './core/survey.ts'
 import type { DrainHooks, DrainState } from './departure.ts'
+import type { SharedSecret } from './records/secret.ts'
 import type { RenewalHook } from './renewal.ts'
 import type { Configuration } from './configuration.ts'
 import type { MemberStatus, NodeStatus } from './node-commands.ts'
@@ -78,6 +79,8 @@ export interface NodeContext extends OfflineContext {
   readonly callAs?: CallAs
   /** Adds components to the daemon, for the component that declares `isSupplier`. */
   readonly loader?: ComponentLoader
+  /** Returns the secrets that the components of this node declare. */
+  readonly declaredSecrets?: () => Promise<readonly SharedSecret[]>
   /** Which nodes may get work and data, and what the network has decided. */
   readonly trust: Trust
   /** The multiaddrs that the node is configured to listen on. */
@@ -131,6 +134,13 @@ export interface SharedState {
   readonly state: KeyValueState
   readonly leases: FencingLeases
   readonly directory: Directory
+}
+
+/** All that the component `state` provides to every other. */
+export interface StateService extends SharedState {
+  readonly network: NetworkId
+  /** Runs `ask`. If it fails for lack of a quorum, the error says so and how to fix it. */
+  readonly askState: <Result>(ask: () => Promise<Result>) => Promise<Result>
 }
 
 /** What a node announces about itself. */

@@ -19,3 +19,10 @@ export {
   type SharedKey,
   shareKey,
 } from './records/shared-key.ts'
+export {
+  type SealInit,
+  type SecretContent,
+  type SecretDeps,
+  type SecretSpec,
+  SharedSecret,
+} from './records/secret.ts'

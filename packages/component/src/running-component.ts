@@ -2,6 +2,8 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandSpecs, Handlers } from './command-spec.ts'
 import type { CommandTracer } from './command-tracer.ts'
 import type { Supplier } from './component-loader.ts'
+import type { Finding } from './core/findings.ts'
+import type { KnownSecret } from './core/known-secrets.ts'
 import type { Metric } from './core/metric.ts'
 import type { NodeNames } from './core/node-names.ts'
 import type { NodeLabels } from './core/placement-rules.ts'
@@ -27,6 +29,10 @@ export interface Fault {
   readonly message: string
   /** How to fix it. */
   readonly fix: string
+  /** What it concerns. Faults of one name cause separate alerts only if this differs. */
+  readonly subject?: string
+  /** True if something does not work. Otherwise it is a warning. */
+  readonly isCritical?: boolean
 }
 
 /**
@@ -70,9 +76,11 @@ export interface RunningComponent<Specs extends CommandSpecs = CommandSpecs>
   distrusts?(node: NodeId): boolean
   checks?(): readonly Check[]
   /**
-   * Returns the faults that `status` shows on every member. It is called once a second and must not
-   * block.
+   * Returns what is wrong now, as `defineFindings` makes it. It must not block. A poll happens once
+   * a second, and needs only the findings that have a delay or the scope `machine`.
    */
+  findings?(asked: { readonly isPoll: boolean }): readonly Finding[]
+  /** Like `findings` with the scope `machine`, for faults whose kind is not declared. */
   faults?(): readonly Fault[]
   metrics?(): readonly Metric[]
   /**
@@ -84,6 +92,8 @@ export interface RunningComponent<Specs extends CommandSpecs = CommandSpecs>
   /** Refreshes rarely polled information before the `status` command. It gets at most 2 s. */
   refresh?(): Promise<void>
   status?(): ComponentStatus
+  /** Lists the secrets that a revoked member knows, for `revoke`. It needs no majority. */
+  secretsKnownTo?(node: NodeId, options: AbortOptions): Promise<readonly KnownSecret[]>
   /** Set only by the component that manages the network's nodes. */
   readonly management?: Management
   /** Set only by the component that names the network's nodes. */
@@ -121,9 +131,7 @@ export interface ComponentStatus {
   readonly fields: object
   /** A few words for the status message of a ready node. */
   readonly summary?: string
-  /**
-   * Problems that an operator should fix. `status` and `doctor` show them; the node stays ready.
-   */
+  /** Like `findings` with the scope `network`, for warnings whose kind is not declared. */
   readonly warnings?: readonly {
     readonly name: string
     readonly message: string

@@ -4,6 +4,7 @@ import { bridgesComponent, joinBridge } from '@mycelium/bridge/component'
 import { cephComponent } from '@mycelium/ceph/component'
 import { cniComponent } from '@mycelium/cni/component'
 import type { Component } from '@mycelium/component'
+import { secretsComponent } from '@mycelium/component/host'
 import { projectsComponent, sharesComponent } from '@mycelium/compose/component'
 import { consensusComponent } from '@mycelium/consensus/component'
 import { csiComponent } from '@mycelium/csi/component'
@@ -41,6 +42,7 @@ export const COMPONENTS: readonly Component[] = [
   gossipComponent,
   linksComponent,
   stateComponent,
+  secretsComponent,
   placesComponent,
   seedsComponent,
   namesComponent,

@@ -167,7 +167,7 @@ export class DaemonView {
     return [
       ...this.#here.faults.all.map((one) => ({ ...one, message: `${one.node}: ${one.message}` })),
       ...this.#here.warnings.all,
-      ...statuses.flatMap((one) => one.warnings ?? []),
+      ...this.#here.components.warnings(statuses),
     ]
   }
 

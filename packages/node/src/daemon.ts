@@ -200,6 +200,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       checkMembers: async () => void (await fabric.checkPeers?.()),
       irreplaceable: () => components.irreplaceable(),
       lostWith: (node, options) => components.lostWith(node, options),
+      secretsKnownTo: (node) => components.secretsKnownTo(node, {}),
       isRevoked: () => this.isRevoked,
       createCode: (init) => codes.create(init, fabric),
       rejoin: async (token) => {
@@ -320,6 +321,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       configuration: this.configuration,
       releases,
       loader: this.network,
+      declaredSecrets: () => host.declaredSecrets(),
       trust: host.trust,
       workload: host.workload,
       listen: config.listen,
@@ -330,7 +332,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       version,
     })
     const host: ComponentHost = new ComponentHost(
-      { ...deps, contextOf, config },
+      { ...deps, contextOf, config, isSelfRevoked: () => this.isRevoked },
       composition.components,
     )
     return host

@@ -21,7 +21,11 @@ const text = z
   .string()
   .max(TEXT_CHARS_MAX)
   .transform((one) => one.replaceAll(/\p{C}+/gu, ' '))
-const report = z.array(z.object({ name: text, message: text, fix: text })).max(FAULTS_MAX)
+const fault = z.object({
+  ...{ name: text, message: text, fix: text },
+  ...{ subject: text.exactOptional(), isCritical: z.boolean().exactOptional() },
+})
+const report = z.array(fault).max(FAULTS_MAX)
 
 export interface NodeFault extends Fault {
   readonly node: NodeId
@@ -118,7 +122,10 @@ export class FaultExchange implements Disposable {
     const { logger, history, transport } = this.#deps
     const subject = transport.self
     const onlyIn = (faults: readonly Fault[], others: readonly Fault[]): Fault[] =>
-      faults.filter(({ name }) => !others.some((other) => other.name === name))
+      faults.filter(
+        ({ name, subject }) =>
+          !others.some((other) => other.name === name && other.subject === subject),
+      )
     for (const { message } of onlyIn(before, this.#own)) {
       const over = `A fault of ${subject} is over. It was: ${message}.`
       history?.record({ type: 'fault.ended', subject, message: over })
@@ -143,11 +150,17 @@ export class FaultExchange implements Disposable {
 
 function bounded(faults: readonly Fault[]): readonly Fault[] {
   const more = faults.length - FAULTS_MAX + 1
-  const rest = { name: 'more', message: `${more} more faults`, fix: 'run mycelium status there' }
+  const rest: Fault = {
+    name: 'more',
+    message: `${more} more faults`,
+    fix: 'run mycelium status there',
+  }
   const cut = (one: string): string => one.slice(0, TEXT_CHARS_MAX)
   return (more > 1 ? [...faults.slice(0, FAULTS_MAX - 1), rest] : faults).map((fault) => ({
     name: cut(fault.name),
     message: cut(fault.message),
     fix: cut(fault.fix),
+    ...(fault.subject !== undefined && { subject: cut(fault.subject) }),
+    ...(fault.isCritical && { isCritical: true }),
   }))
 }

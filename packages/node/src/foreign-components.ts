@@ -21,6 +21,7 @@ const DECLARATION = z.strictObject({
   cli: callback,
   load: callback,
   loadOffline: callback,
+  loadSecret: callback,
   isWantedAtStart: callback,
   dev: callback,
   offer: z

@@ -11,6 +11,7 @@ import {
   type ResultOf,
   UsageError,
 } from '@mycelium/component'
+import type { KnownSecret } from '@mycelium/component/core'
 import type { EventFeed, NodeCommand } from '@mycelium/component/host'
 import {
   type CreateCodeInit,
@@ -58,6 +59,8 @@ export interface Executor {
   irreplaceable?(): Promise<readonly string[]>
   /** Lists what the network loses without the given member. Only a daemon has this method. */
   lostWith?(node: NodeId, options: AbortOptions): Promise<readonly string[]>
+  /** Lists the secrets that a revoked member knows. Only a daemon has this method. */
+  secretsKnownTo?(node: NodeId): Promise<KnownSecret[]>
   /** Joins a network with a token. It is absent where joining is not possible, as in a daemon. */
   join?(token: string): Promise<void>
   /** Readmits this member with a token. */
@@ -150,7 +153,8 @@ export const NODE_HANDLERS: NodeHandlers = {
     // The revocation does not wait for the answer: the node may be compromised.
     const losses = findLosses((options) => [executor.lostWith?.(node as NodeId, options)])
     await executor.parts.membership.revoke({ node: node as NodeId }, reason)
-    return await losses
+    const secrets = (await executor.secretsKnownTo?.(node as NodeId)) ?? []
+    return { ...(await losses), ...(secrets.length > 0 && { secrets }) }
   },
   leave: async (executor, { force }) => {
     if (!force) await refuseLoss(executor)

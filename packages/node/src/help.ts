@@ -47,6 +47,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'rejoin',
     'leave',
     'revoke',
+    'secrets',
   ],
   'Access:': [
     'login',

@@ -12,5 +12,6 @@ export const accessComponent: Component = defineComponent({
   settings: { shape: ACCESS_SHAPE, sharing: 'network' },
   commands: ACCESS_COMMANDS,
   cli: addAccess,
+  loadSecret: async () => (await import('./secret.ts')).CA_SECRET,
   load: async () => (await import('./running.ts')).createAccess,
 })

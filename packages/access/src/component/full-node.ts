@@ -1,10 +1,8 @@
 import {
   type CommandSpecs,
   type Handlers,
-  isFullNode,
-  NEEDS_FULL_NODE,
   type NodeContext,
-  NotReadyError,
+  requireFullNode,
 } from '@mycelium/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 
@@ -21,8 +19,8 @@ export function onFullNode<Specs extends CommandSpecs>(
     ([name, handler]) => [
       name,
       (input: never, options: never) => {
-        if (isFullNode(context)) return context.askState(async () => await handler(input, options))
-        throw new NotReadyError(`only full nodes manage ${what}`, { fix: NEEDS_FULL_NODE })
+        requireFullNode(context, `manage ${what}`)
+        return context.askState(async () => await handler(input, options))
       },
     ],
   )

@@ -2,15 +2,14 @@
 import { createPrivateKey, generateKeyPairSync, hkdfSync } from 'node:crypto'
 import { BlockList, isIPv4 } from 'node:net'
 import { API_HOST_NAME, NotReadyError } from '@mycelium/component'
-import { fullNodeHolders, openSharedKey, shareKey } from '@mycelium/component/records'
 import { buildCertificate, type CertificateInit } from '@mycelium/identity/x509'
 import type { AbortOptions } from '@mycelium/interface'
 import { CA_KEY } from '../constants.ts'
 import type { Context } from './context.ts'
+import { CA_SECRET } from './secret.ts'
 import type { CaRecord } from './store.ts'
 
 const ISSUER = 'mycelium network authority'
-const PURPOSE = 'authority of the network for HTTPS'
 const KEY_FORM = { type: 'pkcs8', format: 'der' } as const
 /** The CA can vouch for no site on the Internet, even on a machine that trusts it. */
 const PERMITTED = [
@@ -25,27 +24,13 @@ const PERMITTED = [
 /** The keys use P-256, because many TLS clients reject Ed25519. */
 const newKeyPair = () => generateKeyPairSync('ec', { namedCurve: 'P-256' })
 
-/**
- * Returns the CA, after sealing its key for the current full nodes if this node can. It creates a
- * CA if there is none, or if all holders of its key have been revoked.
- */
+/** Returns the CA. It creates one if there is none, or if all holders of its key are revoked. */
 export async function ensureCa(context: Context, options: AbortOptions): Promise<CaRecord> {
-  const decide = (now: CaRecord | undefined) => {
-    const holders = fullNodeHolders(context.membership, now?.copies ?? {})
-    if (!now || !holders.some((node) => node in now.copies)) return { value: createCa(holders) }
-    if (!needsSealing(context, now)) return { value: now, isUnchanged: true }
-    const copies = shareKey(openKey(context, now), { ...now, purpose: PURPOSE }, holders)
-    return { value: { ...now, copies } }
-  }
+  const decide = (now: CaRecord | undefined) =>
+    now && CA_SECRET.dueHoldersOf(context, now).some((node) => node in now.copies)
+      ? { value: now, isUnchanged: true }
+      : { value: createCa(context) }
   return (await context.store.ca.update(CA_KEY, decide, options)).value
-}
-
-/** Returns true if this node has the key, and the full nodes are no longer its holders. */
-export function needsSealing({ membership }: Context, { copies }: CaRecord): boolean {
-  return (
-    membership.node in copies &&
-    fullNodeHolders(membership, copies).join() !== Object.keys(copies).join()
-  )
 }
 
 /**
@@ -98,7 +83,8 @@ export class NetworkAuthority {
 
   /** Returns 32 bytes that are the same on all full nodes, and that no other node can compute. */
   deriveSecret(purpose: string): Buffer {
-    return Buffer.from(hkdfSync('sha256', openKey(this.#context, this.#record), '', purpose, 32))
+    const key = CA_SECRET.open(this.#context, this.#record)
+    return Buffer.from(hkdfSync('sha256', key, '', purpose, 32))
   }
 
   get #record(): CaRecord {
@@ -109,24 +95,14 @@ export class NetworkAuthority {
 }
 
 function signServer(context: Context, ca: CaRecord, init: ServerInit): string {
-  const issuerKey = createPrivateKey({ key: Buffer.from(openKey(context, ca)), ...KEY_FORM })
+  const issuerKey = createPrivateKey({ key: CA_SECRET.open(context, ca), ...KEY_FORM })
   return buildCertificate({ ...init, issuer: ISSUER, issuerKey, usage: 'server' })
 }
 
-function createCa(holders: readonly string[]): CaRecord {
+function createCa(context: Context): CaRecord {
   const { publicKey, privateKey: issuerKey } = newKeyPair()
   const names = { subject: ISSUER, issuer: ISSUER, permitted: PERMITTED }
-  return {
-    version: 1,
-    certificate: buildCertificate({ ...names, publicKey, issuerKey, usage: 'authority' }),
-    copies: shareKey(issuerKey.export(KEY_FORM), { purpose: PURPOSE, copies: {} }, holders),
-  }
-}
-
-function openKey({ membership, seed }: Context, { copies }: CaRecord): Uint8Array {
-  return openSharedKey(
-    { purpose: PURPOSE, copies },
-    { self: membership.node, seed },
-    "the network's CA",
-  )
+  const certificate = buildCertificate({ ...names, publicKey, issuerKey, usage: 'authority' })
+  const record = { version: 1, certificate, copies: {} } as const
+  return CA_SECRET.seal(context, record, issuerKey.export(KEY_FORM))
 }

@@ -17,7 +17,7 @@ import { messageOf } from '@mycelium/interface/errors'
 import type { KeyAuthenticator } from './authentication.ts'
 import type { Context } from './context.ts'
 import { listen, type Listener } from './listener.ts'
-import { certifyServer, ensureCa, needsSealing } from './network-ca.ts'
+import { certifyServer } from './network-ca.ts'
 import type { AccessContext } from './services.ts'
 import { type CaRecord, isEmpty } from './store.ts'
 
@@ -93,8 +93,6 @@ export class Reconciler implements AsyncDisposable {
     if (this.#open?.ca !== ca?.certificate) await this.#close()
     const isDue = ca !== undefined && !this.#open && context.membership.node in ca.copies
     this.faults = isDue ? await this.#listen(ca) : []
-    if (stored && needsSealing(context, stored))
-      await ensureCa(context, { signal: this.#stopped.signal })
   }
 
   async #listen(ca: CaRecord): Promise<Fault[]> {

@@ -1,5 +1,7 @@
+import type { StateService } from '@mycelium/component'
 import { expect, it } from 'vitest'
 import type { TestNode } from '@mycelium/component/testing'
+import { CA_SECRET } from '../../src/component/secret.ts'
 import { AccessStore } from '../../src/component/store.ts'
 import { CA_KEY } from '../../src/constants.ts'
 import { contextOf, openAccess } from './access-kit.ts'
@@ -34,13 +36,15 @@ it("a revoked node's copy of the key is dropped", async () => {
 })
 
 it('the next invitation makes a new CA if all holders of the key are revoked', async () => {
-  const { network, one, two, issue } = await openAccess(['full', 'full'])
+  const { network, one, issue } = await openAccess(['full'])
   const first = await issue(one.call('person.add', { name: 'ann', grants: ['default=read'] }))
-  await one.kill()
   const late = await network.add('full')
-  // The last holder is revoked before its next pass could seal the key for the new node.
+  await one.kill()
+  // This is the record of a holder that has died before it could seal the key for the new node.
+  const context = await late.contextWith<StateService>(['state'])
+  const { ca } = new AccessStore(context)
+  await ca.update(CA_KEY, (now) => ({ value: CA_SECRET.share(context, now!, [one.id]) }), {})
   await network.revoke(one)
-  await network.revoke(two)
   const second = await issue(late.call('person.invite', { name: 'ann' }))
   expect(second.ca).not.toBe(first.ca)
   expect(await holdersAt(late)).toEqual([late.id])

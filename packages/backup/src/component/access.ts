@@ -1,13 +1,9 @@
 /** Seals the passphrase and the login of the target, so that only full nodes can read them. */
-import {
-  fullNodeHolders,
-  openSharedKey,
-  type SharedKey,
-  shareKey,
-} from '@mycelium/component/records'
+import type { SealInit } from '@mycelium/component/records'
 import * as z from 'zod'
 import { login } from './commands.ts'
 import type { Context } from './context.ts'
+import { TARGET_SECRET } from './secret.ts'
 import type { Target } from './store.ts'
 
 export const access = z.object({ url: z.string(), passphrase: z.string(), login: login.optional() })
@@ -15,26 +11,19 @@ export const access = z.object({ url: z.string(), passphrase: z.string(), login:
 /** All that opens a repository. */
 export type Access = z.output<typeof access>
 
-type Sealed = Pick<Target, 'revision' | 'keys'>
-
-/** Returns the nodes that should hold the secrets. */
-export function holdersOf({ membership }: Context, { keys }: Sealed): string[] {
-  return fullNodeHolders(membership, keys)
-}
-
-/** Returns the sealed copies for exactly those nodes. Copies that exist are kept. */
-export function sealAccess(context: Context, target: Sealed, secrets: Access): Target['keys'] {
-  const { passphrase, login } = secrets
+/** Returns the target with the secrets sealed for the full nodes. */
+export function sealAccess(
+  context: Context,
+  target: Target,
+  { passphrase, login }: Access,
+  init: SealInit<Target>,
+): Target {
   const bytes = Buffer.from(JSON.stringify({ passphrase, login }))
-  return shareKey(bytes, sharedKeyOf(target), holdersOf(context, target))
+  return TARGET_SECRET.seal(context, target, bytes, init)
 }
 
 /** @throws {NotReadyError} if the secrets are not sealed for this node */
-export function openAccess({ membership, seed }: Context, target: Target): Access {
-  const bytes = openSharedKey(sharedKeyOf(target), { self: membership.node, seed }, 'the backups')
-  return access.parse({ ...JSON.parse(Buffer.from(bytes).toString()), url: target.url })
-}
-
-function sharedKeyOf({ revision, keys }: Sealed): SharedKey {
-  return { purpose: `access to backups ${revision}`, copies: keys }
+export function openAccess(context: Context, target: Target): Access {
+  const secrets = JSON.parse(TARGET_SECRET.open(context, target).toString()) as object
+  return access.parse({ ...secrets, url: target.url })
 }

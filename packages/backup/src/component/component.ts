@@ -61,6 +61,7 @@ const backups = defineComponent({
     },
     remedyOf: (error) => REMEDIES[codeOf(error)],
   },
+  loadSecret: async () => (await import('./secret.ts')).TARGET_SECRET,
   load: async () => (await import('./running.ts')).createBackups,
 })
 

@@ -1,10 +1,9 @@
 import {
   type ActorOptions,
-  NEEDS_FULL_NODE,
   type NodeCommands,
   type NodeContext,
-  NotReadyError,
   type OptionsOf,
+  requireFullNode,
   type ResultOf,
 } from '@mycelium/component'
 import type { ProjectsOfNode } from '@mycelium/compose/component'
@@ -42,11 +41,7 @@ export interface Job extends ActorOptions {
   readonly onProgress: (line: string) => void
 }
 
-export const isFullNode = ({ membership }: Pick<Context, 'membership'>): boolean =>
-  membership.status().network?.isAuthority === true
-
 /** @throws {NotReadyError} if this is not a full node */
-export function checkFullNode(context: Pick<Context, 'membership'>): void {
-  if (isFullNode(context)) return
-  throw new NotReadyError('only full nodes manage snapshots and backups', { fix: NEEDS_FULL_NODE })
+export function checkFullNode(context: Pick<Context, 'membership' | 'isSelfRevoked'>): void {
+  requireFullNode(context, 'manage snapshots and backups')
 }

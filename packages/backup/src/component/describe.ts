@@ -1,14 +1,16 @@
 /** Describes the state of the backups, for `mycelium backup`, `status` and the metrics. */
 import type { Metric } from '@mycelium/component'
-import type { AbortOptions, UnixMs } from '@mycelium/interface'
+import type { AbortOptions } from '@mycelium/interface'
 import { renderSize } from '@mycelium/storage/component'
 import { type Problem, problemsOf } from '../core/schedule.ts'
 import type { BackupOverview } from './commands.ts'
 import { NETWORK_KEY } from './constants.ts'
 import type { Context } from './context.ts'
 import { scratchNotes } from './create.ts'
+import { FINDINGS } from './findings.ts'
 import { hasDisk, idOf, keyOf } from './manifest.ts'
 import { ACTIVITY_INTERVAL_MS } from './run/run.ts'
+import { isExposed } from './secret.ts'
 import type { Item, Target } from './store.ts'
 import { listSubjects } from './subjects.ts'
 
@@ -42,16 +44,17 @@ export async function readOverview(
   context: Context,
   options: AbortOptions,
 ): Promise<BackupOverview> {
-  const { store, clock } = context
+  const { store } = context
   const [target, disks] = await Promise.all([
     store.findTarget(options),
     listDisks(context, options),
   ])
   const items = target ? await store.items(target, options) : []
-  return overviewOf({ target, items, disks }, clock.unixMs())
+  return overviewOf(context, { target, items, disks })
 }
 
 export function overviewOf(
+  context: Pick<Context, 'clock' | 'membership'>,
   {
     target,
     items,
@@ -61,13 +64,15 @@ export function overviewOf(
     readonly items: readonly Item[]
     readonly disks: readonly Listed[]
   },
-  now: UnixMs,
 ): BackupOverview {
+  const now = context.clock.unixMs()
   if (target === undefined) return { items: disks.map(({ key: name }) => ({ name })), problems: [] }
   const all = [...disks, { key: NETWORK_KEY }].map(({ key, id, note }: Listed) => {
     const item = items.find((one) => one.key === key && (id ?? one.subjectId) === one.subjectId)
     return { ...(item as Partial<Item>), key, note }
   })
+  const isStopped = isExposed(context, target)
+  const { kind: _, ...exposure } = FINDINGS['backup-exposed']()
   const network = all.at(-1)!
   const { activity, usage } = network
   const isActive = activity !== undefined && now < activity.time + 3 * ACTIVITY_INTERVAL_MS
@@ -76,7 +81,7 @@ export function overviewOf(
       // The run that is under way, or the failure of the whole run, explains these.
       .filter(({ name }) => name !== 'backup-none' || !(isActive || network.saveFailure))
       // A pause explains what is missing or late, but not what has failed.
-      .filter(({ name }) => !target.isPaused || isFailure(name, item))
+      .filter(({ name }) => !(target.isPaused || isStopped) || isFailure(name, item))
       .map(({ name, message }) => ({
         name,
         message: `${item.key === NETWORK_KEY ? 'the network' : item.key} ${message}`,
@@ -94,7 +99,12 @@ export function overviewOf(
     })),
     ...(usage && { usage }),
     ...(isActive && { activity: `${activity.node}: ${activity.line}` }),
-    problems: [...repositoryProblems(network), ...(isPaused ? pauseProblems(target) : []), ...own],
+    problems: [
+      ...(isStopped ? [exposure] : []),
+      ...repositoryProblems(network),
+      ...(isPaused ? pauseProblems(target) : []),
+      ...own,
+    ],
   }
 }
 

@@ -1,14 +1,14 @@
-/** The background work: the nightly run, a recovery, and sealing the secrets for new full nodes. */
-import { ReconcileLoop } from '@mycelium/component'
+/** The background work: the nightly run, and a recovery. */
+import { isFullNode, ReconcileLoop } from '@mycelium/component'
 import { isSaveDue, isSince, isTestDue, lastDueAt, mayStandIn } from '../core/schedule.ts'
-import { holdersOf, openAccess, sealAccess } from './access.ts'
 import { NETWORK_KEY } from './constants.ts'
-import { type Context, isFullNode, type Job } from './context.ts'
+import type { Context, Job } from './context.ts'
 import { beginRecovery, continueRecovery } from './recovery.ts'
 import { maintain } from './run/maintain.ts'
 import { removeTestCopies, testAll } from './run/restore-test.ts'
 import { recordUnopened, type Run, withRepository, withRunLock } from './run/run.ts'
 import { saveAll } from './run/save.ts'
+import { isExposed } from './secret.ts'
 import type { Item, Pending, Target } from './store.ts'
 
 /** The interval between looks at the cached records, which cost no request. */
@@ -22,10 +22,10 @@ const OPEN_RETRY_MS = 15 * 60_000
 export async function reconcile(context: Context): Promise<void> {
   const { stopped: signal, store, clock, membership, logger } = context
   const job: Job = { signal, onProgress: (line) => logger.log('debug', 'backup', { line }) }
-  const init = { signal, intervalMs: POLL_INTERVAL_MS }
   let idle = { until: 0, keys: '' }
-  const work = new ReconcileLoop(context, {
-    ...init,
+  await new ReconcileLoop(context, {
+    signal,
+    intervalMs: POLL_INTERVAL_MS,
     name: 'backups',
     retryMs: RECOVERY_RETRY_MS,
   }).run(async () => {
@@ -47,14 +47,11 @@ export async function reconcile(context: Context): Promise<void> {
       idle = { until: clock.now() + OPEN_RETRY_MS, keys }
     }
   })
-  const sealing = new ReconcileLoop(context, { ...init, name: 'keys of backups' }).run(() =>
-    reseal(context),
-  )
-  await Promise.all([work, sealing])
 }
 
 function isDue({ clock, membership }: Context, target: Target, items: readonly Item[]): boolean {
   const now = clock.unixMs()
+  if (isExposed({ membership }, target)) return false
   if (target.isPaused || (target.node !== membership.node && !mayStandIn(target, now))) return false
   const network: Partial<Item> = items.find(({ key }) => key === NETWORK_KEY) ?? {}
   if (network.saveFailure) return isSaveDue(network, target, now)
@@ -100,17 +97,5 @@ async function doNightly(run: Run): Promise<void> {
   await testAll(
     run,
     items.filter((one) => isTestDue(one, target, clock.unixMs())),
-  )
-}
-
-async function reseal(context: Context): Promise<void> {
-  const { store, membership, stopped: signal } = context
-  const isStale = (one: Target): boolean =>
-    membership.node in one.keys && holdersOf(context, one).join() !== Object.keys(one.keys).join()
-  const { target } = store.cached
-  if (target === undefined || !isFullNode(context) || !isStale(target)) return
-  await store.changeTarget(
-    (now) => ({ keys: sealAccess(context, now, openAccess(context, now)) }),
-    { signal },
   )
 }

@@ -13,11 +13,13 @@ import type { BackupOverview, Commands } from './commands.ts'
 import { NETWORK_KEY } from './constants.ts'
 import { type BackupDeps, checkFullNode, type Context, type Job } from './context.ts'
 import { backupMetrics, DAMAGED, overviewOf, readOverview } from './describe.ts'
+import { FINDINGS } from './findings.ts'
 import { listBackups, readDisk, restore } from './handlers/restores.ts'
 import { checkNow, pruneNow, removeBackups, runNow, testNow } from './handlers/runs.ts'
 import { clone, list, remove, rollBack, take } from './handlers/snapshots.ts'
 import { pause, setTarget, turnOff } from './handlers/target.ts'
 import { reconcile } from './reconciler.ts'
+import { isExposed } from './secret.ts'
 import { BackupStore } from './store.ts'
 
 const FRESH_MS = 10_000
@@ -42,7 +44,7 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
     const { target, items } = store.cached
     if (target && fresh && deps.clock.now() < fresh.until) return fresh.overview
     const disks = items.flatMap(({ key }) => (key === NETWORK_KEY ? [] : { key }))
-    return overviewOf({ target, items, disks }, deps.clock.unixMs())
+    return overviewOf(context, { target, items, disks })
   }
   const refresh = async (): Promise<void> => {
     if (store.cached.target === undefined) return
@@ -64,6 +66,10 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
       const saved = items.filter((one) => one.saved && one.name !== NETWORK_KEY).length
       const backups = `${saved} of ${items.length - 1} saved to ${target.url}`
       return { fields: { backups }, warnings: warningsOf(problems) }
+    },
+    findings: () => {
+      const { target } = store.cached
+      return target && isExposed(context, target) ? [FINDINGS['backup-exposed']()] : []
     },
     // Every member shows the faults of all, so only one reports this.
     faults: () =>
@@ -124,7 +130,7 @@ function warningsOf(
   problems: BackupOverview['problems'],
 ): NonNullable<ComponentStatus['warnings']> {
   return problems
-    .filter(({ name }) => name !== DAMAGED)
+    .filter(({ name }) => name !== DAMAGED && name !== 'backup-exposed')
     .map((problem) => ({
       ...problem,
       // A message about one disk begins with its name.

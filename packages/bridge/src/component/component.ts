@@ -23,6 +23,7 @@ export const bridgesComponent: Component = defineComponent({
       ERR_BRIDGE_DOWN: EXIT_NOT_READY,
     },
   },
+  loadSecret: async () => (await import('./secret.ts')).BRIDGE_KEY,
   load: async () => (await import('./running.ts')).createBridges,
 })
 

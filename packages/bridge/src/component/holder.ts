@@ -9,6 +9,7 @@ import type { Bridge, BridgeInit } from '../bridge-types.ts'
 import type { BridgeOffer } from '../wire.ts'
 import type { Context } from './context.ts'
 import { type ExportHealth, Exports } from './exports.ts'
+import { BRIDGE_KEY } from './secret.ts'
 import type { BridgeRecord, LinkRecord } from './store.ts'
 import type { StreamAudit } from './stream-audit.ts'
 
@@ -95,7 +96,7 @@ export class Holder implements AsyncDisposable {
 
   #initOf(link: LinkRecord): BridgeInit {
     const { peer = '', addresses, inviter } = link
-    const key = this.#deps.store.keyOf(link)
+    const key = BRIDGE_KEY.open(this.#deps, { name: this.#name, link })
     if (!inviter) return { key, dial: addresses, peer }
     const listen = { host: LOOPBACK, port: 0 }
     if (peer !== '') return { key, listen, peer }

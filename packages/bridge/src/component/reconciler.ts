@@ -1,4 +1,4 @@
-import { type Fault, isFullNode, NotReadyError, ReconcileLoop } from '@mycelium/component'
+import { type Fault, NotReadyError, ReconcileLoop } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { storesIn } from './backups/hosted-stores.ts'
@@ -11,8 +11,6 @@ import { stateOf } from './views.ts'
 
 /** How often ports that are taken are tried again, and the guests of a gateway are read. */
 const POLL_INTERVAL_MS = 1_000
-/** How often the keys are sealed for new full nodes. */
-const SEAL_INTERVAL_MS = 2_000
 /** How long a bridge may be down before that is a warning. It outlasts a takeover. */
 const DOWN_MS_MAX = 20_000
 
@@ -23,7 +21,6 @@ export class Reconciler implements AsyncDisposable {
   readonly #listeners: Listeners
   readonly #guests: GuestImports
   readonly #loop: ReconcileLoop
-  readonly #sealing: ReconcileLoop
   readonly #stopped = new AbortController()
   readonly #ends = new AsyncDisposableStack()
   /** Since when each bridge has been down, by name. */
@@ -31,15 +28,11 @@ export class Reconciler implements AsyncDisposable {
   #passes = 0
 
   constructor(context: Context) {
-    const every = (ms: number) => ({
-      ...{ name: 'bridges', signal: this.#stopped.signal },
-      intervalMs: () => (context.store.bridges.length > 0 ? ms : Infinity),
-    })
     this.#context = context
-    this.#loop = new ReconcileLoop(context, every(POLL_INTERVAL_MS))
-    this.#sealing = new ReconcileLoop(context, {
-      ...every(SEAL_INTERVAL_MS),
-      failureLevel: 'debug',
+    this.#loop = new ReconcileLoop(context, {
+      name: 'bridges',
+      signal: this.#stopped.signal,
+      intervalMs: () => (context.store.bridges.length > 0 ? POLL_INTERVAL_MS : Infinity),
     })
     this.supervisors = new Supervisors(context, () => this.#loop.wake())
     this.#listeners = this.#ends.use(new Listeners(context, this.supervisors))
@@ -52,13 +45,12 @@ export class Reconciler implements AsyncDisposable {
     const [context, { signal }] = [this.#context, this.#stopped]
     const changed = (): void => {
       if (!signal.aborted) this.supervisors.update()
-      for (const loop of [this.#loop, this.#sealing]) loop.wake()
+      this.#loop.wake()
     }
     this.#ends.use(context.store.follow(changed))
     const loops = Promise.all([
       serveHolder(context, this.supervisors.service, signal),
       this.#loop.run(() => this.#reconcile()),
-      this.#sealing.run(() => (isFullNode(context) ? context.store.reseal({ signal }) : undefined)),
     ])
     this.#ends.defer(async () => void (await loops))
   }

@@ -1,19 +1,14 @@
 /** Keeps all bridges in one record, so that their count and their ports are checked atomically. */
 import { type NodeContext, NotReadyError, UsageError } from '@mycelium/component'
-import {
-  fullNodeHolders,
-  jsonCodec,
-  openSharedKey,
-  shareKey,
-  SignedRecordStore,
-} from '@mycelium/component/records'
+import { jsonCodec, SignedRecordStore } from '@mycelium/component/records'
 import type { AbortOptions } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import type { PrimaryState } from '@mycelium/spores/component'
 import * as z from 'zod'
+import { fingerprintOfKey } from '../keys.ts'
 import { BRIDGES_KEY, KINDS } from './constants.ts'
+import { BRIDGE_KEY } from './secret.ts'
 
-const purpose = 'key of a bridge'
 /** How long, and at what interval, this node waits for its copy to show the current record. */
 const CACHE_LAG_MS_MAX = 5_000
 const CACHE_POLL_MS = 20
@@ -160,28 +155,9 @@ export class BridgeStore {
     }, options)
   }
 
-  /** Seals a key for all full nodes, and leaves out the copies of revoked ones. */
-  seal(key: Uint8Array, copies: LinkRecord['copies'] = {}): LinkRecord['copies'] {
-    return shareKey(key, { purpose, copies }, fullNodeHolders(this.#deps.membership, copies))
-  }
-
-  /** @throws {NotReadyError} the key has not been sealed for this node yet */
-  keyOf({ copies }: LinkRecord): Uint8Array {
-    const { membership, seed } = this.#deps
-    return openSharedKey({ purpose, copies }, { self: membership.node, seed }, 'the bridge')
-  }
-
-  /** Seals the keys for new full nodes, if there are any. */
-  async reseal(options: AbortOptions): Promise<void> {
-    const { membership } = this.#deps
-    const isDue = ({ link: { copies } }: BridgeRecord): boolean =>
-      membership.node in copies &&
-      fullNodeHolders(membership, copies).join() !== Object.keys(copies).join()
-    const sealed = ({ link, ...bridge }: BridgeRecord): BridgeRecord => ({
-      ...bridge,
-      link: { ...link, copies: this.seal(this.keyOf(link), link.copies) },
-    })
-    if (!this.bridges.some(isDue)) return
-    await this.changeAll((all) => all.map((one) => (isDue(one) ? sealed(one) : one)), options)
+  /** Returns a link with its key sealed for all full nodes. */
+  linkWith(key: Uint8Array, rest: Pick<LinkRecord, 'peer' | 'addresses' | 'inviter'>): LinkRecord {
+    const link = { ...rest, fingerprint: fingerprintOfKey(key), copies: {} }
+    return BRIDGE_KEY.seal(this.#deps, { name: '', link }, key).link
   }
 }

@@ -112,9 +112,9 @@ export class Supervisor implements AsyncDisposable {
   }
 
   get #mayRun(): boolean {
-    const { membership, workload, isSelfRevoked } = this.#context
+    const { membership, workload } = this.#context
     const isFit = isFullNode(this.#context) && workload?.takesWork() !== false
-    return isFit && !isSelfRevoked?.() && membership.node in this.#record.link.copies
+    return isFit && membership.node in this.#record.link.copies
   }
 
   #otherHolder(isHere = false): NodeId {

@@ -27,5 +27,6 @@ export const cephComponent: Component = defineComponent({
       ERR_CEPH_UNREACHABLE: EXIT_NOT_READY,
     },
   },
+  loadSecret: async () => (await import('./secret.ts')).USER_KEY,
   load: async () => (await import('./running.ts')).createCeph,
 })

@@ -2,9 +2,8 @@ import { join } from 'node:path'
 import {
   ConflictError,
   type InputOf,
-  isFullNode,
-  NEEDS_FULL_NODE,
   NotReadyError,
+  requireFullNode,
   UsageError,
 } from '@mycelium/component'
 import { openPrivateFolder } from '@mycelium/disk'
@@ -19,13 +18,8 @@ import type { CephCluster } from '../core/cluster.ts'
 import { isMissing } from '../image.ts'
 import { type CEPH_COMMANDS, type CephView, TRIAL_MS_MAX } from './commands.ts'
 import type { NodeProvider } from './provider.ts'
-import {
-  type ClusterRecord,
-  type ClusterStore,
-  type Context,
-  holdersOf,
-  sealedFor,
-} from './store.ts'
+import { USER_KEY } from './secret.ts'
+import type { ClusterRecord, ClusterStore, Context } from './store.ts'
 
 export interface HandlersDeps {
   readonly context: Context
@@ -39,7 +33,7 @@ export async function addCluster(
   signal: AbortSignal,
 ): Promise<CephView> {
   const { context, store } = deps
-  requireFullNode(context)
+  requireFullNode(context, 'change the Ceph cluster')
   const stranger = allow?.find((one) => !context.members().some(({ node }) => node === one))
   if (stranger) throw new UsageError(`${stranger} is not a known member: see mycelium nodes`)
   const fsid = await testCluster(context, { ...given, key }, signal)
@@ -50,11 +44,11 @@ export async function addCluster(
           'To do: to use another one, first mycelium ceph remove',
       )
     }
-    // A node that was revoked has lost its copy, and must not get the new key.
-    const allowed =
-      allow ?? now?.allow.filter((node) => holdersOf(now, context).includes(node)) ?? []
+    // A node that was revoked is no longer allowed.
+    const holders = now ? USER_KEY.dueHoldersOf(context, now) : []
+    const allowed = allow ?? now?.allow.filter((node) => holders.includes(node)) ?? []
     const record: ClusterRecord = { ...now, ...given, version: 1, fsid, allow: allowed, keys: {} }
-    return { value: sealedFor(record, key, [...holdersOf(record, context), ...allowed]) }
+    return { value: USER_KEY.seal(context, record, Buffer.from(key), { previous: now }) }
   }
   await store.update(CEPH_KEY, decide, { signal })
   return await showCluster(deps, signal)
@@ -78,7 +72,7 @@ export async function removeCluster(
   { force }: { readonly force: boolean },
   signal: AbortSignal,
 ): Promise<Record<string, never>> {
-  requireFullNode(context)
+  requireFullNode(context, 'change the Ceph cluster')
   const { volumes } = (await context.call('volume.list', {}, { signal })) as {
     volumes: VolumeView[]
   }
@@ -94,11 +88,6 @@ export async function removeCluster(
   await store.update(CEPH_KEY, (now) => ({ value: undefined, isUnchanged: !now }), { signal })
   await provider.follow()
   return {}
-}
-
-function requireFullNode(context: Context): void {
-  if (!isFullNode(context))
-    throw new NotReadyError('only full nodes change the Ceph cluster', { fix: NEEDS_FULL_NODE })
 }
 
 /** Tests a cluster apart from the running engine, and returns its id. */

@@ -15,13 +15,8 @@ import { CephClient } from '../client.ts'
 import { describeHealth } from '../core/health.ts'
 import { type CephView, condition } from './commands.ts'
 import { ClusterMonitor } from './monitor.ts'
-import {
-  clusterOf,
-  type ClusterRecord,
-  type ClusterStore,
-  type Context,
-  holdersOf,
-} from './store.ts'
+import { USER_KEY } from './secret.ts'
+import { clusterOf, type ClusterRecord, type ClusterStore, type Context } from './store.ts'
 
 /** The service of the nodes that have the key and the programs. It tells what they find. */
 const SERVICE = 'mycelium-ceph'
@@ -57,7 +52,7 @@ export class NodeProvider implements CephProvider, AsyncDisposable {
     const { record } = this
     return (
       record !== undefined &&
-      holdersOf(record, this.#context).includes(this.#context.membership.node)
+      USER_KEY.dueHoldersOf(this.#context, record).includes(this.#context.membership.node)
     )
   }
 

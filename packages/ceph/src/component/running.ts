@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { type Fault, ReconcileLoop, type RunningComponent } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
@@ -10,7 +11,6 @@ import type { CEPH_COMMANDS } from './commands.ts'
 import { describeCluster } from './describe.ts'
 import { addCluster, removeCluster, showCluster } from './handlers.ts'
 import { NodeProvider } from './provider.ts'
-import { reconcile } from './reconciler.ts'
 import { type Context, createStore } from './store.ts'
 
 /** The pause between two test writes, and between two attempts to start the engine. */
@@ -42,7 +42,8 @@ export function createCeph(context: Context): RunningComponent<typeof CEPH_COMMA
       const mirror = store.follow({ key: CEPH_KEY }, () => changes.wake())
       const loops = [
         changes.run(async () => {
-          await reconcile(deps, signal)
+          const isChanged = !isDeepStrictEqual(store.values[0], provider.record)
+          if (isChanged || (provider.isHolder && provider.failure)) await provider.follow()
           if (provider.monitor?.condition === undefined) checks.wake()
         }),
         checks.run(async () => await provider.monitor?.check()),

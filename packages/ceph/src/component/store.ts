@@ -1,18 +1,12 @@
 /** The record of the network's cluster in the shared state. */
 import { type NodeContext, nodeId } from '@mycelium/component'
-import {
-  fullNodeHolders,
-  jsonCodec,
-  openSharedKey,
-  type SharedKey,
-  shareKey,
-  SignedRecordStore,
-} from '@mycelium/component/records'
+import { jsonCodec, SignedRecordStore } from '@mycelium/component/records'
 import type { PrimaryState } from '@mycelium/spores/component'
 import type { CephRegistry } from '@mycelium/storage/component'
 import * as z from 'zod'
 import type { CephCluster } from '../core/cluster.ts'
 import { clusterFields } from './commands.ts'
+import { USER_KEY } from './secret.ts'
 
 const schema = z.looseObject({
   version: z.literal(1),
@@ -29,26 +23,8 @@ export type Context = NodeContext & PrimaryState & CephRegistry
 export const createStore = (context: Context): ClusterStore =>
   new SignedRecordStore(context, { codec: jsonCodec(schema) })
 
-const sharedKeyOf = ({ fsid, keys }: ClusterRecord): SharedKey => ({
-  purpose: `key of Ceph ${fsid}`,
-  copies: keys,
-})
-
 /** @throws {NotReadyError} the key is not sealed for this node */
-export function clusterOf(record: ClusterRecord, { membership, seed }: Context): CephCluster {
+export function clusterOf(record: ClusterRecord, context: Context): CephCluster {
   const { monitors, pool, user } = record
-  const key = openSharedKey(sharedKeyOf(record), { self: membership.node, seed }, 'Ceph')
-  return { monitors, pool, user, key: Buffer.from(key).toString() }
-}
-
-/** Returns the nodes that should have the key: its holders and all full nodes, unless revoked. */
-export const holdersOf = ({ keys }: ClusterRecord, { membership }: Context): string[] =>
-  fullNodeHolders(membership, keys)
-
-export function sealedFor(
-  record: ClusterRecord,
-  key: string,
-  nodes: readonly string[],
-): ClusterRecord {
-  return { ...record, keys: shareKey(Buffer.from(key), sharedKeyOf(record), nodes) }
+  return { monitors, pool, user, key: USER_KEY.open(context, record).toString() }
 }

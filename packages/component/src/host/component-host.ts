@@ -3,11 +3,14 @@ import { withClock } from '@mycelium/interface/system'
 import type { CommandTracer } from '../command-tracer.ts'
 import type { Supplier } from '../component-loader.ts'
 import type { Component } from '../component.ts'
+import type { Finding } from '../core/findings.ts'
+import type { KnownSecret } from '../core/known-secrets.ts'
 import type { Metric } from '../core/metric.ts'
 import { isDrained, type Maintenance } from '../departure.ts'
 import { NotReadyError } from '../errors.ts'
 import type { Offer, Workload } from '../node-context.ts'
 import type { Paths } from '../paths.ts'
+import type { SharedSecret } from '../records/secret.ts'
 import { withRemedy } from '../remedy.ts'
 import type {
   Check,
@@ -24,6 +27,7 @@ import type { NodeCommand } from './checked-command.ts'
 import { ComponentSlot, type SlotDeps } from './component-slot.ts'
 import { FailedChecks } from './failed-checks.ts'
 import { renderMetrics } from './metrics.ts'
+import { isFault, type ShownFinding, ShownFindings, withoutKind } from './shown-findings.ts'
 import { type JudgeSource, trustBy } from './trust.ts'
 
 /** How long an unused component keeps running. Commands tend to come in bursts. */
@@ -65,6 +69,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   /** Resolves when the node listens. Commands wait for it. */
   readonly #begun = Promise.withResolvers<void>()
   readonly #failedChecks = new FailedChecks()
+  readonly #findings = new ShownFindings()
   #isStopped = false
   #cancel = (): void => {}
 
@@ -226,7 +231,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
    * Returns the faults that components report, and one for each needed component that cannot start.
    */
   faults(): readonly Fault[] {
-    return this.#slots.flatMap((slot) => {
+    const others = this.#slots.flatMap((slot) => {
       const { component, failure, hasRecords } = slot
       if (!failure || !hasRecords)
         return this.#callHook(slot, 'faults', (one) => one.faults?.()) ?? []
@@ -236,6 +241,20 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
       const message = `the component ${component.name} failed to start: ${cause}`
       return { name: 'component-failed', message, fix }
     })
+    return [...this.#shown({ isPoll: true }).filter(isFault).map(withoutKind), ...others]
+  }
+
+  /** Returns what this node finds about the network, and its advice. */
+  warnings(statuses: readonly ComponentStatus[] = this.statuses()): readonly ShownFinding[] {
+    const declared = this.#shown({ isPoll: false }).filter((one) => !isFault(one))
+    return [...declared.map(withoutKind), ...statuses.flatMap(({ warnings = [] }) => warnings)]
+  }
+
+  #shown(asked: { readonly isPoll: boolean }): Finding[] {
+    const reported = this.#slots.flatMap(
+      (slot) => this.#callHook(slot, 'findings', (one) => one.findings?.(asked)) ?? [],
+    )
+    return this.#findings.select(reported, this.#deps.clock.now())
   }
 
   /** Returns a fault for each check that keeps failing. A lost majority is no machine's fault. */
@@ -280,6 +299,15 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     const asked = this.#slots
       .filter(({ running }) => running?.lostWith !== undefined)
       .map((slot) => this.#use(slot, async (one) => (await one.lostWith?.(node, options)) ?? []))
+    return (await Promise.all(asked)).flat()
+  }
+
+  declaredSecrets(): Promise<SharedSecret[]> {
+    return Promise.all(this.#slots.flatMap((slot) => slot.secret ?? []))
+  }
+
+  async secretsKnownTo(node: NodeId, options: AbortOptions): Promise<KnownSecret[]> {
+    const asked = this.#slots.map(({ running }) => running?.secretsKnownTo?.(node, options) ?? [])
     return (await Promise.all(asked)).flat()
   }
 
@@ -368,10 +396,11 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     const { clock, logger } = this.#deps
     const now = clock.now()
     if (this.#isStopped) return
+    const isRevoked = this.#deps.isSelfRevoked?.() === true
     if (slot.phase === 'on') {
       if (this.#isWanted(slot)) slot.wantedAt = now
-      else if (now >= slot.wantedAt + LINGER_MS) void slot.end()
-    } else if (slot.phase === 'off' && slot.hasRecords) {
+      else if (isRevoked || now >= slot.wantedAt + LINGER_MS) void slot.end()
+    } else if (slot.phase === 'off' && slot.hasRecords && !isRevoked) {
       const { failure, component } = slot
       if (failure && now < failure.at + RETRY_MS) return
       slot.start().catch((error: unknown) => {
@@ -384,10 +413,11 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   }
 
   #isWanted(slot: ComponentSlot): boolean {
-    if (slot.component.starts === 'always' || slot.calls > 0 || slot.hasRecords) return true
+    if (slot.component.starts === 'always' || slot.calls > 0) return true
     if (this.#slots.some((one) => (one.running ?? one.phase !== 'off') && one.needs.includes(slot)))
       return true
-    return this.isBusy(slot)
+    // A revoked node does no work for the network, and so closes the ports of that work.
+    return this.#deps.isSelfRevoked?.() !== true && (slot.hasRecords || this.isBusy(slot))
   }
 
   /**

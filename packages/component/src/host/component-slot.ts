@@ -2,6 +2,7 @@ import type { Clock, Defaulted, Logger, MonotonicMs } from '@mycelium/interface'
 import { unlessAborted, withClock, withTimeout } from '@mycelium/interface/system'
 import type { Component, CreateComponent } from '../component.ts'
 import type { NodeContext } from '../node-context.ts'
+import type { SharedSecret } from '../records/secret.ts'
 import type { Check, RunningComponent } from '../running-component.ts'
 import type { ConfigOf, SettingsShape } from '../settings.ts'
 
@@ -15,6 +16,7 @@ export interface SlotDeps {
   readonly logger: Logger
   readonly contextOf: (component: Component) => NodeContext
   readonly config: ConfigOf<SettingsShape>
+  readonly isSelfRevoked?: () => boolean
   /** True for a component from the network, on which the node never depends. */
   readonly isFromNetwork?: boolean
 }
@@ -40,6 +42,7 @@ export class ComponentSlot {
   readonly #deps: SlotDeps
   #run = new AbortController()
   #create: CreateComponent | undefined
+  #secret: Promise<SharedSecret> | undefined
   #started: Promise<RunningComponent> | undefined
   #ended: Promise<void> = Promise.resolve()
 
@@ -51,6 +54,11 @@ export class ComponentSlot {
 
   get isFromNetwork(): boolean {
     return this.#deps.isFromNetwork ?? false
+  }
+
+  /** The secret that it declares, whether or not it runs. */
+  get secret(): Promise<SharedSecret> | undefined {
+    return (this.#secret ??= this.component.loadSecret?.())
   }
 
   /** Imports and creates the component, after its dependencies, without starting any of them. */

@@ -168,9 +168,14 @@ export class SignedRecordStore<Value> {
 
   /** Reads the current values under a prefix. It skips unreadable ones, which `follow` logs. */
   async list(prefix: string, options: AbortOptions): Promise<Value[]> {
+    return (await this.entries(prefix, options)).map(([, value]) => value)
+  }
+
+  /** Reads as {@link list} does, and returns each value with its key. */
+  async entries(prefix: string, options: AbortOptions): Promise<(readonly [string, Value])[]> {
     return (await readPrefix(this.#deps.state, prefix, options)).flatMap((item) => {
       try {
-        return [this.#open(item).value]
+        return [[item.key, this.#open(item).value] as const]
       } catch {
         return []
       }

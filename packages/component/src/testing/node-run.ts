@@ -14,6 +14,7 @@ import { type Dispatcher, execute, type ExecuteOptions } from '../host/execute.t
 import type { MemberStatus } from '../node-commands.ts'
 import type { NodeContext } from '../node-context.ts'
 import type { Paths } from '../paths.ts'
+import { ReconcileLoop } from '../reconcile-loop.ts'
 import type { Fault } from '../running-component.ts'
 import type { Connection } from './memory-links.ts'
 import { createStateComponent, type StateDeps } from './state-component.ts'
@@ -23,6 +24,7 @@ const VERSION = '0.0.0'
 /** Components derive the hosts of their listeners from it, so a test listens on loopback only. */
 const ADDRESS = '/ip4/127.0.0.1/tcp/0'
 const SEED_BYTES = 32
+const FAULTS_MS = 1_000
 
 export interface NodeRunDeps extends Omit<StateDeps, 'connection'> {
   readonly random: Random
@@ -52,7 +54,7 @@ export class NodeRun implements AsyncDisposable {
     this.#history.follow(deps.onEvent)
     const contextOf = (component: Component): NodeContext => this.#createContext(component)
     this.#host = new ComponentHost(
-      { clock, logger, contextOf, config: composition.config },
+      { clock, logger, contextOf, config: composition.config, isSelfRevoked: deps.isRevoked },
       this.#components,
     )
   }
@@ -64,6 +66,9 @@ export class NodeRun implements AsyncDisposable {
     const description = { addresses: [ADDRESS], nodeType, roles, version: VERSION }
     this.#host.management?.announce({ ...description, cores: 0, memoryBytes: 0 })
     await this.#host.start()
+    // A daemon collects the faults this often, which also times the findings that have a delay.
+    const init = { name: 'faults', intervalMs: FAULTS_MS, signal: this.connection.ended }
+    void new ReconcileLoop(this.#deps, init).run(() => void this.#host.faults())
   }
 
   async call(name: string, input: object, options: ExecuteOptions): Promise<unknown> {
@@ -101,8 +106,7 @@ export class NodeRun implements AsyncDisposable {
   }
 
   problems(): readonly Fault[] {
-    const warnings = this.#host.statuses().flatMap((status) => status.warnings ?? [])
-    return [...this.#host.faults(), ...this.#host.faultsOfChecks(), ...warnings]
+    return [...this.#host.faults(), ...this.#host.faultsOfChecks(), ...this.#host.warnings()]
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -141,6 +145,7 @@ export class NodeRun implements AsyncDisposable {
       isSelfRevoked: isRevoked,
       warnings: () => [...this.problems()],
       call: (...args) => this.call(...args),
+      declaredSecrets: () => this.#host.declaredSecrets(),
       trust: this.#host.trust,
       workload: this.#host.workload,
       listen: [ADDRESS],

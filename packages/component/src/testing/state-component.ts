@@ -4,7 +4,7 @@ import { pause } from '@mycelium/interface/system'
 import { type Component, defineComponent } from '../component.ts'
 import { codeOf } from '../errors.ts'
 import { isFullNode } from '../full-node.ts'
-import type { NodeContext, SharedState } from '../node-context.ts'
+import type { NodeContext, StateService } from '../node-context.ts'
 import { isReachable } from '../reachability.ts'
 import type { Management, RunningComponent } from '../running-component.ts'
 import type { MemoryDirectory } from './memory-directory.ts'
@@ -37,11 +37,10 @@ function createState(
   return {
     handlers: {},
     provides: {
-      ...({ state, leases, directory } satisfies SharedState),
-      // The built-in components also use these two members of the real component.
-      network: context.membership.status().network?.id,
+      ...{ state, leases, directory },
+      network: context.membership.status().network!.id,
       askState: async <Result>(ask: () => Promise<Result>) => await ask(),
-    },
+    } satisfies StateService,
     management: createManagement(deps, context),
   }
 }

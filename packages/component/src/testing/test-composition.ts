@@ -4,6 +4,7 @@ import type { Component } from '../component.ts'
 import { UsageError } from '../errors.ts'
 import { checkNames } from '../host/check-names.ts'
 import type { OwnedCommand } from '../host/checked-command.ts'
+import { secretsComponent } from '../secrets/component.ts'
 import type { ConfigOf, SettingsShape } from '../settings.ts'
 
 /** The components of a test network besides `state`, with their commands and settings. */
@@ -15,9 +16,10 @@ export interface TestComposition {
 
 /** @throws {UsageError} if a daemon would refuse the components, or a setting is invalid */
 export function composeForTest(
-  components: readonly Component[],
+  given: readonly Component[],
   settings: Readonly<Record<string, unknown>>,
 ): TestComposition {
+  const components = [secretsComponent, ...given]
   checkNames([{ name: 'state' }, ...components])
   const shape = components.flatMap((one) => Object.entries(one.settings?.shape ?? {}))
   const { data, complaint } = examine(z.strictObject(Object.fromEntries(shape)), settings)

@@ -157,6 +157,17 @@ it('keeps a revoked node running, but without its links', async () => {
   await expect(network.revoke(one)).rejects.toThrow('no other full node')
 })
 
+it('a revoked node is no full node, and stops the components that records have started', async () => {
+  const { clock, network, one, two } = await open()
+  await one.call('bell.install')
+  await clock.advance(1_000)
+  expect(two.problems()).toMatchObject([{ name: 'loud' }])
+  await network.revoke(two)
+  await clock.advance(1_000)
+  expect([two.problems(), isFullNode(await contextOf(two))]).toEqual([[], false])
+  expect(one.problems()).toMatchObject([{ name: 'loud' }])
+})
+
 it('keeps the files of a node until the network ends, and then leaves no timer', async () => {
   const { clock, network, one } = await open()
   const { folder } = await contextOf(one)

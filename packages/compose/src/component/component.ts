@@ -40,5 +40,6 @@ export const projectsComponent: Component = defineComponent({
       ERR_COMPOSE_PROJECT_REFUSED: EXIT_USAGE,
     },
   },
+  loadSecret: async () => (await import('./secret.ts')).PROJECT_KEY,
   load: async () => (await import('./running.ts')).createProjects,
 })

@@ -8,10 +8,11 @@ import type { AbortOptions } from '@mycelium/interface'
 import { pause, within } from '@mycelium/interface/system'
 import { Progress } from '../core/progress.ts'
 import { createProjectEngine, type ProjectEngine } from '../engine/project-engine.ts'
-import { certifyClient, openKey } from './project-ca.ts'
+import { certifyClient } from './project-ca.ts'
 import { type Call, notingProgress } from './call.ts'
 import type { Context } from './context.ts'
 import { checkStarted, guestOf } from './guest.ts'
+import { PROJECT_KEY } from './secret.ts'
 import type { ProjectRecord } from './store.ts'
 
 /** The handshake timeout, which is longer than a failover delays packets. */
@@ -41,7 +42,7 @@ export async function withEngine<Answer>(
   work: (engine: ProjectEngine, connections: () => number) => Promise<Answer>,
   handshakeMs: number = HANDSHAKE_MS_MAX,
 ): Promise<Answer> {
-  openKey(context, record)
+  PROJECT_KEY.open(context, record)
   let connections = 0
   const engine = createProjectEngine({
     connect: ({ signal }) => {

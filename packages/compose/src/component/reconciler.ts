@@ -1,5 +1,4 @@
-import { type Offer, ReconcileLoop } from '@mycelium/component'
-import { holdersOf, sealKeys } from './project-ca.ts'
+import { isFullNode, type Offer, ReconcileLoop } from '@mycelium/component'
 import type { Context } from './context.ts'
 import { withEngine } from './engine-access.ts'
 import { findGuest } from './guest.ts'
@@ -17,7 +16,7 @@ interface Watch {
   health?: Offer
 }
 
-/** The background loop of a full node: shares project keys, and publishes project health. */
+/** The background loop of a full node, which publishes the health of projects. */
 export class Reconciler {
   readonly #context: Context
   /** The running health watches, by project id. */
@@ -28,7 +27,7 @@ export class Reconciler {
   }
 
   get offers(): readonly Offer[] {
-    if (!this.#context.membership.status().network?.isAuthority) return []
+    if (!isFullNode(this.#context)) return []
     const health = [...this.#watches.values()].flatMap((watch) => watch.health ?? [])
     return [{ service: SERVICE }, ...health]
   }
@@ -40,15 +39,8 @@ export class Reconciler {
     await new ReconcileLoop(this.#context, init).run(async () => {
       const own = records.all.filter(({ keys }) => membership.node in keys)
       await this.#watchOnly(own.filter((record) => this.#isWatcher(record)))
-      for (const record of own) await this.#shareKey(record, signal).catch(this.#noteOf(record))
     })
     await this.#watchOnly([])
-  }
-
-  async #shareKey(record: ProjectRecord, signal: AbortSignal): Promise<void> {
-    const context = this.#context
-    if (holdersOf(context, record).join() === Object.keys(record.keys).join()) return
-    await context.records.change(record, (now) => ({ keys: sealKeys(context, now) }), { signal })
   }
 
   /**

@@ -6,7 +6,7 @@ import {
 } from '@mycelium/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { withProjectLock } from './project-lock.ts'
-import { checkFullNode, holdersOf } from './project-ca.ts'
+import { checkFullNode } from './project-ca.ts'
 import { type Call, callOf, SHARED_STATE } from './call.ts'
 import type { Commands } from './commands.ts'
 import type { Context, ProjectsDeps } from './context.ts'
@@ -22,6 +22,7 @@ import { plan } from './handlers/plan.ts'
 import { certificateAccess, type CertificatesOfProjects } from './https/certificate-access.ts'
 import { findSetting } from './https/sites.ts'
 import { SiteStore } from './https/store.ts'
+import { PROJECT_KEY } from './secret.ts'
 import { createProjectDisks, type ProjectsOfNode } from './snapshots/project-disks.ts'
 import { ProjectStore } from './store.ts'
 import { surveyProjects } from './survey.ts'
@@ -119,7 +120,7 @@ function keysOnlyHere(context: Context): string[] {
   return context.records.all
     .filter(
       (one) =>
-        holdersOf(context, one)
+        PROJECT_KEY.dueHoldersOf(context, one)
           .filter((node) => node in one.keys)
           .join() === context.membership.node,
     )

@@ -32,6 +32,7 @@ export interface NetworkFacts {
     readonly node?: string | undefined
     readonly subject?: string | undefined
     readonly isAdvice?: boolean | undefined
+    readonly isCritical?: boolean | undefined
   }[]
   /** The survey, or why there is none. */
   readonly survey: Survey | 'no-majority' | 'revoked' | { readonly failure: string }

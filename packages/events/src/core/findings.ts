@@ -58,14 +58,14 @@ function machineFindings(machine: MachineFacts): Finding[] {
 }
 
 function warningFinding(warning: NetworkFacts['warnings'][number], observer: string): Finding {
-  const { name, node, subject, isAdvice } = warning
+  const { name, node, subject, isAdvice, isCritical } = warning
   // The reader of an alert or of the page does not sit at the node that gives the warning.
   const [message = '', fix = ''] = [warning.message, warning.fix].map((text) =>
     node === undefined ? text.replaceAll(/\bthis (?:node|machine)\b/g, observer) : text,
   )
   return {
     key: [name, node, subject].filter((part) => part !== undefined).join('/'),
-    severity: isAdvice ? 'advice' : 'warning',
+    severity: isAdvice ? 'advice' : isCritical ? 'critical' : 'warning',
     // Any other first word may be a name, whose case must stay.
     message: sentence(message.replace(/^(?:the|a|no|nothing|two|another) /, capitalized)),
     fix,

@@ -11,5 +11,6 @@ export const httpsComponent: Component = defineComponent({
   commands: HTTPS_COMMANDS,
   cli: addHttps,
   words: { exitCodes: { ERR_HTTPS_ACME: EXIT_USAGE } },
+  loadSecret: async () => (await import('./secret.ts')).DOMAIN_SECRET,
   load: async () => (await import('./running.ts')).createHttps,
 })

@@ -2,9 +2,8 @@ import { X509Certificate } from 'node:crypto'
 import { domainToASCII } from 'node:url'
 import {
   type InputOf,
-  isFullNode,
-  NEEDS_FULL_NODE,
   NotReadyError,
+  requireFullNode,
   type ResultOf,
   UsageError,
 } from '@mycelium/component'
@@ -15,6 +14,7 @@ import { createAccountKey, openProvider } from '../acme.ts'
 import type { CertificateViews, Commands, DomainView } from './commands.ts'
 import type { Context } from './context.ts'
 import { certificatesOf } from './describe.ts'
+import { DOMAIN_SECRET, parseSecrets } from './secret.ts'
 
 /** A domain leaves room for a project's name of at least 15 characters. */
 const DOMAIN_LENGTH_MAX = NAME_LENGTH_MAX - 16
@@ -35,8 +35,8 @@ export async function setDomain(
   input: InputOf<Commands['domain.set']>,
   options: AbortOptions,
 ): Promise<DomainView> {
-  checkFullNode(context)
-  const { domains, sites, membership } = context
+  requireFullNode(context, 'manage certificates')
+  const { domains, sites } = context
   const { server, serverCa, dnsWaitSeconds } = input
   const domain = domainOf(input.domain)
   if (serverCa !== undefined) checkCertificate(serverCa)
@@ -49,10 +49,17 @@ export async function setDomain(
   const fields = { version: 1, domain, provider, server, serverCa, dnsWaitSeconds } as const
   await domains.replace(
     '',
-    (now) => {
-      const isKept = now !== undefined && membership.node in now.copies
-      const accountKey = isKept ? domains.open(now).accountKey : createAccountKey()
-      return { ...fields, copies: domains.seal({ accountKey, credentials }) }
+    (previous) => {
+      // An account that a revoked node knows could get certificates for names that it has proved.
+      const isKept =
+        previous !== undefined &&
+        DOMAIN_SECRET.isHeld(context, previous) &&
+        DOMAIN_SECRET.knownToRevoked(context, previous).length === 0
+      const accountKey = isKept
+        ? parseSecrets(DOMAIN_SECRET.open(context, previous)).accountKey
+        : createAccountKey()
+      const secrets = Buffer.from(JSON.stringify({ accountKey, credentials }))
+      return DOMAIN_SECRET.seal(context, { ...fields, copies: {} }, secrets, { previous })
     },
     options,
   )
@@ -64,7 +71,7 @@ export async function removeDomain(
   context: Context,
   options: AbortOptions,
 ): Promise<ResultOf<Commands['domain.remove']>> {
-  checkFullNode(context)
+  requireFullNode(context, 'manage certificates')
   await context.domains.replace('', () => undefined, options)
   await context.call('house.reserve-shared', { isReserved: false }, options)
   const users = (await context.sites.list(options)).filter(({ names }) => !names.every(isLocalName))
@@ -76,7 +83,7 @@ export async function renew(
   name: string,
   signal: AbortSignal,
 ): Promise<CertificateViews> {
-  checkFullNode(context)
+  requireFullNode(context, 'manage certificates')
   const { sites } = context
   const isRunning = await context.withCertificates(name, signal, async () => true)
   if (!isRunning || !(await sites.askForCheck(name, { signal, isForced: true })))
@@ -101,9 +108,4 @@ function checkCertificate(text: string): X509Certificate {
   } catch (cause) {
     throw new UsageError('--acme-ca must be a certificate in the PEM format', { cause })
   }
-}
-
-function checkFullNode(context: Context): void {
-  if (!isFullNode(context))
-    throw new NotReadyError('only full nodes manage certificates', { fix: NEEDS_FULL_NODE })
 }

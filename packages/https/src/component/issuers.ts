@@ -6,6 +6,7 @@ import { pause } from '@mycelium/interface/system'
 import { localNamesOf } from '@mycelium/vms/core'
 import { orderCertificate } from '../acme.ts'
 import type { Context } from './context.ts'
+import { DOMAIN_SECRET, parseSecrets } from './secret.ts'
 
 const DAY_MS = 86_400_000
 const LOCAL_LIFETIME_MS = 90 * DAY_MS
@@ -61,19 +62,17 @@ async function networkCa(context: Context, wanted: Wanted, signal: AbortSignal):
   }
 }
 
-async function acmeServer(
-  { domains }: Context,
-  wanted: Wanted,
-  signal: AbortSignal,
-): Promise<Issuer> {
-  const record = await domains.find('', { signal })
+async function acmeServer(context: Context, wanted: Wanted, signal: AbortSignal): Promise<Issuer> {
+  const record = await context.domains.find('', { signal })
   if (!record || !wanted.names.every((name) => isInDomain(name, record.domain)))
     throw new Error(`the network no longer has this domain: deploy ${wanted.project} again`)
   const { server } = record
   return {
     server,
     hasIssued: (_, earlier = server) => earlier === server,
-    sign: ({ request }) =>
-      orderCertificate({ ...record, ...domains.open(record) }, request, { signal }),
+    sign: ({ request }) => {
+      const secrets = parseSecrets(DOMAIN_SECRET.open(context, record))
+      return orderCertificate({ ...record, ...secrets }, request, { signal })
+    },
   }
 }

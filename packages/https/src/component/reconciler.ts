@@ -12,12 +12,11 @@ const CHECKS_MAX = 4
 
 /** Checks the sites that are due, each on the full node that gets its lease. Never rejects. */
 export async function reconcile(context: Context, signal: AbortSignal): Promise<void> {
-  const { sites, domains, clock, logger } = context
+  const { sites, clock, logger } = context
   const init = { name: 'https', intervalMs: POLL_INTERVAL_MS, signal }
   const loop = new ReconcileLoop(context, { ...init, failureLevel: 'debug' })
   const running = new Map<string, Promise<void>>()
   await using _sites = sites.follow(() => loop.wake())
-  await using _domains = domains.follow()
   await loop.run(async () => {
     if (!isFullNode(context)) return
     for (const { project } of sites.all.filter((site) => isCheckDue(site, clock.unixMs()))) {
@@ -31,7 +30,6 @@ export async function reconcile(context: Context, signal: AbortSignal): Promise<
         checking.finally(() => running.delete(project)),
       )
     }
-    await domains.reseal({ signal })
   })
   await Promise.all(running.values())
 }

@@ -168,6 +168,10 @@ export class FactNetworkState implements MandatedState {
     return revokedNodes.size > 0 && revokedNodes.has(hexOf(publicKey))
   }
 
+  isNodeCompromised(publicKey: Uint8Array): boolean {
+    return this.#view.compromisedNodes.has(hexOf(publicKey))
+  }
+
   isCertificateRevoked(serial: Uint8Array): boolean {
     return this.#view.revokedSerials.has(hexOf(serial))
   }

@@ -47,6 +47,8 @@ export interface NetworkState {
     now: UnixSeconds,
   ): { readonly certificate: Certificate } | { readonly refused: RefusalReason }
   isNodeRevoked(publicKey: Uint8Array): boolean
+  /** Returns true if the node was revoked with the reason `compromised`. */
+  isNodeCompromised?(publicKey: Uint8Array): boolean
   isCertificateRevoked(serial: Uint8Array): boolean
   /** Returns true if the token was used or revoked. */
   isTokenSpent(tokenId: Uint8Array): boolean

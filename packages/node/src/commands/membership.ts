@@ -20,7 +20,12 @@ import {
   withPassphrase,
   writeNewFile,
 } from '@mycelium/component/cli'
-import { namesOfNodes, resolveNodeName } from '@mycelium/component/core'
+import {
+  type KnownSecret,
+  namesOfNodes,
+  resolveNodeName,
+  summarizeSecrets,
+} from '@mycelium/component/core'
 import { Option } from 'commander'
 import { runCommand } from '../run-command.ts'
 import { warnOfIgnored } from '../read-config.ts'
@@ -151,6 +156,7 @@ const addRevoke: AddCommand = (program, act) => {
           ? `${node} is no longer a member`
           : `${node} is revoked, but this node did not know that member: check the id`,
         ...renderLosses(losses, context),
+        ...renderSecrets(losses.secrets ?? []).map((line) => context.typed(line)),
       ])
       return EXIT_OK
     }),
@@ -319,6 +325,15 @@ function renderLosses(
   if (isLossUnknown) lines.push('Could not determine whether data was lost with that node.')
   if (lines.length === 0) return []
   return [...lines, context.typed('To see what is left, run mycelium status on a member.')]
+}
+
+function renderSecrets(secrets: readonly KnownSecret[]): readonly string[] {
+  if (secrets.length === 0) return []
+  return [
+    'That machine knows secrets that are still in use:',
+    ...summarizeSecrets(secrets).flatMap(({ what, fix }) => [`  ${what}`, `    -> ${fix}`]),
+    'If nobody can have read its disk, keep them: mycelium secrets accept --all',
+  ]
 }
 
 type Identity = ResultOf<NodeCommands['identity.rotate']>

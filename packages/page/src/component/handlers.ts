@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { type Handlers, isFullNode, NEEDS_FULL_NODE, NotReadyError } from '@mycelium/component'
+import { type Handlers, NotReadyError, requireFullNode } from '@mycelium/component'
 import { namesOfNodes } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
 import { PAGE_KEY } from '../constants.ts'
@@ -25,8 +25,8 @@ export function pageHandlers(deps: Deps): Handlers<typeof PAGE_COMMANDS> {
     // The cached record lets an open page go on without a majority.
     store.values.length > 0 || (await askState(() => store.read(PAGE_KEY, options))) !== undefined
   const onFullNode = <Result>(work: () => Promise<Result>): Promise<Result> => {
-    if (isFullNode(deps)) return askState(work)
-    throw new NotReadyError('only full nodes manage the page', { fix: NEEDS_FULL_NODE })
+    requireFullNode(deps, 'manage the page')
+    return askState(work)
   }
   const withCode = async (person: string | undefined, options: AbortOptions): Promise<PageView> => {
     const code = await (await access.logins()).createCode(person, options)

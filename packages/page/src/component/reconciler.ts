@@ -57,8 +57,8 @@ export class Reconciler implements AsyncDisposable {
   }
 
   async #reconcile(): Promise<void> {
-    const { access, membership, networkAddress, isSelfRevoked } = this.#context
-    const isDue = this.#store.values.length > 0 && isFullNode(this.#context) && !isSelfRevoked?.()
+    const { access, membership, networkAddress } = this.#context
+    const isDue = this.#store.values.length > 0 && isFullNode(this.#context)
     if (!isDue || access.authority.certificate === undefined) return await this.#close()
     const listener = (this.#listener ??= new Listener(this.#context, this.#certificates))
     if (listener.port === undefined) this.faults = await this.#listen(listener)

@@ -1,11 +1,4 @@
-import {
-  type Conversation,
-  type Handlers,
-  isFullNode,
-  NEEDS_FULL_NODE,
-  NotReadyError,
-  UsageError,
-} from '@mycelium/component'
+import { type Conversation, type Handlers, requireFullNode, UsageError } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { OutputSink } from '../client/attach.ts'
 import { STDERR, STDOUT } from '../constants.ts'
@@ -72,8 +65,7 @@ export function processHandlers(deps: Deps): ProcessHandlers {
 
 /** Refuses on a light node, and waits until this node knows of the named process. */
 async function prepare(deps: Deps, name: string | undefined, options: AbortOptions): Promise<void> {
-  if (!isFullNode(deps))
-    throw new NotReadyError('only full nodes manage processes', { fix: NEEDS_FULL_NODE })
+  requireFullNode(deps, 'manage processes')
   await deps.store.catchUp(name, options)
 }
 

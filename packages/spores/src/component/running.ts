@@ -1,5 +1,4 @@
-import type { DrainHooks, RunningComponent, SharedState } from '@mycelium/component'
-import type { NetworkId } from '@mycelium/identity'
+import type { DrainHooks, RunningComponent, StateService } from '@mycelium/component'
 import type { Primary, WithKeySpaces } from '../primary.ts'
 import type { Registry } from '../registry.ts'
 import type { CommandResult } from './commands.ts'
@@ -15,17 +14,14 @@ import { askState, describeFailure } from './state-trouble.ts'
 import type { STATE_COMMANDS } from './commands.ts'
 
 /**
- * The context that `needs: ['state']` adds: `SharedState` plus what is specific to this package.
+ * The context that `needs: ['state']` adds: `StateService` plus what is specific to this package.
  */
-export interface PrimaryState extends SharedState {
+export interface PrimaryState extends StateService {
   readonly primary: Primary
-  readonly network: NetworkId
   /** The lease listener, under its released key. */
   readonly leaseDoor: Pick<LeaseListener, 'serve'>
   readonly keptPlaces: KeptPlaces
   readonly listLeases: () => Promise<CommandResult<'lease.list'>>
-  /** Runs `ask`. If it fails for lack of a quorum, the error says so and how to fix it. */
-  readonly askState: <Result>(ask: () => Promise<Result>) => Promise<Result>
 }
 
 /** What `needs: ['state']` adds for the services component. */

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { shareKey } from '@mycelium/component/records'
 import { createMembership } from '@mycelium/identity'
 import { createMemoryStore } from '@mycelium/identity/testing'
 import type { MessageTransport, NodeId } from '@mycelium/interface'
@@ -10,7 +11,7 @@ import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished } from 'vitest'
 import { RACE_MS_MAX, RACES_MAX } from '../../src/component/witness/constants.ts'
 import { Races } from '../../src/component/witness/races.ts'
-import { sealLogin } from '../../src/component/witness/store.ts'
+import { WITNESS_LOGIN } from '../../src/component/witness/secret.ts'
 
 const OTHER = 'other' as NodeId
 const OPENED = '{"hasSubfolders":true}'
@@ -47,7 +48,8 @@ it('runs a witness race test only for authorities, and touches only its files', 
 
 it("does not use one witness's credentials at another", async () => {
   const { ask, open, node } = await racer()
-  const sealed = sealLogin({ user: 'me', password: 'made-up' }, `${open.url}/other`, [node])[node]
+  const purpose = WITNESS_LOGIN.spec.purposeOf({ url: `${open.url}/other` })
+  const sealed = shareKey(Buffer.from('me\nmade-up'), { purpose, copies: {} }, [node])[node]
   expect(await ask('1', { ...open, sealed })).toContain('for another node or purpose')
 })
 

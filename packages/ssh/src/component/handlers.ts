@@ -1,4 +1,4 @@
-import { type Handlers, isFullNode, NEEDS_FULL_NODE, NotReadyError } from '@mycelium/component'
+import { type Handlers, NotReadyError, requireFullNode } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { readPublicKey } from '@mycelium/component/ssh-key'
 import { SSH_KEY } from '../constants.ts'
@@ -19,8 +19,8 @@ export function sshHandlers(context: Context, server: Reconciler): Handlers<type
   const handler =
     <Given extends unknown[], Result>(work: (...given: Given) => Promise<Result>) =>
     (...given: Given): Promise<Result> => {
-      if (isFullNode(context)) return context.askState(() => work(...given))
-      throw new NotReadyError('only full nodes manage SSH', { fix: NEEDS_FULL_NODE })
+      requireFullNode(context, 'manage SSH')
+      return context.askState(() => work(...given))
     }
   return {
     'ssh.show': handler(async (_, options) =>

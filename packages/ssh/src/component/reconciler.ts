@@ -61,8 +61,8 @@ export class Reconciler {
   }
 
   async #reconcile(): Promise<void> {
-    const { store, access, isSelfRevoked, ports } = this.#context
-    const isDue = store.values.length > 0 && isFullNode(this.#context) && !isSelfRevoked?.()
+    const { store, access, ports } = this.#context
+    const isDue = store.values.length > 0 && isFullNode(this.#context)
     const ca = isDue ? access.authority.certificate : undefined
     if (ca !== this.#serving?.ca) await this.#close()
     if (ca === undefined) return

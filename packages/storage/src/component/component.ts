@@ -69,5 +69,6 @@ export const volumesComponent: Component = defineComponent({
         ? ['the data of volumes (start the daemon to see which)']
         : [],
   }),
+  loadSecret: async () => (await import('./secret.ts')).VOLUME_KEY,
   load: async () => (await import('./running.ts')).createVolumes,
 })

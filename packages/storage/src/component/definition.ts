@@ -4,13 +4,7 @@
  */
 import { nodeId, placementRules } from '@mycelium/component'
 import type { PlacementRules } from '@mycelium/component/core'
-import {
-  jsonCodec,
-  openSharedKey,
-  type RecordCodec,
-  type SharedKey,
-  shareKey,
-} from '@mycelium/component/records'
+import { jsonCodec, type RecordCodec } from '@mycelium/component/records'
 import * as z from 'zod'
 import { COPIES_MAX } from '../constants.ts'
 import { DATA_CLASSES, scrubResult, volumeName } from './commands.ts'
@@ -70,31 +64,4 @@ export function withVersion(volume: VolumeDefinition): VolumeDefinition {
 /** Returns all ids under which the engines store data of the volume, its own last. */
 export function idsOf({ id, move, unusedId }: VolumeDefinition): string[] {
   return [move?.id, unusedId, id].filter((one) => one !== undefined)
-}
-
-export interface KeyHolder {
-  readonly self: string
-  readonly seed: Uint8Array
-}
-
-function sharedKeyOf({ id, keys = {} }: VolumeDefinition): SharedKey {
-  return { purpose: `key of volume ${id}`, copies: keys }
-}
-
-/**
- * Returns the volume's key, or undefined if it is not encrypted.
- * @throws {NotReadyError} the key is not sealed for this node
- */
-export function keyOf(definition: VolumeDefinition, holder: KeyHolder): Uint8Array | undefined {
-  if (definition.keys === undefined) return undefined
-  return openSharedKey(sharedKeyOf(definition), holder, `volume ${definition.name}`)
-}
-
-/** Returns the definition with the key sealed for exactly these nodes. */
-export function sealedFor(
-  definition: VolumeDefinition,
-  key: Uint8Array,
-  nodes: readonly string[],
-): VolumeDefinition {
-  return { ...definition, keys: shareKey(key, sharedKeyOf(definition), nodes) }
 }

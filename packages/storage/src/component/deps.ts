@@ -1,8 +1,8 @@
+import type { SecretDeps } from '@mycelium/component/records'
 import type { Clock, Logger, NodeId, Random } from '@mycelium/interface'
 import type { NodeEngine } from './node-engine.ts'
 import type { CephAccess } from './ceph-provider.ts'
 import type { EngineName } from './commands.ts'
-import type { KeyHolder } from './definition.ts'
 import type { LeaseHolderClient } from './lease-holder-client.ts'
 import type { Members } from './members.ts'
 import type { OpenVolumes } from './open-volumes.ts'
@@ -11,7 +11,7 @@ import type { ReplicaChecks } from './replica-checks.ts'
 import type { VolumeStore } from './store.ts'
 
 /** The parts of a node that its commands and background loops for volumes share. */
-export interface HandlersDeps extends KeyHolder {
+export interface HandlersDeps extends SecretDeps {
   readonly self: NodeId
   readonly clock: Clock
   readonly random: Random

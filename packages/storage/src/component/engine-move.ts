@@ -14,9 +14,10 @@ import { copyOn, type VolumeRecord } from '../core/record.ts'
 import { takenSnapshots } from '../core/snapshot-list.ts'
 import { findVolume, holdVolume, refuseUnfilled } from './access.ts'
 import type { EngineName } from './commands.ts'
-import { keyOf, sealedFor, type VolumeDefinition, withVersion } from './definition.ts'
+import { type VolumeDefinition, withVersion } from './definition.ts'
 import type { HandlersDeps } from './deps.ts'
 import { placeFirstReplicas } from './first-replicas.ts'
+import { openVolumeKey, VOLUME_KEY } from './secret.ts'
 import { refuseSecondChange } from './snapshots/rollback.ts'
 import { engineOf, isOnCeph, newVolumeId } from './volume-id.ts'
 
@@ -78,7 +79,7 @@ async function moveVolume(
 ): Promise<void> {
   const { volume, record } = await findVolume(deps, name, signal)
   await refuseUnmovable(deps, volume, record, signal)
-  const key = keyOf(volume, deps)
+  const key = openVolumeKey(deps, volume)
   const opening = { ...(key && { key }), ttlMs: MOVE_TTL_MS, signal }
   await using source = await holdVolume(deps, volume, opening)
   const { sizeBytes } = source.volume
@@ -115,10 +116,12 @@ async function moveVolume(
     await copyData(source.volume, target.volume, { fromBytes, onFlushed, signal })
     await awaitReplicas(deps, moved, { least: needed, isOpen: true }, signal)
   }
-  await update(({ move: _, snapshots: __, scrub: ___, keys, ...now }) => {
+  await update((previous) => {
+    const { move: _, snapshots: __, scrub: ___, ...now } = previous
     const next = { ...now, id: move.id, unusedId: now.id }
     // A sealed key is bound to the id.
-    return key ? sealedFor(next, key, Object.keys(keys ?? {})) : next
+    const holders = VOLUME_KEY.holdersOf(previous)
+    return key ? VOLUME_KEY.seal(deps, next, key, { previous, holders }) : next
   })
 }
 

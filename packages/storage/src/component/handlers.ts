@@ -22,12 +22,13 @@ import {
   signalOf,
 } from './access.ts'
 import { type EngineName, scrubResult, VOLUME_COMMANDS, type VolumeView } from './commands.ts'
-import { idsOf, keyOf, sealedFor, type VolumeDefinition, withRules } from './definition.ts'
+import { idsOf, type VolumeDefinition, withRules } from './definition.ts'
 import type { HandlersDeps } from './deps.ts'
 import { describeVolume } from './describe.ts'
 import { changeEngine } from './engine-move.ts'
 import { placeFirstReplicas } from './first-replicas.ts'
 import { promoteStaleReplica, lostWith } from './losses.ts'
+import { openVolumeKey, VOLUME_KEY } from './secret.ts'
 import { renderSize } from './sizes.ts'
 import { afterRollback, refuseRewriting } from './snapshots/rollback.ts'
 import type { FillDisk } from './snapshots/types.ts'
@@ -92,7 +93,7 @@ export class Handlers implements Volumes {
     )
     const isSecret = input.encrypt || dataClass === 'critical' || dataClass === 'sensitive'
     const key = isSecret ? randomBytes(KEY_BYTES) : undefined
-    const volume = key ? sealedFor(plain, key, members.usersOf(plain)) : plain
+    const volume = key ? VOLUME_KEY.seal(this.#deps, plain, key) : plain
     await definitions.create({ ...volume, ...(fill && { isFilling: true }) }, { signal })
     try {
       const nodes = await placeFirstReplicas(this.#deps, volume, { sizeBytes, needed }, signal)
@@ -112,7 +113,7 @@ export class Handlers implements Volumes {
   }
 
   async #fill(volume: VolumeDefinition, fill: FillDisk, signal: AbortSignal): Promise<void> {
-    const key = keyOf(volume, this.#deps)
+    const key = openVolumeKey(this.#deps, volume)
     await using held = await holdVolume(this.#deps, volume, { ...(key && { key }), signal })
     await unlessAborted(fill(held.volume), signal)
     await held.volume.flush({ signal })
@@ -134,7 +135,7 @@ export class Handlers implements Volumes {
   }
 
   async change(name: string, change: VolumeChange, options?: AbortOptions): Promise<void> {
-    const { self, definitions, members } = this.#deps
+    const { definitions, members } = this.#deps
     const signal = asAuthority(this.#deps, options)
     const input = VOLUME_COMMANDS['volume.change'].input.parse({ ...change, name })
     const { volume, record } = await findVolume(this.#deps, name, signal, { needsCopy: false })
@@ -143,8 +144,8 @@ export class Handlers implements Volumes {
     const changed = (now: VolumeDefinition): VolumeDefinition => {
       const { copies = now.copies, on = now.on, allow = now.allow, rules = now.rules } = input
       const next = withRules({ ...now, copies, on, allow }, rules)
-      const key = now.keys?.[self] === undefined ? undefined : keyOf(now, this.#deps)
-      return key ? sealedFor(next, key, members.usersOf(next)) : next
+      if (!VOLUME_KEY.isHeld(this.#deps, next)) return next
+      return VOLUME_KEY.share(this.#deps, next, members.usersOf(next))
     }
     if (volume.version === 1) await this.#refuseOutdated(changed(volume), signal)
     if (!isDeepStrictEqual(changed(volume), volume))
@@ -220,7 +221,7 @@ export class Handlers implements Volumes {
     }
     if ((options.resume ?? record.continuity) !== record.continuity)
       throw new StorageWritesLostError(name)
-    const key = keyOf(volume, this.#deps)
+    const key = openVolumeKey(this.#deps, volume)
     const acquire = (until: AbortSignal) => holders.acquire(volume, options, until)
     const open = async (lease: FencingLease, until: AbortSignal): Promise<UsedVolume> => {
       await refuseRewriting(this.#deps, volume, until)

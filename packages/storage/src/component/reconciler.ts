@@ -1,5 +1,4 @@
 import { ReconcileLoop } from '@mycelium/component'
-import { keyHolders } from '@mycelium/component/records'
 import type { NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
 import { type CheckedCopy, type CheckedRecord, isAnswering } from '../core/findings.ts'
@@ -14,7 +13,7 @@ import {
 } from '../core/plan-volume.ts'
 import { copyOn, isInSync } from '../core/record.ts'
 import type { VolumeView } from './commands.ts'
-import { keyOf, sealedFor, type VolumeDefinition } from './definition.ts'
+import type { VolumeDefinition } from './definition.ts'
 import { describeVolume } from './describe.ts'
 import type { HandlersDeps } from './deps.ts'
 import type { LeaseState } from './lease-state.ts'
@@ -253,7 +252,6 @@ export class Reconciler {
     // Never start a job on a cached record.
     if (maintenance && isAtRest) this.#readAt = -Infinity
     else if (maintenance && this.#job === undefined && this.#isRested()) this.#begin(maintenance)
-    if (isAuthority) await this.#shareKey(signal)
     // Nothing announces that a node has room again, so a search for one goes on.
     const isSearching = clock.now() - (this.#measured?.at ?? -Infinity) < IDLE_MS
     this.#isIdle = isHealthy && !maintenance && !this.#job && !isSearching
@@ -261,11 +259,10 @@ export class Reconciler {
 
   /** Runs a pass on a node that does not monitor the volume. */
   async #follow(signal: AbortSignal): Promise<void> {
-    const { self, clock, members } = this.#deps
+    const { clock } = this.#deps
     this.#job?.end.abort()
     if (clock.now() - this.#readAt < UNMONITORED_MS) return
     await this.#read(signal)
-    if (members.authorities.includes(self)) await this.#shareKey(signal)
   }
 
   #isRested(): boolean {
@@ -342,23 +339,6 @@ export class Reconciler {
       }
     }
     this.#job = { plan, end, done: work() }
-  }
-
-  /**
-   * Seals the key for new users. It takes the key only from removed nodes, because this node may
-   * not know of a new authority yet.
-   */
-  async #shareKey(signal: AbortSignal): Promise<void> {
-    const { self, definitions, members } = this.#deps
-    const hasKey = ({ keys = {} }: VolumeDefinition): string[] => Object.keys(keys).sort()
-    const due = (volume: VolumeDefinition): string[] =>
-      keyHolders(volume.keys ?? {}, members.usersOf(volume), (node) =>
-        members.isRemoved(node),
-      ).sort()
-    const { volume } = this
-    if (!hasKey(volume).includes(self) || due(volume).join() === hasKey(volume).join()) return
-    const key = keyOf(volume, this.#deps)
-    if (key) await definitions.change(volume, (now) => sealedFor(now, key, due(now)), { signal })
   }
 
   #logStateChange(): void {

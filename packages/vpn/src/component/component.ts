@@ -11,5 +11,6 @@ export const vpnComponent: Component = defineComponent({
   records: VPN_KEY,
   commands: VPN_COMMANDS,
   cli: addVpn,
+  loadSecret: async () => (await import('./secret.ts')).SERVER_KEY,
   load: async () => (await import('./running.ts')).createVpn,
 })

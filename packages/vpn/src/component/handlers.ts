@@ -4,10 +4,12 @@ import type { AbortOptions } from '@mycelium/interface'
 import { gatewaySubnetOverlapping, LAN_COMMANDS, vmSubnetsIn } from '@mycelium/vms'
 import { DEVICES_MAX, SUBNET_DEFAULT, VPN_KEY } from '../constants.ts'
 import { freeAddressIn, isDeviceSubnet, nameServerIn, parseEndpoint } from '../core/addresses.ts'
+import { createKeyPair } from '../key-pair.ts'
 import type { ServerView, VPN_COMMANDS } from './commands.ts'
 import type { Context } from './context.ts'
 import { devicesOf } from './permissions.ts'
 import type { Reconciler } from './reconciler.ts'
+import { SERVER_KEY } from './secret.ts'
 import type { ServerRecord, VpnStore } from './store.ts'
 
 type Deps = Context & { readonly store: VpnStore; readonly reconciler: Reconciler }
@@ -33,7 +35,9 @@ export function serverHandlers(deps: Deps): Omit<All, 'vpn.add' | 'vpn.remove'> 
         if (now?.subnet === subnet) return { value: { ...now, endpoint } }
         if (now) throw new ConflictError(`the VPN has the subnet ${now.subnet}: disable it first`)
         await checkNetwork(deps, subnet, options)
-        return { value: store.newRecord({ endpoint, subnet }) }
+        const { privateKey, publicKey } = createKeyPair()
+        const record = { version: 1, endpoint, subnet, publicKey, copies: {} } as const
+        return { value: SERVER_KEY.seal(deps, record, Buffer.from(privateKey, 'base64')) }
       }
       const { value } = await store.update(VPN_KEY, decide, options)
       await reconciler.untilHeld(options)

@@ -16,6 +16,7 @@ import { Holder } from './holder.ts'
 import { SightingExchange } from './peer-rpc.ts'
 import { devicesOf, resolverFor, type Target, targetsOf } from './permissions.ts'
 import { Readiness } from './readiness.ts'
+import { SERVER_KEY } from './secret.ts'
 import type { ServerRecord, VpnStore } from './store.ts'
 
 /** How often the packet filter gets the current grants and ports. */
@@ -142,7 +143,6 @@ export class Reconciler implements AsyncDisposable {
     }
     void this.#readiness.renew(signal)
     if (this.#holders.size > 0) await this.#context.access.accounts.tryRead()
-    await this.#store.reseal({ signal })
   }
 
   #whyNot(): string | undefined {
@@ -163,7 +163,8 @@ export class Reconciler implements AsyncDisposable {
   }
 
   #settingsOf(record: ServerRecord) {
-    return { subnet: record.subnet, privateKey: this.#store.privateKeyOf(record) }
+    const privateKey = SERVER_KEY.open(this.#context, record).toString('base64')
+    return { subnet: record.subnet, privateKey }
   }
 
   #hold(init: VirtualIpInit): VirtualIp {

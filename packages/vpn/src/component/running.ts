@@ -4,11 +4,11 @@ import type { VPN_COMMANDS } from './commands.ts'
 import type { Context } from './context.ts'
 import { deviceHandlers, serverHandlers } from './handlers.ts'
 import { Reconciler } from './reconciler.ts'
-import { VpnStore } from './store.ts'
+import { createStore } from './store.ts'
 
 /** Creates the running component. */
 export function createVpn(context: Context): RunningComponent<typeof VPN_COMMANDS> {
-  const store = new VpnStore(context)
+  const store = createStore(context)
   const reconciler = new Reconciler(context, store)
   const deps = { ...context, store, reconciler }
   return {

@@ -13,6 +13,7 @@ import { readOverview } from '../describe.ts'
 import { hasDisk, parseManifest } from '../manifest.ts'
 import { withRunLock } from '../run/run.ts'
 import { removeBackupSnapshots } from '../run/save.ts'
+import { REPOSITORY, TARGET_SECRET } from '../secret.ts'
 import type { Target } from '../store.ts'
 import { listSubjects } from '../subjects.ts'
 import { RepositoryWorker } from '../worker/client.ts'
@@ -57,10 +58,13 @@ export async function setTarget(
       weeks = kept.keep.weeks,
       months = kept.keep.months,
     } = wishes.keep ?? {}
-    const keys = sealAccess(context, { ...kept, keys: {} }, opened)
+    const isOldPassphrase =
+      now &&
+      TARGET_SECRET.isHeld(context, now) &&
+      openAccess(context, now).passphrase === passphrase
+    const replaced = isNew && !isOldPassphrase ? [REPOSITORY] : []
     return {
-      ...kept,
-      keys,
+      ...sealAccess(context, kept, opened, { previous: now, replaced }),
       node: fresh.node,
       at,
       timeZone,
@@ -78,12 +82,13 @@ export function newTarget(context: Context, opened: Access, before: Target | und
   const { at, keep, bytesPerSecondMax } = before ?? DEFAULTS
   const timeZone = before?.timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC'
   const revision = randomBytes(8).toString('hex')
-  return {
+  const target: Target = {
     ...{ version: 1, url: opened.url, revision, at, timeZone, keep, bytesPerSecondMax },
     ...{ since: Math.floor(clock.unixMs()), node: membership.node, isPaused: false },
     keptIds: before?.keptIds,
-    keys: sealAccess(context, { revision, keys: {} }, opened),
+    keys: {},
   }
+  return sealAccess(context, target, opened, { previous: before })
 }
 
 export async function pause(

@@ -1,5 +1,6 @@
 /** Backs up projects, VMs and volumes, and then the network's own state. */
 import { randomBytes } from 'node:crypto'
+import { NotReadyError } from '@mycelium/component'
 import type { BlockVolume } from '@mycelium/interface'
 import { renderSize } from '@mycelium/storage/component'
 import { DAY_MS, nightlyPart, withoutFuture } from '../../core/schedule.ts'
@@ -7,8 +8,10 @@ import { bytesAsVolume } from '../../read-only-volume.ts'
 import type { ByteRange } from '../../types.ts'
 import { NETWORK_KEY } from '../constants.ts'
 import type { Context } from '../context.ts'
+import { FINDINGS } from '../findings.ts'
 import { hasDisk, idOf, keyOf, type Manifest, nameOf, type Subject } from '../manifest.ts'
 import { reportProgress } from '../progress.ts'
+import { isExposed } from '../secret.ts'
 import type { Item, Target } from '../store.ts'
 import { listSubjects, snapshotsOf, withLanPorts } from '../subjects.ts'
 import type { WorkerRequests } from '../worker/requests.ts'
@@ -20,6 +23,7 @@ type Saved = NonNullable<Item['saved']>
 /** Backs up the chosen subjects and the network's state. It records each failure, and goes on. */
 export async function saveAll(run: Run, isChosen: (key: string) => boolean): Promise<void> {
   const { context } = run
+  refuseIfExposed(run)
   // The lock of a prune that was killed would keep backups out. A save reports a broken target.
   await run.worker.ask('unlock', {}).catch(() => run.signal.throwIfAborted())
   const subjects = await withLanPorts(context, await listSubjects(context, run), run)
@@ -39,6 +43,12 @@ export async function saveAll(run: Run, isChosen: (key: string) => boolean): Pro
   }
   await saveState()
   await context.store.removeItemsExcept([NETWORK_KEY, ...disks.map(keyOf)], run)
+}
+
+function refuseIfExposed({ context, target }: Run): void {
+  if (!isExposed(context, target)) return
+  const { message, fix } = FINDINGS['backup-exposed']()
+  throw new NotReadyError(message, { fix })
 }
 
 /** Keeps the last backup of what had a subject's name before, and forgets its outcomes. */
@@ -168,6 +178,8 @@ async function saveDisk(
   what: Pick<WorkerRequests['save'][0], 'name' | 'manifest' | 'time' | 'changed'>,
 ): Promise<Saved> {
   const { context, target, worker } = run
+  // A node may be revoked during a run.
+  refuseIfExposed(run)
   const onProgress = reportProgress(context, run, `saving ${what.name}`)
   const input = { ...what, sizeBytes: disk.sizeBytes, bytesPerSecondMax: target.bytesPerSecondMax }
   const { id, time, sentBytes } = await worker.transfer('save', input, { disk, onProgress })

@@ -1,7 +1,6 @@
 /** The daemon's part of a recovery across a bridge. */
 import { rm } from 'node:fs/promises'
 import type { AbortOptions } from '@mycelium/interface'
-import { fingerprintOfKey } from '../../keys.ts'
 import type { Context } from '../context.ts'
 import { withLink } from '../handlers/bridges.ts'
 import { withEntry } from '../handlers/entries.ts'
@@ -15,10 +14,7 @@ export async function adoptBridge(context: Context, options: AbortOptions): Prom
   if (text === undefined) return
   if (peer && named) {
     const [key, { bridge: name }] = [Buffer.from(text, 'base64'), named]
-    const link = {
-      ...{ fingerprint: fingerprintOfKey(key), copies: store.seal(key) },
-      ...{ peer: peer.fingerprint, addresses: [...peer.addresses] },
-    }
+    const link = store.linkWith(key, { peer: peer.fingerprint, addresses: [...peer.addresses] })
     const withImport = (one: BridgeRecord): BridgeRecord =>
       one.name !== name || one.imports.some((imported) => imported.name === named.name)
         ? one

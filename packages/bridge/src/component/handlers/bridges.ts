@@ -3,7 +3,7 @@ import { createHmac, randomUUID } from 'node:crypto'
 import { ConflictError, type InputOf, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { acceptInvitation } from '../../accept-invitation.ts'
-import { createBridgeKey, fingerprintOfKey } from '../../keys.ts'
+import { createBridgeKey } from '../../keys.ts'
 import { createInvitation, readToken } from '../../token.ts'
 import { parseAddress } from '../addresses.ts'
 import type { BridgeView, Commands, HandlersOf } from '../commands.ts'
@@ -62,7 +62,7 @@ async function invite(
   const expiresAt = Math.floor(clock.unixMs()) + input.ttlSeconds * 1_000
   const { token, invitation } = createInvitation({ key, addresses, expiresAt })
   const inviter = { port, invitation: { ...invitation } }
-  const link = { fingerprint: fingerprintOfKey(key), addresses, inviter, copies: store.seal(key) }
+  const link = store.linkWith(key, { addresses, inviter })
   withLink(before, input, link)
   if (port !== former?.inviter?.port) await checkFree({ host: access.listenHost, port })
   await store.changeAll((all) => withLink(all, input, link), options)
@@ -81,8 +81,7 @@ async function accept(
   const { fingerprint: peer, addresses } = readToken(token)
   // The key follows from the inviter's, so that this node can repeat an attempt that has spent it.
   const key = createHmac('sha256', seed).update(`key of a bridge\0${peer}`).digest()
-  const [fingerprint, copies] = [fingerprintOfKey(key), store.seal(key)]
-  const link = { fingerprint, peer, addresses: [...addresses], copies }
+  const link = store.linkWith(key, { peer, addresses: [...addresses] })
   withLink(await store.read(options), input, link)
   await acceptInvitation({ token, key }, options)
   await store.changeAll((all) => withLink(all, input, link), options)

@@ -9,7 +9,7 @@ import {
 } from '../../core/shares/share-mount.ts'
 import type { Input } from '../commands.ts'
 import type { Context, Lan } from '../context.ts'
-import { openLogin } from '../shares/sealed-password.ts'
+import { openLogin } from '../shares/secret.ts'
 import { ShareStore } from '../shares/store.ts'
 
 type Server = NonNullable<Lan['vms'][number]['outgoing']>[number]

@@ -1,13 +1,13 @@
 import { type Component, defineComponent } from '@mycelium/component'
 import { addShare } from './cli.ts'
-import { SHARE_COMMANDS, SHARES_PREFIX } from './commands.ts'
+import { SHARE_COMMANDS } from './commands.ts'
 
 /** Keeps the list of the NFS and SMB shares that projects can mount, and their credentials. */
 export const sharesComponent: Component = defineComponent({
   name: 'shares',
   needs: ['state'],
-  records: SHARES_PREFIX,
   commands: SHARE_COMMANDS,
   cli: addShare,
+  loadSecret: async () => (await import('./secret.ts')).SHARE_PASSWORD,
   load: async () => (await import('./running.ts')).createShares,
 })

@@ -14,7 +14,7 @@ import { formatShareUrl, parseShareUrl } from '../../core/shares/share-location.
 import { checkFullNode } from '../project-ca.ts'
 import type { ProjectRecord, ProjectStore } from '../store.ts'
 import type { ShareCommands, ShareView } from './commands.ts'
-import { withSealedPassword } from './sealed-password.ts'
+import { SHARE_PASSWORD } from './secret.ts'
 import type { ShareRecord, ShareStore } from './store.ts'
 
 export interface SharesContext extends NodeContext, PrimaryState {
@@ -45,16 +45,16 @@ export async function add(
   const address = await resolveServer(location.host)
   const revision = randomBytes(4).toString('hex')
   const open: ShareRecord = { version: 1, name, revision, ...location, address, keys: {} }
-  const share = login
-    ? withSealedPassword(context, { ...open, user: login.user }, login.password)
-    : open
-  const replaced = (now: ShareRecord | undefined): ShareRecord => {
-    if (now === undefined || replace) return share
-    throw new ConflictError(
-      `the share ${name} is ${formatShareUrl(now)} already. To do: give --replace, or another name`,
-    )
+  const replaced = (previous: ShareRecord | undefined): ShareRecord => {
+    if (previous !== undefined && !replace) {
+      const taken = `the share ${name} is ${formatShareUrl(previous)} already`
+      throw new ConflictError(`${taken}. To do: give --replace, or another name`)
+    }
+    if (!login) return open
+    const password = Buffer.from(login.password)
+    return SHARE_PASSWORD.seal(context, { ...open, user: login.user }, password, { previous })
   }
-  await context.shares.replace(name, replaced, options)
+  const share = await context.shares.replace(name, replaced, options)
   return { share: viewOf(share, await context.projects.list(options)) }
 }
 

@@ -12,5 +12,6 @@ export const alertsComponent: Component = defineComponent({
   settings: ALERT_SETTINGS,
   commands: ALERT_COMMANDS,
   cli: addAlert,
+  loadSecret: async () => (await import('./secret.ts')).TARGET_SECRET,
   load: async () => (await import('./running.ts')).createAlerts,
 })

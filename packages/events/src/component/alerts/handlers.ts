@@ -2,9 +2,8 @@ import { randomUUID } from 'node:crypto'
 import {
   ConflictError,
   type Handlers,
-  isFullNode,
-  NEEDS_FULL_NODE,
   NotReadyError,
+  requireFullNode,
   type ResultOf,
   UsageError,
 } from '@mycelium/component'
@@ -15,15 +14,16 @@ import { testMessage } from '../../core/alert-message.ts'
 import type { ALERT_COMMANDS, Target } from './commands.ts'
 import { checkTarget, deliver } from './deliver.ts'
 import { readOverview } from './describe.ts'
-import { type AlertsContext, openTarget, type Receiver, sealTarget } from './store.ts'
+import { TARGET_SECRET } from './secret.ts'
+import { type AlertsContext, openTarget, type Receiver } from './store.ts'
 
 type Commands = typeof ALERT_COMMANDS
 
 export function handlersOf(context: AlertsContext, stopped: AbortSignal): Handlers<Commands> {
   const { askState } = context
   const onFullNode = <Result>(work: () => Promise<Result>): Promise<Result> => {
-    if (isFullNode(context)) return askState(work)
-    throw new NotReadyError('only full nodes send alerts', { fix: NEEDS_FULL_NODE })
+    requireFullNode(context, 'send alerts')
+    return askState(work)
   }
   return {
     'alerts.add': (input, { signal = stopped }) => onFullNode(() => add(context, input, signal)),
@@ -64,11 +64,10 @@ async function add(
   await deliver(target, message, signal).catch((error: unknown) => {
     throw new NotReadyError(`${host} was not added, because the test failed: ${messageOf(error)}`)
   })
-  const id = randomUUID()
-  const sealed = sealTarget(context, { id, sealed: {} }, target)
+  const receiver = { name, id: randomUUID(), kind: target.kind, host, sealed: {}, open: [] }
   const created = (now: Receiver | undefined): Receiver => {
     if (now !== undefined) throw taken
-    return { name, id, kind: target.kind, host, sealed, open: [] }
+    return TARGET_SECRET.seal(context, receiver, Buffer.from(JSON.stringify(target)))
   }
   await context.receivers.replace(name, created, { signal })
   return {}

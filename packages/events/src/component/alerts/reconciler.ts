@@ -10,7 +10,7 @@ import { ownName } from '../context.ts'
 import { Announcer } from './announcer.ts'
 import { sendHeartbeat } from './deliver.ts'
 import { networkNameOf, readOverview } from './describe.ts'
-import { type AlertsContext, type Receiver, shareTargets } from './store.ts'
+import type { AlertsContext, Receiver } from './store.ts'
 
 /** The network is checked this many times per delay, and at least every `CHECK_MS_MAX`. */
 const CHECKS_PER_DELAY = 4
@@ -59,13 +59,12 @@ export class Reconciler {
   async #pass(): Promise<void> {
     const context = this.#context
     const canSend = context.receivers.all.some(({ sealed }) => context.membership.node in sealed)
-    if (!isFullNode(context) || !canSend || context.isSelfRevoked?.()) return await this.#resign()
+    if (!isFullNode(context) || !canSend) return await this.#resign()
     const hasSender = (await this.#contend()) && (!this.#term || (await this.#send(this.#term)))
     const name = ownName(context)
     const findings = hasSender ? [] : [noMajorityFinding(name)]
     const occasion = { network: networkNameOf(context), verdict: `${name} reaches a majority.` }
     this.#own.announce({ ...occasion, findings, isComplete: true }, this.#stopped)
-    if (hasSender) await this.#inTime((signal) => shareTargets(context, signal))
   }
 
   /** Takes the lease if it is free. Returns true if any node holds it. */

@@ -1,15 +1,10 @@
 /** The receivers of alerts in the shared state. Their targets are sealed for the full nodes. */
-import {
-  fullNodeHolders,
-  NamedStore,
-  openSharedKey,
-  type SharedKey,
-  shareKey,
-} from '@mycelium/component/records'
+import { NamedStore } from '@mycelium/component/records'
 import * as z from 'zod'
 import { RECEIVERS_PREFIX } from '../../constants.ts'
 import type { Context } from '../context.ts'
 import { target, type Target } from './commands.ts'
+import { TARGET_SECRET } from './secret.ts'
 
 const incident = z.object({
   id: z.string(),
@@ -30,8 +25,6 @@ const receiver = z.looseObject({
 })
 export type Receiver = z.output<typeof receiver>
 
-type Sealed = Pick<Receiver, 'id' | 'sealed'>
-
 export interface AlertsContext extends Context {
   readonly receivers: NamedStore<Receiver>
 }
@@ -40,31 +33,7 @@ export function createReceiverStore(context: Context): NamedStore<Receiver> {
   return new NamedStore(context, RECEIVERS_PREFIX, receiver)
 }
 
-/** Returns the copies of a target for all full nodes. Copies that exist are kept. */
-export function sealTarget({ membership }: Context, one: Sealed, secret: Target): Sealed['sealed'] {
-  const bytes = Buffer.from(JSON.stringify(secret))
-  return shareKey(bytes, sharedKeyOf(one), fullNodeHolders(membership, one.sealed))
-}
-
 /** @throws {NotReadyError} the target has not been sealed for this node yet */
-export function openTarget({ membership, seed }: Context, one: Receiver): Target {
-  const holder = { self: membership.node, seed }
-  const bytes = openSharedKey(sharedKeyOf(one), holder, `the receiver ${one.name}`)
-  return target.parse(JSON.parse(Buffer.from(bytes).toString()))
-}
-
-/** Seals the targets that this node can open for new full nodes, and drops revoked ones. */
-export async function shareTargets(context: AlertsContext, signal: AbortSignal): Promise<void> {
-  const { receivers, membership } = context
-  const isDue = ({ sealed }: Receiver): boolean =>
-    membership.node in sealed &&
-    fullNodeHolders(membership, sealed).join() !== Object.keys(sealed).join()
-  const shared = (now: Receiver | undefined): Receiver | undefined =>
-    now && { ...now, sealed: sealTarget(context, now, openTarget(context, now)) }
-  for (const { name } of receivers.all.filter(isDue))
-    await receivers.replace(name, shared, { signal })
-}
-
-function sharedKeyOf({ id, sealed }: Sealed): SharedKey {
-  return { purpose: `alert receiver ${id}`, copies: sealed }
+export function openTarget(context: Context, one: Receiver): Target {
+  return target.parse(JSON.parse(TARGET_SECRET.open(context, one).toString()))
 }

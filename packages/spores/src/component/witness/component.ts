@@ -24,5 +24,6 @@ export const placesComponent: Component = defineComponent({
         ),
       ]),
   },
+  loadSecret: async () => (await import('./secret.ts')).WITNESS_LOGIN,
   load: async () => (await import('./running.ts')).createWitnesses,
 })

@@ -11,7 +11,8 @@ import type { WitnessContext } from './context.ts'
 import { describeWitnesses } from './describe.ts'
 import type { KnownPlace } from './known-witness.ts'
 import type { Races } from './races.ts'
-import { idOf, openLogin, type PlaceRecord, putOf, sealLogin } from './store.ts'
+import { type WithLogins, WITNESS_LOGIN } from './secret.ts'
+import { idOf, type PlaceRecord, putOf } from './store.ts'
 
 type AddInput = InputOf<(typeof PLACE_COMMANDS)['place.add']>
 
@@ -29,14 +30,17 @@ export async function addWitness(
     throw new ConflictError(`there are ${WITNESSES_MAX} witnesses already: remove one`)
   }
   const replicas = replicasIn(context, await context.primary.members(options))
-  const logins = login && sealLogin(login, url, replicas.slice(0, LOGIN_HOLDERS_MAX))
   const known = context.keptPlaces.all.find((one) => one.id === id)?.record
+  const init = { previous: known, holders: replicas.slice(0, LOGIN_HOLDERS_MAX) }
+  const secret = login && Buffer.from(`${login.user}\n${login.password}`)
+  const sealed = secret ? WITNESS_LOGIN.seal(context, { url }, secret, init) : { url }
+  const { logins }: WithLogins = sealed
   const { why, node } = context.primary.status().pair?.limit ?? {}
   // A surviving machine must be able to update the credentials alone.
   const racers = known && why === 'alone' && node ? [node] : replicas.slice(0, 2)
   const { namesCount, serves } = await context.races.run({ url, logins }, racers, options)
   const success = [
-    putOf(context, { url, serves: { ...servesOf(known, replicas), ...serves }, logins }),
+    putOf(context, { ...sealed, serves: { ...servesOf(known, replicas), ...serves } }),
   ]
   await context.state.transact({ compare: [], success }, options)
   return { id, racers, namesCount, keepersCount: replicas.length }
@@ -66,32 +70,28 @@ export async function completeWitnesses(
 ): Promise<void> {
   if (!isFullNode(context)) return
   for (const known of context.keptPlaces.all) {
-    const news = { ...newLogins(context, known), ...(await newServes(context, known, options)) }
-    if (Object.keys(news).length === 0) continue
-    const put = putOf(context, { ...known.record, ...news })
+    const { record } = known
+    const holders = dueHoldersOf(context, record)
+    const isSealed = holders.join() === WITNESS_LOGIN.holdersOf(record).join()
+    const { serves = record.serves } = await newServes(context, known, options)
+    if (isSealed && serves === record.serves) continue
+    const sealed = isSealed ? record : WITNESS_LOGIN.share(context, record, holders)
+    const put = putOf(context, { ...sealed, serves })
     const compare = [{ key: put.key, value: Buffer.from(known.value, 'base64') }]
     await context.state.transact({ compare, success: [put] }, options)
   }
 }
 
-function newLogins(
-  context: WitnessContext,
-  { record: { url, logins = {} } }: KnownPlace,
-): Pick<PlaceRecord, 'logins'> {
-  const replicas = replicasIn(context, context.primary.status().view)
-  const kept = Object.entries(logins).filter(([node]) => replicas.includes(node as NodeId))
+function dueHoldersOf(context: WitnessContext, record: PlaceRecord): string[] {
+  const replicas: string[] = replicasIn(context, context.primary.status().view)
+  const holders = WITNESS_LOGIN.holdersOf(record)
+  const kept = holders.filter((node) => replicas.includes(node))
   const room = Math.max(0, LOGIN_HOLDERS_MAX - kept.length)
-  const lacking = replicas.filter((node) => !(node in logins)).slice(0, room)
-  const sealed = lacking.length > 0 ? logins[context.membership.node] : undefined
-  const login = openLogin({ url, sealed }, context.seed)
-  if (login !== undefined) {
-    return { logins: { ...Object.fromEntries(kept), ...sealLogin(login, url, lacking) } }
-  }
+  const lacking = replicas.filter((node) => !holders.includes(node)).slice(0, room)
+  if (lacking.length > 0 && WITNESS_LOGIN.isHeld(context, record)) return [...kept, ...lacking]
   // An authority keeps its copy while it is not a replica, because it may be the last one.
   const { authorities = [] } = context.membership.status().network ?? {}
-  const entitled = new Set<string>([...replicas, ...authorities])
-  const rest = Object.entries(logins).filter(([node]) => entitled.has(node))
-  return rest.length < Object.keys(logins).length ? { logins: Object.fromEntries(rest) } : {}
+  return holders.filter((node) => replicas.includes(node) || authorities.includes(node as NodeId))
 }
 
 async function newServes(

@@ -1,13 +1,14 @@
 /** A witness's record in the shared state: JSON, signed by an authority. */
 import { createHash } from 'node:crypto'
 import { type NodeContext, nodeId } from '@mycelium/component'
-import { jsonCodec, openKeyCopy, openRecord, shareKey } from '@mycelium/component/records'
+import { jsonCodec, openKeyCopy, openRecord } from '@mycelium/component/records'
 import { createCrypto, type NetworkId } from '@mycelium/identity'
 import type { Mutation, NodeId } from '@mycelium/interface'
 import type { PlaceLogin } from '@mycelium/places'
 import * as z from 'zod'
 import { putRecord } from '../../records.ts'
 import { WITNESSES_PREFIX } from './constants.ts'
+import { WITNESS_LOGIN } from './secret.ts'
 
 /** The schema is loose, so that rewriting a record keeps the fields of later versions. */
 const placeRecord = z.looseObject({
@@ -57,31 +58,13 @@ export function putOf(
   return putRecord({ clock, signer }, { network, key }, codec.encode(record))
 }
 
-/**
- * Seals credentials for these nodes. They are bound to the URL, so copying them into another record
- * cannot send them to another server.
- */
-export function sealLogin(
-  { user, password }: PlaceLogin,
-  url: string,
-  nodes: readonly NodeId[],
-): Record<string, string> {
-  const secret = Buffer.from(`${user}\n${password}`)
-  return shareKey(secret, { purpose: purposeOf(url), copies: {} }, nodes)
-}
-
 /** Opens this node's sealed credentials, if there are any. */
 export function openLogin(
   { url, sealed }: { readonly url: string; readonly sealed?: string | undefined },
   seed: Uint8Array,
 ): PlaceLogin | undefined {
   if (sealed === undefined) return undefined
-  const secret = openKeyCopy(sealed, { seed, purpose: purposeOf(url) })
+  const secret = openKeyCopy(sealed, { seed, purpose: WITNESS_LOGIN.spec.purposeOf({ url }) })
   const [user = '', password = ''] = Buffer.from(secret).toString().split('\n')
   return { user, password }
-}
-
-/** Returns the label that credentials are sealed under. Stored data depends on this exact text. */
-function purposeOf(url: string): string {
-  return `log-in of the place ${url}`
 }

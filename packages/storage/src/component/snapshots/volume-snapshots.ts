@@ -6,10 +6,11 @@ import type { VolumeRecord } from '../../core/record.ts'
 import { type SnapshotEntry, takenSnapshots } from '../../core/snapshot-list.ts'
 import type { VolumeSnapshot } from '../../snapshots/types.ts'
 import { asAuthority, findVolume, holdVolume, refuseUnfilled } from '../access.ts'
-import { keyOf, type VolumeDefinition } from '../definition.ts'
+import type { VolumeDefinition } from '../definition.ts'
 import type { HandlersDeps } from '../deps.ts'
 import { AGAIN_MS, PATIENCE_MS } from '../lease-holder-client.ts'
 import type { InUse } from '../open-volumes.ts'
+import { openVolumeKey } from '../secret.ts'
 import { renderSize } from '../sizes.ts'
 import { isOnCeph } from '../volume-id.ts'
 import {
@@ -269,7 +270,7 @@ export class VolumeSnapshots implements Snapshots {
   }
 
   #open({ volume, record, entry }: Located, signal: AbortSignal): Promise<OpenSnapshot> {
-    const key = keyOf(volume, this.#deps)
+    const key = openVolumeKey(this.#deps, volume)
     const on = nodesToRead(this.#deps, record)
     return this.#deps.engine.snapshots.open(volume.id, entry, { ...(key && { key }), on, signal })
   }

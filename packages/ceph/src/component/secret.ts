@@ -1,0 +1,20 @@
+import { SharedSecret } from '@mycelium/component/records'
+import { CEPH_KEY } from '@mycelium/storage/component'
+import type { ClusterRecord } from './store.ts'
+
+/** The key of the Ceph user. */
+export const USER_KEY: SharedSecret<ClusterRecord> = new SharedSecret({
+  records: CEPH_KEY,
+  field: 'keys',
+  purposeOf: ({ fsid }) => `key of Ceph ${fsid}`,
+  usersOf: ({ allow }, fullNodes) => [...fullNodes, ...allow],
+  owner: 'Ceph',
+  contents: {
+    'ceph-key': {
+      title: 'the key of the Ceph user',
+      fix:
+        'give another user to mycelium ceph add, restart the daemons that have volumes open, and ' +
+        'delete the former user',
+    },
+  },
+})

@@ -1,0 +1,35 @@
+/** The secrets that revoked nodes know, as people are told of them. */
+
+/** A summary names this many entries, and counts the rest. */
+const NAMES_MAX = 3
+
+/** A secret that is in use, with the revoked nodes that have had it. */
+export interface KnownSecret {
+  /** The `content`, and the `name` after a slash: `share-password/photos`. */
+  readonly id: string
+  /** Its kind, such as `share-password`. */
+  readonly content: string
+  readonly name?: string | undefined
+  readonly title: string
+  readonly fix: string
+  readonly nodes: string[]
+  /** True if one of the nodes was revoked as compromised. */
+  readonly isCompromised: boolean
+}
+
+/** Returns one item for each content, however many entries have it. */
+export function summarizeSecrets(
+  secrets: readonly KnownSecret[],
+): { readonly content: string; readonly what: string; readonly fix: string }[] {
+  const first = secrets.filter(
+    (one, at) => secrets.findIndex(({ content }) => content === one.content) === at,
+  )
+  return first.map(({ content, title, fix }) => {
+    const names = secrets.flatMap((one) => (one.content === content ? (one.name ?? []) : []))
+    const [only] = names
+    if (only === undefined) return { content, what: title, fix }
+    const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''
+    const what = `${title} (${names.slice(0, NAMES_MAX).join(', ')}${more})`
+    return { content, what, fix: names.length > 1 ? fix : fix.replaceAll(/\bNAME\b/g, () => only) }
+  })
+}

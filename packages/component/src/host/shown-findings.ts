@@ -1,0 +1,37 @@
+import type { MonotonicMs } from '@mycelium/interface'
+import type { Finding } from '../core/findings.ts'
+import type { Fault } from '../running-component.ts'
+
+/** A finding as `status` has it. */
+export type ShownFinding = Fault & { readonly isAdvice?: boolean }
+
+/** Decides which of the reported findings show: those that have lasted, and have no known cause. */
+export class ShownFindings {
+  /** Since when each finding with a delay has been reported, by its code and subject. */
+  #since = new Map<string, MonotonicMs>()
+
+  /** @param reported - all that the components report now, which includes each delayed one */
+  select(reported: readonly Finding[], now: MonotonicMs): Finding[] {
+    const delayed = reported.filter(({ kind }) => kind.delayMs).map(keyOf)
+    this.#since = new Map(delayed.map((key) => [key, this.#since.get(key) ?? now]))
+    const due = reported.filter(
+      (one) => now - (this.#since.get(keyOf(one)) ?? now) >= (one.kind.delayMs ?? 0),
+    )
+    const codes = new Set(due.map(({ name }) => name))
+    return due.filter(({ kind }) => !kind.dependsOn?.some((cause) => codes.has(cause)))
+  }
+}
+
+/** Returns true if all members are told of a finding. */
+export function isFault({ kind }: Finding): boolean {
+  return kind.scope === 'machine' && kind.severity !== 'advice'
+}
+
+export function withoutKind({ kind: { severity }, ...finding }: Finding): ShownFinding {
+  if (severity === 'warning') return finding
+  return { ...finding, ...(severity === 'advice' ? { isAdvice: true } : { isCritical: true }) }
+}
+
+function keyOf({ name, subject = '' }: Finding): string {
+  return `${name}/${subject}`
+}

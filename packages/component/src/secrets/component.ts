@@ -1,0 +1,13 @@
+import { type Component, defineComponent } from '../component.ts'
+import { addSecrets } from './cli.ts'
+import { SECRET_COMMANDS } from './commands.ts'
+
+/** Seals the secrets of all components for new full nodes, and reports what revoked nodes know. */
+export const secretsComponent: Component = defineComponent({
+  name: 'shared-secrets',
+  needs: ['state'],
+  starts: 'always',
+  commands: SECRET_COMMANDS,
+  cli: addSecrets,
+  load: async () => (await import('./running.ts')).createSecrets,
+})

@@ -1,0 +1,3 @@
+import type { NodeContext, StateService } from '../node-context.ts'
+
+export type Context = NodeContext & StateService

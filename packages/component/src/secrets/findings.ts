@@ -1,0 +1,11 @@
+import { defineFindings } from '../core/findings.ts'
+
+export const FINDINGS = defineFindings({
+  'secret-known': {
+    scope: 'network',
+    severity: 'warning',
+    subject: 'secret',
+    message: 'a revoked node knows {what}',
+    fix: '{fix}. To keep it: mycelium secrets accept {secret}',
+  },
+})

@@ -1,0 +1,53 @@
+import type { AbortOptions } from '@mycelium/interface'
+import { withTimeout } from '@mycelium/interface/system'
+import { type KnownSecret, summarizeSecrets } from '../core/known-secrets.ts'
+import { isFullNode } from '../full-node.ts'
+import type { RunningComponent } from '../running-component.ts'
+import type { SECRET_COMMANDS } from './commands.ts'
+import type { Context } from './context.ts'
+import { FINDINGS } from './findings.ts'
+import { accept, listKnown } from './handlers.ts'
+import { Reconciler } from './reconciler.ts'
+
+/** How long `revoke` waits for a majority, before it uses this node's copy of the records. */
+const READ_MS_MAX = 2_000
+/** How long a node that does not follow the records reports what it has read for a verdict. */
+const FRESH_MS = 10_000
+
+export function createSecrets(context: Context): RunningComponent<typeof SECRET_COMMANDS> {
+  const { clock, askState } = context
+  const reconciler = new Reconciler(context)
+  let read = { secrets: [] as readonly KnownSecret[], until: -Infinity }
+  const known = (): readonly KnownSecret[] => {
+    if (isFullNode(context)) return reconciler.known
+    return clock.now() < read.until ? read.secrets : []
+  }
+  const readOrCached = (options: AbortOptions): Promise<KnownSecret[]> =>
+    withTimeout({ clock, ms: READ_MS_MAX, ...options }, (signal) =>
+      listKnown(context, { signal }),
+    ).catch(() => reconciler.known)
+  return {
+    start: () => reconciler.start(),
+    handlers: {
+      'secrets.list': async (_, options) => ({
+        secrets: await askState(() => listKnown(context, options)),
+      }),
+      'secrets.accept': async (input, options) => ({
+        secrets: await askState(() => accept(context, input, options)),
+      }),
+    },
+    secretsKnownTo: async (node, options) =>
+      (await readOrCached(options)).filter(({ nodes }) => nodes.includes(node)),
+    // Secrets are no service, but the verdict includes their findings.
+    survey: async (options) => {
+      if (!isFullNode(context))
+        read = { secrets: await listKnown(context, options), until: clock.now() + FRESH_MS }
+      return []
+    },
+    findings: ({ isPoll }) =>
+      summarizeSecrets(isPoll ? [] : known()).map(({ content: secret, what, fix }) =>
+        FINDINGS['secret-known']({ secret, what, fix }),
+      ),
+    [Symbol.asyncDispose]: () => reconciler[Symbol.asyncDispose](),
+  }
+}
