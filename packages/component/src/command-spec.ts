@@ -26,7 +26,7 @@ export interface CommandSpec {
   readonly isAudited?: boolean
   /**
    * The input fields that the audit log also records. Everything else may be secret, so a failure
-   * is logged only by its code.
+   * is logged only by its code. Every built-in command that is audited declares them.
    */
   readonly auditedFields?: readonly string[]
   /**

@@ -29,6 +29,7 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'offline',
     isAudited: true,
+    auditedFields: ['name', 'nodeType', 'authorityThreshold'],
     input: z.lazy(() =>
       z.object({
         name,
@@ -44,6 +45,7 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'either',
     isAudited: true,
+    auditedFields: ['nodeType', 'roles', 'ttlSeconds'],
     input: z.lazy(() =>
       z.object({
         ttlSeconds: z.int().min(1).max(31_536_000).default(3_600),
@@ -68,6 +70,7 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'either',
     isAudited: true,
+    auditedFields: ['tokenId'],
     input: z.object({ tokenId: hex16 }),
     output: nothing,
   },
@@ -77,6 +80,7 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['nodeType', 'roles'],
     input: z.lazy(() =>
       z.object({
         nodeType: z.enum(NODE_TYPES).default('sclerotium-dedicated'),
@@ -93,6 +97,7 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'offline',
     isAudited: true,
+    auditedFields: [],
     waitsFor: 'a member of the network to answer',
     input: z.lazy(() => z.object({ token: z.string().max(4_096) })),
     output: identity,
@@ -102,6 +107,7 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'either',
     isAudited: true,
+    auditedFields: [],
     waitsFor: 'a member of the network to answer',
     // The node dials each address in the token, up to three times.
     silenceMs: 240_000,
@@ -131,6 +137,7 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['node', 'reason'],
     input: z.lazy(() => z.object({ node: nodeId, reason: reason.default('removed') })),
     /** `secrets` are those that the node knows, and that are still in use. */
     output: z.lazy(() => losses.unwrap().extend({ secrets: knownSecrets.optional() })),
@@ -140,6 +147,7 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'either',
     isAudited: true,
+    auditedFields: ['force'],
     waitsFor: 'the other members to take over from this node',
     // The node contacts the authorities one after another.
     silenceMs: 120_000,
@@ -158,6 +166,7 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'either',
     isAudited: true,
+    auditedFields: ['what', 'force'],
     waitsFor: 'the authorities',
     silenceMs: 120_000,
     input: z.lazy(() =>
@@ -176,6 +185,7 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'either',
     isAudited: true,
+    auditedFields: [],
     input: z.lazy(() =>
       z.object({ passphrase: z.string().min(8, 'must have 8 characters or more').max(1_024) }),
     ),
@@ -218,6 +228,7 @@ export const NODE_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['level'],
     input: z.lazy(() =>
       z.object({ level: z.enum(['trace', 'debug', 'info', 'warn', 'error']).optional() }),
     ),

@@ -8,6 +8,7 @@ export function createDispatcher(executor: Executor): Dispatcher {
   const { parts, history, tracer } = executor
   return {
     audit: parts.audit,
+    refusals: parts.refusals,
     command: (name) => (executor.composition?.() ?? parts.effective.composition).command(name),
     // Only the rules of built-in commands have been reviewed.
     ruleOf: (name) => BUILT_IN.commands.get(name)?.spec.access,

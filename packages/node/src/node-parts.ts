@@ -8,6 +8,7 @@ import {
   writeStateFile,
 } from '@mycelium/component'
 import { withPassphrase } from '@mycelium/component/cli'
+import { RefusalAudit } from '@mycelium/component/host'
 import { createSystemClock, createSystemRandom } from '@mycelium/fabric'
 import {
   type AuditEntry,
@@ -50,6 +51,7 @@ export interface NodeParts extends AsyncDisposable {
   readonly seed: Uint8Array
   readonly signer: Signer
   readonly audit: Pick<AuditLog, 'append' | 'flush' | 'metrics'>
+  readonly refusals: RefusalAudit
   readonly monitor: SecurityMonitor
   readonly auditFolder: string
 }
@@ -112,6 +114,7 @@ export async function openNodeParts(
     ? NO_AUDIT
     : opened.use(await openAudit(auditDeps, { folder: auditFolder, bytesMax }))
   if (!isReadOnly) await rm(former, { force: true })
+  const refusals = opened.use(new RefusalAudit({ clock, audit }))
   const monitor = createSecurityMonitor({ clock, audit })
   early.openedAs(monitor)
   const ends = opened.move()
@@ -123,6 +126,7 @@ export async function openNodeParts(
     seed,
     signer,
     audit,
+    refusals,
     monitor,
     auditFolder,
     [Symbol.asyncDispose]: async () => {

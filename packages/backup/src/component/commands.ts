@@ -100,7 +100,7 @@ const READ = { authority: 'read', where: 'daemon', silenceMs: 120_000 } as const
 const AUDITED = {
   where: 'daemon',
   isAudited: true,
-  auditedFields: ['name', 'names', 'as', 'snapshot'],
+  auditedFields: ['name', 'names', 'as', 'snapshot', 'id'],
 } as const
 /** These send `{ type: 'progress', line }` while they run. */
 const OPERATION = { ...AUDITED, authority: 'operate', isStreamed: true } as const

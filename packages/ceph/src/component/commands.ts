@@ -82,6 +82,7 @@ export const CEPH_COMMANDS = {
     ...WAITS,
     authority: 'admin',
     isAudited: true,
+    auditedFields: ['force'],
     input: z.lazy(() => z.object({ force: z.boolean().default(false) })),
     output: nothing,
   },

@@ -1,4 +1,4 @@
-import type { AuditSink } from '@mycelium/identity'
+import type { AuditEntry, AuditSink } from '@mycelium/identity'
 import { messageOf } from '@mycelium/interface/errors'
 import { unlessAborted } from '@mycelium/interface/system'
 import type { Conversation, HandlerOptions } from '../command-spec.ts'
@@ -7,14 +7,16 @@ import type { Component } from '../component.ts'
 import type { AccessRule } from '../core/access-rule.ts'
 import type { NodeNames } from '../core/node-names.ts'
 import { codeOf, ForbiddenError, UsageError } from '../errors.ts'
-import type { ActorOptions, RemoteCaller } from '../remote-caller.ts'
+import type { Actor, ActorOptions, Admission, RemoteCaller } from '../remote-caller.ts'
 import type { NodeCommand, OwnedCommand } from './checked-command.ts'
 import type { EventFeed } from './event-feed.ts'
 import { namedResult } from './named-result.ts'
+import type { RefusalAudit } from './refusal-audit.ts'
 
 /** The commands of a node, and where their calls are recorded. */
 export interface Dispatcher {
   readonly audit: AuditSink
+  readonly refusals: RefusalAudit
   /** @throws {UsageError} if the command does not exist */
   command(name: string): OwnedCommand
   /** Returns who may run a command from the network. Without a rule, nobody may. */
@@ -34,23 +36,62 @@ export interface ExecuteOptions extends HandlerOptions, ActorOptions {
   readonly request?: TracedCommand['request']
 }
 
-const eventOf = (name: string): string => `command:${name.replaceAll('.', '-')}`
+type Detail = Readonly<Record<string, string>>
+
+/** The name under which refusals on the local socket are summed. No person or key can have it. */
+const LOCAL_CALLER = '(local)'
+
+const isForbidden = (error: unknown): boolean => codeOf(error) === ForbiddenError.kind.code
+
+function entryOf(name: string, detail: Detail): AuditEntry {
+  const event = `command:${name.replaceAll('.', '-')}`
+  return { event, ...(Object.keys(detail).length > 0 && { detail }) }
+}
 
 /**
  * Authorizes, executes and audits a command. All commands go through this function. Rejects with
- * `ERR_NODE_FORBIDDEN` or the handler's error. `signal` only aborts work that benefits nobody but
- * the caller, such as remote work and measurements.
+ * `ERR_NODE_FORBIDDEN`, which is audited for any command, or the handler's error. `signal` only
+ * aborts work that benefits nobody but the caller, such as remote work and measurements.
  */
 export async function execute(
   dispatcher: Dispatcher,
   command: NodeCommand,
   { caller, ...options }: ExecuteOptions = {},
 ): Promise<unknown> {
-  if (caller === undefined) return await runAudited(dispatcher, command, options)
-  const rule = screen(dispatcher, command.name, caller)
-  using admission = await caller
-    .admit(rule, command.input)
-    .catch((error: unknown) => refuse(dispatcher, command.name, caller, error))
+  const admission = caller && (await admit(dispatcher, command, caller))
+  try {
+    return await (admission
+      ? runAdmitted(dispatcher, command, admission, options)
+      : runAudited(dispatcher, command, options))
+  } catch (error) {
+    if (!isForbidden(error)) throw error
+    const detail = detailOf(dispatcher, command, admission?.actor ?? options.actor)
+    return refuse(dispatcher, { name: command.name, caller, detail }, error)
+  } finally {
+    admission?.[Symbol.dispose]()
+  }
+}
+
+async function admit(
+  dispatcher: Dispatcher,
+  command: NodeCommand,
+  caller: RemoteCaller,
+): Promise<Admission> {
+  const { name, input } = command
+  const rule = screen(dispatcher, name, caller)
+  return await caller
+    .admit(rule, input)
+    .catch((error: unknown) =>
+      refuse(dispatcher, { name, caller, detail: detailOf(dispatcher, command) }, error),
+    )
+}
+
+async function runAdmitted(
+  dispatcher: Dispatcher,
+  command: NodeCommand,
+  admission: Admission,
+  options: Omit<ExecuteOptions, 'caller'>,
+): Promise<unknown> {
   const { actor, revoked } = admission
   const signal = AbortSignal.any([revoked, ...(options.signal ? [options.signal] : [])])
   const stream = options.conversation && { conversation: until(revoked, options.conversation) }
@@ -72,18 +113,46 @@ export function screen(dispatcher: Dispatcher, name: string, caller: RemoteCalle
     caller.screen(rule)
     return rule
   } catch (error) {
-    return refuse(dispatcher, name, caller, error)
+    return refuse(dispatcher, { name, caller }, error)
   }
 }
 
-function refuse({ audit }: Dispatcher, name: string, caller: RemoteCaller, error: unknown): never {
-  audit.append({
-    event: eventOf(name),
-    address: caller.address,
+interface Refused {
+  readonly name: string
+  readonly caller: RemoteCaller | undefined
+  readonly detail?: Detail
+}
+
+function refuse(
+  { refusals }: Dispatcher,
+  { name, caller, ...known }: Refused,
+  error: unknown,
+): never {
+  const detail: Detail = { ...known.detail, ...(caller && { caller: caller.name }) }
+  refusals.append(detail['caller'] ?? LOCAL_CALLER, {
+    ...entryOf(name, detail),
+    ...(caller && { address: caller.address }),
     reason: `refused: ${messageOf(error)}`,
-    detail: { caller: caller.name },
   })
   throw error
+}
+
+/** Returns the audited fields of a command's input, and for whom it runs. */
+function detailOf(dispatcher: Dispatcher, { name, input }: NodeCommand, actor?: Actor): Detail {
+  const { auditedFields = [] } = dispatcher.command(name).spec
+  const { name: caller, target, namespace } = actor ?? {}
+  const fields = [
+    ...Object.entries(input).filter(([key]) => auditedFields.includes(key)),
+    ...Object.entries({ caller, target, namespace }).filter(([, value]) => value),
+  ]
+  return Object.fromEntries(
+    fields.flatMap(([key, value]) => (value === undefined ? [] : [[key, textOf(value)]])),
+  )
+}
+
+function textOf(value: unknown): string {
+  if (Array.isArray(value)) return value.map(textOf).join()
+  return typeof value === 'object' ? JSON.stringify(value) : `${value as string}`
 }
 
 /** Returns a stream that carries nothing after a revocation, even if its handler goes on. */
@@ -106,17 +175,11 @@ async function runAudited(
   const { name, input } = command
   const { audit } = dispatcher
   const { spec, owner } = dispatcher.command(name)
-  const event = eventOf(name)
   if (spec.isStreamed && options.conversation === undefined) {
     throw new UsageError(`${name} is streamed: it takes CONNECT, not POST`)
   }
-  const fields = Object.entries(input as object).filter(([key]) =>
-    spec.auditedFields?.includes(key),
-  )
-  const { name: caller, target, namespace } = options.actor ?? {}
-  fields.push(...Object.entries({ caller, target, namespace }).filter(([, value]) => value))
-  const detail = Object.fromEntries(fields.map(([key, value]) => [key, String(value)]))
-  const entry = { event, ...(fields.length > 0 && { detail }) }
+  const detail = detailOf(dispatcher, command, options.actor)
+  const entry = entryOf(name, detail)
   // A stream may outlast the daemon, so its start is audited too.
   if (spec.isAudited && spec.isStreamed) audit.append({ ...entry, reason: 'begun' })
   const run = async (): Promise<unknown> => await dispatcher.call(owner, command, options)
@@ -128,7 +191,9 @@ async function runAudited(
   } catch (error) {
     const message = messageOf(error)
     const reason = spec.auditedFields ? codeOf(error) : message
-    if (spec.isAudited) audit.append({ ...entry, reason: `failed: ${reason}` })
+    // `execute` audits a refusal.
+    if (spec.isAudited && !isForbidden(error))
+      audit.append({ ...entry, reason: `failed: ${reason}` })
     throw error
   }
 }

@@ -11,6 +11,7 @@ import { checkedCommand } from '../host/checked-command.ts'
 import { ComponentHost } from '../host/component-host.ts'
 import { EventFeed } from '../host/event-feed.ts'
 import { type Dispatcher, execute, type ExecuteOptions } from '../host/execute.ts'
+import { RefusalAudit } from '../host/refusal-audit.ts'
 import type { MemberStatus } from '../node-commands.ts'
 import type { NodeContext } from '../node-context.ts'
 import type { Paths } from '../paths.ts'
@@ -43,12 +44,14 @@ export class NodeRun implements AsyncDisposable {
   readonly #components: readonly Component[]
   readonly #history: EventFeed
   readonly #host: ComponentHost
+  readonly #refusals: RefusalAudit
 
   constructor(deps: NodeRunDeps) {
     const { clock, logger, membership, composition } = deps
     const connection = deps.links.open(membership.node)
     this.connection = connection
     this.#deps = deps
+    this.#refusals = new RefusalAudit(deps)
     this.#components = [createStateComponent({ ...deps, connection }), ...composition.components]
     this.#history = new EventFeed(logger, membership.node)
     this.#history.follow(deps.onEvent)
@@ -79,6 +82,7 @@ export class NodeRun implements AsyncDisposable {
       throw new UsageError(`${name} works only without a daemon`)
     const dispatcher: Dispatcher = {
       audit,
+      refusals: this.#refusals,
       command: () => owned,
       ruleOf: () => owned.spec.access,
       call: (...args) => this.#host.call(...args),
@@ -113,6 +117,7 @@ export class NodeRun implements AsyncDisposable {
     // The connection ends first, so that no component tells others of its end or waits for them.
     await this.connection.close()
     await this.#host[Symbol.asyncDispose]()
+    this.#refusals[Symbol.dispose]()
   }
 
   #createContext({ name, words }: Component): NodeContext {

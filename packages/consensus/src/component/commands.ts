@@ -57,6 +57,7 @@ const VOTING = {
   authority: 'admin',
   where: 'daemon',
   isAudited: true,
+  auditedFields: ['id', 'without'],
   silenceMs: FOUNDING_SILENCE_MS,
   output: z.lazy(() => z.object({ proposal, status: logStatus })),
 } as const

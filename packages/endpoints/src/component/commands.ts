@@ -45,6 +45,7 @@ export const ENDPOINTS_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['service', 'listen', 'protocol'],
     input: z.lazy(() =>
       z.object({
         service: serviceName,
@@ -69,6 +70,7 @@ export const ENDPOINTS_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['id'],
     input: z.lazy(() => z.object({ id: z.string().max(16) })),
     output: nothing,
   },

@@ -69,6 +69,7 @@ export const HTTPS_COMMANDS = {
   },
   'domain.remove': {
     ...CHANGE,
+    auditedFields: [],
     summary: 'Forget the domain and the credentials of its DNS provider',
     access: { role: 'admin', on: 'network' },
     input: nothing,
@@ -84,6 +85,7 @@ export const HTTPS_COMMANDS = {
   },
   'https.renew': {
     ...CHANGE,
+    auditedFields: ['name'],
     summary: 'Give a project new keys and certificates now',
     access: { role: 'admin', on: { field: 'name' } },
     waitsFor: 'the certificates',

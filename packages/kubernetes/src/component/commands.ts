@@ -97,6 +97,7 @@ export const KUBERNETES_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: [],
     input: z.lazy(() =>
       z.object({
         server: z.url({ protocol: /^https$/, error: 'must be like https://HOST:6443' }).optional(),

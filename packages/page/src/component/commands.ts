@@ -22,7 +22,13 @@ const view = z.lazy(() =>
   }),
 )
 
-const CHANGE = { authority: 'admin', where: 'daemon', isAudited: true, silenceMs: 40_000 } as const
+const CHANGE = {
+  authority: 'admin',
+  where: 'daemon',
+  isAudited: true,
+  auditedFields: [],
+  silenceMs: 40_000,
+} as const
 const ADMIN = { ...CHANGE, access: { role: 'admin', on: 'network' }, output: view } as const
 const READ = { authority: 'read', where: 'daemon', input: nothing } as const
 const SELF = { role: 'read', on: 'self' } as const

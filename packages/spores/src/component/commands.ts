@@ -161,6 +161,7 @@ export const STATE_COMMANDS = {
     authority: 'admin',
     where: 'offline',
     isAudited: true,
+    auditedFields: [],
     /** The backup is in Base64. Without one, this node's own replica is restored. */
     input: z.lazy(() => z.object({ backup: z.string().optional() })),
     output: z.lazy(() =>
@@ -227,6 +228,7 @@ export const STATE_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['change', 'node'],
     waitsFor: 'a majority of the voters',
     input: z.lazy(() =>
       z.object({ change: z.enum(['add', 'promote', 'demote', 'remove']), node: nodeId }),

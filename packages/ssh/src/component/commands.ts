@@ -22,7 +22,7 @@ const key = z.lazy(() => z.object({ name: z.string(), fingerprint: z.string() })
 /** The handlers of keys limit all but the admins of the network to their own. */
 const ANYONE = { where: 'daemon', access: { role: 'read', on: 'anywhere' } } as const
 const READ = { ...ANYONE, authority: 'read', input: nothing } as const
-const CHANGE = { ...ANYONE, authority: 'admin', isAudited: true } as const
+const CHANGE = { ...ANYONE, authority: 'admin', isAudited: true, auditedFields: [] } as const
 const SWITCH = {
   ...CHANGE,
   access: { role: 'admin', on: 'network' },

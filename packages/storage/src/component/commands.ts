@@ -103,6 +103,7 @@ const CHANGES = {
   authority: 'operate',
   where: 'daemon',
   isAudited: true,
+  auditedFields: ['name', 'copies', 'on', 'sizeBytes', 'engine', 'from'],
   silenceMs: LEASE_MS,
 } as const
 

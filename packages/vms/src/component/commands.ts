@@ -53,6 +53,7 @@ export const VM_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['name', 'image'],
     waitsFor: 'the VM to be created and to start',
     // It may first download the guest's packages and write gigabytes to a volume.
     silenceMs: 3_600_000,
@@ -174,6 +175,7 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['name'],
     waitsFor: 'the VM to start',
     // Its image may still have to be written to its volume.
     silenceMs: 3_600_000,
@@ -186,6 +188,7 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['name', 'force'],
     waitsFor: 'the VM to shut down',
     // The guest may take minutes, and a host that does not answer is waited for.
     silenceMs: 600_000,
@@ -202,6 +205,7 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['name'],
     waitsFor: 'the VM to shut down',
     silenceMs: 600_000,
     input: z.object({ name: vmName }),
@@ -212,6 +216,7 @@ export const VM_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['name'],
     // It may first download the packages of the system disk.
     silenceMs: 3_600_000,
     input: z.lazy(() =>
@@ -242,6 +247,7 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['name', 'backups'],
     input: z.lazy(() => z.object({ name: vmName, backups: z.int().min(0).max(4) })),
     output: z.object({ vm }),
   },
@@ -251,6 +257,7 @@ export const VM_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['name'],
     /** Each list that is given replaces the former one. */
     input: z.lazy(() => z.object({ name: vmName, rules: placementRules })),
     output: z.object({ vm }),
@@ -261,6 +268,7 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['name', 'to'],
     waitsFor: 'the VM to run on its new host',
     // The new host may first need a full copy of the VM.
     silenceMs: 600_000,
@@ -273,6 +281,7 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['name'],
     waitsFor: 'a standby to take over',
     // The failed host's lease may have to expire, which takes up to 60 s.
     silenceMs: 90_000,
@@ -284,6 +293,7 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['name'],
     waitsFor: 'the memory of the VM to be compared',
     // At each checkpoint the host and its standbys read all of the guest's memory.
     silenceMs: 3_600_000,
@@ -305,6 +315,7 @@ export const VM_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['name'],
     // It waits for replicas of the volume that do not respond.
     silenceMs: 90_000,
     input: z.object({ name: vmName }),

@@ -56,6 +56,7 @@ export const STORE_COMMANDS = {
     authority: 'admin',
     access: { role: 'admin', on: 'network' },
     isAudited: true,
+    auditedFields: ['bridge', 'name', 'seconds'],
     silenceMs: 90_000,
     input: z.lazy(() =>
       z.object({

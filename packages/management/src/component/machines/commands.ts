@@ -103,6 +103,7 @@ export const MACHINE_COMMANDS = {
   },
   'machines.cancel-reboots': {
     ...CHANGE,
+    auditedFields: [],
     summary: 'Forget the reboots that have not begun, and the time for needed ones',
     access: { role: 'admin', on: 'network' },
     input: nothing,

@@ -17,6 +17,7 @@ export const COMPONENT_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: [],
     isStreamed: true,
     input: z.lazy(() =>
       z.object({ holdSeconds: wholeNumber(0, HOLD_SECONDS_MAX).default(HOLD_SECONDS_DEFAULT) }),

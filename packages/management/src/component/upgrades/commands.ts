@@ -80,7 +80,13 @@ const changed = z.lazy(() =>
 )
 export type Changed = z.output<typeof changed>
 
-const change = { authority: 'admin', where: 'daemon', isAudited: true, output: changed } as const
+const change = {
+  authority: 'admin',
+  where: 'daemon',
+  isAudited: true,
+  auditedFields: ['node', 'accept'],
+  output: changed,
+} as const
 
 export const UPGRADE_COMMANDS = {
   'upgrades.apply': {

@@ -16,7 +16,8 @@ export const witnessView = z.lazy(() =>
 export type WitnessView = z.output<typeof witnessView>
 
 /**
- * The witness commands. Handlers validate the strings, because a schema error could reveal them.
+ * The witness commands. A mistyped URL may hold a password. So the strings are not audited, and
+ * handlers validate them, because a schema error could reveal them.
  */
 export const PLACE_COMMANDS = {
   'place.add': {
@@ -24,6 +25,7 @@ export const PLACE_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: [],
     waitsFor: 'both machines to test the witness',
     silenceMs: 2 * RACE_MS_MAX,
     input: z.lazy(() =>
@@ -55,6 +57,7 @@ export const PLACE_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: [],
     silenceMs: 60_000,
     input: z.lazy(() => z.object({ place: z.string() })),
     output: z.lazy(() => z.object({ place: witnessView })),

@@ -80,6 +80,7 @@ export const IMAGE_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['name'],
     // Unpacks gigabytes, and hashes up to a terabyte.
     silenceMs: 3_600_000,
     input: imported,
@@ -117,6 +118,7 @@ export const IMAGE_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['name'],
     input: z.object({ name: imageName }),
     output: nothing,
   },

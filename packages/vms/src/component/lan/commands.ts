@@ -97,6 +97,7 @@ export const LAN_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['range'],
     input: z.lazy(() => z.object({ range: z.string().max(64) })),
     output: z.lazy(() => z.object({ range: z.string().optional(), isHere: z.boolean() })),
   },
@@ -105,6 +106,7 @@ export const LAN_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['vm', 'ports'],
     silenceMs: 120_000,
     input: z.lazy(() =>
       z.object({
@@ -122,6 +124,7 @@ export const LAN_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['vm'],
     input: z.lazy(() => z.object({ vm: vmName })),
     output: z.lazy(() => z.object({ vm: z.string() })),
   },
@@ -130,6 +133,7 @@ export const LAN_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['vm', 'names', 'isPublic'],
     silenceMs: 120_000,
     input: z.lazy(() =>
       z.object({ vm: vmName, names: routedNames, isPublic: z.boolean().default(false) }),
@@ -141,6 +145,7 @@ export const LAN_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    auditedFields: ['isReserved'],
     silenceMs: 120_000,
     input: z.lazy(() => z.object({ isReserved: z.boolean() })),
     output: sharedAddress,

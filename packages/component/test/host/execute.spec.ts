@@ -1,0 +1,93 @@
+import { expect, it, onTestFinished } from 'vitest'
+import * as z from 'zod'
+import { defineComponent } from '../../src/component.ts'
+import { ForbiddenError } from '../../src/errors.ts'
+import { REFUSALS_BURST } from '../../src/host/refusal-audit.ts'
+import type { RemoteCaller } from '../../src/remote-caller.ts'
+import { createTestNetwork } from '../../src/testing.ts'
+
+const COMMAND = {
+  summary: '',
+  authority: 'admin',
+  where: 'daemon',
+  access: { role: 'read', on: 'network' },
+  input: z.object({ name: z.unknown().optional(), secret: z.string().optional() }),
+  output: z.unknown(),
+} as const
+const AUDITED = { ...COMMAND, isAudited: true, auditedFields: ['name'] } as const
+
+function forbid(): never {
+  throw new ForbiddenError('no')
+}
+
+const door = defineComponent({
+  name: 'door',
+  commands: {
+    'door.look': COMMAND,
+    'door.wait': COMMAND,
+    'door.open': AUDITED,
+    'door.knock': AUDITED,
+  },
+  load: async () => () => ({
+    handlers: {
+      'door.look': forbid,
+      'door.wait': () => new Promise(() => {}),
+      'door.open': forbid,
+      'door.knock': () => ({}),
+    },
+  }),
+})
+
+async function open() {
+  const network = await createTestNetwork({}, { components: [door] })
+  onTestFinished(() => network[Symbol.asyncDispose]())
+  const revocation = new AbortController()
+  const caller: RemoteCaller = {
+    name: 'eve',
+    address: 'afar',
+    screen: () => {},
+    admit: async () => ({
+      actor: { name: 'eve', keyHash: '' },
+      revoked: revocation.signal,
+      filter: async (result) => result,
+      [Symbol.dispose]: () => {},
+    }),
+  }
+  return { node: network.nodes[0]!, caller, revocation }
+}
+
+it("audits a handler's refusal once, whether or not its command is audited", async () => {
+  const { node, caller } = await open()
+  const input = { name: 'front', secret: 'made-up' }
+  await expect(node.call('door.look', input, { caller })).rejects.toThrow('no')
+  await expect(node.call('door.open', input, { caller })).rejects.toThrow('no')
+  await expect(node.call('door.look', input)).rejects.toThrow('no')
+  const refusal = { address: 'afar', reason: 'refused: no' }
+  expect(node.audit).toEqual([
+    { ...refusal, event: 'command:door-look', detail: { caller: 'eve' } },
+    { ...refusal, event: 'command:door-open', detail: { name: 'front', caller: 'eve' } },
+    { event: 'command:door-look', reason: 'refused: no' },
+  ])
+})
+
+it('audits the end of a command whose caller has lost the permission', async () => {
+  const { node, caller, revocation } = await open()
+  const waiting = node.call('door.wait', {}, { caller })
+  revocation.abort(new ForbiddenError('revoked'))
+  await expect(waiting).rejects.toThrow('revoked')
+  expect(node.audit).toMatchObject([{ reason: 'refused: revoked' }])
+})
+
+it('sums a flood of refusals, and writes the sum when the node ends', async () => {
+  const { node, caller } = await open()
+  for (let index = 0; index < REFUSALS_BURST + 5; index++)
+    await expect(node.call('door.open', {}, { caller })).rejects.toThrow('no')
+  await node.kill()
+  expect(node.audit.slice(REFUSALS_BURST)).toMatchObject([{ detail: { caller: 'eve', count: 5 } }])
+})
+
+it('audits a structured field as JSON', async () => {
+  const { node } = await open()
+  await node.call('door.knock', { name: [{ port: 80 }, 'back'] })
+  expect(node.audit).toMatchObject([{ detail: { name: '{"port":80},back' } }])
+})
