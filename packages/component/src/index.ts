@@ -172,6 +172,7 @@ export type {
   RemoteCaller,
   ServeCommands,
 } from './remote-caller.ts'
+export { acquireLock, type Lock, type LockDeps, type LockOptions } from './lock.ts'
 export { isReachable } from './reachability.ts'
 export { makeOwnFolder, sweepOwnFolders, SWEPT_MAX } from './own-folder.ts'
 export {

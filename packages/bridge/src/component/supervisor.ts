@@ -1,6 +1,12 @@
 import type { Duplex } from 'node:stream'
-import { isFullNode, NotReadyError, ReconcileLoop } from '@mycelium/component'
-import type { AbortOptions, FencingLease, LeaseView, NodeId } from '@mycelium/interface'
+import {
+  acquireLock,
+  isFullNode,
+  type Lock,
+  NotReadyError,
+  ReconcileLoop,
+} from '@mycelium/component'
+import type { AbortOptions, LeaseView, NodeId } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { withTimeout } from '@mycelium/interface/system'
 import type { Context } from './context.ts'
@@ -15,7 +21,6 @@ const LEASE_TTL_MS = 4_000
 const RETRY_MS = 500
 /** How often the holder compares its lease record with the state of the bridge. */
 const PUBLISH_INTERVAL_MS = 1_000
-const RELEASE_MS_MAX = 2_000
 /** The time limit for opening a stream or getting a report. */
 const OPEN_MS_MAX = 20_000
 const CAUSE_CHARS_MAX = 300
@@ -147,24 +152,18 @@ export class Supervisor implements AsyncDisposable {
 
   async #compete(): Promise<void> {
     if (!this.#mayRun) return
-    const { leases, clock } = this.#context
     this.#term = new AbortController()
     const signal = AbortSignal.any([this.#stopped.signal, this.#term.signal])
-    const init = { ttlMs: LEASE_TTL_MS, record: new Uint8Array() }
-    await using lease = await leases.acquire(this.#lease, init, { signal })
-    try {
-      await this.#hold(lease, AbortSignal.any([signal, lease.lost]))
-    } finally {
-      // A lease is forgotten only if it is released without a record.
-      await withTimeout({ clock, ms: RELEASE_MS_MAX }, async (limit) => {
-        await lease.update(init.record, { signal: limit })
-        await lease.release({ signal: limit })
-      })
-    }
+    await using lock = await acquireLock(this.#context, this.#lease, {
+      ttlMs: LEASE_TTL_MS,
+      signal,
+    })
+    await this.#hold(lock)
   }
 
-  /** Runs the bridge until the signal aborts. */
-  async #hold(lease: FencingLease, signal: AbortSignal): Promise<void> {
+  /** Runs the bridge until the signal of its lock aborts. */
+  async #hold(lock: Lock): Promise<void> {
+    const { signal } = lock
     const context = this.#context
     // A node that has been cut off must not serve an export that was withdrawn meanwhile.
     const { id } = this.#record
@@ -185,7 +184,7 @@ export class Supervisor implements AsyncDisposable {
       let published = ''
       await loop.run(async () => {
         const state = stateOf(holder)
-        if (state !== published) await lease.update(Buffer.from(state), { signal })
+        if (state !== published) await lock.update(Buffer.from(state), { signal })
         published = state
       })
     } finally {

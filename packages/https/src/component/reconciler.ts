@@ -1,5 +1,4 @@
-import { codeOf, isFullNode, ReconcileLoop } from '@mycelium/component'
-import { within } from '@mycelium/interface/system'
+import { acquireLock, codeOf, isFullNode, ReconcileLoop } from '@mycelium/component'
 import { isCheckDue } from '../core/schedule.ts'
 import { checkSite } from './check-site.ts'
 import type { Context } from './context.ts'
@@ -39,10 +38,10 @@ async function checkUnderLease(
   project: string,
   stopped: AbortSignal,
 ): Promise<void> {
-  const { sites, leases, clock } = context
-  const init = { ttlMs: LEASE_TTL_MS, record: new Uint8Array(), wait: false }
-  await using lease = await leases.acquire(`https/${project}`, init, { signal: stopped })
-  const signal = AbortSignal.any([stopped, lease.lost])
+  const { sites, clock } = context
+  const options = { ttlMs: LEASE_TTL_MS, wait: false, signal: stopped }
+  await using lock = await acquireLock(context, `https/${project}`, options)
+  const { signal } = lock
   const site = await sites.find(project, { signal })
   if (site && isCheckDue(site, clock.unixMs())) {
     const at = clock.unixMs()
@@ -52,5 +51,4 @@ async function checkUnderLease(
     const checked = { revision: site.revision, at, failures, certificates }
     await sites.replace(project, (now) => now && { ...now, checked }, { signal })
   }
-  await within(LEASE_TTL_MS, stopped, (signal) => lease.release({ signal }))
 }

@@ -1,10 +1,7 @@
-import type { SharedState } from '@mycelium/component'
-import type { FencingLease } from '@mycelium/interface'
-import { within } from '@mycelium/interface/system'
+import { acquireLock, type Lock, type LockDeps } from '@mycelium/component'
 
 /** How long after a manager has died another goes on. It outlasts an election. */
 const TTL_MS = 8_000
-const RELEASE_MS_MAX = 1_000
 
 /** The name of each manager's lease. */
 export const MANAGER_LEASES = {
@@ -16,11 +13,11 @@ export const MANAGER_LEASES = {
 
 /** The lease under which one full node at a time acts as a manager. It is held only for work. */
 export class ManagerLease {
-  readonly #deps: Pick<SharedState, 'leases'>
+  readonly #deps: LockDeps
   readonly #name: string
-  #lease: FencingLease | undefined
+  #lock: Lock | undefined
 
-  constructor(deps: Pick<SharedState, 'leases'>, manager: keyof typeof MANAGER_LEASES) {
+  constructor(deps: LockDeps, manager: keyof typeof MANAGER_LEASES) {
     this.#deps = deps
     this.#name = MANAGER_LEASES[manager]
   }
@@ -31,17 +28,15 @@ export class ManagerLease {
    * @returns a signal that aborts with `stopped`, or when the lease is lost
    */
   async hold(stopped: AbortSignal): Promise<AbortSignal> {
-    if (this.#lease?.lost.aborted) await this.release()
-    const init = { ttlMs: TTL_MS, record: new Uint8Array(), wait: false }
-    this.#lease ??= await this.#deps.leases.acquire(this.#name, init, { signal: stopped })
-    return AbortSignal.any([stopped, this.#lease.lost])
+    if (this.#lock?.lost.aborted) await this.release()
+    const options = { ttlMs: TTL_MS, wait: false, signal: stopped }
+    this.#lock ??= await acquireLock(this.#deps, this.#name, options)
+    return AbortSignal.any([stopped, this.#lock.lost])
   }
 
   /** Releases the lease, if it is held. If that fails, the lease expires. */
   async release(): Promise<void> {
-    await using lease = this.#lease
-    this.#lease = undefined
-    if (lease === undefined) return
-    await within(RELEASE_MS_MAX, lease.lost, (signal) => lease.release({ signal })).catch(() => {})
+    await using _lock = this.#lock
+    this.#lock = undefined
   }
 }

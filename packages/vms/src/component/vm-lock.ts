@@ -1,12 +1,7 @@
+import { acquireLock, type LockDeps } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import type { PrimaryState } from '@mycelium/spores/component'
 
-/** How long after its daemon has died another takes up its work. It outlasts an election. */
-const LOCK_TTL_MS = 15_000
-const RELEASE_MS_MAX = 3_000
-
-export interface VmLockDeps {
-  readonly leases: Pick<PrimaryState['leases'], 'acquire'>
+export interface VmLockDeps extends LockDeps {
   /** Aborts when the daemon stops. */
   readonly stopped: AbortSignal
 }
@@ -17,17 +12,11 @@ export interface VmLockDeps {
  * daemon has died.
  */
 export async function withVmLock<Result>(
-  { leases, stopped }: VmLockDeps,
+  deps: VmLockDeps,
   name: string,
-  { wait, signal = stopped }: AbortOptions & { readonly wait: boolean },
+  { wait, signal = deps.stopped }: AbortOptions & { readonly wait: boolean },
   work: (held: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
-  const init = { ttlMs: LOCK_TTL_MS, record: new Uint8Array(), wait }
-  await using lease = await leases.acquire(`vm-conversion/${name}`, init, { signal })
-  try {
-    return await work(AbortSignal.any([stopped, lease.lost]))
-  } finally {
-    // If the release fails, the lease expires.
-    await lease.release({ signal: AbortSignal.timeout(RELEASE_MS_MAX) }).catch(() => {})
-  }
+  await using lock = await acquireLock(deps, `vm-conversion/${name}`, { wait, signal })
+  return await work(AbortSignal.any([deps.stopped, lock.lost]))
 }

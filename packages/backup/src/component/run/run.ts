@@ -1,5 +1,5 @@
 /** Work on the network's own repository, which only one node does at a time. */
-import { codeOf, withRemedy } from '@mycelium/component'
+import { acquireLock, withRemedy } from '@mycelium/component'
 import { pause } from '@mycelium/interface/system'
 import type { Failure } from '../../core/schedule.ts'
 import { openAccess } from '../access.ts'
@@ -10,7 +10,6 @@ import { RepositoryWorker } from '../worker/client.ts'
 
 /** How long the next run waits if this daemon dies. It outlasts an election on a busy machine. */
 const TTL_MS = 30_000
-const RELEASE_MS_MAX = 3_000
 /** The interval at which other nodes are told what a run is doing. */
 export const ACTIVITY_INTERVAL_MS = 10_000
 const MESSAGE_CHARS_MAX = 500
@@ -27,22 +26,13 @@ export async function withRunLock<Result>(
   job: Job,
   work: (target: Target, job: Job) => Promise<Result>,
 ): Promise<Result> {
-  const { leases, store } = context
-  const init = { ttlMs: TTL_MS, record: new Uint8Array() }
-  await using lease = await leases
-    .acquire('backup/run', { ...init, wait: false }, job)
-    .catch((error: unknown) => {
-      if (codeOf(error) !== 'ERR_LEASE_HELD') throw error
-      job.onProgress('waiting for the backup run that is under way')
-      return leases.acquire('backup/run', init, job)
-    })
-  try {
-    const signal = AbortSignal.any([job.signal, lease.lost])
-    return await work(await store.target({ signal }), { ...job, signal })
-  } finally {
-    // If the release fails, the lease expires.
-    await lease.release({ signal: AbortSignal.timeout(RELEASE_MS_MAX) }).catch(() => {})
-  }
+  await using lock = await acquireLock(context, 'backup/run', {
+    ttlMs: TTL_MS,
+    signal: job.signal,
+    onWait: () => job.onProgress('waiting for the backup run that is under way'),
+  })
+  const { signal } = lock
+  return await work(await context.store.target({ signal }), { ...job, signal })
 }
 
 /** Opens the repository for `work`, and shows its progress on all nodes. It needs the lock. */

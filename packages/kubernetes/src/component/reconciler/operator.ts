@@ -1,5 +1,5 @@
 /** The operator: the cluster-wide controllers, which run on one server at a time. */
-import { isDrained, ReconcileLoop } from '@mycelium/component'
+import { acquireLock, isDrained, ReconcileLoop } from '@mycelium/component'
 import type {
   PersistentVolume,
   PersistentVolumeClaim,
@@ -8,7 +8,7 @@ import type {
   VolumeSnapshotContent,
 } from '@mycelium/csi'
 import type { NodeId } from '@mycelium/interface'
-import { pause, within } from '@mycelium/interface/system'
+import { pause } from '@mycelium/interface/system'
 import type { KubernetesClient } from '../../client.ts'
 import type { Resource } from '../../core/objects.ts'
 import { tendEndomycetes } from '../../operator/endomycetes.ts'
@@ -26,7 +26,6 @@ import { publishGuestZone } from './guest-zone.ts'
 const LEASE = 'kubernetes/operator'
 /** This is shorter than a machine's lease, so that a new operator exists when that one expires. */
 const TTL_MS = 10_000
-const RELEASE_MS_MAX = 1_000
 /** A server hands over the operator role if its own API server is down for this long. */
 const DOWN_MS = 10_000
 const REVOKED_POLL_INTERVAL_MS = 2_000
@@ -47,14 +46,13 @@ async function operateUnderLease(
 ): Promise<void> {
   const { context, retries, machine, roster } = deps
   const { leases, logger } = context
-  const init = { ttlMs: TTL_MS, record: new Uint8Array() }
   await untilReady(client, DOWN_MS, end)
-  await using lease = await retries.retry("the operator's lease", end, () =>
-    leases.acquire(LEASE, init, { signal: end }),
+  await using lock = await retries.retry("the operator's lease", end, () =>
+    acquireLock(context, LEASE, { ttlMs: TTL_MS, signal: end }),
   )
   logger.log('info', 'this server is the operator of Kubernetes')
   const down = new AbortController()
-  const signal = AbortSignal.any([end, lease.lost, down.signal])
+  const signal = AbortSignal.any([lock.signal, down.signal])
   const isListed = async (node: string, name: string): Promise<boolean> => {
     const { machines = [] } = (await roster.read({ signal })) ?? {}
     return machines.some((one) => one.node === node && one.name === name)
@@ -72,9 +70,6 @@ async function operateUnderLease(
       ? [spreadClusterDns({ client, logger }, signal), publishGuestZone(deps, client, signal)]
       : []),
   ])
-  if (lease.lost.aborted) return
-  // If the release fails, the lease expires.
-  await within(RELEASE_MS_MAX, lease.lost, (signal) => lease.release({ signal })).catch(() => {})
 }
 
 /** Removes revoked members from the roster, including those that have no Node. */

@@ -1,9 +1,11 @@
 /** Executes the commands, by asking every component that places work. */
 import {
+  acquireLock,
   codeOf,
   ConflictError,
   type InputOf,
   isDrained,
+  isFullNode,
   type NodeContext,
   NotReadyError,
   type ResultOf,
@@ -20,7 +22,6 @@ type Commands = typeof PLACEMENT_COMMANDS
 
 /** The lease that allows one move at a time in the network. Its TTL outlasts an election. */
 const MOVE_LEASE = { name: 'rebalance', ttlMs: 15_000 } as const
-const RELEASE_MS_MAX = 3_000
 
 export async function capacity(
   context: Context,
@@ -83,24 +84,16 @@ export async function move(
   input: InputOf<Commands['placement.move']>,
   options: AbortOptions,
 ): Promise<ResultOf<Commands['placement.move']>> {
-  if (context.membership.status().network?.isAuthority !== true)
+  if (!isFullNode(context))
     throw new NotReadyError('only an authority can move work', { fix: 'run this on a full node' })
   const mover = (await moversOf(context, options)).find(({ kinds }) => kinds.includes(input.kind))
   if (mover === undefined) throw new UsageError(`nothing of the kind ${input.kind} can be moved`)
-  const init = { ttlMs: MOVE_LEASE.ttlMs, record: new Uint8Array(), wait: false }
-  await using lease = await context.leases
-    .acquire(MOVE_LEASE.name, init, options)
-    .catch((cause: unknown) => {
-      if (codeOf(cause) !== 'ERR_LEASE_HELD') throw cause
-      throw new ConflictError('another rebalance is making a move: wait for it', { cause })
-    })
-  const signal = AbortSignal.any([lease.lost, ...(options.signal ? [options.signal] : [])])
-  try {
-    await mover.execute(input as Move, { signal })
-  } finally {
-    // If the release fails, the lease expires.
-    await lease.release({ signal: AbortSignal.timeout(RELEASE_MS_MAX) }).catch(() => {})
-  }
+  const init = { ...options, ttlMs: MOVE_LEASE.ttlMs, wait: false }
+  await using lock = await acquireLock(context, MOVE_LEASE.name, init).catch((cause: unknown) => {
+    if (codeOf(cause) !== 'ERR_LEASE_HELD') throw cause
+    throw new ConflictError('another rebalance is making a move: wait for it', { cause })
+  })
+  await mover.execute(input as Move, { signal: lock.signal })
   return {}
 }
 
