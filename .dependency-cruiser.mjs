@@ -97,7 +97,7 @@ export default {
           '^packages/interface/src/(?:errors|ipv4|mirror|net|serial|system|tar)[.]ts$',
           '^packages/identity/src/x509[.]ts$',
           '^packages/storage/src/engine[.]ts$',
-          '^packages/component/src/(?:conversation|host|records|signed|ssh-key|yaml)[.]ts$',
+          '^packages/component/src/(?:conversation|host|peers|records|signed|ssh-key|yaml)[.]ts$',
           '^packages/[^/]+/src/component/index[.]ts$',
         ],
       },

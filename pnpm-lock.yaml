@@ -152,9 +152,6 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
-      '@mycelium/spores':
-        specifier: workspace:^
-        version: link:../spores
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms
@@ -245,9 +242,6 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
-      '@mycelium/spores':
-        specifier: workspace:^
-        version: link:../spores
       '@mycelium/storage':
         specifier: workspace:^
         version: link:../storage
@@ -288,9 +282,6 @@ importers:
       '@mycelium/rhizomorph':
         specifier: workspace:^
         version: link:../rhizomorph
-      '@mycelium/spores':
-        specifier: workspace:^
-        version: link:../spores
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
@@ -789,9 +780,6 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
-      '@mycelium/spores':
-        specifier: workspace:^
-        version: link:../spores
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms
@@ -978,9 +966,6 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
-      '@mycelium/spores':
-        specifier: workspace:^
-        version: link:../spores
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms
@@ -1156,9 +1141,6 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
-      '@mycelium/spores':
-        specifier: workspace:^
-        version: link:../spores
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms
@@ -1240,9 +1222,6 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
-      '@mycelium/spores':
-        specifier: workspace:^
-        version: link:../spores
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
@@ -1391,9 +1370,6 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
-      '@mycelium/spores':
-        specifier: workspace:^
-        version: link:../spores
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms
@@ -1603,9 +1579,9 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
-      '@mycelium/spores':
+      '@mycelium/names':
         specifier: workspace:^
-        version: link:../spores
+        version: link:../names
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms

@@ -9,6 +9,7 @@ import type { Paths } from './paths.ts'
 import type { SharedSecret } from './records/secret.ts'
 import type { RemedyOf } from './remedy.ts'
 import type { RunningComponent } from './running-component.ts'
+import type { ServiceKey, ServicesOf } from './service-key.ts'
 import type { ConfigOf, Configured, Settings, SettingsShape } from './settings.ts'
 
 /**
@@ -103,14 +104,53 @@ export type CreateComponent<
   config: ConfigOf<Shape>,
 ) => RunningComponent<Specs> | Promise<RunningComponent<Specs>>
 
+/** A declaration with service keys in place of names. */
+export interface KeyedComponent<
+  Shape extends SettingsShape,
+  Specs extends CommandSpecs,
+  Keys extends readonly ServiceKey[],
+  Service extends object,
+> extends Omit<Component<Shape, Specs>, 'name' | 'needs' | 'load'> {
+  /** With a key, the running component has to provide that service. */
+  readonly name: string | ServiceKey<Service>
+  readonly needs?: Keys
+  load?(): Promise<
+    (
+      context: NodeContext & NoInfer<ServicesOf<Keys>>,
+      config: ConfigOf<Shape>,
+    ) => Providing<Specs, NoInfer<Service>> | Promise<Providing<Specs, NoInfer<Service>>>
+  >
+}
+
+/** A running component that provides a service. */
+export type Providing<
+  Specs extends CommandSpecs,
+  Service extends object,
+> = RunningComponent<Specs> & (object extends Service ? unknown : { readonly provides: Service })
+
 /** Declares a component. The types check that its settings, commands and handlers agree. */
 export function defineComponent<
   Shape extends SettingsShape = Record<never, never>,
   const Specs extends CommandSpecs = Record<never, never>,
   Needs extends object = SharedState & Links,
->(component: Component<Shape, Specs, Needs>): Component {
-  // SAFETY: a node passes each component its own settings, inputs and dependencies.
-  return component as unknown as Component
+>(component: Component<Shape, Specs, Needs>): Component
+/** Declares a component. The types also check what it needs and provides. */
+export function defineComponent<
+  Shape extends SettingsShape = Record<never, never>,
+  const Specs extends CommandSpecs = Record<never, never>,
+  const Keys extends readonly ServiceKey[] = [],
+  Service extends object = object,
+>(component: KeyedComponent<Shape, Specs, Keys, Service>): Component
+export function defineComponent(component: {
+  readonly name: string | ServiceKey
+  readonly needs?: readonly (string | ServiceKey)[]
+}): Component {
+  const { name, needs } = component
+  // Anything but a key stays as it is, so that a node can say what is wrong with it.
+  const isKey = (one: unknown): one is ServiceKey => one instanceof Object && 'name' in one
+  if (!isKey(name) && !(Array.isArray(needs) && needs.some(isKey))) return component as Component
+  const nameOf = (one: string | ServiceKey): string => (isKey(one) ? one.name : one)
+  return { ...component, name: nameOf(name), needs: needs?.map(nameOf) ?? [] }
 }
 
 /**

@@ -88,6 +88,8 @@ export {
   defineComponent,
   type DevInit,
   type DevPart,
+  type KeyedComponent,
+  type Providing,
   type SetupOffer,
   type OfflinePart,
   type StatusPart,
@@ -210,6 +212,14 @@ export type {
   Promotions,
   RunningComponent,
 } from './running-component.ts'
+export {
+  type Caller,
+  callerOf,
+  LINKS_SERVICE,
+  type ServiceKey,
+  type ServicesOf,
+  STATE_SERVICE,
+} from './service-key.ts'
 export { Secret } from './secret.ts'
 export {
   type ConfigOf,

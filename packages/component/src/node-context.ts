@@ -1,5 +1,5 @@
 import type { Fabric } from '@mycelium/fabric'
-import type { AuditSink, Membership, NetworkId, Signer } from '@mycelium/identity'
+import type { AuditEntry, AuditSink, Membership, NetworkId, Signer } from '@mycelium/identity'
 import type {
   AbortOptions,
   BulkChannelProvider,
@@ -79,6 +79,8 @@ export interface NodeContext extends OfflineContext {
   readonly callAs?: CallAs
   /** Adds components to the daemon, for the component that declares `isSupplier`. */
   readonly loader?: ComponentLoader
+  /** Audits a refusal. Those of one caller are summed, so that it cannot flood the log. */
+  readonly auditRefusal?: (caller: string, entry: AuditEntry) => void
   /** Returns the secrets that the components of this node declare. */
   readonly declaredSecrets?: () => Promise<readonly SharedSecret[]>
   /** Which nodes may get work and data, and what the network has decided. */
@@ -124,12 +126,12 @@ export interface Workload extends DrainHooks, RenewalHook {
   survey?(options: AbortOptions): Promise<readonly ServiceReport[]>
 }
 
-/** The context that `needs: ['links']` adds. */
+/** The context that `LINKS_SERVICE` adds. */
 export interface Links {
   readonly channels: BulkChannelProvider
 }
 
-/** The context that `needs: ['state']` adds. */
+/** The context that `STATE_SERVICE` adds. */
 export interface SharedState {
   readonly state: KeyValueState
   readonly leases: FencingLeases

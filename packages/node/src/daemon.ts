@@ -321,6 +321,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       configuration: this.configuration,
       releases,
       loader: this.network,
+      auditRefusal: (...args) => parts.refusals.append(...args),
       declaredSecrets: () => host.declaredSecrets(),
       trust: host.trust,
       workload: host.workload,

@@ -26,6 +26,8 @@ export { SCREEN_COMMANDS } from './component/screen/commands.ts'
 export type { DiskContent } from './component/snapshots/create-from.ts'
 export { type VmTemplate, vmTemplate } from './component/snapshots/template.ts'
 export type { VmDisks, VmsOfNode } from './component/vms-of-node.ts'
+export { VMS_SERVICE } from './component/service.ts'
+export { NETWORK_ADDRESS_SERVICE } from './component/network-address/service.ts'
 
 // Earlier releases used this name.
 export {

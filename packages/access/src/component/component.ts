@@ -1,13 +1,14 @@
-import { type Component, defineComponent } from '@mycelium/component'
+import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
 import { ACCOUNTS_KEY } from '../constants.ts'
 import { addAccess } from './cli.ts'
 import { ACCESS_COMMANDS } from './commands.ts'
+import { ACCESS_SERVICE } from './service.ts'
 import { ACCESS_SHAPE } from './settings.ts'
 
 /** The component that keeps people, keys and namespaces, and serves commands over HTTPS. */
 export const accessComponent: Component = defineComponent({
-  name: 'access',
-  needs: ['state'],
+  name: ACCESS_SERVICE,
+  needs: [STATE_SERVICE],
   records: ACCOUNTS_KEY,
   settings: { shape: ACCESS_SHAPE, sharing: 'network' },
   commands: ACCESS_COMMANDS,

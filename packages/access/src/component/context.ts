@@ -1,8 +1,7 @@
-import type { NodeContext } from '@mycelium/component'
-import type { PrimaryState } from '@mycelium/spores/component'
+import type { NodeContext, StateService } from '@mycelium/component'
 import type { AccessStore } from './store.ts'
 
 /** The dependencies that all parts of the component share. */
-export interface Context extends NodeContext, PrimaryState {
+export interface Context extends NodeContext, StateService {
   readonly store: AccessStore
 }

@@ -3,15 +3,15 @@ import {
   type Handlers,
   type NodeContext,
   requireFullNode,
+  type StateService,
 } from '@mycelium/component'
-import type { PrimaryState } from '@mycelium/spores/component'
 
 /**
  * Returns handlers that refuse on other nodes, and that explain the lack of a majority.
  * @param what - what they manage, for the refusal
  */
 export function onFullNode<Specs extends CommandSpecs>(
-  context: NodeContext & PrimaryState,
+  context: NodeContext & StateService,
   handlers: Handlers<Specs>,
   what = 'access',
 ): Handlers<Specs> {

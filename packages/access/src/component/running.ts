@@ -1,5 +1,4 @@
-import type { ConfigOf, NodeContext, RunningComponent } from '@mycelium/component'
-import type { PrimaryState } from '@mycelium/spores/component'
+import type { ConfigOf, NodeContext, Providing, StateService } from '@mycelium/component'
 import { announcedAddresses, listenHostOf } from '../core/addresses.ts'
 import { KeyAuthenticator } from './authentication.ts'
 import type { BrowserLogins } from './browser/logins.ts'
@@ -21,9 +20,9 @@ const LOOPBACK = ['/ip4/127.0.0.1']
 
 /** Creates the running component, with its command handlers and its listener. */
 export function createAccess(
-  node: NodeContext & PrimaryState,
+  node: NodeContext & StateService,
   { accessPort }: ConfigOf<typeof ACCESS_SHAPE>,
-): RunningComponent<Commands> {
+): Providing<Commands, AccessContext> {
   const context = { ...node, store: new AccessStore(node) }
   const keys = new KeyAuthenticator(context)
   const access = servicesOf(context, keys)
@@ -36,7 +35,7 @@ export function createAccess(
       ...loginHandlers(deps),
       ...namespaceHandlers(deps),
     }),
-    provides: { access } satisfies AccessContext,
+    provides: { access },
     start: () => reconciler.start(),
     offers: () => reconciler.offers,
     faults: () => reconciler.faults,

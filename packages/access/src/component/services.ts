@@ -8,7 +8,7 @@ import type { NetworkAuthority } from './network-ca.ts'
 import type { SshKeys } from './ssh-keys.ts'
 import type { AccessStore } from './store.ts'
 
-/** The context that `needs: ['access']` adds. */
+/** The context that `ACCESS_SERVICE` adds. */
 export interface AccessContext {
   readonly access: {
     readonly accounts: Pick<AccessStore, 'cached' | 'read' | 'tryRead' | 'change'>

@@ -10,7 +10,10 @@ import {
   EXIT_USAGE,
 } from '@mycelium/component'
 import { commandEvents } from '@mycelium/component/core'
-import { PROJECTS_PREFIX } from '@mycelium/compose/component'
+import { PROJECTS_PREFIX, PROJECTS_SERVICE } from '@mycelium/compose/component'
+import { PRIMARY_SERVICE } from '@mycelium/spores/component'
+import { VOLUMES_SERVICE } from '@mycelium/storage/component'
+import { VMS_SERVICE } from '@mycelium/vms'
 import * as z from 'zod'
 import type { BridgeRecovery } from './bridge-target.ts'
 import { addBackupCommands } from './cli/commands.ts'
@@ -24,7 +27,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
 
 const backups = defineComponent({
   name: 'backups',
-  needs: ['state', 'volumes', 'vms', 'projects'],
+  needs: [PRIMARY_SERVICE, VOLUMES_SERVICE, VMS_SERVICE, PROJECTS_SERVICE],
   records: BACKUPS_PREFIX,
   isWantedAtStart: async (_, { dataFolder }) =>
     existsSync(join(dataFolder, 'components', 'backups', RECOVERY_FILE)),
@@ -68,7 +71,7 @@ const backups = defineComponent({
 /** Runs while the network has a project, so that `status` can say that none is backed up. */
 const advice = defineComponent({
   name: 'backup-advice',
-  needs: ['state'],
+  needs: [PRIMARY_SERVICE],
   records: PROJECTS_PREFIX,
   status: {
     fields: { backupAdvice: z.string().optional() },

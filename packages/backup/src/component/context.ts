@@ -1,13 +1,11 @@
 import {
   type ActorOptions,
+  type Caller,
   type NodeCommands,
   type NodeContext,
-  type OptionsOf,
   requireFullNode,
-  type ResultOf,
 } from '@mycelium/component'
 import type { ProjectsOfNode } from '@mycelium/compose/component'
-import type { AbortOptions } from '@mycelium/interface'
 import type { PrimaryState, STATE_COMMANDS } from '@mycelium/spores/component'
 import type { VOLUME_COMMANDS, VolumesOfNode } from '@mycelium/storage/component'
 import type { LAN_COMMANDS, VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
@@ -28,11 +26,7 @@ export interface Context extends Omit<BackupDeps, 'call'> {
   readonly stopped: AbortSignal
   /** The boot images that each backup needs, for those that have been opened. */
   readonly imagesOfBackups: Map<string, readonly string[]>
-  readonly call: <Name extends keyof Below>(
-    name: Name,
-    input: OptionsOf<Below[Name]>,
-    options: AbortOptions,
-  ) => Promise<ResultOf<Below[Name]>>
+  readonly call: Caller<Below>
 }
 
 /** A running command, or a run of the schedule. */

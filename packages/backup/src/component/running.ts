@@ -1,7 +1,8 @@
 import {
   type ActorOptions,
-  type HandlerOptions,
+  callerOf,
   type ComponentStatus,
+  type HandlerOptions,
   isReachable,
   NotReadyError,
   type RunningComponent,
@@ -28,12 +29,10 @@ const FRESH_MS = 10_000
 export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
   const stopping = new AbortController()
   const store = new BackupStore(deps)
-  // SAFETY: a command's result follows its specification.
-  const call = deps.call as Context['call']
   const context: Context = {
     ...deps,
     store,
-    call,
+    call: callerOf(deps),
     stopped: stopping.signal,
     imagesOfBackups: new Map(),
   }

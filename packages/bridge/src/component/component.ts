@@ -1,6 +1,15 @@
 import { existsSync } from 'node:fs'
+import { ACCESS_SERVICE } from '@mycelium/access/component'
 import type { BridgeRecovery } from '@mycelium/backup/component'
-import { type Component, defineComponent, EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
+import {
+  type Component,
+  defineComponent,
+  EXIT_NOT_READY,
+  EXIT_USAGE,
+  LINKS_SERVICE,
+  STATE_SERVICE,
+} from '@mycelium/component'
+import { NETWORK_ADDRESS_SERVICE, VMS_SERVICE } from '@mycelium/vms'
 import { recoveryPathOf } from './backups/recovery-file.ts'
 import { addBridge } from './cli.ts'
 import { BRIDGE_COMMANDS } from './commands.ts'
@@ -10,7 +19,7 @@ import { HISTORY } from './words.ts'
 /** The component that shares chosen services with independent networks. */
 export const bridgesComponent: Component = defineComponent({
   name: 'bridges',
-  needs: ['links', 'state', 'vms', 'network-address', 'access'],
+  needs: [LINKS_SERVICE, STATE_SERVICE, VMS_SERVICE, NETWORK_ADDRESS_SERVICE, ACCESS_SERVICE],
   records: BRIDGES_KEY,
   isWantedAtStart: (_, paths) => existsSync(recoveryPathOf(paths)),
   commands: BRIDGE_COMMANDS,

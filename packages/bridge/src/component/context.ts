@@ -1,6 +1,5 @@
 import type { AccessContext } from '@mycelium/access/component'
-import type { Links, NodeContext } from '@mycelium/component'
-import type { PrimaryState } from '@mycelium/spores/component'
+import type { Links, NodeContext, StateService } from '@mycelium/component'
 import type { GatewayOfNode, NetworkAddressContext, VmsOfNode } from '@mycelium/vms'
 import type { Stores } from './backups/peer-rpc.ts'
 import type { BridgeStore } from './store.ts'
@@ -8,7 +7,7 @@ import type { BridgeStore } from './store.ts'
 /** The node, with what the components in `needs` provide. */
 export type BridgesDeps = NodeContext &
   Links &
-  PrimaryState &
+  StateService &
   GatewayOfNode &
   VmsOfNode &
   NetworkAddressContext &

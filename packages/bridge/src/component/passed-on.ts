@@ -1,6 +1,6 @@
 /** Finds the exported services of this node that would pass an import on to a third network. */
 import { networkInterfaces } from 'node:os'
-import type { NODE_COMMANDS, NodeContext, ResultOf } from '@mycelium/component'
+import { callerOf, type NodeCommands, type NodeContext } from '@mycelium/component'
 import { parseService } from '@mycelium/endpoints/component'
 import type { BridgeAddress } from '../addresses.ts'
 import type { BridgeRecord } from './store.ts'
@@ -8,11 +8,9 @@ import type { BridgeRecord } from './store.ts'
 const ANY: readonly string[] = ['0.0.0.0', '::']
 
 /** Returns the entries of this node's setting `services`. They change only with a restart. */
-export async function readServices({ call }: Pick<NodeContext, 'call'>): Promise<string[]> {
-  // SAFETY: this is the result of that command, and the setting is a list of texts.
-  const { values } = (await call('config.show', {}, {})) as ResultOf<
-    (typeof NODE_COMMANDS)['config.show']
-  >
+export async function readServices(context: Pick<NodeContext, 'call'>): Promise<string[]> {
+  const { values } = await callerOf<NodeCommands>(context)('config.show', {}, {})
+  // SAFETY: the setting is a list of texts.
   return (values.find(({ key }) => key === 'services')?.value ?? []) as string[]
 }
 

@@ -1,9 +1,8 @@
 /** Keeps all bridges in one record, so that their count and their ports are checked atomically. */
-import { type NodeContext, NotReadyError, UsageError } from '@mycelium/component'
+import { type NodeContext, NotReadyError, type StateService, UsageError } from '@mycelium/component'
 import { jsonCodec, SignedRecordStore } from '@mycelium/component/records'
 import type { AbortOptions } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
-import type { PrimaryState } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { fingerprintOfKey } from '../keys.ts'
 import { BRIDGES_KEY, KINDS } from './constants.ts'
@@ -81,7 +80,7 @@ export type ImportRecord = z.output<typeof importRecord>
 export type LinkRecord = z.output<typeof link>
 export type BridgeRecord = z.output<typeof bridgeRecord>
 
-type Deps = NodeContext & PrimaryState
+type Deps = NodeContext & StateService
 
 /** @throws {UsageError} there is no such bridge */
 export function bridgeIn(bridges: readonly BridgeRecord[], name: string): BridgeRecord {

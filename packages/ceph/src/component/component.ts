@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Component, defineComponent, EXIT_NOT_READY } from '@mycelium/component'
-import { CEPH_KEY } from '@mycelium/storage/component'
+import { type Component, defineComponent, EXIT_NOT_READY, STATE_SERVICE } from '@mycelium/component'
+import { CEPH_KEY, VOLUMES_SERVICE } from '@mycelium/storage/component'
 import * as z from 'zod'
 import { KEY_FILES } from '../constants.ts'
 import { addCeph } from './cli.ts'
@@ -10,7 +10,7 @@ import { CEPH_COMMANDS } from './commands.ts'
 /** The component that gives volumes the engine `ceph`. It runs while the network has a cluster. */
 export const cephComponent: Component = defineComponent({
   name: 'ceph',
-  needs: ['state', 'volumes'],
+  needs: [STATE_SERVICE, VOLUMES_SERVICE],
   records: CEPH_KEY,
   isWantedAtStart: (_, { dataFolder }) =>
     KEY_FILES.some((file) => existsSync(join(dataFolder, 'components', 'ceph', file))),

@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import {
+  callerOf,
   ConflictError,
   type InputOf,
   NotReadyError,
@@ -9,7 +10,7 @@ import {
 import { openPrivateFolder } from '@mycelium/disk'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import { StorageNoEngineError } from '@mycelium/storage'
-import { CEPH_KEY, type VolumeView } from '@mycelium/storage/component'
+import { CEPH_KEY, type VOLUME_COMMANDS } from '@mycelium/storage/component'
 import { RbdEngine } from '../ceph-engine.ts'
 import { CephClient } from '../client.ts'
 import { readReport, tryVolume } from '../cluster-checks.ts'
@@ -73,9 +74,7 @@ export async function removeCluster(
   signal: AbortSignal,
 ): Promise<Record<string, never>> {
   requireFullNode(context, 'change the Ceph cluster')
-  const { volumes } = (await context.call('volume.list', {}, { signal })) as {
-    volumes: VolumeView[]
-  }
+  const { volumes } = await callerOf<typeof VOLUME_COMMANDS>(context)('volume.list', {}, { signal })
   const stored = volumes.filter(({ engine, movesTo }) => engine === 'ceph' || movesTo === 'ceph')
   const used = stored.find(({ usedOn }) => usedOn !== undefined)
   if (used) throw new ConflictError(`volume ${used.name} is on Ceph, and in use on ${used.usedOn}`)

@@ -1,7 +1,6 @@
 /** The record of the network's cluster in the shared state. */
-import { type NodeContext, nodeId } from '@mycelium/component'
+import { type NodeContext, nodeId, type StateService } from '@mycelium/component'
 import { jsonCodec, SignedRecordStore } from '@mycelium/component/records'
-import type { PrimaryState } from '@mycelium/spores/component'
 import type { CephRegistry } from '@mycelium/storage/component'
 import * as z from 'zod'
 import type { CephCluster } from '../core/cluster.ts'
@@ -18,7 +17,7 @@ const schema = z.looseObject({
 
 export type ClusterRecord = z.output<typeof schema>
 export type ClusterStore = SignedRecordStore<ClusterRecord>
-export type Context = NodeContext & PrimaryState & CephRegistry
+export type Context = NodeContext & StateService & CephRegistry
 
 export const createStore = (context: Context): ClusterStore =>
   new SignedRecordStore(context, { codec: jsonCodec(schema) })

@@ -1,9 +1,11 @@
-import type { Links, NodeContext, RunningComponent } from '@mycelium/component'
+import type { Links, NodeContext, Providing } from '@mycelium/component'
 import type { PodNetwork, RuntimeInit } from '../pod-network-types.ts'
 import type { CniOfNode } from './cni-of-node.ts'
 
 /** Creates the running component, which loads the pod network on demand. */
-export function createCni(context: NodeContext & Links): RunningComponent<Record<never, never>> {
+export function createCni(
+  context: NodeContext & Links,
+): Providing<Record<never, never>, CniOfNode> {
   const { folder, fabric } = context
   let running: PodNetwork | undefined
   const create = async (init: RuntimeInit): Promise<PodNetwork> => {
@@ -24,7 +26,7 @@ export function createCni(context: NodeContext & Links): RunningComponent<Record
   }
   return {
     handlers: {},
-    provides: { cni } satisfies CniOfNode,
+    provides: { cni },
     faults: () => [running?.status().fault ?? []].flat(),
     [Symbol.asyncDispose]: async () => await running?.stop(),
   }

@@ -1,11 +1,12 @@
 import { type Component, defineComponent } from '../component.ts'
+import { STATE_SERVICE } from '../service-key.ts'
 import { addSecrets } from './cli.ts'
 import { SECRET_COMMANDS } from './commands.ts'
 
 /** Seals the secrets of all components for new full nodes, and reports what revoked nodes know. */
 export const secretsComponent: Component = defineComponent({
   name: 'shared-secrets',
-  needs: ['state'],
+  needs: [STATE_SERVICE],
   starts: 'always',
   commands: SECRET_COMMANDS,
   cli: addSecrets,

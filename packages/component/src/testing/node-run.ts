@@ -150,6 +150,7 @@ export class NodeRun implements AsyncDisposable {
       isSelfRevoked: isRevoked,
       warnings: () => [...this.problems()],
       call: (...args) => this.call(...args),
+      auditRefusal: (...args) => this.#refusals.append(...args),
       declaredSecrets: () => this.#host.declaredSecrets(),
       trust: this.#host.trust,
       workload: this.#host.workload,

@@ -1,16 +1,24 @@
-import { type Component, defineComponent, EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
+import {
+  type Component,
+  defineComponent,
+  EXIT_NOT_READY,
+  EXIT_USAGE,
+  STATE_SERVICE,
+} from '@mycelium/component'
 import { commandEvents } from '@mycelium/component/core'
+import { VMS_SERVICE } from '@mycelium/vms'
 import * as z from 'zod'
 import { addProjectCommands } from './cli/project-commands.ts'
 import { addDataCommands } from './cli/data-commands.ts'
 import { addDeploy } from './cli/deploy.ts'
 import { addRun } from './cli/run.ts'
 import { PROJECT_COMMANDS, PROJECTS_PREFIX } from './commands.ts'
+import { PROJECTS_SERVICE } from './service.ts'
 
 /** Runs Compose projects, each in a VM. It starts on every node once the network has a project. */
 export const projectsComponent: Component = defineComponent({
-  name: 'projects',
-  needs: ['state', 'vms'],
+  name: PROJECTS_SERVICE,
+  needs: [STATE_SERVICE, VMS_SERVICE],
   records: PROJECTS_PREFIX,
   commands: PROJECT_COMMANDS,
   cli: (program, act) => {

@@ -1,13 +1,11 @@
-import type { NodeContext, OptionsOf, ResultOf } from '@mycelium/component'
-import type { AbortOptions } from '@mycelium/interface'
-import type { PrimaryState } from '@mycelium/spores/component'
+import type { Caller, NodeContext, OptionsOf, ResultOf, StateService } from '@mycelium/component'
 import type { LAN_COMMANDS, VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
 import type { SiteStore } from './https/store.ts'
 import type { ProjectStore } from './store.ts'
 
 type Below = typeof VM_COMMANDS & typeof LAN_COMMANDS
 
-export type ProjectsDeps = NodeContext & PrimaryState & VmsOfNode
+export type ProjectsDeps = NodeContext & StateService & VmsOfNode
 
 /** The dependencies that all parts of the component share. */
 export interface Context extends Omit<ProjectsDeps, 'call'> {
@@ -20,11 +18,7 @@ export interface Context extends Omit<ProjectsDeps, 'call'> {
   readonly failedDeploys: Map<string, string>
   /** The commands whose pasted text is being read. */
   readonly readers: Set<object>
-  readonly call: <Name extends keyof Below>(
-    name: Name,
-    input: OptionsOf<Below[Name]>,
-    options: AbortOptions,
-  ) => Promise<ResultOf<Below[Name]>>
+  readonly call: Caller<Below>
 }
 
 export type Vm = ResultOf<Below['vm.show']>['vm']

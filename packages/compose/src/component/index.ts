@@ -9,3 +9,4 @@ export { DNS_NAME, isInDomain, isLocalName, NAME_LENGTH_MAX } from '../core/http
 export type { CertificatesOfProjects } from './https/certificate-access.ts'
 export { HTTPS_PREFIX } from './https/schemas.ts'
 export { DOMAIN_KEY, type SiteRecord, SiteStore } from './https/store.ts'
+export { PROJECTS_SERVICE } from './service.ts'

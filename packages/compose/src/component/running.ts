@@ -1,8 +1,9 @@
 import {
   type ActorOptions,
+  callerOf,
   type HandlerOptions,
   NotReadyError,
-  type RunningComponent,
+  type Providing,
 } from '@mycelium/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { withProjectLock } from './project-lock.ts'
@@ -33,7 +34,9 @@ type Work<Given, Answer> = (context: Context, input: Given, call: Call) => Promi
 const loadText = () => import('./handlers/text.ts')
 
 /** Creates the running component, with its command handlers and its reconciler. */
-export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
+export function createProjects(
+  deps: ProjectsDeps,
+): Providing<Commands, ProjectsOfNode & CertificatesOfProjects> {
   const context = contextOf(deps)
   const reconciler = new Reconciler(context)
   const stopped = new AbortController()
@@ -88,7 +91,7 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
     provides: {
       projectDisks: createProjectDisks(context, stopped.signal),
       withCertificates: certificateAccess(context),
-    } satisfies ProjectsOfNode & CertificatesOfProjects,
+    },
     survey: (options) => surveyProjects(context, options),
     offers: () => reconciler.offers,
     refresh: async () => {
@@ -109,8 +112,7 @@ function contextOf(deps: ProjectsDeps): Context {
     ...deps,
     records: new ProjectStore(deps),
     sites: new SiteStore(deps),
-    // SAFETY: a command's result follows its specification.
-    call: deps.call as Context['call'],
+    call: callerOf(deps),
     failedDeploys: new Map(),
     readers: new Set(),
   }

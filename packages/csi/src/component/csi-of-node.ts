@@ -2,7 +2,7 @@ import type { KubeletInit, NodePlugin, Provisioner } from '../driver-types.ts'
 import type { KubernetesApi } from '../kubernetes-api.ts'
 
 /**
- * What a component gets with `needs: ['csi']`. Each method loads its code lazily, and the caller
+ * What a component gets with `CSI_SERVICE`. Each method loads its code lazily, and the caller
  * must stop the object that it returns.
  */
 export interface CsiOfNode {

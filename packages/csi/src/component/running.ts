@@ -1,10 +1,10 @@
-import { type NodeContext, type RunningComponent, socketIn } from '@mycelium/component'
+import { type NodeContext, type Providing, socketIn } from '@mycelium/component'
 import type { VolumesOfNode } from '@mycelium/storage/component'
 import type { CsiOfNode } from './csi-of-node.ts'
 
 export function createCsi(
   context: NodeContext & VolumesOfNode,
-): RunningComponent<Record<never, never>> {
+): Providing<Record<never, never>, CsiOfNode> {
   const { folder, paths } = context
   const csi: CsiOfNode['csi'] = {
     async serve(init) {
@@ -24,5 +24,5 @@ export function createCsi(
       return new TaskProvisioner({ ...context, ...stores, api })
     },
   }
-  return { handlers: {}, provides: { csi } satisfies CsiOfNode }
+  return { handlers: {}, provides: { csi } }
 }

@@ -1,12 +1,19 @@
-import { type Component, defineComponent, EXIT_NOT_READY } from '@mycelium/component'
+import {
+  type Component,
+  defineComponent,
+  EXIT_NOT_READY,
+  LINKS_SERVICE,
+  STATE_SERVICE,
+} from '@mycelium/component'
 import { addEndpoint } from './cli.ts'
 import { ENDPOINTS_COMMANDS } from './commands.ts'
+import { ENDPOINTS_SERVICE } from './service.ts'
 import { ENDPOINTS_SETTINGS } from './settings.ts'
 
 /** The component that offers local services to members, and opens local addresses for theirs. */
 export const endpointsComponent: Component = defineComponent({
-  name: 'endpoints',
-  needs: ['links', 'state'],
+  name: ENDPOINTS_SERVICE,
+  needs: [LINKS_SERVICE, STATE_SERVICE],
   isWantedAtStart: ({ services }) => services.length > 0,
   settings: ENDPOINTS_SETTINGS,
   commands: ENDPOINTS_COMMANDS,

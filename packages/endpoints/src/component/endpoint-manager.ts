@@ -35,7 +35,7 @@ export interface InnerServices {
   connect(service: string): Duplex
 }
 
-/** What `needs: ['endpoints']` adds to a component's context. */
+/** What `ENDPOINTS_SERVICE` adds to a component's context. */
 export interface WithEndpoints {
   /** The component adds its services while it runs. An offered service of the same name wins. */
   readonly innerServices: Set<InnerServices>

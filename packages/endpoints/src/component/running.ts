@@ -1,9 +1,10 @@
-import type { RunningComponent } from '@mycelium/component'
+import type { Providing } from '@mycelium/component'
 import type { ENDPOINTS_COMMANDS } from './commands.ts'
 import {
   EndpointManager,
-  type EndpointManagerInit,
   type EndpointManagerDeps,
+  type EndpointManagerInit,
+  type WithEndpoints,
 } from './endpoint-manager.ts'
 import { endpointHandlers } from './handlers.ts'
 
@@ -11,7 +12,7 @@ import { endpointHandlers } from './handlers.ts'
 export function createEndpoints(
   context: EndpointManagerDeps,
   init: EndpointManagerInit,
-): RunningComponent<typeof ENDPOINTS_COMMANDS> {
+): Providing<typeof ENDPOINTS_COMMANDS, WithEndpoints> {
   const manager = new EndpointManager(context, init)
   return {
     start: () => manager.start(),

@@ -1,12 +1,14 @@
 import { type Component, defineComponent } from '@mycelium/component'
+import { PRIMARY_SERVICE } from '@mycelium/spores/component'
 import { addEtcd } from './cli.ts'
 import { ETCD_COMMANDS } from './commands.ts'
+import { ETCD_SERVICE } from './service.ts'
 import { ETCD_SHAPE } from './settings.ts'
 
 /** The etcd API of a node, with one key space for users and one for Kubernetes. */
 export const etcdComponent: Component = defineComponent({
-  name: 'etcd',
-  needs: ['state'],
+  name: ETCD_SERVICE,
+  needs: [PRIMARY_SERVICE],
   isWantedAtStart: ({ etcdListen }) => etcdListen !== '',
   settings: {
     shape: ETCD_SHAPE,

@@ -34,7 +34,7 @@ export interface KubernetesStore {
   erase(options?: AbortOptions): Promise<void>
 }
 
-/** The API that a component receives when it declares `needs: ['etcd']`. */
+/** The API that a component receives when it declares `ETCD_SERVICE`. */
 export interface EtcdOfNode {
   readonly kubernetesStore: KubernetesStore
 }

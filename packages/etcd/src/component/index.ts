@@ -2,3 +2,4 @@
 export { ETCD_COMMANDS } from './commands.ts'
 export { etcdComponent } from './component.ts'
 export type { Datastore, EtcdOfNode, KubernetesStore } from './for-kubernetes.ts'
+export { ETCD_SERVICE } from './service.ts'

@@ -1,4 +1,4 @@
-import type { RunningComponent } from '@mycelium/component'
+import type { Providing } from '@mycelium/component'
 import { Clients } from './clients.ts'
 import type { ETCD_COMMANDS } from './commands.ts'
 import { type EtcdContext, SPACES } from './context.ts'
@@ -11,7 +11,7 @@ import { UsersServer } from './users-server.ts'
 export function createEtcd(
   context: EtcdContext,
   { etcdListen, etcdNames: names }: EtcdConfig,
-): RunningComponent<typeof ETCD_COMMANDS> {
+): Providing<typeof ETCD_COMMANDS, EtcdOfNode> {
   const clients = new Clients(context.keySpace(SPACES.clients))
   const address = addressOf(etcdListen)
   const server = address && new UsersServer(context, clients, { ...address, names })
@@ -19,7 +19,7 @@ export function createEtcd(
   return {
     start: () => server?.start(),
     handlers: etcdHandlers(context, clients, server),
-    provides: { kubernetesStore } satisfies EtcdOfNode,
+    provides: { kubernetesStore },
     isBusy: () => server !== undefined || kubernetesStore.isServed,
     fullNodeWork: () => [
       ...(server ? ['the etcd API (etcdListen)'] : []),

@@ -1,12 +1,13 @@
-import { type Component, defineComponent, EXIT_USAGE } from '@mycelium/component'
-import { HTTPS_PREFIX } from '@mycelium/compose/component'
+import { ACCESS_SERVICE } from '@mycelium/access/component'
+import { type Component, defineComponent, EXIT_USAGE, STATE_SERVICE } from '@mycelium/component'
+import { HTTPS_PREFIX, PROJECTS_SERVICE } from '@mycelium/compose/component'
 import { addHttps } from './cli.ts'
 import { HTTPS_COMMANDS } from './commands.ts'
 
 /** The component that keeps the network's domain, and issues and renews certificates. */
 export const httpsComponent: Component = defineComponent({
   name: 'https',
-  needs: ['state', 'projects', 'access'],
+  needs: [STATE_SERVICE, PROJECTS_SERVICE, ACCESS_SERVICE],
   records: HTTPS_PREFIX,
   commands: HTTPS_COMMANDS,
   cli: addHttps,

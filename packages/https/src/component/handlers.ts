@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { domainToASCII } from 'node:url'
 import {
+  callerOf,
   type InputOf,
   NotReadyError,
   requireFullNode,
@@ -9,7 +10,7 @@ import {
 } from '@mycelium/component'
 import { DNS_NAME, isLocalName, NAME_LENGTH_MAX } from '@mycelium/compose/component'
 import type { AbortOptions } from '@mycelium/interface'
-import { LAN_COMMANDS } from '@mycelium/vms'
+import type { LAN_COMMANDS } from '@mycelium/vms'
 import { createAccountKey, openProvider } from '../acme.ts'
 import type { CertificateViews, Commands, DomainView } from './commands.ts'
 import type { Context } from './context.ts'
@@ -25,7 +26,7 @@ export async function showDomain(
 ): Promise<DomainView> {
   const record = await domains.find('', options)
   if (record === undefined) return {}
-  const { shared } = LAN_COMMANDS['house.list'].output.parse(await call('house.list', {}, options))
+  const { shared } = await callerOf<typeof LAN_COMMANDS>({ call })('house.list', {}, options)
   const { domain, provider, server } = record
   return { domain, provider, server, address: shared?.address }
 }

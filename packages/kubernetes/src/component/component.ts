@@ -1,13 +1,16 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Component, defineComponent } from '@mycelium/component'
+import { CNI_SERVICE } from '@mycelium/cni/component'
+import { type Component, defineComponent, LINKS_SERVICE, STATE_SERVICE } from '@mycelium/component'
+import { CSI_SERVICE } from '@mycelium/csi/component'
+import { ETCD_SERVICE } from '@mycelium/etcd/component'
 import { addKubernetes } from './cli.ts'
 import { ENABLED_FILE, KUBERNETES_COMMANDS } from './commands.ts'
 
 /** Runs Kubernetes on this machine. It starts with the daemon if Kubernetes is enabled here. */
 export const kubernetesComponent: Component = defineComponent({
   name: 'kubernetes',
-  needs: ['links', 'state', 'etcd', 'cni', 'csi'],
+  needs: [LINKS_SERVICE, STATE_SERVICE, ETCD_SERVICE, CNI_SERVICE, CSI_SERVICE],
   isWantedAtStart: (_, { dataFolder }) =>
     existsSync(join(dataFolder, 'components', 'kubernetes', ENABLED_FILE)),
   commands: KUBERNETES_COMMANDS,

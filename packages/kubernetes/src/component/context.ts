@@ -1,11 +1,10 @@
 import type { CniOfNode } from '@mycelium/cni/component'
-import type { Links, NodeContext } from '@mycelium/component'
+import type { Links, NodeContext, StateService } from '@mycelium/component'
 import type { CsiOfNode } from '@mycelium/csi/component'
 import type { EtcdOfNode } from '@mycelium/etcd/component'
-import type { PrimaryState } from '@mycelium/spores/component'
 import type { Machine } from '../core/roster.ts'
 
-export type Context = NodeContext & Links & PrimaryState & EtcdOfNode & CniOfNode & CsiOfNode
+export type Context = NodeContext & Links & StateService & EtcdOfNode & CniOfNode & CsiOfNode
 
 /** The settings with which `enable` has added this machine. */
 export interface Enabled extends Machine {

@@ -1,12 +1,13 @@
-import { type Component, defineComponent } from '@mycelium/component'
-import { VMS_PREFIX } from '@mycelium/vms'
+import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
+import { VMS_PREFIX, VMS_SERVICE } from '@mycelium/vms'
 import { addNetwork } from './cli.ts'
 import { NETWORK_COMMANDS } from './commands.ts'
+import { NETWORKS_SERVICE } from './service.ts'
 
 /** Gives guests their `.internal` names and private networks. It runs while there is a VM. */
 export const networksComponent: Component = defineComponent({
-  name: 'networks',
-  needs: ['state', 'vms'],
+  name: NETWORKS_SERVICE,
+  needs: [STATE_SERVICE, VMS_SERVICE],
   records: VMS_PREFIX,
   commands: NETWORK_COMMANDS,
   cli: addNetwork,

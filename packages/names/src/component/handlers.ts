@@ -1,16 +1,17 @@
 import {
   type ActorOptions,
+  callerOf,
   checkReleases,
   ConflictError,
   type InputOf,
   type NodeContext,
   type ResultOf,
+  type StateService,
   UsageError,
 } from '@mycelium/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
-import type { PrimaryState } from '@mycelium/spores/component'
 import {
-  LAN_COMMANDS,
+  type LAN_COMMANDS,
   NAMESPACES_PREFIX,
   namespaceStore,
   refuseUnknownNamespace,
@@ -21,7 +22,7 @@ import { addressIn, type PrivateNetwork, subnetOf } from '../core/networks.ts'
 import type { Commands, NetworkView } from './commands.ts'
 import type { NetworkStore } from './store.ts'
 
-interface Context extends NodeContext, PrimaryState {
+interface Context extends NodeContext, StateService {
   readonly store: NetworkStore
 }
 
@@ -50,7 +51,7 @@ export async function create(
     namespace === DEFAULT_NAMESPACE ||
     (await namespaceStore(context).read(NAMESPACES_PREFIX + namespace, options))
   if (!isKnown) refuseUnknownNamespace(namespace)
-  const lan = LAN_COMMANDS['house.list'].output.parse(await context.call('house.list', {}, options))
+  const lan = await callerOf<typeof LAN_COMMANDS>(context)('house.list', {}, options)
   const added = (now: readonly PrivateNetwork[]): PrivateNetwork[] => {
     if (now.some((one) => one.name === name))
       throw new ConflictError(`there is a private network ${name} already`)

@@ -1,6 +1,5 @@
-import type { NodeContext, RunningComponent } from '@mycelium/component'
+import type { NodeContext, RunningComponent, StateService } from '@mycelium/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import type { PrimaryState } from '@mycelium/spores/component'
 import type { GatewayOfNode } from '@mycelium/vms'
 import { directoryOf } from '../core/directory.ts'
 import type { Commands } from './commands.ts'
@@ -10,7 +9,7 @@ import { NetworkStore } from './store.ts'
 
 /** Creates the running component. On a gateway, it keeps the names and the switch up to date. */
 export function createNetworks(
-  deps: NodeContext & PrimaryState & GatewayOfNode,
+  deps: NodeContext & StateService & GatewayOfNode,
 ): RunningComponent<Commands> {
   const store = new NetworkStore(deps)
   const context = { ...deps, store }

@@ -1,4 +1,6 @@
-import { type Component, defineComponent } from '@mycelium/component'
+import { ACCESS_SERVICE } from '@mycelium/access/component'
+import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
+import { NETWORK_ADDRESS_SERVICE } from '@mycelium/vms'
 import { PAGE_KEY } from '../constants.ts'
 import { addPage, PAGE_OFFER } from './cli.ts'
 import { PAGE_COMMANDS } from './commands.ts'
@@ -7,7 +9,7 @@ import { PAGE_SHAPE } from './settings.ts'
 /** The component that serves the web page on full nodes. */
 export const pageComponent: Component = defineComponent({
   name: 'page',
-  needs: ['state', 'access', 'network-address'],
+  needs: [STATE_SERVICE, ACCESS_SERVICE, NETWORK_ADDRESS_SERVICE],
   records: PAGE_KEY,
   settings: { shape: PAGE_SHAPE, sharing: 'network' },
   commands: PAGE_COMMANDS,

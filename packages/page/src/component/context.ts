@@ -1,7 +1,6 @@
 import type { AccessContext } from '@mycelium/access/component'
-import type { NodeContext } from '@mycelium/component'
-import type { PrimaryState } from '@mycelium/spores/component'
+import type { NodeContext, StateService } from '@mycelium/component'
 import type { NetworkAddressContext } from '@mycelium/vms'
 
 /** What the page gets from the node, and from the components that it needs. */
-export type Context = NodeContext & PrimaryState & AccessContext & NetworkAddressContext
+export type Context = NodeContext & StateService & AccessContext & NetworkAddressContext

@@ -6,8 +6,10 @@ import {
   EXIT_CONFLICT,
   EXIT_NOT_READY,
   EXIT_USAGE,
+  STATE_SERVICE,
 } from '@mycelium/component'
 import { commandEvents } from '@mycelium/component/core'
+import { ENDPOINTS_SERVICE } from '@mycelium/endpoints/component'
 import { PROCESSES_PREFIX } from '../constants.ts'
 import { addProcess } from './cli.ts'
 import { PROCESS_COMMANDS } from './commands.ts'
@@ -16,7 +18,7 @@ import { PROCESSES_SETTINGS } from './settings.ts'
 /** The component that runs WASI programs on three nodes in lock-step. */
 export const processesComponent: Component = defineComponent({
   name: 'processes',
-  needs: ['state', 'endpoints'],
+  needs: [STATE_SERVICE, ENDPOINTS_SERVICE],
   records: PROCESSES_PREFIX,
   // The last process may have been killed while this node was off, and its files must still go.
   isWantedAtStart: async (_, { dataFolder }) =>

@@ -1,11 +1,12 @@
 import { type Component, defineComponent, EXIT_NOT_READY } from '@mycelium/component'
 import { addLinks } from './cli.ts'
 import { LINKS_COMMANDS } from './commands.ts'
+import { NODE_LINKS_SERVICE } from './service.ts'
 import { LINKS_SETTINGS } from './settings.ts'
 
 /** The component that provides multi-link channels to other members. */
 export const linksComponent: Component = defineComponent({
-  name: 'links',
+  name: NODE_LINKS_SERVICE,
   // Others open channels to this node at any time.
   starts: 'always',
   settings: LINKS_SETTINGS,

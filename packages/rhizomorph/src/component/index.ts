@@ -2,3 +2,4 @@
 export { LINKS_COMMANDS } from './commands.ts'
 export { linksComponent } from './component.ts'
 export type { NodeLinks } from './running.ts'
+export { NODE_LINKS_SERVICE } from './service.ts'

@@ -1,10 +1,10 @@
-import type { Links, NodeContext, RunningComponent } from '@mycelium/component'
+import type { Links, NodeContext, Providing } from '@mycelium/component'
 import type { LINKS_COMMANDS } from './commands.ts'
 import { linksHandlers } from './handlers.ts'
 import { LinksPart } from './link-manager.ts'
 import type { LinksConfig } from './settings.ts'
 
-/** What `needs: ['links']` provides: channels, and what a child process needs for its own links. */
+/** What `NODE_LINKS_SERVICE` provides: channels, and what a child process needs for its own links. */
 export interface NodeLinks extends Links {
   readonly links: Pick<LinksPart, 'ask' | 'hosts' | 'portRange' | 'standings' | 'watchMachine'>
 }
@@ -12,12 +12,12 @@ export interface NodeLinks extends Links {
 export function createLinks(
   context: NodeContext,
   config: LinksConfig,
-): RunningComponent<typeof LINKS_COMMANDS> {
+): Providing<typeof LINKS_COMMANDS, NodeLinks> {
   const links = new LinksPart(context, config)
   const { channels } = links
   return {
     start: () => links.start(),
-    provides: { channels, links } satisfies NodeLinks,
+    provides: { channels, links },
     handlers: linksHandlers(context, links),
     faults: () => links.faults,
     status: () => ({ fields: {}, warnings: links.warnings }),

@@ -3,14 +3,15 @@ import { adviceOf } from './advice.ts'
 import { addKv } from './cli/kv.ts'
 import { addMembers } from './cli/members.ts'
 import { primaryStatus, STATE_COMMANDS, type StateStatus } from './commands.ts'
+import { MACHINE_WATCH_SERVICE, PRIMARY_SERVICE } from './service.ts'
 import { STATE_SETTINGS } from './settings.ts'
 import { STATE_WORDS } from './words.ts'
 
 /** The component that provides the shared state, fencing leases and the service directory. */
 export const stateComponent: Component = defineComponent({
-  name: 'state',
+  name: PRIMARY_SERVICE,
   // Links provide the probes. Their port must answer for as long as this node may lead.
-  needs: ['links'],
+  needs: [MACHINE_WATCH_SERVICE],
   starts: 'always',
   settings: { shape: STATE_SETTINGS, sharing: 'network' },
   commands: STATE_COMMANDS,

@@ -21,6 +21,7 @@ export type { PrimaryState } from './running.ts'
 export { SERVICE_COMMANDS } from './services/commands.ts'
 export { servicesComponent } from './services/component.ts'
 export { explained } from './state-trouble.ts'
+export { PRIMARY_SERVICE } from './service.ts'
 
 // Earlier releases used this name.
 export {

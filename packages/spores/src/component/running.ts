@@ -1,4 +1,4 @@
-import type { DrainHooks, RunningComponent, StateService } from '@mycelium/component'
+import type { DrainHooks, Providing, StateService } from '@mycelium/component'
 import type { Primary, WithKeySpaces } from '../primary.ts'
 import type { Registry } from '../registry.ts'
 import type { CommandResult } from './commands.ts'
@@ -14,7 +14,7 @@ import { askState, describeFailure } from './state-trouble.ts'
 import type { STATE_COMMANDS } from './commands.ts'
 
 /**
- * The context that `needs: ['state']` adds: `StateService` plus what is specific to this package.
+ * The context that `PRIMARY_SERVICE` adds: `StateService` plus what is specific to this package.
  */
 export interface PrimaryState extends StateService {
   readonly primary: Primary
@@ -24,7 +24,7 @@ export interface PrimaryState extends StateService {
   readonly listLeases: () => Promise<CommandResult<'lease.list'>>
 }
 
-/** What `needs: ['state']` adds for the services component. */
+/** What `PRIMARY_SERVICE` adds for the services component. */
 export interface WithRegistry {
   readonly serviceDirectory: Pick<ServiceDirectory, 'offered' | 'register'>
   /** Returns the registry, or undefined until the shared state has started. */
@@ -49,7 +49,7 @@ function drainHooksOf({ hasDiskFault }: StateContext, primary: Primary): DrainHo
 export function createState(
   context: StateContext,
   config: StateConfig,
-): RunningComponent<typeof STATE_COMMANDS> {
+): Providing<typeof STATE_COMMANDS, PrimaryState & WithKeySpaces & WithRegistry> {
   const part = new StateManager(context, config)
   const { primary, network, leaseListener } = part
   const directory = new ServiceDirectory({ ...context, registry: () => part.registry })
@@ -69,7 +69,7 @@ export function createState(
       keptPlaces: part.keptPlaces,
       listLeases: () => leaseList(part),
       askState: (ask) => askState(primary, ask),
-    } satisfies PrimaryState & WithKeySpaces & WithRegistry,
+    },
     ...drainHooksOf(context, primary),
     placer: {
       forecast: async (options) =>

@@ -1,4 +1,6 @@
-import { type Component, defineComponent } from '@mycelium/component'
+import { ACCESS_SERVICE } from '@mycelium/access/component'
+import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
+import { NETWORK_ADDRESS_SERVICE } from '@mycelium/vms'
 import { SSH_KEY } from '../constants.ts'
 import { addSsh } from './cli.ts'
 import { SSH_COMMANDS } from './commands.ts'
@@ -7,7 +9,7 @@ import { SSH_SHAPE } from './settings.ts'
 /** The component that serves SSH on full nodes. */
 export const sshComponent: Component = defineComponent({
   name: 'ssh',
-  needs: ['state', 'access', 'network-address'],
+  needs: [STATE_SERVICE, ACCESS_SERVICE, NETWORK_ADDRESS_SERVICE],
   records: SSH_KEY,
   settings: { shape: SSH_SHAPE, sharing: 'network' },
   commands: SSH_COMMANDS,

@@ -1,11 +1,10 @@
 import type { AccessContext } from '@mycelium/access/component'
-import type { NodeContext } from '@mycelium/component'
-import type { PrimaryState } from '@mycelium/spores/component'
+import type { NodeContext, StateService } from '@mycelium/component'
 import type { NetworkAddressContext } from '@mycelium/vms'
 import type { HostKey } from './keys.ts'
 import type { SshStore } from './store.ts'
 
-export type SshDeps = NodeContext & PrimaryState & AccessContext & NetworkAddressContext
+export type SshDeps = NodeContext & StateService & AccessContext & NetworkAddressContext
 
 /** The dependencies that all parts of the component share. */
 export interface Context extends SshDeps {

@@ -34,7 +34,7 @@ export interface CephProvider {
   check(id: string | undefined, signal: AbortSignal): Promise<void>
 }
 
-/** What the provider's component gets with `needs: ['volumes']`. */
+/** What the provider's component gets with `VOLUMES_SERVICE`. */
 export interface CephRegistry {
   /** Sets the provider, or withdraws it. */
   readonly provideCeph: (provider: CephProvider | undefined) => void

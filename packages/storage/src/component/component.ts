@@ -6,13 +6,16 @@ import {
   EXIT_CONFLICT,
   EXIT_NOT_READY,
   EXIT_USAGE,
+  STATE_SERVICE,
 } from '@mycelium/component'
 import { commandEvents } from '@mycelium/component/core'
+import { NODE_LINKS_SERVICE } from '@mycelium/rhizomorph/component'
 import * as z from 'zod'
 import { addVolume } from './cli.ts'
 import { VOLUME_COMMANDS } from './commands.ts'
 import { volumeMetrics } from './metrics.ts'
 import { listCopies, VOLUMES_PREFIX } from './paths.ts'
+import { VOLUMES_SERVICE } from './service.ts'
 import { VOLUMES_SHAPE } from './settings.ts'
 
 const REMEDIES: Readonly<Record<string, string>> = {
@@ -25,8 +28,8 @@ const REMEDIES: Readonly<Record<string, string>> = {
 
 /** The component for replicated volumes. It runs on every node once the network has a volume. */
 export const volumesComponent: Component = defineComponent({
-  name: 'volumes',
-  needs: ['links', 'state'],
+  name: VOLUMES_SERVICE,
+  needs: [NODE_LINKS_SERVICE, STATE_SERVICE],
   records: VOLUMES_PREFIX,
   isWantedAtStart: async (_, { dataFolder }) =>
     (await listCopies(join(dataFolder, 'components', 'volumes'))).length > 0,

@@ -42,3 +42,4 @@ export type {
   Volumes,
   VolumesOfNode,
 } from './volumes.ts'
+export { VOLUMES_SERVICE } from './service.ts'

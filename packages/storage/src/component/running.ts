@@ -4,6 +4,7 @@ import {
   type Departure,
   type DrainHooks,
   type Fault,
+  type Providing,
   type RunningComponent,
   UsageError,
 } from '@mycelium/component'
@@ -223,7 +224,7 @@ function handlersOf(
 export function createVolumes(
   context: VolumeManagerDeps,
   config: VolumesConfig,
-): RunningComponent<typeof VOLUME_COMMANDS> {
+): Providing<typeof VOLUME_COMMANDS, VolumesOfNode & CephRegistry> {
   const lazy = new LazyManager(context, config)
   return {
     start: () => lazy.start(),

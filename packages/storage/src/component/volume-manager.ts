@@ -4,9 +4,10 @@ import {
   type Duty,
   type Fault,
   type NodeContext,
-  type Renewal,
   type Offer,
   ReconcileLoop,
+  type Renewal,
+  type StateService,
 } from '@mycelium/component'
 import { brokenRules } from '@mycelium/component/core'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
@@ -15,7 +16,6 @@ import { unlessAborted } from '@mycelium/interface/system'
 import { spareAmong } from '@mycelium/rhizomorph'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import { LEASES_PREFIX } from '@mycelium/spores'
-import type { PrimaryState } from '@mycelium/spores/component'
 import { createEmbeddedEngine, type EmbeddedEngine } from '../embedded-engine.ts'
 import { StorageClosedError } from '../errors.ts'
 import { LEASE_NAME_PREFIX } from '../volume-leases.ts'
@@ -49,7 +49,7 @@ import { Sweeper } from './sweeper.ts'
 /** Opening a volume needs a few blocks. The rest is margin for file systems that need more. */
 const RESERVE_BYTES = 4 * 2 ** 20
 
-export type VolumeManagerDeps = NodeContext & NodeLinks & PrimaryState
+export type VolumeManagerDeps = NodeContext & NodeLinks & StateService
 
 /** Wires a node's storage engine to its command handlers, RPC and background loops. */
 export class VolumeManager implements AsyncDisposable {

@@ -55,7 +55,7 @@ export interface Volumes {
   attach(name: string, options?: AttachOptions): Promise<UsedVolume>
 }
 
-/** What a component gets with `needs: ['volumes']`. */
+/** What a component gets with `VOLUMES_SERVICE`. */
 export interface VolumesOfNode {
   readonly volumes: Volumes
   /** The snapshots of volumes, including those that belong to another resource. */

@@ -4,6 +4,8 @@ import {
   defineComponent,
   EXIT_NOT_READY,
   EXIT_USAGE,
+  LINKS_SERVICE,
+  STATE_SERVICE,
 } from '@mycelium/component'
 import { addTask } from './cli.ts'
 import { TASKS_COMMANDS } from './commands.ts'
@@ -12,7 +14,7 @@ import { TASKS_SETTINGS } from './settings.ts'
 /** The component that runs tasks for other members and sends tasks to them. */
 export const tasksComponent: Component = defineComponent({
   name: 'tasks',
-  needs: ['links', 'state'],
+  needs: [LINKS_SERVICE, STATE_SERVICE],
   isWantedAtStart: ({ taskThreads }) => taskThreads > 0,
   settings: TASKS_SETTINGS,
   commands: TASKS_COMMANDS,

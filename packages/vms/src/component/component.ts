@@ -1,5 +1,8 @@
 /** Declares the VM components. Their implementations are loaded lazily. */
 import { type Component, defineComponent } from '@mycelium/component'
+import { NODE_LINKS_SERVICE } from '@mycelium/rhizomorph/component'
+import { PRIMARY_SERVICE } from '@mycelium/spores/component'
+import { VOLUMES_SERVICE } from '@mycelium/storage/component'
 import { addHostRole } from './cli/host-role.ts'
 import { addImage } from './cli/image.ts'
 import { addVm } from './cli/vm.ts'
@@ -12,6 +15,7 @@ import { lan } from './lan/component.ts'
 import { IMAGE_COMMANDS } from './images/commands.ts'
 import { networkAddress } from './network-address/component.ts'
 import { SCREEN_COMMANDS } from './screen/commands.ts'
+import { HOSTING_SERVICE, IMAGES_SERVICE, VMS_SERVICE } from './service.ts'
 import { VMS_SETTINGS } from './settings.ts'
 import { VMS_WORDS } from './words.ts'
 
@@ -21,22 +25,22 @@ import { VMS_WORDS } from './words.ts'
  */
 const leases = defineComponent({
   name: 'vm-leases',
-  needs: ['links', 'state'],
+  needs: [NODE_LINKS_SERVICE, PRIMARY_SERVICE],
   starts: 'always',
   load: async () => (await import('./host-channels.ts')).createHostLeases,
 })
 
 /** Advertises whether this machine can run guests. */
 const hosting = defineComponent({
-  name: 'hosting',
+  name: HOSTING_SERVICE,
   isWantedAtStart: ({ vms }) => vms,
   settings: VMS_SETTINGS,
   load: async () => (await import('./hosting.ts')).createHosting,
 })
 
 const images = defineComponent({
-  name: 'images',
-  needs: ['links', 'hosting'],
+  name: IMAGES_SERVICE,
+  needs: [NODE_LINKS_SERVICE, HOSTING_SERVICE],
   commands: IMAGE_COMMANDS,
   cli: addImage,
   load: async () => (await import('./images/running.ts')).createImages,
@@ -44,8 +48,8 @@ const images = defineComponent({
 
 /** Manages VMs. It runs on every node of a network that has a VM. */
 const vms = defineComponent({
-  name: 'vms',
-  needs: ['links', 'state', 'hosting', 'images', 'volumes'],
+  name: VMS_SERVICE,
+  needs: [NODE_LINKS_SERVICE, PRIMARY_SERVICE, HOSTING_SERVICE, IMAGES_SERVICE, VOLUMES_SERVICE],
   records: VMS_PREFIX,
   isWantedAtStart: async ({ gateway }, paths) => gateway !== '' || (await hasTraces(paths)),
   settings: VMS_SETTINGS,

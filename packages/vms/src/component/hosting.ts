@@ -6,8 +6,8 @@ import {
   type ConfigOf,
   type NodeContext,
   type Offer,
+  type Providing,
   ReconcileLoop,
-  type RunningComponent,
 } from '@mycelium/component'
 import { type HostAbilities, probeQemu, type QemuProbe } from '@mycelium/endophyte'
 import type { GuestImage } from '@mycelium/images'
@@ -31,17 +31,20 @@ const TEST_GUEST = 'a test guest'
 
 type HostingDeps = Pick<NodeContext, 'clock' | 'logger' | 'workload'>
 
-/** What a component gets with `needs: ['hosting']`. */
+/** What a component gets with `HOSTING_SERVICE`. */
 export interface HostingOfNode {
   readonly hosting: Hosting
 }
 
-export function createHosting(context: NodeContext, { vms }: ConfigOf<VmsShape>): RunningComponent {
+export function createHosting(
+  context: NodeContext,
+  { vms }: ConfigOf<VmsShape>,
+): Providing<Record<never, never>, HostingOfNode> {
   const hosting = new Hosting(context)
   return {
     ...(vms && { start: () => hosting.start() }),
     handlers: {},
-    provides: { hosting } satisfies HostingOfNode,
+    provides: { hosting },
     isBusy: () => vms,
     offers: () => hosting.offers,
     status: () => hosting.status,

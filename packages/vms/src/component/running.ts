@@ -1,10 +1,11 @@
-import { type ConfigOf, type Fault, isReachable, type RunningComponent } from '@mycelium/component'
+import { type ConfigOf, type Fault, isReachable, type Providing } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { resume, vmConvertAndChange } from './conversion/converter.ts'
 import { createConversions } from './conversion/running.ts'
 import type { VM_COMMANDS } from './commands.ts'
 import { vmMetrics } from '../core/vm-figures.ts'
 import { drainHooksOf } from './drain/running.ts'
+import type { GatewayOfNode } from './gateway/gateway-of-node.ts'
 import { vmReboot } from './handlers/change.ts'
 import { vmCreate, vmPlan } from './handlers/create.ts'
 import type { CONNECT_COMMANDS } from './gateway/commands.ts'
@@ -38,7 +39,10 @@ import { VmManager, type VmManagerDeps, type VmManagerInit } from './vm-manager.
 export function createVms(
   context: VmManagerDeps,
   config: ConfigOf<VmsShape>,
-): RunningComponent<typeof VM_COMMANDS & typeof CONNECT_COMMANDS & typeof SCREEN_COMMANDS> {
+): Providing<
+  typeof VM_COMMANDS & typeof CONNECT_COMMANDS & typeof SCREEN_COMMANDS,
+  VmsOfNode & GatewayOfNode & { readonly vms: VmManager }
+> {
   const init: VmManagerInit = { ...config, resume: (vm) => resume(converter, vm) }
   const vms: VmManager = new VmManager(context, init)
   const converter = createConversions(context, vms)

@@ -1,7 +1,7 @@
 import { acquireLock, type LockDeps } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 
-export interface VmLockDeps extends LockDeps {
+export interface VmLockDeps extends Pick<LockDeps, 'leases'> {
   /** Aborts when the daemon stops. */
   readonly stopped: AbortSignal
 }

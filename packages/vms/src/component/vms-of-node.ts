@@ -38,7 +38,7 @@ export interface VmDisks extends Snapshots {
   ): Promise<void>
 }
 
-/** The API of the VM component for other components, which get it with `needs: ['vms']`. */
+/** The API of the VM component for other components, which get it with `VMS_SERVICE`. */
 export interface VmsOfNode {
   /**
    * Connects to one of a VM's `privatePorts` from any full node. The stream survives a takeover. It

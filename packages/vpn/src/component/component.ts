@@ -1,4 +1,7 @@
-import { type Component, defineComponent } from '@mycelium/component'
+import { ACCESS_SERVICE } from '@mycelium/access/component'
+import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
+import { NETWORKS_SERVICE } from '@mycelium/names/component'
+import { NETWORK_ADDRESS_SERVICE, VMS_SERVICE } from '@mycelium/vms'
 import { VPN_KEY } from '../constants.ts'
 import { addVpn } from './cli.ts'
 import { VPN_COMMANDS } from './commands.ts'
@@ -7,7 +10,7 @@ import { VPN_COMMANDS } from './commands.ts'
 export const vpnComponent: Component = defineComponent({
   name: 'vpn',
   // `networks` answers the devices' queries for `.internal`, also while there is no VM.
-  needs: ['state', 'vms', 'networks', 'network-address', 'access'],
+  needs: [STATE_SERVICE, VMS_SERVICE, NETWORKS_SERVICE, NETWORK_ADDRESS_SERVICE, ACCESS_SERVICE],
   records: VPN_KEY,
   commands: VPN_COMMANDS,
   cli: addVpn,

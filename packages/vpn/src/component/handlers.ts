@@ -1,7 +1,13 @@
 import { type Accounts, type Device, personIn } from '@mycelium/access/component'
-import { ConflictError, type Handlers, NotReadyError, UsageError } from '@mycelium/component'
+import {
+  callerOf,
+  ConflictError,
+  type Handlers,
+  NotReadyError,
+  UsageError,
+} from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import { gatewaySubnetOverlapping, LAN_COMMANDS, vmSubnetsIn } from '@mycelium/vms'
+import { gatewaySubnetOverlapping, type LAN_COMMANDS, vmSubnetsIn } from '@mycelium/vms'
 import { DEVICES_MAX, SUBNET_DEFAULT, VPN_KEY } from '../constants.ts'
 import { freeAddressIn, isDeviceSubnet, nameServerIn, parseEndpoint } from '../core/addresses.ts'
 import { createKeyPair } from '../key-pair.ts'
@@ -132,7 +138,7 @@ async function checkNetwork(deps: Deps, subnet: string, options: AbortOptions): 
     )
   if (deps.isDev)
     throw new NotReadyError('a dev network has no VPN', { fix: 'start a node without --dev' })
-  const lan = LAN_COMMANDS['house.list'].output.parse(await deps.call('house.list', {}, options))
+  const lan = await callerOf<typeof LAN_COMMANDS>(deps)('house.list', {}, options)
   if (lan.range === undefined || lan.range === 'own')
     throw new NotReadyError('the VPN needs an address on the LAN', {
       fix: 'mycelium lan range dhcp',

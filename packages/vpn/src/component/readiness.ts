@@ -1,8 +1,9 @@
-import type { Fault } from '@mycelium/component'
+import type { Finding } from '@mycelium/component'
 import { prepareWireGuardProgram } from '@mycelium/images'
 import { errorOf } from '@mycelium/interface/errors'
 import { type ServerInit, WireGuardServer } from '../wireguard-server.ts'
 import type { Context } from './context.ts'
+import { FINDINGS } from './findings.ts'
 
 /** The delay after a failed trial, which may include a download. */
 const RETRY_MS = 30_000
@@ -12,7 +13,6 @@ const RENEW_INTERVAL_MS = 86_400_000
 const TRIAL_ADDRESS = '192.0.2.1'
 /** The length limit of a cause, which other nodes get too. */
 const CAUSE_CHARS_MAX = 200
-const FIX = 'install iproute2 and util-linux, and let the daemon create namespaces'
 
 /** Finds out by a trial whether this node can run WireGuard, before it has to take over. */
 export class Readiness {
@@ -21,7 +21,7 @@ export class Readiness {
   #renewsAt = 0
   /** The command of wireguard-go, if it has worked and has not failed since. */
   command: readonly string[] | undefined
-  fault: Fault | undefined
+  finding: Finding | undefined
 
   constructor(context: Pick<Context, 'clock' | 'logger'>) {
     this.#context = context
@@ -36,7 +36,7 @@ export class Readiness {
       await using server = new WireGuardServer(clock, { ...settings, command })
       await server.start(TRIAL_ADDRESS, () => {})
       this.command = command
-      this.fault = undefined
+      this.finding = undefined
     } catch (error) {
       this.#triesAt = clock.now() + RETRY_MS
       if (!signal.aborted) this.failed(error)
@@ -61,10 +61,10 @@ export class Readiness {
   }
 
   failed(error: unknown): void {
-    const { message, fix = FIX }: Error & { readonly fix?: string } = errorOf(error)
+    const { message, fix }: Error & { readonly fix?: string } = errorOf(error)
     const why = message.trim().replaceAll(/\s+/g, ' ').slice(0, CAUSE_CHARS_MAX)
     this.#context.logger.log('warn', 'WireGuard does not run', { why })
     this.command = undefined
-    this.fault = { name: 'vpn-server', message: `WireGuard does not run: ${why}`, fix }
+    this.finding = { ...FINDINGS['vpn-server']({ why }), ...(fix !== undefined && { fix }) }
   }
 }

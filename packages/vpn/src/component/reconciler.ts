@@ -1,4 +1,4 @@
-import { type Fault, isFullNode, ReconcileLoop } from '@mycelium/component'
+import { type Finding, isFullNode, ReconcileLoop } from '@mycelium/component'
 import {
   openRawVirtualIp,
   type Tunnel,
@@ -12,6 +12,7 @@ import { VPN_KEY } from '../constants.ts'
 import { nameServerIn } from '../core/addresses.ts'
 import { Sightings } from '../core/sightings.ts'
 import type { Context } from './context.ts'
+import { FINDINGS } from './findings.ts'
 import { Holder } from './holder.ts'
 import { SightingExchange } from './peer-rpc.ts'
 import { devicesOf, resolverFor, type Target, targetsOf } from './permissions.ts'
@@ -23,8 +24,6 @@ import type { ServerRecord, VpnStore } from './store.ts'
 const RULES_INTERVAL_MS = 500
 /** How often the holder asks the leader for the people, because its own copy may lag. */
 const UPKEEP_INTERVAL_MS = 2_000
-/** How long the VPN may be without a holder before that is a fault. It outlasts a takeover. */
-const UNHELD_MS_MAX = 15_000
 /** How long `vpn enable` waits for a holder. */
 const ENABLE_MS_MAX = 60_000
 
@@ -47,13 +46,11 @@ export class Reconciler implements AsyncDisposable {
   #record: ServerRecord | undefined
   #tunnel: Tunnel | undefined
   #targets: readonly Target[] = []
-  #heldAt: number
 
   constructor(context: Context, store: VpnStore) {
     this.#context = context
     this.#store = store
     this.#readiness = new Readiness(context)
-    this.#heldAt = context.clock.now()
     const loop = { name: 'vpn', signal: this.#stopped.signal }
     this.#rules = new ReconcileLoop(context, { ...loop, intervalMs: RULES_INTERVAL_MS })
     this.#upkeep = new ReconcileLoop(context, {
@@ -87,20 +84,16 @@ export class Reconciler implements AsyncDisposable {
     this.#ends.use(this.address).start()
   }
 
-  get faults(): readonly Fault[] {
-    return this.#record && this.#readiness.fault ? [this.#readiness.fault] : []
-  }
-
-  /** What is wrong with the VPN as a whole, which each node finds by itself. */
-  get warnings(): readonly Fault[] {
-    const isLong = this.#context.clock.now() - this.#heldAt > UNHELD_MS_MAX
-    const [why, fix = ''] = this.address.status.lack?.split('. To do: ') ?? []
-    return isLong && why ? [{ name: 'vpn', message: `the VPN does not work: ${why}`, fix }] : []
+  get findings(): readonly Finding[] {
+    if (!this.#record) return []
+    const [{ finding }, { holder, lack: why }] = [this.#readiness, this.address.status]
+    return [...(finding ? [finding] : []), ...(why && !holder ? [FINDINGS.vpn({ why })] : [])]
   }
 
   /** Waits for a holder, unless this node finds that it takes too long or that WireGuard fails. */
   async untilHeld(options: AbortOptions): Promise<void> {
-    const isSettled = () => this.address.status.holder !== undefined || this.faults.length > 0
+    const isSettled = () =>
+      this.address.status.holder !== undefined || !!(this.#record && this.#readiness.finding)
     await this.#rules.until(isSettled, { ...options, withinMs: ENABLE_MS_MAX })
   }
 
@@ -110,7 +103,7 @@ export class Reconciler implements AsyncDisposable {
   }
 
   #applyRules(): void {
-    const { access, vms, clock } = this.#context
+    const { access, vms } = this.#context
     const [record] = this.#store.values
     if (record?.publicKey !== this.#record?.publicKey) {
       this.#close()
@@ -118,7 +111,6 @@ export class Reconciler implements AsyncDisposable {
       this.#upkeep.wake()
     }
     this.#record = record
-    if (!record || this.address.status.holder) this.#heldAt = clock.now()
     const { people } = access.accounts.cached
     this.sightings.retain(new Set(devicesOf(people).map(({ publicKey }) => publicKey)))
     const { gateway } = vms.own

@@ -18,8 +18,7 @@ export function createVpn(context: Context): RunningComponent<typeof VPN_COMMAND
     }),
     start: () => reconciler.start(),
     offers: () => reconciler.address.offers,
-    faults: () => reconciler.faults,
-    status: () => ({ fields: {}, warnings: reconciler.warnings }),
+    findings: () => reconciler.findings,
     [Symbol.asyncDispose]: () => reconciler[Symbol.asyncDispose](),
   }
 }

@@ -7,8 +7,8 @@ it('a failure of WireGuard ends the readiness, and becomes a fault of one short 
   readiness.command = ['wireguard-go']
   readiness.failed(new Error(` unshare:\n  ${'x'.repeat(1_000)}`))
   expect(readiness.command).toBeUndefined()
-  expect(readiness.fault?.message).toMatch(/^WireGuard does not run: unshare: x{191}$/)
-  expect(readiness.fault?.fix).toContain('install iproute2')
+  expect(readiness.finding?.message).toMatch(/^WireGuard does not run: unshare: x{191}$/)
+  expect(readiness.finding?.fix).toContain('install iproute2')
   readiness.failed(Object.assign(new Error('the download failed'), { fix: 'check the proxy' }))
-  expect(readiness.fault?.fix).toBe('check the proxy')
+  expect(readiness.finding?.fix).toBe('check the proxy')
 })

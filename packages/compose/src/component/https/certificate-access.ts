@@ -10,7 +10,7 @@ const LIST_MS_MAX = 120_000
 const INTERRUPTION_MS_MAX = 60_000
 const RETRY_MS = 500
 
-/** What `needs: ['projects']` adds for the component that issues certificates. */
+/** What `PROJECTS_SERVICE` adds for the component that issues certificates. */
 export interface CertificatesOfProjects {
   /** Runs `work` with a project's proxy. Resolves with undefined if it is stopped or removed. */
   readonly withCertificates: <Answer>(

@@ -1,11 +1,11 @@
-import { type Component, defineComponent } from '@mycelium/component'
+import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
 import { addShare } from './cli.ts'
 import { SHARE_COMMANDS } from './commands.ts'
 
 /** Keeps the list of the NFS and SMB shares that projects can mount, and their credentials. */
 export const sharesComponent: Component = defineComponent({
   name: 'shares',
-  needs: ['state'],
+  needs: [STATE_SERVICE],
   commands: SHARE_COMMANDS,
   cli: addShare,
   loadSecret: async () => (await import('./secret.ts')).SHARE_PASSWORD,

@@ -5,11 +5,11 @@ import {
   type InputOf,
   type NodeContext,
   type ResultOf,
+  type StateService,
   UsageError,
 } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { isUnicast, parseIpv4 } from '@mycelium/interface/ipv4'
-import type { PrimaryState } from '@mycelium/spores/component'
 import { formatShareUrl, parseShareUrl } from '../../core/shares/share-location.ts'
 import { checkFullNode } from '../project-ca.ts'
 import type { ProjectRecord, ProjectStore } from '../store.ts'
@@ -17,7 +17,7 @@ import type { ShareCommands, ShareView } from './commands.ts'
 import { SHARE_PASSWORD } from './secret.ts'
 import type { ShareRecord, ShareStore } from './store.ts'
 
-export interface SharesContext extends NodeContext, PrimaryState {
+export interface SharesContext extends NodeContext, StateService {
   readonly shares: ShareStore
   readonly projects: ProjectStore
 }

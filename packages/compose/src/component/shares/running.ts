@@ -1,12 +1,11 @@
-import type { NodeContext, RunningComponent } from '@mycelium/component'
-import type { PrimaryState } from '@mycelium/spores/component'
+import type { NodeContext, RunningComponent, StateService } from '@mycelium/component'
 import { ProjectStore } from '../store.ts'
 import type { ShareCommands } from './commands.ts'
 import { add, list, remove, type SharesContext } from './handlers.ts'
 import { ShareStore } from './store.ts'
 
 /** Creates the running component. */
-export function createShares(deps: NodeContext & PrimaryState): RunningComponent<ShareCommands> {
+export function createShares(deps: NodeContext & StateService): RunningComponent<ShareCommands> {
   const shares = new ShareStore(deps)
   const context: SharesContext = { ...deps, shares, projects: new ProjectStore(deps) }
   return {

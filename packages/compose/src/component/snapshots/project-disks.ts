@@ -46,7 +46,7 @@ export interface ProjectDisks extends Snapshots {
   erase(name: string, options: ProjectWorkOptions): Promise<void>
 }
 
-/** What a component gets with `needs: ['projects']`. */
+/** What a component gets with `PROJECTS_SERVICE`. */
 export interface ProjectsOfNode {
   readonly projectDisks: ProjectDisks
 }

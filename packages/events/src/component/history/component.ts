@@ -1,11 +1,12 @@
 import { type Component, defineComponent } from '@mycelium/component'
+import { PRIMARY_SERVICE } from '@mycelium/spores/component'
 import { addEvents } from './cli.ts'
 import { HISTORY_COMMANDS } from './commands.ts'
 
 /** The component that sends this node's events to the full nodes, which keep them. */
 export const historyComponent: Component = defineComponent({
   name: 'events',
-  needs: ['state'],
+  needs: [PRIMARY_SERVICE],
   starts: 'always',
   commands: HISTORY_COMMANDS,
   cli: addEvents,

@@ -1,11 +1,12 @@
 import { type Component, defineComponent } from '@mycelium/component'
+import { PRIMARY_SERVICE } from '@mycelium/spores/component'
 import { addOverview, fetchHeadline } from './cli.ts'
 import { OVERVIEW_COMMANDS } from './commands.ts'
 
 /** The component that gives the verdict on the network. It runs only for its command. */
 export const overviewComponent: Component = defineComponent({
   name: 'overview',
-  needs: ['state'],
+  needs: [PRIMARY_SERVICE],
   commands: OVERVIEW_COMMANDS,
   cli: addOverview,
   headline: fetchHeadline,

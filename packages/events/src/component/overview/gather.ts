@@ -1,5 +1,5 @@
 /** Collects the facts of the verdict from the node and its components. */
-import { type ResultOf, withRemedy } from '@mycelium/component'
+import { callerOf, withRemedy } from '@mycelium/component'
 import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import type { PLACEMENT_COMMANDS } from '@mycelium/management/component'
@@ -10,7 +10,6 @@ import { type Context, machinesOf, ownName } from '../context.ts'
 const MAJORITY_MS_MAX = 2_500
 const SURVEY_MS_MAX = 10_000
 
-type Capacity = ResultOf<(typeof PLACEMENT_COMMANDS)['placement.capacity']>
 type Namer = <Said extends { readonly message: string }>(said: Said) => Said
 
 export async function gatherFacts(context: Context, stopped: AbortSignal): Promise<NetworkFacts> {
@@ -47,8 +46,7 @@ export async function gatherFacts(context: Context, stopped: AbortSignal): Promi
 async function surveyOf(context: Context, named: Namer, signal: AbortSignal): Promise<Survey> {
   const [services = [], { machines }] = await Promise.all([
     context.workload?.survey?.({ signal }),
-    // SAFETY: a command's result follows its specification.
-    context.call('placement.capacity', {}, { signal }) as Promise<Capacity>,
+    callerOf<typeof PLACEMENT_COMMANDS>(context)('placement.capacity', {}, { signal }),
   ])
   return {
     services: services.map(named).sort((one, other) => (one.name < other.name ? -1 : 1)),

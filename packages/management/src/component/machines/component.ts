@@ -1,7 +1,9 @@
 import { type Component, defineComponent } from '@mycelium/component'
+import { PRIMARY_SERVICE } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { addMachines } from './cli.ts'
 import { MACHINE_COMMANDS } from './commands.ts'
+import { MACHINES_SERVICE } from './service.ts'
 
 interface Fields {
   readonly managers?: string
@@ -10,8 +12,8 @@ interface Fields {
 
 /** The component that takes machines out of service and back, one at a time. */
 export const machinesComponent: Component = defineComponent({
-  name: 'machines',
-  needs: ['state'],
+  name: MACHINES_SERVICE,
+  needs: [PRIMARY_SERVICE],
   // A full node may ask at any time what this machine's departure would lose.
   starts: 'always',
   commands: MACHINE_COMMANDS,

@@ -4,6 +4,7 @@ import {
   type NodeContext,
   type Offer,
   OLD_PROCESSES_SERVICE,
+  type Providing,
   type RunningComponent,
 } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
@@ -18,7 +19,7 @@ import { type Context, REBOOT_SERVICE, stateOf } from './context.ts'
 import { describeDrain, describeManagers, describeRecord, type Managers } from './describe.ts'
 import type { Manager } from './reconciler.ts'
 import { TurnStore } from './store.ts'
-import type { Turns } from './turns.ts'
+import type { Turns, TurnsOfNode } from './turns.ts'
 
 /** A message holds the duties that only one machine knows. */
 const TRANSPORT = { messageBytesMax: 1_048_576, handlersMax: 8 }
@@ -30,7 +31,7 @@ const REBOOT_REQUIRED = '/run/reboot-required'
 /** Creates the component. All code beyond following the record is loaded when it is needed. */
 export function createMachines(
   node: NodeContext & PrimaryState,
-): RunningComponent<typeof MACHINE_COMMANDS> {
+): Providing<typeof MACHINE_COMMANDS, TurnsOfNode> {
   const context: Context = {
     ...node,
     store: new TurnStore(node),

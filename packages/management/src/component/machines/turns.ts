@@ -19,7 +19,7 @@ export interface Turns {
   whatIsLost(node: NodeId, options: AbortOptions): Promise<Verdict<Loss>>
 }
 
-/** What a component gets with `needs: ['machines']`. */
+/** What a component gets with `MACHINES_SERVICE`. */
 export interface TurnsOfNode {
   readonly turns: Turns
 }

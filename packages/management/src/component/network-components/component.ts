@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Component, defineComponent } from '@mycelium/component'
+import { type Component, defineComponent, LINKS_SERVICE } from '@mycelium/component'
+import { PRIMARY_SERVICE } from '@mycelium/spores/component'
 import { addComponents } from './cli.ts'
 import { COMPONENT_COMMANDS } from './commands.ts'
 import { COMPONENTS_PREFIX, SUPPLIER } from './constants.ts'
@@ -9,7 +10,7 @@ import { COMPONENTS_PREFIX, SUPPLIER } from './constants.ts'
 export const networkComponentsComponent: Component = defineComponent({
   name: SUPPLIER,
   isSupplier: true,
-  needs: ['state', 'links'],
+  needs: [PRIMARY_SERVICE, LINKS_SERVICE],
   records: COMPONENTS_PREFIX,
   // The last component may have been removed while this node was off.
   isWantedAtStart: (_, { dataFolder }) =>

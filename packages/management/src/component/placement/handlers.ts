@@ -9,15 +9,15 @@ import {
   type NodeContext,
   NotReadyError,
   type ResultOf,
+  type StateService,
   UsageError,
 } from '@mycelium/component'
 import type { Move, Mover, Placer } from '@mycelium/component/core'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
-import type { PrimaryState } from '@mycelium/spores/component'
 import { assessCapacity, describeCapacity, isSurvived, type Scenario } from './capacity.ts'
 import type { PLACEMENT_COMMANDS } from './commands.ts'
 
-export type Context = NodeContext & PrimaryState
+export type Context = NodeContext & StateService
 type Commands = typeof PLACEMENT_COMMANDS
 
 /** The lease that allows one move at a time in the network. Its TTL outlasts an election. */

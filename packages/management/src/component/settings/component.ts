@@ -1,4 +1,6 @@
 import { type Component, defineComponent } from '@mycelium/component'
+import { PRIMARY_SERVICE } from '@mycelium/spores/component'
+import { MACHINES_SERVICE } from '../machines/service.ts'
 import { addSettings } from './cli.ts'
 import { type RolloutSummary, rolloutSummary, SETTINGS_COMMANDS } from './commands.ts'
 import { SETTINGS_PREFIX } from './constants.ts'
@@ -6,7 +8,7 @@ import { SETTINGS_PREFIX } from './constants.ts'
 /** The component that keeps the network's settings, and rolls them out one machine at a time. */
 export const settingsComponent: Component = defineComponent({
   name: 'settings',
-  needs: ['state', 'machines'],
+  needs: [PRIMARY_SERVICE, MACHINES_SERVICE],
   records: SETTINGS_PREFIX,
   commands: SETTINGS_COMMANDS,
   cli: addSettings,

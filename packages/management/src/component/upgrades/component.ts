@@ -1,4 +1,6 @@
-import { type Component, defineComponent } from '@mycelium/component'
+import { type Component, defineComponent, LINKS_SERVICE } from '@mycelium/component'
+import { PRIMARY_SERVICE } from '@mycelium/spores/component'
+import { MACHINES_SERVICE } from '../machines/service.ts'
 import { addUpgrade } from './cli.ts'
 import { UPGRADE_COMMANDS, type UpgradeSummary, upgradeSummary } from './commands.ts'
 import { UPGRADE_KEY } from './constants.ts'
@@ -6,7 +8,7 @@ import { UPGRADE_KEY } from './constants.ts'
 /** The component that spreads a release, and brings the machines to it one at a time. */
 export const upgradesComponent: Component = defineComponent({
   name: 'upgrades',
-  needs: ['state', 'links', 'machines'],
+  needs: [PRIMARY_SERVICE, LINKS_SERVICE, MACHINES_SERVICE],
   records: UPGRADE_KEY,
   commands: UPGRADE_COMMANDS,
   cli: addUpgrade,

@@ -1,5 +1,6 @@
 import { type Component, defineComponent } from '@mycelium/component'
 import * as z from 'zod'
+import { GOSSIP_SERVICE } from './service.ts'
 import { GOSSIP_SETTINGS } from './settings.ts'
 
 /** How many records of one sender were dropped since the daemon started, by reason. */
@@ -23,7 +24,7 @@ function describeDropped({ sender, tampered, foreign, ahead }: DroppedRecords): 
 
 /** The component that tells where the members are and who is unreachable, without a majority. */
 export const gossipComponent: Component = defineComponent({
-  name: 'gossip',
+  name: GOSSIP_SERVICE,
   starts: 'always',
   settings: { shape: GOSSIP_SETTINGS, sharing: 'network' },
   status: {

@@ -1,12 +1,12 @@
 import { join } from 'node:path'
-import type { NodeContext, RunningComponent } from '@mycelium/component'
+import type { NodeContext, Providing } from '@mycelium/component'
 import type { Gossip } from '../../discovery/gossip.ts'
 import { metricsOf, statusOf } from './describe.ts'
 import { GossipReconciler } from './reconciler.ts'
 import type { GossipConfig } from './settings.ts'
 import { AddressStore } from './store.ts'
 
-/** The context that `needs: ['gossip']` adds. */
+/** The context that `GOSSIP_SERVICE` adds. */
 export interface WithGossip {
   readonly gossip: Gossip
 }
@@ -14,13 +14,13 @@ export interface WithGossip {
 export async function createGossip(
   context: NodeContext,
   config: GossipConfig,
-): Promise<RunningComponent> {
+): Promise<Providing<Record<never, never>, WithGossip>> {
   const store = await AddressStore.open(context, join(context.paths.dataFolder, 'peers.cbor'))
   const reconciler = new GossipReconciler(context, store, config)
   const { gossip } = reconciler
   return {
     handlers: {},
-    provides: { gossip } satisfies WithGossip,
+    provides: { gossip },
     start: () => reconciler.start(),
     discovery: {
       announce: ({ cores, memoryBytes }) => gossip.announce({ cores, memoryBytes }),

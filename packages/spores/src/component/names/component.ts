@@ -1,4 +1,5 @@
 import { type Component, defineComponent } from '@mycelium/component'
+import { PRIMARY_SERVICE } from '../service.ts'
 import { addNodeSet } from './cli.ts'
 import { NAME_COMMANDS } from './commands.ts'
 import { NAME_SETTINGS } from './settings.ts'
@@ -6,7 +7,7 @@ import { NAME_SETTINGS } from './settings.ts'
 /** The component that gives each node a unique name, and keeps its labels. */
 export const namesComponent: Component = defineComponent({
   name: 'names',
-  needs: ['state'],
+  needs: [PRIMARY_SERVICE],
   starts: 'always',
   settings: NAME_SETTINGS,
   commands: NAME_COMMANDS,

@@ -1,4 +1,5 @@
 import { type Component, defineComponent, EXIT_CONFLICT } from '@mycelium/component'
+import { PRIMARY_SERVICE } from '../service.ts'
 import { addNodeTypes } from './cli.ts'
 import { NODE_TYPE_COMMANDS, promotionView, type PromotionView } from './commands.ts'
 import { PROMOTION_SETTINGS } from './settings.ts'
@@ -6,7 +7,7 @@ import { PROMOTION_SETTINGS } from './settings.ts'
 /** The component that promotes and demotes light nodes, and changes the types of nodes. */
 export const nodeTypesComponent: Component = defineComponent({
   name: 'node-types',
-  needs: ['state'],
+  needs: [PRIMARY_SERVICE],
   // An authority may send a request at any time.
   starts: 'always',
   settings: { shape: PROMOTION_SETTINGS, sharing: 'network' },

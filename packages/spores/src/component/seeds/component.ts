@@ -1,11 +1,13 @@
 import { type Component, defineComponent } from '@mycelium/component'
 import * as z from 'zod'
+import { GOSSIP_SERVICE } from '../gossip/service.ts'
+import { PRIMARY_SERVICE } from '../service.ts'
 import { linesOf, seedView, type SeedView } from './describe.ts'
 
 /** The component that finds moved members and rotated keys through files at the witnesses. */
 export const seedsComponent: Component = defineComponent({
   name: 'seeds',
-  needs: ['state', 'gossip'],
+  needs: [PRIMARY_SERVICE, GOSSIP_SERVICE],
   starts: 'always',
   status: {
     fields: { seeds: z.array(seedView).optional() },

@@ -1,5 +1,7 @@
 import { type Component, defineComponent } from '@mycelium/component'
 import * as z from 'zod'
+import { GOSSIP_SERVICE } from '../gossip/service.ts'
+import { PRIMARY_SERVICE } from '../service.ts'
 import { addService } from './cli.ts'
 import { SERVICE_COMMANDS } from './commands.ts'
 import { SERVICES_SETTINGS } from './settings.ts'
@@ -16,7 +18,7 @@ const fields = {
 /** The component that registers, probes and finds the instances of services. */
 export const servicesComponent: Component = defineComponent({
   name: 'services',
-  needs: ['gossip', 'state'],
+  needs: [GOSSIP_SERVICE, PRIMARY_SERVICE],
   starts: 'always',
   settings: SERVICES_SETTINGS,
   commands: SERVICE_COMMANDS,

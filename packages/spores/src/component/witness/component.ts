@@ -1,5 +1,6 @@
 import { type Component, defineComponent } from '@mycelium/component'
 import * as z from 'zod'
+import { PRIMARY_SERVICE } from '../service.ts'
 import { addWitness, describeServer } from './cli.ts'
 import { PLACE_COMMANDS, witnessView, type WitnessView } from './commands.ts'
 
@@ -9,7 +10,7 @@ import { PLACE_COMMANDS, witnessView, type WitnessView } from './commands.ts'
  */
 export const placesComponent: Component = defineComponent({
   name: 'places',
-  needs: ['state'],
+  needs: [PRIMARY_SERVICE],
   // Another node may ask this one to test a witness before any record exists.
   starts: 'always',
   commands: PLACE_COMMANDS,

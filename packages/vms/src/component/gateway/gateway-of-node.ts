@@ -2,7 +2,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 import type { OwnGateway } from './own-gateway.ts'
 
-/** This node's gateway, for the components that have `needs: ['vms']`. */
+/** This node's gateway, for the components that have `VMS_SERVICE`. */
 export interface GatewayOfNode {
   readonly vms: {
     readonly own: Pick<OwnGateway, 'gateway' | 'whenOpen'>

@@ -1,4 +1,4 @@
-import type { Links, NodeContext, RunningComponent } from '@mycelium/component'
+import type { Links, NodeContext, Providing } from '@mycelium/component'
 import type { IMAGE_COMMANDS } from './commands.ts'
 import type { HostingOfNode } from '../hosting.ts'
 import { imageHandlers } from './handlers.ts'
@@ -6,7 +6,7 @@ import { ImageManager } from './image-manager.ts'
 
 export function createImages(
   context: NodeContext & Links & HostingOfNode,
-): RunningComponent<typeof IMAGE_COMMANDS> {
+): Providing<typeof IMAGE_COMMANDS, { readonly images: ImageManager }> {
   const { making } = context.hosting
   const images = new ImageManager({ ...context, making }, context.paths)
   return {

@@ -4,7 +4,7 @@ import type { VpnAddressUser } from './candidate.ts'
 import type { AddressStatus } from './describe.ts'
 import type { OwnAddress } from './own-address.ts'
 
-/** The context that `needs: ['network-address']` adds. */
+/** The context that `NETWORK_ADDRESS_SERVICE` adds. */
 export interface NetworkAddressContext {
   readonly networkAddress: NetworkAddress
   /** Creates this node's part in the VPN's address. The caller starts it, and disposes of it. */

@@ -1,4 +1,4 @@
-import type { RunningComponent } from '@mycelium/component'
+import type { Providing } from '@mycelium/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { networkNameOf } from '../../core/lan/mdns.ts'
 import { PORT_MAX } from '../../core/lan/ports.ts'
@@ -8,7 +8,9 @@ import { OwnAddress } from './own-address.ts'
 import { NETWORK_ADDRESS, VPN_ADDRESS } from './store.ts'
 
 /** Creates the component. */
-export function createNetworkAddress(deps: AddressDeps): RunningComponent<Record<never, never>> {
+export function createNetworkAddress(
+  deps: AddressDeps,
+): Providing<Record<never, never>, NetworkAddressContext> {
   const ports = new Map<number, Accept>()
   const name = (): string => networkNameOf(deps.membership.status().network?.name ?? '')
   const user = { ports, isServing: () => ports.size > 0, names: () => [name()] }
@@ -30,7 +32,7 @@ export function createNetworkAddress(deps: AddressDeps): RunningComponent<Record
     provides: {
       networkAddress,
       createVpnAddress: (vpn) => new OwnAddress(deps, VPN_ADDRESS, vpn),
-    } satisfies NetworkAddressContext,
+    },
     offers: () => address.offers,
     [Symbol.asyncDispose]: () => address[Symbol.asyncDispose](),
   }

@@ -1,0 +1,18 @@
+import type { ServiceKey } from '@mycelium/component'
+import type { GatewayOfNode } from './gateway/gateway-of-node.ts'
+import type { HostingOfNode } from './hosting.ts'
+import type { ImageManager } from './images/image-manager.ts'
+import type { VmManager } from './vm-manager.ts'
+import type { VmsOfNode } from './vms-of-node.ts'
+
+/** Whether this machine can run guests. */
+export const HOSTING_SERVICE: ServiceKey<HostingOfNode> = { name: 'hosting' }
+
+/** The boot images of this node. */
+export const IMAGES_SERVICE: ServiceKey<{ readonly images: ImageManager }> = { name: 'images' }
+
+/** The network's VMs, and this node's gateway. */
+export const VMS_SERVICE: ServiceKey<VmsOfNode & GatewayOfNode> = { name: 'vms' }
+
+/** All of the manager of VMs, for the other components of this package. */
+export const VM_MANAGER_SERVICE: ServiceKey<{ readonly vms: VmManager }> = { name: 'vms' }
