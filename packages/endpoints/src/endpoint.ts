@@ -20,7 +20,7 @@ import { SUSPENDED_MS_MAX } from './constants.ts'
 import { EndpointClosedError } from './errors.ts'
 import { createHttpServer } from './http-server.ts'
 import { InstanceLinks } from './instance-links.ts'
-import { cutOff, joinStreams } from './join-streams.ts'
+import { cutOff, joinStreams } from '@mycelium/interface/streams'
 import { listenOn, removeSocket } from './listener.ts'
 import { newTries, StreamDialer } from './stream-dialer.ts'
 

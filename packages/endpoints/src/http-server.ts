@@ -6,7 +6,7 @@ import type { EndpointConfig } from './endpoint-config.ts'
 import { EndpointFullError, InstanceTimeoutError, NoInstanceError } from './errors.ts'
 import { exchange } from './http-exchange.ts'
 import { isIdempotent, rawHead } from './http-headers.ts'
-import { cutOff, joinStreams } from './join-streams.ts'
+import { cutOff, joinStreams } from '@mycelium/interface/streams'
 import type { Client } from './kept-streams.ts'
 import { type KeptBody, keepBody } from './request-body.ts'
 import {

@@ -16,7 +16,7 @@ export type {
   InstanceServerInit,
   ServiceTarget,
 } from './instance-server.ts'
-export { cutOff, joinStreams } from './join-streams.ts'
+export { cutOff, joinStreams } from '@mycelium/interface/streams'
 export { listenOn } from './listener.ts'
 export { createServiceClient, type ServiceClient } from './service-client.ts'
 export type { StreamPacer } from './mux-stream.ts'

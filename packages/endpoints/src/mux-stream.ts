@@ -1,4 +1,5 @@
 import { Duplex } from 'node:stream'
+import type { PoolingStream } from '@mycelium/interface/streams'
 import type { ResetCode } from './core/mux-types.ts'
 
 /** The smallest chunk whose memory is worth a write callback. */
@@ -8,7 +9,7 @@ const RECYCLED_BYTES_MIN: number = 16 * 1024
  * Unread chunks are joined up to this size. Each chunk takes about 200 bytes of heap, so a window
  * full of one-byte frames would otherwise take 200 times its size.
  */
-export const SMALL_CHUNK_BYTES = 1_024
+const SMALL_CHUNK_BYTES = 1_024
 
 /** Decides when the bytes of one direction of a stream may pass. */
 export interface StreamPacer {
@@ -34,7 +35,8 @@ export interface StreamHost {
  * Written buffers must not be modified, even after their callback, until the connection reports
  * them as released. The channel reads them in place and may retransmit them.
  */
-export class MuxStream extends Duplex {
+export class MuxStream extends Duplex implements PoolingStream {
+  readonly smallChunkBytes: number = SMALL_CHUNK_BYTES
   readonly #host: StreamHost
   readonly #id: number
   /** Received data that has not been requested yet. The granted credit bounds it. */

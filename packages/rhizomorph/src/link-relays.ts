@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { NodeId } from '@mycelium/interface'
+import { cutOff, joinStreams } from '@mycelium/interface/streams'
 
 /** The maximum number of relayed connections. Each holds a few buffers. */
 const RELAYS_MAX = 64
@@ -36,29 +37,11 @@ export class LinkRelays {
     address: { readonly host: string; readonly port: number },
   ): void {
     const far: Socket = connect({ ...address, noDelay: true })
-    const relay: Relay = {
-      from,
-      to,
-      close: () => {
-        near.destroy()
-        far.destroy()
-      },
-    }
+    const relay: Relay = { from, to, close: () => [near, far].forEach(cutOff) }
     this.#relays.add(relay)
-    const closed = (): void => {
-      relay.close()
-      this.#relays.delete(relay)
-    }
-    near.once('close', closed)
-    far.once('close', closed)
-    near.on('error', closed)
-    far.on('error', closed)
-    far.once('connect', () => {
-      near.write(RELAY_READY)
-      near.pipe(far)
-      far.pipe(near)
-    })
-    if (near.destroyed) closed()
+    for (const end of [near, far]) end.once('close', () => this.#relays.delete(relay))
+    far.once('connect', () => near.write(RELAY_READY))
+    joinStreams(near, far)
   }
 
   /** Closes the relayed connections from or to `node`, or all if it is omitted. */

@@ -1,5 +1,6 @@
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { joinStreams } from '@mycelium/interface/streams'
 import type { Firmware } from '../core/firmware.ts'
 import { withFlashFilter } from '../disk/flash-filter.ts'
 import { NamelessSocket } from '../qemu/nameless-socket.ts'
@@ -50,7 +51,7 @@ export class DiskProxy implements Disposable {
   #join(): void {
     if (this.#path === undefined || this.#client === undefined || this.#server) return
     this.#server = this.#watch(connect(this.#path))
-    this.#client.pipe(this.#server).pipe(this.#client)
+    joinStreams(this.#client, this.#server)
   }
 
   #watch(socket: Duplex): Duplex {

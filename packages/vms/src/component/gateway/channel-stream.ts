@@ -1,5 +1,6 @@
 import { Duplex } from 'node:stream'
 import type { BulkChannel } from '@mycelium/interface'
+import { joinStreams } from '@mycelium/interface/streams'
 
 /** The first byte of a message. */
 const KIND = { connected: 0, data: 1, end: 2 } as const
@@ -25,14 +26,7 @@ export class ChannelStream extends Duplex {
   /** Pipes this stream to and from `socket`, and tells the other end that it is connected. */
   leadTo(socket: Duplex): void {
     this.#channel.send(Uint8Array.of(KIND.connected)).catch(() => {}) // `receive` reports errors
-    for (const [from, to] of [
-      [this, socket],
-      [socket, this],
-    ] as const) {
-      from.on('error', (error: Error) => to.destroy(error))
-      from.on('close', () => from.readableEnded || to.destroy())
-      from.pipe(to)
-    }
+    joinStreams(this, socket)
   }
 
   override _read(): void {

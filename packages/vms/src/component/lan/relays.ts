@@ -5,6 +5,7 @@
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram'
 import { createServer, type Socket } from 'node:net'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
+import { cutOff, joinStreams } from '@mycelium/interface/streams'
 import { endpointOf } from '../../core/lan/plan.ts'
 import type { Port } from '../../core/lan/ports.ts'
 
@@ -125,19 +126,18 @@ function relayTcp({ address, own, dial }: Relay, fail: Fail): () => void {
     track(client)
     const guest = await dial?.(client)
     if (guest === undefined || guest.destroyed || client.destroyed) {
-      guest?.destroy()
-      return void client.destroy()
+      if (guest) cutOff(guest)
+      return cutOff(client)
     }
     track(guest)
-    client.on('error', () => guest.destroy()).pipe(guest)
-    guest.on('error', () => client.destroy()).pipe(client)
+    joinStreams(client, guest)
   }
   const server = createServer(STREAM, (client) => void lead(client))
   server.maxConnections = CLIENTS_MAX
   server.on('error', fail).listen(own, address)
   return () => {
     server.close()
-    for (const socket of sockets) socket.destroy()
+    for (const socket of sockets) cutOff(socket)
   }
 }
 

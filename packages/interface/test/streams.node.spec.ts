@@ -2,9 +2,9 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { type Duplex, duplexPair } from 'node:stream'
 import { text } from 'node:stream/consumers'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { joinStreams } from '../src/join-streams.ts'
-import { until } from './endpoint-kit.ts'
+import { TLSSocket } from 'node:tls'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { cutOff, joinStreams } from '../src/streams.ts'
 
 describe('a stream joined to a TCP connection', () => {
   let server: Server
@@ -23,7 +23,7 @@ describe('a stream joined to a TCP connection', () => {
     ;[near, user] = duplexPair()
     joinStreams(socket, near)
     user.write('question')
-    await until(() => socket.bytesWritten === 8 && socket.writableLength === 0)
+    await vi.waitUntil(() => socket.bytesWritten === 8 && socket.writableLength === 0, 30_000)
   })
   afterEach(() => {
     service.destroy()
@@ -37,6 +37,15 @@ describe('a stream joined to a TCP connection', () => {
     socket.resume()
     expect(await text(user)).toBe('answer')
     expect(near.writableEnded).toBe(true)
+  })
+
+  it('can be cut off while it shuts down, and below TLS', async () => {
+    socket.end()
+    cutOff(socket)
+    await once(socket, 'close')
+    const secure = new TLSSocket(service, { isServer: true })
+    cutOff(secure)
+    expect(secure.destroyed).toBe(true)
   })
 
   it('is destroyed when the connection is reset', async () => {

@@ -1,6 +1,20 @@
+/**
+ * Joins two streams, so that a truncated one never looks complete.
+ *
+ * @packageDocumentation
+ */
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { MuxStream, SMALL_CHUNK_BYTES } from './mux-stream.ts'
+
+/** A stream that manages the memory of its chunks. {@link joinStreams} cooperates with it. */
+export interface PoolingStream extends Duplex {
+  /** Unread chunks below this size are joined while the stream is paused. */
+  readonly smallChunkBytes: number
+  /** Returns the callback for the last write that uses a chunk, which frees its memory. */
+  recycler(chunk: Uint8Array): ((error?: Error | null) => void) | undefined
+}
+
+const isPooling = (stream: Duplex): stream is PoolingStream => 'recycler' in stream
 
 /**
  * Pipes two streams into each other, with half-close and back-pressure. If one closes abnormally,
@@ -14,6 +28,7 @@ export function joinStreams(near: Duplex, far: Duplex): void {
     from.on('error', () => {}) // `close` follows
     const onClose = (): void => {
       if (from.errored !== null || !from.readableEnded || !from.writableFinished) cutOff(to)
+      else to.resume() // It may be waiting for a `drain`, and would never see its end.
     }
     if (from.closed) onClose()
     else from.once('close', onClose)
@@ -33,12 +48,12 @@ export function joinStreams(near: Duplex, far: Duplex): void {
 
 /** Works like `pipe`, but recycles chunks, and also resumes a socket that its `onread` paused. */
 function forward(from: Duplex, to: Duplex): void {
-  const isMultiplexed = from instanceof MuxStream
+  const pool = isPooling(from) ? from : undefined
   // Only a socket is done with a chunk when its write completes. Other streams may keep it.
-  const recycled = isMultiplexed && to instanceof Socket ? from : undefined
+  const recycled = to instanceof Socket ? pool : undefined
   from.on('data', (chunk: Buffer) => {
     if (!to.writable) return
-    if (isMultiplexed && chunk.byteLength < SMALL_CHUNK_BYTES && to.writableLength > 0) {
+    if (pool && chunk.byteLength < pool.smallChunkBytes && to.writableLength > 0) {
       // The data waits in `from`, which joins small chunks. `to` would queue each by itself.
       from.pause()
       to.write(chunk, () => from.resume())
@@ -64,10 +79,18 @@ function checkEnd(stream: Duplex, onEnd: (isRefusing: boolean) => void): void {
   })
 }
 
-/** Closes a stream abnormally, with a reset in the case of TCP. */
+/** Closes a stream abnormally, with a reset in the case of plain TCP. */
 export function cutOff(stream: Duplex): void {
   if (stream.destroyed) return
-  // A unix socket has no reset.
-  if (stream instanceof Socket && stream.remoteFamily !== undefined) stream.resetAndDestroy()
+  if (canReset(stream)) stream.resetAndDestroy()
   else stream.destroy()
+}
+
+function canReset(stream: Duplex): stream is Socket {
+  // A unix socket has no reset, and Node offers none below TLS.
+  const isTcp = stream instanceof Socket && stream.remoteFamily !== undefined
+  // libuv refuses a reset during a shutdown, which begins only after all data has been written.
+  const isShuttingDown =
+    stream.writableEnded && stream.writableLength === 0 && !stream.writableFinished
+  return isTcp && !('encrypted' in stream) && !isShuttingDown
 }
