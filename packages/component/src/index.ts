@@ -28,6 +28,7 @@ export {
   onStaleAnswer,
   STALE_HEADER,
 } from './client/remote-target.ts'
+export { readAddresses, saveGivenAddresses } from './client/context-addresses.ts'
 export { ADDRESSES_MAX, type Login, loginSchema, readContext } from './client/context-file.ts'
 export { EXIT_CODE_STATUSES, type Failure, RemoteError } from './client/remote-error.ts'
 export { type ClientRequest, onRequest } from './client/requests.ts'

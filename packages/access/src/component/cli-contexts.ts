@@ -7,7 +7,9 @@ import {
   ConflictError,
   type Login,
   loginSchema,
+  readAddresses,
   readContext,
+  saveGivenAddresses,
   UsageError,
   writeStateFile,
 } from '@mycelium/component'
@@ -54,6 +56,7 @@ export const login: Action<LoginOptions> = async (options, context) => {
       JSON.stringify({ ...token, addresses, secret } satisfies Login),
     )
   const { secret, ...holder } = await save(token.secret)
+    .then(() => saveGivenAddresses(folder, more.slice(0, ADDRESSES_MAX)))
     .then(() => runCommand('access.login', {}, { loginContext: name }, context))
     .catch(async (error: unknown) => {
       await rm(folder, { recursive: true })
@@ -98,11 +101,10 @@ export const remove: Action<Named> = async ({ name, ...options }) => {
 export const list: Action = async (options, { typed }) => {
   const current = await currentContext(options)
   const reading = (await namesOf(options)).map(async (name) => {
-    const { network, addresses } = await readContext(contextFolderOf(options, name)).catch(() => ({
-      network: '(damaged)',
-      addresses: [],
-    }))
-    return { name, network, addresses, isCurrent: name === current }
+    const folder = contextFolderOf(options, name)
+    const saved = await readContext(folder).catch(() => undefined)
+    const addresses = saved ? await readAddresses(folder, saved) : []
+    return { name, network: saved?.network ?? '(damaged)', addresses, isCurrent: name === current }
   })
   const contexts = await Promise.all(reading)
   const rows = contexts.map(({ name, network, isCurrent }) => [

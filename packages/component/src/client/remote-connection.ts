@@ -1,15 +1,13 @@
 /** Connects to one of the full nodes of a context. */
 import { channel } from 'node:diagnostics_channel'
 import { once } from 'node:events'
-import { readFile } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
-import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
 import { connect, type TLSSocket } from 'node:tls'
 import { codeOf, NotReadyError } from '../errors.ts'
-import { writeStateFile } from '../state-file.ts'
-import { type Login, loginSchema, readContext } from './context-file.ts'
+import { addressesIn, learnAddresses, readAddresses } from './context-addresses.ts'
+import { type Login, readContext } from './context-file.ts'
 import {
   ADDRESSES_HEADER,
   API_HOST_NAME,
@@ -27,7 +25,7 @@ export interface RemoteConnection {
   readonly socket: Duplex
   /** The request headers, which hold the key. */
   readonly headers: Readonly<Record<string, string>>
-  /** Remembers which addresses the next command should try first. It never rejects. */
+  /** Remembers which addresses the next command should try. It never rejects. */
   learn(response: IncomingMessage): Promise<void>
 }
 
@@ -41,29 +39,19 @@ export async function connectRemote(
 ): Promise<RemoteConnection> {
   const folder = target.slice(REMOTE_PREFIX.length)
   const login = await readContext(folder)
-  // The learned addresses have a file of their own, so that no command rewrites the key.
-  const cache = join(folder, 'addresses')
-  const cached = await readFile(cache, 'utf8').catch(() => '')
-  const addresses = [...new Set([...addressesIn(cached), ...login.addresses])]
+  const addresses = await readAddresses(folder, login)
   const { socket, address } = await connectFirst({ ...login, addresses }, signal)
   return {
     socket,
     headers: { authorization: `Bearer ${login.secret}` },
     learn: async ({ headers }) => {
       if (headers[ADDRESSES_HEADER] === undefined) return
-      const told = addressesIn(String(headers[ADDRESSES_HEADER]))
+      const announced = addressesIn(String(headers[ADDRESSES_HEADER]))
       const isStale = STALE_HEADER in headers
       if (isStale) channel(STALE_CHANNEL).publish({})
-      // A node lists its own addresses last, so the next command avoids one that is cut off.
-      const next = [...new Set(isStale ? told : [address, ...told])].join()
-      if (next !== cached) await writeStateFile(cache, next).catch(() => {})
+      await learnAddresses(folder, login, { address, announced, isStale }).catch(() => {})
     },
   }
-}
-
-function addressesIn(text: string): string[] {
-  const { element } = loginSchema.unwrap().shape.addresses
-  return text.split(',').filter((one) => element.safeParse(one).success)
 }
 
 async function connectFirst(
