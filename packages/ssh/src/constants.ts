@@ -8,8 +8,6 @@ export const KEY_FILE_BYTES_MAX = 16_384
  * connections, since `docker compose` opens one or more for each container at the same time.
  */
 export const RELAYS_MAX = 96
-/** The most connections that have not logged in. One more closes the oldest. */
-export const STRANGERS_MAX = 128
 /** The time for a login, in which a person may compare a fingerprint and type a passphrase. */
 export const LOGIN_MS_MAX = 120_000
 /** The most that a client may send before it has logged in. OpenSSH needs about 4 KiB. */

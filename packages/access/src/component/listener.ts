@@ -20,6 +20,8 @@ export interface ListenerInit {
 
 export interface Listener extends AsyncDisposable {
   readonly port: number
+  /** Notes that a connection has a valid key, so that no newer one displaces it. */
+  recognize(socket: Socket): void
 }
 
 /** Starts to listen. Rejects with a `PortError` if the port cannot be used. */
@@ -37,7 +39,7 @@ export async function listen({
   })
   server.maxRequestsPerSocket = 1
   const connections = new ConnectionSet()
-  server.on('connection', (socket: Socket) => connections.admit(socket))
+  server.on('connection', (socket: Socket) => connections.admitStranger(socket))
   route(server)
   await once(server.listen({ host, port }), 'listening').catch((cause: NodeJS.ErrnoException) => {
     throw new PortError('accessPort', cause)
@@ -45,6 +47,7 @@ export async function listen({
   server.on('error', () => {}) // a failed accept(2) loses only that connection
   return {
     port: (server.address() as AddressInfo).port,
+    recognize: (socket) => connections.recognize(socket),
     [Symbol.asyncDispose]: async () => {
       const closed = once(server.close(), 'close')
       connections[Symbol.dispose]()

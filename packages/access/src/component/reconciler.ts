@@ -120,6 +120,7 @@ export class Reconciler implements AsyncDisposable {
 
   readonly #authenticate: Authenticate = async ({ headers: given, socket }) => {
     const caller = await this.#context.keys.authenticate(given, socket.remoteAddress ?? '')
+    this.#open?.listener.recognize(socket)
     const addresses = [...this.#otherAddresses(), ...this.#ownAddresses()].slice(0, ADDRESSES_MAX)
     const headers = {
       [ADDRESSES_HEADER]: addresses.join(),

@@ -1,4 +1,4 @@
-/** Derives the addresses of the HTTPS listener from the multiaddrs of its node. */
+/** Derives the addresses of the HTTPS listener from its node, and groups those of clients. */
 
 /** The most addresses that one node announces, so that a token has room for other nodes. */
 const ADDRESSES_OF_NODE_MAX = 6
@@ -27,4 +27,13 @@ export function announcedAddresses(multiaddrs: readonly string[], port: number):
   return (hosts.every(isLoopback) ? hosts : hosts.filter((host) => !isLoopback(host)))
     .slice(0, ADDRESSES_OF_NODE_MAX)
     .map((host) => `${host.includes(':') ? `[${host}]` : host}:${port}`)
+}
+
+/** Returns what counts as one client: an IPv4 address, or the /64 in which IPv6 hosts pick theirs. */
+export function sourceOf(address: string): string {
+  const [host = ''] = address.split('%')
+  if (!host.includes(':') || host.includes('.')) return host.replace(/^::ffff:/, '')
+  const [head = [], tail = []] = host.split('::').map((part) => part.split(':').filter(Boolean))
+  const zeros = Array.from({ length: 8 - head.length - tail.length }, () => '0')
+  return [...head, ...zeros, ...tail].slice(0, 4).join(':')
 }

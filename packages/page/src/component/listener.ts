@@ -55,12 +55,13 @@ export class Listener implements AsyncDisposable {
 
   #accept(socket: Socket, { client, owner }: { client: string; owner: string }): void {
     socket.on('error', () => {}) // a 'close' event follows
-    if (!this.#connections.admit(socket, client)) return
+    if (!this.#connections.admitStranger(socket, client)) return
     const serve = async (): Promise<void> => {
       const credentials = this.#certificates.credentialsOf(owner)
       const { Site } = await import('./http/site.ts')
       this.#site ??= new Site(this.#context)
-      if (credentials) this.#site.serve(socket, { client, credentials })
+      const recognize = (): void => this.#connections.recognize(socket)
+      if (credentials) this.#site.serve(socket, { client, credentials, recognize })
       else socket.destroy()
     }
     serve().catch((error: unknown) => {

@@ -21,7 +21,6 @@ import {
   LOGIN_MS_MAX,
   RELAYS_MAX,
   SESSIONS_MAX,
-  STRANGERS_MAX,
 } from '../../src/constants.ts'
 
 const PATIENCE = { timeout: 60_000 }
@@ -140,7 +139,7 @@ it('takes from one address the many connections that Compose opens at once', asy
 it('closes the oldest stranger to let a person in', async () => {
   const { login, dial, sockets } = await serve()
   await login()
-  for (let count = 0; count < STRANGERS_MAX; count++) await dial(`127.0.0.${2 + count}`)
+  for (let count = 0; count < 128; count++) await dial(`127.0.0.${2 + count}`)
   await login()
   expect(sockets.flatMap(({ destroyed }, index) => (destroyed ? index : []))).toEqual([1])
 })

@@ -12,14 +12,14 @@ const REQUESTS_MAX = 32
 /** The first byte of a TLS handshake (RFC 8446, section 5.1). */
 const TLS_HANDSHAKE = 22
 
-export interface ConnectionInit {
+export interface ConnectionInit extends Pick<Exchange, 'recognize'> {
   readonly client: string
   readonly credentials: Credentials
 }
 
 export function serveConnection(
   socket: Socket,
-  { client: address, credentials }: ConnectionInit,
+  { client: address, credentials, recognize }: ConnectionInit,
   respond: (exchange: Exchange) => void,
 ): void {
   const idle = setTimeout(() => socket.destroy(), IDLE_MS_MAX).unref()
@@ -41,7 +41,7 @@ export function serveConnection(
       running--
       ended.abort(new Error('the client disconnected'))
     })
-    respond({ request, response, address, signal: ended.signal, keepOpen })
+    respond({ request, response, address, signal: ended.signal, keepOpen, recognize })
   })
   socket.once('readable', () => {
     const head = socket.read() as Buffer | null

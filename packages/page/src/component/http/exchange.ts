@@ -12,6 +12,8 @@ export interface Exchange {
   readonly signal: AbortSignal
   /** Restarts the time after which an idle connection is closed. */
   readonly keepOpen: () => void
+  /** Notes that the client has a valid key, so that no newer connection displaces its own. */
+  readonly recognize: () => void
 }
 
 /** Rejects with `ERR_NODE_USAGE` if the body is too long, or is no JSON. */

@@ -82,6 +82,7 @@ export class Site {
     if (group === 'streams') return await this.#streams.pass(exchange, name)
     if (group !== 'commands') return void response.writeHead(404).end()
     const caller = await access.authenticate(headers, address)
+    exchange.recognize()
     await this.#streams.run(exchange, { caller, name, isDetached: query === 'detached' })
   }
 }

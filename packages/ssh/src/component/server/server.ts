@@ -2,13 +2,7 @@
 import type { Socket } from 'node:net'
 import { ConnectionSet } from '@mycelium/access/component'
 import ssh2, { type Algorithms, type AuthContext, type Connection } from 'ssh2'
-import {
-  ATTEMPTS_MAX,
-  LOGIN_BYTES_MAX,
-  LOGIN_MS_MAX,
-  RELAYS_MAX,
-  STRANGERS_MAX,
-} from '../../constants.ts'
+import { ATTEMPTS_MAX, LOGIN_BYTES_MAX, LOGIN_MS_MAX, RELAYS_MAX } from '../../constants.ts'
 import { type Fingerprint, fingerprintOf } from '../keys.ts'
 import type { ServerDeps } from './deps.ts'
 import { Login } from './login.ts'
@@ -30,8 +24,6 @@ export class SshServer implements Disposable {
   readonly #deps: ServerDeps
   readonly #connections = new ConnectionSet(RELAYS_MAX)
   readonly #relays = new Map<object, string>()
-  /** The connections that have not logged in, oldest first. */
-  readonly #strangers = new Set<Socket>()
 
   constructor(deps: ServerDeps) {
     this.#deps = deps
@@ -39,13 +31,11 @@ export class SshServer implements Disposable {
 
   accept(socket: Socket): void {
     const { clock, hostKey } = this.#deps
-    if (!this.#connections.admit(socket)) return
-    const [oldest = socket] = this.#strangers.add(socket)
-    if (this.#strangers.size > STRANGERS_MAX) this.#strangers.delete(oldest.destroy())
+    if (!this.#connections.admitStranger(socket)) return
     const cancel = clock.schedule(clock.now() + LOGIN_MS_MAX, () => socket.destroy())
     const settle = (): void => {
       cancel()
-      this.#strangers.delete(socket)
+      this.#connections.recognize(socket)
     }
     const config = { hostKeys: [hostKey.privateKey], algorithms: ALGORITHMS, ident: 'mycelium' }
     // Each socket has a server of its own, because ssh2 does not tell which socket a client has.
@@ -54,9 +44,10 @@ export class SshServer implements Disposable {
       socket.on('data', () => isFlooded({ client, socket }) && socket.destroy())
       this.#authenticate(client, socket)
     }).injectSocket(socket)
-    socket.on('close', settle).on('finish', () => socket.destroy())
+    socket.on('close', cancel).on('finish', () => socket.destroy())
     socket.on('data', () => {
-      if (this.#strangers.has(socket) && socket.bytesRead > LOGIN_BYTES_MAX) socket.destroy()
+      if (this.#connections.isStranger(socket) && socket.bytesRead > LOGIN_BYTES_MAX)
+        socket.destroy()
     })
   }
 
