@@ -142,11 +142,12 @@ export class AccessStore {
     return await waiting.catch(() => undefined)
   }
 
-  /** Changes people and keys atomically, and drops expired keys. `change` may throw to refuse. */
+  /** Changes people and keys atomically, and drops invalid keys. `change` may throw to refuse. */
   async change(change: (now: Accounts) => Partial<Accounts>, options: AbortOptions): Promise<void> {
+    const pruned = (all: Accounts) => ({ ...all, keys: validKeys(all, this.#clock.unixMs()) })
     const decide = (stored: Accounts = NO_ACCOUNTS) => {
-      const now = { ...stored, keys: validKeys(stored, this.#clock.unixMs()) }
-      const after = { ...now, ...change(now) }
+      const now = pruned(stored)
+      const after = pruned({ ...now, ...change(now) })
       checkLimits(after)
       return { value: isEmpty(after) ? undefined : after }
     }

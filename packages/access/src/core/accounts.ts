@@ -51,8 +51,12 @@ export interface Accounts {
   readonly keys: readonly Key[]
 }
 
-export function validKeys({ keys }: Accounts, now: UnixMs): Key[] {
-  return keys.filter(({ expiresAtMs = Infinity }) => now < expiresAtMs)
+/** Leaves out expired keys, and the code that creates the first person once there is one. */
+export function validKeys({ people, keys }: Accounts, now: UnixMs): Key[] {
+  const isFirstCode = ({ kind, person }: Key) => kind === 'invitation' && person === undefined
+  return keys.filter(
+    (key) => now < (key.expiresAtMs ?? Infinity) && !(isFirstCode(key) && people.length > 0),
+  )
 }
 
 /** Returns what a key may do, which is never more than its person may do now. */

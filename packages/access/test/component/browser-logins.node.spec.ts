@@ -49,6 +49,18 @@ it('the first code makes an admin once, whose password works on every full node'
   await expect(creation).rejects.toThrow('a browser may not create keys')
 })
 
+it('the first code ends with the first person, and does not return after the last', async () => {
+  const { clock, one, issue } = await openAccess()
+  const { access } = await contextOf(one)
+  await access.authority.ensure({})
+  await clock.advance(0)
+  const logins = await access.logins()
+  const code = (await logins.createCode(undefined, {})) ?? ''
+  await issue(one.call('person.add', { name: 'bob', grants: ['default=read'] }))
+  await one.call('person.remove', { name: 'bob' })
+  await expect(logins.byCode({ ...ANN, code }, CLIENT)).rejects.toMatchObject(FORBIDDEN)
+})
+
 it('a new password logs the other browsers out', async () => {
   const { one, logins, secret, actor } = await openAsAnn()
   const other = await logins.byPassword(ANN, CLIENT)
