@@ -10,6 +10,8 @@ export interface Actor {
   readonly name: string
   /** Identifies the caller's key to the component that has authenticated it. */
   readonly keyHash: string
+  /** Its roles when it was admitted, each as `SCOPE=ROLE`. */
+  readonly grants?: readonly string[]
   /** The project or VM for which it was admitted. */
   readonly target?: string | undefined
   /** The namespace for which it was admitted. A handler must not act in another. */
@@ -38,6 +40,8 @@ export interface Admission extends Disposable {
 /** An authenticated caller from the network. Both checks fail with `ERR_NODE_FORBIDDEN`. */
 export interface RemoteCaller {
   readonly name: string
+  /** Whose limits it uses, such as the person who has made its key. @default its name */
+  readonly owner?: string
   readonly address: string
   /** Throws if the rule refuses this caller whatever the input is. */
   screen(rule: AccessRule): void

@@ -10,7 +10,7 @@ import {
 } from '@mycelium/component'
 import type { Accounts } from '../core/accounts.ts'
 import { type AccessRequest, decide, homeOf } from '../core/decide.ts'
-import { type Grants, hasRole, NETWORK } from '../core/grants.ts'
+import { formatGrants, type Grants, hasRole, NETWORK } from '../core/grants.ts'
 import type { Context } from './context.ts'
 
 /** How often the caller of a running command is checked again. */
@@ -45,6 +45,7 @@ interface Identity {
 /** The caller of one request. */
 export class Caller implements RemoteCaller {
   readonly name: string
+  readonly owner: string
   readonly address: string
   readonly #deps: CallerDeps
   readonly #identity: Identity
@@ -52,6 +53,7 @@ export class Caller implements RemoteCaller {
 
   constructor(deps: CallerDeps, identity: Identity) {
     this.name = identity.name
+    this.owner = identity.owner
     this.address = identity.address
     this.#deps = deps
     this.#identity = identity
@@ -89,10 +91,11 @@ export class Caller implements RemoteCaller {
       this.#check(request)
     }
     const isNetworkAdmin = hasRole(this.#grants, NETWORK, 'admin')
+    const actor = { name, keyHash, grants: formatGrants(this.#grants), target, namespace }
     const ended = new AbortController()
     running.set(ended, owner)
     return {
-      actor: { name, keyHash, target, namespace, ...(isNetworkAdmin && { useNetworkAdmin }) },
+      actor: { ...actor, ...(isNetworkAdmin && { useNetworkAdmin }) },
       revoked: this.#watch(request, ended.signal),
       filter: (result) => askState(() => this.#filter(rule, result as Fields)),
       [Symbol.dispose]: () => {

@@ -116,3 +116,14 @@ it('an SSH key is a login that only its person and admins may add', async () => 
   await sshKeys.remove('SHA256:a', asAnn)
   expect(await sshKeys.has('SHA256:a')).toBe(false)
 })
+
+it('a caller without a key, such as a bridge, lists the namespaces of its grants', async () => {
+  const { one } = await openAccess(['full'])
+  for (const name of ['blog', 'shop']) await one.call('namespace.create', { name })
+  const { access } = await contextOf(one)
+  const bridge = { name: 'bridge:garden', address: ADDRESS, grants: ['shop=read'] }
+  const caller = await access.callerWith(bridge)
+  expect(await one.call('namespace.list', {}, { caller })).toMatchObject({
+    namespaces: [{ name: 'shop' }],
+  })
+})

@@ -9,7 +9,6 @@ import {
   type CallAs,
   type Check,
   isAnswering,
-  NotReadyError,
   PortError,
   type RemoteCaller,
   UsageError,
@@ -30,15 +29,12 @@ import type { NetworkComponents } from '../network-components.ts'
 import type { ConversationInit } from './conversation.ts'
 import { failure, type FailureResponse, remoteFailure } from './failure.ts'
 import { namesHeaderFor } from './names-header.ts'
+import { StreamLimit } from './stream-limit.ts'
 
 /** The maximum size of a request body. The largest body is an identity backup. */
 export const BODY_BYTES_MAX = 1_048_576
 /** The maximum number of concurrent connections. */
 const CONNECTIONS_MAX = 64
-/**
- * The maximum number of streams: half of the connections, so that they cannot block other commands.
- */
-export const CONVERSATIONS_MAX = 32
 /** The time limit for receiving a whole request. */
 const REQUEST_MS_MAX = 10_000
 /** Readable and writable for the owner and for the group. */
@@ -89,9 +85,10 @@ export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promis
   const server = listener((request, response) =>
     serve(request, response, { ...deps, version, isLocal: true }),
   )
+  const limit = new StreamLimit()
   const conversations = takeConversations(server, deps, async (request) => ({
     headers: namesHeaderFor(request, deps.names?.()),
-    admit: () => undefined,
+    admit: () => void limit.add(request.socket),
     failureOf: (error) => failure(error, compositionOf(deps)),
   }))
   const mask = process.umask(0o177) // keeps others out until the mode is set
@@ -147,7 +144,16 @@ export function serveRemote(server: Server, deps: RemoteDeps): void {
   server.on('request', (request, response) => {
     take(request, response).catch(() => response.destroy()) // it must not end the daemon
   })
-  takeConversations(server, deps, (request) => receiveRemote(request, deps))
+  // Only screened callers count, so that strangers cannot use up the limit.
+  const limit = new StreamLimit()
+  takeConversations(server, deps, (request) =>
+    receiveRemote(request, deps, (caller) => {
+      const name = commandIn(request)
+      if (!deps.composition.commands.get(name)?.spec.isStreamed)
+        throw new UsageError(`${name} is not streamed: it takes POST, not CONNECT`)
+      limit.add(request.socket, caller)
+    }),
+  )
 }
 
 /** Returns the function that runs the commands of components with a protocol of their own. */
@@ -182,17 +188,39 @@ const traceOf = ({ headers }: IncomingMessage): ExecuteOptions['request'] => ({
   traceparent: headers['traceparent'],
 })
 
-/** Authenticates a request before its input is read. It never rejects. */
-async function receiveRemote(request: IncomingMessage, deps: RemoteDeps): Promise<Reception> {
-  const [found] = await Promise.allSettled([deps.authenticate(request)])
-  const isKnown = found.status === 'fulfilled'
+/**
+ * Authenticates and screens a request before its input is read. It never rejects.
+ * @param check - is a further step of the screening, so its refusal is audited too
+ */
+async function receiveRemote(
+  request: IncomingMessage,
+  deps: RemoteDeps,
+  check?: (caller: RemoteCaller) => void,
+): Promise<Reception> {
+  const headers = {}
+  const screen = async (): Promise<RemoteCaller> => {
+    const { caller, headers: own } = await deps.authenticate(request)
+    Object.assign(headers, own)
+    screenName(deps, commandIn(request), {
+      name: caller.name,
+      address: caller.address,
+      admit: (rule, input) => caller.admit(rule, input),
+      screen: (rule) => {
+        caller.screen(rule)
+        check?.(caller)
+        // Any key may run the commands about itself, even if it may read nothing.
+        if (rule.on !== 'self') Object.assign(headers, namesHeaderFor(request, deps.names?.()))
+      },
+    })
+    return caller
+  }
+  const [screened] = await Promise.allSettled([screen()])
   return {
-    headers: isKnown ? { ...found.value.headers, ...namesHeaderFor(request, deps.names?.()) } : {},
+    headers,
     lingerMs: REQUEST_MS_MAX,
     admit: () => {
-      if (!isKnown) throw found.reason
-      screenName(deps, commandIn(request), found.value.caller)
-      return found.value.caller
+      if (screened.status === 'rejected') throw screened.reason
+      return screened.value
     },
     failureOf: (thrown) => remoteFailure(thrown, deps.composition),
   }
@@ -208,18 +236,10 @@ function takeConversations(
   receive: (request: IncomingMessage) => Promise<Reception>,
 ): ReadonlySet<Socket> {
   const open = new Set<Socket>()
-  // Only admitted streams count, so that strangers cannot use up the limit.
-  const admitted = new Set<Socket>()
   const take = async (request: IncomingMessage, socket: Socket, head: Buffer): Promise<void> => {
     const { admit, ...reception } = await receive(request)
     const begin: ConversationInit['begin'] = () => {
       const caller = admit()
-      if (admitted.size >= CONVERSATIONS_MAX) {
-        throw new NotReadyError(`${CONVERSATIONS_MAX} streams are already open`, {
-          fix: 'close one',
-        })
-      }
-      admitted.add(socket.on('close', () => admitted.delete(socket)))
       return async (input, options) => {
         const command = checkedCommand(deps.composition, commandIn(request), input, deps.names?.())
         return await deps.execute(command, { ...options, caller, request: traceOf(request) })

@@ -7,9 +7,8 @@ import {
   refuseUnknownNamespace,
   usageOf,
 } from '@mycelium/vms'
-import { grantsOf, validKeys } from '../../core/accounts.ts'
+import { validKeys } from '../../core/accounts.ts'
 import { hasRole, NETWORK, parseGrants } from '../../core/grants.ts'
-import { keyOf } from '../authentication.ts'
 import type { Commands, HandlersOf } from '../commands.ts'
 import type { Context } from '../context.ts'
 
@@ -49,13 +48,12 @@ export function namespaceHandlers(context: Context): HandlersOf<'namespace'> {
       return {}
     },
     'namespace.list': async (_, options) => {
-      const [records, vms, accounts] = await Promise.all([
+      const [records, vms] = await Promise.all([
         store.namespaces.list(NAMESPACES_PREFIX, options),
         store.vms.list(options),
-        store.read(options),
       ])
       const { actor } = options
-      const grants = actor && grantsOf(accounts, keyOf(context, accounts, actor.keyHash))
+      const grants = actor && parseGrants(actor.grants ?? [])
       const namespaces = [DEFAULT, ...records]
         .filter(
           ({ name }) => !grants || [NETWORK, name].some((scope) => hasRole(grants, scope, 'read')),
