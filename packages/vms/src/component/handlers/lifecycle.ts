@@ -208,7 +208,7 @@ export async function vmProtect(
 ): Promise<CommandResult<'vm.protect'>> {
   const before = await definitionOf(vms, name)
   checkHolding(before.unprotected, standbyCount)
-  await vms.volumes.protect({ ...before, backups: standbyCount }, options)
+  await setReplicas(vms, before, standbyCount, options)
   const hosts = await vms.placement.plan({ ...before, backups: standbyCount })
   const change = (now: VmDefinition): VmDefinition => ({
     ...now,
@@ -218,6 +218,26 @@ export async function vmProtect(
   const definition = await vms.definitions.change(name, change, options)
   await vms.volumes.follow(definition, options)
   return { vm: await describeNow(vms, definition) }
+}
+
+/** Sets the replicas of the VM's volume. More of them use quota, which is therefore taken first. */
+async function setReplicas(
+  { definitions, volumes }: VmManager,
+  vm: VmDefinition,
+  standbyCount: number,
+  options: AbortOptions,
+): Promise<void> {
+  const reserves = vm.namespace !== undefined && standbyCount > vm.backups
+  if (reserves)
+    await definitions.change(vm.name, (now) => ({ ...now, backups: standbyCount }), options)
+  try {
+    await volumes.protect({ ...vm, backups: standbyCount }, options)
+  } catch (error) {
+    // After an abort, the volume may have changed nevertheless, so the quota stays taken.
+    if (reserves && !options.signal?.aborted)
+      await definitions.change(vm.name, (now) => ({ ...now, backups: vm.backups }))
+    throw error
+  }
 }
 
 /** Refuses `hold` without standbys, because the VM's output would never be released. */

@@ -1,5 +1,5 @@
 /** Tests the decisions of `vm failover` and `vm migrate` against a scripted lease. */
-import { NotReadyError } from '@mycelium/component'
+import { ConflictError, NotReadyError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { VmDefinition } from '../../../src/component/definition.ts'
@@ -8,6 +8,7 @@ import {
   describeNow,
   vmFailover,
   vmMigrate,
+  vmProtect,
   vmStart,
 } from '../../../src/component/handlers/lifecycle.ts'
 import type { VmView } from '../../../src/component/vm-view.ts'
@@ -113,6 +114,40 @@ describe('a migration', () => {
     later = [viewOf(a, 6n)]
     await expect(migrate()).rejects.toThrow('b did not take over db, which runs on a')
     expect(vm.move).toBeUndefined()
+  })
+})
+
+describe('more standbys in a namespace', () => {
+  let copies: number
+
+  function protect({ quota = 9, copiesMax = 9 }) {
+    vm = someVm({ namespace: 'shop' })
+    copies = 2
+    const change = async (_: string, to: (now: VmDefinition) => VmDefinition | undefined) => {
+      const after = to(vm) ?? vm
+      if (after.backups > quota) throw new ConflictError('beyond the quota')
+      return (vm = after)
+    }
+    const protect = async ({ backups }: VmDefinition) => {
+      if (backups >= copiesMax) throw new ConflictError('too many replicas')
+      copies = backups + 1
+    }
+    const parts = {
+      definitions: { find: () => vm, change },
+      placement: Object.assign({ plan: () => [a, b, c] }, vms.placement),
+      volumes: Object.assign({ protect }, vms.volumes),
+    }
+    return vmProtect(Object.assign({}, vms, parts), { name: 'db', backups: 2 }, {})
+  }
+
+  it('get their replicas', async () => {
+    await protect({})
+    expect([vm.backups, vm.hosts, copies]).toEqual([2, [a, b, c], 3])
+  })
+
+  it.each([{ quota: 1 }, { copiesMax: 2 }])('change nothing if refused by %j', async (limit) => {
+    await expect(protect(limit)).rejects.toBeInstanceOf(ConflictError)
+    expect([vm.backups, vm.hosts, copies]).toEqual([1, [a, b], 2])
   })
 })
 
