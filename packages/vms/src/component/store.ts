@@ -5,11 +5,12 @@ import {
   SignedRecordStore,
   type SignedRecordStoreDeps,
 } from '@mycelium/component/records'
+import { VMS_MAX } from '@mycelium/gateway'
 import type { AbortOptions, UnixMs } from '@mycelium/interface'
 import type { Mirror } from '@mycelium/interface/mirror'
 import { withTimeout } from '@mycelium/interface/system'
 import { SporesRecordError } from '@mycelium/spores'
-import { NAMESPACES_PREFIX, VMS_PREFIX } from '../constants.ts'
+import { GATEWAY_GUARD_KEY, NAMESPACES_PREFIX, VMS_PREFIX } from '../constants.ts'
 import {
   addressKeyOf,
   decodeDefinition,
@@ -18,15 +19,18 @@ import {
   REFUSAL_CHARS_MAX,
   type VmDefinition,
 } from './definition.ts'
+import { isSameNetwork, parseIpv4Interface } from '../core/ipv4.ts'
 import { type CountedVm, excessOf, isGrowth } from '../core/quota.ts'
 import { type NamespaceRecord, namespaceStore, refuseUnknownNamespace } from './namespaces.ts'
 
-/** The most addresses that a new VM tries. In each round, one of the concurrent VMs succeeds. */
-const ADDRESS_ATTEMPTS_MAX = 64
+/** How often a write or an address is tried. In each round, one of the concurrent VMs succeeds. */
+const ATTEMPTS_MAX = 64
 /** How long a deletion waits for this node's cache to show it. */
 const CACHE_LAG_MS_MAX = 5_000
 
 type Elsewhere = (taken: readonly string[]) => Promise<VmDefinition>
+/** What a transaction must include, so that it fails if a check no longer holds. */
+type Guard = Required<Pick<RecordUpdate<never>, 'alongside' | 'conditions'>>
 
 const codec: RecordCodec<VmDefinition> = {
   encode: encodeDefinition,
@@ -59,6 +63,7 @@ export class VmStore implements AsyncDisposable {
     this.#listeners.add(changed)
     this.#records = new SignedRecordStore(deps, {
       codec,
+      attemptsMax: ATTEMPTS_MAX,
       onUnreadable: (error) =>
         deps.logger.log('warn', 'an unreadable VM is treated as absent', { error: String(error) }),
     })
@@ -124,7 +129,7 @@ export class VmStore implements AsyncDisposable {
 
   /**
    * Creates the VM and reserves its address atomically. Rejects with `ERR_NODE_CONFLICT` if the
-   * name or address is taken, and otherwise like `KeyValueState.transact`.
+   * name or address is taken or a limit is reached, and otherwise like `KeyValueState.transact`.
    *
    * @param elsewhere - returns the VM with another address, given those that were found taken
    * @returns the definition that was stored
@@ -138,7 +143,7 @@ export class VmStore implements AsyncDisposable {
       if (await this.#tryCreate(next, options)) return next
       const { name, network: { address = '' } = {} } = next
       if (await this.find(name, options)) throw new ConflictError(`there is a VM ${name} already`)
-      if (elsewhere === undefined || taken.push(hostOf(address)) === ADDRESS_ATTEMPTS_MAX)
+      if (elsewhere === undefined || taken.push(hostOf(address)) === ATTEMPTS_MAX)
         throw new ConflictError(`another VM has just taken the address ${address}`)
     }
   }
@@ -149,17 +154,18 @@ export class VmStore implements AsyncDisposable {
     const alongside =
       addressKey === undefined ? [] : [this.#records.signedPut(addressKey, Buffer.from(name))]
     const key = VMS_PREFIX + name
-    if (definition.namespace === undefined)
+    if (definition.namespace === undefined && definition.gateways.length === 0)
       return await this.#records.create(key, { value: definition, alongside }, options)
     const free = [key, ...alongside.map((put) => put.key)].map((key) => ({ key, modRevision: 0n }))
     const decide = async (): Promise<RecordUpdate<VmDefinition | undefined>> => {
       const stored = await Promise.all(free.map((one) => this.#state.get(one.key, options)))
       if (stored.some(Boolean)) return { value: undefined, isUnchanged: true }
-      const guard = await this.checkQuota({ after: definition }, options)
+      const quota = await this.checkQuota({ after: definition }, options)
+      const room = await this.checkGatewayRoom(definition, options)
       return {
         value: definition,
-        alongside: [...alongside, ...guard.alongside],
-        conditions: [...free, ...guard.conditions],
+        alongside: [...alongside, ...quota.alongside, ...room.alongside],
+        conditions: [...free, ...quota.conditions, ...room.conditions],
       }
     }
     return (await this.#records.update(key, decide, options)).value !== undefined
@@ -177,7 +183,7 @@ export class VmStore implements AsyncDisposable {
       readonly after: CountedVm & Pick<VmDefinition, 'name' | 'namespace'>
     },
     options: AbortOptions,
-  ): Promise<Required<Pick<RecordUpdate<never>, 'alongside' | 'conditions'>>> {
+  ): Promise<Guard> {
     const { name, namespace } = change.after
     const own = { before: change.before ? [change.before] : [], after: [change.after] }
     if (namespace === undefined || !isGrowth(own)) return { alongside: [], conditions: [] }
@@ -197,6 +203,34 @@ export class VmStore implements AsyncDisposable {
       `with ${name} and its standbys, the namespace ${namespace} would have ${excess}. ` +
         'To do: use less, or ask for a larger quota',
     )
+  }
+
+  /**
+   * Checks that the gateways of a new VM can serve one more. Rejects with `ERR_NODE_CONFLICT` if
+   * not. All VMs of its subnet count, because a gateway is later added to each of them.
+   */
+  async checkGatewayRoom(
+    vm: Pick<VmDefinition, 'gateways' | 'network'>,
+    options: AbortOptions,
+  ): Promise<Guard> {
+    if (vm.gateways.length === 0) return { alongside: [], conditions: [] }
+    const { modRevision = 0n } = (await this.#state.get(GATEWAY_GUARD_KEY, options)) ?? {}
+    const subnetOf = ({ network }: typeof vm) => network && parseIpv4Interface(network.address)
+    const isNeighbor = (other: VmDefinition): boolean => {
+      const [own, its] = [vm, other].map(subnetOf)
+      if (own && its && isSameNetwork(own, its)) return true
+      return other.gateways.some((node) => vm.gateways.includes(node))
+    }
+    if ((await this.list(options)).filter(isNeighbor).length >= VMS_MAX) {
+      throw new ConflictError(
+        `a gateway serves at most ${VMS_MAX} projects and VMs, including stopped ones. ` +
+          'To do: remove one',
+      )
+    }
+    return {
+      alongside: [this.#records.signedPut(GATEWAY_GUARD_KEY, new Uint8Array())],
+      conditions: [{ key: GATEWAY_GUARD_KEY, modRevision }],
+    }
   }
 
   /** Returns whether a namespace's guests may reach the LAN. It is false until that is known. */

@@ -1,3 +1,4 @@
+import { VMS_MAX } from '@mycelium/gateway'
 import { createCrypto, createSigner, networkIdOf } from '@mycelium/identity'
 import type { KeyValueState, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
@@ -149,6 +150,25 @@ describe('VM definitions', () => {
     await there.delete('db', () => {})
     await there.create(cache)
     expect(await here.find('cache')).toEqual(cache)
+  })
+
+  it('are refused if their gateways are full, even when two nodes create them at once', async () => {
+    const at = (host: number, gateway = 'a', subnet = '10.77.0'): VmDefinition => ({
+      ...db,
+      name: `vm-${host}`,
+      gateways: [gateway as NodeId],
+      network: { mac: '52:54:0a:4d:00:02', address: `${subnet}.${host}/24` },
+    })
+    await Promise.all(Array.from({ length: 12 }, (_, index) => here.create(at(1 + index))))
+    for (let host = 13; host < VMS_MAX; host++) await here.create(at(host))
+    const last = await Promise.allSettled([here.create(at(100)), there.create(at(101))])
+    expect(last.map(({ status }) => status).toSorted()).toEqual(['fulfilled', 'rejected'])
+    // Another gateway of the subnet would soon be given all its VMs.
+    await expect(here.create(at(102, 'b'))).rejects.toThrow('a gateway serves at most 64')
+    await here.create(at(103, 'b', '10.78.0'))
+    await here.create(db)
+    await here.delete('vm-1', () => {})
+    await here.create(at(102))
   })
 
   it('are kept if the check before deletion throws', async () => {

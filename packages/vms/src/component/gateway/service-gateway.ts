@@ -222,7 +222,7 @@ export class ServiceGateway implements AsyncDisposable {
     this.#conflict = conflict
     this.#reached = new Set([this.#self, ...offers.map(({ node }) => node)])
     this.#gatewaysOf = new Map(definitions.map(({ name, gateways }) => [name, gateways]))
-    // A gateway serves at most `VMS_MAX` VMs.
+    // Only an earlier release can have created more than `VMS_MAX` VMs.
     const served = definitions
       .filter(({ gateways }) => gateways.includes(this.#self) && conflict === undefined)
       .slice(0, VMS_MAX)
