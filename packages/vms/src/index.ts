@@ -21,6 +21,7 @@ export {
 export type { NetworkAddress, NetworkAddressContext } from './component/network-address/context.ts'
 export type { GuestPathResult } from './core/guest-path-result.ts'
 export { type CountedVm, type Usage, usageOf } from './core/quota.ts'
+export { whyReserved } from './core/reserved-names.ts'
 export { takesConnections } from './component/reach-vm.ts'
 export { SCREEN_COMMANDS } from './component/screen/commands.ts'
 export type { DiskContent } from './component/snapshots/create-from.ts'

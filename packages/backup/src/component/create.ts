@@ -1,7 +1,7 @@
 /** Creates a project, a VM or a volume with the content of a snapshot or a backup. */
 import { codeOf, UsageError, withRemedy } from '@mycelium/component'
 import { describeRules, restoreRules } from '@mycelium/component/core'
-import { type DiskContent, VM_COMMANDS, type VmTemplate } from '@mycelium/vms'
+import { type DiskContent, VM_COMMANDS, type VmTemplate, whyReserved } from '@mycelium/vms'
 import type { Result } from './commands.ts'
 import { VOLUME_KEY_PREFIX } from './constants.ts'
 import type { Context, Job } from './context.ts'
@@ -49,6 +49,8 @@ export async function create(
   const { name } = given
   const complaint = VM_COMMANDS['vm.show'].input.safeParse({ name }).error?.issues[0]
   if (complaint) throw new UsageError(`the name ${name} ${complaint.message}`)
+  const refusal = role === 'copy' && whyReserved(name)
+  if (refusal) throw new UsageError(refusal)
   const vm = templateFor({ ...subject.vm, settings: { ...subject.vm.settings, rules } }, name, role)
   if (kind === 'vm') await context.vmDisks.createFrom(vm, content, job)
   else await context.projectDisks.createFrom({ vm, deployment: subject.deployment }, content!, job)

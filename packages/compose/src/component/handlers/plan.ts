@@ -1,6 +1,7 @@
 /** Computes what a deploy would do, without changing anything. */
-import { codeOf } from '@mycelium/component'
+import { codeOf, UsageError } from '@mycelium/component'
 import { changeRules, describeRules } from '@mycelium/component/core'
+import { whyReserved } from '@mycelium/vms'
 import { diskChanges, isGrown, needsConfirmation, settleDisk } from '../../core/disk-changes.ts'
 import { lanPortsOf, isForLan, newlyOpened, typedPortsOf } from '../../core/lan-ports.ts'
 import { HOST_VARIABLE, type ProjectSource } from '../../core/project-source.ts'
@@ -15,7 +16,7 @@ import { portsWithSite, surveySite } from '../https/sites.ts'
 import { type NetworksSurvey, ProjectNetworks } from '../private-networks/membership.ts'
 import { similarWarnings } from '../similar-projects.ts'
 import type { ProjectRecord } from '../store.ts'
-import { namespaceLacks, namespaceOfNew } from './plan-namespace.ts'
+import { admitLoopback, namespaceLacks, namespaceOfNew } from './plan-namespace.ts'
 import { surveyRoom } from './plan-room.ts'
 import { type SharesSurvey, surveyShares } from './plan-shares.ts'
 
@@ -97,10 +98,7 @@ export async function plan(
 
 export async function survey(context: Context, input: Deployment, call: Call): Promise<Survey> {
   const { name, wishes, defaults } = input
-  const record = (await context.records.find(name, call)) ?? {
-    ...createRecord(context, name),
-    ...namespaceOfNew(input, call),
-  }
+  const record = (await context.records.find(name, call)) ?? newRecord(context, input, call)
   const named = await findVm(context, name, call)
   const vm = isGuestOf(record, named) ? named : undefined
   const disk = vm && settleDisk(vm, wishes)
@@ -109,6 +107,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const settings = { ...before, ...wishes, ...rules, ...disk?.settings }
   const lan = await context.call('house.list', {}, call)
   const ports = surveyPorts(input, record, lan)
+  admitLoopback({ ...ports, record, lan }, call)
   if (!vm) call.waitFor(`hosts to be chosen for ${name}`)
   const { hosts, lacks, noWayOut, warnings, hashPauseMs, emulationCost } = vm
     ? {
@@ -121,7 +120,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   if (record.isFilling) lacks.push(`the clone or restore of ${name} has not finished`)
   if (record.stage === 'removing') lacks.push(halfRemoved(record))
   const shares = await surveyShares(context, input, { lan, isShared: settings.isShared }, call)
-  lacks.push(...shares.lacks, ...namespaceLacks(input, { record, lan }, call))
+  lacks.push(...shares.lacks, ...namespaceLacks(input, { ...ports, record }, call))
   if (vm) lacks.push(...(await surveyRoom(context, { record, vm, settings }, call)))
   const changes = vm ? changesOf(vm, settings, ports, typedPortsOf(sourceOf(input, ''))) : []
   const site = await surveySite(context, input, lan, call)
@@ -150,6 +149,13 @@ export async function survey(context: Context, input: Deployment, call: Call): P
     hashPauseMs,
     emulationCost,
   }
+}
+
+/** @throws {UsageError} the name is reserved */
+function newRecord(context: Context, input: Deployment, call: Call): ProjectRecord {
+  const refusal = whyReserved(input.name)
+  if (refusal) throw new UsageError(refusal)
+  return { ...createRecord(context, input.name), ...namespaceOfNew(input, call) }
 }
 
 export function sourceOf({ name, source }: Deployment, host: string, lan?: Lan): ProjectSource {

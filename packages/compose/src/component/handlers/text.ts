@@ -1,5 +1,5 @@
 /** Plans and deploys a project that the caller has sent as text. */
-import { ForbiddenError, UsageError } from '@mycelium/component'
+import { UsageError } from '@mycelium/component'
 import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
 import type { GuestSettings } from '../../core/read/select-model.ts'
 import type { ReadProject } from '../../read/read-project.ts'
@@ -13,6 +13,7 @@ import { ShareStore } from '../shares/store.ts'
 import type { ReadRequest } from '../text/reader-process.ts'
 import { readText } from '../text/reader.ts'
 import { plan, UNKNOWN_CHANGES } from './plan.ts'
+import { admitBeyond } from './plan-namespace.ts'
 import { deployResuming } from './resume-deploy.ts'
 
 type Text = Input<'project.deploy-text'>
@@ -71,17 +72,13 @@ async function readAndPlan(
 }
 
 /** Checks a deployment as the node checks the input of `project.deploy`. */
-function admit(wanted: object, { actor }: Call): Input<'project.deploy'> {
+function admit(wanted: object, call: Call): Input<'project.deploy'> {
   const { data, error } = PROJECT_COMMANDS['project.deploy'].input.safeParse(wanted)
   if (error) {
     const [first] = error.issues
     throw new UsageError(`the project is not valid: ${first?.path.join('.')}: ${first?.message}`)
   }
-  const beyond = beyondNamespace(data)
-  if (actor === undefined || beyond === undefined) return data
-  if (actor.useNetworkAdmin === undefined)
-    throw new ForbiddenError(`${actor.name} may not do that: ${beyond} needs admin on the network`)
-  actor.useNetworkAdmin(beyond)
+  admitBeyond(beyondNamespace(data), call)
   return data
 }
 

@@ -1,4 +1,7 @@
+import type { Actor } from '@mycelium/component'
 import { describe, expect, it } from 'vitest'
+import { createRecord } from '../../../src/component/project-ca.ts'
+import { ProjectStore } from '../../../src/component/store.ts'
 import type { ProjectPort, ProjectSource } from '../../../src/core/project-source.ts'
 import { contentOf, sourceOf } from '../../engine/engine-kit.ts'
 import { deployed, name, OTHER, ProjectsKit, SHOP, useSharedState } from '../projects-kit.ts'
@@ -35,6 +38,19 @@ describe('a new project', () => {
     await expect(kit.deploy()).rejects.toThrow('no machine has 1024 MiB')
     expect(await kit.run('project.list', {})).toEqual({ projects: [] })
   })
+
+  it.each(['wpad', 'mycelium-network', 'backup-test-0123abcd'])(
+    'cannot take the name %s, which an existing project keeps',
+    async (name) => {
+      const kit = new ProjectsKit()
+      const deploy = () => kit.run('project.deploy', { name, source: SHOP as never })
+      await expect(deploy()).rejects.toThrow(`the name ${name} is reserved`)
+      expect(await kit.run('project.list', {})).toEqual({ projects: [] })
+      await new ProjectStore(kit.deps).create(createRecord(kit.deps, name), {})
+      const plan = await kit.run('project.plan', { name, source: SHOP as never })
+      expect(plan.lacks).toEqual([])
+    },
+  )
 
   it('is rejected on a node that is not a full node', async () => {
     const kit = new ProjectsKit()
@@ -179,6 +195,20 @@ describe('ports', () => {
     await kit.deploy(source, { isShared: true })
     expect(hostOf(kit)).toEqual({ HOST: 'shared.local' })
     expect((await kit.deploy(source)).changes).toEqual([])
+  })
+
+  it('that fall back to loopback need admin on the network, unless they are open', async () => {
+    const kit = new ProjectsKit()
+    const ann = { name: 'ann', keyHash: '', namespace: 'default' }
+    const deploy = (actor: Actor, ...ports: Partial<ProjectPort>[]) =>
+      kit.run('project.deploy', { name, source: withPorts(...ports) as never }, actor)
+    await expect(deploy(ann, {})).rejects.toMatchObject({ code: 'ERR_NODE_FORBIDDEN' })
+    expect(kit.changes).toEqual([])
+    await deploy({ ...ann, useNetworkAdmin: () => {} }, {})
+    await deploy(ann, {})
+    await expect(deploy(ann, {}, { port: 22 })).rejects.toThrow('needs admin on the network')
+    kit.lan.range = '192.0.2.1-9'
+    await deploy(ann, {}, { port: 22 })
   })
 
   it('are planned with an address from DHCP until the project has one', async () => {

@@ -8,6 +8,7 @@ import type { CommandInput, CommandResult } from '../commands.ts'
 import { describeMissingPasst } from '../../core/missing-passt.ts'
 import { describeLack, whyNotNew } from '../../core/plan-vm-hosts.ts'
 import { planVmNetwork, type VmNetworkPlan } from '../../core/plan-vm-network.ts'
+import { whyReserved } from '../../core/reserved-names.ts'
 import { checkPrivate, hostOf, macOf, versionOf, type VmDefinition } from '../definition.ts'
 import { unableOf } from '../describe.ts'
 import { planPlatform, type PlatformPlan } from '../fit-hosts.ts'
@@ -37,6 +38,7 @@ export async function vmCreate(
   options: ActorOptions,
 ): Promise<CommandResult<'vm.create'>> {
   const input = inNamespace(given, options)
+  checkNewName(input)
   const find = () => vms.images[input.systemDisk ? 'findSystem' : 'find'](input.image, options)
   const { view } = await vms.leases.view(input.name)
   const definition = await defineVm(vms, withResolvedRules(vms, input), { ...options, find })
@@ -57,6 +59,15 @@ function inNamespace(
   if (namespace === DEFAULT_NAMESPACE) return { ...input, namespace: undefined }
   if (input.privatePorts && input.systemDisk) return { ...input, namespace }
   throw new UsageError(`the namespace ${namespace} takes only projects: VMs are in default`)
+}
+
+/**
+ * Checks the name of a VM without an owner. An owner, such as a project, may predate the rule.
+ * @throws {UsageError} the name is reserved
+ */
+function checkNewName({ name, belongsTo }: CommandInput<'vm.create'>): void {
+  const refusal = belongsTo === undefined && whyReserved(name)
+  if (refusal) throw new UsageError(refusal)
 }
 
 /** @throws {UsageError} a rule names no label or node, or no machine meets the rules */
@@ -216,6 +227,7 @@ async function planNew(
     .findMade(input.image, input)
     .then((found) => {
       const wishes = { ...input, ...planOwnLoader(input, found ?? { kernelArguments: '' }) }
+      checkNewName(input)
       checkSurvival(wishes)
       checkPrivate(input, input.ports ?? [])
       if (found === undefined) return
@@ -231,6 +243,7 @@ async function planNew(
   const plan = await place().catch(note)
   const hosts = [...(plan?.hosts ?? [])]
   const way = input.network ? await networkFor(vms, input, options).catch(note) : undefined
+  if (way) await vms.definitions.checkGatewayRoom(connectionOf(way), options).catch(note)
   const { noWayOut } = way ?? {}
   const unable = unableOf({ ...input, hosts }, plan?.candidates ?? [])
   return {
