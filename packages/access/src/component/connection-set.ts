@@ -48,7 +48,7 @@ export class ConnectionSet implements Disposable {
     return true
   }
 
-  /** Notes that a client has proved who it is. The socket may be a TLS socket over the added one. */
+  /** Notes that a client has proved who it is. It also takes the TLS layer of a socket. */
   recognize(socket: Socket): void {
     if (this.#open.has(socket)) return void this.#strangers.delete(socket)
     const ends = ['remoteAddress', 'remotePort', 'localAddress', 'localPort'] as const

@@ -29,7 +29,7 @@ export function announcedAddresses(multiaddrs: readonly string[], port: number):
     .map((host) => `${host.includes(':') ? `[${host}]` : host}:${port}`)
 }
 
-/** Returns what counts as one client: an IPv4 address, or the /64 in which IPv6 hosts pick theirs. */
+/** Returns what counts as one client: an IPv4 address, or the /64 of an IPv6 address. */
 export function sourceOf(address: string): string {
   const [host = ''] = address.split('%')
   if (!host.includes(':') || host.includes('.')) return host.replace(/^::ffff:/, '')

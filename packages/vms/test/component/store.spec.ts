@@ -152,7 +152,7 @@ describe('VM definitions', () => {
     expect(await here.find('cache')).toEqual(cache)
   })
 
-  it('are refused if their gateways are full, even when two nodes create them at once', async () => {
+  it('are refused if their gateways are full, even if created at once', async () => {
     const at = (host: number, gateway = 'a', subnet = '10.77.0'): VmDefinition => ({
       ...db,
       name: `vm-${host}`,
