@@ -165,14 +165,44 @@ class Declarations {
         }
         lines.push(...linesOf(name, declaration, this.#given.has(declaration)))
         lines.push(...this.#inheritedByError(name, declaration))
-        for (const found of this.#reachedFrom(declaration)) {
+        for (const found of this.#reachedFrom(declaration, (at) => packageOf(at) === id)) {
           if (known.has(found)) continue
           known.add(found)
           left.push({ face: REACHED, name: found.name, symbol: found })
         }
       }
     }
-    return sortLines(lines)
+    const own = new Set(lines.map(({ text }) => text))
+    const borrowed = this.#borrowedLines(id, left).filter(({ text }) => !own.has(text))
+    return sortLines([...lines, ...borrowed])
+  }
+
+  /**
+   * Returns the lines of what a package re-exports from our other packages, or refers to there. A
+   * definition that has moved is so compared with what the release had in its old place.
+   */
+  #borrowedLines(id: string, listed: readonly Export[]): SurfaceLine[] {
+    const lines: SurfaceLine[] = []
+    const known = new Set(listed.map(({ symbol }) => symbol))
+    const left = [...listed]
+    for (const { face, symbol } of left) {
+      for (const declaration of (symbol.declarations ?? []).filter(isOurs)) {
+        const name = `${face} ${symbol.name}`
+        // What is only referred to may share its name with another type of the release.
+        const isGiven = face !== REACHED && this.#given.has(declaration)
+        if (packageOf(declaration) !== id)
+          lines.push(
+            ...linesOf(name, declaration, isGiven),
+            ...this.#inheritedByError(name, declaration),
+          )
+        for (const found of this.#reachedFrom(declaration, isOurs)) {
+          if (known.has(found)) continue
+          known.add(found)
+          left.push({ face: REACHED, name: found.name, symbol: found })
+        }
+      }
+    }
+    return lines.map((line) => ({ ...line, isBorrowed: true }))
   }
 
   /**
@@ -194,13 +224,13 @@ class Declarations {
     ]
   }
 
-  /** Returns the types and constants of the same package that a declaration refers to. */
-  #reachedFrom(declaration: ts.Node): readonly ts.Symbol[] {
+  /** Returns the wanted types and constants that a declaration refers to. */
+  #reachedFrom(declaration: ts.Node, isWanted: (at: ts.Node) => boolean): readonly ts.Symbol[] {
     const found: ts.Symbol[] = []
     const visit = (node: ts.Node): void => {
       const symbol = ts.isIdentifier(node) ? this.#declared(node) : undefined
       const [at] = symbol?.declarations ?? []
-      if (symbol && at && isTopLevel(at) && packageOf(at) === packageOf(declaration)) {
+      if (symbol && at && isTopLevel(at) && isWanted(at)) {
         found.push(symbol)
       }
       ts.forEachChild(node, visit)

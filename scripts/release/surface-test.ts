@@ -67,6 +67,15 @@ describe('a change since a release', () => {
   })
 })
 
+test('a definition that has moved to another package is compared with its old lines', () => {
+  const moved = ram.map((line) => ({ ...line, isBorrowed: true }))
+  assert.deepEqual(faultsOf([...moved, { text: '. Deps: from other' }]), [])
+  assert.deepEqual(faultsOf([...moved.toSpliced(1, 1), { ...clone, isBorrowed: true }]), [
+    'ram: gone or changed: . Deps.readonly clock: Clock',
+    'ram: needed now: . Deps.clone(): Deps',
+  ])
+})
+
 describe('a renamed definition', () => {
   test('a renamed export passes only with an alias, and with all its members', () => {
     const renaming = { file: 'ram', renamed: 'Deps', to: 'Needs' }
@@ -120,7 +129,9 @@ const DEMAND = /\b(?:clock|random): (?:Pick<)?(?:Clock|Random)\b/
 for (const [name, lines] of current) {
   if (name === 'simulator') continue
   test(`no factory or class of ${name} demands a clock or a random source`, () => {
-    const texts = lines.map(({ text }) => text).filter((text) => !PURE.test(text))
+    const texts = lines.flatMap(({ text, isBorrowed }) =>
+      isBorrowed || PURE.test(text) ? [] : text,
+    )
     const namesOf = (found: readonly string[]): string[] =>
       found.flatMap((text) => /^\S+ (\w+Deps)\b/.exec(text)?.[1] ?? [])
     const own = namesOf(texts.filter((text) => DEMAND.test(text)))

@@ -13,6 +13,8 @@ export interface SurfaceLine {
    * if it were new.
    */
   readonly neededIn?: string
+  /** True if another package declares it. A release lists it only for that package. */
+  readonly isBorrowed?: boolean
 }
 
 /** The lines of each package, keyed by its file name without `.txt`. */
@@ -56,9 +58,15 @@ function changesIn(
   const is = new Set(current.map(({ text }) => text))
   const isKnown = (place: string): boolean =>
     was.has(place) || released.some((text) => text.startsWith(`${place}: `))
+  // What the release had re-exported too is compared in the file of the package that declares it.
+  const wasDeclared = (place: string): boolean =>
+    released.some((text) => text.startsWith(`${place}: interface`))
   const gone = released.filter((text) => !is.has(text) && !text.endsWith(MUST_BE_GIVEN))
   const needed = current.filter(
-    ({ text, neededIn }) => neededIn !== undefined && !was.has(text) && isKnown(neededIn),
+    ({ text, neededIn, isBorrowed }) =>
+      neededIn !== undefined &&
+      !was.has(text) &&
+      (isBorrowed ? wasDeclared(neededIn) : isKnown(neededIn)),
   )
   return [
     ...gone.map((text) => ({ file, was: text })),

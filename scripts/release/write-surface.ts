@@ -11,5 +11,6 @@ const [folder] = process.argv.slice(2)
 if (folder === undefined) throw new Error('name the folder')
 mkdirSync(folder, { recursive: true })
 for (const [file, lines] of await surfaceOfCheckout()) {
-  writeFileSync(join(folder, `${file}.txt`), lines.map(({ text }) => `${text}\n`).join(''))
+  const own = lines.filter(({ isBorrowed }) => !isBorrowed)
+  writeFileSync(join(folder, `${file}.txt`), own.map(({ text }) => `${text}\n`).join(''))
 }
