@@ -6,14 +6,16 @@ import {
   type Fault,
   isFullNode,
   isReachable,
+  type KnownOffer,
   NotReadyError,
   type Offer,
   ReconcileLoop,
   STALE_HEADER,
 } from '@mycelium/component'
-import type { AbortOptions } from '@mycelium/interface'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
+import { announcedAddresses } from '../core/addresses.ts'
 import type { KeyAuthenticator } from './authentication.ts'
 import type { Context } from './context.ts'
 import { listen, type Listener } from './listener.ts'
@@ -121,7 +123,8 @@ export class Reconciler implements AsyncDisposable {
   readonly #authenticate: Authenticate = async ({ headers: given, socket }) => {
     const caller = await this.#context.keys.authenticate(given, socket.remoteAddress ?? '')
     this.#open?.listener.recognize(socket)
-    const addresses = [...this.#otherAddresses(), ...this.#ownAddresses()].slice(0, ADDRESSES_MAX)
+    const all = [...this.#otherAddresses(), ...this.#ownAddresses(), ...this.#absentAddresses()]
+    const addresses = all.slice(0, ADDRESSES_MAX)
     const headers = {
       [ADDRESSES_HEADER]: addresses.join(),
       ...(caller.isStale && { [STALE_HEADER]: 'yes' }),
@@ -135,11 +138,30 @@ export class Reconciler implements AsyncDisposable {
 
   /** Any member can make an offer, so only those of full nodes count. */
   #otherAddresses(): string[] {
-    const { membership, directory } = this.#context
-    const { authorities = [] } = membership.status().network ?? {}
-    return directory
-      .offersOf(SERVICE)
-      .filter(({ node }) => node !== membership.node && authorities.includes(node))
-      .flatMap(({ details }) => details?.['addresses'] ?? [])
+    return this.#otherOffers().flatMap(({ details }) => details?.['addresses'] ?? [])
+  }
+
+  /**
+   * Returns where the full nodes without an offer will probably listen. A client forgets what is
+   * not announced, and must still find a node that is off now.
+   */
+  #absentAddresses(): string[] {
+    const offers = this.#otherOffers()
+    return this.#otherFullNodes()
+      .filter((node) => !offers.some((offer) => offer.node === node))
+      .flatMap((node) => this.#context.directory.node(node) ?? [])
+      .flatMap(({ addresses }) =>
+        this.#port === 0 ? [] : announcedAddresses(addresses, this.#port),
+      )
+  }
+
+  #otherOffers(): KnownOffer[] {
+    const others = this.#otherFullNodes()
+    return this.#context.directory.offersOf(SERVICE).filter(({ node }) => others.includes(node))
+  }
+
+  #otherFullNodes(): NodeId[] {
+    const { node: self, network } = this.#context.membership.status()
+    return network?.authorities.filter((node) => node !== self) ?? []
   }
 }

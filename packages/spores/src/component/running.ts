@@ -1,4 +1,5 @@
-import type { DrainHooks, Providing, StateService } from '@mycelium/component'
+import type { DrainHooks, Providing, SharedState } from '@mycelium/component'
+import type { NetworkId } from '@mycelium/identity'
 import type { Primary, WithKeySpaces } from '../primary.ts'
 import type { Registry } from '../registry.ts'
 import type { CommandResult } from './commands.ts'
@@ -16,12 +17,15 @@ import type { STATE_COMMANDS } from './commands.ts'
 /**
  * The context that `PRIMARY_SERVICE` adds: `StateService` plus what is specific to this package.
  */
-export interface PrimaryState extends StateService {
+export interface PrimaryState extends SharedState {
   readonly primary: Primary
+  readonly network: NetworkId
   /** The lease listener, under its released key. */
   readonly leaseDoor: Pick<LeaseListener, 'serve'>
   readonly keptPlaces: KeptPlaces
   readonly listLeases: () => Promise<CommandResult<'lease.list'>>
+  /** Runs `ask`. If it fails for lack of a quorum, the error says so and how to fix it. */
+  readonly askState: <Result>(ask: () => Promise<Result>) => Promise<Result>
 }
 
 /** What `PRIMARY_SERVICE` adds for the services component. */
