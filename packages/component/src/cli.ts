@@ -12,6 +12,7 @@ export type {
 export { configGroupOf } from './cli/config-group.ts'
 export { addDefaultCommand } from './cli/default-command.ts'
 export { createDevFolder, findDevNetworks } from './cli/dev-networks.ts'
+export { inOneLine } from './cli/escape.ts'
 export {
   CURRENT_CONTEXT_FILE,
   currentContext,
@@ -33,7 +34,9 @@ export {
   pathsOf,
   seeksNode,
 } from './cli/node-options.ts'
+export { createOutput, type Output, type OutputInit } from './cli/output.ts'
 export { confirm, prompt } from './cli/prompt.ts'
+export { asRaw } from './cli/raw.ts'
 export { RenamedOption } from './cli/renamed-option.ts'
 export { repeated } from './cli/repeated.ts'
 export { addRuleOptions, rulesIn } from './cli/rule-options.ts'
@@ -44,5 +47,5 @@ export {
   type SecretInit,
   withPassphrase,
 } from './cli/secret-source.ts'
-export { inOneLine, renderDuration, renderTable } from './cli/table.ts'
+export { renderDuration, renderTable } from './cli/table.ts'
 export { printsVerbatim, printVerbatim } from './cli/verbatim.ts'

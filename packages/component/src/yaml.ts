@@ -1,5 +1,6 @@
 import { messageOf } from '@mycelium/interface/errors'
-import { parseAllDocuments, stringify } from 'yaml'
+import { Document, parseAllDocuments, visit } from 'yaml'
+import { inOneLine } from './cli/escape.ts'
 import { decodeText } from './core/typed-text.ts'
 import { UsageError } from './errors.ts'
 
@@ -46,6 +47,16 @@ function unpasted(text: string): string {
     .replaceAll(/^```\w*$/gm, '')
 }
 
+/** Renders a value exactly, with no control character but the ends of lines. */
 export function renderYaml(value: object): string {
-  return stringify(value)
+  const escaped = (text: string): string => text.split('\n').map(inOneLine).join('\n')
+  const document = new Document(value)
+  visit(document, {
+    Scalar: (_, scalar) => {
+      // Only double quotes allow escapes.
+      if (typeof scalar.value === 'string' && escaped(scalar.value) !== scalar.value)
+        scalar.type = 'QUOTE_DOUBLE'
+    },
+  })
+  return escaped(document.toString({ doubleQuotedAsJSON: true }))
 }

@@ -14,24 +14,33 @@ import {
   type Act,
   type Action,
   type CommandContext,
+  createOutput,
   findNode,
+  inOneLine,
   isServedToItsEnd,
   type NodeOptions,
+  type Output,
   type OutputFormat,
+  type OutputInit,
   pathsOf,
   printsVerbatim,
   seeksNode,
   type Streams,
   untilEnd,
 } from '@mycelium/component/cli'
-import { type NodeNames, withNodeNames } from '@mycelium/component/core'
+import { withNodeNames } from '@mycelium/component/core'
 import type { Command } from 'commander'
 import { offline } from './run-command.ts'
 import { BUILT_IN } from './composition.ts'
 import { typedForm } from './core/typed-form.ts'
 import { exitCodeOf, oneLine } from './failures.ts'
-import { namedLines } from './named-lines.ts'
-import { createProgram, thirdPartyConfigOptions, parse, unknownCommandIn } from './program.ts'
+import {
+  createProgram,
+  isBuiltInCommand,
+  thirdPartyConfigOptions,
+  parse,
+  unknownCommandIn,
+} from './program.ts'
 import { compositionOf } from './read-config.ts'
 import { withoutTokens } from './redact.ts'
 import { ownLaunch } from './releases/programs.ts'
@@ -75,8 +84,11 @@ export async function run(
   /** The names that the node has sent. Output for programs asks for none, and so keeps its ids. */
   const names = new Map<string, string>()
   const stderr = { write: (text: string) => streams.stderr.write(withNodeNames(text, names)) }
+  const named = { stdout: streams.stdout, stderr }
   const typed = (text: string, dataDir = chosen.dataDir): string =>
     typedForm(text, program, { caller, dataDir, context: chosen.loginContext })
+  const outputOf = (to: Streams, init: Pick<OutputInit, 'names' | 'keepsLayout'>) =>
+    createOutput(to, { format: formatOf(program), terminals: terminals(), typed, ...init })
   const act: Act =
     <Options>(action: Action<Options>) =>
     async (...given: readonly unknown[]) => {
@@ -84,11 +96,15 @@ export async function run(
       const [options, command] = given.slice(-2) as [Options, Command]
       let found = options as NodeOptions
       const socket = (): string => pathsOf(found).socket
-      using waiting = new WaitingNote({ socket, note: (line) => stderr.write(`${typed(line)}\n`) })
-      const watched = endingAtOutput({ stdout: streams.stdout, stderr }, waiting)
+      using waiting = new WaitingNote({ socket, note: (line) => context.note(line) })
+      const watched = endingAtOutput(named, waiting)
       // It is not known what a third-party command prints, so that counts as data too.
       const isData = printsVerbatim(command) || composition !== BUILT_IN
-      const context = await createContext(program, watched, typed, isData ? new Map() : names)
+      const output = await outputOf(watched, {
+        names: isData ? new Map() : names,
+        keepsLayout: composition !== BUILT_IN && !isBuiltIn,
+      })
+      const context: CommandContext = { ...output, ...servicesOf() }
       using _learning = context.isForPeople ? learnNames(socket, names) : undefined
       // Third-party components were loaded, but their commands could not be added.
       if (unloaded instanceof Error && composition !== BUILT_IN) throw unloaded
@@ -99,6 +115,7 @@ export async function run(
     }
   let composition = BUILT_IN
   let program = createProgram(streams, act)
+  const isBuiltIn = isBuiltInCommand(program, args)
   let unloaded: unknown
   try {
     const foreign = thirdPartyConfigOptions(program, args)
@@ -124,9 +141,9 @@ export async function run(
     const { aborted, reason } = untilEnd() as { aborted: boolean; reason: unknown }
     // Node's own timers reject with a generic AbortError, whatever the abort reason was.
     const isEnd = aborted && error instanceof Error && error.name === 'AbortError'
-    const { stdout } = streams
-    const reported = isEnd ? reason : firstOf(error)
-    return await report(reported, program, composition, { stdout, stderr, typed })
+    const { verbose = false } = program.opts<GlobalOptions>()
+    const output = await outputOf(named, { names })
+    return report(isEnd ? reason : firstOf(error), output, verbose, composition)
   }
 }
 
@@ -147,86 +164,57 @@ function endingAtOutput({ stdout, stderr }: Streams, waiting: Disposable): Strea
   return { stdout: wrap(stdout), stderr: wrap(stderr) }
 }
 
-async function createContext(
-  program: Command,
-  streams: Streams,
-  typed: CommandContext['typed'],
-  names: NodeNames,
-): Promise<CommandContext> {
-  const { output: format } = program.opts<GlobalOptions>()
-  const render = await rendererOf(format)
-  const write = (line: string): void => {
-    streams.stdout.write(`${line}\n`)
-  }
-  const print = (line: string): void => write(withNodeNames(line, names))
-  const hinted = new Set<string>()
-  const note = (line: string): void => {
-    streams.stderr.write(`${typed(line)}\n`)
-  }
+function formatOf(program: Command): OutputFormat {
+  return program.opts<GlobalOptions>().output
+}
+
+function terminals(): OutputInit['terminals'] {
+  // `isTTY` is undefined for a pipe, although its type is boolean.
+  return { stdout: Boolean(process.stdout.isTTY), stderr: Boolean(process.stderr.isTTY) }
+}
+
+/** Returns the members of a command's context that do not print. */
+function servicesOf(): Omit<CommandContext, keyof Output> {
   return {
-    result: (schema, value, table) => {
-      if (format === 'table') for (const line of namedLines(table(), names)) write(line)
-      else streams.stdout.write(render({ schema, ...value }))
-    },
     signal: untilEnd(),
     offline,
     program: () => {
       const { node, script } = ownLaunch().installed
       return { version: version(), installed: [node, ...process.execArgv, script] }
     },
-    isForPeople: format === 'table',
-    isLive: format === 'table' && Boolean(process.stdout.isTTY), // it is undefined for a pipe
-    print,
-    progress: format === 'table' ? (line) => print(typed(line)) : note,
-    note,
-    typed,
-    hint: (line) => {
-      if (!process.stderr.isTTY || hinted.has(line)) return
-      hinted.add(line)
-      note(line)
-    },
   }
-}
-
-/** Returns the function that formats a result as JSON or YAML. */
-async function rendererOf(format: OutputFormat): Promise<(value: object) => string> {
-  if (format !== 'yaml') return (value) => `${JSON.stringify(value)}\n`
-  return (await import('@mycelium/component/yaml')).renderYaml
 }
 
 /**
  * Prints an error as one line, and also as an object with `-o json` or `-o yaml`. Returns the exit
  * code.
  */
-async function report(
+function report(
   error: unknown,
-  program: Command,
+  output: Output,
+  verbose: boolean,
   composition: Composition,
-  { stdout, stderr, typed }: Streams & Pick<CommandContext, 'typed'>,
-): Promise<number> {
-  const { verbose = false, output } = program.opts<Partial<GlobalOptions>>()
-  const code = codeOf(error)
+): number {
   const message = oneLine(error, composition)
-  const line = typed(lineOf(error, verbose ? trace(error) : message))
-  if (line !== '') stderr.write(`mycelium: ${line}\n`)
-  if (output === 'json' || output === 'yaml') {
-    const failure = { code, message: typed(message) }
-    const render = await rendererOf(output)
-    stdout.write(render({ schema: 'mycelium.error/1', ok: false, error: failure }))
-  }
+  const [first, ...others] = linesOf(error, verbose ? trace(error) : [message])
+  if (first) for (const line of [`mycelium: ${first}`, ...others]) output.note(line)
+  const failure = { code: codeOf(error), message: output.typed(message) }
+  output.result('mycelium.error/1', { ok: false, error: failure }, () => [])
   if (error instanceof EndedError) return EXIT_CODES_ENDED[error.endedBy]
   return exitCodeOf(error, composition)
 }
 
-/** Returns the error line. It is empty if the user ended the program, since they know why. */
-function lineOf(error: unknown, message: string): string {
-  if (!(error instanceof EndedError)) return message
-  return error.endedBy === 'output failed' ? 'cannot write the result' : ''
+/** Returns the error's lines. There are none if the user ended the program, since they know why. */
+function linesOf(error: unknown, lines: readonly string[]): readonly string[] {
+  if (!(error instanceof EndedError)) return lines
+  return error.endedBy === 'output failed' ? ['cannot write the result'] : []
 }
 
 /** Returns the stack traces of an error and its causes, for `--verbose`. */
-function trace(error: unknown): string {
-  if (!(error instanceof Error)) return withoutTokens(String(error))
-  const cause = error.cause === undefined ? '' : `\ncaused by: ${trace(error.cause)}`
-  return `${withoutTokens(error.stack ?? error.message)}${cause}`
+function trace(error: unknown, prefix = ''): readonly string[] {
+  if (!(error instanceof Error)) return [prefix + withoutTokens(String(error))]
+  const { message, stack = message, cause } = error
+  // A line break in the message must not pass for one of the trace.
+  const lines = (prefix + withoutTokens(stack.replace(message, inOneLine))).split('\n')
+  return cause === undefined ? lines : [...lines, ...trace(cause, 'caused by: ')]
 }

@@ -1,3 +1,4 @@
+import { inOneLine } from '@mycelium/component/cli'
 import type { EventWords, NodeNames } from '@mycelium/component/core'
 import type { Logger } from '@mycelium/interface'
 import { createUptimeClock } from '@mycelium/interface/system'
@@ -58,15 +59,16 @@ export function createLogger(init: LoggerInit): LeveledLogger {
       const shown = Object.fromEntries(
         Object.entries(fields).map(([name, value]) => [name, plain(value)]),
       )
-      const line =
+      const line = inOneLine(
         form === 'json'
           ? JSON.stringify({ time, level: at, event, ...shown })
-          : `${time} ${at.padEnd(5)} ${event}${textOf(shown)}`
+          : `${time} ${at.padEnd(5)} ${event}${textOf(shown)}`,
+      )
       if (recent.push(line) > LOG_LINES_KEPT) recent.shift()
       if (terminal === undefined || LOG_LEVELS.indexOf(logger.level) < SENTENCES_LEVEL_MIN)
         return write(line)
       const sentence = eventSentence(event, shown, words)
-      if (sentence !== undefined) terminal.add(sentence, at !== 'info')
+      if (sentence !== undefined) terminal.add(inOneLine(sentence), at !== 'info')
     },
   }
   return logger

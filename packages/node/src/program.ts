@@ -2,6 +2,7 @@
 import { UsageError } from '@mycelium/component'
 import {
   type Act,
+  inOneLine,
   type NodeOptions,
   seeksNode,
   type Streams,
@@ -53,7 +54,8 @@ export function createProgram(
     .configureOutput({
       writeOut: (text) => {
         untilEnd() // watches for write errors
-        streams.stdout.write(text)
+        // The help of a component from the network has that component's text.
+        streams.stdout.write(text.split('\n').map(inOneLine).join('\n'))
       },
       // Silence Commander's errors and the help that it prints for them: `report` prints one line.
       writeErr: () => {},
@@ -96,6 +98,11 @@ export function thirdPartyConfigOptions(
   if (!['', 'up', 'config validate', 'completion', 'internal'].includes(command)) return undefined
   const configDir = lastValueOf('--config-dir', words)
   return configDir === undefined ? {} : { configDir }
+}
+
+/** Returns whether the arguments name a command to which no third-party component can add. */
+export function isBuiltInCommand(program: Command, args: readonly string[]): boolean {
+  return !['', 'internal'].includes(ordered(args, program).command)
 }
 
 /** Returns the full name of the built-in command that the arguments name, such as `vm create`. */

@@ -1,9 +1,9 @@
 import { inspect } from 'node:util'
 import { Secret } from '@mycelium/component'
 import { describe, expect, it } from 'vitest'
-import { createLogger } from '../src/logger.ts'
+import { createLogger, type LoggerInit } from '../src/logger.ts'
 
-function loggerOf(form: 'json' | 'text') {
+function loggerOf(form: LoggerInit['form']) {
   const lines: string[] = []
   const write = (line: string): void => {
     lines.push(line)
@@ -39,6 +39,12 @@ describe('logger', () => {
     logger.log('info', 'e', { text: `a\nb${'x'.repeat(5_000)}` })
     expect(lines[0]).not.toContain('\n')
     expect(lines[0]?.length).toBeLessThan(2_200)
+  })
+
+  it.each(['json', 'text', 'sentences'] as const)('escapes control characters in %s', (form) => {
+    const { lines, logger } = loggerOf(form)
+    logger.log('warn', 'a\nb\u001b[2J', { why: '\u009b2J' })
+    expect(lines).toEqual([expect.stringMatching(/^\P{Cc}*u001b\P{Cc}*$/u)])
   })
 
   it('changes its level at run time', () => {

@@ -20,7 +20,6 @@ import {
   CURRENT_CONTEXT_FILE,
   currentContext,
   findNode,
-  inOneLine,
   type NodeOptions,
   readToken,
   renderTable,
@@ -65,7 +64,7 @@ export const login: Action<LoginOptions> = async (options, context) => {
   if (secret !== undefined) await save(secret)
   const [, lines] = await use({ name }, context)
   const line = `You are ${holder.name} in ${token.network}: ${holder.grants.join(', ')}.`
-  return [{ ...holder, context: name }, [inOneLine(line), ...lines]]
+  return [{ ...holder, context: name }, [line, ...lines]]
 }
 
 export const logout: Action = async (options, context) => {
@@ -109,7 +108,7 @@ export const list: Action = async (options, { typed }) => {
   const contexts = await Promise.all(reading)
   const rows = contexts.map(({ name, network, isCurrent }) => [
     isCurrent ? `${name} *` : name,
-    inOneLine(network),
+    network,
   ])
   const none = [typed('There are no contexts. To add one: mycelium login')]
   return [{ contexts }, rows.length === 0 ? none : renderTable(['CONTEXT', 'NETWORK'], rows)]

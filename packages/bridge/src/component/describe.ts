@@ -1,5 +1,5 @@
 /** Describes bridges for a terminal. */
-import { inOneLine, renderTable } from '@mycelium/component/cli'
+import { renderTable } from '@mycelium/component/cli'
 import { BACKUPS } from './backups/commands.ts'
 import type { BridgeView } from './commands.ts'
 import { COMMANDS } from './constants.ts'
@@ -20,7 +20,7 @@ export function bridgeLines(view: BridgeView): string[] {
   return [
     `${name}: ${state} (${facts.join(', ')})`,
     ...[
-      ...(problem ? [inOneLine(problem)] : []),
+      ...(problem ? [problem] : []),
       listeningLine(view),
       ...tables.flatMap(([head, rows]) => (rows.length > 0 ? renderTable(head, rows) : [])),
     ].map((line) => `  ${line}`),
@@ -29,7 +29,7 @@ export function bridgeLines(view: BridgeView): string[] {
 
 /** Says who dials whom. */
 export function listeningLine({ addresses, port, shared }: BridgeView): string {
-  const dialed = inOneLine(addresses.join(', '))
+  const dialed = addresses.join(', ')
   if (port === undefined) return `This network dials ${dialed}.`
   const more = shared ? `, or to ${shared}, which moves between them` : ''
   const target = `TCP port ${port} of a full node${more}`
@@ -38,7 +38,7 @@ export function listeningLine({ addresses, port, shared }: BridgeView): string {
 
 export function healthOf({ isHealthy, problem }: ExportView): string {
   if (isHealthy) return 'healthy'
-  return problem ? `failing (${inOneLine(problem)})` : 'not checked yet'
+  return problem ? `failing (${problem})` : 'not checked yet'
 }
 
 /** Says who may use an import, in words that follow "is open". */
@@ -66,7 +66,7 @@ function offerRows({ name: bridge, state, offers, imports }: BridgeView): string
     const reported = offer ? (offer.isHealthy ? 'healthy' : 'failing') : 'withdrawn'
     const health = state === 'connected' ? reported : 'unknown'
     return [
-      inOneLine(name),
+      name,
       `${offer?.port ?? '-'}`,
       offer?.isConnectable === false ? `${health}, read-only` : health,
       imported ? usersOf(bridge, imported, offer?.type) : 'no',

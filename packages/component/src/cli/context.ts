@@ -10,7 +10,10 @@ export interface Streams {
   readonly stderr: { write(text: string): unknown }
 }
 
-/** What each command receives besides its own options. */
+/**
+ * What each command receives besides its own options. The members that print escape control
+ * characters, so a command passes them text of any origin. See `asRaw` for the exception.
+ */
 export interface CommandContext {
   /** Aborts when the program should exit. See `untilEnd`. */
   readonly signal: AbortSignal

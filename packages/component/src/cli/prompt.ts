@@ -1,5 +1,6 @@
 /** Asks the user questions at a terminal. */
 import type { CommandContext } from './context.ts'
+import { inOneLine } from './escape.ts'
 
 type Asker = Pick<CommandContext, 'signal'>
 
@@ -10,7 +11,7 @@ type Asker = Pick<CommandContext, 'signal'>
 export async function prompt(question: string, { signal }: Asker): Promise<string | undefined> {
   // Every command loads this file, and few of them ask.
   const { createInterface } = await import('node:readline')
-  process.stderr.write(`${question} `)
+  process.stderr.write(`${inOneLine(question)} `)
   const answers = createInterface({ input: process.stdin, terminal: false, signal })
   const isOver = process.stdin.readableEnded || signal.aborted
   const answer = isOver ? undefined : await answers[Symbol.asyncIterator]().next()

@@ -1,9 +1,11 @@
-/** Renders a table as lines. Each column but the last is padded to its longest cell. */
+import { inOneLine } from './escape.ts'
+
+/** Renders a table as lines. Each column but the last is padded to its longest escaped cell. */
 export function renderTable(
   head: readonly string[],
   rows: readonly (readonly string[])[],
 ): readonly string[] {
-  const all = [head, ...rows]
+  const all = [head, ...rows].map((row) => row.map((cell = '') => inOneLine(cell)))
   const widths = head.map((_, column) =>
     Math.max(...all.map((row) => [...(row[column] ?? '')].length)),
   )
@@ -32,15 +34,4 @@ export function renderDuration(ms: number): string {
     if (seconds >= 2 * length) return `${Math.floor(seconds / length)} ${unit}`
   }
   return `${seconds} s`
-}
-
-/**
- * Escapes control characters and line breaks, so that whoever writes a key cannot control the
- * terminal of whoever lists it.
- */
-export function inOneLine(text: string): string {
-  return text.replaceAll(
-    /[\p{Cc}\u2028\u2029]/gu,
-    (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  )
 }

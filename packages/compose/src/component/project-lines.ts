@@ -1,4 +1,4 @@
-import { inOneLine, renderTable } from '@mycelium/component/cli'
+import { renderTable } from '@mycelium/component/cli'
 import { restartsText } from '../core/restarts.ts'
 import { sizeText, usageText } from '../core/usage.ts'
 import type { ProjectView } from './commands.ts'
@@ -22,7 +22,7 @@ export function projectLines({
     ...urls,
     ...notes,
   ]
-  return [`${name} is ${state}: ${message}`, ...details.map((line) => `  ${line}`)].map(inOneLine)
+  return [`${name} is ${state}: ${message}`, ...details.map((line) => `  ${line}`)]
 }
 
 function serviceCells(service: ProjectView['services'][number]): string[] {

@@ -1,7 +1,6 @@
 import { clientOf, EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
 import {
   type CommandContext,
-  inOneLine,
   type NodeOptions,
   pathsOf,
   readBounded,
@@ -101,7 +100,7 @@ function showCertificates(certificates: CertificateViews, context: CommandContex
     names.join(' '),
   ])
   const problems = certificates.flatMap(({ names, problem }) =>
-    problem ? inOneLine(`${names[0]}: ${problem}`) : [],
+    problem ? `${names[0]}: ${problem}` : [],
   )
   context.result('mycelium.https.list/1', { certificates }, () =>
     rows.length === 0

@@ -18,7 +18,8 @@ export const addCompletion: AddCommand = (program, act) => {
       const { renderCompletion } = await import('../core/completion.ts')
       const [shell = 'bash'] = command.args
       // SAFETY: Commander has validated the argument against the choices.
-      print(renderCompletion(shell as Shell, treeOf(program), NAMES).trimEnd())
+      const script = renderCompletion(shell as Shell, treeOf(program), NAMES)
+      for (const line of script.trimEnd().split('\n')) print(line)
       return EXIT_OK
     }),
   )

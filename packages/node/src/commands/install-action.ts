@@ -43,7 +43,7 @@ export async function install(options: InstallOptions, context: CommandContext):
   const unit = await unitOf(paths)
   for (const warning of await warningsFor(paths, PROGRAM)) context.note(warning)
   if (options.print === true) {
-    context.print(unit.trimEnd())
+    for (const line of unit.trimEnd().split('\n')) context.print(line)
     return EXIT_OK
   }
   const { args } = optionsIn((await readUnit()) ?? '')
@@ -68,7 +68,7 @@ async function allow(
     throw new UsageError('--writable must name a directory below /')
   const { path, text } = await dropInOf(directory)
   if (print === true) {
-    context.print(text.trimEnd())
+    for (const line of text.trimEnd().split('\n')) context.print(line)
     return EXIT_OK
   }
   await write(path, text)
@@ -87,7 +87,7 @@ async function setSandbox(options: InstallOptions, context: CommandContext): Pro
   const isLifted = options.kubernetes === true
   if (options.print === true) {
     if (!isLifted) throw new UsageError('--no-kubernetes has nothing to print')
-    context.print(text.trimEnd())
+    for (const line of text.trimEnd().split('\n')) context.print(line)
     return EXIT_OK
   }
   const { dataFolder } = await pathsOfService(options)

@@ -13,7 +13,6 @@ import {
   addNodeOptions,
   type CommandContext,
   findNode,
-  inOneLine,
   integer,
   type NodeOptions,
   pathsOf,
@@ -205,5 +204,5 @@ function renderMembers(
 
 function promotionNoteOf({ promotion }: Pick<MemberStatus, 'promotion'>): string {
   if (promotion === undefined) return ''
-  return `, ${promotion.isPromoted ? 'promoted' : 'demoted'} ${inOneLine(promotion.reason)}`
+  return `, ${promotion.isPromoted ? 'promoted' : 'demoted'} ${promotion.reason}`
 }

@@ -5,7 +5,6 @@ import {
   addNodeOptions,
   checkArgument,
   type CommandContext,
-  inOneLine,
   integer,
   type NodeOptions,
   pathsOf,
@@ -85,8 +84,8 @@ function renderRates(rates: readonly Rates[]): readonly string[] {
     rates.map((link) => [
       link.node,
       String(link.channel),
-      inOneLine(link.purpose),
-      inOneLine(link.name),
+      link.purpose,
+      link.name,
       link.health,
       link.rttMs === undefined ? '' : `${link.rttMs.toFixed(1)} ms`,
       `${(100 * link.loss).toFixed(1)} %`,
@@ -101,8 +100,8 @@ function renderRates(rates: readonly Rates[]): readonly string[] {
 /** Formats a path that keeps failing. */
 export function renderFailed({ node, purpose, name, failures, why }: FailedPath): string {
   const times = failures === 1 ? 'once' : `${failures} times in a row`
-  const way = `${inOneLine(name)} to ${node} for ${inOneLine(purpose)}`
-  return `no link over ${way}: failed ${times}, the last time with: ${inOneLine(why)}`
+  const way = `${name} to ${node} for ${purpose}`
+  return `no link over ${way}: failed ${times}, the last time with: ${why}`
 }
 
 function isSame(one: Link, other: Link): boolean {
@@ -127,7 +126,7 @@ async function benchNet(
       ['OVER', 'NAME', 'RATE', 'BESIDE TCP', 'RTT'],
       rows.map(({ kind, name, bytesPerSecond, rttMs }) => [
         kind === 'tcp' ? 'plain TCP' : kind === 'all' ? 'all links' : 'one link',
-        inOneLine(name),
+        name,
         renderRate(bytesPerSecond),
         plain === undefined ? '' : (bytesPerSecond / plain).toFixed(2),
         rttMs === undefined ? '' : `${rttMs.toFixed(2)} ms`,

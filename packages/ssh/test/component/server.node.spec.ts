@@ -112,6 +112,14 @@ it('refuses a password, an unknown key, and a known key with a wrong signature',
     await expect(login(config)).rejects.toThrow('authentication methods failed')
 })
 
+it('escapes the lines that it tells a person', async () => {
+  const { login } = await serve(async ({ conversation }) => {
+    await conversation?.send({ line: 'a\n\u001b[2J' })
+  })
+  const { stderr } = await (await login()).start()
+  expect(String(await once(stderr, 'data'))).toBe('mycelium: a\\u000a\\u001b[2J\n')
+})
+
 it('limits the attempts, the bytes and the time before a login', async () => {
   const { login, dial, clock, sockets } = await serve()
   const schedule = vi.spyOn(clock, 'schedule')

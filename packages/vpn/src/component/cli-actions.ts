@@ -1,6 +1,7 @@
 /** Implements the commands that cli.ts declares. */
 import { clientOf } from '@mycelium/component'
 import {
+  asRaw,
   type CommandContext,
   type NodeOptions,
   pathsOf,
@@ -65,7 +66,7 @@ const add: Action = async (options, context) => {
   }
   const config = await register()
   const advice = 'Scan this code with the WireGuard app. It has the key, and is shown only now.'
-  return [{ config }, [...renderQrCode(config), advice]]
+  return [{ config }, asRaw([...renderQrCode(config), advice])]
 }
 
 export const ACTIONS = {

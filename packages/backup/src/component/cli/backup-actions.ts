@@ -1,10 +1,5 @@
 import { EXIT_FAILED, EXIT_OK } from '@mycelium/component'
-import {
-  type CommandContext,
-  inOneLine,
-  renderDuration,
-  renderTable,
-} from '@mycelium/component/cli'
+import { asRaw, type CommandContext, renderDuration, renderTable } from '@mycelium/component/cli'
 import { parseSize, renderSize } from '@mycelium/storage/component'
 import { renderMoment } from '../../core/moment.ts'
 import type { BackupOverview, StoreUsage } from '../commands.ts'
@@ -130,7 +125,7 @@ const prune: Action = async (_, options, context) => {
 
 const passphrase: Action = async (_, options, context) => {
   const result = await call('backup.passphrase', {}, options, context)
-  context.result('mycelium.backup.passphrase/1', result, () => [result.passphrase])
+  context.result('mycelium.backup.passphrase/1', result, () => asRaw([result.passphrase]))
   return EXIT_OK
 }
 
@@ -180,7 +175,7 @@ function overviewLines(overview: BackupOverview): string[] {
     ...items.flatMap(({ name, note }) => (note === undefined ? [] : `${name}: ${note}`)),
     ...(usage ? [`${usageSentence(usage)} Expired backups stay until: mycelium backup prune`] : []),
     ...(activity === undefined ? [] : [`Now on ${activity}`]),
-    ...problems.flatMap(({ message, fix }) => [`warning: ${inOneLine(message)}`, `  -> ${fix}`]),
+    ...problems.flatMap(({ message, fix }) => [`warning: ${message}`, `  -> ${fix}`]),
   ]
 }
 

@@ -2,7 +2,6 @@
 import { clientOf } from '@mycelium/component'
 import {
   type CommandContext,
-  inOneLine,
   type NodeOptions,
   pathsOf,
   renderDuration,
@@ -52,7 +51,7 @@ function tableOf(stores: readonly StoreView[]): readonly string[] {
       ? 'refused'
       : `allowed for ${renderDuration(Math.max(0, until - Date.now()))}`,
     one.name ?? one.node,
-    inOneLine(one.folder ?? `failing: ${one.problem}`),
+    one.folder ?? `failing: ${one.problem}`,
   ])
   return renderTable(['BRIDGE', 'EXPORT', 'USED', 'DELETION', 'NODE', 'DIRECTORY'], rows)
 }

@@ -1,6 +1,6 @@
 /** Implements the commands that data-commands.ts declares. */
 import { EXIT_OK, UsageError } from '@mycelium/component'
-import { type CommandContext, inOneLine, type NodeOptions } from '@mycelium/component/cli'
+import { asRaw, type CommandContext, type NodeOptions } from '@mycelium/component/cli'
 import { parseDataPath } from '../../core/copy-plan.ts'
 import { PATH_FORMS } from '../../core/path-forms.ts'
 import { envLine } from '../../core/read/variables.ts'
@@ -40,7 +40,7 @@ const cp: Action = async ([source = '', destination = ''], options, context) => 
   const init = {
     ...initOf(options, context),
     followsLink: options.followLink === true,
-    note: (line: string) => context.note(inOneLine(line)),
+    note: context.note,
   }
   let bytes: number
   if (from && !to) bytes = await copyFromProject(from, destination, init)
@@ -51,7 +51,7 @@ const cp: Action = async ([source = '', destination = ''], options, context) => 
   }
   if (destination !== '-') {
     context.result('mycelium.project.copy/1', { source, destination, bytes }, () => [
-      inOneLine(`Copied ${renderBytes(bytes)} to ${destination}`),
+      `Copied ${renderBytes(bytes)} to ${destination}`,
     ])
   }
   return EXIT_OK
@@ -66,7 +66,7 @@ const ls: Action = async ([path = ''], options, context) => {
 const rm: Action = async ([path = ''], options, context) => {
   const input = { ...requirePlace(path), isRecursive: options.recursive === true }
   await callProject('project.remove-files', input, initOf(options, context))
-  context.result('mycelium.project.remove-files/1', { path }, () => [inOneLine(`Removed ${path}`)])
+  context.result('mycelium.project.remove-files/1', { path }, () => [`Removed ${path}`])
   return EXIT_OK
 }
 
@@ -88,7 +88,7 @@ const deleteVolume: Action = async ([name = '', volume = ''], options, context) 
 const passwords: Action = async ([name = ''], options, context) => {
   const result = await callProject('project.passwords', { name }, initOf(options, context))
   context.result('mycelium.project.passwords/1', result, () =>
-    Object.entries(result.passwords).map(envLine).sort(),
+    asRaw(Object.entries(result.passwords).map(envLine).sort()),
   )
   return EXIT_OK
 }

@@ -1,5 +1,5 @@
 /** Formats a project's volumes, files and passwords. */
-import { inOneLine, renderTable } from '@mycelium/component/cli'
+import { renderTable } from '@mycelium/component/cli'
 import { writablePaths } from '../../core/guest-model.ts'
 import type { ProjectSource } from '../../core/project-source.ts'
 import { emptyVolumes, shortVolumeName } from '../../core/volume-changes.ts'
@@ -40,14 +40,17 @@ export function dataLines(source: ProjectSource, isNew: boolean): string[] {
   ]
 }
 
-export function volumeLines(project: string, { volumes }: Result<'project.volumes'>): string[] {
+export function volumeLines(
+  project: string,
+  { volumes }: Result<'project.volumes'>,
+): readonly string[] {
   if (volumes.length === 0) return [`${project} has no volumes.`]
   const table = volumes.map(({ name, bytes, users }) => [
     shortVolumeName(name),
     bytes === undefined ? 'unknown' : renderBytes(bytes),
     users.map(({ service, path }) => `${service}:${path}`).join(', ') || 'no service',
   ])
-  return renderTable(['VOLUME', 'SIZE', 'USED BY'], table).map(inOneLine)
+  return renderTable(['VOLUME', 'SIZE', 'USED BY'], table)
 }
 
 export function fileLines({ entries, omitted }: Result<'project.files'>): string[] {
@@ -56,7 +59,7 @@ export function fileLines({ entries, omitted }: Result<'project.files'>): string
     `${uid}:${gid}`,
     mode.startsWith('d') ? '-' : renderBytes(bytes),
     new Date(mtime * 1_000).toISOString().replace('.000', ''),
-    inOneLine(name),
+    name,
   ])
   return [
     ...renderTable(['MODE', 'OWNER', 'SIZE', 'MODIFIED', 'NAME'], table),

@@ -2,7 +2,7 @@
 import { stat } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { EXIT_OK, UsageError } from '@mycelium/component'
-import { type CommandContext, inOneLine, readBounded } from '@mycelium/component/cli'
+import { type CommandContext, readBounded } from '@mycelium/component/cli'
 import { decodeYaml, parseYaml } from '@mycelium/component/yaml'
 import { deployManifest } from '@mycelium/vms/cli'
 import { kindOfText } from '../../core/read/file-kind.ts'
@@ -219,12 +219,10 @@ function advise(
   const flags = optionsOf(settings, kind === 'image' ? '--guest-memory' : '--memory')
   const guess = { names: options.memory ? [] : guessedNamesOf(workloads), flag: '--memory' }
   const plan = { kind, ...settings, isMemoryGuessed: guess.names.length > 0, selection }
-  context.result(DEPLOY_SCHEMA, { outcome: 'planned', plan, warnings }, () =>
-    [
-      ...warnings.map(warningLine),
-      ...choiceLines(selection, settings, 'all', guess),
-      context.typed(next(flags)),
-    ].map(inOneLine),
-  )
+  context.result(DEPLOY_SCHEMA, { outcome: 'planned', plan, warnings }, () => [
+    ...warnings.map(warningLine),
+    ...choiceLines(selection, settings, 'all', guess),
+    context.typed(next(flags)),
+  ])
   return EXIT_OK
 }

@@ -1,7 +1,6 @@
 /**
  * Formats a deployment plan as data and as text. It shows names and sizes, never project values.
  */
-import { inOneLine } from '@mycelium/component/cli'
 import { memoryFor } from '@mycelium/vms/cli'
 import type { ProjectSource } from '../../core/project-source.ts'
 import type { GuestSettings, Selection } from '../../core/read/select-model.ts'
@@ -175,7 +174,7 @@ export function optionsOf(
 
 /** Formats lines as table rows, with the label on the first. */
 export function rows(label: string, lines: readonly string[]): string[] {
-  return lines.map((line, at) => inOneLine(`${(at === 0 ? label : '').padEnd(12)}${line}`))
+  return lines.map((line, at) => `${(at === 0 ? label : '').padEnd(12)}${line}`)
 }
 
 export const warningLine = (warning: string): string => `warning: ${warning}`

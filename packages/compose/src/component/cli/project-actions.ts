@@ -1,6 +1,13 @@
 /** Implements the commands that project-commands.ts declares. */
+import { stripVTControlCharacters } from 'node:util'
 import { clientOf, EXIT_FAILED, EXIT_OK } from '@mycelium/component'
-import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import {
+  asRaw,
+  type CommandContext,
+  inOneLine,
+  type NodeOptions,
+  pathsOf,
+} from '@mycelium/component/cli'
 import { callProject, type ProjectCallInit } from '../client.ts'
 import { type Input, PROJECT_COMMANDS } from '../commands.ts'
 import { projectLines } from '../project-lines.ts'
@@ -47,12 +54,17 @@ const logs: Action = async ([name = '', ...services], options, context) => {
   await callProject('project.logs', input, initOf(options, context), async (message) => {
     if (!('service' in message)) return
     const { service, stream, line } = message
-    context.result('mycelium.project.log/1', { service, stream, line }, () => [
-      services.length === 1 ? line : `${service} | ${line}`,
-    ])
+    context.result('mycelium.project.log/1', { service, stream, line }, () =>
+      asRaw([plain(services.length === 1 ? line : `${service} | ${line}`)]),
+    )
     await drained(process.stdout, context)
   })
   return EXIT_OK
+}
+
+/** Removes a log line's control sequences, which a pager would pass on. Only tabs stay raw. */
+function plain(line: string): string {
+  return stripVTControlCharacters(line).replace(/\r$/, '').split('\t').map(inOneLine).join('\t')
 }
 
 const exec: Action = async (

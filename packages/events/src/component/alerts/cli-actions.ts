@@ -2,7 +2,6 @@
 import { clientOf, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
 import {
   type Action,
-  inOneLine,
   type NodeOptions,
   pathsOf,
   readLogin,
@@ -44,9 +43,7 @@ export const heartbeat: Action<AlertOptions> = (options, context) =>
 export const list: Action<NodeOptions> = async (options, context) => {
   const found = await call('alerts.list', {}, { paths: pathsOf(options), signal: context.signal })
   const { receivers, sender = 'No node' } = found
-  const rows = receivers.map(({ name, kind, host, open }) =>
-    [name, kind, host, open.join(' ')].map(inOneLine),
-  )
+  const rows = receivers.map(({ name, kind, host, open }) => [name, kind, host, open.join(' ')])
   context.result('mycelium.alert.list/1', found, () =>
     rows.length === 0
       ? [context.typed('Nobody is told of trouble. To add a receiver: mycelium alert add')]
@@ -59,7 +56,7 @@ export const test: Action<AlertOptions> = async (options, context) => {
   const init = { paths: pathsOf(options), signal: context.signal }
   const { results } = await call('alerts.test', { name: options.args[0] }, init)
   context.result('mycelium.alert.test/1', { results }, () =>
-    results.map(({ name, failure = 'delivered' }) => `${name}: ${inOneLine(failure)}`),
+    results.map(({ name, failure = 'delivered' }) => `${name}: ${failure}`),
   )
   return results.some(({ failure }) => failure !== undefined) ? EXIT_FAILED : EXIT_OK
 }

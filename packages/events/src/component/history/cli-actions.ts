@@ -1,12 +1,6 @@
 /** What `events` does on the command line. */
 import { clientOf, EXIT_OK, UsageError } from '@mycelium/component'
-import {
-  type Action,
-  duration,
-  inOneLine,
-  type NodeOptions,
-  pathsOf,
-} from '@mycelium/component/cli'
+import { type Action, duration, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import { describeEvent, type NetworkEvent } from '../../core/merge-events.ts'
 import { HISTORY_COMMANDS } from './commands.ts'
 
@@ -40,11 +34,11 @@ function timeOf(text: string | undefined): number | undefined {
   const [, day, time = '00:00'] = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d\S*))?$/.exec(text) ?? []
   const at = day === undefined ? NaN : Date.parse(`${day}T${time}`)
   if (at >= 0) return at
-  throw new UsageError(`${inOneLine(text)} is no time: give 30m, 2h, 7d, or "2027-01-31 08:00"`)
+  throw new UsageError(`${text} is no time: give 30m, 2h, 7d, or "2027-01-31 08:00"`)
 }
 
 function renderEvent(event: NetworkEvent): string {
   const local = new Date(event.at - new Date(event.at).getTimezoneOffset() * 60_000)
   const time = local.toISOString().slice(0, '2027-01-31T08:00:00'.length).replace('T', ' ')
-  return `${time} ${event.isTrouble ? '!' : ' '} ${inOneLine(describeEvent(event))}`
+  return `${time} ${event.isTrouble ? '!' : ' '} ${describeEvent(event)}`
 }

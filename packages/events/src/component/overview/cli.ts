@@ -1,11 +1,5 @@
 import { clientOf, codeOf, type Component, EXIT_FAILED, EXIT_OK } from '@mycelium/component'
-import {
-  type AddCommand,
-  addNodeOptions,
-  inOneLine,
-  type NodeOptions,
-  pathsOf,
-} from '@mycelium/component/cli'
+import { type AddCommand, addNodeOptions, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import { OVERVIEW_COMMANDS } from './commands.ts'
 
 /** How long `status` waits for the verdict. */
@@ -34,7 +28,7 @@ export const fetchHeadline: NonNullable<Component['headline']> = async (init) =>
     const brief = { ...init, silenceMs: HEADLINE_MS_MAX }
     const { verdict, level } = await call('overview.show', {}, brief)
     const more = level === 'well' ? [] : [['', '-> mycelium overview says what to do'] as const]
-    return [['verdict', inOneLine(verdict)], ...more]
+    return [['verdict', verdict], ...more]
   } catch (error) {
     init.signal?.throwIfAborted()
     // A daemon of an earlier release has no such command.

@@ -1,5 +1,5 @@
 /** Lays out the overview for a terminal. */
-import { type CommandContext, inOneLine, renderTable } from '@mycelium/component/cli'
+import { type CommandContext, renderTable } from '@mycelium/component/cli'
 import type { MachineOverview, Overview } from '../../core/overview.ts'
 
 export function renderOverview(
@@ -18,7 +18,7 @@ export function renderOverview(
     ]),
   ]
   const lines = sections.flatMap((section) => (section.length > 0 ? ['', ...section] : []))
-  return [verdict, ...lines].map(inOneLine)
+  return [verdict, ...lines]
 }
 
 function machineRows({ name, state, mayFail, consequences }: MachineOverview): string[][] {

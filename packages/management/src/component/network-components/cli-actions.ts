@@ -2,7 +2,6 @@
 import type { ResultOf } from '@mycelium/component'
 import {
   type CommandContext,
-  inOneLine,
   type NodeOptions,
   pathsOf,
   renderTable,
@@ -60,14 +59,12 @@ export const remove: Action<NodeOptions> = async (options, context, { args: [nam
 export const list: Action<NodeOptions> = async (options, context) => {
   const via = { paths: pathsOf(options), signal: context.signal }
   const result = await runCommand('component.list', {}, via)
-  const rows = result.components.map(({ name, version, id, isCandidate, state, message }) =>
-    [
-      name,
-      isCandidate ? `${version} (being tried)` : version,
-      id.slice(0, 16),
-      message === undefined ? state : `${state}: ${message}`,
-    ].map(inOneLine),
-  )
+  const rows = result.components.map(({ name, version, id, isCandidate, state, message }) => [
+    name,
+    isCandidate ? `${version} (being tried)` : version,
+    id.slice(0, 16),
+    message === undefined ? state : `${state}: ${message}`,
+  ])
   context.result('mycelium.component.list/1', result, () =>
     rows.length === 0
       ? [context.typed('the network has no components: add one with mycelium component add FILE')]

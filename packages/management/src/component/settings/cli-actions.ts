@@ -2,7 +2,6 @@
 import { ConflictError, type ResultOf } from '@mycelium/component'
 import {
   type CommandContext,
-  inOneLine,
   type NodeOptions,
   pathsOf,
   renderTable,
@@ -80,7 +79,7 @@ async function follow(
 }
 
 function linesOf({ node, name = node, state, notes }: RolloutNode): string[] {
-  return [`${name} ${STATES[state]}`, ...notes.map((note) => `${name}: ${inOneLine(note)}`)]
+  return [`${name} ${STATES[state]}`, ...notes.map((note) => `${name}: ${note}`)]
 }
 
 function leftOutNote(leftOut: readonly number[]): string {
@@ -104,7 +103,7 @@ export async function history(options: NodeOptions, context: CommandContext): Pr
     String(revision),
     new Date(at).toISOString().replace(/\.\d+/, ''),
     author.name ?? author.node,
-    inOneLine(text) + leftOutNote(leftOut),
+    text + leftOutNote(leftOut),
   ])
   context.result('mycelium.config.history/1', { revisions }, () =>
     rows.length === 0

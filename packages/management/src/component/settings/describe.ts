@@ -1,5 +1,4 @@
 import type { MemberStatus } from '@mycelium/component'
-import { inOneLine } from '@mycelium/component/cli'
 import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
 import type { RolloutNode, RolloutSummary } from './commands.ts'
 import type { SettingsContext } from './context.ts'
@@ -23,7 +22,7 @@ export function describeRollout(
       return { node: member.node, state: stateOf(rollout, member, report), notes }
     })
   const summary = summaryOf(rollout, nodes)
-  const message = inOneLine(withNodeNames(summary.message, namesOfNodes(members)))
+  const message = withNodeNames(summary.message, namesOfNodes(members))
   return { rollout: { revision: target, ...summary, message }, nodes }
 }
 

@@ -1,5 +1,4 @@
 import type { MemberStatus } from '@mycelium/component'
-import { inOneLine } from '@mycelium/component/cli'
 import { compareVersions, namesOfNodes, withNodeNames } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
 import type { Upgrade } from '../../core/upgrade.ts'
@@ -24,7 +23,7 @@ export function describeUpgrade(context: UpgradesContext, upgrade: Upgrade): Upg
         state: stateOf(upgrade, member, report),
       }
     })
-  const named = (text: string): string => inOneLine(withNodeNames(text, namesOfNodes(members)))
+  const named = (text: string): string => withNodeNames(text, namesOfNodes(members))
   const { state, message, fix } = summaryOf(upgrade, nodes)
   const { roll, release, renewal, trySeconds, holdSeconds } = upgrade
   const summary = {

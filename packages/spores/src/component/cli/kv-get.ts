@@ -2,6 +2,7 @@ import { EXIT_OK, type Paths } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
+  asRaw,
   type CommandContext,
   inOneLine,
   integer,
@@ -58,12 +59,14 @@ async function showKeys(
   const [item] = found.items
   const last = found.items.at(-1)
   if (!isPrefix && item === undefined) throw new NoSuchKeyError(inOneLine(key))
-  context.result('mycelium.kv.get/1', found, () => [
-    ...(isPrefix
-      ? found.items.map((one) => inOneLine(`${one.key} = ${textOf(one.value)}`))
-      : found.items.map((one) => textOf(one.value))),
-    ...(found.more && last ? [`... and more: --after ${inShell(last.key)}`] : []),
-  ])
+  context.result('mycelium.kv.get/1', found, () =>
+    isPrefix
+      ? [
+          ...found.items.map((one) => `${one.key} = ${textOf(one.value)}`),
+          ...(found.more && last ? [`... and more: --after ${inShell(last.key)}`] : []),
+        ]
+      : asRaw(found.items.map((one) => textOf(one.value))),
+  )
   return EXIT_OK
 }
 
@@ -91,7 +94,6 @@ async function readPages(
 /**
  * Quotes a key for pasting into a shell. Other users choose keys, so none may inject shell syntax.
  */
-function inShell(key: string): string {
-  const text = inOneLine(key)
+function inShell(text: string): string {
   return /^[\w./:@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
 }

@@ -6,13 +6,12 @@ import {
   addNodeOptions,
   addPlaceOptions,
   type CommandContext,
-  inOneLine,
   integer,
   type NodeOptions,
   pathsOf,
+  printVerbatim,
   readBounded,
   writeNewFile,
-  printVerbatim,
 } from '@mycelium/component/cli'
 import { decodeText } from '@mycelium/component/core'
 import { type Command, Option } from 'commander'
@@ -217,7 +216,7 @@ function importLines({ imported }: CommandResult<'kv.restore'>): string[] {
   const { network, keyCount, etcdKeyCount, leftOut } = imported
   const rows = leftOut.map(({ what, count, names }) => {
     const more = count > names.length ? ` and ${count - names.length} more` : ''
-    return inOneLine(`  ${what}: ${names.join(', ')}${more}`)
+    return `  ${what}: ${names.join(', ')}${more}`
   })
   return [
     `The backup is of another network, ${network}, so only keys and values were restored.`,
@@ -369,8 +368,8 @@ async function watchKeys(
       const { revision, key, current } = one
       context.result('mycelium.kv.watch/1', one, () => [
         current === undefined
-          ? `${revision}  deleted ${inOneLine(key)}`
-          : `${revision}  ${inOneLine(`${key} = ${textOf(current.value)}`)}`,
+          ? `${revision}  deleted ${key}`
+          : `${revision}  ${key} = ${textOf(current.value)}`,
       ])
     }
   }

@@ -4,7 +4,6 @@ import {
   addDefaultCommand,
   addNodeOptions,
   type CommandContext,
-  inOneLine,
   type NodeOptions,
   pathsOf,
   renderTable,
@@ -82,9 +81,9 @@ async function showLeases(options: NodeOptions, context: CommandContext): Promis
     renderTable(
       ['NAME', 'EPOCH', 'HOLDER', 'TTL', 'VERSION'],
       leases.map(({ name, epoch, holder, ttlMs, version }) => [
-        inOneLine(name),
+        name,
         epoch,
-        inOneLine(holder ?? 'free'),
+        holder ?? 'free',
         `${ttlMs} ms`,
         version,
       ]),

@@ -2,7 +2,6 @@ import { EXIT_OK } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
-  inOneLine,
   nodeGroupOf,
   type NodeOptions,
   pathsOf,
@@ -51,12 +50,12 @@ export const addNodeTypes: AddCommand = (program, act) => {
 }
 
 function describePromotion(node: string, { isPromoted, reason, work }: PromotionView): string[] {
-  if (isPromoted) return [`${node} is promoted ${inOneLine(reason)}; it takes work as a light node`]
-  const lines = [`${node} is demoted ${inOneLine(reason)}; it gets no new work`]
+  if (isPromoted) return [`${node} is promoted ${reason}; it takes work as a light node`]
+  const lines = [`${node} is demoted ${reason}; it gets no new work`]
   if (work.length === 0) return lines
   return [
     ...lines,
-    `still there: ${inOneLine(work.join(', '))}`,
+    `still there: ${work.join(', ')}`,
     'replicas move once another node has room for them; move a VM with mycelium vm migrate',
   ]
 }

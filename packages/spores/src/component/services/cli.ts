@@ -5,12 +5,11 @@ import {
   addDefaultCommand,
   addNodeOptions,
   type CommandContext,
-  inOneLine,
   integer,
   type NodeOptions,
   pathsOf,
-  renderDuration,
   readLogin,
+  renderDuration,
   renderTable,
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
@@ -112,7 +111,7 @@ async function register(
   const hasProbe = Object.keys(probe).length > 0
   if (command[0]?.startsWith('/') === false) {
     throw new UsageError(
-      `${inOneLine(command[0])} is not the absolute path of a probe's program. ` +
+      `${command[0]} is not the absolute path of a probe's program. ` +
         'Give an address with --endpoint',
     )
   }
@@ -149,13 +148,13 @@ async function list(options: NodeOptions, { signal, result }: CommandContext): P
 }
 
 function healthOf({ health, failure }: OwnInstance): string {
-  return failure === undefined ? health : `${health} (${inOneLine(failure)})`
+  return failure === undefined ? health : `${health} (${failure})`
 }
 
 async function find(service: string | undefined, options: FindOptions, context: CommandContext) {
   const found = await findBy(service, options, context)
   context.result('mycelium.service.find/1', found, () => describeFound(found))
-  for (const { why } of found.dropped) context.note(`a seed file is dropped: ${inOneLine(why)}`)
+  for (const { why } of found.dropped) context.note(`a seed file is dropped: ${why}`)
   if (options.seed === undefined && !found.tiers.includes('primary')) {
     context.note('the shared state does not answer, so this comes from the other tiers')
   }
@@ -184,11 +183,11 @@ function describeFound({ service, instances }: FoundService): readonly string[] 
     ['NODE', 'INSTANCE', 'HEALTH', 'SOURCE', 'AGE', 'ENDPOINTS'],
     instances.map(({ node, instance, health, presence, source, asOf, endpoints }) => [
       node,
-      inOneLine(instance),
+      instance,
       presence === 'away' ? 'node unreachable' : health,
       TIERS[source],
       renderDuration(Math.max(0, Date.now() - asOf)),
-      inOneLine(endpoints.join(' ')),
+      endpoints.join(' '),
     ]),
   )
 }

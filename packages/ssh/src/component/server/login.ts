@@ -1,5 +1,6 @@
 /** Serves the channels of a client that has logged in. Each is one command of the node. */
 import { type CallAs, codeOf, ReconcileLoop, type RemoteCall } from '@mycelium/component'
+import { inOneLine } from '@mycelium/component/cli'
 import { messageOf } from '@mycelium/interface/errors'
 import type { ServerChannel, Session, TcpipRequestInfo } from 'ssh2'
 import { RELAYS_MAX, SESSIONS_MAX } from '../../constants.ts'
@@ -115,7 +116,7 @@ export class Login {
     let running: Channel | undefined
     const run = async (channel: Channel, route: Route): Promise<void> => {
       const tell = (line: string) =>
-        channel.write('stderr', `mycelium: ${line}${terminal ? '\r\n' : '\n'}`)
+        channel.write('stderr', `mycelium: ${inOneLine(line)}${terminal ? '\r\n' : '\n'}`)
       for (const what of this.#unsupported) {
         this.#unsupported.delete(what)
         await tell(`${what} is not supported`)

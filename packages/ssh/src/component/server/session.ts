@@ -1,5 +1,6 @@
 /** Runs the command of a session, and translates its messages into standard streams. */
 import { type CallAs, type RemoteCall, UsageError } from '@mycelium/component'
+import { inOneLine } from '@mycelium/component/cli'
 import { decodeText } from '@mycelium/component/core'
 import type { Route } from '../../core/route.ts'
 import type { Channel, OutputStream } from './channel.ts'
@@ -49,7 +50,7 @@ async function runCall(
   { channel, call }: SessionDeps,
   { name, json }: Extract<Route, { kind: 'call' }>,
 ): ReturnType<CallAs> {
-  const print = (value: object) => channel.write('stdout', `${JSON.stringify(value)}\n`)
+  const print = (value: object) => channel.write('stdout', `${inOneLine(JSON.stringify(value))}\n`)
   const send = (message: object): Promise<void> =>
     print(
       message instanceof Uint8Array

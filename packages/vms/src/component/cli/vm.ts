@@ -8,12 +8,11 @@ import {
   addRuleOptions,
   checkArgument,
   type CommandContext,
-  inOneLine,
   integer,
   type NodeOptions,
   pathsOf,
-  renderTable,
   printVerbatim,
+  renderTable,
   rulesIn,
 } from '@mycelium/component/cli'
 import { describeRules, type PlacementRules } from '@mycelium/component/core'
@@ -113,9 +112,9 @@ async function printConsole(
   return EXIT_OK
 }
 
-/** Removes control sequences, so that a guest cannot control the reader's terminal. */
+/** Removes a guest's colors and tabs, which would be hard to read when they are escaped. */
 function plain(line: string): string {
-  return inOneLine(stripVTControlCharacters(line).replaceAll('\t', '  '))
+  return stripVTControlCharacters(line).replaceAll('\t', '  ')
 }
 
 async function list(

@@ -1,3 +1,1 @@
-import { inOneLine } from '@mycelium/component/cli'
-
-export const warningLine = (warning: string): string => inOneLine(`warning: ${warning}`)
+export const warningLine = (warning: string): string => `warning: ${warning}`

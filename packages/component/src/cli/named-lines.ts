@@ -1,6 +1,6 @@
 /** Replaces node ids with names in the output for people. */
-import { renderTable } from '@mycelium/component/cli'
-import { type NodeNames, withNodeNames } from '@mycelium/component/core'
+import { type NodeNames, withNodeNames } from '../core/node-names.ts'
+import { renderTable } from './table.ts'
 
 /** Matches the head of a table: two or more titles in capitals. */
 const HEAD = /^[A-Z]+(?: [A-Z]+)*(?: {2,}[A-Z]+(?: [A-Z]+)*)+$/

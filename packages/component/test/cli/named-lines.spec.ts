@@ -1,6 +1,6 @@
-import { renderTable } from '@mycelium/component/cli'
 import { expect, it } from 'vitest'
-import { namedLines } from '../src/named-lines.ts'
+import { namedLines } from '../../src/cli/named-lines.ts'
+import { renderTable } from '../../src/cli/table.ts'
 
 const ID = '12D3KooWCw3DKrJ24qA1mK5CzNvu9eRiGyddxiS338uTArUcM9Fs'
 const UNNAMED = '12D3KooWAviiJpLS6gLokqc4Risigy1QTX8d9f1dn13uAFX53tmD'
