@@ -10,6 +10,7 @@ export type {
   Streams,
 } from './cli/context.ts'
 export { configGroupOf } from './cli/config-group.ts'
+export { declaredCommands, type InputSchema } from './cli/declared-commands.ts'
 export { addDefaultCommand } from './cli/default-command.ts'
 export { createDevFolder, findDevNetworks } from './cli/dev-networks.ts'
 export { inOneLine } from './cli/escape.ts'
@@ -35,6 +36,14 @@ export {
   seeksNode,
 } from './cli/node-options.ts'
 export { createOutput, type Output, type OutputInit } from './cli/output.ts'
+export {
+  type AddPlainCommand,
+  type PlainArgument,
+  type PlainCommand,
+  plainCommands,
+  type PlainOption,
+  type PlainTable,
+} from './cli/plain-commands.ts'
 export { confirm, prompt } from './cli/prompt.ts'
 export { asRaw } from './cli/raw.ts'
 export { RenamedOption } from './cli/renamed-option.ts'

@@ -8,12 +8,12 @@ import {
   UsageError,
   withRemedy,
 } from '@mycelium/component'
+import { declaredCommands } from '@mycelium/component/cli'
 import type { ComponentHost, ComponentSlot } from '@mycelium/component/host'
 import type { AbortOptions, Clock } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import { Command } from 'commander'
-import { declaredCommands } from './commands/declared.ts'
 import { Composition } from './composition.ts'
 import { readConfigFiles } from './config-files.ts'
 import { environmentSources, type NodeConfig, resolveConfig } from './config.ts'

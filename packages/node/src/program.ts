@@ -2,6 +2,7 @@
 import { UsageError } from '@mycelium/component'
 import {
   type Act,
+  declaredCommands,
   inOneLine,
   type NodeOptions,
   seeksNode,
@@ -13,7 +14,6 @@ import { Command, CommanderError, Option } from 'commander'
 import { addAudit } from './commands/audit.ts'
 import { addCompletion } from './commands/completion.ts'
 import { addConfig, addTrial } from './commands/config.ts'
-import { declaredCommands } from './commands/declared.ts'
 import { addInstall } from './commands/install.ts'
 import { addMembership } from './commands/membership.ts'
 import { addRelease } from './commands/release.ts'

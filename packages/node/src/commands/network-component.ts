@@ -3,10 +3,16 @@
  * code never runs in this process, which may have more privileges than the daemon.
  */
 import { ask, type CommandSpec, type ComponentOutline, nothing } from '@mycelium/component'
-import { findNode, inOneLine, type NodeOptions, pathsOf, untilEnd } from '@mycelium/component/cli'
+import {
+  declaredCommands,
+  findNode,
+  inOneLine,
+  type NodeOptions,
+  pathsOf,
+  untilEnd,
+} from '@mycelium/component/cli'
 import { Composition, NODE } from '../composition.ts'
 import { COMPONENT_LOOKUP_MS_MAX, COMPONENT_PATH } from '../constants.ts'
-import { declaredCommands } from './declared.ts'
 
 /** The time that a daemon gets to fetch and start a component, before it runs the command. */
 const LOAD_MS_MAX = 120_000

@@ -1,14 +1,9 @@
 /** Generates the CLI of a component that has none from its command schemas. */
-import { clientOf, type CommandSpecs, EXIT_OK } from '@mycelium/component'
-import {
-  type Action,
-  type AddCommand,
-  addNodeOptions,
-  inOneLine,
-  type NodeOptions,
-  pathsOf,
-} from '@mycelium/component/cli'
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import type { CommandSpecs } from '../command-spec.ts'
+import type { AddCommand } from './context.ts'
+import { inOneLine } from './escape.ts'
+import { definePlainCommand } from './plain-commands.ts'
 
 /** The options that every command has. */
 const TAKEN: readonly string[] = ['dataDir', 'configDir', 'output', 'verbose', 'help', 'version']
@@ -21,7 +16,7 @@ interface Field {
 }
 
 /** The part of a JSON Schema that is needed to define the options of a command. */
-interface Fields {
+export interface InputSchema {
   readonly properties?: object
   readonly required?: readonly string[]
 }
@@ -34,7 +29,7 @@ interface Fields {
  */
 export function declaredCommands(
   specs: CommandSpecs = {},
-  inputs: Readonly<Record<string, Fields>> = {},
+  inputs: Readonly<Record<string, InputSchema>> = {},
 ): AddCommand {
   return (program, act) => {
     const made = new Set<Command>()
@@ -46,26 +41,17 @@ export function declaredCommands(
         return next
       }, program)
       const { properties = {}, required = [] } = inputs[name] ?? input.toJSONSchema({ io: 'input' })
-      for (const [key, field] of Object.entries(properties)) {
+      const options = Object.entries(properties).map(([key, field]) => {
         if (TAKEN.includes(key)) throw new Error(`${name}: every command has the option ${key}`)
-        command.addOption(optionOf(key, field as Field, required.includes(key)))
-      }
-      addNodeOptions(command.description(summary)).action(act(actionOf(specs, name)))
+        return optionOf(key, field as Field, required.includes(key))
+      })
+      definePlainCommand(
+        command,
+        act,
+        { specs, name },
+        { options, value: fieldsOf, lines: linesOf },
+      )
     }
-  }
-}
-
-function actionOf(specs: CommandSpecs, name: string): Action<NodeOptions> {
-  return async (options, { signal, offline, result }) => {
-    const given = Object.entries(options).filter(
-      ([key]) => !TAKEN.includes(key) && key !== 'loginContext',
-    )
-    const init = { paths: pathsOf(options), signal, offline }
-    const answer = (await clientOf(specs)(name, Object.fromEntries(given), init)) ?? {}
-    const fields =
-      typeof answer === 'object' && !Array.isArray(answer) ? answer : { result: answer }
-    result(`mycelium.${name}/1`, fields, () => linesOf(fields))
-    return EXIT_OK
   }
 }
 
@@ -91,9 +77,16 @@ function parseJson(text: string, what: 'number' | 'json'): unknown {
   }
 }
 
-function linesOf(fields: object): readonly string[] {
-  const width = Math.max(0, ...Object.keys(fields).map((key) => key.length))
-  return Object.entries(fields).map(([key, value]) =>
+function fieldsOf(result: unknown): object {
+  const answer = result ?? {}
+  return typeof answer === 'object' && !Array.isArray(answer) ? answer : { result: answer }
+}
+
+/** Returns a line for each field. The output of a third party's command would keep line breaks. */
+function linesOf(result: unknown): readonly string[] {
+  const fields = Object.entries(fieldsOf(result))
+  const width = Math.max(0, ...fields.map(([key]) => key.length))
+  return fields.map(([key, value]) =>
     inOneLine(`${key.padEnd(width)}  ${typeof value === 'string' ? value : JSON.stringify(value)}`),
   )
 }

@@ -1,0 +1,148 @@
+/** Generates the command line of a plain command, which sends one request and prints the answer. */
+import { Argument, type Command, Option } from 'commander'
+import type * as z from 'zod'
+import { clientOf } from '../client/client.ts'
+import type { CommandSpec, CommandSpecs, OptionsOf, ResultOf } from '../command-spec.ts'
+import { EXIT_FAILED, EXIT_OK } from '../constants.ts'
+import { checkArgument } from './checked-argument.ts'
+import type { Act, CommandContext } from './context.ts'
+import { addDefaultCommand } from './default-command.ts'
+import { addNodeOptions, type NodeOptions, pathsOf } from './node-options.ts'
+import { renderTable } from './table.ts'
+
+/** A positional argument, such as `['<name>', 'VM name']`. With a schema, it is checked at once. */
+export type PlainArgument = Argument | readonly [usage: string, help: string, z.ZodType<string>?]
+
+/** An option, such as `['--force', 'do not wait']`. The field has the name of its flag. */
+export type PlainOption =
+  | Option
+  | readonly [flags: string, help: string, parse?: (text: string) => unknown, standard?: unknown]
+
+/** A table with a row for each item of a result. */
+export interface PlainTable<Result> {
+  readonly head: readonly string[]
+  readonly rows: (result: Result) => readonly (readonly string[])[]
+  /** The sentence that replaces a table without rows. */
+  readonly none?: string
+}
+
+/**
+ * The command line of a plain command. People get its `sentence`, `table` and `lines`, in this
+ * order. A command that the sentence or `none` suggests is shown as this user has to type it.
+ *
+ * @typeParam Given - the arguments and options, by field
+ */
+export interface PlainCommand<Spec extends CommandSpec, Given = OptionsOf<Spec>> {
+  /** @default the last word of the command's name */
+  readonly word?: string
+  readonly alias?: string
+  /** If true, it runs when its group is given without a subcommand. It then has no arguments. */
+  readonly isDefault?: boolean
+  /** @default the command's summary */
+  readonly description?: string
+  /** The positional arguments in their order, each under the name of its field. */
+  readonly arguments?: Partial<Record<NoInfer<keyof Given>, PlainArgument>>
+  readonly options?: readonly PlainOption[]
+  /** Returns the command's input. @default the arguments and options as they are */
+  readonly input?: (given: Given) => OptionsOf<Spec>
+  /** The name of the result's schema. @default `mycelium.NAME/1` */
+  readonly schema?: string
+  /** Returns what programs get. @default the result */
+  readonly value?: (result: ResultOf<Spec>, input: OptionsOf<Spec>) => object
+  readonly sentence?: (result: ResultOf<Spec>, input: OptionsOf<Spec>) => string
+  readonly table?: PlainTable<ResultOf<Spec>>
+  readonly lines?: (
+    result: ResultOf<Spec>,
+    typed: CommandContext['typed'],
+    input: OptionsOf<Spec>,
+  ) => readonly string[]
+  /** Returns whether the command exits with 1 after it has printed the result. */
+  readonly isFailure?: (result: ResultOf<Spec>) => boolean
+}
+
+/** Adds the command line of the command `name`. */
+export type AddPlainCommand<Specs extends CommandSpecs> = <
+  Name extends keyof Specs & string,
+  Given = OptionsOf<Specs[Name]>,
+>(
+  name: Name,
+  plain: PlainCommand<Specs[Name], Given>,
+) => void
+
+type AnyCommand = PlainCommand<CommandSpec>
+
+/** Returns a function that adds plain commands to a group, or to the program itself. */
+export function plainCommands<Specs extends CommandSpecs>(
+  group: Command,
+  act: Act,
+  specs: Specs,
+): AddPlainCommand<Specs> {
+  return (name, plain) => {
+    const { word = name.replace(/.*\./, ''), alias, isDefault } = plain
+    const command = isDefault ? addDefaultCommand(group, word) : group.command(word)
+    if (alias !== undefined) command.alias(alias)
+    // SAFETY: its functions get the input and the result of their own command.
+    definePlainCommand(command, act, { specs, name }, plain as unknown as AnyCommand)
+  }
+}
+
+/** Gives an existing command its description, arguments, options and action. */
+export function definePlainCommand(
+  command: Command,
+  act: Act,
+  { specs, name }: { readonly specs: CommandSpecs; readonly name: string },
+  plain: AnyCommand,
+): void {
+  command.description(plain.description ?? specs[name]?.summary ?? '')
+  const positional = Object.entries(plain.arguments ?? {}) as [string, PlainArgument][]
+  for (const [, one] of positional)
+    command.addArgument('name' in one ? one : new Argument(one[0], one[1]))
+  for (const one of plain.options ?? []) command.addOption('flags' in one ? one : optionOf(one))
+  addNodeOptions(command).action(
+    act(async (options: NodeOptions, { signal, offline, result, typed }) => {
+      const { dataDir: _data, configDir: _config, loginContext: _login, ...flags } = options
+      const given = { ...argumentsOf(command, positional), ...flags }
+      const input = plain.input?.(given) ?? given
+      const answer = await clientOf(specs)(name, input, {
+        paths: pathsOf(options),
+        signal,
+        offline,
+      })
+      const value = plain.value?.(answer, input) ?? (answer as object)
+      result(plain.schema ?? `mycelium.${name}/1`, value, () => [
+        ...(plain.sentence ? [typed(plain.sentence(answer, input))] : []),
+        ...(plain.table ? tableOf(plain.table, answer, typed) : []),
+        ...(plain.lines?.(answer, typed, input) ?? []),
+      ])
+      return plain.isFailure?.(answer) ? EXIT_FAILED : EXIT_OK
+    }),
+  )
+}
+
+function optionOf([flags, help, parse, standard]: Exclude<PlainOption, Option>): Option {
+  const option = new Option(flags, help).default(standard)
+  return parse ? option.argParser(parse) : option
+}
+
+/** Returns the arguments that were given, by field. */
+function argumentsOf(
+  command: Command,
+  positional: readonly (readonly [field: string, PlainArgument])[],
+): Record<string, unknown> {
+  const fields = positional.flatMap(([field, one], at): [string, unknown][] => {
+    const value: unknown = command.processedArgs[at]
+    const schema = 'name' in one ? undefined : one[2]
+    if (schema) for (const text of [value ?? []].flat()) checkArgument(text as string, schema)
+    return value === undefined ? [] : [[field, value]]
+  })
+  return Object.fromEntries(fields)
+}
+
+function tableOf(
+  { head, rows, none }: PlainTable<unknown>,
+  result: unknown,
+  typed: CommandContext['typed'],
+): readonly string[] {
+  const found = rows(result)
+  return found.length === 0 && none !== undefined ? [typed(none)] : renderTable(head, found)
+}
