@@ -2,13 +2,13 @@ import { setImmediate } from 'node:timers/promises'
 import { EXIT_OK } from '@mycelium/component'
 import {
   type AddCommand,
-  addDefaultCommand,
   addNodeOptions,
   checkArgument,
   type CommandContext,
   integer,
   type NodeOptions,
   pathsOf,
+  plainCommands,
   renderTable,
 } from '@mycelium/component/cli'
 import { Option } from 'commander'
@@ -17,6 +17,7 @@ import {
   type CommandResult,
   ENDPOINT_POLICIES,
   ENDPOINT_STRATEGIES,
+  ENDPOINTS_COMMANDS,
   serviceName,
 } from './commands.ts'
 
@@ -62,22 +63,19 @@ export const addEndpoint: AddCommand = (program, act) => {
       return await openEndpoint(options, context, checkArgument(open.args[0] ?? '', serviceName))
     }),
   )
-  addNodeOptions(
-    addDefaultCommand(endpoint, 'list').description("List this node's endpoints"),
-  ).action(act(listEndpoints))
-  const close = endpoint
-    .command('close')
-    .description('Close an endpoint and its connections')
-    .argument('<id>', 'endpoint ID, as shown by mycelium endpoint list')
-  addNodeOptions(close).action(
-    act(async (options: NodeOptions, context) => {
-      const id = close.args[0] ?? ''
-      const { signal } = context
-      await execute('endpoint.close', { id }, { paths: pathsOf(options), signal })
-      context.result('mycelium.endpoint.close/1', { id }, () => [`endpoint ${id} is closed`])
-      return EXIT_OK
-    }),
-  )
+  const add = plainCommands(endpoint, act, ENDPOINTS_COMMANDS)
+  add('endpoint.list', {
+    isDefault: true,
+    description: "List this node's endpoints",
+    lines: ({ endpoints }) =>
+      endpoints.length === 0 ? ['no endpoint is open'] : renderEndpoints(endpoints),
+  })
+  add('endpoint.close', {
+    description: 'Close an endpoint and its connections',
+    arguments: { id: ['<id>', 'endpoint ID, as shown by mycelium endpoint list'] },
+    value: (_, input) => input,
+    sentence: (_, { id }) => `endpoint ${id} is closed`,
+  })
 }
 
 async function openEndpoint(
@@ -103,15 +101,6 @@ async function openEndpoint(
     // Nobody has seen the endpoint's ID, so close it again.
     await execute('endpoint.close', { id }, { paths: init.paths })
   }
-  return EXIT_OK
-}
-
-async function listEndpoints(options: NodeOptions, context: CommandContext): Promise<number> {
-  const { signal } = context
-  const { endpoints } = await execute('endpoint.list', {}, { paths: pathsOf(options), signal })
-  context.result('mycelium.endpoint.list/1', { endpoints }, () =>
-    endpoints.length === 0 ? ['no endpoint is open'] : renderEndpoints(endpoints),
-  )
   return EXIT_OK
 }
 

@@ -7,54 +7,49 @@ import {
   type CommandContext,
   type NodeOptions,
   pathsOf,
+  plainCommands,
 } from '@mycelium/component/cli'
 import { ETCD_COMMANDS } from './commands.ts'
 
-const execute = clientOf(ETCD_COMMANDS)
-
-type Verb = (options: NodeOptions, context: CommandContext, args: string[]) => Promise<void>
-
-const DESCRIPTIONS = {
-  status: "Show the etcd API's addresses, storage use and clients",
-  admit: 'Issue a client certificate for the etcd API of all nodes',
-  revoke: "Revoke an etcd client's access and close its connections",
-}
+const NOWHERE = 'nowhere: set etcdListen on a full node'
 
 /** Adds `mycelium etcd`. */
 export const addEtcd: AddCommand = (program, act) => {
   const etcd = program
     .command('etcd')
     .description('Manage access to the shared state through the etcd API')
-  const add = (verb: 'status' | 'admit' | 'revoke', run: Verb): typeof etcd => {
-    const command = etcd.command(verb).description(DESCRIPTIONS[verb])
-    return addNodeOptions(command).action(
-      act(async (options: NodeOptions, context) => {
-        await run(options, context, command.args)
-        return EXIT_OK
-      }),
-    )
-  }
-  add('status', status)
-  add('admit', admit)
+  const add = plainCommands(etcd, act, ETCD_COMMANDS)
+  add('etcd.status', {
+    description: "Show the etcd API's addresses, storage use and clients",
+    lines: ({ servers, revision, compactRevision, bytes, clients }) => [
+      `served   ${servers.flatMap(({ urls }) => urls).join(',') || NOWHERE}`,
+      `revision ${revision}, with history from ${Math.max(1, compactRevision)} on`,
+      `size     ${(bytes / 2 ** 20).toFixed(1)} MiB`,
+      `clients  ${clients.join(', ') || 'none'}`,
+    ],
+  })
+  const admitting = etcd
+    .command('admit')
+    .description('Issue a client certificate for the etcd API of all nodes')
     .argument('<name>', 'client name')
     .argument('<directory>', 'new directory for ca.crt, client.crt and client.key')
-  add('revoke', revoke).argument('<name>', 'client name')
-}
-
-const status: Verb = async (options, context) => {
-  const init = { paths: pathsOf(options), signal: context.signal }
-  const found = await execute('etcd.status', {}, init)
-  const urls = found.servers.flatMap((server) => server.urls)
-  context.result('mycelium.etcd.status/1', found, () => [
-    `served   ${urls.join(',') || 'nowhere: set etcdListen on a full node'}`,
-    `revision ${found.revision}, with history from ${Math.max(1, found.compactRevision)} on`,
-    `size     ${(found.bytes / 2 ** 20).toFixed(1)} MiB`,
-    `clients  ${found.clients.join(', ') || 'none'}`,
-  ])
+  addNodeOptions(admitting).action(
+    act((options: NodeOptions, context) => admit(admitting.args, options, context)),
+  )
+  add('etcd.revoke', {
+    description: "Revoke an etcd client's access and close its connections",
+    arguments: { name: ['<name>', 'client name'] },
+    value: (_, input) => input,
+    sentence: (_, { name }) => `${name} is revoked.`,
+  })
 }
 
 /** Creates the directory first, so that no client is admitted whose key cannot be written. */
-const admit: Verb = async (options, context, [name = '', given = '']) => {
+async function admit(
+  [name = '', given = '']: readonly string[],
+  options: NodeOptions,
+  context: CommandContext,
+): Promise<number> {
   const folder = resolve(given)
   await mkdir(folder, { mode: 0o700 }).catch((cause: Error) => {
     if (codeOf(cause) === 'EEXIST') throw new ExistsError(folder, { cause })
@@ -67,7 +62,7 @@ const admit: Verb = async (options, context, [name = '', given = '']) => {
   }
   try {
     const init = { paths: pathsOf(options), signal: context.signal }
-    const credentials = await execute('etcd.admit', { name }, init)
+    const credentials = await clientOf(ETCD_COMMANDS)('etcd.admit', { name }, init)
     for (const part of ['ca', 'cert', 'key'] as const) {
       await writeFile(files[part], credentials[part], { mode: 0o600, flush: true })
     }
@@ -78,9 +73,5 @@ const admit: Verb = async (options, context, [name = '', given = '']) => {
   context.result('mycelium.etcd.admit/1', { name, files }, () => [
     `${name} is admitted: ca.crt, client.crt and client.key are in ${folder}`,
   ])
-}
-
-const revoke: Verb = async (options, context, [name = '']) => {
-  await execute('etcd.revoke', { name }, { paths: pathsOf(options), signal: context.signal })
-  context.result('mycelium.etcd.revoke/1', { name }, () => [`${name} is revoked.`])
+  return EXIT_OK
 }

@@ -1,29 +1,25 @@
-import { EXIT_OK } from '@mycelium/component'
+import { EXIT_OK, NODE_COMMANDS } from '@mycelium/component'
 import {
   type AddCommand,
-  addNodeOptions,
   addPlaceOptions,
   configGroupOf,
   findNode,
   internalOf,
   type NodeOptions,
   pathsOf,
-  renderTable,
+  plainCommands,
   printVerbatim,
+  renderTable,
   serveUntilEnd,
 } from '@mycelium/component/cli'
 import { Option } from 'commander'
 import { runCommand } from '../run-command.ts'
 import { valuesOf } from '../config.ts'
-import { LOG_LEVELS, type LogLevel } from '../log-levels.ts'
+import { LOG_LEVELS } from '../log-levels.ts'
 import { checkConfig, configOf, warnOfIgnored } from '../read-config.ts'
 
 interface ShowOptions extends NodeOptions {
   readonly effective?: true
-}
-
-interface LogOptions extends NodeOptions {
-  readonly level?: LogLevel
 }
 
 /** Adds `mycelium internal try`: the process in which a daemon tries settings or a release. */
@@ -83,17 +79,12 @@ export const addConfig: AddCommand = (program, act) => {
       return EXIT_OK
     }),
   )
-  addNodeOptions(
-    program
-      .command('log')
-      .description("Show or change the daemon's log level")
-      .addOption(new Option('--level <level>', 'set the log level').choices(LOG_LEVELS)),
-  ).action(
-    act(async ({ level, ...options }: LogOptions, { signal, result }) => {
-      const input = level === undefined ? {} : { level }
-      const now = await runCommand('log.level', input, { paths: pathsOf(options), signal })
-      result('mycelium.log/1', now, () => [`the log level is ${now.level}`])
-      return EXIT_OK
-    }),
-  )
+  const add = plainCommands(program, act, NODE_COMMANDS)
+  add('log.level', {
+    word: 'log',
+    description: "Show or change the daemon's log level",
+    options: [new Option('--level <level>', 'set the log level').choices(LOG_LEVELS)],
+    schema: 'mycelium.log/1',
+    sentence: ({ level }) => `the log level is ${level}`,
+  })
 }

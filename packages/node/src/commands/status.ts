@@ -16,6 +16,7 @@ import {
   integer,
   type NodeOptions,
   pathsOf,
+  plainCommands,
   renderDuration,
   renderTable,
 } from '@mycelium/component/cli'
@@ -47,9 +48,11 @@ export const addStatus: AddCommand = (program, act) => {
       .option('--wait', 'wait until the node is ready')
       .option('--timeout <seconds>', 'time limit for --wait', integer(1, 86_400), 60),
   ).action(act(showStatus))
-  addNodeOptions(program.command('nodes').description('List the nodes of the network')).action(
-    act(showNodes),
-  )
+  const add = plainCommands(program, act, NODE_COMMANDS)
+  add('nodes', {
+    description: 'List the nodes of the network',
+    lines: ({ members }) => renderMembers(members, { showsIds: true }),
+  })
 }
 
 async function showStatus(options: StatusOptions, context: CommandContext): Promise<number> {
@@ -157,13 +160,6 @@ function renderWarnings({
     ...(cause ? [`         -> ${cause.fix}`] : []),
     ...others.flatMap(({ message, fix }) => [`warning  ${message}`, `         -> ${fix}`]),
   ]
-}
-
-async function showNodes(options: NodeOptions, context: CommandContext): Promise<number> {
-  const { signal } = context
-  const { members } = await runCommand('nodes', {}, { paths: pathsOf(options), signal })
-  context.result('mycelium.nodes/1', { members }, () => renderMembers(members, { showsIds: true }))
-  return EXIT_OK
 }
 
 function stateLabel(

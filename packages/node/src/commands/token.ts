@@ -1,4 +1,4 @@
-import { EXIT_OK, type NodeTypeName } from '@mycelium/component'
+import { EXIT_OK, type NodeTypeName, NODE_COMMANDS } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
@@ -6,7 +6,7 @@ import {
   duration,
   type NodeOptions,
   pathsOf,
-  renderTable,
+  plainCommands,
 } from '@mycelium/component/cli'
 import { runCommand } from '../run-command.ts'
 import { nodeTypeLabel, nodeTypeOption } from './node-type-option.ts'
@@ -51,24 +51,27 @@ export const addToken: AddCommand = (program, act) => {
         [],
       ),
   ).action(act(create))
-  addNodeOptions(
-    token.command('list').description("List this node's join tokens, without their secrets"),
-  ).action(act(list))
-  const revoke = addNodeOptions(
-    token
-      .command('revoke')
-      .description('Revoke an unused join token')
-      .argument('<id>', 'token ID, as shown by mycelium token list'),
-  )
-  revoke.action(
-    act(async (options: NodeOptions, context) => {
-      const [tokenId = ''] = revoke.args
-      const { signal } = context
-      await runCommand('token.revoke', { tokenId }, { paths: pathsOf(options), signal })
-      context.result('mycelium.token.revoke/1', { tokenId }, () => [`token ${tokenId} is revoked`])
-      return EXIT_OK
-    }),
-  )
+  const add = plainCommands(token, act, NODE_COMMANDS)
+  add('token.list', {
+    description: "List this node's join tokens, without their secrets",
+    table: {
+      head: ['ID', 'TYPE', 'ROLES', 'EXPIRES', 'STATE'],
+      rows: ({ tokens }) =>
+        tokens.map(({ tokenId, nodeType, roles, expiresAt, state }) => [
+          tokenId,
+          nodeTypeLabel(nodeType),
+          roles.join(','),
+          new Date(expiresAt * 1_000).toISOString(),
+          state,
+        ]),
+    },
+  })
+  add('token.revoke', {
+    description: 'Revoke an unused join token',
+    arguments: { tokenId: ['<id>', 'token ID, as shown by mycelium token list'] },
+    value: (_, input) => input,
+    sentence: (_, { tokenId }) => `token ${tokenId} is revoked`,
+  })
   addNodeOptions(
     program
       .command('code')
@@ -102,23 +105,5 @@ async function create(options: CreateOptions, context: CommandContext): Promise<
   const input = { ttlSeconds, nodeType, roles, addresses }
   const result = await runCommand('token.create', input, { paths: pathsOf(options), signal })
   context.result('mycelium.token.create/1', result, () => [result.token])
-  return EXIT_OK
-}
-
-async function list(options: NodeOptions, context: CommandContext): Promise<number> {
-  const { signal } = context
-  const { tokens } = await runCommand('token.list', {}, { paths: pathsOf(options), signal })
-  context.result('mycelium.token.list/1', { tokens }, () =>
-    renderTable(
-      ['ID', 'TYPE', 'ROLES', 'EXPIRES', 'STATE'],
-      tokens.map(({ tokenId, nodeType, roles, expiresAt, state }) => [
-        tokenId,
-        nodeTypeLabel(nodeType),
-        roles.join(','),
-        new Date(expiresAt * 1_000).toISOString(),
-        state,
-      ]),
-    ),
-  )
   return EXIT_OK
 }

@@ -1,12 +1,11 @@
 /** What `alert` does on the command line. */
-import { clientOf, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
+import { clientOf, EXIT_OK, UsageError } from '@mycelium/component'
 import {
   type Action,
   type NodeOptions,
   pathsOf,
   readLogin,
   readPassword,
-  renderTable,
 } from '@mycelium/component/cli'
 import { unquoted } from '@mycelium/component/core'
 import { ALERT_COMMANDS, type Target } from './commands.ts'
@@ -39,34 +38,6 @@ export const add: Action<AlertOptions> = async (options, { signal, result }) => 
 
 export const heartbeat: Action<AlertOptions> = (options, context) =>
   add({ ...options, args: ['heartbeat', ...options.args] }, context)
-
-export const list: Action<NodeOptions> = async (options, context) => {
-  const found = await call('alerts.list', {}, { paths: pathsOf(options), signal: context.signal })
-  const { receivers, sender = 'No node' } = found
-  const rows = receivers.map(({ name, kind, host, open }) => [name, kind, host, open.join(' ')])
-  context.result('mycelium.alert.list/1', found, () =>
-    rows.length === 0
-      ? [context.typed('Nobody is told of trouble. To add a receiver: mycelium alert add')]
-      : [...renderTable(['NAME', 'KIND', 'HOST', 'OPEN ALERTS'], rows), '', `${sender} sends now.`],
-  )
-  return EXIT_OK
-}
-
-export const test: Action<AlertOptions> = async (options, context) => {
-  const init = { paths: pathsOf(options), signal: context.signal }
-  const { results } = await call('alerts.test', { name: options.args[0] }, init)
-  context.result('mycelium.alert.test/1', { results }, () =>
-    results.map(({ name, failure = 'delivered' }) => `${name}: ${failure}`),
-  )
-  return results.some(({ failure }) => failure !== undefined) ? EXIT_FAILED : EXIT_OK
-}
-
-export const remove: Action<AlertOptions> = async (options, context) => {
-  const [name = ''] = options.args
-  await call('alerts.remove', { name }, { paths: pathsOf(options), signal: context.signal })
-  context.result('mycelium.alert.remove/1', { name }, () => [`${name} is removed.`])
-  return EXIT_OK
-}
 
 async function readTarget(options: AlertOptions, signal: AbortSignal): Promise<Target> {
   // SAFETY: Commander has checked the kind.

@@ -1,4 +1,4 @@
-import { type AddCommand, addNodeOptions, internalOf } from '@mycelium/component/cli'
+import { type AddCommand, addNodeOptions, internalOf, plainCommands } from '@mycelium/component/cli'
 import { Argument, type Command } from 'commander'
 import type * as actions from './cli-actions.ts'
 import { ALERT_COMMANDS, ALERT_KINDS } from './commands.ts'
@@ -26,9 +26,30 @@ export const addAlert: AddCommand = (program, act) => {
     .option('--to <addresses>', 'recipients of mail, separated by commas')
     .option('--from <address>', 'sender of mail (default: the login, or the first recipient)')
   withTarget(add('heartbeat', 'Call an outside monitor every minute'))
-  add('list', ALERT_COMMANDS['alerts.list'].summary)
-  add('test', ALERT_COMMANDS['alerts.test'].summary).argument('[name]', 'receiver (default: all)')
-  add('remove', ALERT_COMMANDS['alerts.remove'].summary).argument('<name>', 'receiver')
+  const addPlain = plainCommands(group, act, ALERT_COMMANDS)
+  addPlain('alerts.list', {
+    schema: 'mycelium.alert.list/1',
+    table: {
+      head: ['NAME', 'KIND', 'HOST', 'OPEN ALERTS'],
+      rows: ({ receivers }) =>
+        receivers.map((one) => [one.name, one.kind, one.host, one.open.join(' ')]),
+      none: 'Nobody is told of trouble. To add a receiver: mycelium alert add',
+    },
+    lines: ({ receivers, sender = 'No node' }) =>
+      receivers.length > 0 ? ['', `${sender} sends now.`] : [],
+  })
+  addPlain('alerts.test', {
+    arguments: { name: ['[name]', 'receiver (default: all)'] },
+    schema: 'mycelium.alert.test/1',
+    lines: ({ results }) => results.map(({ name, failure = 'delivered' }) => `${name}: ${failure}`),
+    isFailure: ({ results }) => results.some(({ failure }) => failure !== undefined),
+  })
+  addPlain('alerts.remove', {
+    arguments: { name: ['<name>', 'receiver'] },
+    schema: 'mycelium.alert.remove/1',
+    value: (_, input) => input,
+    sentence: (_, { name }) => `${name} is removed.`,
+  })
   internalOf(program)
     .command('send-mail')
     .exitOverride()

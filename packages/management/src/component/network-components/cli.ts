@@ -1,10 +1,5 @@
 import { EXIT_OK } from '@mycelium/component'
-import {
-  type AddCommand,
-  addDefaultCommand,
-  addNodeOptions,
-  integer,
-} from '@mycelium/component/cli'
+import { type AddCommand, addNodeOptions, integer, plainCommands } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { COMPONENT_COMMANDS } from './commands.ts'
 import { ENTRY_FILE, HOLD_SECONDS_DEFAULT, HOLD_SECONDS_MAX } from './constants.ts'
@@ -12,7 +7,7 @@ import { ENTRY_FILE, HOLD_SECONDS_DEFAULT, HOLD_SECONDS_MAX } from './constants.
 /** Adds `mycelium component`. */
 export const addComponents: AddCommand = (program, act) => {
   const group = program.command('component').description('Manage signed components of others')
-  const bind = (verb: 'pack' | 'add' | 'remove' | 'list', command: Command): void => {
+  const bind = (verb: 'pack' | 'add', command: Command): void => {
     if (verb !== 'pack')
       addNodeOptions(command).description(COMPONENT_COMMANDS[`component.${verb}`].summary)
     command.action(
@@ -22,7 +17,21 @@ export const addComponents: AddCommand = (program, act) => {
       }),
     )
   }
-  bind('list', addDefaultCommand(group, 'list'))
+  const add = plainCommands(group, act, COMPONENT_COMMANDS)
+  add('component.list', {
+    isDefault: true,
+    table: {
+      head: ['NAME', 'VERSION', 'ID', 'ON THIS NODE'],
+      rows: ({ components }) =>
+        components.map(({ name, version, id, isCandidate, state, message }) => [
+          name,
+          isCandidate ? `${version} (being tried)` : version,
+          id.slice(0, 16),
+          message === undefined ? state : `${state}: ${message}`,
+        ]),
+      none: 'the network has no components: add one with mycelium component add FILE',
+    },
+  })
   bind(
     'pack',
     group
@@ -45,5 +54,9 @@ export const addComponents: AddCommand = (program, act) => {
         HOLD_SECONDS_DEFAULT,
       ),
   )
-  bind('remove', group.command('remove').argument('<name>', 'component name'))
+  add('component.remove', {
+    arguments: { name: ['<name>', 'component name'] },
+    sentence: (_, { name }) =>
+      `${name} is removed. Its records and its directory components/${name} on each node stay.`,
+  })
 }

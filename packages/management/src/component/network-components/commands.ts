@@ -1,11 +1,4 @@
-import {
-  type Client,
-  clientOf,
-  type CommandSpecs,
-  nothing,
-  type ResultOf,
-  wholeNumber,
-} from '@mycelium/component'
+import { type CommandSpecs, nothing, type ResultOf, wholeNumber } from '@mycelium/component'
 import * as z from 'zod'
 import { HOLD_SECONDS_DEFAULT, HOLD_SECONDS_MAX } from './constants.ts'
 
@@ -61,5 +54,3 @@ export const COMPONENT_COMMANDS = {
 
 export type Commands = typeof COMPONENT_COMMANDS
 export type Listed = ResultOf<Commands['component.list']>['components'][number]
-
-export const runCommand: Client<Commands> = clientOf(COMPONENT_COMMANDS)

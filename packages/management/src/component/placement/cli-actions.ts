@@ -10,12 +10,6 @@ export interface RebalanceOptions extends NodeOptions {
 
 const call = clientOf(PLACEMENT_COMMANDS)
 
-export const capacity: Action<NodeOptions> = async (options, { signal, result }) => {
-  const found = await call('placement.capacity', {}, { paths: pathsOf(options), signal })
-  result('mycelium.capacity/1', found, () => found.lines)
-  return EXIT_OK
-}
-
 export const rebalance: Action<RebalanceOptions> = async (options, context) => {
   const init = { paths: pathsOf(options), signal: context.signal }
   const plan = await call('placement.plan', {}, init)

@@ -1,15 +1,17 @@
-import { type AddCommand, addNodeOptions, type NodeOptions } from '@mycelium/component/cli'
+import { type AddCommand, addNodeOptions, plainCommands } from '@mycelium/component/cli'
 import type { RebalanceOptions } from './cli-actions.ts'
 import { PLACEMENT_COMMANDS } from './commands.ts'
 
 /** Adds `mycelium capacity` and `rebalance`. */
 export const addPlacement: AddCommand = (program, act) => {
-  const actions = () => import('./cli-actions.ts')
-  addNodeOptions(
-    program.command('capacity').description(PLACEMENT_COMMANDS['placement.capacity'].summary),
-  ).action(
-    act(async (options: NodeOptions, context) => (await actions()).capacity(options, context)),
-  )
+  plainCommands(
+    program,
+    act,
+    PLACEMENT_COMMANDS,
+  )('placement.capacity', {
+    schema: 'mycelium.capacity/1',
+    lines: ({ lines }) => lines,
+  })
   addNodeOptions(
     program
       .command('rebalance')
@@ -18,7 +20,7 @@ export const addPlacement: AddCommand = (program, act) => {
       .option('-y, --yes', 'do not ask for confirmation'),
   ).action(
     act(async (options: RebalanceOptions, context) =>
-      (await actions()).rebalance(options, context),
+      (await import('./cli-actions.ts')).rebalance(options, context),
     ),
   )
 }

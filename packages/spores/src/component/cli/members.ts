@@ -1,15 +1,13 @@
 import { clientOf, EXIT_OK, NODE_COMMANDS } from '@mycelium/component'
 import {
   type AddCommand,
-  addDefaultCommand,
   addNodeOptions,
-  type CommandContext,
   type NodeOptions,
   pathsOf,
-  renderTable,
+  plainCommands,
 } from '@mycelium/component/cli'
 import { namesOfNodes, resolveNodeName } from '@mycelium/component/core'
-import { runCommand } from '../commands.ts'
+import { runCommand, STATE_COMMANDS } from '../commands.ts'
 
 const CHANGES = {
   add: 'Let a node replicate the shared state again, and vote if needed',
@@ -23,11 +21,25 @@ export const addMembers: AddCommand = (program, act) => {
   const members = program
     .command('members')
     .description('Manage the voters and learners of the shared state')
-  addNodeOptions(
-    addDefaultCommand(members, 'list').description(
-      'List the voters and learners of the shared state',
-    ),
-  ).action(act(showMembers))
+  plainCommands(
+    members,
+    act,
+    STATE_COMMANDS,
+  )('members.list', {
+    isDefault: true,
+    description: 'List the voters and learners of the shared state',
+    schema: 'mycelium.members/1',
+    table: {
+      head: ['NODE', 'ROLE', 'STATE', 'BEHIND'],
+      rows: (result) =>
+        result.members.map(({ node, role, isActive, lag }) => [
+          node,
+          role,
+          isActive === undefined ? '' : isActive ? 'active' : 'silent',
+          lag === undefined ? '' : String(lag),
+        ]),
+    },
+  })
   for (const [change, description] of Object.entries(CHANGES)) {
     const command = members
       .command(change)
@@ -52,42 +64,22 @@ export const addMembers: AddCommand = (program, act) => {
     )
   }
   const lease = program.command('lease').description('Inspect fencing leases')
-  addNodeOptions(lease.command('list').description('List the fencing leases')).action(
-    act(showLeases),
-  )
-}
-
-async function showMembers(options: NodeOptions, context: CommandContext): Promise<number> {
-  const { signal } = context
-  const result = await runCommand('members.list', {}, { paths: pathsOf(options), signal })
-  context.result('mycelium.members/1', result, () =>
-    renderTable(
-      ['NODE', 'ROLE', 'STATE', 'BEHIND'],
-      result.members.map(({ node, role, isActive, lag }) => [
-        node,
-        role,
-        isActive === undefined ? '' : isActive ? 'active' : 'silent',
-        lag === undefined ? '' : String(lag),
-      ]),
-    ),
-  )
-  return EXIT_OK
-}
-
-async function showLeases(options: NodeOptions, context: CommandContext): Promise<number> {
-  const { signal } = context
-  const { leases } = await runCommand('lease.list', {}, { paths: pathsOf(options), signal })
-  context.result('mycelium.lease.list/1', { leases }, () =>
-    renderTable(
-      ['NAME', 'EPOCH', 'HOLDER', 'TTL', 'VERSION'],
-      leases.map(({ name, epoch, holder, ttlMs, version }) => [
-        name,
-        epoch,
-        holder ?? 'free',
-        `${ttlMs} ms`,
-        version,
-      ]),
-    ),
-  )
-  return EXIT_OK
+  plainCommands(
+    lease,
+    act,
+    STATE_COMMANDS,
+  )('lease.list', {
+    description: 'List the fencing leases',
+    table: {
+      head: ['NAME', 'EPOCH', 'HOLDER', 'TTL', 'VERSION'],
+      rows: ({ leases }) =>
+        leases.map((one) => [
+          one.name,
+          one.epoch,
+          one.holder ?? 'free',
+          `${one.ttlMs} ms`,
+          one.version,
+        ]),
+    },
+  })
 }

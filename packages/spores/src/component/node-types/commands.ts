@@ -1,11 +1,4 @@
-import {
-  type Client,
-  clientOf,
-  type CommandSpecs,
-  nameOfNode,
-  NODE_TYPES,
-  nodeId,
-} from '@mycelium/component'
+import { type CommandSpecs, nameOfNode, NODE_TYPES, nodeId } from '@mycelium/component'
 import * as z from 'zod'
 
 export const promotionView = z.lazy(() =>
@@ -69,6 +62,3 @@ export const NODE_TYPE_COMMANDS = {
     ),
   },
 } as const satisfies CommandSpecs
-
-/** The client for {@link NODE_TYPE_COMMANDS}. */
-export const runCommand: Client<typeof NODE_TYPE_COMMANDS> = clientOf(NODE_TYPE_COMMANDS)

@@ -2,12 +2,12 @@ import { EXIT_NOT_READY, EXIT_OK, UsageError } from '@mycelium/component'
 import {
   type Act,
   type AddCommand,
-  addDefaultCommand,
   addNodeOptions,
   type CommandContext,
   integer,
   type NodeOptions,
   pathsOf,
+  plainCommands,
   readLogin,
   renderDuration,
   renderTable,
@@ -15,11 +15,8 @@ import {
 import type { Command } from 'commander'
 import { type FoundService, type OwnInstance, runCommand, SERVICE_COMMANDS } from './commands.ts'
 
-interface InstanceOptions extends NodeOptions {
+interface RegisterOptions extends NodeOptions {
   readonly instance: string
-}
-
-interface RegisterOptions extends InstanceOptions {
   readonly endpoint?: string[]
   readonly http?: string
   readonly tcp?: string
@@ -40,20 +37,22 @@ const TIERS = { primary: 'shared state', seed: 'seed file', latent: 'gossip' } a
 /** Adds `mycelium service`. */
 export const addService: AddCommand = (program, act) => {
   const group = program.command('service').description('Register and find services')
-  addNodeOptions(
-    addDefaultCommand(group, 'list').description(SERVICE_COMMANDS['service.list'].summary),
-  ).action(act(list))
+  const add = plainCommands(group, act, SERVICE_COMMANDS)
+  add('service.list', {
+    isDefault: true,
+    table: {
+      head: ['SERVICE', 'INSTANCE', 'ENDPOINTS', 'HEALTH'],
+      rows: ({ instances }) =>
+        instances.map((one) => [one.service, one.instance, one.endpoints.join(' '), healthOf(one)]),
+    },
+  })
   addRegister(group, act)
-  const removing = group
-    .command('deregister')
-    .description(SERVICE_COMMANDS['service.deregister'].summary)
-    .argument('<service>', 'service name')
-    .option('--instance <name>', INSTANCE_HELP, 'default')
-  addNodeOptions(removing).action(
-    act((options: InstanceOptions, context) =>
-      deregister(removing.args[0] ?? '', options, context),
-    ),
-  )
+  add('service.deregister', {
+    arguments: { service: ['<service>', 'service name'] },
+    options: [['--instance <name>', INSTANCE_HELP, String, 'default']],
+    value: (_, input) => input,
+    sentence: (_, { service, instance }) => `deregistered ${service}/${instance}`,
+  })
   const finding = group
     .command('find')
     .description(SERVICE_COMMANDS['service.find'].summary)
@@ -124,26 +123,6 @@ async function register(
     `registered ${service}/${instance}: ${healthOf(own)}`,
     ...own.seedUrls.map((url) => `seed file: ${url}`),
   ])
-  return EXIT_OK
-}
-
-async function deregister(service: string, options: InstanceOptions, context: CommandContext) {
-  const input = { service, instance: options.instance }
-  await runCommand('service.deregister', input, { paths: pathsOf(options), signal: context.signal })
-  context.result('mycelium.service.deregister/1', input, () => [
-    `deregistered ${service}/${input.instance}`,
-  ])
-  return EXIT_OK
-}
-
-async function list(options: NodeOptions, { signal, result }: CommandContext): Promise<number> {
-  const { instances } = await runCommand('service.list', {}, { paths: pathsOf(options), signal })
-  result('mycelium.service.list/1', { instances }, () =>
-    renderTable(
-      ['SERVICE', 'INSTANCE', 'ENDPOINTS', 'HEALTH'],
-      instances.map((one) => [one.service, one.instance, one.endpoints.join(' '), healthOf(one)]),
-    ),
-  )
   return EXIT_OK
 }
 

@@ -8,18 +8,17 @@ import {
 } from '@mycelium/component'
 import {
   type AddCommand,
-  addDefaultCommand,
   addNodeOptions,
   type CommandContext,
   type NodeOptions,
   pathsOf,
+  plainCommands,
   readLogin,
-  renderTable,
 } from '@mycelium/component/cli'
 import { Option } from 'commander'
 import { adviceOf } from '../advice.ts'
 import type { StateStatus } from '../commands.ts'
-import { runCommand, type PLACE_COMMANDS, type WitnessView } from './commands.ts'
+import { runCommand, PLACE_COMMANDS, type WitnessView } from './commands.ts'
 
 /** How long `witness add` waits for the witness to get its vote, which takes a few seconds. */
 const VOTE_MS_MAX = 20_000
@@ -38,9 +37,18 @@ export const addWitness: AddCommand = (program, act) => {
     .command('witness')
     .alias('place')
     .description('Manage witnesses, the tie-breakers for two machines')
-  addNodeOptions(
-    addDefaultCommand(place, 'list').description('List witnesses, the preferred one first'),
-  ).action(act(list))
+  const addPlain = plainCommands(place, act, PLACE_COMMANDS)
+  addPlain('place.list', {
+    isDefault: true,
+    description: 'List witnesses, the preferred one first',
+    table: {
+      head: ['ID', 'URL', 'VOTE', 'CREDENTIALS', 'SERVED BY'],
+      rows: ({ places }) =>
+        places.map(({ id, url, hasVote, hasLogin, servedBy }) => {
+          return [id, url, hasVote ? 'yes' : '', hasLogin ? 'sealed' : '', servedBy.join(' ')]
+        }),
+    },
+  })
   const adding = place
     .command('add')
     .description('Test and add a witness, or update its credentials')
@@ -53,13 +61,13 @@ export const addWitness: AddCommand = (program, act) => {
   addNodeOptions(adding).action(
     act((options: AddOptions, context) => add(adding.args[0] ?? '', options, context)),
   )
-  const removing = place
-    .command('remove')
-    .description('Remove a witness, leaving its files in place')
-    .argument('<witness>', 'witness ID or URL')
-  addNodeOptions(removing).action(
-    act((options: NodeOptions, context) => remove(removing.args[0] ?? '', options, context)),
-  )
+  addPlain('place.remove', {
+    description: 'Remove a witness, leaving its files in place',
+    arguments: { place: ['<witness>', 'witness ID or URL'] },
+    lines: ({ place: { url } }) => [
+      `removed ${url}; its files stay, and mycelium status shows which machine may fail now`,
+    ],
+  })
 }
 
 /** Describes the consequence if a witness is served by one of the two machines. */
@@ -125,26 +133,4 @@ function describeAdded(added: ResultOf<(typeof PLACE_COMMANDS)['place.add']>): r
       ? []
       : [`it votes only while the shared state has 2 replicas; it has ${keepersCount}`]),
   ]
-}
-
-async function list(options: NodeOptions, { signal, result }: CommandContext): Promise<number> {
-  const { places } = await runCommand('place.list', {}, { paths: pathsOf(options), signal })
-  result('mycelium.place.list/1', { places }, () =>
-    renderTable(
-      ['ID', 'URL', 'VOTE', 'CREDENTIALS', 'SERVED BY'],
-      places.map(({ id, url, hasVote, hasLogin, servedBy }) => {
-        return [id, url, hasVote ? 'yes' : '', hasLogin ? 'sealed' : '', servedBy.join(' ')]
-      }),
-    ),
-  )
-  return EXIT_OK
-}
-
-async function remove(text: string, options: NodeOptions, context: CommandContext) {
-  const init = { paths: pathsOf(options), signal: context.signal }
-  const { place } = await runCommand('place.remove', { place: text }, init)
-  context.result('mycelium.place.remove/1', { place }, () => [
-    `removed ${place.url}; its files stay, and mycelium status shows which machine may fail now`,
-  ])
-  return EXIT_OK
 }

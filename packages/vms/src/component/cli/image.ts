@@ -2,17 +2,14 @@ import { EXIT_OK } from '@mycelium/component'
 import {
   type Act,
   type AddCommand,
-  addDefaultCommand,
   addNodeOptions,
-  checkArgument,
   integer,
-  type NodeOptions,
-  pathsOf,
+  plainCommands,
   renderTable,
 } from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
-import { execute, type CommandResult } from '../commands.ts'
-import { imageName } from '../images/commands.ts'
+import type { CommandResult } from '../commands.ts'
+import { IMAGE_COMMANDS, imageName } from '../images/commands.ts'
 import type { ImportOptions } from './image-import.ts'
 import type { PullOptions } from './image-pull.ts'
 
@@ -70,27 +67,19 @@ export const addImage: AddCommand = (program, act) => {
     }),
   )
   addPull(image, act)
-  addNodeOptions(addDefaultCommand(image, 'list').description("List this node's images")).action(
-    act(async (options: NodeOptions, { signal, result, typed }) => {
-      const { images } = await execute('image.list', {}, { paths: pathsOf(options), signal })
-      result('mycelium.image.list/1', { images }, () =>
-        images.length === 0 ? [typed(NO_IMAGE)] : renderImages(images),
-      )
-      return EXIT_OK
-    }),
-  )
-  const removed = image
-    .command('remove')
-    .description('Remove an image from this node; VMs that use it keep running')
-    .argument('<name>', 'image name')
-  addNodeOptions(removed).action(
-    act(async (options: NodeOptions, { signal, result }) => {
-      const name = checkArgument(removed.args[0] ?? '', imageName)
-      await execute('image.remove', { name }, { paths: pathsOf(options), signal })
-      result('mycelium.image.remove/1', { name }, () => [`${name} is removed`])
-      return EXIT_OK
-    }),
-  )
+  const add = plainCommands(image, act, IMAGE_COMMANDS)
+  add('image.list', {
+    isDefault: true,
+    description: "List this node's images",
+    value: ({ images }) => ({ images }),
+    lines: ({ images }, typed) => (images.length === 0 ? [typed(NO_IMAGE)] : renderImages(images)),
+  })
+  add('image.remove', {
+    description: 'Remove an image from this node; VMs that use it keep running',
+    arguments: { name: ['<name>', 'image name', imageName] },
+    value: (_, input) => input,
+    sentence: (_, { name }) => `${name} is removed`,
+  })
 }
 
 function diskOption(): Option {

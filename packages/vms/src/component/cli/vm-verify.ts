@@ -1,41 +1,17 @@
-import { EXIT_FAILED, EXIT_OK } from '@mycelium/component'
-import {
-  type Act,
-  addNodeOptions,
-  checkArgument,
-  integer,
-  type NodeOptions,
-  pathsOf,
-} from '@mycelium/component/cli'
-import type { Command } from 'commander'
-import { execute, type CommandResult, VERIFIED_CHECKPOINTS, vmName } from '../commands.ts'
-
-interface VerifyOptions extends NodeOptions {
-  readonly checkpoints: number
-}
+import { type AddPlainCommand, integer } from '@mycelium/component/cli'
+import { type CommandResult, VERIFIED_CHECKPOINTS, type VM_COMMANDS, vmName } from '../commands.ts'
 
 /** Adds `mycelium vm verify`. */
-export function addVerify(vm: Command, act: Act): void {
+export function addVerify(add: AddPlainCommand<typeof VM_COMMANDS>): void {
   const { usual, max } = VERIFIED_CHECKPOINTS
-  const verify = vm
-    .command('verify')
-    .description("Compare a local VM's memory with its standbys, page by page")
-    .argument('<name>', 'VM name')
-    .option(
-      '--checkpoints <count>',
-      'number of checkpoints to compare; each pauses the VM to read all its memory',
-      integer(1, max),
-      usual,
-    )
-  addNodeOptions(verify).action(
-    act(async ({ checkpoints, ...options }: VerifyOptions, context) => {
-      const input = { name: checkArgument(verify.args[0] ?? '', vmName), checkpoints }
-      const { signal } = context
-      const found = await execute('vm.verify', input, { paths: pathsOf(options), signal })
-      context.result('mycelium.vm.verify/1', found, () => [describe(found)])
-      return found.differingPagesMax === 0 ? EXIT_OK : EXIT_FAILED
-    }),
-  )
+  const help = 'number of checkpoints to compare; each pauses the VM to read all its memory'
+  add('vm.verify', {
+    description: "Compare a local VM's memory with its standbys, page by page",
+    arguments: { name: ['<name>', 'VM name', vmName] },
+    options: [['--checkpoints <count>', help, integer(1, max), usual]],
+    sentence: describe,
+    isFailure: ({ differingPagesMax }) => differingPagesMax > 0,
+  })
 }
 
 function describe(found: CommandResult<'vm.verify'>): string {

@@ -3,14 +3,15 @@ import { EXIT_OK, nodeNameOrId } from '@mycelium/component'
 import {
   type Act,
   type AddCommand,
-  addDefaultCommand,
   addNodeOptions,
+  type AddPlainCommand,
   addRuleOptions,
   checkArgument,
   type CommandContext,
   integer,
   type NodeOptions,
   pathsOf,
+  plainCommands,
   printVerbatim,
   renderTable,
   rulesIn,
@@ -18,11 +19,10 @@ import {
 import { describeRules, type PlacementRules } from '@mycelium/component/core'
 import { type Command, Option } from 'commander'
 import {
-  execute,
-  type CommandName,
-  type CommandOptions,
   type CommandResult,
   DISK_MEBIBYTES_MAX,
+  execute,
+  VM_COMMANDS,
   vmName,
 } from '../commands.ts'
 import { DISK_BUSES, NETWORK_MODELS } from '../own-loader/fields.ts'
@@ -33,10 +33,6 @@ import type { ChangeOptions } from './vm-change.ts'
 import { addCreate } from './vm-create.ts'
 import { addVerify } from './vm-verify.ts'
 
-interface ProtectOptions extends NodeOptions {
-  readonly backups: number
-}
-
 interface ConsoleOptions extends NodeOptions {
   readonly follow?: boolean
 }
@@ -46,29 +42,32 @@ const WAIT_SECONDS = 5
 
 export type Vm = CommandResult<'vm.list'>['vms'][number]
 type Here = NonNullable<CommandResult<'vm.show'>['here']>
-type ChangeName =
-  `vm.${'change' | 'start' | 'stop' | 'reboot' | 'protect' | 'migrate' | 'failover'}`
+type AddPlain = AddPlainCommand<typeof VM_COMMANDS>
+
+const NAMED = { arguments: { name: ['<name>', 'VM name', vmName] } } as const
+/** A command that changes one VM, and prints it. */
+const CHANGE = {
+  ...NAMED,
+  value: ({ vm }: { readonly vm: Vm }) => ({ vm }),
+  lines: ({ vm }: { readonly vm: Vm }, typed: CommandContext['typed']) => renderVms([vm], typed),
+}
+const NO_VM = 'there is no VM: mycelium vm create NAME --image redis'
 
 /** Adds `mycelium vm` with its subcommands. */
 export const addVm: AddCommand = (program, act) => {
   const vm = program.command('vm').description('Manage highly available virtual machines')
   addCreate(vm, act)
-  addNodeOptions(addDefaultCommand(vm, 'list').description("List the network's VMs")).action(
-    act(list),
-  )
-  const show = vm
-    .command('show')
-    .description("Show a VM's status, with details from its host on this node")
-    .argument('<name>', 'VM name')
-  addNodeOptions(show).action(
-    act(async (options: NodeOptions, context) => {
-      const name = checkArgument(show.args[0] ?? '', vmName)
-      const { signal } = context
-      const shown = await execute('vm.show', { name }, { paths: pathsOf(options), signal })
-      context.result('mycelium.vm.show/1', shown, () => renderVm(shown, context.typed))
-      return EXIT_OK
-    }),
-  )
+  const add = plainCommands(vm, act, VM_COMMANDS)
+  add('vm.list', {
+    isDefault: true,
+    description: "List the network's VMs",
+    lines: ({ vms }, typed) => (vms.length === 0 ? [typed(NO_VM)] : renderVms(vms, typed)),
+  })
+  add('vm.show', {
+    ...NAMED,
+    description: "Show a VM's status, with details from its host on this node",
+    lines: renderVm,
+  })
   const console = vm
     .command('console')
     .description("Print a VM's committed console output, wherever it runs")
@@ -81,12 +80,16 @@ export const addVm: AddCommand = (program, act) => {
     }),
   )
   addScreen(vm, act)
-  addChanges(vm, act)
-  addReboot(vm, act)
+  addChanges(add)
   addChange(vm, act)
   addRules(vm, act)
-  addConnect(vm, act)
-  addVerify(vm, act)
+  add('vm.change', {
+    ...CHANGE,
+    word: 'connect',
+    description: 'Give a clone a route out of its subnet; a running one reboots',
+    input: ({ name }) => ({ name, connect: true as const }),
+  })
+  addVerify(add)
 }
 
 async function printConsole(
@@ -117,100 +120,44 @@ function plain(line: string): string {
   return stripVTControlCharacters(line).replaceAll('\t', '  ')
 }
 
-async function list(
-  options: NodeOptions,
-  { signal, result, typed }: CommandContext,
-): Promise<number> {
-  const { vms } = await execute('vm.list', {}, { paths: pathsOf(options), signal })
-  result('mycelium.vm.list/1', { vms }, () =>
-    vms.length === 0
-      ? [typed('there is no VM: mycelium vm create NAME --image redis')]
-      : renderVms(vms, typed),
-  )
-  return EXIT_OK
-}
-
-function addChanges(vm: Command, act: Act): void {
-  const start = vm.command('start').description('Boot a stopped VM').argument('<name>', 'VM name')
-  addNodeOptions(start).action(
-    act(async (options: NodeOptions, context) => {
-      const name = checkArgument(start.args[0] ?? '', vmName)
-      return await change('vm.start', { name }, options, context)
-    }),
-  )
-  const stop = vm
-    .command('stop')
-    .description('Stop a VM on all its hosts and discard its memory')
-    .argument('<name>', 'VM name')
-    .option(
-      '--force',
-      'wait neither for its operating system nor for hosts; a host that is cut off may serve on',
-    )
-  addNodeOptions(stop).action(
-    act(async ({ force, ...options }: NodeOptions & { readonly force?: true }, context) => {
-      const name = checkArgument(stop.args[0] ?? '', vmName)
-      return await change('vm.stop', { name, ...(force && { force }) }, options, context)
-    }),
-  )
-  const protect = vm
-    .command('protect')
-    .description('Change the number of standbys of a running VM')
-    .argument('<name>', 'VM name')
-    .addOption(standbysOption().makeOptionMandatory())
-  addNodeOptions(protect).action(
-    act(async ({ backups, ...options }: ProtectOptions, context) => {
-      const name = checkArgument(protect.args[0] ?? '', vmName)
-      return await change('vm.protect', { name, backups }, options, context)
-    }),
-  )
-  const migrate = vm
-    .command('migrate')
-    .description('Live-migrate a VM to another node; with --survive disk it reboots there')
-    .argument('<name>', 'VM name')
-    .option('--to <node>', 'target node (default: a standby)')
-  addNodeOptions(migrate).action(
-    act(async ({ to, ...options }: NodeOptions & { readonly to?: string }, context) => {
-      const name = checkArgument(migrate.args[0] ?? '', vmName)
-      const input = { name, ...(to !== undefined && { to: checkArgument(to, nodeNameOrId) }) }
-      return await change('vm.migrate', input, options, context)
-    }),
-  )
-  const failover = vm
-    .command('failover')
-    .description("Kill a VM's active host so that a standby takes over, to test clients")
-    .argument('<name>', 'VM name')
-  addNodeOptions(failover).action(
-    act(async (options: NodeOptions, context) => {
-      const name = checkArgument(failover.args[0] ?? '', vmName)
-      return await change('vm.failover', { name }, options, context)
-    }),
-  )
-  const remove = vm
-    .command('delete')
-    .description('Delete a stopped VM and its disk')
-    .argument('<name>', 'VM name')
-  addNodeOptions(remove).action(
-    act(async (options: NodeOptions, context) => {
-      const name = checkArgument(remove.args[0] ?? '', vmName)
-      const { signal } = context
-      await execute('vm.delete', { name }, { paths: pathsOf(options), signal })
-      context.result('mycelium.vm.delete/1', { name }, () => [`${name} is deleted`])
-      return EXIT_OK
-    }),
-  )
-}
-
-function addReboot(vm: Command, act: Act): void {
-  const reboot = vm
-    .command('reboot')
-    .description('Shut down a VM with its own loader, and boot it again')
-    .argument('<name>', 'VM name')
-  addNodeOptions(reboot).action(
-    act(async (options: NodeOptions, context) => {
-      const name = checkArgument(reboot.args[0] ?? '', vmName)
-      return await change('vm.reboot', { name }, options, context)
-    }),
-  )
+function addChanges(add: AddPlain): void {
+  add('vm.start', { ...CHANGE, description: 'Boot a stopped VM' })
+  add('vm.stop', {
+    ...CHANGE,
+    description: 'Stop a VM on all its hosts and discard its memory',
+    options: [
+      [
+        '--force',
+        'wait neither for its operating system nor for hosts; a host that is cut off may serve on',
+      ],
+    ],
+  })
+  add('vm.protect', {
+    ...CHANGE,
+    description: 'Change the number of standbys of a running VM',
+    options: [standbysOption().makeOptionMandatory()],
+  })
+  add('vm.migrate', {
+    ...CHANGE,
+    description: 'Live-migrate a VM to another node; with --survive disk it reboots there',
+    options: [
+      ['--to <node>', 'target node (default: a standby)', (to) => checkArgument(to, nodeNameOrId)],
+    ],
+  })
+  add('vm.failover', {
+    ...CHANGE,
+    description: "Kill a VM's active host so that a standby takes over, to test clients",
+  })
+  add('vm.delete', {
+    ...NAMED,
+    description: 'Delete a stopped VM and its disk',
+    value: (_, input) => input,
+    sentence: (_, { name }) => `${name} is deleted`,
+  })
+  add('vm.reboot', {
+    ...CHANGE,
+    description: 'Shut down a VM with its own loader, and boot it again',
+  })
 }
 
 function addChange(vm: Command, act: Act): void {
@@ -254,34 +201,6 @@ function addRules(vm: Command, act: Act): void {
       return EXIT_OK
     }),
   )
-}
-
-function addConnect(vm: Command, act: Act): void {
-  const connect = vm
-    .command('connect')
-    .description('Give a clone a route out of its subnet; a running one reboots')
-    .argument('<name>', 'VM name')
-  addNodeOptions(connect).action(
-    act(async (options: NodeOptions, context) => {
-      const name = checkArgument(connect.args[0] ?? '', vmName)
-      return await change('vm.change', { name, connect: true }, options, context)
-    }),
-  )
-}
-
-async function change<Name extends ChangeName>(
-  command: Name,
-  input: CommandOptions<Name>,
-  options: NodeOptions,
-  context: CommandContext,
-): Promise<number> {
-  const { signal } = context
-  const { vm } = await execute<CommandName & Name>(command, input, {
-    paths: pathsOf(options),
-    signal,
-  })
-  context.result(`mycelium.${command}/1`, { vm }, () => renderVms([vm], context.typed))
-  return EXIT_OK
 }
 
 export function renderVms(vms: readonly Vm[], typed: CommandContext['typed']): readonly string[] {
