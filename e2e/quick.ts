@@ -49,6 +49,7 @@ export const SMOKE: readonly string[] = packageTests(
   'lease/test/lease-server.node',
   'nbd/test/server.node',
   'node/test/bin.node',
+  'node/test/exec-words.node',
   'node/test/hostile-output.node',
   'node/test/page/server.node',
   'node/test/two-nodes.node',

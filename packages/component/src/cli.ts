@@ -58,3 +58,4 @@ export {
 } from './cli/secret-source.ts'
 export { renderDuration, renderTable } from './cli/table.ts'
 export { printsVerbatim, printVerbatim } from './cli/verbatim.ts'
+export { yesOption } from './cli/yes-option.ts'

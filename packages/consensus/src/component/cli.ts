@@ -7,6 +7,7 @@ import {
   type CommandContext,
   integer,
   printVerbatim,
+  yesOption,
 } from '@mycelium/component/cli'
 import type * as actions from './cli-actions.ts'
 import { MEMBERSHIP, POLICY_NAMES, ROTATED, UPGRADES } from './terms.ts'
@@ -41,7 +42,7 @@ export const addConsensus: AddCommand = (program, act) => {
       .command('refound')
       .description('Start a new log after permanent quorum loss; run on every remaining node')
       .option('--without <nodes...>', 'names or IDs of the lost full nodes')
-      .option('--yes', 'confirm that they are permanently lost, not just unreachable'),
+      .addOption(yesOption('confirm that they are permanently lost, not just unreachable')),
   )
   onNode(
     'showTrust',

@@ -6,6 +6,7 @@ import {
   integer,
   internalOf,
   serveUntilEnd,
+  yesOption,
 } from '@mycelium/component/cli'
 import { EXIT_OK } from '@mycelium/component'
 import { type Command, Option } from 'commander'
@@ -20,7 +21,6 @@ const URL = [
   '<url>',
   'a directory, s3://BUCKET/PATH?endpoint=URL, davs://HOST/DIRECTORY or bridge:BRIDGE/EXPORT',
 ] as const
-const YES = ['-y, --yes', 'do not ask'] as const
 
 type Define = (command: Command, action: keyof typeof ACTIONS, description: string) => Command
 
@@ -65,7 +65,7 @@ function addSnapshots(program: Command, define: Define): void {
     .option('--to <snapshot>', 'return to this snapshot')
     .option('--keep-data', "return only a project's Compose file, its files and its images")
     .option('--plan', 'only say what it would undo')
-    .option(...YES)
+    .addOption(yesOption('do not ask'))
 }
 
 function addBackup(program: Command, define: Define): void {
@@ -87,7 +87,7 @@ function addBackup(program: Command, define: Define): void {
   define(backup.command('test'), 'test', summaryOf('backup.test')).argument(...NAMES)
   define(backup.command('check'), 'check', summaryOf('backup.check'))
     .option('--repair', 'drop damaged data, and back up again')
-    .option(...YES)
+    .addOption(yesOption('do not ask'))
   withSource(
     define(backup.command('list').alias('ls'), 'backups', summaryOf('backup.list')),
   ).argument('[name]', NAME[1])
@@ -97,14 +97,14 @@ function addBackup(program: Command, define: Define): void {
   define(backup.command('remove').alias('rm'), 'removeBackups', summaryOf('backup.remove'))
     .argument(...NAME)
     .option('--id <id>', 'delete only the backup with this id')
-    .option(...YES)
+    .addOption(yesOption('do not ask'))
   define(backup.command('prune'), 'prune', summaryOf('backup.prune'))
     .option('--plan', 'only say what it would delete')
-    .option(...YES)
+    .addOption(yesOption('do not ask'))
   define(backup.command('pause'), 'pause', 'Stop the nightly backups')
   define(backup.command('resume'), 'resume', 'Resume the nightly backups')
   define(backup.command('passphrase'), 'passphrase', summaryOf('backup.passphrase'))
-  define(backup.command('off'), 'off', summaryOf('backup.off')).option(...YES)
+  define(backup.command('off'), 'off', summaryOf('backup.off')).addOption(yesOption('do not ask'))
 }
 
 function addRestore(program: Command, define: Define): void {

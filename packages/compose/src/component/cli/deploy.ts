@@ -1,4 +1,11 @@
-import { type AddCommand, integer, internalOf, mebibytes, repeated } from '@mycelium/component/cli'
+import {
+  type AddCommand,
+  integer,
+  internalOf,
+  mebibytes,
+  repeated,
+  yesOption,
+} from '@mycelium/component/cli'
 import type { DeployOptions } from './deploy-action.ts'
 import { addProjectOptions } from './deploy-options.ts'
 
@@ -13,7 +20,7 @@ export const addDeploy: AddCommand = (program, act) => {
       'deploy this file without asking; repeat to merge files; - for standard input',
       repeated,
     )
-    .option('-y, --yes', 'do not ask for confirmation')
+    .addOption(yesOption())
     .option('--profile <name>', 'also run the services of this profile (repeatable)', repeated)
     .option(
       '--env-file <file>',

@@ -1,6 +1,6 @@
 /** Implements the commands that project-commands.ts declares. */
 import { stripVTControlCharacters } from 'node:util'
-import { clientOf, EXIT_FAILED, EXIT_OK } from '@mycelium/component'
+import { clientOf, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
 import {
   asRaw,
   type CommandContext,
@@ -11,6 +11,7 @@ import {
 import { callProject, type ProjectCallInit } from '../client.ts'
 import { type Input, PROJECT_COMMANDS } from '../commands.ts'
 import { projectLines } from '../project-lines.ts'
+import { targetAmong } from './exec-target.ts'
 import { drained, execute } from './terminal.ts'
 
 export interface Options extends NodeOptions, Pick<Input<'project.update'>, 'only'> {
@@ -68,14 +69,26 @@ function plain(line: string): string {
 }
 
 const exec: Action = async (
-  [name = '', service = '', ...command],
+  [name = '', service = '', ...words],
   { terminal, ...options },
   context,
-) =>
-  await execute(
-    { ...options, name, service, command },
-    { ...initOf(options, context), mayHaveTerminal: terminal === true },
+) => {
+  if (words.length === 0) throw new UsageError("missing required argument 'command'")
+  const init = initOf(options, context)
+  const target =
+    service === '--'
+      ? targetAmong(await servicesOf(name, init), words)
+      : { service, command: words }
+  return await execute(
+    { ...options, name, ...target },
+    { ...init, mayHaveTerminal: terminal === true },
   )
+}
+
+async function servicesOf(name: string, init: ProjectCallInit): Promise<readonly string[]> {
+  const { projects } = await clientOf(PROJECT_COMMANDS)('project.list', { name }, init)
+  return projects.flatMap(({ services }) => services.map((one) => one.name))
+}
 
 function change(word: 'restart' | 'stop' | 'start' | 'update'): Action {
   return async ([name = '', ...services], options, context) => {

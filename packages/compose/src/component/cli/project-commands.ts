@@ -1,4 +1,10 @@
-import { type AddCommand, addNodeOptions, integer, printVerbatim } from '@mycelium/component/cli'
+import {
+  type AddCommand,
+  addNodeOptions,
+  integer,
+  printVerbatim,
+  yesOption,
+} from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
 import { UPDATED_PARTS } from '../commands.ts'
 import type { ACTIONS, Options } from './project-actions.ts'
@@ -25,7 +31,8 @@ export const addProjectCommands: AddCommand = (program, act) => {
     return addNodeOptions(command).action(
       act(async (options: Options, context) => {
         const { ACTIONS } = await import('./project-actions.ts')
-        return await ACTIONS[word](command.args, options, context)
+        const words = word === 'exec' ? withSeparator(command) : command.args
+        return await ACTIONS[word](words, options, context)
       }),
     )
   }
@@ -41,8 +48,9 @@ export const addProjectCommands: AddCommand = (program, act) => {
     )
   add('exec')
     .argument(...PROJECT)
-    .argument('<service>', 'service to run the command in')
-    .argument('<command...>', 'program and its arguments')
+    .argument('<service>', 'service to run the command in; -- stands for the only one')
+    .argument('[command...]', 'program and its arguments')
+    .usage('[options] <project> <service> <command...>')
     .option('-T, --no-terminal', 'do not allocate a terminal')
     .option('-u, --user <user>', 'run as this user')
     .option('-w, --workdir <dir>', 'run in this working directory')
@@ -74,4 +82,14 @@ export const addProjectCommands: AddCommand = (program, act) => {
   add('rm')
     .argument(...PROJECT)
     .option('--volumes', 'confirm that its volumes, files and passwords are deleted')
+    .addOption(yesOption('the same as --volumes').implies({ volumes: true }))
+}
+
+/** Returns the arguments of `exec`, with the `--` that Commander drops if it follows the project. */
+function withSeparator({ args, parent }: Command): readonly string[] {
+  // SAFETY: Commander keeps the words that it has parsed, but does not declare that.
+  const { rawArgs } = parent as unknown as { readonly rawArgs: readonly string[] }
+  const isAfterProject =
+    rawArgs.includes('--') && rawArgs.indexOf('--') === rawArgs.length - args.length
+  return isAfterProject ? args.toSpliced(1, 0, '--') : args
 }

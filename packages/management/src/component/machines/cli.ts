@@ -1,4 +1,4 @@
-import { type AddCommand, addNodeOptions, integer } from '@mycelium/component/cli'
+import { type AddCommand, addNodeOptions, integer, yesOption } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import type { Options } from './cli-actions.ts'
 import { MACHINE_COMMANDS } from './commands.ts'
@@ -26,7 +26,7 @@ export const addMachines: AddCommand = (program, act) => {
     command
       .option('--plan', 'only show what would happen')
       .option('--accept <losses>', 'accept these losses, such as standby,mount', split)
-      .option('-y, --yes', 'accept that guests boot again')
+      .addOption(yesOption('accept that guests boot again'))
   add('drain', (command) =>
     planned(command.argument('<node>', 'name or ID of the machine')).option(
       '--for-good',

@@ -1,4 +1,4 @@
-import { type AddCommand, addNodeOptions, plainCommands } from '@mycelium/component/cli'
+import { type AddCommand, addNodeOptions, plainCommands, yesOption } from '@mycelium/component/cli'
 import type { RebalanceOptions } from './cli-actions.ts'
 import { PLACEMENT_COMMANDS } from './commands.ts'
 
@@ -17,7 +17,7 @@ export const addPlacement: AddCommand = (program, act) => {
       .command('rebalance')
       .description('Move guests and replicas to where their rules want them')
       .option('--plan', 'only show the moves')
-      .option('-y, --yes', 'do not ask for confirmation'),
+      .addOption(yesOption()),
   ).action(
     act(async (options: RebalanceOptions, context) =>
       (await import('./cli-actions.ts')).rebalance(options, context),

@@ -12,6 +12,7 @@ import {
   printVerbatim,
   readBounded,
   writeNewFile,
+  yesOption,
 } from '@mycelium/component/cli'
 import { decodeText } from '@mycelium/component/core'
 import { type Command, Option } from 'commander'
@@ -139,9 +140,8 @@ const addBackup: AddCommand = (kv, act) => {
     .addOption(
       new Option('--from-disk', "restore from this node's own replica instead of a backup"),
     )
-    .option(
-      '--yes',
-      'confirm that the other voters are lost, and discard writes that only they had',
+    .addOption(
+      yesOption('confirm that the other voters are lost, and discard writes that only they had'),
     )
   addPlaceOptions(restore).action(
     act((options: RestoreOptions, context) => restoreState(restore, options, context)),

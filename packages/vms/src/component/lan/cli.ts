@@ -13,6 +13,7 @@ import {
   confirm,
   type NodeOptions,
   pathsOf,
+  yesOption,
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { LAN_COMMANDS, type Published } from './commands.ts'
@@ -91,7 +92,7 @@ export const addLan: AddCommand = (program, act) => {
     lan
       .command('range')
       .argument('<addresses>', 'address range, such as 192.168.1.240-249, or dhcp, own or none')
-      .option('-y, --yes', 'use a range of public addresses without asking'),
+      .addOption(yesOption('use a range of public addresses without asking')),
     (range) => ({ range }),
     rangeLines,
   )
