@@ -10,7 +10,6 @@ import { commandLineOf, COMMANDS, isIn, NOT_RUN, RUN } from './hostile-commands.
 const HOSTILE = 'name\nFORGED\r\u001b]0;title\u0007\u001b[2K\u009b1A\u2028\u202e'
 /** Matches a character that a terminal interprets, other than the end of a line. */
 const CONTROL = /[^\P{Cc}\n]|[\u2028\u202e]/u
-// oxlint-disable-next-line no-control-regex -- a color starts with the escape character
 const QR_COLORS = /\u001b\[[\d;]+m/g
 
 /** The commands whose whole result is one text of several lines. */

@@ -3,7 +3,6 @@
 /** Matches control characters, line separators, and the marks that reverse the rest of a line. */
 const CONTROL = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu
 /** Matches line breaks, tabs and colors, none of which changes what is on the screen already. */
-// oxlint-disable-next-line no-control-regex -- a color starts with the escape character
 const LAYOUT = /(\r?\n|\t|\u001b\[[\d;:]*m)/
 
 /**

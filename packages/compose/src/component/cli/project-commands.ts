@@ -85,7 +85,7 @@ export const addProjectCommands: AddCommand = (program, act) => {
     .addOption(yesOption('the same as --volumes').implies({ volumes: true }))
 }
 
-/** Returns the arguments of `exec`, with the `--` that Commander drops if it follows the project. */
+/** Returns the arguments of `exec`, with a `--` after the project, which Commander drops. */
 function withSeparator({ args, parent }: Command): readonly string[] {
   // SAFETY: Commander keeps the words that it has parsed, but does not declare that.
   const { rawArgs } = parent as unknown as { readonly rawArgs: readonly string[] }
