@@ -36,6 +36,7 @@ function choicesOf(name: string, option: Command['options'][number]): readonly s
 /** Yields the lines of a command and its subcommands. Help texts are not part of the surface. */
 function* linesOfCommand(path: string, command: Command): Iterable<SurfaceLine> {
   yield { text: path }
+  if ('resultSchema' in command) yield { text: `-o json: ${String(command.resultSchema)}` }
   const help = command.createHelp()
   const needed = (name: string): SurfaceLine => ({
     text: `${name}${MUST_BE_GIVEN}`,

@@ -98,6 +98,10 @@ export function definePlainCommand(
   for (const [, one] of positional)
     command.addArgument('name' in one ? one : new Argument(one[0], one[1]))
   for (const one of plain.options ?? []) command.addOption('flags' in one ? one : optionOf(one))
+  // The check of the released interface reads the schema's name from the command.
+  const { resultSchema } = Object.assign(command, {
+    resultSchema: plain.schema ?? `mycelium.${name}/1`,
+  })
   addNodeOptions(command).action(
     act(async (options: NodeOptions, { signal, offline, result, typed }) => {
       const { dataDir: _data, configDir: _config, loginContext: _login, ...flags } = options
@@ -109,7 +113,7 @@ export function definePlainCommand(
         offline,
       })
       const value = plain.value?.(answer, input) ?? (answer as object)
-      result(plain.schema ?? `mycelium.${name}/1`, value, () => [
+      result(resultSchema, value, () => [
         ...(plain.sentence ? [typed(plain.sentence(answer, input))] : []),
         ...(plain.table ? tableOf(plain.table, answer, typed) : []),
         ...(plain.lines?.(answer, typed, input) ?? []),
