@@ -26,10 +26,11 @@ const REVIEWED = {
     alerts.list bridge.list backup.show domain.show events.list load.show overview.show
     bridge.backups ceph.show process.list
     component.list image.list links.list machines.show members.list nodes placement.capacity
-    placement.plan settings.rollout status upgrades.status volume.list volume.show`,
+    placement.plan secrets.list settings.rollout status upgrades.status volume.list volume.show`,
   'network=operate': `
     backup.run placement.move process.logs process.move vm.failover vm.migrate`,
   'network=admin': `
+    secrets.accept
     bridge.accept bridge.commands bridge.export bridge.import bridge.invite bridge.remove
     bridge.allow-deletion bridge.set bridge.unexport bridge.unimport
     process.attach process.change process.kill process.pipe
