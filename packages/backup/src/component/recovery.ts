@@ -7,33 +7,20 @@ import { publicKeyOf } from '@mycelium/identity'
 import { PROCESSES_PREFIX } from '@mycelium/processes/component'
 import { VOLUMES_PREFIX } from '@mycelium/storage/component'
 import { ADDRESSES_PREFIX, VMS_PREFIX } from '@mycelium/vms'
-import * as z from 'zod'
-import { access } from './access.ts'
 import { RECOVERY_FILE } from './constants.ts'
 import type { Context, Job } from './context.ts'
 import { complete, create } from './create.ts'
 import { newTarget } from './handlers/target.ts'
+import { decodeHandover } from './handover.ts'
 import { keyOf, nameOf, parseManifest, type Subject } from './manifest.ts'
 import { restoreBackup } from './restore.ts'
 import { restoreImage } from './run/images.ts'
 import { failureOf, type Run, withRepository, withRunLock } from './run/run.ts'
-import { type Pending, pending, type Target } from './store.ts'
+import { type Pending, type Target } from './store.ts'
 import { chooseSubject, listSubjects } from './subjects.ts'
 
 /** The pause after a failed attempt, as a multiple of the time that it took. */
 const RETRY_FACTOR = 10
-
-const handover = z.object({
-  access,
-  /** The id of the backup of the network's state. */
-  networkId: z.string(),
-  /** The members at the time of that backup. */
-  members: z.array(z.string()),
-  pending: z.array(pending),
-})
-
-/** What `recover` leaves for the daemon, in {@link RECOVERY_FILE}. */
-export type Handover = z.output<typeof handover>
 
 /** Takes up the file that `recover` has left, if there is one. Every step can be repeated. */
 export async function beginRecovery(context: Context, job: Job): Promise<void> {
@@ -41,11 +28,7 @@ export async function beginRecovery(context: Context, job: Job): Promise<void> {
   const path = join(folder, RECOVERY_FILE)
   const bytes = await readStateFile(path)
   if (bytes === undefined) return
-  const {
-    access: opened,
-    members,
-    ...recovery
-  } = handover.parse(JSON.parse(Buffer.from(bytes).toString()))
+  const { access: opened, members, ...recovery } = decodeHandover(bytes, context.seed)
   // These records name copies on the lost machines, and would pass for data that exists.
   const prefixes = [PROJECTS_PREFIX, VMS_PREFIX, ADDRESSES_PREFIX, VOLUMES_PREFIX, PROCESSES_PREFIX]
   const mutations = prefixes.map((prefix) => ({ type: 'delete', range: { prefix } }) as const)

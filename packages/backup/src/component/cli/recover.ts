@@ -21,8 +21,8 @@ import { withoutFuture } from '../../core/schedule.ts'
 import { openRepository } from '../../repository.ts'
 import type { BackupInfo, StoredBackup } from '../../types.ts'
 import { NETWORK_KEY, RECOVERY_FILE } from '../constants.ts'
+import { encodeHandover } from '../handover.ts'
 import { hasDisk, keyOf, type Manifest, parseManifest } from '../manifest.ts'
-import type { Handover } from '../recovery.ts'
 import { type Action, choiceOf, loginOf, passphraseOf, targetOf } from './client.ts'
 
 const CONNECT_MS_MAX = 2_000
@@ -72,10 +72,8 @@ export const recover: Action = async ([text = ''], options, context, joinBridge)
   const init = { paths, signal, offline }
   // With that file, an earlier attempt has restored the identity already.
   if (!existsSync(path)) await clientOf(NODE_COMMANDS)('identity.restore', manifest.identity, init)
-  await writeStateFile(
-    path,
-    JSON.stringify({ access, networkId: last.id, pending, members } satisfies Handover),
-  )
+  const { node } = await clientOf(NODE_COMMANDS)('identity.show', {}, init)
+  await writeStateFile(path, encodeHandover({ access, networkId: last.id, pending, members }, node))
   await tunnel?.handOver()
   await clientOf(STATE_COMMANDS)('kv.restore', { backup }, init)
   const { network, config } = manifest
