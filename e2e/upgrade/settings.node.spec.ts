@@ -48,6 +48,7 @@ describe('mycelium config', { timeout: TEST_MS_MAX }, () => {
     ['set probePrograms /bin/true', 'probePrograms stays local, because one authority'],
     ['set key_passphrase_file x', 'keyPassphraseFile stays local, because it is the path'],
     ['set autoApprove exclude-proven', 'autoApprove stays local, because one authority'],
+    ['set allowedDirectories /', 'allowedDirectories stays local, because one authority'],
     ['set auditMebibytes 1', 'auditMebibytes stays local, because one authority'],
     ['set taskThreads 1', 'taskThreads stays local, because one authority'],
     [`set zone ${'a'.repeat(8_193)}`, '8192'],

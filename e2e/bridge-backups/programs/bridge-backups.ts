@@ -21,7 +21,7 @@ const STORE = join(folder, 'store')
 
 const { parents, garden } = await createTwoNetworks({
   ...{ folder, signal: new AbortController().signal },
-  parents: { machines: 2, light: 1 },
+  parents: { machines: 2, light: 1, config: { vms: false, allowedDirectories: [STORE] } },
   garden: { machines: isLong ? 2 : 1 },
 })
 const run = (node: DrillNode, line: string, input?: string) => node.type(line.split(' '), input)
@@ -93,6 +93,7 @@ await parents.until('the name of the light node', async () => {
   return (await parents.node.look())?.members.some(({ name }) => name === 'parents1')
 })
 const exported = `bridge export garden backups --size 8M --node parents1 --dir ${STORE}`
+await assert.rejects(run(parents.node, `${exported}-elsewhere`), /allowedDirectories/)
 assert.match(await run(parents.node, exported), /exported to garden as backups: healthy/)
 const volume = await createVolume(garden.node)
 await volume.write(garden.node, 4)

@@ -7,6 +7,11 @@ export { checkNames, COMPONENT_NAME } from './host/check-names.ts'
 export { checkedCommand, type NodeCommand, type OwnedCommand } from './host/checked-command.ts'
 export { ComponentHost, LINGER_MS } from './host/component-host.ts'
 export type { ComponentSlot } from './host/component-slot.ts'
+export {
+  DirectoryGuard,
+  type DirectoryGuardDeps,
+  type DirectoryGuardInit,
+} from './host/directory-guard.ts'
 export { EventFeed } from './host/event-feed.ts'
 export { type Dispatcher, execute, type ExecuteOptions, screen } from './host/execute.ts'
 export { METRICS_TYPE, renderMetrics } from './host/metrics.ts'

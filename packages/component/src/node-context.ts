@@ -18,6 +18,7 @@ import type { PortUse } from './core/ports.ts'
 import type { ServiceReport } from './core/survey.ts'
 import type { DrainHooks, DrainState } from './departure.ts'
 import type { SharedSecret } from './records/secret.ts'
+import type { Directories } from './directories.ts'
 import type { RenewalHook } from './renewal.ts'
 import type { Configuration } from './configuration.ts'
 import type { MemberStatus, NodeStatus } from './node-commands.ts'
@@ -65,6 +66,8 @@ export interface NodeContext extends OfflineContext {
   /** Returns true once a member has refused this node because it is revoked. */
   readonly isSelfRevoked?: () => boolean
   readonly history?: History
+  /** Decides whether a path from a peer or from the shared state may be used. */
+  readonly directories?: Directories
   /** The work of this node, across all components. */
   readonly workload?: Workload
   /** The daemon's configuration, for the component that manages the network's settings. */

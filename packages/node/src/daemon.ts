@@ -16,7 +16,14 @@ import {
   type Releases,
 } from '@mycelium/component'
 import { type Health, portUsesOf } from '@mycelium/component/core'
-import { checkedCommand, ComponentHost, EventFeed, execute, screen } from '@mycelium/component/host'
+import {
+  checkedCommand,
+  ComponentHost,
+  DirectoryGuard,
+  EventFeed,
+  execute,
+  screen,
+} from '@mycelium/component/host'
 import {
   createFabric,
   createSystemRandom,
@@ -291,11 +298,16 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     const { membership } = parts
     const releases = this.#deps.releases ?? new DaemonReleases(deps, this.init)
     const mesh = createMeshControl({ fabric, membership, effective, components: () => host })
+    const directories = new DirectoryGuard(
+      { ...parts, ...deps },
+      { paths: parts.paths, allowed: config.allowedDirectories },
+    )
     const contextOf = (component: Component): NodeContext => ({
       ...offlineContextOf(parts, component),
       ...deps,
       logger: history.loggerFor(component.words),
       history,
+      directories,
       isSelfRevoked: () => this.isRevoked,
       warnings: () => this.view.warnings(),
       signer: parts.signer,

@@ -40,7 +40,8 @@ export const NOTES: Readonly<Record<string, string>> = {
   'bridge export':
     '--mbit limits all connections of the export together, and connections beyond --streams are ' +
     'reset. --dir is an absolute path that is empty, does not exist yet, or has this store ' +
-    'already. Under systemd, the service must be allowed to write there.',
+    'already. On another node, it must be below /mnt or its allowedDirectories. Under systemd, ' +
+    'the service must be allowed to write there.',
   'kv get':
     '--prefix reads all keys at a single revision. To page through a consistent state, give ' +
     '--revision with --after.',

@@ -11,6 +11,7 @@ const releaseKey = z
   .string()
   .toLowerCase()
   .regex(/^ed25519-[0-9a-f]{64}$/, 'must be a public key, as mycelium release key prints it')
+const directory = z.string().max(4_096).startsWith('/', 'must be an absolute path')
 const RUNS_CODE = { localBecause: 'one authority could run any code on every machine' }
 
 const shape = {
@@ -51,6 +52,11 @@ const shape = {
   /** The disk space for the audit log, in MiB. See docs/explanation/security.md. */
   auditMebibytes: wholeNumber(1, 65_536).default(64),
   /**
+   * The directories below which other machines may choose one for a witness, for backups or for a
+   * bridge's store. `/mnt` and `hosted` in the data directory are always allowed.
+   */
+  allowedDirectories: textList(directory, 64).default([]),
+  /**
    * The third-party components to load: module paths, or packages that are resolved from the
    * configuration directory. See docs/reference/components.md.
    */
@@ -79,6 +85,7 @@ export const NODE_SETTINGS: Settings<NodeShape> = {
     metricsPort: 'network',
     keyPassphraseFile: { localBecause: 'it is the path of a secret' },
     auditMebibytes: { localBecause: 'one authority could erase the audit log of every machine' },
+    allowedDirectories: { localBecause: 'one authority could write files on every machine' },
     components: RUNS_CODE,
     releaseKeys: RUNS_CODE,
     releaseSignatures: RUNS_CODE,
@@ -89,7 +96,7 @@ export const NODE_SETTINGS: Settings<NodeShape> = {
     peers: ['--peer <multiaddr>', 'bootstrap from this node, as .../p2p/<id> (repeatable)'],
     mdns: ['--mdns', 'discover nodes on the LAN with mDNS'],
   },
-  separators: { components: /[,;]/ },
+  separators: { allowedDirectories: /[,;]/, components: /[,;]/ },
   pathsIn: ({ keyPassphraseFile, components }) => [
     ...(keyPassphraseFile === '' ? [] : [keyPassphraseFile]),
     ...components.filter((specifier) => specifier.startsWith('/')),

@@ -43,6 +43,8 @@ export interface AppendOnlyStoreInit {
   readonly owner: string
   /** It is called for each decision, so a change applies at once. */
   readonly policy: () => StorePolicy
+  /** Rejects if the directory may not be used. `checkPresent` calls it until it has resolved. */
+  readonly checkAllowed?: () => Promise<void>
 }
 
 /** The bytes that count against the limit, and the number of locks. */
@@ -58,6 +60,7 @@ export interface Upload {
 export class AppendOnlyStore {
   readonly #clock: Pick<Clock, 'now' | 'unixMs'>
   readonly #init: AppendOnlyStoreInit
+  #allowing: Promise<void> | undefined
   /** Orders all that changes or counts the finished files, so that the tally is exact. */
   readonly #serial = new Serial()
   #stored: Tally = { bytes: 0, locks: 0 }
@@ -74,7 +77,12 @@ export class AppendOnlyStore {
 
   /** Rejects unless the directory is still this store. */
   async checkPresent(): Promise<void> {
-    const { folder, owner } = this.#init
+    const { folder, owner, checkAllowed } = this.#init
+    this.#allowing ??= checkAllowed?.().catch((error: unknown) => {
+      this.#allowing = undefined
+      throw error
+    })
+    await this.#allowing
     if ((await ownerOf(folder)) === owner) return
     throw new Refusal(503, 'the directory of the store is missing: its disk may not be mounted')
   }

@@ -64,8 +64,9 @@ export class Reconciler implements AsyncDisposable {
     return storesIn(this.#context.store.bridges).flatMap(({ bridge, name }) => {
       const problem = this.supervisors.problemOf({ bridge, name })
       if (problem === undefined) return []
-      const message = `the store ${name} takes no backups of ${bridge}: ${problem}`
-      return [{ name: 'bridge-store', message, fix: 'see mycelium bridge backups' }]
+      const [why, fix = 'see mycelium bridge backups'] = problem.split('. To do: ')
+      const message = `the store ${name} takes no backups of ${bridge}: ${why}`
+      return [{ name: 'bridge-store', message, fix }]
     })
   }
 

@@ -9,6 +9,7 @@ import { UsageError } from '../errors.ts'
 import { checkNames } from '../host/check-names.ts'
 import { checkedCommand } from '../host/checked-command.ts'
 import { ComponentHost } from '../host/component-host.ts'
+import { DirectoryGuard } from '../host/directory-guard.ts'
 import { EventFeed } from '../host/event-feed.ts'
 import { type Dispatcher, execute, type ExecuteOptions } from '../host/execute.ts'
 import { RefusalAudit } from '../host/refusal-audit.ts'
@@ -45,6 +46,7 @@ export class NodeRun implements AsyncDisposable {
   readonly #history: EventFeed
   readonly #host: ComponentHost
   readonly #refusals: RefusalAudit
+  readonly #directories: DirectoryGuard
 
   constructor(deps: NodeRunDeps) {
     const { clock, logger, membership, composition } = deps
@@ -52,6 +54,10 @@ export class NodeRun implements AsyncDisposable {
     this.connection = connection
     this.#deps = deps
     this.#refusals = new RefusalAudit(deps)
+    this.#directories = new DirectoryGuard(
+      { ...deps, refusals: this.#refusals },
+      { paths: deps.paths, allowed: composition.allowedDirectories },
+    )
     this.#components = [createStateComponent({ ...deps, connection }), ...composition.components]
     this.#history = new EventFeed(logger, membership.node)
     this.#history.follow(deps.onEvent)
@@ -134,6 +140,7 @@ export class NodeRun implements AsyncDisposable {
       folder: join(paths.dataFolder, 'components', name),
       logger: this.#history.loggerFor(words),
       history: this.#history,
+      directories: this.#directories,
       signer: createSigner(seed),
       fabric: {
         nodeId: node,

@@ -12,6 +12,7 @@ export interface TestComposition {
   readonly components: readonly Component[]
   readonly commands: ReadonlyMap<string, OwnedCommand>
   readonly config: ConfigOf<SettingsShape>
+  readonly allowedDirectories: readonly string[]
 }
 
 /** @throws {UsageError} if a daemon would refuse the components, or a setting is invalid */
@@ -22,10 +23,15 @@ export function composeForTest(
   const components = [secretsComponent, ...given]
   checkNames([{ name: 'state' }, ...components])
   const shape = components.flatMap((one) => Object.entries(one.settings?.shape ?? {}))
-  const { data, complaint } = examine(z.strictObject(Object.fromEntries(shape)), settings)
+  const own = { allowedDirectories: z.array(z.string()).default([]) }
+  const { data, complaint } = examine(
+    z.strictObject(Object.fromEntries(shape)).extend(own),
+    settings,
+  )
   if (complaint !== undefined) throw new UsageError(`settings: ${complaint}`)
   const commands = components.flatMap((owner) =>
     Object.entries(owner.commands ?? {}).map(([name, spec]) => [name, { spec, owner }] as const),
   )
-  return { components, commands: new Map(commands), config: data }
+  const allowedDirectories = own.allowedDirectories.parse(data['allowedDirectories'])
+  return { components, commands: new Map(commands), config: data, allowedDirectories }
 }

@@ -36,7 +36,7 @@ export interface TestNetworkInit {
    */
   readonly nodes?: readonly TestNodeType[]
   /**
-   * The settings of all nodes.
+   * The settings of all nodes: those of the components, and `allowedDirectories`.
    * @default the components' defaults
    */
   readonly settings?: Readonly<Record<string, unknown>>

@@ -63,7 +63,8 @@ function witnessFaultOf({ pair }: PrimaryStatus, self: NodeId): Fault | undefine
   const { limit } = pair ?? {}
   const fix = limit?.node === self ? WITNESS_FIXES[limit.why] : undefined
   if (limit === undefined || fix === undefined) return undefined
-  const cause = limit.error === undefined ? '' : ` (${limit.error})`
+  const [error, remedy = fix] = limit.error?.split('. To do: ') ?? []
+  const cause = error === undefined ? '' : ` (${error})`
   const message = `the witness has no vote: ${describeLimit(limit, () => 'the node')}${cause}`
-  return { name: 'witness-lost', message, fix }
+  return { name: 'witness-lost', message, fix: remedy }
 }

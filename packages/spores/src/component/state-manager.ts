@@ -1,4 +1,4 @@
-import { isDrained, type NodeContext } from '@mycelium/component'
+import { type Directories, isDrained, type NodeContext } from '@mycelium/component'
 import { authorityIdsOf, createCrypto, type NetworkId, publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
@@ -22,6 +22,7 @@ const POLLS_MAX = 128
 
 /** A node's context, with what the shared state uses of the component `links`. */
 export interface StateContext extends NodeContext {
+  readonly directories: Directories
   readonly links: { readonly watchMachine: WatchMachine }
 }
 

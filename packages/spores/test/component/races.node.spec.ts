@@ -3,6 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { shareKey } from '@mycelium/component/records'
+import type { WithDirectories } from '@mycelium/component'
+import { createTestNetwork } from '@mycelium/component/testing'
 import { createMembership } from '@mycelium/identity'
 import { createMemoryStore } from '@mycelium/identity/testing'
 import type { MessageTransport, NodeId } from '@mycelium/interface'
@@ -24,11 +26,17 @@ async function racer() {
   const clock = createVirtualClock()
   const [transport, other] = createMemoryTransports({ clock }, [node, OTHER]).transports
   const seed = membership.nodePrivateKey().subarray(0, 32)
-  const races = new Races({ clock, membership, seed }, transport as MessageTransport)
   const url = mkdtempSync(join(tmpdir(), 'races-'))
+  const network = await createTestNetwork(
+    {},
+    { components: [], settings: { allowedDirectories: [url] } },
+  )
+  const { directories } = await network.nodes[0]!.contextWith<WithDirectories>([])
+  const races = new Races({ clock, membership, seed, directories }, transport as MessageTransport)
   onTestFinished(async () => {
     await races[Symbol.asyncDispose]()
     await membership[Symbol.asyncDispose]()
+    await network[Symbol.asyncDispose]()
     rmSync(url, { recursive: true })
   })
   const ask = async (race: string, call: object, from: NodeId = node): Promise<string> =>

@@ -1,7 +1,6 @@
 /** Handles the commands that only read a repository, and so need no lock. */
 import { ConflictError, type Conversation, serveCalls } from '@mycelium/component'
 import { diskRequest } from '@mycelium/storage/component'
-import { openAccess } from '../access.ts'
 import { addressOf } from '../address.ts'
 import type { Input, Result } from '../commands.ts'
 import { VOLUME_KEY_PREFIX } from '../constants.ts'
@@ -10,6 +9,7 @@ import { recordDamage } from '../damage.ts'
 import { keyOf, parseManifest } from '../manifest.ts'
 import { pipeOver } from '../pipes.ts'
 import { backupsNamed, chooseBackup, isOfSubject, restoreBackup } from '../restore.ts'
+import { openOwnRepository } from '../run/run.ts'
 import { listSubjects } from '../subjects.ts'
 import { RepositoryWorker } from '../worker/client.ts'
 
@@ -74,8 +74,7 @@ async function open(
   from: Input<'backup.list'>['from'],
   job: Job,
 ): Promise<RepositoryWorker> {
-  const opened = from
-    ? { ...from, url: addressOf(from.url).url }
-    : openAccess(context, await context.store.target(job))
+  if (!from) return await openOwnRepository(context, await context.store.target(job), job)
+  const opened = { ...from, url: addressOf(from.url).url }
   return await RepositoryWorker.open(context, opened, job.signal)
 }

@@ -16,6 +16,7 @@ import { removeBackupSnapshots } from '../run/save.ts'
 import { REPOSITORY, TARGET_SECRET } from '../secret.ts'
 import type { Target } from '../store.ts'
 import { listSubjects } from '../subjects.ts'
+import { chooseTarget } from '../target-directory.ts'
 import { RepositoryWorker } from '../worker/client.ts'
 
 const DEFAULTS = { at: '03:00', keep: { days: 7, weeks: 4, months: 6 }, bytesPerSecondMax: 0 }
@@ -38,6 +39,7 @@ export async function setTarget(
   const isGenerated = given === undefined && known === undefined
   const opened = { url, passphrase, login: login ?? known?.login }
   job.onProgress(`opening ${url}`)
+  await chooseTarget(context, url, job)
   await tunnelTo(context, url, { signal: job.signal, accept: true })
   // An empty directory at the known URL is more likely a missing mount than a wish to start anew.
   const isNew = await openOrCreate(context, opened, {

@@ -6,6 +6,7 @@ import { openAccess } from '../access.ts'
 import { NETWORK_KEY } from '../constants.ts'
 import type { Context, Job } from '../context.ts'
 import type { Target } from '../store.ts'
+import { openTarget } from '../target-directory.ts'
 import { RepositoryWorker } from '../worker/client.ts'
 
 /** How long the next run waits if this daemon dies. It outlasts an election on a busy machine. */
@@ -35,6 +36,17 @@ export async function withRunLock<Result>(
   return await work(await context.store.target({ signal }), { ...job, signal })
 }
 
+/** Opens the network's repository, unless this node refuses its directory. */
+export async function openOwnRepository(
+  context: Context,
+  target: Target,
+  { signal }: Job,
+): Promise<RepositoryWorker> {
+  const access = openAccess(context, target)
+  const open = (): Promise<RepositoryWorker> => RepositoryWorker.open(context, access, signal)
+  return await openTarget(context, { url: target.url, open }, { signal })
+}
+
 /** Opens the repository for `work`, and shows its progress on all nodes. It needs the lock. */
 export async function withRepository<Result>(
   context: Context,
@@ -43,7 +55,7 @@ export async function withRepository<Result>(
   work: (run: Run) => Promise<Result>,
 ): Promise<Result> {
   const { store, clock, membership } = context
-  await using worker = await RepositoryWorker.open(context, openAccess(context, target), job.signal)
+  await using worker = await openOwnRepository(context, target, job)
   const over = new AbortController()
   let line = 'opening the repository'
   const announce = async (): Promise<void> => {

@@ -1,10 +1,15 @@
 /** The backup stores on this node's disks. */
 import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
-import { type NodeContext, NotReadyError } from '@mycelium/component'
+import {
+  type NamedDirectory,
+  type NodeContext,
+  NotReadyError,
+  type WithDirectories,
+} from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { AppendOnlyStore } from '../../backups/append-only-store.ts'
-import { createStoreFolder } from '../../backups/layout.ts'
+import { createStoreFolder, ownerOf as ownerOfFolder } from '../../backups/layout.ts'
 import { RestServer } from '../../backups/rest-server.ts'
 import type { BridgeRecord, BridgeStore, ExportTarget } from '../store.ts'
 import { streamPair } from '../stream-pair.ts'
@@ -43,7 +48,14 @@ export function findStore(
 /** It follows from the names, so that a bridge which is made again finds its former store. */
 const ownerOf = ({ bridge, name }: StoreName): string => `${bridge}/${name}`
 
-type Deps = NodeContext & { readonly store: BridgeStore }
+/** Describes the directory of a store to the node's rule for directories. */
+export function directoryOf(named: StoreName, path: string): NamedDirectory {
+  const owner = ownerOf(named)
+  const hasMarker = async (): Promise<boolean> => (await ownerOfFolder(path)) === owner
+  return { path, purpose: `the store ${owner}`, hasMarker }
+}
+
+type Deps = NodeContext & WithDirectories & { readonly store: BridgeStore }
 
 export class HostedStores implements AsyncDisposable {
   readonly #deps: Deps
@@ -54,8 +66,10 @@ export class HostedStores implements AsyncDisposable {
     this.#deps = deps
   }
 
-  /** Prepares a directory, before the store is exported. Rejects with the system's error. */
-  async create(named: StoreName, folder: string | undefined): Promise<void> {
+  /** Prepares a directory, before the store is exported. Rejects if it is refused, or fails. */
+  async create(named: StoreName, folder: string | undefined, options: AbortOptions): Promise<void> {
+    if (folder !== undefined)
+      await this.#deps.directories.check(directoryOf(named, folder), options)
     await createStoreFolder(this.#folderOf(named, folder), ownerOf(named))
   }
 
@@ -101,7 +115,11 @@ export class HostedStores implements AsyncDisposable {
     let found = this.#open.get(`${owner}:${folder}`)
     if (found === undefined) {
       const policy = () => findStore(deps.store.bridges, named) ?? { sizeBytes: 0 }
-      const store = new AppendOnlyStore(deps.clock, { folder, owner, policy })
+      // Any full node can write the record, without having asked this node to create the store.
+      const checkAllowed = (): Promise<void> =>
+        deps.directories.check(directoryOf(named, folder), {})
+      const init = { folder, owner, policy, ...(target.folder !== undefined && { checkAllowed }) }
+      const store = new AppendOnlyStore(deps.clock, init)
       found = { store, server: new RestServer(deps, store), folder }
       this.#open.set(`${owner}:${folder}`, found)
     }

@@ -6,11 +6,11 @@ import type { Commands } from '../commands.ts'
 import type { Context } from '../context.ts'
 import type { Target } from '../targets/target.ts'
 import { BACKUPS } from './commands.ts'
-import { findStore, type StoreName, type StoreTarget } from './hosted-stores.ts'
+import { directoryOf, findStore, type StoreName, type StoreTarget } from './hosted-stores.ts'
 
 /** Prepares the directory of a store, and returns its record. An existing one stays where it is. */
 export async function resolveStore(
-  { store, stores, membership }: Context,
+  { store, stores, membership, directories }: Context,
   { bridge, as: name = BACKUPS, sizeMebibytes, ...wanted }: InputOf<Commands['bridge.export']>,
   options: AbortOptions & ActorOptions,
 ): Promise<StoreTarget> {
@@ -22,6 +22,8 @@ export async function resolveStore(
   const node = (wanted.node ?? former?.node ?? membership.node) as NodeId
   const kept = former?.node === node ? former : undefined
   const folder = wanted.folder === undefined ? kept?.folder : resolve(wanted.folder)
+  if (wanted.folder !== undefined && node === membership.node)
+    await directories.choose(directoryOf({ bridge, name }, resolve(wanted.folder)), options)
   // A change of the size must not make a new store in the place of an unmounted disk.
   if (kept === undefined || wanted.folder !== undefined || wanted.node !== undefined)
     await stores.ask(node, { type: 'create', bridge, name, folder }, options)

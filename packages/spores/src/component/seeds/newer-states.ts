@@ -25,7 +25,8 @@ export async function findNewerStates(
   own.restore(captured)
   const seed = membership.nodePrivateKey().subarray(0, SEED_BYTES)
   const logger = { log: () => {} }
-  await using places = new KeptPlaces({ membership, paths, seed, logger, network: network.id })
+  const deps = { membership, paths, seed, logger, network: network.id, directories: undefined }
+  await using places = new KeptPlaces(deps)
   await places.open()
   const isRevoked = (node: NodeId): boolean =>
     membership.state?.isNodeRevoked(publicKeyOf(node)) === true

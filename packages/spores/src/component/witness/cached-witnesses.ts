@@ -1,5 +1,10 @@
 import { join } from 'node:path'
-import { type NodeContext, readStateFile, writeStateFile } from '@mycelium/component'
+import {
+  type Directories,
+  type NodeContext,
+  readStateFile,
+  writeStateFile,
+} from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { NamedPlace } from '../../witness-types.ts'
@@ -9,6 +14,8 @@ import type { StoredPlace } from './store.ts'
 
 type Deps = Pick<NodeContext, 'paths' | 'logger' | 'seed' | 'membership'> & {
   readonly network: NetworkId
+  /** Undefined only for a command without a daemon, which reads and tells no other machine. */
+  readonly directories: Directories | undefined
 }
 
 /**

@@ -1,7 +1,8 @@
-import type { NodeContext } from '@mycelium/component'
+import type { Directories, NodeContext } from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { type OpenedPlace, openPlace } from '@mycelium/places'
+import { guardPlace } from './guarded-place.ts'
 import { openLogin, type PlaceRecord, readWitness, serversOf, type StoredPlace } from './store.ts'
 
 /** A witness with its decoded record. */
@@ -18,7 +19,10 @@ export interface KnownPlace extends StoredPlace {
  * @throws if the record is unreadable, or names a kind of store that this version lacks
  */
 export function knownWitness(
-  deps: Pick<NodeContext, 'seed' | 'membership'> & { readonly network: NetworkId },
+  deps: Pick<NodeContext, 'seed' | 'membership'> & {
+    readonly network: NetworkId
+    readonly directories: Directories | undefined
+  },
   stored: StoredPlace,
   before: KnownPlace | undefined,
 ): KnownPlace {
@@ -30,5 +34,7 @@ export function knownWitness(
   if (logins !== undefined && sealed === undefined) return { ...known, place: undefined }
   const kept = before?.record.logins?.[node] === sealed ? before?.place : undefined
   const login = openLogin({ url, sealed }, deps.seed)
-  return { ...known, place: kept ?? openPlace(url, { login }) }
+  if (kept) return { ...known, place: kept }
+  const [place, { directories }] = [openPlace(url, { login }), deps]
+  return { ...known, place: directories ? guardPlace({ ...deps, directories }, place) : place }
 }

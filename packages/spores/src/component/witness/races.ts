@@ -9,6 +9,7 @@ import { type OpenedPlace, openPlace, provePlace } from '@mycelium/places'
 import * as z from 'zod'
 import { withAccessFix } from './access-fix.ts'
 import { RACE_CALL_MS, RACE_MS_MAX, RACES_MAX } from './constants.ts'
+import { type GuardDeps, guardPlace, withMarker } from './guarded-place.ts'
 import { openLogin, type PlaceRecord } from './store.ts'
 
 /** The pattern keeps a peer from reading or removing any other file. */
@@ -43,7 +44,12 @@ interface OpenRace {
   readonly cancel: () => void
 }
 
-type Deps = Pick<NodeContext, 'clock' | 'seed' | 'membership'>
+interface Outcome {
+  readonly namesCount: number
+  readonly serves: PlaceRecord['serves']
+}
+
+type Deps = Pick<NodeContext, 'clock' | 'seed'> & GuardDeps
 
 /** Coordinates races, and takes part in those of other nodes. */
 export class Races implements AsyncDisposable {
@@ -57,14 +63,29 @@ export class Races implements AsyncDisposable {
   }
 
   /**
-   * Runs a race. Rejects with `ERR_PLACE_UNFIT`, or with `ERR_NODE_NOT_READY` naming a racer that
-   * cannot use the witness.
+   * Runs a race for a command on this node. Rejects with `ERR_PLACE_UNFIT`, or with
+   * `ERR_NODE_NOT_READY` naming a racer that cannot use the witness.
    */
   async run(
+    witness: Pick<PlaceRecord, 'url' | 'logins'>,
+    racers: readonly NodeId[],
+    options: AbortOptions,
+  ): Promise<Outcome> {
+    const { url } = witness
+    const onUnwritable = (cause: unknown): void => {
+      // A node that does not race need not have the directory.
+      if (racers.includes(this.#transport.self))
+        throw new NotReadyError(`on this node: ${withAccessFix(url, cause)}`, { cause })
+    }
+    const test = (): Promise<Outcome> => this.#race(witness, racers, options)
+    return await withMarker(this.#deps, { url, onUnwritable }, test, options)
+  }
+
+  async #race(
     { url, logins }: Pick<PlaceRecord, 'url' | 'logins'>,
     racers: readonly NodeId[],
     options: AbortOptions,
-  ): Promise<{ readonly namesCount: number; readonly serves: PlaceRecord['serves'] }> {
+  ): Promise<Outcome> {
     const race = randomUUID()
     const ask = (node: NodeId, what: Call): Promise<Answer> => this.#ask(node, { race, call: what })
     try {
@@ -146,7 +167,8 @@ export class Races implements AsyncDisposable {
     if (this.#open.has(race)) return OPENED
     if (this.#open.size >= RACES_MAX)
       throw new Error(`${RACES_MAX} other witnesses are being tested`)
-    const place = openPlace(what.url, { login: openLogin(what, seed), timeoutMs: RACE_CALL_MS })
+    const init = { login: openLogin(what, seed), timeoutMs: RACE_CALL_MS }
+    const place = guardPlace(this.#deps, openPlace(what.url, init))
     const cancel = clock.schedule(clock.now() + RACE_MS_MAX, () => void this.#close(race))
     this.#open.set(race, { url: what.url, place, cancel })
     return OPENED

@@ -1,0 +1,36 @@
+/** Applies the node's rule for directories to the target, which any full node may set. */
+import type { WithDirectories } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import { addressOf } from './address.ts'
+
+const PURPOSE = 'backups'
+
+/** Records that a command on this node has chosen the target. */
+export async function chooseTarget(
+  { directories }: WithDirectories,
+  url: string,
+  options: AbortOptions,
+): Promise<void> {
+  const address = addressOf(url)
+  if (address.kind === 'folder')
+    await directories.choose({ path: address.folder, purpose: PURPOSE }, options)
+}
+
+/**
+ * Opens the repository that the shared state names, unless this node refuses its directory. The
+ * marker is a repository that the passphrase opens, because many directories have a file `config`.
+ */
+export async function openTarget<Opened extends AsyncDisposable>(
+  { directories }: WithDirectories,
+  { url, open }: { readonly url: string; readonly open: () => Promise<Opened> },
+  options: AbortOptions,
+): Promise<Opened> {
+  const address = addressOf(url)
+  const hasMarker = async (): Promise<boolean> => {
+    await (await open())[Symbol.asyncDispose]()
+    return true
+  }
+  if (address.kind === 'folder')
+    await directories.check({ path: address.folder, purpose: PURPOSE, hasMarker }, options)
+  return await open()
+}

@@ -1,0 +1,34 @@
+import type { AbortOptions } from '@mycelium/interface'
+
+/** A directory of this machine, and what it is used for. */
+export interface DirectoryUse {
+  readonly path: string
+  /** Such as `a witness`. It is stored, and a permission for one purpose gives none for another. */
+  readonly purpose: string
+}
+
+/** A directory that a peer or the shared state has named. */
+export interface NamedDirectory extends DirectoryUse {
+  /**
+   * Returns whether the directory already has a file that proves this use. It must not write. A
+   * rejection counts as false.
+   */
+  hasMarker(): Promise<boolean>
+}
+
+/** Decides which directories other machines may make this node use, and audits that. */
+export interface Directories {
+  /** Records that a command on this node's own socket has chosen a directory. */
+  choose(use: DirectoryUse, options: AbortOptions): Promise<void>
+  /**
+   * Resolves if the directory is below `/mnt`, `hosted` in the data directory or one of
+   * `allowedDirectories`, if this node has chosen it, or if it has or had the marker. Call it before
+   * any other access. Rejects with `ERR_NODE_NOT_READY`, which tells nothing of the directory.
+   */
+  check(named: NamedDirectory, options: AbortOptions): Promise<void>
+}
+
+/** Narrows a context to one that has `directories`, as those of daemons and test nodes do. */
+export interface WithDirectories {
+  readonly directories: Directories
+}

@@ -1,0 +1,71 @@
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { NodeContext, WithDirectories } from '@mycelium/component'
+import { createTestNetwork } from '@mycelium/component/testing'
+import { openPlace } from '@mycelium/places'
+import { expect, it, onTestFinished } from 'vitest'
+import { guardPlace } from '../../src/component/witness/guarded-place.ts'
+import { Races } from '../../src/component/witness/races.ts'
+
+const BYTE = Uint8Array.of(1)
+
+function racesOf(context: NodeContext & WithDirectories): Races {
+  const transport = context.transport('places')
+  const races = new Races(context, transport)
+  transport.handle((from, bytes) => races.answer(from, bytes))
+  onTestFinished(() => races[Symbol.asyncDispose]())
+  return races
+}
+
+/** Starts two full nodes, and creates a directory that neither allows. */
+async function start() {
+  const url = mkdtempSync(join(tmpdir(), 'witness-'))
+  onTestFinished(() => rmSync(url, { recursive: true }))
+  const network = await createTestNetwork({}, { components: [], nodes: ['full', 'full'] })
+  onTestFinished(() => network[Symbol.asyncDispose]())
+  const one = await network.nodes[0]!.contextWith<WithDirectories>([])
+  const two = await network.nodes[1]!.contextWith<WithDirectories>([])
+  return { url, one, two, ids: network.nodes.map(({ id }) => id) }
+}
+
+it('neither reads nor writes a directory that only a record names', async () => {
+  const { url, two } = await start()
+  await using place = guardPlace(two, openPlace(url))
+  await expect(place.write('file', BYTE)).rejects.toThrow('allowedDirectories')
+  await expect(place.create('third-a/1', BYTE)).rejects.toThrow('allowedDirectories')
+  await expect(place.read('file')).rejects.toThrow('allowedDirectories')
+  expect(readdirSync(url)).toEqual([])
+})
+
+it('does not race in a directory that only a peer names', async () => {
+  const { url, one, two } = await start()
+  const races = racesOf(two)
+  const ask = async (call: object): Promise<string> => {
+    const bytes = Buffer.from(JSON.stringify({ race: '1', call }))
+    return Buffer.from(await races.answer(one.membership.node, bytes)).toString()
+  }
+  await ask({ type: 'open', url })
+  expect(await ask({ type: 'create', path: 'race-1', data: '' })).toContain('allowedDirectories')
+  expect(readdirSync(url)).toEqual([])
+})
+
+it('leaves a marker by which other nodes accept it, unless the test fails', async () => {
+  const { url, one, two, ids } = await start()
+  const races = racesOf(one)
+  await expect(races.run({ url }, ids, {})).rejects.toThrow('did not join')
+  expect(readdirSync(url)).toEqual([])
+  racesOf(two)
+  await races.run({ url }, ids, {})
+  expect(readdirSync(url)).toEqual([`witness-${one.membership.status().network?.id}`])
+}, 60_000)
+
+it.each(['a seed file', 'a first record'])('accepts an older witness by %s', async (what) => {
+  const { url, one, two } = await start()
+  const { node, network } = one.membership.status()
+  await using earlier = openPlace(url)
+  if (what === 'a seed file') await earlier.write(`${network?.id}/nodes/${node}.json`, BYTE)
+  else await earlier.create('third-a/1', BYTE)
+  await using place = guardPlace(two, openPlace(url))
+  expect(await place.create('third-a/2', BYTE)).toBe(true)
+})
