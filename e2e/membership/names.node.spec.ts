@@ -120,6 +120,8 @@ it('a name that is taken, is invalid or comes from a light node is refused', asy
 
 it('the name of a revoked node becomes free', async () => {
   expect(await must('revoke', 'moss', ...at('first'))).toMatch(/^moss is no longer a member\n/)
+  const audit = await must('audit', 'show', ...at('first'))
+  expect(audit).toMatch(/fact:node-revoked .*subject=\w.*command:revoke .*node=\w/s)
   await light[Symbol.asyncDispose]()
   expect(await must('node', 'set', 'fern', '--name', 'moss', ...at('first'))).toBe(
     'fern is now moss\n',

@@ -22,8 +22,8 @@ export interface Directories {
   choose(use: DirectoryUse, options: AbortOptions): Promise<void>
   /**
    * Resolves if the directory is below `/mnt`, `hosted` in the data directory or one of
-   * `allowedDirectories`, if this node has chosen it, or if it has or had the marker. Call it before
-   * any other access. Rejects with `ERR_NODE_NOT_READY`, which tells nothing of the directory.
+   * `allowedDirectories`, if this node has chosen it, or if it has or had the marker. Call it
+   * before any other access. Rejects with `ERR_NODE_NOT_READY`, the same whatever is there.
    */
   check(named: NamedDirectory, options: AbortOptions): Promise<void>
 }

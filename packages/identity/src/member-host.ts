@@ -260,11 +260,8 @@ export class MemberHost implements HandshakeHost, ServiceHost {
     for (const envelope of envelopes) {
       const { statement } = decodeFact(decodeEnvelope(envelope).body)
       emit('fact', { envelope, kind: statement.kind })
-      audit?.append({
-        event: `fact:${statement.kind}`,
-        ...(from !== undefined && { node: from }),
-        ...('node' in statement && { detail: { subject: nodeIdOf(statement.node) } }),
-      })
+      const subject = 'node' in statement && { detail: { subject: nodeIdOf(statement.node) } }
+      audit?.append({ event: `fact:${statement.kind}`, ...(from && { node: from }), ...subject })
       if (statement.kind === 'node-revoked') {
         // The fact may be kept only as evidence, without effect.
         if (records.member?.state.isNodeRevoked(statement.node) !== true) continue

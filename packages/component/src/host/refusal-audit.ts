@@ -51,7 +51,7 @@ export class RefusalAudit implements Disposable {
     } else tally.sum = { count: (tally.sum?.count ?? 0) + 1, last: entry }
   }
 
-  /** Writes the pending sums, so call it before the log is closed. Later refusals are not summed. */
+  /** Writes the pending sums, so call it before the log closes. Later refusals are not summed. */
   [Symbol.dispose](): void {
     this.#isDisposed = true
     this.#cancel?.()

@@ -32,7 +32,7 @@ async function start() {
 
 const MARKED = { hasMarker: async (): Promise<boolean> => true }
 
-it('accepts what is below /mnt, the hosted directory or the setting, and audits each once', async () => {
+it('accepts what is below /mnt, hosted or the setting, and audits each once', async () => {
   const { home, data, node, check } = await start()
   const paths = [`/mnt/${basename(home)}`, join(data, 'hosted/one'), join(home, 'open/new/one')]
   for (const path of [...paths, ...paths]) await check(path)
@@ -41,7 +41,7 @@ it('accepts what is below /mnt, the hosted directory or the setting, and audits 
   )
 })
 
-it('refuses any other directory in the same words, whatever it holds, and audits that once', async () => {
+it('refuses any other in the same words, whatever it holds, and audits that once', async () => {
   const { home, node, check } = await start()
   const path = join(home, 'opener')
   const refusal = (init = {}) => check(path, init).catch((error: Error) => error.message)
@@ -70,7 +70,7 @@ it("refuses the node's own files, also through a link in an open directory", asy
     await expect(check(path)).rejects.toThrow("the node's own directories")
 })
 
-it('keeps its own choice and a marked directory after a restart, for that purpose only', async () => {
+it('keeps its own choice and a marked directory after a restart, for one purpose', async () => {
   const { home, directories, check, restart } = await start()
   const [chosen, marked] = [join(home, 'chosen'), join(home, 'marked')]
   await directories.choose({ path: chosen, purpose: PURPOSE }, {})

@@ -20,26 +20,26 @@ function forbid(): never {
   throw new ForbiddenError('no')
 }
 
-const door = defineComponent({
-  name: 'door',
+const safe = defineComponent({
+  name: 'safe',
   commands: {
-    'door.look': COMMAND,
-    'door.wait': COMMAND,
-    'door.open': AUDITED,
-    'door.knock': AUDITED,
+    'safe.look': COMMAND,
+    'safe.wait': COMMAND,
+    'safe.open': AUDITED,
+    'safe.knock': AUDITED,
   },
   load: async () => () => ({
     handlers: {
-      'door.look': forbid,
-      'door.wait': () => new Promise(() => {}),
-      'door.open': forbid,
-      'door.knock': () => ({}),
+      'safe.look': forbid,
+      'safe.wait': () => new Promise(() => {}),
+      'safe.open': forbid,
+      'safe.knock': () => ({}),
     },
   }),
 })
 
 async function open() {
-  const network = await createTestNetwork({}, { components: [door] })
+  const network = await createTestNetwork({}, { components: [safe] })
   onTestFinished(() => network[Symbol.asyncDispose]())
   const revocation = new AbortController()
   const caller: RemoteCaller = {
@@ -59,20 +59,20 @@ async function open() {
 it("audits a handler's refusal once, whether or not its command is audited", async () => {
   const { node, caller } = await open()
   const input = { name: 'front', secret: 'made-up' }
-  await expect(node.call('door.look', input, { caller })).rejects.toThrow('no')
-  await expect(node.call('door.open', input, { caller })).rejects.toThrow('no')
-  await expect(node.call('door.look', input)).rejects.toThrow('no')
+  await expect(node.call('safe.look', input, { caller })).rejects.toThrow('no')
+  await expect(node.call('safe.open', input, { caller })).rejects.toThrow('no')
+  await expect(node.call('safe.look', input)).rejects.toThrow('no')
   const refusal = { address: 'afar', reason: 'refused: no' }
   expect(node.audit).toEqual([
-    { ...refusal, event: 'command:door-look', detail: { caller: 'eve' } },
-    { ...refusal, event: 'command:door-open', detail: { name: 'front', caller: 'eve' } },
-    { event: 'command:door-look', reason: 'refused: no' },
+    { ...refusal, event: 'command:safe-look', detail: { caller: 'eve' } },
+    { ...refusal, event: 'command:safe-open', detail: { name: 'front', caller: 'eve' } },
+    { event: 'command:safe-look', reason: 'refused: no' },
   ])
 })
 
 it('audits the end of a command whose caller has lost the permission', async () => {
   const { node, caller, revocation } = await open()
-  const waiting = node.call('door.wait', {}, { caller })
+  const waiting = node.call('safe.wait', {}, { caller })
   revocation.abort(new ForbiddenError('revoked'))
   await expect(waiting).rejects.toThrow('revoked')
   expect(node.audit).toMatchObject([{ reason: 'refused: revoked' }])
@@ -81,13 +81,13 @@ it('audits the end of a command whose caller has lost the permission', async () 
 it('sums a flood of refusals, and writes the sum when the node ends', async () => {
   const { node, caller } = await open()
   for (let index = 0; index < REFUSALS_BURST + 5; index++)
-    await expect(node.call('door.open', {}, { caller })).rejects.toThrow('no')
+    await expect(node.call('safe.open', {}, { caller })).rejects.toThrow('no')
   await node.kill()
   expect(node.audit.slice(REFUSALS_BURST)).toMatchObject([{ detail: { caller: 'eve', count: 5 } }])
 })
 
 it('audits a structured field as JSON', async () => {
   const { node } = await open()
-  await node.call('door.knock', { name: [{ port: 80 }, 'back'] })
+  await node.call('safe.knock', { name: [{ port: 80 }, 'back'] })
   expect(node.audit).toMatchObject([{ detail: { name: '{"port":80},back' } }])
 })

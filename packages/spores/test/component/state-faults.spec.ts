@@ -42,3 +42,10 @@ it('a lost witness is reported by the machine that has lost it', () => {
   expect(faults({ pair: { mayDie: [], limit: { ...limit, node: OTHER } } })).toEqual([])
   expect(faults({ pair: { mayDie: [], limit: { why: 'forming', node: SELF } } })).toEqual([])
 })
+
+it("the remedy in a witness's error becomes that of the fault", () => {
+  const limit = { why: 'place-away', node: SELF, error: 'refused. To do: allow it' } as const
+  expect(faults({ pair: { mayDie: [], limit } })).toMatchObject([
+    { message: expect.stringMatching(/\(refused\)$/), fix: 'allow it' },
+  ])
+})
