@@ -28,7 +28,16 @@ export interface Directories {
   check(named: NamedDirectory, options: AbortOptions): Promise<void>
 }
 
-/** Narrows a context to one that has `directories`, as those of daemons and test nodes do. */
-export interface WithDirectories {
-  readonly directories: Directories
+/**
+ * Returns the `directories` of a context. Only one that was built by hand lacks them.
+ *
+ * @throws {TypeError} if they are missing
+ */
+export function directoriesOf({
+  directories,
+}: {
+  readonly directories?: Directories
+}): Directories {
+  if (directories) return directories
+  throw new TypeError('context must have directories')
 }

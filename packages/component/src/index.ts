@@ -176,7 +176,12 @@ export type {
   ServeCommands,
 } from './remote-caller.ts'
 export { acquireLock, type Lock, type LockDeps, type LockOptions } from './lock.ts'
-export type { Directories, DirectoryUse, NamedDirectory, WithDirectories } from './directories.ts'
+export {
+  type Directories,
+  directoriesOf,
+  type DirectoryUse,
+  type NamedDirectory,
+} from './directories.ts'
 export { isReachable } from './reachability.ts'
 export { makeOwnFolder, sweepOwnFolders, SWEPT_MAX } from './own-folder.ts'
 export {

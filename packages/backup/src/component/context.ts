@@ -4,7 +4,6 @@ import {
   type NodeCommands,
   type NodeContext,
   requireFullNode,
-  type WithDirectories,
 } from '@mycelium/component'
 import type { ProjectsOfNode } from '@mycelium/compose/component'
 import type { PrimaryState, STATE_COMMANDS } from '@mycelium/spores/component'
@@ -18,12 +17,7 @@ type Below = NodeCommands &
   typeof VM_COMMANDS &
   typeof LAN_COMMANDS
 
-export type BackupDeps = NodeContext &
-  PrimaryState &
-  VolumesOfNode &
-  VmsOfNode &
-  ProjectsOfNode &
-  WithDirectories
+export type BackupDeps = NodeContext & PrimaryState & VolumesOfNode & VmsOfNode & ProjectsOfNode
 
 /** The dependencies that all parts of the component share. */
 export interface Context extends Omit<BackupDeps, 'call'> {

@@ -1,5 +1,5 @@
 /** Applies the node's rule for directories to the target, which any full node may set. */
-import type { WithDirectories } from '@mycelium/component'
+import { directoriesOf, type NodeContext } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { addressOf } from './address.ts'
 
@@ -7,13 +7,13 @@ const PURPOSE = 'backups'
 
 /** Records that a command on this node has chosen the target. */
 export async function chooseTarget(
-  { directories }: WithDirectories,
+  context: Pick<NodeContext, 'directories'>,
   url: string,
   options: AbortOptions,
 ): Promise<void> {
   const address = addressOf(url)
   if (address.kind === 'folder')
-    await directories.choose({ path: address.folder, purpose: PURPOSE }, options)
+    await directoriesOf(context).choose({ path: address.folder, purpose: PURPOSE }, options)
 }
 
 /**
@@ -21,7 +21,7 @@ export async function chooseTarget(
  * marker is a repository that the passphrase opens, because many directories have a file `config`.
  */
 export async function openTarget<Opened extends AsyncDisposable>(
-  { directories }: WithDirectories,
+  context: Pick<NodeContext, 'directories'>,
   { url, open }: { readonly url: string; readonly open: () => Promise<Opened> },
   options: AbortOptions,
 ): Promise<Opened> {
@@ -31,6 +31,9 @@ export async function openTarget<Opened extends AsyncDisposable>(
     return true
   }
   if (address.kind === 'folder')
-    await directories.check({ path: address.folder, purpose: PURPOSE, hasMarker }, options)
+    await directoriesOf(context).check(
+      { path: address.folder, purpose: PURPOSE, hasMarker },
+      options,
+    )
   return await open()
 }

@@ -1,7 +1,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { WithDirectories } from '@mycelium/component'
 import { createTestNetwork } from '@mycelium/component/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import { chooseTarget, openTarget } from '../../src/component/target-directory.ts'
@@ -14,7 +13,7 @@ async function start() {
   onTestFinished(() => rmSync(url, { recursive: true }))
   const network = await createTestNetwork({}, { components: [] })
   onTestFinished(() => network[Symbol.asyncDispose]())
-  const context = await network.nodes[0]!.contextWith<WithDirectories>([])
+  const context = await network.nodes[0]!.contextWith([])
   const open = () => openTarget(context, { url, open: () => openRepository(url, INIT) }, {})
   return { url, context, open }
 }

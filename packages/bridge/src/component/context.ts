@@ -1,12 +1,11 @@
 import type { AccessContext } from '@mycelium/access/component'
-import type { Links, NodeContext, StateService, WithDirectories } from '@mycelium/component'
+import type { Links, NodeContext, StateService } from '@mycelium/component'
 import type { GatewayOfNode, NetworkAddressContext, VmsOfNode } from '@mycelium/vms'
 import type { Stores } from './backups/peer-rpc.ts'
 import type { BridgeStore } from './store.ts'
 
 /** The node, with what the components in `needs` provide. */
 export type BridgesDeps = NodeContext &
-  WithDirectories &
   Links &
   StateService &
   GatewayOfNode &

@@ -1,6 +1,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { directoriesOf } from '@mycelium/component'
 import { createTestNetwork } from '@mycelium/component/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import { createStoreFolder } from '../../src/backups/layout.ts'
@@ -45,7 +46,7 @@ it('creates and serves no store in a directory that another machine chose', asyn
 
 it('creates a store in a directory that this node chose', async () => {
   const { context, folder, stores } = await start()
-  await context.directories.choose(directoryOf(NAMED, folder), {})
+  await directoriesOf(context).choose(directoryOf(NAMED, folder), {})
   await stores.create(NAMED, folder, {})
   expect(await stores.status(NAMED, {})).toMatchObject({ folder })
 })

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import type { WithDirectories } from '../../src/directories.ts'
+import { directoriesOf } from '../../src/directories.ts'
 import { KNOWN_DIRECTORIES_MAX, KnownDirectories } from '../../src/host/known-directories.ts'
 import { createTestNetwork } from '../../src/testing.ts'
 
@@ -18,16 +18,24 @@ async function start() {
   const network = await createTestNetwork({}, { components: [], settings })
   onTestFinished(() => network[Symbol.asyncDispose]())
   const node = network.nodes[0]!
-  const contextOf = () => node.contextWith<WithDirectories>([])
+  const contextOf = () => node.contextWith([])
   let context = await contextOf()
   const check = (path: string, { purpose = PURPOSE, hasMarker = async () => false } = {}) =>
-    context.directories.check({ path, purpose, hasMarker }, {})
+    directoriesOf(context).check({ path, purpose, hasMarker }, {})
   const restart = async (): Promise<void> => {
     await node.kill()
     await node.start()
     context = await contextOf()
   }
-  return { home, node, check, restart, data: context.paths.dataFolder, ...context }
+  return {
+    home,
+    node,
+    check,
+    restart,
+    data: context.paths.dataFolder,
+    logger: context.logger,
+    directories: directoriesOf(context),
+  }
 }
 
 const MARKED = { hasMarker: async (): Promise<boolean> => true }

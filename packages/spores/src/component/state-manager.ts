@@ -1,4 +1,4 @@
-import { type Directories, isDrained, type NodeContext } from '@mycelium/component'
+import { directoriesOf, isDrained, type NodeContext } from '@mycelium/component'
 import { authorityIdsOf, createCrypto, type NetworkId, publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
@@ -22,7 +22,6 @@ const POLLS_MAX = 128
 
 /** A node's context, with what the shared state uses of the component `links`. */
 export interface StateContext extends NodeContext {
-  readonly directories: Directories
   readonly links: { readonly watchMachine: WatchMachine }
 }
 
@@ -51,7 +50,8 @@ export class StateManager implements AsyncDisposable {
     const replicas = new KnownReplicas(membership)
     const transports = createPrimaryTransports({ transport })
     this.leaseListener = new LeaseListener(transports.leases)
-    this.keptPlaces = this.#ends.use(new KeptPlaces({ ...deps, network: network.id }))
+    const directories = directoriesOf(deps)
+    this.keptPlaces = this.#ends.use(new KeptPlaces({ ...deps, network: network.id, directories }))
     const crypto = createCrypto()
     const places = () => this.keptPlaces.usable
     this.primary = createPrimary(

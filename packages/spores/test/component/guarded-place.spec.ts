@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { NodeContext, WithDirectories } from '@mycelium/component'
+import type { NodeContext } from '@mycelium/component'
 import { createTestNetwork } from '@mycelium/component/testing'
 import { openPlace } from '@mycelium/places'
 import { expect, it, onTestFinished } from 'vitest'
@@ -10,7 +10,7 @@ import { Races } from '../../src/component/witness/races.ts'
 
 const BYTE = Uint8Array.of(1)
 
-function racesOf(context: NodeContext & WithDirectories): Races {
+function racesOf(context: NodeContext): Races {
   const transport = context.transport('places')
   const races = new Races(context, transport)
   transport.handle((from, bytes) => races.answer(from, bytes))
@@ -24,8 +24,8 @@ async function start() {
   onTestFinished(() => rmSync(url, { recursive: true }))
   const network = await createTestNetwork({}, { components: [], nodes: ['full', 'full'] })
   onTestFinished(() => network[Symbol.asyncDispose]())
-  const one = await network.nodes[0]!.contextWith<WithDirectories>([])
-  const two = await network.nodes[1]!.contextWith<WithDirectories>([])
+  const one = await network.nodes[0]!.contextWith([])
+  const two = await network.nodes[1]!.contextWith([])
   return { url, one, two, ids: network.nodes.map(({ id }) => id) }
 }
 

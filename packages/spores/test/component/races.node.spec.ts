@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { directoriesOf } from '@mycelium/component'
 import { shareKey } from '@mycelium/component/records'
-import type { WithDirectories } from '@mycelium/component'
 import { createTestNetwork } from '@mycelium/component/testing'
 import { createMembership } from '@mycelium/identity'
 import { createMemoryStore } from '@mycelium/identity/testing'
@@ -31,7 +31,7 @@ async function racer() {
     {},
     { components: [], settings: { allowedDirectories: [url] } },
   )
-  const { directories } = await network.nodes[0]!.contextWith<WithDirectories>([])
+  const directories = directoriesOf(await network.nodes[0]!.contextWith([]))
   const races = new Races({ clock, membership, seed, directories }, transport as MessageTransport)
   onTestFinished(async () => {
     await races[Symbol.asyncDispose]()

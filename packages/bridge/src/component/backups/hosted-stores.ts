@@ -2,10 +2,10 @@
 import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import {
+  directoriesOf,
   type NamedDirectory,
   type NodeContext,
   NotReadyError,
-  type WithDirectories,
 } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { AppendOnlyStore } from '../../backups/append-only-store.ts'
@@ -55,7 +55,7 @@ export function directoryOf(named: StoreName, path: string): NamedDirectory {
   return { path, purpose: `the store ${owner}`, hasMarker }
 }
 
-type Deps = NodeContext & WithDirectories & { readonly store: BridgeStore }
+type Deps = NodeContext & { readonly store: BridgeStore }
 
 export class HostedStores implements AsyncDisposable {
   readonly #deps: Deps
@@ -69,7 +69,7 @@ export class HostedStores implements AsyncDisposable {
   /** Prepares a directory, before the store is exported. Rejects if it is refused, or fails. */
   async create(named: StoreName, folder: string | undefined, options: AbortOptions): Promise<void> {
     if (folder !== undefined)
-      await this.#deps.directories.check(directoryOf(named, folder), options)
+      await directoriesOf(this.#deps).check(directoryOf(named, folder), options)
     await createStoreFolder(this.#folderOf(named, folder), ownerOf(named))
   }
 
@@ -117,7 +117,7 @@ export class HostedStores implements AsyncDisposable {
       const policy = () => findStore(deps.store.bridges, named) ?? { sizeBytes: 0 }
       // Any full node can write the record, without having asked this node to create the store.
       const checkAllowed = (): Promise<void> =>
-        deps.directories.check(directoryOf(named, folder), {})
+        directoriesOf(deps).check(directoryOf(named, folder), {})
       const init = { folder, owner, policy, ...(target.folder !== undefined && { checkAllowed }) }
       const store = new AppendOnlyStore(deps.clock, init)
       found = { store, server: new RestServer(deps, store), folder }

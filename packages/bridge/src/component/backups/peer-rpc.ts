@@ -1,13 +1,7 @@
 /** Leads streams and requests from a full node to the node that has a store, or to itself. */
 import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
-import {
-  ForbiddenError,
-  type Links,
-  type NodeContext,
-  NotReadyError,
-  type WithDirectories,
-} from '@mycelium/component'
+import { ForbiddenError, type Links, type NodeContext, NotReadyError } from '@mycelium/component'
 import type { AbortOptions, BulkChannel, MessageTransport, NodeId } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { withTimeout } from '@mycelium/interface/system'
@@ -38,7 +32,7 @@ const encode = (value: object): Uint8Array => Buffer.from(JSON.stringify(value))
 const decode = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
 
 type Request = z.output<typeof request>
-type Deps = Links & NodeContext & WithDirectories & { readonly store: BridgeStore }
+type Deps = Links & NodeContext & { readonly store: BridgeStore }
 
 export class Stores implements AsyncDisposable {
   readonly #deps: Deps

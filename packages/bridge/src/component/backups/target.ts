@@ -1,6 +1,12 @@
 /** A backup store as the target of an export. */
 import { resolve } from 'node:path'
-import { type ActorOptions, ForbiddenError, type InputOf, UsageError } from '@mycelium/component'
+import {
+  type ActorOptions,
+  directoriesOf,
+  ForbiddenError,
+  type InputOf,
+  UsageError,
+} from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { Commands } from '../commands.ts'
 import type { Context } from '../context.ts'
@@ -10,10 +16,11 @@ import { directoryOf, findStore, type StoreName, type StoreTarget } from './host
 
 /** Prepares the directory of a store, and returns its record. An existing one stays where it is. */
 export async function resolveStore(
-  { store, stores, membership, directories }: Context,
+  context: Context,
   { bridge, as: name = BACKUPS, sizeMebibytes, ...wanted }: InputOf<Commands['bridge.export']>,
   options: AbortOptions & ActorOptions,
 ): Promise<StoreTarget> {
+  const { store, stores, membership } = context
   if (sizeMebibytes === undefined)
     throw new UsageError('give the most space that the other side may use, as --size 50G')
   if (wanted.folder !== undefined && options.actor)
@@ -23,7 +30,10 @@ export async function resolveStore(
   const kept = former?.node === node ? former : undefined
   const folder = wanted.folder === undefined ? kept?.folder : resolve(wanted.folder)
   if (wanted.folder !== undefined && node === membership.node)
-    await directories.choose(directoryOf({ bridge, name }, resolve(wanted.folder)), options)
+    await directoriesOf(context).choose(
+      directoryOf({ bridge, name }, resolve(wanted.folder)),
+      options,
+    )
   // A change of the size must not make a new store in the place of an unmounted disk.
   if (kept === undefined || wanted.folder !== undefined || wanted.node !== undefined)
     await stores.ask(node, { type: 'create', bridge, name, folder }, options)

@@ -1,4 +1,4 @@
-import type { NodeContext, WithDirectories } from '@mycelium/component'
+import type { NodeContext } from '@mycelium/component'
 import type { PrimaryState } from '../running.ts'
 
-export type WitnessContext = NodeContext & PrimaryState & WithDirectories
+export type WitnessContext = NodeContext & PrimaryState

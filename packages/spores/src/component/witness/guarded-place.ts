@@ -1,12 +1,12 @@
 /** Applies the node's rule for directories to a witness, whose URL another machine may choose. */
-import type { NodeContext, WithDirectories } from '@mycelium/component'
+import { directoriesOf, type NodeContext } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
 import { type OpenedPlace, openPlace, parsePlaceUrl } from '@mycelium/places'
 import { nodePath } from '../../core/discovery/seed-plan.ts'
 import { RACE_CALL_MS } from './constants.ts'
 
-export type GuardDeps = Pick<NodeContext, 'membership'> & WithDirectories
+export type GuardDeps = Pick<NodeContext, 'membership' | 'directories'>
 
 const PURPOSE = 'a witness'
 /** Matches the directory with the records of a witness voter. */
@@ -29,10 +29,12 @@ export function guardPlace(deps: GuardDeps, place: OpenedPlace): OpenedPlace {
   const guarded = async (path: string, options?: AbortOptions): Promise<OpenedPlace> => {
     records = RECORDS.exec(path)?.[0] ?? records
     options?.signal?.throwIfAborted()
-    checking ??= deps.directories.check(named, closed).catch((error: unknown) => {
-      checking = undefined
-      throw error
-    })
+    checking ??= directoriesOf(deps)
+      .check(named, closed)
+      .catch((error: unknown) => {
+        checking = undefined
+        throw error
+      })
     await unlessAborted(checking, options?.signal)
     return place
   }
@@ -75,7 +77,7 @@ export async function withMarker<Result>(
 ): Promise<Result> {
   const address = parsePlaceUrl(url)
   if (address.kind !== 'folder') return await test()
-  await deps.directories.choose({ path: address.folder, purpose: PURPOSE }, options)
+  await directoriesOf(deps).choose({ path: address.folder, purpose: PURPOSE }, options)
   await using place = openPlace(url, { timeoutMs: RACE_CALL_MS })
   const marker = markerOf(deps)
   let isNew = false
