@@ -27,3 +27,10 @@ export const CODE_OF_UNCODED = 'ERR_NODE_FAILED'
  * running unsupervised.
  */
 export const PARENT_POLL_MS = 250
+
+/** The advice for each kind of disk failure. */
+export const OF_DISKS = {
+  full: 'make room on the disk',
+  'read-only': 'mount the disk for writing (dmesg tells whether errors have made it read-only)',
+  broken: 'check the disk (dmesg tells what fails)',
+} as const

@@ -11,6 +11,7 @@ export {
 } from './core/node-names.ts'
 export {
   brokenRules,
+  placementFindings,
   changeRules,
   compareVerdicts,
   describeRules,
@@ -35,7 +36,6 @@ export type {
 } from './core/placer.ts'
 export {
   DEFAULT_PORTS,
-  failingConnectionFault,
   firewallPortsOf,
   formatPorts,
   parsePortRange,
@@ -44,7 +44,6 @@ export {
   type PortUse,
   portUsesOf,
   RANGE_PORTS_MAX,
-  takenPortWarning,
 } from './core/ports.ts'
 export type { ServiceReport, ServiceState } from './core/survey.ts'
 export {
@@ -69,6 +68,9 @@ export {
   type Finding,
   type FindingKind,
   type Findings,
+  splitRemedy,
+  type StatusWarning,
   type Severity,
 } from './core/findings.ts'
+export { SHARED_FINDINGS } from './core/shared/findings.ts'
 export { type KnownSecret, summarizeSecrets } from './core/known-secrets.ts'

@@ -1,18 +1,12 @@
 /** Adds advice to error messages, for failing disks and damaged files in the data directory. */
-import { type DiskRefusal, diskRefusalOf } from '@mycelium/disk'
+import { diskRefusalOf } from '@mycelium/disk'
+import { OF_DISKS } from './constants.ts'
 
 /**
  * Returns advice for an error. It goes by the error's code, because a client of the daemon does not
  * load the error's class.
  */
 export type RemedyOf = (error: Error & { readonly path?: string }) => string | undefined
-
-/** The advice for each kind of disk failure. */
-export const OF_DISKS: Readonly<Record<DiskRefusal['kind'], string>> = {
-  full: 'make room on the disk',
-  'read-only': 'mount the disk for writing (dmesg tells whether errors have made it read-only)',
-  broken: 'check the disk (dmesg tells what fails)',
-}
 
 /**
  * Returns an error's message, followed by the disk error and the advice where they are known.

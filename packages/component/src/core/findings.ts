@@ -6,7 +6,10 @@
  */
 export type Severity = 'critical' | 'warning' | 'advice'
 
-/** One kind of finding. Its texts may have placeholders such as `{name}`. */
+/** A text with placeholders such as `{name}`. A long one is a list, which is joined by spaces. */
+type Template = string | readonly string[]
+
+/** One kind of finding. */
 export interface FindingKind {
   /**
    * `machine`: it is about the machine that reports it, and all members show it after that node's
@@ -15,9 +18,9 @@ export interface FindingKind {
   readonly scope: 'machine' | 'network'
   readonly severity: Severity
   /** What is wrong, without a capital letter or a full stop. */
-  readonly message: string
-  /** What to do. A value that ends with ". To do: " and a remedy replaces it. */
-  readonly fix: string
+  readonly message: Template
+  /** What to do. If the value of `{why}` ends with ". To do: " and a remedy, that replaces it. */
+  readonly fix: Template
   /** The placeholder that tells findings of this kind apart, so that each has its own alert. */
   readonly subject?: string
   /**
@@ -44,9 +47,23 @@ export interface Finding {
   readonly kind: FindingKind
 }
 
+/** A finding as `status` has it. */
+export interface StatusWarning {
+  readonly name: string
+  readonly message: string
+  readonly fix: string
+  /** The member that reports this fault of its own machine. */
+  readonly node?: string | undefined
+  readonly subject?: string | undefined
+  readonly isAdvice?: boolean | undefined
+  readonly isCritical?: boolean | undefined
+}
+
 type PlaceholdersOf<Text> = Text extends `${string}{${infer Name}}${infer Rest}`
   ? Name | PlaceholdersOf<Rest>
-  : never
+  : Text extends readonly (infer Part)[]
+    ? PlaceholdersOf<Part>
+    : never
 
 type NamesOf<Kind extends FindingKind> =
   | PlaceholdersOf<Kind['message'] | Kind['fix']>
@@ -77,16 +94,20 @@ export function defineFindings<const Kinds extends Readonly<Record<string, Findi
   return Object.fromEntries(makers) as Findings<Kinds>
 }
 
+/** Separates a text into its cause and the remedy with which it may end. */
+export function splitRemedy(text: string): [cause: string, remedy?: string] {
+  const at = text.indexOf(TO_DO)
+  return at < 0 ? [text] : [text.slice(0, at), text.slice(at + TO_DO.length)]
+}
+
 function createFinding(name: string, kind: FindingKind, values: Values): Finding {
-  const fill = (text: string, valueOf: (value: string) => string): string =>
-    text.replaceAll(/\{(\w+)\}/g, (_, key: string) => valueOf(String(values[key])))
-  let remedy: string | undefined
-  const message = fill(kind.message, (value) => {
-    const at = value.indexOf(TO_DO)
-    if (at < 0) return value
-    remedy = value.slice(at + TO_DO.length)
-    return value.slice(0, at)
-  })
+  const [why, remedy] = splitRemedy(String(values['why']))
+  const fill = (template: Template): string =>
+    [template]
+      .flat()
+      .join(' ')
+      .replaceAll(/\{(\w+)\}/g, (_, key: string) => (key === 'why' ? why : String(values[key])))
+      .trimEnd()
   const subject = kind.subject === undefined ? {} : { subject: String(values[kind.subject]) }
-  return { name, message, fix: remedy ?? fill(kind.fix, String), ...subject, kind }
+  return { name, message: fill(kind.message), fix: remedy ?? fill(kind.fix), ...subject, kind }
 }

@@ -1,5 +1,7 @@
 /** The rules that say on which machines a VM or a volume may be, and should be. Pure. */
 import { UsageError } from '../errors.ts'
+import type { Finding } from './findings.ts'
+import { SHARED_FINDINGS } from './shared/findings.ts'
 
 /** The most labels of a node, and the most terms in each list of rules. */
 export const LABELS_MAX = 16
@@ -118,26 +120,29 @@ export interface RuledWork {
   readonly nodes: readonly string[]
 }
 
-/** Returns a warning for each node that breaks `require`, and each label that no node has. */
+/** Returns the texts of {@link placementFindings}. */
 export function brokenRules(
   { subject, rules, nodes }: RuledWork,
   labels: NodeLabels,
 ): { readonly name: string; readonly message: string; readonly fix: string }[] {
+  return placementFindings({ subject, rules, nodes }, labels).map(({ kind: _, ...texts }) => texts)
+}
+
+/** Returns a finding for each node that breaks `require`, and each label that no node has. */
+export function placementFindings(
+  { subject: what, rules, nodes }: RuledWork,
+  labels: NodeLabels,
+): Finding[] {
   if (rules === undefined) return []
   const existing = new Set([...labels.values()].flat())
   const unknown = KINDS.flatMap((kind) =>
     (rules[kind] ?? [])
       .filter((term) => !isNodeId(term) && !existing.has(term))
-      .map((label) => ({
-        name: 'placement',
-        message: `${subject} has --${kind} ${label}, but no machine has that label`,
-        fix: `mycelium node set NODE --label ${label}, or change the rule`,
-      })),
+      .map((label) => SHARED_FINDINGS['unknown-label']({ what, rule: kind, label })),
   )
   const misplaced = nodes.flatMap((node) => {
     const { unmet } = judgeNode(rules, { node, labels: labels.get(node) })
-    const message = `${subject} is on ${node}, but ${unmet}`
-    return unmet === undefined ? [] : { name: 'placement', message, fix: 'mycelium rebalance' }
+    return unmet === undefined ? [] : SHARED_FINDINGS.misplaced({ what, node, unmet })
   })
   // Nothing can be moved while no machine has a required label.
   const isHopeless = rules.require?.some((term) => !isNodeId(term) && !existing.has(term))

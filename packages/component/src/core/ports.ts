@@ -107,35 +107,3 @@ export function firewallPortsOf(uses: readonly PortUse[]): Ports[] {
 export function formatPorts({ protocol, first, last }: Ports, dash = '-'): string {
   return `${first}${first === last ? '' : `${dash}${last}`}/${protocol}`
 }
-
-/** Returns the warning of a listener that has fallen back to a free port. */
-export function takenPortWarning(
-  setting: string,
-  { wanted, port }: { readonly wanted: number | string; readonly port: number },
-): Readonly<Record<'name' | 'subject' | 'message' | 'fix', string>> & { readonly isAdvice: true } {
-  return {
-    name: 'port-taken',
-    subject: setting,
-    message:
-      `${setting} ${wanted} is taken, so this node uses port ${port}, ` +
-      'which a firewall may block',
-    fix: `set another ${setting}, or end what uses it and restart the node`,
-    // Nothing is broken without a firewall. With one, the failing connections are a fault.
-    isAdvice: true,
-  }
-}
-
-/**
- * Returns the finding for a connection that keeps failing.
- * @param what - the subject of the sentence, such as `its daemon`
- */
-export function failingConnectionFault(
-  what: string,
-  { node, port, addresses }: { node: string; port: number; addresses: readonly string[] },
-): Readonly<Record<'name' | 'message' | 'fix', string>> {
-  return {
-    name: 'connection-fails',
-    message: `${what} cannot connect to ${node} at ${addresses.join(' or ')}`,
-    fix: `open TCP port ${port} in the firewall of ${node}; mycelium doctor tests all ports`,
-  }
-}

@@ -25,9 +25,15 @@ import type {
 import type { Judge, Trust } from '../trust.ts'
 import type { NodeCommand } from './checked-command.ts'
 import { ComponentSlot, type SlotDeps } from './component-slot.ts'
-import { FailedChecks } from './failed-checks.ts'
+import { FINDINGS } from './findings.ts'
 import { renderMetrics } from './metrics.ts'
-import { isFault, type ShownFinding, ShownFindings, withoutKind } from './shown-findings.ts'
+import {
+  isFault,
+  type ShownFinding,
+  ShownFindings,
+  withoutEffects,
+  withoutKind,
+} from './shown-findings.ts'
 import { type JudgeSource, trustBy } from './trust.ts'
 
 /** How long an unused component keeps running. Commands tend to come in bursts. */
@@ -38,6 +44,8 @@ export const LINGER_MS = 60_000
 export const RETRY_MS = 5_000
 /** How often components are polled. It bounds the delay until their offers are published. */
 const POLL_INTERVAL_MS = 500
+
+type OwnFindings = NonNullable<RunningComponent['findings']>
 
 /** Runs the components of a daemon. It starts them on demand and stops them when they are idle. */
 export class ComponentHost implements AsyncDisposable, JudgeSource {
@@ -68,12 +76,18 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   #slots: ComponentSlot[] = []
   /** Resolves when the node listens. Commands wait for it. */
   readonly #begun = Promise.withResolvers<void>()
-  readonly #failedChecks = new FailedChecks()
+  readonly #ownFindings: OwnFindings
   readonly #findings = new ShownFindings()
   #isStopped = false
   #cancel = (): void => {}
 
-  constructor(deps: Defaulted<SlotDeps>, components: readonly Component[]) {
+  /** @param ownFindings - returns the findings of the node itself, which come first */
+  constructor(
+    deps: Defaulted<SlotDeps>,
+    components: readonly Component[],
+    ownFindings: OwnFindings = () => [],
+  ) {
+    this.#ownFindings = ownFindings
     this.#deps = withClock(deps)
     for (const component of components) {
       const needs = this.#slots.filter((one) => component.needs?.includes(one.component.name))
@@ -227,21 +241,13 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     return [...checks, ...slots.flatMap(({ faults }) => [...faults.values()])]
   }
 
-  /**
-   * Returns the faults that components report, and one for each needed component that cannot start.
-   */
+  /** Returns the faults of this machine. Call it once a second, which also times the delays. */
   faults(): readonly Fault[] {
-    const others = this.#slots.flatMap((slot) => {
-      const { component, failure, hasRecords } = slot
-      if (!failure || !hasRecords)
-        return this.#callHook(slot, 'faults', (one) => one.faults?.()) ?? []
-      const [cause, fix = 'read the log of that node'] = withRemedy(failure.error).split(
-        '. To do: ',
-      )
-      const message = `the component ${component.name} failed to start: ${cause}`
-      return { name: 'component-failed', message, fix }
-    })
-    return [...this.#shown({ isPoll: true }).filter(isFault).map(withoutKind), ...others]
+    const declared = this.#shown({ isPoll: true }).filter(isFault).map(withoutKind)
+    const others = this.#slots.flatMap(
+      (slot) => this.#callHook(slot, 'faults', (one) => one.faults?.()) ?? [],
+    )
+    return withoutEffects([...declared, ...others])
   }
 
   /** Returns what this node finds about the network, and its advice. */
@@ -251,16 +257,20 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   }
 
   #shown(asked: { readonly isPoll: boolean }): Finding[] {
-    const reported = this.#slots.flatMap(
-      (slot) => this.#callHook(slot, 'findings', (one) => one.findings?.(asked)) ?? [],
-    )
-    return this.#findings.select(reported, this.#deps.clock.now())
-  }
-
-  /** Returns a fault for each check that keeps failing. A lost majority is no machine's fault. */
-  faultsOfChecks(): readonly Fault[] {
-    const slots = this.#local.filter(({ running }) => running && !running.management)
-    return this.#failedChecks.faultsOf(this.checks(slots), this.#deps.clock.now())
+    const reported = this.#slots.flatMap((slot) => {
+      const { component, failure, hasRecords } = slot
+      if (!failure || !hasRecords)
+        return this.#callHook(slot, 'findings', (one) => one.findings?.(asked)) ?? []
+      const why = withRemedy(failure.error)
+      return FINDINGS['component-failed']({ component: component.name, why })
+    })
+    // A lost majority is no machine's fault.
+    const checked = this.#local.filter(({ running }) => running && !running.management)
+    const failing = this.checks(checked)
+      .filter(({ ok }) => !ok)
+      .map(({ name, message }) => FINDINGS['check-failed']({ check: name, why: message }))
+    const all = [...this.#ownFindings(asked), ...reported, ...failing]
+    return this.#findings.select(all, this.#deps.clock.now())
   }
 
   metrics(): readonly Metric[] {

@@ -1,8 +1,9 @@
 import type { MonotonicMs } from '@mycelium/interface'
 import type { Finding } from '../core/findings.ts'
+import { isDiskFault } from '../disk-faults.ts'
 import type { Fault } from '../running-component.ts'
 
-/** A finding as `status` has it. */
+/** A finding without its kind. */
 export type ShownFinding = Fault & { readonly isAdvice?: boolean }
 
 /** Decides which of the reported findings show: those that have lasted, and have no known cause. */
@@ -30,6 +31,13 @@ export function isFault({ kind }: Finding): boolean {
 export function withoutKind({ kind: { severity }, ...finding }: Finding): ShownFinding {
   if (severity === 'warning') return finding
   return { ...finding, ...(severity === 'advice' ? { isAdvice: true } : { isCritical: true }) }
+}
+
+/** Keeps only the first fault of the data disk, and failed checks only if nothing explains them. */
+export function withoutEffects(faults: readonly Fault[]): readonly Fault[] {
+  const causes = faults.filter(({ name }) => name !== 'check-failed')
+  const ofDisk = causes.find(isDiskFault)
+  return causes.length === 0 ? faults : causes.filter((one) => one === ofDisk || !isDiskFault(one))
 }
 
 function keyOf({ name, subject = '' }: Finding): string {

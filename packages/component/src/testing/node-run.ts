@@ -116,7 +116,7 @@ export class NodeRun implements AsyncDisposable {
   }
 
   problems(): readonly Fault[] {
-    return [...this.#host.faults(), ...this.#host.faultsOfChecks(), ...this.#host.warnings()]
+    return [...this.#host.faults(), ...this.#host.warnings()]
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -155,7 +155,10 @@ export class NodeRun implements AsyncDisposable {
       transport: (protocol, init) => this.connection.transport(name, protocol, init),
       members: () => this.#members(),
       isSelfRevoked: isRevoked,
-      warnings: () => [...this.problems()],
+      warnings: () => [
+        ...this.#host.faults().map((fault) => ({ ...fault, node })),
+        ...this.#host.warnings(),
+      ],
       call: (...args) => this.call(...args),
       auditRefusal: (...args) => this.#refusals.append(...args),
       declaredSecrets: () => this.#host.declaredSecrets(),

@@ -1,6 +1,7 @@
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished } from 'vitest'
-import { defineComponent, defineFindings, type Finding } from '../../src/index.ts'
+import { SHARED_FINDINGS } from '../../src/core.ts'
+import { type Check, defineComponent, defineFindings, type Finding } from '../../src/index.ts'
 import { createTestNetwork } from '../../src/testing.ts'
 
 const FINDINGS = defineFindings({
@@ -18,7 +19,8 @@ const off = (lamp: string, why = 'unknown'): Finding => FINDINGS['lamp-off']({ l
 async function createNode() {
   const clock = createVirtualClock()
   const reported: Finding[] = []
-  const running = { handlers: {}, findings: () => reported }
+  const checks: Check[] = []
+  const running = { handlers: {}, findings: () => reported, checks: () => checks }
   const lamps = defineComponent({
     name: 'lamps',
     starts: 'always',
@@ -32,7 +34,7 @@ async function createNode() {
     await clock.advance(forMs)
     return node!.problems()
   }
-  return { report }
+  return { report, checks }
 }
 
 it('fills the texts, and takes the remedy of a cause that has one', () => {
@@ -68,4 +70,33 @@ it('hides an effect while its cause shows', async () => {
     { name: 'no-power' },
   ])
   expect(await report(0, off('a'))).toMatchObject([{ name: 'lamp-off' }])
+})
+
+it('joins a long text, and takes a remedy from no other value than the cause', () => {
+  const { long } = defineFindings({
+    long: { scope: 'network', severity: 'advice', message: ['{one} and', '{other}'], fix: 'wait' },
+  })
+  expect(long({ one: 'a. To do: b', other: 1 })).toMatchObject({
+    message: 'a. To do: b and 1',
+    fix: 'wait',
+  })
+})
+
+it('a check is a fault once it has failed for 10 s, unless another fault explains it', async () => {
+  const { report, checks } = await createNode()
+  const check = (forMs: number, ok: boolean, ...findings: Finding[]) => {
+    checks[0] = { name: 'etcd', ok, message: 'the port is taken. To do: free it' }
+    return report(forMs, ...findings)
+  }
+  for (const ok of [false, true, false]) expect(await check(9_000, ok)).toEqual([])
+  expect(await check(3_000, false)).toEqual([
+    { name: 'check-failed', subject: 'etcd', message: 'etcd: the port is taken', fix: 'free it' },
+  ])
+  expect(await check(0, false, FINDINGS['no-power']())).toMatchObject([{ name: 'no-power' }])
+})
+
+it('shows only the first fault of the data disk', async () => {
+  const { report } = await createNode()
+  const all = [SHARED_FINDINGS['data-disk-hung'](), SHARED_FINDINGS['data-disk-full']()]
+  expect(await report(0, ...all)).toMatchObject([{ name: 'data-disk-hung' }])
 })
