@@ -2,6 +2,7 @@
 import {
   type Check,
   type ComponentStatus,
+  type Finding,
   type MemberStatus,
   type NodeStatus,
   type NodeTypeName,
@@ -161,12 +162,18 @@ export class DaemonView {
     }
   }
 
+  /** Returns the findings of the node itself. */
+  findings({ isPoll }: { readonly isPoll: boolean }): readonly Finding[] {
+    if (!this.#node.running) return []
+    const { disk, warnings } = this.#node.running
+    return [disk.fault ?? [], isPoll ? [] : warnings.all].flat()
+  }
+
   warnings(
     statuses: readonly ComponentStatus[] = this.#here.components.statuses(),
   ): NonNullable<NodeStatus['warnings']> {
     return [
       ...this.#here.faults.all.map((one) => ({ ...one, message: `${one.node}: ${one.message}` })),
-      ...this.#here.warnings.all,
       ...this.#here.components.warnings(statuses),
     ]
   }

@@ -7,7 +7,6 @@ import {
   AlreadyRunningError,
   type Component,
   type Fault,
-  isDiskFault,
   type NodeContext,
   type NodeStatus,
   type NodeTypeName,
@@ -145,15 +144,6 @@ function groupOf(name: string): { readonly groupId?: number } {
   }
 }
 
-/** Returns this machine's faults. Only the first fault of the data directory's disk is included. */
-function ownFaults({ fault }: DiskWatch, components: ComponentHost): readonly Fault[] {
-  const all = [...(fault ? [fault] : []), ...components.faults()]
-  const ofDisk = all.find(isDiskFault)
-  const ofChecks = components.faultsOfChecks()
-  // A failed check is mostly the effect of another fault, if there is one.
-  return all.length === 0 ? ofChecks : all.filter((one) => one === ofDisk || !isDiskFault(one))
-}
-
 class RunningNode implements AsyncDisposable, ViewedNode {
   readonly #deps: DaemonDeps
   readonly init: DaemonInit
@@ -256,7 +246,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     const bootstrap = this.#ends.use(await this.#makeBootstrap(parts, fabric, components))
     const warnings = new WarningWatch({ clock, logger, fabric, membership })
     const disk = this.#ends.use(new DiskWatch(paths.dataFolder))
-    const own = (): readonly Fault[] => ownFaults(disk, components)
+    const own = (): readonly Fault[] => components.faults()
     const transport = fabric.transport('faults')
     const faults = this.#ends.use(new FaultExchange({ clock, logger, transport, own, history }))
     this.running = { parts, bootstrap, warnings, fabric, components, disk, faults, codes, history }
@@ -347,6 +337,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     const host: ComponentHost = new ComponentHost(
       { ...deps, contextOf, config, isSelfRevoked: () => this.isRevoked },
       composition.components,
+      (asked) => this.view.findings(asked),
     )
     return host
   }

@@ -4,8 +4,10 @@
  */
 import { open, statfs, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
-import { diskFault, type DiskFaultKind, type Fault } from '@mycelium/component'
+import type { DiskFaultKind, Finding } from '@mycelium/component'
+import { SHARED_FINDINGS } from '@mycelium/component/core'
 import { diskRefusalOf } from '@mycelium/disk'
+import { FINDINGS } from './core/findings.ts'
 
 /** The disk is timed in ticks, so that a pause of this process does not count against it. */
 const TICK_MS = 1_000
@@ -16,22 +18,16 @@ const HUNG_TICKS = 10
 const FREE_BYTES_MIN = 2 ** 20
 /** A disk is nearly full with less than this share and this amount free. */
 const NEARLY_FULL = { share: 0.1, bytes: 5 * 2 ** 30 }
-/** This is no fault of the disk yet, so the node keeps its vote and its replicas. */
-const NEARLY_FULL_FAULT: Fault = {
-  name: 'disk-nearly-full',
-  message: 'the disk of the data directory is more than 90 % full',
-  fix: diskFault('full').fix,
-}
 /** `status` waits this long for a new check. */
 const REFRESH_MS_MAX = 100
 
-type Finding = DiskFaultKind | 'nearly-full' | undefined
+type Found = DiskFaultKind | 'nearly-full' | undefined
 
 /** Checks a data directory every few seconds, one check at a time. */
 export class DiskWatch implements Disposable {
   readonly #folder: string
   readonly #timer = setInterval(() => this.#tick(), TICK_MS).unref()
-  #found: Finding
+  #found: Found
   #checking: Promise<void> | undefined
   /** The number of ticks since the last check began. */
   #ticks = 1
@@ -45,9 +41,9 @@ export class DiskWatch implements Disposable {
     return this.#found === 'nearly-full' ? undefined : this.#found
   }
 
-  get fault(): Fault | undefined {
-    if (this.kind) return diskFault(this.kind)
-    return this.#found && NEARLY_FULL_FAULT
+  get fault(): Finding | undefined {
+    if (this.kind) return SHARED_FINDINGS[`data-disk-${this.kind}`]()
+    return this.#found && FINDINGS['disk-nearly-full']()
   }
 
   /** Checks now, at most once a tick, and waits a moment for the result. */
@@ -78,7 +74,7 @@ export class DiskWatch implements Disposable {
 }
 
 /** Never rejects. It does not settle while the disk hangs. */
-async function checkDisk(folder: string): Promise<Finding> {
+async function checkDisk(folder: string): Promise<Found> {
   try {
     await using key = await open(join(folder, 'identity', 'node-key'), 'r')
     // Linux takes write access to the file system before it looks the name up (`do_unlinkat` in

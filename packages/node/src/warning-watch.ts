@@ -1,3 +1,4 @@
+import type { Finding } from '@mycelium/component'
 import type { Fabric, TwinsFound } from '@mycelium/fabric'
 import { type Membership, recoveryOf } from '@mycelium/identity'
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
@@ -7,7 +8,6 @@ import {
   clockStepWarning,
   clockWarning,
   twinsWarning,
-  type Warning,
 } from './core/warnings.ts'
 
 /**
@@ -26,10 +26,10 @@ export interface WarningWatchDeps {
 /** Tracks and logs the warnings of a running node. */
 export class WarningWatch {
   /** Set if this node has disconnected because an older node has the same identity. */
-  yielded: Warning | undefined
+  yielded: Finding | undefined
   readonly #deps: WarningWatchDeps
   /** The duplicate identity warnings, at most one per member. */
-  readonly #twins = new Map<NodeId, { readonly warning: Warning; readonly until: MonotonicMs }>()
+  readonly #twins = new Map<NodeId, { readonly warning: Finding; readonly until: MonotonicMs }>()
   readonly #lockout = new Lockout()
   #logged: ReadonlySet<string> = new Set()
 
@@ -42,7 +42,7 @@ export class WarningWatch {
   }
 
   /** Set if the other members will not admit this node again without a new token. */
-  get lockout(): Warning | undefined {
+  get lockout(): Finding | undefined {
     const { clock, fabric, membership } = this.#deps
     const own = membership.status().network?.certificate
     if (fabric.peers.length > 0) this.#lockout.connected(clock.now())
@@ -51,28 +51,25 @@ export class WarningWatch {
   }
 
   /** The clock or certificate time problem that may keep members from connecting, if any. */
-  get timeWarning(): Warning | undefined {
+  get timeWarning(): Finding | undefined {
     const { clock, fabric, membership } = this.#deps
     const own = membership.status().network?.certificate
     const unixMs = clock.unixMs()
     return clockWarning(fabric.clocks, unixMs) ?? (own && certificateWarning(own, unixMs))
   }
 
-  get all(): Warning[] {
+  get all(): Finding[] {
     const { clock, fabric } = this.#deps
     const now = clock.now()
     const twins = [...this.#twins.values()].filter(({ until }) => now < until)
     const grave = this.timeWarning ?? this.lockout
-    const all = [
-      ...twins.map(({ warning }) => warning),
-      grave ?? clockStepWarning(fabric.clocks, clock.unixMs()),
-    ]
+    const all = [...twins.map(({ warning }) => warning), grave ?? clockStepWarning(fabric.clocks)]
     return all.filter((warning) => warning !== undefined)
   }
 
   /** Logs new warnings. Time warnings are compared by name, because their figures keep changing. */
   logNew(): void {
-    const keyOf = ({ name, message }: Warning): string => (name === 'identity' ? message : name)
+    const keyOf = ({ name, message }: Finding): string => (name === 'identity' ? message : name)
     const { all } = this
     for (const { message, fix } of all.filter((one) => !this.#logged.has(keyOf(one)))) {
       this.#deps.logger.log('warn', message, { fix })

@@ -1,6 +1,7 @@
 /** Detects that a node has been off for so long that only `mycelium rejoin` can readmit it. */
+import type { Finding } from '@mycelium/component/core'
 import type { MonotonicMs } from '@mycelium/interface'
-import type { Warning } from './warnings.ts'
+import { FINDINGS } from './findings.ts'
 
 /** How long a refusal must stand. It leaves time to fetch the new keys from a witness. */
 const REFUSED_MS_MIN = 15_000
@@ -38,21 +39,13 @@ export class Lockout {
     this.#refused = { since: this.#refusedSince(now) ?? now, last: now }
   }
 
-  warning(own: OwnCertificate, now: MonotonicMs): Warning | undefined {
+  warning(own: OwnCertificate, now: MonotonicMs): Finding | undefined {
     if (now - this.#connectedAt < RECENTLY_CONNECTED_MS) return undefined
     const type = TOKEN_TYPES[own.nodeType] ?? own.nodeType
-    const token = ['mycelium token create --type', type, ...own.roles.map((one) => `--role ${one}`)]
-    const fix = `run mycelium rejoin --token-file FILE here, with the output of ${token.join(' ')}`
-    if (own.isPastRenewal) {
-      const message = 'the certificate of this node expired more than 30 days ago'
-      return { name: 'membership', message, fix: `${fix} on a full node` }
-    }
+    const options = [`--type ${type}`, ...own.roles.map((one) => `--role ${one}`)].join(' ')
+    if (own.isPastRenewal) return FINDINGS['past-renewal']({ options })
     if (now - (this.#refusedSince(now) ?? now) < REFUSED_MS_MIN) return undefined
-    return {
-      name: 'membership',
-      message: 'other members refuse the keys of this node',
-      fix: `if it was off during a key rotation, ${fix} on a full node that stayed on`,
-    }
+    return FINDINGS['keys-refused']({ options })
   }
 
   #refusedSince(now: MonotonicMs): MonotonicMs | undefined {

@@ -1,11 +1,6 @@
-/** A problem that an operator must fix, such as clock skew or a duplicate identity. */
-
-export interface Warning {
-  readonly name: 'clock' | 'certificate' | 'identity' | 'membership'
-  readonly message: string
-  /** What to do. */
-  readonly fix: string
-}
+/** Finds what an operator must fix about a node's clock, certificate or identity. */
+import type { Finding } from '@mycelium/component/core'
+import { FINDINGS } from './findings.ts'
 
 interface ComparedClock {
   readonly peer: string
@@ -38,10 +33,7 @@ const UNITS = [
   [60_000, 'minutes'],
 ] as const
 
-const SET_CLOCK = 'sudo timedatectl set-ntp true'
-const REJOIN = 'stop the node, move its data directory away, and join with a new token'
-
-export const sentenceOf = ({ message, fix }: Warning): string => `${message}: ${fix}`
+export const sentenceOf = ({ message, fix }: Finding): string => `${message}: ${fix}`
 
 export const isOff = (aheadMs: number): boolean => Math.abs(aheadMs) >= CLOCK_OFF_MS_MIN
 
@@ -50,36 +42,36 @@ export function differenceOf(aheadMs: number): string {
   return `${spanOf(Math.abs(aheadMs))} ${aheadMs < 0 ? 'behind' : 'ahead of'}`
 }
 
-/**
- * Returns a clock skew warning. It blames this machine if it differs from most peers, else a peer.
- * A clock counts only if it is off by `offMsMin` whatever the error of its measurement.
- */
+/** Returns a warning about clocks that differ enough to keep nodes from connecting. */
 export function clockWarning(
   clocks: readonly ComparedClock[],
   unixMs: number,
-  offMsMin: number = CLOCK_OFF_MS_MIN,
-): Warning | undefined {
+): Finding | undefined {
+  const skew = skewOf(clocks, CLOCK_OFF_MS_MIN)
+  return skew && FINDINGS.clock({ ...skew, time: timeOf(unixMs) })
+}
+
+/** Returns a warning about clocks that differ too little for that. */
+export function clockStepWarning(clocks: readonly ComparedClock[]): Finding | undefined {
+  const skew = skewOf(clocks, CLOCK_STEP_MS_MIN)
+  return skew && FINDINGS['clock-step'](skew)
+}
+
+/**
+ * Describes a clock skew. It blames this machine if it differs from most peers, else a peer. A
+ * clock counts only if it is off by `offMsMin` whatever the error of its measurement.
+ */
+function skewOf(
+  clocks: readonly ComparedClock[],
+  offMsMin: number,
+): Record<'one' | 'difference' | 'other' | 'more', string> | undefined {
   const off = clocks.filter(({ aheadMs, errorMs = 0 }) => Math.abs(aheadMs) - errorMs >= offMsMin)
   if (off[0] === undefined) return undefined
   const { peer, aheadMs } = off[0]
-  const first =
-    2 * off.length > clocks.length
-      ? `the clock of this machine is ${differenceOf(-aheadMs)} that of ${peer}`
-      : `the clock of ${peer} is ${differenceOf(aheadMs)} that of this machine`
   const more = off.length > 1 ? ` (${off.length} of ${clocks.length} members differ)` : ''
-  const fix = `it is ${timeOf(unixMs)} here; on the machine that is wrong, run ${SET_CLOCK}`
-  return { name: 'clock', message: first + more, fix }
-}
-
-/** Returns a warning about clocks that differ too little to keep nodes from connecting. */
-export function clockStepWarning(
-  clocks: readonly ComparedClock[],
-  unixMs: number,
-): Warning | undefined {
-  const warning = clockWarning(clocks, unixMs, CLOCK_STEP_MS_MIN)
-  if (warning === undefined) return undefined
-  const message = `${warning.message}, so a guest's clock would jump in a takeover`
-  return { ...warning, message, fix: `on both machines, run ${SET_CLOCK}` }
+  return 2 * off.length > clocks.length
+    ? { one: 'this machine', difference: differenceOf(-aheadMs), other: peer, more }
+    : { one: peer, difference: differenceOf(aheadMs), other: 'this machine', more }
 }
 
 /**
@@ -88,16 +80,10 @@ export function clockStepWarning(
 export function certificateWarning(
   { notBefore }: { readonly notBefore: number },
   unixMs: number,
-): Warning | undefined {
+): Finding | undefined {
   const earlyMs = notBefore * 1_000 - unixMs
   if (earlyMs <= 2 * CLOCK_OFF_MS_MIN) return undefined
-  return {
-    name: 'certificate',
-    message: `the certificate of this node only becomes valid in ${spanOf(earlyMs)}`,
-    fix:
-      `if it is not ${timeOf(unixMs)}, run ${SET_CLOCK}; otherwise an authority replaces it once ` +
-      `one is reachable, if it is at most 30 days early; beyond that, ${REJOIN}`,
-  }
+  return FINDINGS.certificate({ span: spanOf(earlyMs), time: timeOf(unixMs) })
 }
 
 /** Returns the warning for two machines that use the same node identity. */
@@ -107,20 +93,10 @@ export function twinsWarning({
   role,
   olderHost,
   youngerHost,
-}: DuplicateIdentity): Warning {
-  const [older, younger] = [olderHost, youngerHost].map((host) => (host ? ` (${host})` : ''))
-  const messages = {
-    witness:
-      `two machines have the identity of ${node}; the one that started first${older} continues, ` +
-      `and the other${younger} is excluded`,
-    older:
-      `another machine${younger} has the identity of this node, according to ${witness}; ` +
-      'it started later and is excluded',
-    younger:
-      `another machine${older} has the identity of this node and started first, so this one ` +
-      'is excluded until it is restarted',
-  }
-  return { name: 'identity', message: messages[role], fix: `on the cloned machine, ${REJOIN}` }
+}: DuplicateIdentity): Finding {
+  const noteOf = (host?: string): string => (host ? ` (${host})` : '')
+  const values = { node, witness, older: noteOf(olderHost), younger: noteOf(youngerHost) }
+  return FINDINGS[`twin-${role}`](values)
 }
 
 /**

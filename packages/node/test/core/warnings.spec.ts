@@ -34,7 +34,7 @@ it('names the clock that differs from the majority', () => {
 
 it('warns of a second of difference only if the measurement cannot explain it', () => {
   const stepOf = (aheadMs: number, errorMs: number): string | undefined =>
-    clockStepWarning([{ peer: 'ann', aheadMs, errorMs }], 0)?.message
+    clockStepWarning([{ peer: 'ann', aheadMs, errorMs }])?.message
   expect(stepOf(-1_200, 200)).toBe(
     'the clock of this machine is 1.2 seconds ahead of that of ann, ' +
       "so a guest's clock would jump in a takeover",
