@@ -3,7 +3,7 @@ import {
   ADDRESSES_HEADER,
   ADDRESSES_MAX,
   type Authenticate,
-  type Fault,
+  type Finding,
   isFullNode,
   isReachable,
   type KnownOffer,
@@ -18,6 +18,7 @@ import { messageOf } from '@mycelium/interface/errors'
 import { announcedAddresses } from '../core/addresses.ts'
 import type { KeyAuthenticator } from './authentication.ts'
 import type { Context } from './context.ts'
+import { FINDINGS } from './findings.ts'
 import { listen, type Listener } from './listener.ts'
 import { certifyServer } from './network-ca.ts'
 import type { AccessContext } from './services.ts'
@@ -40,7 +41,7 @@ export class Reconciler implements AsyncDisposable {
   readonly #loop: ReconcileLoop
   #open: { readonly listener: Listener; readonly ca: string } | undefined
   /** The reason for which this node should listen but does not, if any. */
-  faults: readonly Fault[] = []
+  faults: readonly Finding[] = []
 
   constructor(context: ReconcilerDeps, port: number) {
     this.#context = context
@@ -97,7 +98,7 @@ export class Reconciler implements AsyncDisposable {
     this.faults = isDue ? await this.#listen(ca) : []
   }
 
-  async #listen(ca: CaRecord): Promise<Fault[]> {
+  async #listen(ca: CaRecord): Promise<Finding[]> {
     const context = this.#context
     try {
       const listener = await listen({
@@ -109,8 +110,7 @@ export class Reconciler implements AsyncDisposable {
       this.#open = { listener, ca: ca.certificate }
       return []
     } catch (error) {
-      const message = `remote commands are not served: ${messageOf(error)}`
-      return [{ name: 'access-port', message, fix: 'free that port, or set accessPort' }]
+      return [FINDINGS['access-port']({ error: messageOf(error) })]
     }
   }
 

@@ -38,7 +38,7 @@ export function createAccess(
     provides: { access },
     start: () => reconciler.start(),
     offers: () => reconciler.offers,
-    faults: () => reconciler.faults,
+    findings: () => reconciler.faults,
     [Symbol.asyncDispose]: () => reconciler[Symbol.asyncDispose](),
   }
 }
