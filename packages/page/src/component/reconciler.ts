@@ -1,11 +1,12 @@
 /** Keeps the listener open and its certificates valid, on full nodes while the page is on. */
 import { hostname, networkInterfaces } from 'node:os'
-import { type Fault, isFullNode, NotReadyError, ReconcileLoop } from '@mycelium/component'
+import { type Finding, isFullNode, NotReadyError, ReconcileLoop } from '@mycelium/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
 import { PAGE_KEY } from '../constants.ts'
 import { Certificates, SHARED } from './certificates.ts'
 import type { Context } from './context.ts'
+import { FINDINGS } from './findings.ts'
 import { Listener } from './listener.ts'
 import type { PageStore } from './store.ts'
 
@@ -14,7 +15,7 @@ const POLL_INTERVAL_MS = 1_000
 export class Reconciler implements AsyncDisposable {
   readonly loop: ReconcileLoop
   /** The reason for which this node should listen but does not, if any. */
-  faults: readonly Fault[] = []
+  faults: readonly Finding[] = []
   /** The URLs of the page on this machine's own addresses, while they work. */
   urls: string[] = []
   readonly #context: Context
@@ -80,13 +81,12 @@ export class Reconciler implements AsyncDisposable {
       await this.#certificates.ensure(SHARED, { required: [address, name], optional: [] }, options)
   }
 
-  async #listen(listener: Listener): Promise<Fault[]> {
+  async #listen(listener: Listener): Promise<Finding[]> {
     try {
       await listener.listen(this.#port)
       return []
     } catch (error) {
-      const message = `the web page is not served: ${messageOf(error)}`
-      return [{ name: 'page-port', message, fix: 'free that port, or set pagePort' }]
+      return [FINDINGS['page-port']({ error: messageOf(error) })]
     }
   }
 

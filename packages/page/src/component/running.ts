@@ -19,7 +19,7 @@ export function createPage(
       const { urls } = reconciler
       return urls.length > 0 ? [{ service: SERVICE, details: { urls } }] : []
     },
-    faults: () => reconciler.faults,
+    findings: () => reconciler.faults,
     [Symbol.asyncDispose]: () => reconciler[Symbol.asyncDispose](),
   }
 }
