@@ -1,11 +1,12 @@
 /** Serves SSH on full nodes while it is on. */
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
-import { type Fault, isFullNode, NotReadyError, ReconcileLoop } from '@mycelium/component'
+import { type Finding, isFullNode, NotReadyError, ReconcileLoop } from '@mycelium/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
 import { SSH_KEY } from '../constants.ts'
 import type { Context } from './context.ts'
+import { FINDINGS } from './findings.ts'
 
 const POLL_INTERVAL_MS = 1_000
 
@@ -19,7 +20,7 @@ interface Serving {
 export class Reconciler {
   readonly loop: ReconcileLoop
   /** The reason for which this node should listen but does not, if any. */
-  faults: readonly Fault[] = []
+  faults: readonly Finding[] = []
   readonly #context: Context
   readonly #stopped = new AbortController()
   #running: Promise<void> | undefined
@@ -53,8 +54,7 @@ export class Reconciler {
         await this.#reconcile()
         this.faults = []
       } catch (error) {
-        const message = `this node does not serve SSH: ${messageOf(error)}`
-        this.faults = [{ name: 'ssh-port', message, fix: 'free that port, or set sshPort' }]
+        this.faults = [FINDINGS['ssh-port']({ error: messageOf(error) })]
       }
     })
     await this.#close()

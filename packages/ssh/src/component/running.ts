@@ -22,7 +22,7 @@ export function createSsh(
   return {
     start: () => reconciler.start(),
     handlers: sshHandlers(context, reconciler),
-    faults: () => reconciler.faults,
+    findings: () => reconciler.faults,
     offers: () => {
       const { addresses } = reconciler
       return addresses.length === 0 ? [] : [{ service: SERVICE, details: { addresses } }]
