@@ -1,6 +1,7 @@
-import type { Fault } from '@mycelium/component'
+import type { Finding } from '@mycelium/component'
 import type { BridgeAddress } from '../addresses.ts'
 import type { Context } from './context.ts'
+import { FINDINGS } from './findings.ts'
 import { Forwarder } from './forwarder.ts'
 import { isGuest } from './guests.ts'
 import type { ImportName, Supervisors } from './supervisors.ts'
@@ -28,7 +29,7 @@ export const internalNameOf = ({ bridge, name }: ImportName): string => `${name}
  * cannot forge.
  */
 export class GuestImports implements Disposable {
-  faults: readonly Fault[] = []
+  faults: readonly Finding[] = []
   readonly #context: Context
   readonly #supervisors: Supervisors
   readonly #served = new Map<string, { forwarder: Forwarder; route: Route; wantedAt: number }>()
@@ -45,7 +46,7 @@ export class GuestImports implements Disposable {
     const { gateway } = this.#context.vms.own
     if (!gateway) return
     const routes = this.#routesAt(gateway)
-    this.faults = gateway.hasInterface || routes.size === 0 ? [] : [NO_INTERFACE]
+    this.faults = gateway.hasInterface || routes.size === 0 ? [] : [FINDINGS['bridge-gateway']()]
     if (!gateway.hasInterface || routes.size + this.#served.size === 0) return
     this.#removeResolver ??= gateway.names.add(({ name, asker }) => {
       const route = this.#routes.get(name)
@@ -112,12 +113,6 @@ export class GuestImports implements Disposable {
       open: (_, options) => this.#supervisors.connect(route.imported, options),
     })
   }
-}
-
-const NO_INTERFACE: Fault = {
-  name: 'bridge-gateway',
-  message: 'projects reach no import through this node, because its gateway has no TAP interface',
-  fix: 'run its daemon as root',
 }
 
 function clientsOf(route: Route | undefined): string[] {

@@ -1,7 +1,8 @@
-import { type Fault, isFullNode } from '@mycelium/component'
+import { type Finding, isFullNode } from '@mycelium/component'
 import { messageOf } from '@mycelium/interface/errors'
 import { formatBridgeAddress } from '../addresses.ts'
 import type { Context } from './context.ts'
+import { FINDINGS } from './findings.ts'
 import { Forwarder } from './forwarder.ts'
 import { LinkPort } from './link-port.ts'
 import { readServices, serviceLeadingTo } from './passed-on.ts'
@@ -20,7 +21,7 @@ interface Wanted {
 
 /** This node's ports for the other sides of bridges, and for imports with a local address. */
 export class Listeners implements AsyncDisposable {
-  faults: readonly Fault[] = []
+  faults: readonly Finding[] = []
   readonly #context: Context
   readonly #supervisors: Supervisors
   readonly #open = new Map<string, Listener>()
@@ -38,18 +39,16 @@ export class Listeners implements AsyncDisposable {
       ...this.#importPortsOf(bridge),
     ])
     await this.#retain(wanted.filter(({ passedOnBy }) => passedOnBy === undefined))
-    const faults: Fault[] = []
+    const faults: Finding[] = []
     for (const { what, create, passedOnBy } of wanted) {
       if (passedOnBy !== undefined) {
-        const message = `${what} is closed, because the exported service ${passedOnBy} leads to it`
-        faults.push({ name: 'bridge-chain', message, fix: 'withdraw that export, or the import' })
+        faults.push(FINDINGS['bridge-chain']({ what, service: passedOnBy }))
         continue
       }
       const listener = this.#open.get(what) ?? create()
       this.#open.set(what, listener)
       await listener.listen().catch((error: unknown) => {
-        const message = `this node does not listen for ${what}: ${messageOf(error)}`
-        faults.push({ name: 'bridge-port', message, fix: 'free that port, or choose another' })
+        faults.push(FINDINGS['bridge-port']({ what, error: messageOf(error) }))
       })
     }
     this.faults = faults

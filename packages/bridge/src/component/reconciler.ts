@@ -1,8 +1,9 @@
-import { type Fault, NotReadyError, ReconcileLoop } from '@mycelium/component'
+import { type Finding, NotReadyError, ReconcileLoop } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { storesIn } from './backups/hosted-stores.ts'
 import type { Context } from './context.ts'
+import { FINDINGS } from './findings.ts'
 import { GuestImports } from './guest-imports.ts'
 import { Listeners } from './listeners.ts'
 import { serveHolder } from './peer-rpc.ts'
@@ -11,8 +12,6 @@ import { stateOf } from './views.ts'
 
 /** How often ports that are taken are tried again, and the guests of a gateway are read. */
 const POLL_INTERVAL_MS = 1_000
-/** How long a bridge may be down before that is a warning. It outlasts a takeover. */
-const DOWN_MS_MAX = 20_000
 
 /** Makes this node do what the records of bridges say. Without a bridge, it has no timer. */
 export class Reconciler implements AsyncDisposable {
@@ -23,8 +22,6 @@ export class Reconciler implements AsyncDisposable {
   readonly #loop: ReconcileLoop
   readonly #stopped = new AbortController()
   readonly #ends = new AsyncDisposableStack()
-  /** Since when each bridge has been down, by name. */
-  #downSince = new Map<string, number>()
   #passes = 0
 
   constructor(context: Context) {
@@ -55,31 +52,23 @@ export class Reconciler implements AsyncDisposable {
     this.#ends.defer(async () => void (await loops))
   }
 
-  get faults(): readonly Fault[] {
-    return [...this.#listeners.faults, ...this.#guests.faults]
+  findings({ isPoll }: { readonly isPoll: boolean }): readonly Finding[] {
+    const ofMachine = [...this.#listeners.faults, ...this.#guests.faults]
+    return [...ofMachine, ...this.#downBridges, ...(isPoll ? [] : this.#failingStores)]
   }
 
-  /** The backup stores that fail, on the node that runs their bridge. Only the host can help. */
-  get storeWarnings(): readonly Fault[] {
+  get #failingStores(): Finding[] {
     return storesIn(this.#context.store.bridges).flatMap(({ bridge, name }) => {
-      const problem = this.supervisors.problemOf({ bridge, name })
-      if (problem === undefined) return []
-      const [why, fix = 'see mycelium bridge backups'] = problem.split('. To do: ')
-      const message = `the store ${name} takes no backups of ${bridge}: ${why}`
-      return [{ name: 'bridge-store', message, fix }]
+      const why = this.supervisors.problemOf({ bridge, name })
+      return why === undefined ? [] : FINDINGS['bridge-store']({ store: name, bridge, why })
     })
   }
 
-  /** The bridges that are down, which each node finds by itself. */
-  get warnings(): readonly (Fault & { readonly subject: string })[] {
+  get #downBridges(): Finding[] {
     const { store, clock } = this.#context
     return store.bridges.flatMap((bridge) => {
-      const { name } = bridge
-      if (clock.now() - (this.#downSince.get(name) ?? Infinity) < DOWN_MS_MAX) return []
-      const { problem } = stateOf(clock, bridge, this.supervisors.of(name))
-      const [why, fix = ''] = problem?.split('. To do: ') ?? []
-      const message = `the bridge ${name} is down: ${why}`
-      return why ? [{ name: 'bridge', subject: name, message, fix }] : []
+      const { state, problem: why } = stateOf(clock, bridge, this.supervisors.of(bridge.name))
+      return state === 'down' && why ? FINDINGS.bridge({ bridge: bridge.name, why }) : []
     })
   }
 
@@ -107,15 +96,8 @@ export class Reconciler implements AsyncDisposable {
   }
 
   async #reconcile(): Promise<void> {
-    const { store, clock } = this.#context
     this.#passes++
     this.supervisors.update()
-    const down = store.bridges.filter(
-      (bridge) => stateOf(clock, bridge, this.supervisors.of(bridge.name)).state === 'down',
-    )
-    this.#downSince = new Map(
-      down.map(({ name }) => [name, this.#downSince.get(name) ?? clock.now()]),
-    )
     await this.#listeners.reconcile()
     await this.#guests.reconcile()
   }

@@ -25,8 +25,7 @@ export function createBridges(node: BridgesDeps): RunningComponent<Commands> {
       backups.start()
     },
     irreplaceable: backups.irreplaceable,
-    faults: () => reconciler.faults,
-    status: () => ({ fields: {}, warnings: [...reconciler.warnings, ...reconciler.storeWarnings] }),
+    findings: (asked) => reconciler.findings(asked),
     [Symbol.asyncDispose]: async () => {
       await backups[Symbol.asyncDispose]()
       await reconciler[Symbol.asyncDispose]()
