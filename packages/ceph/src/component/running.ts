@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { type Fault, ReconcileLoop, type RunningComponent } from '@mycelium/component'
+import { type Finding, ReconcileLoop, type RunningComponent } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { StorageClosedError } from '@mycelium/storage'
@@ -9,6 +9,7 @@ import { CEPH_KEY } from '@mycelium/storage/component'
 import { KEY_FILES } from '../constants.ts'
 import type { CEPH_COMMANDS } from './commands.ts'
 import { describeCluster } from './describe.ts'
+import { FINDINGS } from './findings.ts'
 import { addCluster, removeCluster, showCluster } from './handlers.ts'
 import { NodeProvider } from './provider.ts'
 import { type Context, createStore } from './store.ts'
@@ -17,11 +18,10 @@ import { type Context, createStore } from './store.ts'
 const INTERVAL_MS = 10_000
 
 /** Returns what keeps this node from using the cluster although it should. */
-function faultsOf({ isHolder, failure, monitor }: NodeProvider): Fault[] {
+function faultsOf({ isHolder, failure, monitor }: NodeProvider): Finding[] {
   const trouble = failure ?? (monitor?.isWritable ? undefined : monitor?.condition)
   if (!isHolder || trouble === undefined) return []
-  const [message = '', fix = 'see mycelium ceph show'] = trouble.message.split('. To do: ')
-  return [{ name: 'ceph', message, fix }]
+  return [FINDINGS.ceph({ why: trouble.message })]
 }
 
 export function createCeph(context: Context): RunningComponent<typeof CEPH_COMMANDS> {
@@ -58,7 +58,7 @@ export function createCeph(context: Context): RunningComponent<typeof CEPH_COMMA
       'ceph.remove': (input, options) => run(options, (until) => removeCluster(deps, input, until)),
     },
     offers: () => provider.offers,
-    faults: () => faultsOf(provider),
+    findings: () => faultsOf(provider),
     status: () => {
       const { view } = provider
       return { fields: view ? { ceph: describeCluster(view) } : {} }
