@@ -1,6 +1,7 @@
 import type { Links, NodeContext, Providing } from '@mycelium/component'
 import type { PodNetwork, RuntimeInit } from '../pod-network-types.ts'
 import type { CniOfNode } from './cni-of-node.ts'
+import { FINDINGS } from './findings.ts'
 
 /** Creates the running component, which loads the pod network on demand. */
 export function createCni(
@@ -27,7 +28,11 @@ export function createCni(
   return {
     handlers: {},
     provides: { cni },
-    faults: () => [running?.status().fault ?? []].flat(),
+    findings: () => {
+      const { fault } = running?.status() ?? {}
+      if (fault === undefined) return []
+      return [FINDINGS[fault.name === 'pods-firewall' ? fault.name : 'pods-udp-flows'](fault)]
+    },
     [Symbol.asyncDispose]: async () => await running?.stop(),
   }
 }

@@ -28,7 +28,7 @@ async function componentOf({ self, folder }: PodNetworkInit, links: string) {
   await unix.start()
   const context = { ...withClock({}), channels: unix, folder, fabric: { nodeId: self } }
   const component = createCni(context as never)
-  faults = () => component.faults?.()
+  faults = () => component.findings?.({ isPoll: true })
   return (component.provides as CniOfNode).cni
 }
 
