@@ -1,5 +1,5 @@
 /** Describes a log, its proposals and its members' trust for users. */
-import type { ComponentStatus, Standing } from '@mycelium/component'
+import type { Finding, Standing } from '@mycelium/component'
 import { createCrypto } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import type { TrustPoint } from '../consensus-types.ts'
@@ -9,6 +9,7 @@ import { hashOf } from '../core/signed.ts'
 import { TRUST_PREFERRED, type TrustCause } from '../core/trust.ts'
 import { encodeDecisionCertificate } from '../documents.ts'
 import { encode } from '../wire.ts'
+import { FINDINGS } from './findings.ts'
 import { SIGNED_GENESIS } from './signed-genesis.ts'
 import type { CommandResult, LogStatus, ProposalStatus } from './commands.ts'
 import type { Reconciler, ReconcilerDeps } from './reconciler.ts'
@@ -77,17 +78,11 @@ export function statusOf(deps: ReconcilerDeps, reconciler: Reconciler): LogStatu
 }
 
 /** Warns while the members can still be changed: after one more failure only a new log helps. */
-export function warningsOf(reconciler: Reconciler): NonNullable<ComponentStatus['warnings']> {
+export function warningsOf(reconciler: Reconciler): Finding[] {
   const { absent, voters, consensus } = reconciler
   if (absent.length === 0 || voters.length !== consensus.status.quorum) return []
   const remove = reconciler.decidedState.mandate ? 'propose exclude' : 'revoke'
-  return [
-    {
-      name: 'decisions',
-      message: `decisions stop if one more full node fails: no answer from ${absent.join(', ')}`,
-      fix: `start each; for one that is gone for good, mycelium ${remove} NODE`,
-    },
-  ]
+  return [FINDINGS.decisions({ nodes: absent.join(', '), remove })]
 }
 
 export const decidedOf = ({ progress }: Reconciler): ProposalStatus[] =>

@@ -44,10 +44,8 @@ export async function createConsensusComponent(
       return [{ name: 'decisions', ok: manager.failure === undefined, message }]
     },
     metrics: () => metricsOf(status(), manager.reconciler?.barred.length ?? 0),
-    status: () =>
-      manager.reconciler
-        ? { fields: { decisions: status() }, warnings: warningsOf(manager.reconciler) }
-        : { fields: {} },
+    status: () => ({ fields: manager.reconciler ? { decisions: status() } : {} }),
+    findings: ({ isPoll }) => (isPoll || !manager.reconciler ? [] : warningsOf(manager.reconciler)),
     [Symbol.asyncDispose]: () => manager[Symbol.asyncDispose](),
   }
 }
