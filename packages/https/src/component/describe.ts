@@ -1,8 +1,9 @@
-import type { ComponentStatus } from '@mycelium/component'
+import type { Finding } from '@mycelium/component'
 import type { SiteRecord } from '@mycelium/compose/component'
 import { troubleOf } from '../core/trouble.ts'
 import type { CertificateViews } from './commands.ts'
 import type { Context } from './context.ts'
+import { FINDINGS } from './findings.ts'
 
 export function certificatesOf({ project, names, checked }: SiteRecord): CertificateViews {
   if (checked === undefined) return [{ project, names, problem: 'it is being issued' }]
@@ -15,12 +16,10 @@ export function certificatesOf({ project, names, checked }: SiteRecord): Certifi
   }))
 }
 
-export function statusOf({ sites, clock }: Context): ComponentStatus {
-  const warnings = sites.all.flatMap((site) =>
-    troubleOf(site, clock.unixMs()).map((message) => ({
-      ...{ name: 'https-certificate', subject: site.project, message },
-      fix: `correct the cause, then: mycelium https renew ${site.project}`,
-    })),
+export function findingsOf({ sites, clock }: Context): Finding[] {
+  return sites.all.flatMap((site) =>
+    troubleOf(site, clock.unixMs()).map((trouble) =>
+      FINDINGS['https-certificate']({ project: site.project, trouble }),
+    ),
   )
-  return { fields: {}, warnings }
 }

@@ -2,7 +2,7 @@ import { NotReadyError, type RunningComponent } from '@mycelium/component'
 import { SiteStore } from '@mycelium/compose/component'
 import type { Commands } from './commands.ts'
 import type { Context, HttpsDeps } from './context.ts'
-import { certificatesOf, statusOf } from './describe.ts'
+import { certificatesOf, findingsOf } from './describe.ts'
 import { removeDomain, renew, setDomain, showDomain } from './handlers.ts'
 import { reconcile } from './reconciler.ts'
 import { DomainStore } from './store.ts'
@@ -27,7 +27,7 @@ export function createHttps(deps: HttpsDeps): RunningComponent<Commands> {
         certificates: await askState(() => renew(context, name, signal)),
       }),
     },
-    status: () => statusOf(context),
+    findings: ({ isPoll }) => (isPoll ? [] : findingsOf(context)),
     [Symbol.asyncDispose]: async () => {
       stopped.abort(new NotReadyError('the node is stopping'))
       await reconciling
