@@ -5,6 +5,7 @@ import { resourceFromAttributes } from '@opentelemetry/resources'
 import { BatchSpanProcessor, type SpanExporter, TracerProvider } from '@opentelemetry/sdk-trace'
 import { CommandSpans } from './command-spans.ts'
 import { type EventSpansDeps, traceEvent } from './event-spans.ts'
+import { FINDINGS } from './findings.ts'
 import type { TracesConfig } from './settings.ts'
 
 /** How long spans are collected before they are sent, and how many may wait. More are dropped. */
@@ -42,12 +43,10 @@ export function createTraces(
     handlers: {},
     tracer: new CommandSpans(tracerWith()),
     isBusy: () => true,
-    status: () => {
-      if (failure === undefined) return { fields: {} }
-      const message = `the last traces did not reach ${otlpEndpoint}: ${failure}`
-      const fix = 'start the collector, or set otlpEndpoint to its port for OTLP over HTTP'
-      return { fields: {}, warnings: [{ name: 'traces-lost', message, fix, isAdvice: true }] }
-    },
+    findings: ({ isPoll }) =>
+      isPoll || failure === undefined
+        ? []
+        : [FINDINGS['traces-lost']({ endpoint: otlpEndpoint, failure })],
     [Symbol.asyncDispose]: async () => {
       unfollow?.()
       await processor.shutdown()
