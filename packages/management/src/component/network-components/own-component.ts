@@ -1,8 +1,9 @@
 /** One component of the network on this node. */
-import { type Fault, isFullNode, type LoadedComponent, withRemedy } from '@mycelium/component'
+import { type Finding, isFullNode, type LoadedComponent, withRemedy } from '@mycelium/component'
 import { Mirror } from '@mycelium/interface/mirror'
 import { Serial } from '@mycelium/interface/serial'
 import { type ComponentStep, nextStep } from '../../core/component-steps.ts'
+import { FINDINGS } from '../findings.ts'
 import type { Listed } from './commands.ts'
 import type { Context } from './context.ts'
 import { clearCrashes, countCrash, PROBATION_MS } from './crash-count.ts'
@@ -68,13 +69,12 @@ export class OwnComponent implements AsyncDisposable {
   }
 
   /** The fault of a version that should run here, and does not or fails a check. */
-  get fault(): Fault | undefined {
+  get fault(): Finding | undefined {
     const wanted = this.#wanted
     const isDue = this.#running !== undefined || this.#isNeeded
     const { message } = wanted && isDue ? this.describe(wanted) : {}
     if (message === undefined) return undefined
-    const [cause, fix = 'see mycelium component list on that node'] = message.split('. To do: ')
-    return { name: 'component-failed', message: `the component ${this.#name} fails: ${cause}`, fix }
+    return FINDINGS['component-failed']({ component: this.#name, why: message })
   }
 
   describe({ token, id }: Addition): Pick<Listed, 'state' | 'message'> {

@@ -48,7 +48,7 @@ export function createNetworkComponents(
     },
     isBusy: () => archives.ids.length > 0 || reconciler.components.length > 0,
     offers: () => archives.offers(),
-    faults: () => reconciler.components.flatMap(({ fault }) => fault ?? []),
+    findings: () => reconciler.components.flatMap(({ fault }) => fault ?? []),
     [Symbol.asyncDispose]: async () => {
       stop.abort(new NotReadyError('the node is stopping'))
       await ends.disposeAsync()

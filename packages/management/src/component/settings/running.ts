@@ -1,5 +1,6 @@
 import type { NodeContext, RunningComponent } from '@mycelium/component'
 import type { PrimaryState } from '@mycelium/spores/component'
+import { FINDINGS } from '../findings.ts'
 import type { TurnsOfNode } from '../machines/turns.ts'
 import { loopOf } from '../roll/loop.ts'
 import type { SETTINGS_COMMANDS } from './commands.ts'
@@ -39,9 +40,12 @@ export function createSettings(
     status: () => {
       if (store.rollout === undefined) return { fields: {} }
       const { rollout } = describeRollout(context, store.rollout)
-      const { message, fix } = rollout
-      const warnings = fix === undefined ? [] : [{ name: 'settings-rollout', message, fix }]
-      return { fields: { settings: rollout }, warnings }
+      return { fields: { settings: rollout } }
+    },
+    findings: ({ isPoll }) => {
+      if (isPoll || store.rollout === undefined) return []
+      const { message, fix } = describeRollout(context, store.rollout).rollout
+      return fix === undefined ? [] : [FINDINGS['settings-rollout']({ message, fix })]
     },
     [Symbol.asyncDispose]: async () => {
       await Promise.all(running)

@@ -1,5 +1,6 @@
 /** The manager of an upgrade. */
 import { isFullNode, isReachable } from '@mycelium/component'
+import { splitRemedy } from '@mycelium/component/core'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { RollMove, RollReport } from '../../core/roll.ts'
 import { finished, UNDO_MS, type Upgrade, withRoll } from '../../core/upgrade.ts'
@@ -99,7 +100,7 @@ export class UpgradeManager implements AsyncDisposable {
     )
     const [node, { refusal } = {}] = reports.find(([, one]) => one.refusal !== undefined) ?? []
     if (refusal !== undefined) {
-      const [cause, fix] = refusal.split('. To do: ')
+      const [cause, fix] = splitRemedy(refusal)
       const skip = `mycelium upgrade skip ${node}`
       const reason = `${node} refuses it: ${cause}`
       return { reason, fix: fix ? `${fix}, or run ${skip}` : `remove the cause, or run ${skip}` }

@@ -1,6 +1,7 @@
 import type { Links, NodeContext, RunningComponent } from '@mycelium/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { ArchiveExchange } from '../archive-exchange.ts'
+import { FINDINGS } from '../findings.ts'
 import type { TurnsOfNode } from '../machines/turns.ts'
 import { loopOf } from '../roll/loop.ts'
 import type { UPGRADE_COMMANDS } from './commands.ts'
@@ -53,9 +54,12 @@ export function createUpgrades(
     status: () => {
       if (store.cached === undefined) return { fields: {} }
       const { upgrade } = describeUpgrade(context, store.cached)
-      const { message, fix } = upgrade
-      const warnings = fix === undefined ? [] : [{ name: 'upgrade', message, fix }]
-      return { fields: { upgrade }, warnings }
+      return { fields: { upgrade } }
+    },
+    findings: ({ isPoll }) => {
+      if (isPoll || store.cached === undefined) return []
+      const { message, fix } = describeUpgrade(context, store.cached).upgrade
+      return fix === undefined ? [] : [FINDINGS.upgrade({ message, fix })]
     },
     [Symbol.asyncDispose]: async () => {
       await Promise.all(running)
