@@ -1,8 +1,8 @@
 /** Describes processes for `process list`, the verdict, `status`, `capacity` and drains. */
 import type {
-  ComponentStatus,
   Departure,
   Duty,
+  Finding as NodeFinding,
   ServiceReport,
   ServiceState,
   Shortfall,
@@ -13,6 +13,7 @@ import { DISTRUST_MS, QUORUM, REPLICA_COUNT } from '../constants.ts'
 import type { ProcessDefinition } from '../core/definition.ts'
 import type { ProcessReport } from '../core/process-report.ts'
 import type { ProcessView } from './commands.ts'
+import { FINDINGS } from './findings.ts'
 import type { Finding } from './store.ts'
 
 export function viewOf(report: ProcessReport, all: readonly ProcessDefinition[]): ProcessView {
@@ -78,20 +79,9 @@ export function surveyOf(report: ProcessReport): ServiceReport {
   }
 }
 
-export function warningOf({
-  node,
-  process,
-  atMs,
-}: Finding): NonNullable<ComponentStatus['warnings']>[number] {
+export function warningOf({ node, process, atMs }: Finding): NodeFinding {
   const until = new Date(atMs + DISTRUST_MS).toISOString().slice(0, 16).replace('T', ' ')
-  return {
-    name: 'process-outvoted',
-    subject: node,
-    message:
-      `${node} has miscomputed the process ${process}, ` +
-      `and is chosen last for new work until ${until} UTC`,
-    fix: 'test the memory of that machine',
-  }
+  return FINDINGS['process-outvoted']({ node, process, until })
 }
 
 /** A process that has not exited, and the nodes that have room for a further replica. */

@@ -1,5 +1,5 @@
 import { createServer, type Server } from 'node:net'
-import type { Fault } from '@mycelium/component'
+import type { Finding } from '@mycelium/component'
 import { cutOff, joinStreams, listenOn } from '@mycelium/endpoints'
 import type { InnerServices } from '@mycelium/endpoints/component'
 import type { NodeId } from '@mycelium/interface'
@@ -7,6 +7,7 @@ import { messageOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import { CONNECTIONS_MAX } from '../constants.ts'
 import type { ProcessAddress, ProcessDefinition } from '../core/definition.ts'
+import { FINDINGS } from './findings.ts'
 
 /** An address that is kept for a process that is starting. Disposing it frees an unused one. */
 export interface Reservation extends Disposable {
@@ -19,7 +20,7 @@ export class Listeners implements AsyncDisposable {
   readonly #services: InnerServices
   /** The servers and the reasons for missing ones, by the id of their process. */
   readonly #servers = new Map<string, Server>()
-  readonly #faults = new Map<string, Fault>()
+  readonly #faults = new Map<string, Finding>()
   /** The servers of reservations, by {@link reservationKey}. */
   readonly #reserved = new Map<string, Server>()
   readonly #passes = new Serial()
@@ -29,7 +30,7 @@ export class Listeners implements AsyncDisposable {
     this.#services = services
   }
 
-  get faults(): ReadonlyMap<string, Fault> {
+  get faults(): ReadonlyMap<string, Finding> {
     return this.#faults
   }
 
@@ -86,9 +87,7 @@ export class Listeners implements AsyncDisposable {
       this.#servers.set(id, server)
       this.#faults.delete(id)
     } catch (error) {
-      const message = `the process ${name} ${messageOf(error)}`
-      const fix = `free the address, or run mycelium endpoint open ${name} --listen HOST:PORT`
-      this.#faults.set(id, { name: 'process-address', message, fix })
+      this.#faults.set(id, FINDINGS['process-address']({ process: name, error: messageOf(error) }))
     }
   }
 }

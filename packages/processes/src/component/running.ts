@@ -1,4 +1,4 @@
-import type { Fault, RunningComponent } from '@mycelium/component'
+import type { Finding, RunningComponent } from '@mycelium/component'
 import type { InnerServices } from '@mycelium/endpoints/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
@@ -10,6 +10,7 @@ import { createProcessHost, type ProcessHost } from '../process-host.ts'
 import type { PROCESS_COMMANDS } from './commands.ts'
 import type { Context } from './context.ts'
 import { dutiesOf, type Placed, shortfallsOf, surveyOf, warningOf } from './describe.ts'
+import { FINDINGS } from './findings.ts'
 import { processHandlers } from './handlers.ts'
 import { Listeners } from './listeners.ts'
 import { createPolicy, isRecent, offerOf, wasOutvoted } from './members.ts'
@@ -75,11 +76,10 @@ function reportsOf(parts: Parts): Partial<RunningComponent> {
   const { host, store, listeners, findings, fabric } = parts
   const own = (): ProcessDefinition[] =>
     store.list().filter((one) => nodesOf(one).includes(fabric.nodeId))
-  const faultOf = ({ id, name }: ProcessDefinition): Fault[] => {
+  const faultOf = ({ id, name }: ProcessDefinition): Finding[] => {
     const status = host.replicaOf(id)
     if (status?.state !== 'failed') return []
-    const message = `the replica of the process ${name} has failed: ${status.message}`
-    return [{ name: 'process-replica', message, fix: 'see mycelium process list' }]
+    return [FINDINGS['process-replica']({ process: name, error: `${status.message}` })]
   }
   return {
     offers: () => [offerOf(parts)],
@@ -89,11 +89,11 @@ function reportsOf(parts: Parts): Partial<RunningComponent> {
       own()
         .flatMap(nodesOf)
         .filter((node) => node !== fabric.nodeId),
-    faults: () => [...listeners.faults.values(), ...own().flatMap(faultOf)],
-    status: () => ({
-      fields: {},
-      warnings: findings.all.filter((one) => isRecent(parts, one)).map(warningOf),
-    }),
+    findings: ({ isPoll }) => [
+      ...listeners.faults.values(),
+      ...own().flatMap(faultOf),
+      ...(isPoll ? [] : findings.all.filter((one) => isRecent(parts, one)).map(warningOf)),
+    ],
     survey: async (options) => {
       await store.catchUp(undefined, options)
       return (await host.list()).map(surveyOf)
