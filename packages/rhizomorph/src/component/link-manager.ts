@@ -1,17 +1,6 @@
 import { networkInterfaces } from 'node:os'
-import {
-  type ComponentStatus,
-  type Fault,
-  isReachable,
-  type NodeContext,
-  PortError,
-} from '@mycelium/component'
-import {
-  DEFAULT_PORTS,
-  failingConnectionFault,
-  parsePortRange,
-  takenPortWarning,
-} from '@mycelium/component/core'
+import { type Finding, isReachable, type NodeContext, PortError } from '@mycelium/component'
+import { DEFAULT_PORTS, parsePortRange, SHARED_FINDINGS } from '@mycelium/component/core'
 import type { MessageTransport, NodeId } from '@mycelium/interface'
 import { ConnectionFailures, type FailingConnection, type PortRange } from '@mycelium/interface/net'
 import type { LinkedChannel } from '../linked-channel.ts'
@@ -140,23 +129,21 @@ export class LinksPart implements AsyncDisposable {
     return { listen: hostsIn(listen), reachable: hostsIn(fabric.addresses) }
   }
 
-  /** The full nodes to which links keep failing. */
-  get faults(): Fault[] {
-    const failing = this.#failing.filter(({ node }) => this.#isFullNode(node))
-    return failing.map((one) => failingConnectionFault('its daemon', one))
-  }
-
-  /** Failing links to other nodes are only advice, because those may be behind NAT. */
-  get warnings(): NonNullable<ComponentStatus['warnings']> {
+  /** Failing links are a fault only towards full nodes, because others may be behind NAT. */
+  get findings(): Finding[] {
     const [wanted, port = wanted] = [this.#linksPort, this.channels.port]
-    const failing = this.#failing
-      .filter(({ node }) => !this.#isFullNode(node))
-      .map((one) => ({ ...failingConnectionFault('this node', one), subject: one.node }))
-    const isTaken = wanted !== 0 && port !== wanted
-    return [
-      ...(isTaken ? [takenPortWarning('linksPort', { wanted, port })] : []),
-      ...failing.map((one) => ({ ...one, isAdvice: true })),
-    ]
+    const failing = this.#failing.map(({ node, port, addresses }) => {
+      const values = { node, port, addresses: addresses.join(' or ') }
+      return this.#isFullNode(node)
+        ? SHARED_FINDINGS['connection-fails']({ ...values, what: 'its daemon' })
+        : SHARED_FINDINGS['optional-connection-fails']({
+            ...values,
+            what: 'this node',
+            subject: node,
+          })
+    })
+    if (wanted === 0 || port === wanted) return failing
+    return [SHARED_FINDINGS['port-taken']({ setting: 'linksPort', wanted, port }), ...failing]
   }
 
   get #failing(): FailingConnection[] {

@@ -19,8 +19,7 @@ export function createLinks(
     start: () => links.start(),
     provides: { channels, links },
     handlers: linksHandlers(context, links),
-    faults: () => links.faults,
-    status: () => ({ fields: {}, warnings: links.warnings }),
+    findings: () => links.findings,
     // A channel ends with the certificate of its peer, and only a link brings the renewed one.
     partners: () => channels.channels.map(({ remote }) => remote),
     [Symbol.asyncDispose]: () => links[Symbol.asyncDispose](),
