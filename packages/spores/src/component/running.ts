@@ -80,13 +80,16 @@ export function createState(
         (await import('./forecast.ts')).forecastVotes(context, primary, options),
     },
     checks: () => [checkOf(primary.status())],
-    faults: () => faultsOf(primary.status(), context.membership.node),
+    findings: ({ isPoll }) => {
+      const status = primary.status()
+      return [...faultsOf(status, context.membership.node), ...(isPoll ? [] : warningsOf(status))]
+    },
     metrics: () => metricsOf(primary.status()),
     refresh: async () => await primary.checkPlace?.(),
     status: () => {
       const status = primary.status()
       const fields = { primary: primaryStatusOf(status) }
-      return { fields, summary: status.message, warnings: warningsOf(status) }
+      return { fields, summary: status.message }
     },
     management: {
       isSelfSufficient: () => primary.status().isLeader,

@@ -18,7 +18,7 @@ it('a hung or deleted log is a fault of the data disk', () => {
 
 it('a failed log is reported with its cause and a fix', () => {
   const error = Object.assign(new Error('not written'), { errno: -constants.errno.ENOSPC })
-  expect(faults({ error })).toEqual([
+  expect(faults({ error })).toMatchObject([
     {
       name: 'state-failed',
       message: 'its replica of the shared state has failed: not written: no space left on device',

@@ -1,10 +1,11 @@
-import type { ComponentStatus, NodeContext } from '@mycelium/component'
+import type { ComponentStatus, Finding, NodeContext } from '@mycelium/component'
 import { publicKeyOf, recoveryOf } from '@mycelium/identity'
 import type { NodeId, Place } from '@mycelium/interface'
 import type { SeedState } from '../../core/discovery/seed-plan.ts'
 import { KeyFiles } from '../../discovery/key-files.ts'
 import { SeedFiles } from '../../discovery/seed-files.ts'
 import { SeedLoop } from '../../discovery/seed-loop.ts'
+import { FINDINGS } from '../findings.ts'
 import type { WithGossip } from '../gossip/running.ts'
 import type { PrimaryState } from '../running.ts'
 import { withAccessFix } from '../witness/access-fix.ts'
@@ -28,20 +29,22 @@ export class SeedReconciler implements AsyncDisposable {
   }
 
   status(): ComponentStatus {
-    const all = this.#context.keptPlaces.all.map(({ record: { url: witness }, place }) => {
+    const seeds = this.#witnesses.map(({ dropped: _, ...view }): SeedView => view)
+    return { fields: seeds.length > 0 ? { seeds } : {} }
+  }
+
+  get findings(): Finding[] {
+    return this.#witnesses.flatMap(({ witness, dropped }) =>
+      dropped.slice(0, 1).map(({ why }) => FINDINGS.seeds({ witness, reason: why })),
+    )
+  }
+
+  get #witnesses() {
+    return this.#context.keptPlaces.all.map(({ record: { url: witness }, place }) => {
       const lack = place === undefined && { failure: 'this node has no credentials for it' }
       const status = place && this.#loops.get(place)?.status
       return { witness, droppedCount: 0, dropped: [], ...status, ...lack }
     })
-    const seeds = all.map(({ dropped: _, ...view }): SeedView => view)
-    const warnings = all.flatMap(({ witness, dropped }) =>
-      dropped.slice(0, 1).map(({ why }) => ({
-        name: 'seeds',
-        message: `a file at ${witness} is ignored: ${why}`,
-        fix: 'check who can write to that witness, and the clocks of the members',
-      })),
-    )
-    return { fields: seeds.length > 0 ? { seeds } : {}, warnings }
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -33,6 +33,7 @@ export function createSeeds(context: SeedContext): RunningComponent {
       await reconcile()
     },
     status: () => reconciler?.status() ?? { fields: {} },
+    findings: ({ isPoll }) => (isPoll ? [] : (reconciler?.findings ?? [])),
     [Symbol.asyncDispose]: async () => {
       stopped.abort(new Error('the node stops'))
       await serial.run(async () => await reconciler?.[Symbol.asyncDispose]())

@@ -1,6 +1,7 @@
-import type { ComponentStatus, Metric } from '@mycelium/component'
+import type { ComponentStatus, Finding, Metric } from '@mycelium/component'
 import type { InstanceEntry } from '../../core/discovery/entry.ts'
 import { servicePath } from '../../core/discovery/seed-plan.ts'
+import { FINDINGS } from '../findings.ts'
 import type { OwnInstance } from './commands.ts'
 import type { ServicesContext } from './context.ts'
 import type { ServicesReconciler } from './reconciler.ts'
@@ -26,31 +27,28 @@ export function describeInstance(
 
 export function statusOf(
   context: ServicesContext,
-  { instances, omitted }: ServicesReconciler,
-  problems: ReadonlyMap<string, string>,
+  { instances }: ServicesReconciler,
   droppedSeedsCount: number,
 ): ComponentStatus {
   const failing = instances.filter(({ health }) => health === 'failing').length
   const dropped = context.registry()?.droppedCount ?? 0
-  const warnings = [...problems].map(([what, why]) => ({
-    name: 'service-not-restored',
-    message: `${what} is not in effect: ${why}`,
-    fix: 'register it again with mycelium service register',
-  }))
-  if (omitted.length > 0) {
-    const names = omitted.map(({ service }) => service).join(', ')
-    warnings.push({
-      name: 'services-not-gossiped',
-      message: `these services do not fit into gossip and seed files, and need a quorum: ${names}`,
-      fix: 'shorten the names and endpoints of services, or move some to another node',
-    })
-  }
   const fields = {
     ...(instances.length > 0 && { services: { instances: instances.length, failing } }),
     ...(dropped > 0 && { droppedRegistryRecords: dropped }),
     ...(droppedSeedsCount > 0 && { droppedServiceSeeds: droppedSeedsCount }),
   }
-  return { fields, warnings }
+  return { fields }
+}
+
+export function findingsOf(
+  { omitted }: ServicesReconciler,
+  problems: ReadonlyMap<string, string>,
+): Finding[] {
+  const services = omitted.map(({ service }) => service).join(', ')
+  return [
+    ...[...problems].map(([what, reason]) => FINDINGS['service-not-restored']({ what, reason })),
+    ...(omitted.length > 0 ? [FINDINGS['services-not-gossiped']({ services })] : []),
+  ]
 }
 
 export function metricsOf(context: ServicesContext): readonly Metric[] {

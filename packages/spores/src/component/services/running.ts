@@ -1,7 +1,7 @@
 import type { RunningComponent } from '@mycelium/component'
 import type { SERVICE_COMMANDS } from './commands.ts'
 import type { ServicesContext } from './context.ts'
-import { metricsOf, statusOf } from './describe.ts'
+import { findingsOf, metricsOf, statusOf } from './describe.ts'
 import { handlersOf } from './handlers.ts'
 import { ServicesReconciler } from './reconciler.ts'
 import { Registrations } from './registrations.ts'
@@ -25,7 +25,8 @@ export function createServices(
       registrations,
       onDropped: (count) => (droppedSeedsCount += count),
     }),
-    status: () => statusOf(context, reconciler, registrations.problems, droppedSeedsCount),
+    status: () => statusOf(context, reconciler, droppedSeedsCount),
+    findings: ({ isPoll }) => (isPoll ? [] : findingsOf(reconciler, registrations.problems)),
     metrics: () => metricsOf(context),
     [Symbol.asyncDispose]: async () => {
       await registrations.settled()
