@@ -1,5 +1,5 @@
-import { type ComponentStatus, isReachable, type NodeContext } from '@mycelium/component'
-import { failingConnectionFault, takenPortWarning } from '@mycelium/component/core'
+import { type Finding, isReachable, type NodeContext } from '@mycelium/component'
+import { SHARED_FINDINGS } from '@mycelium/component/core'
 import { ConnectionFailures } from '@mycelium/interface/net'
 
 /** The problems with `volumePort`. They are advice, because volumes then use the slower links. */
@@ -16,16 +16,21 @@ export class LaneFindings implements Disposable {
     this.failures = new ConnectionFailures(context)
   }
 
-  get warnings(): NonNullable<ComponentStatus['warnings']> {
+  get all(): Finding[] {
     const [wanted, port] = [this.#wanted, this.fallbackPort]
     const failing = this.failures.lasting.filter(({ node }) => isReachable(this.#context, node))
     return [
-      ...(port === undefined ? [] : [takenPortWarning('volumePort', { wanted, port })]),
-      ...failing.map((one) => ({
-        ...failingConnectionFault('the fast data path of volumes on this node', one),
-        subject: `volumes/${one.node}`,
-        isAdvice: true,
-      })),
+      ...(port === undefined
+        ? []
+        : [SHARED_FINDINGS['port-taken']({ setting: 'volumePort', wanted, port })]),
+      ...failing.map((one) =>
+        SHARED_FINDINGS['optional-connection-fails']({
+          ...one,
+          what: 'the fast data path of volumes on this node',
+          addresses: one.addresses.join(' or '),
+          subject: `volumes/${one.node}`,
+        }),
+      ),
     ]
   }
 

@@ -3,7 +3,7 @@ import {
   ConflictError,
   type Departure,
   type DrainHooks,
-  type Fault,
+  type Finding,
   type Providing,
   type RunningComponent,
   UsageError,
@@ -15,7 +15,8 @@ import { Mirror } from '@mycelium/interface/mirror'
 import { StorageClosedError } from '../errors.ts'
 import { CephAccess, type CephRegistry } from './ceph-provider.ts'
 import type { EngineName, VOLUME_COMMANDS } from './commands.ts'
-import { diskFault, HUNG_MS, startFault } from './faults.ts'
+import { HUNG_MS } from './faults.ts'
+import { FINDINGS } from './findings.ts'
 import { LaneFindings } from './lane-findings.ts'
 import { volumeMetrics } from './metrics.ts'
 import { listCopies, VOLUMES_PREFIX } from './paths.ts'
@@ -73,12 +74,12 @@ class LazyManager implements AsyncDisposable {
     return message === undefined ? [] : [{ name: 'volumes', ok: false, message }]
   }
 
-  get faults(): readonly Fault[] {
+  get faults(): readonly Finding[] {
     const { clock, folder } = this.#context
     if (this.manager) return this.manager.faults
     if (clock.now() - (this.#startingSince ?? Infinity) >= HUNG_MS)
-      return [diskFault('hung', folder)]
-    return this.failure === undefined ? [] : [startFault(this.failure)]
+      return [FINDINGS['volumes-disk-hung']({ folder })]
+    return this.failure === undefined ? [] : [FINDINGS['volumes-stopped']({ error: this.failure })]
   }
 
   /** Reads whether the network has a volume, without starting the engine. */
@@ -245,15 +246,15 @@ export function createVolumes(
         .map(({ name }) => `a replica of the volume ${name}`),
     placer: placerOf(context, lazy),
     survey: (options) => lazy.survey(options),
-    faults: () => lazy.faults,
+    findings: ({ isPoll }) =>
+      isPoll
+        ? lazy.faults
+        : [...lazy.faults, ...(lazy.manager?.brokenRules ?? []), ...lazy.lanes.all],
     refresh: async () => await lazy.manager?.refresh(),
     isBusy: () => lazy.manager?.isBusy ?? false,
     offers: () => [...(lazy.manager?.offers ?? []), ...zoneOffers(config.zone)],
     metrics: () => volumeMetrics(lazy.manager?.views ?? [], lazy.manager?.nativeRequests),
-    status: () => ({
-      fields: lazy.manager?.statusFields ?? {},
-      warnings: [...(lazy.manager?.brokenRules ?? []), ...lazy.lanes.warnings],
-    }),
+    status: () => ({ fields: lazy.manager?.statusFields ?? {} }),
     checks: () => lazy.checks,
     [Symbol.asyncDispose]: () => lazy[Symbol.asyncDispose](),
   }

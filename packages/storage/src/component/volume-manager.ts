@@ -2,14 +2,14 @@ import { join } from 'node:path'
 import {
   type Departure,
   type Duty,
-  type Fault,
+  type Finding,
   type NodeContext,
   type Offer,
   ReconcileLoop,
   type Renewal,
   type StateService,
 } from '@mycelium/component'
-import { brokenRules } from '@mycelium/component/core'
+import { placementFindings } from '@mycelium/component/core'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { Mirror } from '@mycelium/interface/mirror'
 import { unlessAborted } from '@mycelium/interface/system'
@@ -19,6 +19,7 @@ import { LEASES_PREFIX } from '@mycelium/spores'
 import { createEmbeddedEngine, type EmbeddedEngine } from '../embedded-engine.ts'
 import { StorageClosedError } from '../errors.ts'
 import { LEASE_NAME_PREFIX } from '../volume-leases.ts'
+import { FINDINGS } from './findings.ts'
 import { type PeerResponse, PeerRpc, type PeerRequest } from './peer-rpc.ts'
 import type { CephAccess } from './ceph-provider.ts'
 import type { VolumeView } from './commands.ts'
@@ -28,7 +29,7 @@ import { VolumeStore } from './store.ts'
 import type { HandlersDeps } from './deps.ts'
 import { Handlers } from './handlers.ts'
 import { DiskProbe } from './disk-probe.ts'
-import { diskFault, type DiskTrouble, replicaFaults, unreadableFault } from './faults.ts'
+import { type DiskTrouble, replicaFaults } from './faults.ts'
 import { GuardedChannels } from './guarded-channels.ts'
 import type { LaneFindings } from './lane-findings.ts'
 import { LeaseHolderClient } from './lease-holder-client.ts'
@@ -196,17 +197,17 @@ export class VolumeManager implements AsyncDisposable {
     return full && `${full.name}: ${full.message}`
   }
 
-  get faults(): readonly Fault[] {
+  get faults(): readonly Finding[] {
     const { folder } = this.#deps
     const reconcilers = [...this.#reconcilers.values()]
     const troubles = reconcilers.map((one) => ({ name: one.volume.name, trouble: one.ownTrouble }))
     const trouble = this.#diskTrouble
-    const [unreadable] = this.#local.unreadable
+    const unreadable = [...this.#local.unreadable].slice(0, 1)
     return [
-      ...(trouble ? [diskFault(trouble, folder)] : []),
-      ...(unreadable
-        ? [unreadableFault(join(copiesFolderOf(folder), unreadable[0]), unreadable[1])]
-        : []),
+      ...(trouble ? [FINDINGS[`volumes-disk-${trouble}`]({ folder })] : []),
+      ...unreadable.map(([name, error]) =>
+        FINDINGS['replica-unreadable']({ path: join(copiesFolderOf(folder), name), error }),
+      ),
       ...replicaFaults(troubles, folder),
     ]
   }
@@ -227,13 +228,13 @@ export class VolumeManager implements AsyncDisposable {
     return await surveyMounts(this.#deps.rpc, await this.handlers.list({ signal }), signal)
   }
 
-  get brokenRules(): ReturnType<typeof brokenRules> {
+  get brokenRules(): Finding[] {
     const { labels } = this.#deps.members
     return this.views.flatMap(({ name, rules, belongsTo, copies }) => {
       // The owner reports the labels that are gone, so only `require` is checked here.
       const own = belongsTo === undefined ? rules : { require: rules?.require }
       const nodes = copies.filter(({ isLeaving }) => !isLeaving).map(({ node }) => node)
-      return brokenRules({ subject: `the volume ${name}`, rules: own, nodes }, labels)
+      return placementFindings({ subject: `the volume ${name}`, rules: own, nodes }, labels)
     })
   }
 

@@ -65,7 +65,7 @@ export class TestNode {
   }
 
   get faults(): string {
-    const faults = this.running.faults?.() ?? []
+    const faults = this.running.findings?.({ isPoll: true }) ?? []
     return faults.map(({ name, message }) => `${name}: ${message}`).join('\n')
   }
 
