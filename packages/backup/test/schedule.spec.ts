@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
+import { problemsOf } from '../src/component/problems.ts'
 import { parseMoment, renderMoment } from '../src/core/moment.ts'
 import {
   DAY_MS,
@@ -6,7 +7,6 @@ import {
   isTestDue,
   lastDueAt,
   mayStandIn,
-  problemsOf,
   withoutFuture,
 } from '../src/core/schedule.ts'
 
@@ -78,7 +78,7 @@ it.each([
   ],
   [{ saved: { time: due }, tested: { time: due - 10 * DAY_MS } }, ['backup-untested']],
 ])('the problems of %j are %j', (outcomes, names) => {
-  expect(problemsOf(outcomes, due).map(({ name }) => name)).toEqual(names)
+  expect(problemsOf('web', outcomes, due).map(({ name }) => name)).toEqual(names)
 })
 
 it('a backup from the future is chosen only if there is no other', () => {

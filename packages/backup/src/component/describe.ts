@@ -1,32 +1,17 @@
 /** Describes the state of the backups, for `mycelium backup`, `status` and the metrics. */
-import type { Metric } from '@mycelium/component'
+import type { Finding, Metric } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import { renderSize } from '@mycelium/storage/component'
-import { type Problem, problemsOf } from '../core/schedule.ts'
 import type { BackupOverview } from './commands.ts'
 import { NETWORK_KEY } from './constants.ts'
 import type { Context } from './context.ts'
 import { scratchNotes } from './create.ts'
 import { FINDINGS } from './findings.ts'
 import { hasDisk, idOf, keyOf } from './manifest.ts'
+import { pauseProblems, problemsOf, repositoryProblems } from './problems.ts'
 import { ACTIVITY_INTERVAL_MS } from './run/run.ts'
 import { isExposed } from './secret.ts'
 import type { Item, Target } from './store.ts'
 import { listSubjects } from './subjects.ts'
-
-type Problems = BackupOverview['problems']
-
-export const DAMAGED = 'backup-damaged'
-/** The part of a store across a bridge whose use is a problem. */
-const NEARLY_FULL = 0.8
-
-const FIXES: Readonly<Record<Problem['name'], string>> = {
-  'backup-failed': 'mycelium backup run',
-  'backup-none': 'mycelium backup run',
-  'backup-late': 'mycelium backup run',
-  'backup-test-failed': 'mycelium backup test',
-  'backup-untested': 'mycelium backup test',
-}
 
 /** Something that has a disk. Without `id`, any record of its key is taken to be about it. */
 interface Listed {
@@ -40,54 +25,74 @@ async function listDisks(context: Context, options: AbortOptions): Promise<Liste
   return disks.map((one) => ({ key: keyOf(one), id: idOf(one), note: scratchNotes(one)[0] }))
 }
 
+/** What the overview and the findings are made from. */
+export interface BackupRecords {
+  readonly target: Target | undefined
+  readonly items: readonly Item[]
+  readonly disks: readonly Listed[]
+}
+
+type Viewer = Pick<Context, 'clock' | 'membership'>
+
 export async function readOverview(
   context: Context,
   options: AbortOptions,
 ): Promise<BackupOverview> {
+  return overviewOf(context, await readRecords(context, options))
+}
+
+export async function readRecords(context: Context, options: AbortOptions): Promise<BackupRecords> {
   const { store } = context
   const [target, disks] = await Promise.all([
     store.findTarget(options),
     listDisks(context, options),
   ])
   const items = target ? await store.items(target, options) : []
-  return overviewOf(context, { target, items, disks })
+  return { target, items, disks }
 }
 
-export function overviewOf(
-  context: Pick<Context, 'clock' | 'membership'>,
-  {
-    target,
-    items,
-    disks,
-  }: {
-    readonly target: Target | undefined
-    readonly items: readonly Item[]
-    readonly disks: readonly Listed[]
-  },
-): BackupOverview {
-  const now = context.clock.unixMs()
-  if (target === undefined) return { items: disks.map(({ key: name }) => ({ name })), problems: [] }
-  const all = [...disks, { key: NETWORK_KEY }].map(({ key, id, note }: Listed) => {
+/** Returns what is known of each disk, and last of the network itself. */
+function entriesOf({ items, disks }: BackupRecords) {
+  return [...disks, { key: NETWORK_KEY }].map(({ key, id, note }: Listed) => {
     const item = items.find((one) => one.key === key && (id ?? one.subjectId) === one.subjectId)
     return { ...(item as Partial<Item>), key, note }
   })
+}
+
+const isRunning = ({ activity }: Partial<Item>, now: number): boolean =>
+  activity !== undefined && now < activity.time + 3 * ACTIVITY_INTERVAL_MS
+
+export function findingsOf(context: Viewer, records: BackupRecords): Finding[] {
+  const { target } = records
+  if (target === undefined) return []
+  const now = context.clock.unixMs()
+  const all = entriesOf(records)
+  const network = all.at(-1)!
   const isStopped = isExposed(context, target)
-  const { kind: _, ...exposure } = FINDINGS['backup-exposed']()
+  const own = all.flatMap((item) =>
+    problemsOf(item.key, item, now)
+      // The run that is under way, or the failure of the whole run, explains these.
+      .filter(
+        ({ name }) => name !== 'backup-none' || !(isRunning(network, now) || network.saveFailure),
+      )
+      // A pause explains what is missing or late, but not what has failed.
+      .filter(({ name }) => !(target.isPaused || isStopped) || isFailure(name, item)),
+  )
+  return [
+    ...(isStopped ? [FINDINGS['backup-exposed']()] : []),
+    ...repositoryProblems(network),
+    ...(target.isPaused ? pauseProblems(target) : []),
+    ...own,
+  ]
+}
+
+export function overviewOf(context: Viewer, records: BackupRecords): BackupOverview {
+  const { target, disks } = records
+  if (target === undefined) return { items: disks.map(({ key: name }) => ({ name })), problems: [] }
+  const all = entriesOf(records)
   const network = all.at(-1)!
   const { activity, usage } = network
-  const isActive = activity !== undefined && now < activity.time + 3 * ACTIVITY_INTERVAL_MS
-  const own = all.flatMap((item) =>
-    problemsOf(item, now)
-      // The run that is under way, or the failure of the whole run, explains these.
-      .filter(({ name }) => name !== 'backup-none' || !(isActive || network.saveFailure))
-      // A pause explains what is missing or late, but not what has failed.
-      .filter(({ name }) => !(target.isPaused || isStopped) || isFailure(name, item))
-      .map(({ name, message }) => ({
-        name,
-        message: `${item.key === NETWORK_KEY ? 'the network' : item.key} ${message}`,
-        fix: item.key === NETWORK_KEY ? FIXES[name] : `${FIXES[name]} ${item.key}`,
-      })),
-  )
+  const isActive = activity !== undefined && isRunning(network, context.clock.unixMs())
   const { url, node, isPaused, at, timeZone, keep, bytesPerSecondMax } = target
   return {
     target: { url, node, isPaused, at, timeZone, keep, bytesPerSecondMax },
@@ -99,64 +104,16 @@ export function overviewOf(
     })),
     ...(usage && { usage }),
     ...(isActive && { activity: `${activity.node}: ${activity.line}` }),
-    problems: [
-      ...(isStopped ? [exposure] : []),
-      ...repositoryProblems(network),
-      ...(isPaused ? pauseProblems(target) : []),
-      ...own,
-    ],
-  }
-}
-
-const isFailure = (name: Problem['name'], { testFailure }: Partial<Item>): boolean =>
-  name.endsWith('-failed') || (name === 'backup-untested' && testFailure !== undefined)
-
-function repositoryProblems({ damage, maintenanceFailure, usage }: Partial<Item>): Problems {
-  const problems: Problems = []
-  if (usage && usage.usedBytes >= NEARLY_FULL * usage.sizeBytes)
-    problems.push({
-      name: 'backup-space',
-      message:
-        `the backups take ${renderSize(usage.usedBytes)} of the ` +
-        `${renderSize(usage.sizeBytes)} that their host allows`,
-      fix: 'ask the host for more space, or to allow deletion and then run mycelium backup prune',
-    })
-  if (damage)
-    problems.push({
-      name: DAMAGED,
-      message: `the backups are damaged: ${damage}`,
-      fix: 'mycelium backup check --repair',
-    })
-  if (maintenanceFailure) {
-    const message = `old backups were not checked and deleted: ${maintenanceFailure.message}`
-    problems.push({
-      name: 'backup-maintenance',
+    problems: findingsOf(context, records).map(({ name, message, fix }) => ({
+      name,
       message,
-      fix: 'remove the cause; the next nightly run tries again',
-    })
+      fix,
+    })),
   }
-  return problems
 }
 
-function pauseProblems({ recovery }: Target): Problems {
-  const complete = recovery ? 'the recovery is complete, but ' : ''
-  if (!recovery?.pending.length)
-    return [
-      {
-        name: 'backup-paused',
-        message: `${complete}nothing is backed up, because backups are paused`,
-        fix: 'mycelium backup resume',
-      },
-    ]
-  return recovery.pending.map(({ key, problem }) => ({
-    name: 'backup-recovering',
-    message: `${key} is not recovered yet${problem === undefined ? '' : `: ${problem}`}`,
-    fix:
-      problem === undefined
-        ? 'wait; mycelium backup shows the progress'
-        : 'remove the cause, or restore it yourself and run mycelium backup resume',
-  }))
-}
+const isFailure = (name: string, { testFailure }: Partial<Item>): boolean =>
+  name.endsWith('-failed') || (name === 'backup-untested' && testFailure !== undefined)
 
 export function backupMetrics({ items, problems }: BackupOverview): Metric[] {
   const times = (field: 'saved' | 'tested') =>

@@ -1,7 +1,6 @@
 import {
   type ActorOptions,
   callerOf,
-  type ComponentStatus,
   type HandlerOptions,
   isReachable,
   NotReadyError,
@@ -13,14 +12,19 @@ import { openAccess } from './access.ts'
 import type { BackupOverview, Commands } from './commands.ts'
 import { NETWORK_KEY } from './constants.ts'
 import { type BackupDeps, checkFullNode, type Context, type Job } from './context.ts'
-import { backupMetrics, DAMAGED, overviewOf, readOverview } from './describe.ts'
-import { FINDINGS } from './findings.ts'
+import {
+  backupMetrics,
+  type BackupRecords,
+  findingsOf,
+  overviewOf,
+  readOverview,
+  readRecords,
+} from './describe.ts'
 import { listBackups, readDisk, restore } from './handlers/restores.ts'
 import { checkNow, pruneNow, removeBackups, runNow, testNow } from './handlers/runs.ts'
 import { clone, list, remove, rollBack, take } from './handlers/snapshots.ts'
 import { pause, setTarget, turnOff } from './handlers/target.ts'
 import { reconcile } from './reconciler.ts'
-import { isExposed } from './secret.ts'
 import { BackupStore } from './store.ts'
 
 const FRESH_MS = 10_000
@@ -38,16 +42,17 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
   }
   const ends = new AsyncDisposableStack()
   /** What `status` has just read. At other times, the cached records stand in, which may lag. */
-  let fresh: { readonly overview: BackupOverview; readonly until: number } | undefined
-  const overview = (): BackupOverview => {
+  let fresh: { readonly records: BackupRecords; readonly until: number } | undefined
+  const records = (): BackupRecords => {
     const { target, items } = store.cached
-    if (target && fresh && deps.clock.now() < fresh.until) return fresh.overview
+    if (target && fresh && deps.clock.now() < fresh.until) return fresh.records
     const disks = items.flatMap(({ key }) => (key === NETWORK_KEY ? [] : { key }))
-    return overviewOf(context, { target, items, disks })
+    return { target, items, disks }
   }
+  const overview = (): BackupOverview => overviewOf(context, records())
   const refresh = async (): Promise<void> => {
     if (store.cached.target === undefined) return
-    fresh = { overview: await readOverview(context, stopping), until: deps.clock.now() + FRESH_MS }
+    fresh = { records: await readRecords(context, stopping), until: deps.clock.now() + FRESH_MS }
   }
   return {
     start: () => {
@@ -60,19 +65,18 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
     // Backups are no service, but the verdict includes their warnings.
     survey: () => refresh().then(() => []),
     status: () => {
-      const { target, items, problems } = overview()
+      const { target, items } = overview()
       if (target === undefined) return { fields: {} }
       const saved = items.filter((one) => one.saved && one.name !== NETWORK_KEY).length
       const backups = `${saved} of ${items.length - 1} saved to ${target.url}`
-      return { fields: { backups }, warnings: warningsOf(problems) }
+      return { fields: { backups } }
     },
-    findings: () => {
-      const { target } = store.cached
-      return target && isExposed(context, target) ? [FINDINGS['backup-exposed']()] : []
+    findings: ({ isPoll }) => {
+      // Every member shows the faults of all, so only one reports those.
+      if (isFirstFullNode(context)) return findingsOf(context, records())
+      if (isPoll) return []
+      return findingsOf(context, records()).filter(({ kind }) => kind.scope === 'network')
     },
-    // Every member shows the faults of all, so only one reports this.
-    faults: () =>
-      isFirstFullNode(context) ? overview().problems.filter(({ name }) => name === DAMAGED) : [],
     metrics: () => (store.cached.target ? backupMetrics(overview()) : []),
     [Symbol.asyncDispose]: async () => {
       stopping.abort(new NotReadyError('the node is stopping'))
@@ -123,20 +127,6 @@ function handlersOf(context: Context): RunningComponent<Commands>['handlers'] {
         readDisk(context, input, { ...job, conversation: options.conversation }),
       )(input, options),
   }
-}
-
-function warningsOf(
-  problems: BackupOverview['problems'],
-): NonNullable<ComponentStatus['warnings']> {
-  return problems
-    .filter(({ name }) => name !== DAMAGED && name !== 'backup-exposed')
-    .map((problem) => ({
-      ...problem,
-      // A message about one disk begins with its name.
-      subject: problem.message.replace(/ .*/s, ''),
-      // What is new waits for the next nightly run.
-      ...(problem.name === 'backup-none' && { isAdvice: true }),
-    }))
 }
 
 function isFirstFullNode(context: Context): boolean {

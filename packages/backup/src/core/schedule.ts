@@ -1,16 +1,13 @@
-/** Decides when backups, tests and checks are due, and what to say of those that went wrong. */
+/** Decides when backups, tests and checks are due. */
 import type { UnixMs } from '@mycelium/interface'
 
 const MINUTE_MS = 60_000
-const HOUR_MS = 60 * MINUTE_MS
+export const HOUR_MS: number = 60 * MINUTE_MS
 export const DAY_MS: number = 24 * HOUR_MS
 /** The time after which a failed backup is repeated, or another node stands in. */
 const RETRY_MS = HOUR_MS
 /** The interval between tests. It is under a week, so that they keep to one night of the week. */
 const TEST_MS = 6.5 * DAY_MS
-/** The ages at which a backup and a test count as late. */
-const LATE_SAVE_MS = 30 * HOUR_MS
-const LATE_TEST_MS = 9 * DAY_MS
 
 export interface Schedule {
   /** The time of day, as `03:00`. */
@@ -78,51 +75,6 @@ export function isTestDue(
 /** Returns true once a full node other than the usual one may do what is due. */
 export function mayStandIn(schedule: Schedule, now: UnixMs): boolean {
   return now >= Math.max(lastDueAt(schedule, now), schedule.since) + RETRY_MS
-}
-
-export interface Problem {
-  readonly name:
-    | 'backup-failed'
-    | 'backup-none'
-    | 'backup-late'
-    | 'backup-test-failed'
-    | 'backup-untested'
-  /** It follows the name of what is backed up. */
-  readonly message: string
-}
-
-/** Returns what is wrong with one thing's backups, worst first. */
-export function problemsOf(
-  { saved, since, saveFailure, tested, testFailure }: Outcomes,
-  now: UnixMs,
-): Problem[] {
-  const problems: Problem[] = []
-  const days = (time: UnixMs): number => Math.floor((now - time) / DAY_MS)
-  if (saveFailure)
-    problems.push({ name: 'backup-failed', message: `was not backed up: ${saveFailure.message}` })
-  else if (saved === undefined) problems.push({ name: 'backup-none', message: 'has no backup yet' })
-  else if (now > saved.time + LATE_SAVE_MS) {
-    const hours = Math.floor((now - saved.time) / HOUR_MS)
-    problems.push({ name: 'backup-late', message: `was last backed up ${hours} hours ago` })
-  }
-  if (testFailure?.isSkipped)
-    problems.push({
-      name: 'backup-untested',
-      message: `has an untested backup: ${testFailure.message}`,
-    })
-  else if (testFailure)
-    problems.push({
-      name: 'backup-test-failed',
-      message: `failed its restore test: ${testFailure.message}`,
-    })
-  else if (tested && now > tested.time + LATE_TEST_MS)
-    problems.push({
-      name: 'backup-untested',
-      message: `was last restored for a test ${days(tested.time)} days ago`,
-    })
-  else if (!tested && now > (since ?? now) + LATE_TEST_MS)
-    problems.push({ name: 'backup-untested', message: 'was never restored for a test' })
-  return problems
 }
 
 /** Leaves out the backups that a wrong clock has dated ahead, unless those are all of them. */

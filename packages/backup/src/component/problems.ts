@@ -1,0 +1,75 @@
+/** Finds what is wrong with the backups. */
+import type { Finding } from '@mycelium/component'
+import type { UnixMs } from '@mycelium/interface'
+import { renderSize } from '@mycelium/storage/component'
+import { DAY_MS, HOUR_MS, type Outcomes } from '../core/schedule.ts'
+import { NETWORK_KEY } from './constants.ts'
+import { FINDINGS } from './findings.ts'
+import type { Item, Target } from './store.ts'
+
+/** The ages at which a backup and a test count as late. */
+const LATE_SAVE_MS = 30 * HOUR_MS
+const LATE_TEST_MS = 9 * DAY_MS
+/** The part of a store across a bridge whose use is a problem. */
+const NEARLY_FULL = 0.8
+
+/** Returns what is wrong with one thing's backups, worst first. */
+export function problemsOf(key: string, outcomes: Outcomes, now: UnixMs): Finding[] {
+  const named = key === NETWORK_KEY ? { what: 'the network', disk: '' } : { what: key, disk: key }
+  return [saveProblemOf(named, outcomes, now), testProblemOf(named, outcomes, now)].flatMap(
+    (one) => one ?? [],
+  )
+}
+
+type Named = Readonly<Record<'what' | 'disk', string>>
+
+function saveProblemOf(
+  named: Named,
+  { saved, saveFailure }: Outcomes,
+  now: UnixMs,
+): Finding | undefined {
+  if (saveFailure) return FINDINGS['backup-failed']({ ...named, error: saveFailure.message })
+  if (saved === undefined) return FINDINGS['backup-none'](named)
+  if (now <= saved.time + LATE_SAVE_MS) return undefined
+  return FINDINGS['backup-late']({ ...named, hours: Math.floor((now - saved.time) / HOUR_MS) })
+}
+
+function testProblemOf(
+  named: Named,
+  { since, tested, testFailure }: Outcomes,
+  now: UnixMs,
+): Finding | undefined {
+  if (testFailure) {
+    const kind = testFailure.isSkipped ? 'test-skipped' : 'backup-test-failed'
+    return FINDINGS[kind]({ ...named, error: testFailure.message })
+  }
+  if (now <= (tested?.time ?? since ?? now) + LATE_TEST_MS) return undefined
+  if (!tested) return FINDINGS['never-tested'](named)
+  return FINDINGS['test-late']({ ...named, days: Math.floor((now - tested.time) / DAY_MS) })
+}
+
+export function repositoryProblems({
+  damage,
+  maintenanceFailure,
+  usage,
+}: Partial<Item>): Finding[] {
+  const problems: Finding[] = []
+  if (usage && usage.usedBytes >= NEARLY_FULL * usage.sizeBytes) {
+    const [used, size] = [renderSize(usage.usedBytes), renderSize(usage.sizeBytes)]
+    problems.push(FINDINGS['backup-space']({ used, size }))
+  }
+  if (damage) problems.push(FINDINGS['backup-damaged']({ damage }))
+  if (maintenanceFailure)
+    problems.push(FINDINGS['backup-maintenance']({ error: maintenanceFailure.message }))
+  return problems
+}
+
+export function pauseProblems({ recovery }: Target): Finding[] {
+  if (!recovery?.pending.length)
+    return [FINDINGS[recovery ? 'paused-after-recovery' : 'backup-paused']()]
+  return recovery.pending.map(({ key: disk, problem }) =>
+    problem === undefined
+      ? FINDINGS['backup-recovering']({ disk })
+      : FINDINGS['recovery-stuck']({ disk, problem }),
+  )
+}
