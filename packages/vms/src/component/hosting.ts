@@ -2,8 +2,8 @@ import { constants } from 'node:fs'
 import { access, stat } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
 import {
-  type ComponentStatus,
   type ConfigOf,
+  type Finding,
   type NodeContext,
   type Offer,
   type Providing,
@@ -14,6 +14,7 @@ import type { GuestImage } from '@mycelium/images'
 import { detailsOf } from './abilities.ts'
 import { VMS_SERVICE } from '../constants.ts'
 import { ProbeSchedule } from '../core/probe-schedule.ts'
+import { FINDINGS } from './findings.ts'
 import { detailsOfReports, type FileReport } from './health/file-reports.ts'
 import { ImageJobs } from './images/image-jobs.ts'
 import { FailedStarts } from './failed-starts.ts'
@@ -47,7 +48,7 @@ export function createHosting(
     provides: { hosting },
     isBusy: () => vms,
     offers: () => hosting.offers,
-    status: () => hosting.status,
+    findings: ({ isPoll }) => (isPoll ? [] : hosting.findings),
     [Symbol.asyncDispose]: () => hosting[Symbol.asyncDispose](),
   }
 }
@@ -102,11 +103,9 @@ export class Hosting implements AsyncDisposable {
     return [{ service: VMS_SERVICE, details: { ...details, ...(isDemoted && { demoted: [] }) } }]
   }
 
-  get status(): ComponentStatus {
+  get findings(): Finding[] {
     const { emulation } = this.abilities ?? {}
-    if (emulation === undefined) return { fields: {} }
-    const message = `VMs on this node are emulated, which is much slower: ${emulation.reason}`
-    return { fields: {}, warnings: [{ name: 'KVM', message, fix: emulation.fix, isAdvice: true }] }
+    return emulation === undefined ? [] : [FINDINGS.KVM(emulation)]
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

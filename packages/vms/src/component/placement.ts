@@ -1,4 +1,5 @@
 import {
+  type Finding,
   isDrained,
   type KnownOffer,
   type NodeContext,
@@ -6,7 +7,7 @@ import {
   type Trust,
   type Workload,
 } from '@mycelium/component'
-import { brokenRules, judgeNode, type LabeledNode } from '@mycelium/component/core'
+import { judgeNode, type LabeledNode, placementFindings } from '@mycelium/component/core'
 import type { Fabric } from '@mycelium/fabric'
 import type { Clock, NodeId } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
@@ -71,9 +72,9 @@ export class Placement {
   }
 
   /** Returns a warning for each rule of the VM that is broken. */
-  brokenRules({ name, rules, hosts }: VmDefinition): ReturnType<typeof brokenRules> {
+  brokenRules({ name, rules, hosts }: VmDefinition): Finding[] {
     const work = { subject: `the VM ${name}`, rules, nodes: hosts }
-    return brokenRules(work, this.#deps.labels?.() ?? new Map())
+    return placementFindings(work, this.#deps.labels?.() ?? new Map())
   }
 
   /**

@@ -1,4 +1,4 @@
-import { type ConfigOf, type Fault, isReachable, type Providing } from '@mycelium/component'
+import { type ConfigOf, type Finding, isReachable, type Providing } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { resume, vmConvertAndChange } from './conversion/converter.ts'
 import { createConversions } from './conversion/running.ts'
@@ -11,7 +11,8 @@ import { vmCreate, vmPlan } from './handlers/create.ts'
 import type { CONNECT_COMMANDS } from './gateway/commands.ts'
 import { PrivatePorts } from './gateway/private-ports.ts'
 import { HostAdvice } from './health/host-advice.ts'
-import { connectionFaults } from './host-ports.ts'
+import { connectionFaults, rangeWarnings } from './host-ports.ts'
+import { updateAdvice } from './images/system-age.ts'
 import { placementHooks } from './placement-hooks.ts'
 import { reachVm } from './reach-vm.ts'
 import { createRenewal } from './renewal/running.ts'
@@ -88,10 +89,13 @@ export function createVms(
     provides: { vms, connectVm, connectVmPort, vmDisks: snapshots.vmDisks },
     isBusy: () => vms.hasWork || config.gateway !== '',
     work: () => workOf(context, vms),
-    ...placementHooks({ ...context, ...converter }, advice),
+    ...placementHooks({ ...context, ...converter }),
     survey: (options) => surveyVms(vms, options),
     partners: () => vms.partners,
-    faults: () => faultsOf(context, vms),
+    findings: ({ isPoll }) => [
+      ...faultsOf(context, vms),
+      ...(isPoll ? [] : warningsOf(vms, advice)),
+    ],
     offers: () => [...(vms.gateway ? [vms.gateway.offer] : []), ...advice.offers],
     refresh: () => advice.check(),
     metrics: () => vmMetrics(vms.hostStates),
@@ -107,9 +111,19 @@ function workOf({ membership }: VmManagerDeps, vms: VmManager): string[] {
   return hosted.map(({ name }) => `the VM ${name}`)
 }
 
-function faultsOf(context: VmManagerDeps, vms: VmManager): Fault[] {
+function faultsOf(context: VmManagerDeps, vms: VmManager): Finding[] {
   const ofPorts = connectionFaults(vms.hostStates, (node) => isReachable(context, node))
   return [...vms.health.faults, ...(vms.gateway?.faults ?? []), ...ofPorts]
+}
+
+function warningsOf(vms: VmManager, advice: HostAdvice): Finding[] {
+  const all = vms.areKnown ? vms.definitions.all : []
+  return [
+    ...all.flatMap((vm) => vms.placement.brokenRules(vm)),
+    ...all.flatMap((vm) => updateAdvice(vms, vm)),
+    ...advice.findings,
+    ...rangeWarnings(vms.hostStates),
+  ]
 }
 
 /** Returns a function that makes a handler which first waits until the VMs are known. */

@@ -1,4 +1,6 @@
 /** Finds the guests that still run programs or libraries which an update has replaced. */
+import type { Finding } from '@mycelium/component/core'
+import { FINDINGS } from './findings.ts'
 
 /** The service that a node offers while it has such guests. The detail `vms` has their names. */
 export const REPLACED_FILES_SERVICE = 'replaced-files'
@@ -19,17 +21,12 @@ export function mapsReplacedFile(maps: string): boolean {
 /** Returns the advice for the guests that machines have reported, if there are any. */
 export function replacedFilesAdvice(
   reports: readonly { readonly node: string; readonly vms: readonly string[] }[],
-): { readonly message: string; readonly fix: string } | undefined {
+): Finding | undefined {
   const names = [...new Set(reports.flatMap(({ vms }) => vms))].sort()
   if (names.length === 0) return undefined
   const places = names.map((name) => {
     const nodes = reports.filter(({ vms }) => vms.includes(name)).map(({ node }) => node)
     return `${name} on ${nodes.sort().join(' and ')}`
   })
-  return {
-    message: `guests still run files that an update has replaced: ${places.join('; ')}`,
-    fix:
-      'run mycelium upgrade renew on a full node. ' +
-      'Without a spare machine, add --accept standby',
-  }
+  return FINDINGS['replaced-files']({ places: places.join('; ') })
 }

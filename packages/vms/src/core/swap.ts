@@ -1,4 +1,6 @@
 /** Decides whether the kernel may swap out the memory of guests. */
+import type { Finding } from '@mycelium/component/core'
+import { FINDINGS } from './findings.ts'
 
 export interface SwapFacts {
   /** The text of /proc/swaps, which has a heading and then a line for each swap area. */
@@ -16,16 +18,7 @@ export function cgroupsAbove(membership: string): readonly string[] {
 }
 
 /** Returns the advice for a machine with guests, unless their memory stays in RAM. */
-export function swapAdvice({
-  swaps,
-  controllers,
-  limits,
-}: SwapFacts): { readonly message: string; readonly fix: string } | undefined {
+export function swapAdvice({ swaps, controllers, limits }: SwapFacts): Finding | undefined {
   if (!swaps.trim().includes('\n') || limits.some((limit) => limit.trim() === '0')) return undefined
-  const message = 'this machine may swap out the memory of guests, which makes a takeover slow'
-  const remedy = /\bmemory\b/.test(controllers)
-    ? 'run the node under its current unit (sudo mycelium up --systemd)'
-    : "add cgroup_enable=memory to the kernel's command line and reboot, since the unit needs " +
-      'the memory controller of cgroup v2 to prevent that'
-  return { message, fix: `${remedy}. Or turn swap off` }
+  return FINDINGS[/\bmemory\b/.test(controllers) ? 'swap' : 'swap-without-controller']()
 }

@@ -24,7 +24,10 @@ it('warns of a port outside the range, but not of a free one that was asked for'
   expect(warningsOf([17_800, 17_999], RANGE)).toEqual([])
   expect(warningsOf([40_000, 40_001])).toEqual([])
   expect(warningsOf([17_800, 18_000], RANGE)).toMatchObject([
-    { message: expect.stringContaining('web uses port 18000') as string, isAdvice: true },
+    {
+      message: expect.stringContaining('web uses port 18000') as string,
+      kind: { severity: 'advice' },
+    },
   ])
 })
 

@@ -49,10 +49,10 @@ it('a host without KVM reports reason and remedy, in its status and to other nod
   const { hosting, device } = await startHost()
   const reason = `${device} does not exist: no hardware virtualisation here`
   const fix = expect.stringMatching(/^enable virtualisation/) as string
-  expect(hosting.status.warnings).toEqual([
+  expect(hosting.findings).toMatchObject([
     {
       name: 'KVM',
-      isAdvice: true,
+      kind: { severity: 'advice' },
       message: `VMs on this node are emulated, which is much slower: ${reason}`,
       fix,
     },
@@ -65,7 +65,7 @@ it('KVM is probed when its device appears or changes, and again after a failure'
   expect(await triesAfter(3_600_000)).toBe(0)
   await writeFile(device, '', { mode: 0o600 })
   expect(await triesAfter(5_000)).toBe(1)
-  expect(hosting.status.warnings?.[0]?.message).toContain('exists but does not run a guest')
+  expect(hosting.findings[0]?.message).toContain('exists but does not run a guest')
   expect(await triesAfter(55_000)).toBe(1)
   expect(await triesAfter(5_000)).toBe(2)
   expect(await triesAfter(60_000)).toBe(2)

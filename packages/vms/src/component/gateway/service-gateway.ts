@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net'
-import type { Fault, Offer } from '@mycelium/component'
+import type { Finding, Offer } from '@mycelium/component'
 import {
   createGateway,
   type SplicingInit,
@@ -38,10 +38,10 @@ import { carriesBetween, conflictOf, routersToProxy } from '../../core/vm-gatewa
 import { hostOf, usedBy, type VmDefinition } from '../definition.ts'
 import { clientSubnets } from '../lan/link.ts'
 import { STREAM } from '../lan/relays.ts'
+import { FINDINGS } from './findings.ts'
 import type { ServedGuest } from './served-guest.ts'
 import { traitsOf } from './gateway-offers.ts'
 import { GuestFirewalls, type GuestFirewallsDeps, type GuestRedirect } from './guest-firewalls.ts'
-import { PASST_REMEDY } from './guest-path.ts'
 import type { OptionalPasst } from './optional-passt.ts'
 import { checkApart, openUplink } from './uplink.ts'
 
@@ -195,14 +195,12 @@ export class ServiceGateway implements AsyncDisposable {
   }
 
   /** Reports a passt that fails beside a TAP interface, where the VMs still seem to work. */
-  get faults(): readonly Fault[] {
+  get faults(): readonly Finding[] {
     const problems = [...this.#served.values()].map(
       ({ network }) => network && this.#egress?.passt?.problemOf(network.mac),
     )
     const why = problems.find((one) => one !== undefined)
-    if (why === undefined) return []
-    const message = `passt does not run, so projects reach no registry and no Internet: ${why}`
-    return [{ name: 'passt-failed', message, fix: PASST_REMEDY }]
+    return why === undefined ? [] : [FINDINGS['passt-failed']({ problem: why })]
   }
 
   async start(): Promise<void> {

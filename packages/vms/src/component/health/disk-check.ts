@@ -1,7 +1,8 @@
-import type { Fault } from '@mycelium/component'
+import type { Finding } from '@mycelium/component'
 import { type DiskInit, type DiskState, holdsAll, readDiskState } from '@mycelium/endophyte'
 import type { Clock, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
+import { FINDINGS } from '../findings.ts'
 import type { HostState } from '../host-wire.ts'
 import type { VmView } from '../vm-view.ts'
 import { fixOfLostDisk } from './describe-files.ts'
@@ -52,7 +53,7 @@ export class DiskCheck {
     this.#fault = new RecentFault(deps.clock)
   }
 
-  get faults(): readonly Fault[] {
+  get faults(): readonly Finding[] {
     return this.#fault.shown
   }
 
@@ -68,10 +69,7 @@ export class DiskCheck {
     if (this.#state === undefined && this.#isExpected) this.missed(vm)
     else if (this.#deps.hostState(vm.name)?.isDiskMissing) this.missed(vm)
     else if (this.#state && this.#state.kind !== 'incomplete') {
-      this.#fault.repaired({
-        message: `the disk of VM ${vm.name} was missing and has been copied again`,
-        fix: `find out what removed ${this.#disk.folder}`,
-      })
+      this.#fault.repaired(FINDINGS['disk-repaired']({ vm: vm.name, folder: this.#disk.folder }))
     }
     void this.#readLease(vm)
   }
@@ -80,27 +78,20 @@ export class DiskCheck {
   missed(vm: VmDefinition): void {
     this.#isExpected = true
     this.report = 'lacking'
-    this.#fault.report({ name: 'vm-disk-missing', ...this.#describe(vm) })
+    this.#fault.report(this.#describe(vm))
   }
 
-  #describe(vm: VmDefinition): Pick<Fault, 'message' | 'fix'> {
+  #describe(vm: VmDefinition): Finding {
     const { name, hosts } = vm
-    const message = `the disk of VM ${name} is missing in ${this.#disk.folder}`
+    const values = { vm: name, folder: this.#disk.folder }
     if (this.#deps.hostState(name)?.role === 'active') {
       const wait = 'it moves to a standby as soon as one has its disk'
       const add = `give it a standby (mycelium vm protect ${name} --standbys 1), or save its data`
-      return {
-        message: `${message}; the running VM still has the removed files open`,
-        fix: `do not stop ${name}: ${hosts.length > 1 ? wait : add}`,
-      }
+      return FINDINGS['disk-still-open']({ ...values, rescue: hosts.length > 1 ? wait : add })
     }
-    if (this.#known?.now.active !== undefined || this.#deps.sourcesOf(vm).length > 0) {
-      return { message, fix: `wait until it is copied from another host: mycelium vm show ${name}` }
-    }
-    return {
-      message: `${message}, and no reachable host has a complete copy`,
-      fix: `start a host that has one; ${fixOfLostDisk(vm)}`,
-    }
+    if (this.#known?.now.active !== undefined || this.#deps.sourcesOf(vm).length > 0)
+      return FINDINGS['vm-disk-missing'](values)
+    return FINDINGS['disk-lost']({ ...values, otherwise: fixOfLostDisk(vm) })
   }
 
   async #readLease(vm: VmDefinition): Promise<void> {

@@ -1,6 +1,6 @@
 /** Watches what the machine does to host processes: updates of their files, and swap. */
 import { readFile } from 'node:fs/promises'
-import type { Directory, Offer, RunningComponent } from '@mycelium/component'
+import type { Directory, Finding, Offer } from '@mycelium/component'
 import type { Clock, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { REPLACED_FILES_SERVICE, replacedFilesAdvice } from '../../core/replaced-files.ts'
@@ -13,7 +13,6 @@ const CHECK_MS = 30_000
 const CGROUPS = '/sys/fs/cgroup'
 
 type Host = Pick<LocalHost, 'pid' | 'qemuPid'>
-type Status = ReturnType<NonNullable<RunningComponent['status']>>
 
 export interface HostAdviceDeps {
   readonly clock: Clock
@@ -27,7 +26,7 @@ export class HostAdvice {
   readonly #deps: HostAdviceDeps
   /** A process keeps a replaced file until it ends, and its successor is another object. */
   readonly #outdated = new WeakSet<Host>()
-  #swap: ReturnType<typeof swapAdvice>
+  #swap: Finding | undefined
 
   constructor(deps: HostAdviceDeps) {
     this.#deps = deps
@@ -53,18 +52,14 @@ export class HostAdvice {
     return vms.length > 0 ? [{ service: REPLACED_FILES_SERVICE, details: { vms } }] : []
   }
 
-  get status(): Status {
+  get findings(): Finding[] {
     const { self, directory } = this.#deps
     const others = directory
       .offersOf(REPLACED_FILES_SERVICE)
       .filter(({ node, isReached }) => node !== self && isReached)
       .map(({ node, details }) => ({ node, vms: details?.['vms'] ?? [] }))
     const replaced = replacedFilesAdvice([{ node: self, vms: this.#ownOutdated() }, ...others])
-    const warnings = [
-      ...(replaced ? [{ name: 'replaced-files', ...replaced, isAdvice: true }] : []),
-      ...(this.#swap ? [{ name: 'swap', ...this.#swap, isAdvice: true }] : []),
-    ]
-    return { fields: {}, warnings }
+    return [replaced, this.#swap].filter((one) => one !== undefined)
   }
 
   #ownOutdated(): string[] {
@@ -72,7 +67,7 @@ export class HostAdvice {
   }
 }
 
-async function checkSwap(): Promise<ReturnType<typeof swapAdvice>> {
+async function checkSwap(): Promise<Finding | undefined> {
   // Each file is absent if the kernel lacks its feature.
   const read = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '')
   const groups = cgroupsAbove(await read('/proc/self/cgroup'))

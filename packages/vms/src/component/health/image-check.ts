@@ -1,6 +1,7 @@
-import type { Fault } from '@mycelium/component'
+import type { Finding } from '@mycelium/component'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
+import { FINDINGS } from '../findings.ts'
 import type { ImageRef } from '../images/image-manager.ts'
 import { RecentFault } from './recent-fault.ts'
 
@@ -32,31 +33,24 @@ export class ImageCheck {
     this.#fault = new RecentFault(deps.clock)
   }
 
-  get faults(): readonly Fault[] {
+  get faults(): readonly Finding[] {
     return this.#fault.shown
   }
 
   async check({ name, image, isStopped, volume }: VmDefinition): Promise<void> {
-    const what = `the image ${image.name} of VM ${name}`
+    const values = { image: image.name, vm: name }
     if (await this.#deps.hasImage(image)) {
       this.#expected = image.digest
       this.isLacking = false
       this.#hasFetchFailed = false
-      const message = `${what} was missing and has been copied again`
-      return this.#fault.repaired({ message, fix: 'find out what removed its files' })
+      return this.#fault.repaired(FINDINGS['image-repaired'](values))
     }
     const isFault = this.#expected === image.digest
     // A host process fetches it by itself. A VM on a volume is stopped while it is created.
     this.isLacking = isFault || (isStopped && volume === undefined)
     if (this.isLacking) this.#fetch(image)
     if (!isFault) return
-    const words = this.#hasFetchFailed
-      ? {
-          message: `${what} is missing, and no reachable node has it`,
-          fix: 'start a node that has it, or import the same file again: mycelium image import',
-        }
-      : { message: `${what} is missing`, fix: 'wait until it is copied from another node' }
-    this.#fault.report({ name: 'vm-image-missing', ...words })
+    this.#fault.report(FINDINGS[this.#hasFetchFailed ? 'image-lost' : 'vm-image-missing'](values))
   }
 
   #fetch(image: ImageRef): void {

@@ -1,5 +1,6 @@
-import type { Fault } from '@mycelium/component'
+import type { Finding } from '@mycelium/component'
 import type { Clock } from '@mycelium/interface'
+import { FINDINGS } from '../findings.ts'
 import type { HostState } from '../host-wire.ts'
 import { RecentFault } from './recent-fault.ts'
 
@@ -13,29 +14,18 @@ export class QemuCheck {
     this.#fault = new RecentFault(clock)
   }
 
-  get faults(): readonly Fault[] {
+  get faults(): readonly Finding[] {
     return this.#fault.shown
   }
 
   /** @param state - undefined if there is no host process */
   follow(state: HostState | undefined): void {
-    const name = this.#name
+    const vm = this.#name
     const pid = state?.hungQemuPid
-    if (pid !== undefined) {
-      this.#fault.report({
-        name: 'qemu-hung',
-        message: `QEMU of VM ${name} hangs (process ${pid})`,
-        fix:
-          'wait a few seconds: it is replaced if another host has the VM. If it stays, run ' +
-          `kill -CONT ${pid} there, or else mycelium vm stop ${name} and ` +
-          `mycelium vm start ${name}, which loses its memory`,
-      })
-    }
+    if (pid !== undefined) this.#fault.report(FINDINGS['qemu-hung']({ vm, pid }))
     const isThere = state?.role === 'active' || state?.role === 'backup'
     if (pid !== undefined && isThere) return
-    this.#fault.repaired({
-      message: `QEMU of VM ${name} hung, and ${isThere ? 'answers again' : 'has been ended'}`,
-      fix: `check the VM with mycelium vm show ${name}, and find out what stopped its QEMU`,
-    })
+    const outcome = isThere ? 'answers again' : 'has been ended'
+    this.#fault.repaired(FINDINGS['qemu-repaired']({ vm, outcome }))
   }
 }

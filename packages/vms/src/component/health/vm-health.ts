@@ -1,4 +1,4 @@
-import type { Fault } from '@mycelium/component'
+import type { Finding } from '@mycelium/component'
 import type { MonotonicMs } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 import { diskOf } from '../disk-folders.ts'
@@ -46,7 +46,7 @@ export class VmHealth implements AsyncDisposable {
     this.#copies.start()
   }
 
-  get faults(): readonly Fault[] {
+  get faults(): readonly Finding[] {
     return [...this.#checks.values()].flatMap(({ disk, image, qemu }) =>
       [disk, image, qemu].flatMap((check) => check?.faults ?? []),
     )

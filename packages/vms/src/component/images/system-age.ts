@@ -1,6 +1,7 @@
 /** Reports the age of a project's kernel and engine. */
-import type { ComponentStatus } from '@mycelium/component'
+import type { Finding } from '@mycelium/component'
 import type { VmDefinition } from '../definition.ts'
+import { FINDINGS } from '../findings.ts'
 import { COMPOSE, type ImageManager } from './image-manager.ts'
 
 const DAY_MS = 86_400_000
@@ -23,12 +24,10 @@ function ageOf({ images }: Deps, { image, belongsTo }: Guest): number | undefine
 }
 
 /** Returns the advice of `status` for a running project whose update is due. */
-export function updateAdvice(deps: Deps, vm: Guest): NonNullable<ComponentStatus['warnings']> {
+export function updateAdvice(deps: Deps, vm: Guest): Finding[] {
   const days = ageOf(deps, vm) ?? 0
   if (days < DUE_DAYS || vm.isStopped) return []
-  const message = `the kernel and Docker Engine of ${vm.name} are ${days} days old`
-  const fix = `mycelium update ${vm.name} --only system, which restarts its services`
-  return [{ name: 'old-system', subject: vm.name, message, fix, isAdvice: true }]
+  return [FINDINGS['old-system']({ vm: vm.name, days })]
 }
 
 /** Returns the fields of a VM's status. */

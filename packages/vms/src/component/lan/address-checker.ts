@@ -1,11 +1,17 @@
 import { createSocket } from 'node:dgram'
-import { type Fault, isFullNode, isReachable, type Offer, ReconcileLoop } from '@mycelium/component'
+import {
+  type Finding,
+  isFullNode,
+  isReachable,
+  type Offer,
+  ReconcileLoop,
+} from '@mycelium/component'
 import { parseIpv4 } from '@mycelium/interface/ipv4'
 import { pause } from '@mycelium/interface/system'
 import { AddressChecks, ANSWER_MS, type HeldAddress } from '../../core/lan/address-checks.ts'
 import { type LanPlan, slotOf } from '../../core/lan/plan.ts'
 import { eachPort } from '../../core/lan/ports.ts'
-import { SILENCE_REMEDY } from './describe.ts'
+import { FINDINGS } from './findings.ts'
 import { leaseNameOf, silenceOfferOf, statusCodec } from './gateway-state.ts'
 import { linksTo } from './link.ts'
 import type { LanDeps } from './publisher.ts'
@@ -59,11 +65,10 @@ export class AddressChecker implements AsyncDisposable {
     return silent.length > 0 ? [silenceOfferOf(silent)] : []
   }
 
-  get faults(): readonly Fault[] {
+  get faults(): readonly Finding[] {
     const { silent } = this.#checks
     if (silent.length === 0) return []
-    const message = `it gets no answer from the virtual IP ${silent.join(', ')}`
-    return [{ name: 'address-silent', message, fix: SILENCE_REMEDY }]
+    return [FINDINGS['address-silent']({ addresses: silent.join(', ') })]
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,18 +1,13 @@
 /** Builds the status of a published VM. */
 import { endOfDhcpLease } from '@mycelium/gateway'
 import type { NodeId } from '@mycelium/interface'
+import { DHCP_REMEDY } from '../../core/lan/findings.ts'
 import { isPublicAddress } from '../../core/lan/links.ts'
 import { endpointOf, type LanPlan, NAME_ROUTER, type Publication } from '../../core/lan/plan.ts'
 import { formatPorts, isLocal, urlOf } from '../../core/lan/ports.ts'
 import { httpOwnerOf } from '../../core/lan/routes.ts'
 import type { Published } from './commands.ts'
 import type { DhcpStatus, VirtualIpStatus } from './gateway-state.ts'
-
-/** What to do if no DHCP server answers. A filter of MAC addresses stops a static range too. */
-export const DHCP_REMEDY =
-  'if a hoster, hypervisor or switch allows one MAC address per machine: mycelium lan range own. ' +
-  'Otherwise check the router, or reserve addresses of your LAN and deploy or publish again, ' +
-  'for example: mycelium lan range 192.168.1.240-249'
 
 /** What to do if a virtual IP is held, but does not answer another machine. */
 export const SILENCE_REMEDY =

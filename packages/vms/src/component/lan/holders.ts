@@ -3,6 +3,7 @@ import { DHCP_UNANSWERED_MS, endOfDhcpLease } from '@mycelium/gateway'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { GATEWAY_SERVICE } from '../../constants.ts'
+import { DHCP_REMEDY } from '../../core/lan/findings.ts'
 import {
   formatRange,
   type LanPlan,
@@ -13,7 +14,7 @@ import {
   slotOf,
 } from '../../core/lan/plan.ts'
 import { sharersOf } from '../../core/lan/routes.ts'
-import { DHCP_REMEDY, type Found } from './describe.ts'
+import type { Found } from './describe.ts'
 import {
   gatewaysWith,
   leaseNameOf,

@@ -1,4 +1,4 @@
-import { type Fault, isDrained, type NodeContext, type Offer } from '@mycelium/component'
+import { type Finding, isDrained, type NodeContext, type Offer } from '@mycelium/component'
 import { type LanLink, type OpenPort, whyNoVirtualIp } from '@mycelium/gateway'
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
@@ -25,7 +25,6 @@ import { SettlingLoop } from '../settling-loop.ts'
 import type { VmManager } from '../vm-manager.ts'
 import { type Duty, VirtualIpLease, type VirtualIpLeaseInit } from './virtual-ip-lease.ts'
 import { bestLink, type ChosenLink, linksTo } from './link.ts'
-import { DHCP_REMEDY } from './describe.ts'
 import { type Ability, cutOffAt, gatewaysWith, offerOf } from './gateway-state.ts'
 import { MachineWatches } from './machine-watches.ts'
 import { NameRouter, type Routed } from './name-router.ts'
@@ -131,9 +130,9 @@ export class Publisher implements AsyncDisposable {
   }
 
   /** One fault for all addresses for which no DHCP server answers, if there are any. */
-  get faults(): readonly Fault[] {
+  get faults(): readonly Finding[] {
     const { fault } = this.#silence
-    return fault === undefined ? [] : [{ ...fault, fix: DHCP_REMEDY }]
+    return fault === undefined ? [] : [fault]
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -38,7 +38,7 @@ export function createLan(deps: LanDeps): RunningComponent<typeof LAN_COMMANDS> 
       departure.scope === 'network'
         ? addressDuties(await handlers['house.list']({}, options), departure)
         : [],
-    faults: () => [publisher, checker].flatMap((one) => one?.faults ?? []),
+    findings: () => [publisher, checker].flatMap((one) => one?.faults ?? []),
     offers: () => [publisher, checker].flatMap((one) => one?.offers ?? []),
     [Symbol.asyncDispose]: async () => {
       stop.abort(new NotReadyError('the node stops'))

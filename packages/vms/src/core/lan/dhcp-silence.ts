@@ -1,5 +1,7 @@
 /** Decides for which names a gateway reports that no DHCP server answers. */
+import type { Finding } from '@mycelium/component/core'
 import type { MonotonicMs } from '@mycelium/interface'
+import { FINDINGS } from './findings.ts'
 
 /** How long silence is reported after the last request. Nobody checks whether it still lasts. */
 export const SILENCE_KEPT_MS = 3_600_000
@@ -40,19 +42,13 @@ export class DhcpSilence {
   }
 
   /** The loss of an address has a name of its own, so that it is logged as a new fault. */
-  get fault(): { readonly name: string; readonly message: string } | undefined {
-    if (this.#unreachable.length > 0) {
-      const names = this.#unreachable.join(', ')
-      const message = `the LAN cannot reach ${names}: no DHCP server gives an address`
-      return { name: 'dhcp-no-address', message }
-    }
-    const message = this.#message
-    return message === undefined ? undefined : { name: 'dhcp-unanswered', message }
-  }
-
-  get #message(): string | undefined {
-    if (this.#silent.length > 0) return `no DHCP server answers for ${this.#silent.join(', ')}`
-    if (this.#lastSilent.length === 0) return undefined
-    return `no DHCP server answered the last request, for ${this.#lastSilent.join(', ')}`
+  get fault(): Finding | undefined {
+    const causes = [
+      [FINDINGS['dhcp-no-address'], this.#unreachable],
+      [FINDINGS['dhcp-unanswered'], this.#silent],
+      [FINDINGS['dhcp-was-unanswered'], this.#lastSilent],
+    ] as const
+    const [report, names = []] = causes.find(([, all]) => all.length > 0) ?? []
+    return report?.({ names: names.join(', ') })
   }
 }

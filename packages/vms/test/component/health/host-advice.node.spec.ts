@@ -12,7 +12,7 @@ function adviceOn(self: string, hosts: Hosts, offers: () => readonly KnownOffer[
     ...{ clock: createSystemClock(), self: self as NodeId, hosts: () => hosts },
     directory: { offersOf: (name) => offers().filter(({ service }) => service === name) },
   })
-  const warning = () => advice.status.warnings?.find(({ name }) => name === 'replaced-files')
+  const warning = () => advice.findings.find(({ name }) => name === 'replaced-files')
   return { advice, warning }
 }
 
@@ -42,7 +42,7 @@ it.each(['pid', 'qemuPid'] as const)(
       expect(warning()).toMatchObject({
         message: expect.stringMatching(/replaced: web on a$/),
         fix: expect.stringContaining('mycelium upgrade renew'),
-        isAdvice: true,
+        kind: { severity: 'advice' },
       })
     }
 

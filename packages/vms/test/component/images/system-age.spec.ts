@@ -12,7 +12,9 @@ it('advises an update of a running project from 30 days on', () => {
   expect(describeSystemAge(deps, aged(30)).updateDue).toMatch(
     /of photos are 30 days old. To do: mycelium update photos --only system/,
   )
-  expect(updateAdvice(deps, aged(30))).toMatchObject([{ subject: 'photos', isAdvice: true }])
+  expect(updateAdvice(deps, aged(30))).toMatchObject([
+    { subject: 'photos', kind: { severity: 'advice' } },
+  ])
   expect(updateAdvice(deps, { ...aged(30), isStopped: true })).toEqual([])
 })
 

@@ -42,7 +42,7 @@ it('reports an ended lease as another fault than the silence before it', () => {
   silence.update([{ ...OLD, isUnanswered: true }], 0)
   expect(silence.fault?.name).toBe('dhcp-unanswered')
   silence.update([{ ...OLD, isUnanswered: true, lacksAddress: true }], 0)
-  expect(silence.fault).toEqual({
+  expect(silence.fault).toMatchObject({
     name: 'dhcp-no-address',
     message: 'the LAN cannot reach wiki: no DHCP server gives an address',
   })

@@ -1,0 +1,113 @@
+import { defineFindings } from '@mycelium/component'
+
+export const FINDINGS = defineFindings({
+  /** See docs/how-to/disks.md#missing-vm-disks-and-images. */
+  'vm-disk-missing': {
+    scope: 'machine',
+    severity: 'warning',
+    subject: 'vm',
+    message: 'the disk of VM {vm} is missing in {folder}',
+    fix: 'wait until it is copied from another host: mycelium vm show {vm}',
+  },
+  'disk-still-open': {
+    code: 'vm-disk-missing',
+    scope: 'machine',
+    severity: 'warning',
+    subject: 'vm',
+    message: [
+      'the disk of VM {vm} is missing in {folder}; the running VM still has the removed files',
+      'open',
+    ],
+    fix: 'do not stop {vm}: {rescue}',
+  },
+  'disk-lost': {
+    code: 'vm-disk-missing',
+    scope: 'machine',
+    severity: 'warning',
+    subject: 'vm',
+    message: [
+      'the disk of VM {vm} is missing in {folder}, and no reachable host has a complete copy',
+    ],
+    fix: 'start a host that has one; {otherwise}',
+  },
+  /** It shows for five minutes. */
+  'disk-repaired': {
+    code: 'vm-disk-missing',
+    scope: 'machine',
+    severity: 'warning',
+    subject: 'vm',
+    message: 'the disk of VM {vm} was missing and has been copied again',
+    fix: 'find out what removed {folder}',
+  },
+  'vm-image-missing': {
+    scope: 'machine',
+    severity: 'warning',
+    subject: 'image',
+    message: 'the image {image} of VM {vm} is missing',
+    fix: 'wait until it is copied from another node',
+  },
+  'image-lost': {
+    code: 'vm-image-missing',
+    scope: 'machine',
+    severity: 'warning',
+    subject: 'image',
+    message: 'the image {image} of VM {vm} is missing, and no reachable node has it',
+    fix: 'start a node that has it, or import the same file again: mycelium image import',
+  },
+  /** It shows for five minutes. */
+  'image-repaired': {
+    code: 'vm-image-missing',
+    scope: 'machine',
+    severity: 'warning',
+    subject: 'image',
+    message: 'the image {image} of VM {vm} was missing and has been copied again',
+    fix: 'find out what removed its files',
+  },
+  /** See docs/reference/vms.md#failures. */
+  'qemu-hung': {
+    scope: 'machine',
+    severity: 'warning',
+    subject: 'vm',
+    message: 'QEMU of VM {vm} hangs (process {pid})',
+    fix: [
+      'wait a few seconds: it is replaced if another host has the VM. If it stays, run kill',
+      '-CONT {pid} there, or else mycelium vm stop {vm} and mycelium vm start {vm}, which loses',
+      'its memory',
+    ],
+  },
+  /** It shows for five minutes. */
+  'qemu-repaired': {
+    code: 'qemu-hung',
+    scope: 'machine',
+    severity: 'warning',
+    subject: 'vm',
+    message: 'QEMU of VM {vm} hung, and {outcome}',
+    fix: 'check the VM with mycelium vm show {vm}, and find out what stopped its QEMU',
+  },
+  'range-taken': {
+    code: 'port-taken',
+    scope: 'network',
+    severity: 'advice',
+    subject: 'vm',
+    message: [
+      'all ports of portRange are taken, so {vm} uses port {port} of this node, which a',
+      'firewall may block',
+    ],
+    fix: 'set a wider portRange, and then restart {vm}',
+  },
+  /** It shows for a running project from 30 days on. */
+  'old-system': {
+    scope: 'network',
+    severity: 'advice',
+    subject: 'vm',
+    message: 'the kernel and Docker Engine of {vm} are {days} days old',
+    fix: 'mycelium update {vm} --only system, which restarts its services',
+  },
+  /** See docs/reference/vms.md#kvm-or-emulation. */
+  KVM: {
+    scope: 'network',
+    severity: 'advice',
+    message: 'VMs on this node are emulated, which is much slower: {reason}',
+    fix: '{fix}',
+  },
+})
