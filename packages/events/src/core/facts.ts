@@ -1,5 +1,5 @@
 /** What the verdict is made from, and the findings that it is made of. */
-import type { ServiceReport, Shortfall } from '@mycelium/component/core'
+import type { ServiceReport, Shortfall, StatusWarning } from '@mycelium/component/core'
 
 export interface MachineFacts {
   readonly name: string
@@ -25,15 +25,7 @@ export interface NetworkFacts {
   /** The members, without client nodes. */
   readonly machines: readonly MachineFacts[]
   /** The warnings of `status`. */
-  readonly warnings: readonly {
-    readonly name: string
-    readonly message: string
-    readonly fix: string
-    readonly node?: string | undefined
-    readonly subject?: string | undefined
-    readonly isAdvice?: boolean | undefined
-    readonly isCritical?: boolean | undefined
-  }[]
+  readonly warnings: readonly StatusWarning[]
   /** The survey, or why there is none. */
   readonly survey: Survey | 'no-majority' | 'revoked' | { readonly failure: string }
 }

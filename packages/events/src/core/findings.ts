@@ -1,19 +1,114 @@
 /** Lists what is wrong with a network. */
-import type { ServiceReport, ServiceState } from '@mycelium/component/core'
+import {
+  defineFindings,
+  type Finding as Reported,
+  type ServiceReport,
+  type StatusWarning,
+} from '@mycelium/component/core'
 import type { Finding, MachineFacts, NetworkFacts, Survey } from './facts.ts'
 
 /** The key of {@link noMajorityFinding}. */
 export const NO_MAJORITY = 'no-majority'
 
 const SEVERITIES: readonly Finding['severity'][] = ['critical', 'warning', 'advice']
+const BAD_STATES = ['down', 'degraded', 'unprotected', 'starting'] as const
 
-/** The states of a service that are findings, with the words that follow its name. */
-const SERVICE_FINDINGS: Partial<Record<ServiceState, readonly [Finding['severity'], string]>> = {
-  down: ['critical', 'is down'],
-  degraded: ['critical', 'has failed in part'],
-  unprotected: ['warning', 'lacks protection'],
-  starting: ['warning', 'is not ready'],
-}
+/** The kinds that only the verdict has. That of a service is named after its state. */
+export const VERDICT_FINDINGS = defineFindings({
+  'no-majority': {
+    scope: 'network',
+    severity: 'critical',
+    message: '{observer} reaches no working majority of the voters, so services on it stop',
+    fix: 'start or reconnect the other machines; mycelium status on {observer} says which',
+  },
+  revoked: {
+    scope: 'network',
+    severity: 'critical',
+    message: '{observer} has been removed from the network',
+    fix: 'stop its daemon, and ask a member',
+  },
+  /** The check has failed, or has taken 10 s. */
+  unchecked: {
+    scope: 'network',
+    severity: 'warning',
+    message: '{observer} cannot check the services: {why}',
+    fix: 'try again, or ask another node',
+  },
+  unreachable: {
+    scope: 'network',
+    severity: 'warning',
+    subject: 'node',
+    message: '{name} is unreachable',
+    fix: 'check its power and LAN; if it is gone for good: mycelium revoke {name}',
+  },
+  off: {
+    code: 'unreachable',
+    scope: 'network',
+    severity: 'warning',
+    subject: 'node',
+    message: '{name} is off ({drain})',
+    fix: 'start it; if it is gone for good: mycelium revoke {name}',
+  },
+  drain: {
+    scope: 'network',
+    severity: 'warning',
+    subject: 'node',
+    message: '{name} is {drain}',
+    fix: 'wait for its reboot, or end the drain: mycelium resume {name}',
+  },
+  certificate: {
+    scope: 'network',
+    severity: 'warning',
+    subject: 'node',
+    message: 'the certificate of {name} has expired',
+    fix: 'check its clock, and keep a full node running to renew it',
+  },
+  down: {
+    scope: 'network',
+    severity: 'critical',
+    message: 'the {kind} {name} is down: {why}',
+    fix: 'see {details}',
+  },
+  degraded: {
+    scope: 'network',
+    severity: 'critical',
+    message: 'the {kind} {name} has failed in part: {why}',
+    fix: 'see {details}',
+  },
+  /** It lacks a standby or a replica. */
+  unprotected: {
+    scope: 'network',
+    severity: 'warning',
+    message: 'the {kind} {name} lacks protection: {why}',
+    fix: 'see {details}',
+  },
+  starting: {
+    scope: 'network',
+    severity: 'warning',
+    message: 'the {kind} {name} is not ready: {why}',
+    fix: 'see {details}',
+  },
+  'one-machine': {
+    code: 'no-spare-vote',
+    scope: 'network',
+    severity: 'advice',
+    message: 'the network has only one machine',
+    fix: 'add a machine: mycelium code create',
+  },
+  'no-spare-vote': {
+    scope: 'network',
+    severity: 'warning',
+    message: 'the network stops if {names} fails',
+    fix: 'fix the faults, if any; it takes three full nodes, or two and mycelium witness add',
+  },
+  'votes-missing': {
+    code: 'no-spare-vote',
+    scope: 'network',
+    severity: 'warning',
+    message: 'the network stops if {names} fails',
+    fix: 'bring the missing machines back',
+  },
+})
 
 /** Returns the findings, the gravest first. Among equals, causes come before their effects. */
 export function findingsOf(facts: NetworkFacts): Finding[] {
@@ -28,38 +123,33 @@ export function findingsOf(facts: NetworkFacts): Finding[] {
 
 /** Returns the finding of a node that cannot use the shared state. */
 export function noMajorityFinding(observer: string): Finding {
+  return inVerdict(VERDICT_FINDINGS[NO_MAJORITY]({ observer }))
+}
+
+function inVerdict({ name, subject, message, fix, kind }: Reported): Finding {
+  // Any other first word is a name, whose case must stay.
+  const isWord = String(kind.message).startsWith('the ')
   return {
-    key: NO_MAJORITY,
-    severity: 'critical',
-    message: `${observer} reaches no working majority of the voters, so services on it stop.`,
-    fix: `start or reconnect the other machines; mycelium status on ${observer} says which`,
+    key: subject === undefined ? name : `${name}/${subject}`,
+    severity: kind.severity,
+    message: sentence(isWord ? capitalized(message) : message),
+    fix,
   }
 }
 
 function machineFindings(machine: MachineFacts): Finding[] {
   const { name, node, isReachable, drain, hasExpiredCertificate } = machine
-  const finding = (kind: string, message: string, fix: string): Finding => {
-    return { key: `${kind}/${node}`, severity: 'warning', message, fix }
-  }
-  const revoke = `if it is gone for good: mycelium revoke ${name}`
-  if (!isReachable && drain === undefined)
-    return [finding('unreachable', `${name} is unreachable.`, `check its power and LAN; ${revoke}`)]
-  if (!isReachable) {
-    const off = finding('unreachable', `${name} is off (${drain}).`, `start it; ${revoke}`)
-    return [{ ...off, isExpected: true }]
-  }
   if (drain !== undefined) {
-    const fix = `wait for its reboot, or end the drain: mycelium resume ${name}`
-    return [{ ...finding('drain', `${name} is ${drain}.`, fix), isExpected: true }]
+    const drained = VERDICT_FINDINGS[isReachable ? 'drain' : 'off']({ name, node, drain })
+    return [{ ...inVerdict(drained), isExpected: true }]
   }
-  if (!hasExpiredCertificate) return []
-  const fix = 'check its clock, and keep a full node running to renew it'
-  return [finding('certificate', `The certificate of ${name} has expired.`, fix)]
+  if (!isReachable) return [inVerdict(VERDICT_FINDINGS.unreachable({ name, node }))]
+  return hasExpiredCertificate ? [inVerdict(VERDICT_FINDINGS.certificate({ name, node }))] : []
 }
 
-function warningFinding(warning: NetworkFacts['warnings'][number], observer: string): Finding {
+/** Words a warning of `status` for a reader who does not sit at the node that gives it. */
+export function warningFinding(warning: StatusWarning, observer: string): Finding {
   const { name, node, subject, isAdvice, isCritical } = warning
-  // The reader of an alert or of the page does not sit at the node that gives the warning.
   const [message = '', fix = ''] = [warning.message, warning.fix].map((text) =>
     node === undefined ? text.replaceAll(/\bthis (?:node|machine)\b/g, observer) : text,
   )
@@ -74,17 +164,9 @@ function warningFinding(warning: NetworkFacts['warnings'][number], observer: str
 
 function surveyFindings({ survey, observer, machines }: NetworkFacts): Finding[] {
   if (survey === 'no-majority') return [noMajorityFinding(observer)]
-  if (survey === 'revoked') {
-    const message = `${observer} has been removed from the network.`
-    return [
-      { key: survey, severity: 'critical', message, fix: 'stop its daemon, and ask a member' },
-    ]
-  }
-  if ('failure' in survey) {
-    const [cause, fix = 'try again, or ask another node'] = survey.failure.split('. To do: ')
-    const message = sentence(`${observer} cannot check the services: ${cause}`)
-    return [{ key: 'unchecked', severity: 'warning', message, fix }]
-  }
+  if (survey === 'revoked') return [inVerdict(VERDICT_FINDINGS.revoked({ observer }))]
+  if ('failure' in survey)
+    return [inVerdict(VERDICT_FINDINGS.unchecked({ observer, why: survey.failure }))]
   const all = [...survey.services.flatMap(serviceFindings), ...riskFindings(survey, machines)]
   const isMaintenance = machines.some(({ drain }) => drain !== undefined)
   return all.map((one) =>
@@ -93,15 +175,13 @@ function surveyFindings({ survey, observer, machines }: NetworkFacts): Finding[]
 }
 
 function serviceFindings({ kind, name, state, message, details }: ServiceReport): Finding[] {
-  const [severity, words] = SERVICE_FINDINGS[state] ?? []
-  if (severity === undefined) return []
-  const [cause = '', fix = `see ${details}`] = message.split('. To do: ')
+  const bad = BAD_STATES.find((one) => one === state)
+  if (bad === undefined) return []
+  const why = message.replace(`${state}: `, '')
   return [
     {
+      ...inVerdict(VERDICT_FINDINGS[bad]({ kind, name, why, details })),
       key: `${kind}/${name}#${state}`,
-      severity,
-      message: sentence(`The ${kind} ${name} ${words}: ${cause.replace(`${state}: `, '')}`),
-      fix,
       ...(state === 'starting' && { isExpected: true }),
     },
   ]
@@ -113,16 +193,10 @@ function riskFindings({ shortfalls }: Survey, machines: readonly MachineFacts[])
     shortfalls.get(node)?.some(({ severity }) => severity === 'blocked'),
   )
   if (needed.length === 0) return []
-  const key = 'no-spare-vote'
-  if (machines.length === 1) {
-    const fix = 'add a machine: mycelium code create'
-    return [{ key, severity: 'advice', message: 'The network has only one machine.', fix }]
-  }
+  if (machines.length === 1) return [inVerdict(VERDICT_FINDINGS['one-machine']())]
   const names = needed.map(({ name }) => name).join(' or ')
-  const fix = machines.every(({ isReachable, drain }) => isReachable && drain === undefined)
-    ? 'fix the faults, if any; it takes three full nodes, or two and mycelium witness add'
-    : 'bring the missing machines back'
-  return [{ key, severity: 'warning', message: `The network stops if ${names} fails.`, fix }]
+  const areAllUp = machines.every(({ isReachable, drain }) => isReachable && drain === undefined)
+  return [inVerdict(VERDICT_FINDINGS[areAllUp ? 'no-spare-vote' : 'votes-missing']({ names }))]
 }
 
 function capitalized(text: string): string {

@@ -1,6 +1,7 @@
-import type { Fault } from '@mycelium/component'
+import type { Finding } from '@mycelium/component'
 import { messageOf } from '@mycelium/interface/errors'
 import type { Target } from './commands.ts'
+import { FINDINGS } from './findings.ts'
 import { type AlertsContext, openTarget, type Receiver } from './store.ts'
 
 interface Delivery {
@@ -22,15 +23,11 @@ export class Deliveries {
     this.#pauseMs = pauseMs
   }
 
-  get faults(): Fault[] {
+  get faults(): Finding[] {
     return this.#context.receivers.all.flatMap(({ id, name, host }) => {
       const { failure } = this.#byId.get(id) ?? {}
       if (failure === undefined) return []
-      return {
-        name: 'alert-undelivered',
-        message: `a message to the receiver ${name} at ${host} was not delivered: ${failure}`,
-        fix: `check it on that node: mycelium alert test ${name}`,
-      }
+      return FINDINGS['alert-undelivered']({ receiver: name, host, failure })
     })
   }
 

@@ -2,7 +2,7 @@
  * The background loop of alerts. One full node holds a lease, checks the network and sends. A full
  * node that finds no such sender, and cannot become it, reports that itself.
  */
-import { codeOf, type Fault, isFullNode, ReconcileLoop } from '@mycelium/component'
+import { codeOf, type Finding, isFullNode, ReconcileLoop } from '@mycelium/component'
 import { withTimeout } from '@mycelium/interface/system'
 import { MANAGER_LEASES, ManagerLease } from '@mycelium/management/component'
 import { NO_MAJORITY, noMajorityFinding } from '../../core/findings.ts'
@@ -45,7 +45,7 @@ export class Reconciler {
     this.loop = new ReconcileLoop(context, init)
   }
 
-  get faults(): readonly Fault[] {
+  get faults(): readonly Finding[] {
     return this.#term?.announcer.deliveries.faults ?? []
   }
 

@@ -22,7 +22,7 @@ export function createAlerts(
       ends.defer(() => reconciling)
     },
     handlers: handlersOf(context, stopped.signal),
-    faults: () => reconciler.faults,
+    findings: () => reconciler.faults,
     [Symbol.asyncDispose]: async () => {
       stopped.abort(new NotReadyError('the node is stopping'))
       await ends.disposeAsync()

@@ -8,7 +8,7 @@ import type { HISTORY_COMMANDS } from './commands.ts'
 import { listEvents } from './handlers.ts'
 import { Outbox } from './outbox.ts'
 import { HistoryRpc } from './peer-rpc.ts'
-import { watchMachines } from './reconciler.ts'
+import { watchFindings, watchMachines } from './reconciler.ts'
 import { EventStore } from './store.ts'
 
 /** How long a stopping daemon waits for a write, which never ends on a hung disk. */
@@ -28,8 +28,10 @@ export function createHistory(context: Context): RunningComponent<typeof HISTORY
     start: () => {
       const { nodeType } = context.membership.status().network?.certificate ?? {}
       if (nodeType !== 'hypha') outbox.add(startEvent(context))
-      for (const loop of [outbox.run(), watchMachines(context, outbox, stopped.signal)])
-        ends.defer(() => loop)
+      const watches = [watchMachines, watchFindings].map((watch) =>
+        watch(context, outbox, stopped.signal),
+      )
+      for (const loop of [outbox.run(), ...watches]) ends.defer(() => loop)
     },
     handlers: {
       'events.list': (input, { signal = stopped.signal }) =>

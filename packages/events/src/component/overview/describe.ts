@@ -1,5 +1,6 @@
 /** Lays out the overview for a terminal. */
 import { type CommandContext, renderTable } from '@mycelium/component/cli'
+import { splitRemedy } from '@mycelium/component/core'
 import type { MachineOverview, Overview } from '../../core/overview.ts'
 
 export function renderOverview(
@@ -7,7 +8,7 @@ export function renderOverview(
   context: Pick<CommandContext, 'typed'>,
 ): readonly string[] {
   const rows = services.map(({ name, kind, state, node = '', message }) => {
-    return [name, kind, state, node, message.split('. To do: ')[0] ?? '']
+    return [name, kind, state, node, splitRemedy(message)[0]]
   })
   const sections = [
     rows.length > 0 ? renderTable(['SERVICE', 'KIND', 'STATE', 'MACHINE', 'MESSAGE'], rows) : [],
