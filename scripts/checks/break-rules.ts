@@ -252,6 +252,12 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       'is synchronous',
     ],
     ['former name', shell('door'), append('export interface DoorInit {}'), 'no-former-names'],
+    [
+      'misplaced findings',
+      shell('kinds'),
+      append('export const k = defineFindings({})'),
+      'findings-in-their-file',
+    ],
     ['long line', shell('line'), append(`// ${'x'.repeat(100)}`), 'max-len'],
     [
       'long function',

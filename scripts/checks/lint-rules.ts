@@ -54,6 +54,18 @@ const rules: Readonly<Record<string, Rule>> = {
     ].join(', '),
     'Write "virtual IP" for "door", and "LAN" for "house".',
   ),
+  'no-undeclared-findings': forbid(
+    [
+      'Property[key.name="faults"][value.type=/Function/]',
+      'Property[key.name="fields"] ~ Property[key.name="warnings"]',
+      'Property[key.name="status"] Property[key.name="warnings"]',
+    ].join(', '),
+    'Declare its kind in findings.ts, and report it through the hook `findings`.',
+  ),
+  'findings-in-their-file': forbid(
+    'CallExpression[callee.name="defineFindings"]',
+    'Declare it in a file named findings.ts, from which its reference page is generated.',
+  ),
   'no-async': forbid('AwaitExpression, :function[async=true]', 'src/core/ is synchronous.'),
 }
 

@@ -1,14 +1,16 @@
 /**
- * Writes the references of commands, settings and errors to `docs/reference`, or to the directory
- * in the first argument. `npm run docs` runs it.
+ * Writes the references of commands, settings, errors and findings to `docs/reference`, or to the
+ * directory in the first argument. `npm run docs` runs it.
  */
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { BUILT_IN } from '../../packages/node/src/composition.ts'
 import { createProgram } from '../../packages/node/src/program.ts'
 import { root } from '../../test-support/system.ts'
 import { commandsPage } from './commands-page.ts'
 import { errorsPage } from './errors-page.ts'
+import { type FindingsFile, findingsPage } from './findings-page.ts'
 import { settingsPage } from './settings-page.ts'
 
 function sourceOf(pattern: string): string {
@@ -16,6 +18,12 @@ function sourceOf(pattern: string): string {
   return files.map((file) => readFileSync(join(root, file), 'utf8')).join('\n')
 }
 
+async function findingsFile(file: string): Promise<FindingsFile> {
+  const exports = (await import(pathToFileURL(join(root, file)).href)) as FindingsFile['exports']
+  return { source: sourceOf(file), exports }
+}
+
+const findingsFiles = globSync('packages/*/src/**/findings.ts', { cwd: root }).sort()
 const [folder = join(root, 'docs/reference')] = process.argv.slice(2)
 const pages = {
   'commands.md': commandsPage(createProgram(process, () => () => Promise.resolve())),
@@ -24,5 +32,6 @@ const pages = {
     classes: sourceOf('packages/*/src/**/*errors.ts'),
     constants: sourceOf('packages/component/src/constants.ts'),
   }),
+  'findings.md': findingsPage(await Promise.all(findingsFiles.map(findingsFile))),
 }
 for (const [name, text] of Object.entries(pages)) writeFileSync(join(folder, name), text)

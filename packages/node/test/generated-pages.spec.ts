@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest'
 
 const root = join(import.meta.dirname, '../../..')
 
-it('the references of commands, settings and errors match the code', async ({ signal }) => {
+it('the generated references match the code', async ({ signal }) => {
   const folder = await mkdtemp(join(tmpdir(), 'mycelium-pages-'))
   onTestFinished(() => rm(folder, { recursive: true }))
   // Another locale, home directory and terminal must give the same pages.
@@ -17,7 +17,7 @@ it('the references of commands, settings and errors match the code', async ({ si
   await promisify(execFile)(process.execPath, args, { cwd: root, env, signal })
 
   const names = await readdir(folder)
-  expect(names.toSorted()).toEqual(['commands.md', 'errors.md', 'settings.md'])
+  expect(names.toSorted()).toEqual(['commands.md', 'errors.md', 'findings.md', 'settings.md'])
   for (const name of names) {
     const committed = await readFile(join(root, 'docs/reference', name), 'utf8')
     expect
