@@ -1,4 +1,5 @@
 /** What to do, each with the button that does it or the screen that explains it. */
+import { splitRemedy } from '@mycelium/component/core'
 import type { VNode } from 'preact'
 import { ActionButton } from '../actions/action.tsx'
 import { ADD_MACHINE, backUp, REBALANCE, resume, SET_RANGE } from '../actions/network.tsx'
@@ -20,7 +21,7 @@ export function Findings(overview: Overview): VNode {
   const { sharedUrls, sharedLack = '' } = useNetwork().page
   const findings = [...overview.findings]
   if (sharedUrls.length === 0 && overview.machines.length > 1) {
-    const [cause, fix = ''] = sharedLack.split('. To do: ')
+    const [cause, fix = ''] = splitRemedy(sharedLack)
     const message = `This page has no address that outlives a machine: ${cause}.`
     findings.push({ key: 'shared-address', severity: 'advice', message, fix })
   }

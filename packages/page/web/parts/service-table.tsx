@@ -1,3 +1,4 @@
+import { splitRemedy } from '@mycelium/component/core'
 import type { ComponentChildren, VNode } from 'preact'
 import { useNetwork } from '../client/network.ts'
 import { pathOf, type Service } from '../client/services.ts'
@@ -35,9 +36,7 @@ export function ServiceTable(props: {
       <Badge state={state} />,
       node && <MachineLink node={node} />,
       <div>
-        <div class={isAtRisk ? 'warn toned' : ''}>
-          {sentence(message.split('. To do: ')[0] ?? '')}
-        </div>
+        <div class={isAtRisk ? 'warn toned' : ''}>{sentence(splitRemedy(message)[0])}</div>
         <small>{!isAtRisk && longestWait(service)}</small>
       </div>,
       urls.length > 0 && <Urls urls={urls.slice(0, 2)} />,
