@@ -115,7 +115,7 @@ export {
 } from './constants.ts'
 export type { AccessRule, AccessTarget, Role } from './core/access-rule.ts'
 export type { EventFields, EventWords } from './core/event-words.ts'
-export { defineFindings, type Finding, type FindingKind } from './core/findings.ts'
+export { defineFindings, type Finding, type FindingKind, type Findings } from './core/findings.ts'
 export type { History, NewEvent } from './core/history.ts'
 export type { ServiceReport, ServiceState } from './core/survey.ts'
 export type { Metric } from './core/metric.ts'
