@@ -143,18 +143,12 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
-      '@mycelium/compose':
-        specifier: workspace:^
-        version: link:../compose
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
-      '@mycelium/vms':
-        specifier: workspace:^
-        version: link:../vms
       commander:
         specifier: ^15.1.0
         version: 15.1.0

@@ -4,4 +4,4 @@
  * @packageDocumentation
  */
 export { type AccessRequest, decide, type Decision } from './core/decide.ts'
-export { type Grants, hasRole, parseGrants } from './core/grants.ts'
+export { type Grants, hasRole, namespacesOfGrants, parseGrants } from './core/grants.ts'

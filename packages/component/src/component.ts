@@ -6,6 +6,7 @@ import type { EventWords } from './core/event-words.ts'
 import type { Metric } from './core/metric.ts'
 import type { Links, NodeContext, OfflineContext, SharedState } from './node-context.ts'
 import type { Paths } from './paths.ts'
+import type { NamespacedRecords } from './records/namespaced.ts'
 import type { SharedSecret } from './records/secret.ts'
 import type { RemedyOf } from './remedy.ts'
 import type { RunningComponent } from './running-component.ts'
@@ -70,6 +71,11 @@ export interface Component<
    * import little else.
    */
   loadSecret?(): Promise<SharedSecret>
+  /**
+   * Imports the declaration of its records that name a namespace. The node reads them by it without
+   * running the component, so it should import little else.
+   */
+  loadNamespaced?(): Promise<NamespacedRecords>
   /** Imports the code that it runs without a daemon. */
   loadOffline?(): Promise<OfflinePart<Specs>>
   /** Its metrics while it is stopped, so that a collector always sees the same names. */

@@ -74,3 +74,4 @@ export {
 } from './core/findings.ts'
 export { SHARED_FINDINGS } from './core/shared/findings.ts'
 export { type KnownSecret, summarizeSecrets } from './core/known-secrets.ts'
+export type { Quota, Usage } from './core/usage.ts'

@@ -17,6 +17,7 @@ import type { Placer } from './core/placer.ts'
 import type { PortUse } from './core/ports.ts'
 import type { ServiceReport } from './core/survey.ts'
 import type { DrainHooks, DrainState } from './departure.ts'
+import type { NamespacedRecords } from './records/namespaced.ts'
 import type { SharedSecret } from './records/secret.ts'
 import type { Directories } from './directories.ts'
 import type { RenewalHook } from './renewal.ts'
@@ -86,6 +87,8 @@ export interface NodeContext extends OfflineContext {
   readonly auditRefusal?: (caller: string, entry: AuditEntry) => void
   /** Returns the secrets that the components of this node declare. */
   readonly declaredSecrets?: () => Promise<readonly SharedSecret[]>
+  /** Returns the records with namespaces that the components declare, in their order. */
+  readonly declaredNamespaced?: () => Promise<readonly NamespacedRecords[]>
   /** Which nodes may get work and data, and what the network has decided. */
   readonly trust: Trust
   /** The multiaddrs that the node is configured to listen on. */

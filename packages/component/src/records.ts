@@ -1,9 +1,11 @@
-/** Signed records in the shared state, and the secrets in them. */
+/** Signed records in the shared state, their secrets, and their namespaces. */
 export { NamedStore } from './records/named-store.ts'
 export {
+  joinGuards,
   jsonCodec,
   openRecord,
   type RecordCodec,
+  type RecordGuard,
   type RecordUpdate,
   SignedRecordStore,
   type SignedRecordStoreDeps,
@@ -26,3 +28,14 @@ export {
   type SecretSpec,
   SharedSecret,
 } from './records/secret.ts'
+export {
+  type NamespacedSpec,
+  NamespacedRecords,
+  type NamespaceReference,
+} from './records/namespaced.ts'
+export {
+  type NamespaceRecord,
+  NAMESPACES_PREFIX,
+  namespaceStore,
+  refuseUnknownNamespace,
+} from './records/namespaces.ts'

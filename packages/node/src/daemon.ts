@@ -325,6 +325,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       loader: this.network,
       auditRefusal: (...args) => parts.refusals.append(...args),
       declaredSecrets: () => host.declaredSecrets(),
+      declaredNamespaced: () => host.declaredNamespaced(),
       trust: host.trust,
       workload: host.workload,
       listen: config.listen,

@@ -20,6 +20,7 @@ const DECLARATION = z.strictObject({
   records: z.string().optional(),
   cli: callback,
   load: callback,
+  loadNamespaced: callback,
   loadOffline: callback,
   loadSecret: callback,
   isWantedAtStart: callback,

@@ -18,8 +18,5 @@ export const DETAIL_CHARS_MAX = 512
 /** The service name under which nodes advertise that they are gateways. */
 export const GATEWAY_SERVICE = 'mycelium-gateway'
 
-/** The key prefix of namespaces in the shared state. */
-export const NAMESPACES_PREFIX = 'config/access/namespaces/'
-
 /** The key that each new VM with a gateway writes, so that two cannot both take the last place. */
 export const GATEWAY_GUARD_KEY = 'placement/vm-gateway-guard'

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { ADDRESSES_PREFIX, NAMESPACES_PREFIX, THROWAWAY_OWNER, VMS_PREFIX } from './constants.ts'
+export { ADDRESSES_PREFIX, THROWAWAY_OWNER, VMS_PREFIX } from './constants.ts'
 export { VM_COMMANDS, VM_TTL_MS } from './component/commands.ts'
 export { vmComponents } from './component/component.ts'
 export { ChannelStream } from './component/gateway/channel-stream.ts'
@@ -15,12 +15,14 @@ export { LAN_COMMANDS } from './component/lan/commands.ts'
 export { type MadeImage, makeImage } from './component/images/made-images.ts'
 export {
   type NamespaceRecord,
+  NAMESPACES_PREFIX,
   namespaceStore,
   refuseUnknownNamespace,
-} from './component/namespaces.ts'
+} from '@mycelium/component/records'
 export type { NetworkAddress, NetworkAddressContext } from './component/network-address/context.ts'
 export type { GuestPathResult } from './core/guest-path-result.ts'
-export { type CountedVm, type Usage, usageOf } from './core/quota.ts'
+export { type CountedVm, usageOf } from './core/quota.ts'
+export type { Usage } from '@mycelium/component/core'
 export { whyReserved } from './core/reserved-names.ts'
 export { takesConnections } from './component/reach-vm.ts'
 export { SCREEN_COMMANDS } from './component/screen/commands.ts'

@@ -127,8 +127,8 @@ export class Caller implements RemoteCaller {
     const target = input[on.field]
     if (target === undefined && lists) return {}
     if (typeof target !== 'string') throw new UsageError('name a project or a VM')
-    const [namespace, other] = await this.#deps.store.namespacesOf(target, {})
-    if (other !== undefined) this.#check({ rule, namespace: other })
+    const [namespace, ...others] = await this.#deps.contents.namespacesOf(target, {})
+    for (const other of others) this.#check({ rule, namespace: other })
     if (namespace !== undefined) return { target, namespace }
     if (!on.creates) throw new UsageError(`there is no project or VM ${target}`)
     return { target, namespace: chosen }
@@ -158,7 +158,10 @@ export class Caller implements RemoteCaller {
   async #filter(rule: AccessRule, result: Fields): Promise<Fields> {
     if (rule.lists === undefined) return result
     const { field, by, also = [] } = rule.lists
-    const owned = Map.groupBy(await this.#deps.store.listOwned({}), ({ name }): unknown => name)
+    const owned = Map.groupBy(
+      await this.#deps.contents.listTargets({}),
+      ({ name }): unknown => name,
+    )
     const grants = this.#grants
     const ownersOf = (name: unknown) =>
       rule.on === 'namespace' ? [{ namespace: String(name) }] : owned.get(name)

@@ -14,5 +14,6 @@ export const accessComponent: Component = defineComponent({
   commands: ACCESS_COMMANDS,
   cli: addAccess,
   loadSecret: async () => (await import('./secret.ts')).CA_SECRET,
+  loadNamespaced: async () => (await import('./namespaced.ts')).NAMESPACED_ACCOUNTS,
   load: async () => (await import('./running.ts')).createAccess,
 })

@@ -1,7 +1,9 @@
 import type { NodeContext, StateService } from '@mycelium/component'
+import type { NamespaceContents } from './namespace-contents.ts'
 import type { AccessStore } from './store.ts'
 
 /** The dependencies that all parts of the component share. */
 export interface Context extends NodeContext, StateService {
   readonly store: AccessStore
+  readonly contents: NamespaceContents
 }

@@ -15,6 +15,7 @@ import {
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
+import { isEmpty } from '../core/accounts.ts'
 import { announcedAddresses } from '../core/addresses.ts'
 import type { KeyAuthenticator } from './authentication.ts'
 import type { Context } from './context.ts'
@@ -22,7 +23,7 @@ import { FINDINGS } from './findings.ts'
 import { listen, type Listener } from './listener.ts'
 import { certifyServer } from './network-ca.ts'
 import type { AccessContext } from './services.ts'
-import { type CaRecord, isEmpty } from './store.ts'
+import type { CaRecord } from './store.ts'
 
 const SERVICE = 'mycelium-access'
 const POLL_INTERVAL_MS = 1_000

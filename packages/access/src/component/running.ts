@@ -9,6 +9,7 @@ import { checkScopes } from './handlers/issue.ts'
 import { keyHandlers, loginHandlers } from './handlers/keys.ts'
 import { namespaceHandlers } from './handlers/namespaces.ts'
 import { personHandlers } from './handlers/people.ts'
+import { NamespaceContents } from './namespace-contents.ts'
 import { NetworkAuthority } from './network-ca.ts'
 import { Reconciler } from './reconciler.ts'
 import type { AccessContext } from './services.ts'
@@ -23,7 +24,7 @@ export function createAccess(
   node: NodeContext & StateService,
   { accessPort }: ConfigOf<typeof ACCESS_SHAPE>,
 ): Providing<Commands, AccessContext> {
-  const context = { ...node, store: new AccessStore(node) }
+  const context = { ...node, store: new AccessStore(node), contents: new NamespaceContents(node) }
   const keys = new KeyAuthenticator(context)
   const access = servicesOf(context, keys)
   const reconciler = new Reconciler({ ...context, keys, access }, accessPort)

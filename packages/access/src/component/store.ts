@@ -1,16 +1,14 @@
-/** Reads and writes the records of people, keys and the CA, and looks up namespaces. */
+/** Reads and writes the records of people, keys, namespaces and the CA. */
 import { ConflictError } from '@mycelium/component'
-import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import {
   jsonCodec,
-  NamedStore,
+  type NamespaceRecord,
+  namespaceStore,
   SignedRecordStore,
   type SignedRecordStoreDeps,
 } from '@mycelium/component/records'
-import { PROJECTS_PREFIX } from '@mycelium/compose/component'
 import type { AbortOptions, Clock } from '@mycelium/interface'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
-import { type NamespaceRecord, namespaceStore, VMS_PREFIX } from '@mycelium/vms'
 import * as z from 'zod'
 import {
   ACCOUNTS_BYTES_MAX,
@@ -20,49 +18,16 @@ import {
   KEYS_OF_PERSON_MAX,
   PEOPLE_MAX,
 } from '../constants.ts'
-import { type Accounts, validKeys } from '../core/accounts.ts'
+import { type Accounts, isEmpty, validKeys } from '../core/accounts.ts'
 import { isBrowser } from '../core/browser-keys.ts'
+import { accountsSchema } from './accounts-schema.ts'
+import { NAMESPACED_ACCOUNTS } from './namespaced.ts'
 
 /** How long the leader may take to answer. It outlasts an election. */
 const READ_MS_MAX = 5_000
 /** How long a caller waits after a read that got no answer. */
 const REPEATED_READ_MS_MAX = 1_000
 
-const grants = z.array(z.string())
-/** The schemas are loose, so that an update preserves the fields of later versions. */
-const accountsSchema = z.looseObject({
-  version: z.literal(1),
-  people: z.array(
-    z.looseObject({
-      name: z.string(),
-      grants,
-      password: z.looseObject({ salt: z.string(), hash: z.string() }).optional(),
-      devices: z
-        .array(z.looseObject({ name: z.string(), publicKey: z.base64(), address: z.ipv4() }))
-        .optional(),
-      passkeys: z
-        .array(
-          z.looseObject({
-            id: z.string(),
-            publicKey: z.string(),
-            origin: z.string(),
-            addedAtMs: z.int(),
-          }),
-        )
-        .optional(),
-    }),
-  ),
-  keys: z.array(
-    z.looseObject({
-      name: z.string(),
-      kind: z.enum(['invitation', 'login', 'api']),
-      hash: z.string(),
-      person: z.string().optional(),
-      grants: grants.optional(),
-      expiresAtMs: z.int().optional(),
-    }),
-  ),
-})
 const NO_ACCOUNTS = { version: 1, people: [], keys: [] }
 
 const caSchema = z.looseObject({
@@ -74,23 +39,9 @@ const caSchema = z.looseObject({
 })
 export type CaRecord = z.output<typeof caSchema>
 
-/** What this component reads of the records of projects and VMs, whatever their version. */
-const owned = z.object({ name: z.string(), namespace: z.string().default(DEFAULT_NAMESPACE) })
-const sized = z.object({ bytes: z.int() }).optional()
-const counted = owned.extend({
-  memoryMebibytes: z.int(),
-  backups: z.int(),
-  disk: sized,
-  volume: sized,
-  reservedDiskBytes: z.int().optional(),
-  isUncounted: z.boolean().optional(),
-})
-
 export class AccessStore {
   readonly ca: SignedRecordStore<CaRecord>
   readonly namespaces: SignedRecordStore<NamespaceRecord>
-  readonly vms: NamedStore<z.output<typeof counted>>
-  readonly #projects: NamedStore<z.output<typeof owned>>
   readonly #accounts: SignedRecordStore<Accounts>
   readonly #clock: Clock
   #isUnanswered = false
@@ -100,9 +51,10 @@ export class AccessStore {
   constructor(deps: SignedRecordStoreDeps) {
     this.ca = new SignedRecordStore(deps, { codec: jsonCodec(caSchema) })
     this.namespaces = namespaceStore(deps)
-    this.vms = new NamedStore(deps, VMS_PREFIX, counted)
-    this.#projects = new NamedStore(deps, PROJECTS_PREFIX, owned)
-    this.#accounts = new SignedRecordStore(deps, { codec: jsonCodec<Accounts>(accountsSchema) })
+    this.#accounts = new SignedRecordStore(deps, {
+      ...NAMESPACED_ACCOUNTS.guarded(deps),
+      codec: jsonCodec(accountsSchema),
+    })
     this.#clock = deps.clock
   }
 
@@ -153,26 +105,7 @@ export class AccessStore {
     }
     await this.#accounts.update(ACCOUNTS_KEY, decide, options)
   }
-
-  /**
-   * Returns the namespaces that have a project or VM of this name. There are two only if a VM has
-   * taken the name of a project without a guest.
-   */
-  async namespacesOf(name: string, options: AbortOptions): Promise<string[]> {
-    const found = await Promise.all([
-      this.#projects.find(name, options),
-      this.vms.find(name, options),
-    ])
-    return [...new Set(found.flatMap((one) => one?.namespace ?? []))]
-  }
-
-  /** Lists all projects and VMs. */
-  async listOwned(options: AbortOptions): Promise<z.output<typeof owned>[]> {
-    return (await Promise.all([this.#projects.list(options), this.vms.list(options)])).flat()
-  }
 }
-
-export const isEmpty = ({ people, keys }: Accounts): boolean => people.length + keys.length === 0
 
 function checkLimits({ people, keys }: Accounts): void {
   if (people.length > PEOPLE_MAX)

@@ -78,3 +78,5 @@ export function grantsOf({ people }: Accounts, { kind, person, grants = [] }: Ke
 export function callerNameOf({ kind, name, person = name }: Key): string {
   return kind === 'api' ? `key ${name}` : person
 }
+
+export const isEmpty = ({ people, keys }: Accounts): boolean => people.length + keys.length === 0

@@ -16,6 +16,11 @@ export function parseGrants(texts: readonly string[]): Grants {
   )
 }
 
+/** Returns the namespaces that grants name, including those with a role of a later release. */
+export function namespacesOfGrants(texts: readonly string[]): string[] {
+  return texts.map((text) => text.replace(/=.*/, '')).filter((scope) => scope !== NETWORK)
+}
+
 export function formatGrants(grants: Grants): string[] {
   return [...grants].map((grant) => grant.join('=')).sort()
 }

@@ -4,11 +4,12 @@ import { Caller } from '../../src/component/caller.ts'
 
 it('filters every list that the rule names, and adds none that the result lacks', async () => {
   const owned = ['shop', 'blog'].map((name) => ({ name, namespace: name }))
-  const store = { listOwned: async () => owned, tryRead: async () => undefined }
+  const store = { tryRead: async () => undefined }
   const deps = {
     clock: createUptimeClock(),
     logger: { log: () => {} },
     store,
+    contents: { listTargets: async () => owned },
     running: new Map(),
     askState: (work: () => unknown) => work(),
   }

@@ -33,6 +33,7 @@ export const bridgesComponent: Component = defineComponent({
     },
   },
   loadSecret: async () => (await import('./secret.ts')).BRIDGE_KEY,
+  loadNamespaced: async () => (await import('./namespaced.ts')).NAMESPACED_BRIDGES,
   load: async () => (await import('./running.ts')).createBridges,
 })
 

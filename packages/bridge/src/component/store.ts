@@ -6,6 +6,7 @@ import { pause } from '@mycelium/interface/system'
 import * as z from 'zod'
 import { fingerprintOfKey } from '../keys.ts'
 import { BRIDGES_KEY, KINDS } from './constants.ts'
+import { NAMESPACED_BRIDGES } from './namespaced.ts'
 import { BRIDGE_KEY } from './secret.ts'
 
 /** How long, and at what interval, this node waits for its copy to show the current record. */
@@ -95,7 +96,10 @@ export class BridgeStore {
 
   constructor(deps: Deps) {
     this.#deps = deps
-    this.#records = new SignedRecordStore(deps, { codec: jsonCodec(schema) })
+    this.#records = new SignedRecordStore(deps, {
+      ...NAMESPACED_BRIDGES.guarded(deps),
+      codec: jsonCodec(schema),
+    })
   }
 
   /** The bridges in this node's copy, which may lag. */

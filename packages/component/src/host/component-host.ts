@@ -10,6 +10,7 @@ import { isDrained, type Maintenance } from '../departure.ts'
 import { NotReadyError } from '../errors.ts'
 import type { Offer, Workload } from '../node-context.ts'
 import type { Paths } from '../paths.ts'
+import type { NamespacedRecords } from '../records/namespaced.ts'
 import type { SharedSecret } from '../records/secret.ts'
 import { withRemedy } from '../remedy.ts'
 import type {
@@ -314,6 +315,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
 
   declaredSecrets(): Promise<SharedSecret[]> {
     return Promise.all(this.#slots.flatMap((slot) => slot.secret ?? []))
+  }
+
+  declaredNamespaced(): Promise<NamespacedRecords[]> {
+    return Promise.all(this.#slots.flatMap((slot) => slot.namespaced ?? []))
   }
 
   async secretsKnownTo(node: NodeId, options: AbortOptions): Promise<KnownSecret[]> {

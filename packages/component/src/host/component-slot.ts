@@ -2,6 +2,7 @@ import type { Clock, Defaulted, Logger, MonotonicMs } from '@mycelium/interface'
 import { unlessAborted, withClock, withTimeout } from '@mycelium/interface/system'
 import type { Component, CreateComponent } from '../component.ts'
 import type { NodeContext } from '../node-context.ts'
+import type { NamespacedRecords } from '../records/namespaced.ts'
 import type { SharedSecret } from '../records/secret.ts'
 import type { Check, RunningComponent } from '../running-component.ts'
 import type { ConfigOf, SettingsShape } from '../settings.ts'
@@ -43,6 +44,7 @@ export class ComponentSlot {
   #run = new AbortController()
   #create: CreateComponent | undefined
   #secret: Promise<SharedSecret> | undefined
+  #namespaced: Promise<NamespacedRecords> | undefined
   #started: Promise<RunningComponent> | undefined
   #ended: Promise<void> = Promise.resolve()
 
@@ -59,6 +61,11 @@ export class ComponentSlot {
   /** The secret that it declares, whether or not it runs. */
   get secret(): Promise<SharedSecret> | undefined {
     return (this.#secret ??= this.component.loadSecret?.())
+  }
+
+  /** The records with namespaces that it declares, whether or not it runs. */
+  get namespaced(): Promise<NamespacedRecords> | undefined {
+    return (this.#namespaced ??= this.component.loadNamespaced?.())
   }
 
   /** Imports and creates the component, after its dependencies, without starting any of them. */

@@ -1,14 +1,24 @@
 import type { AbortOptions } from '@mycelium/interface'
 import type { ZodType } from 'zod'
-import { jsonCodec, SignedRecordStore, type SignedRecordStoreDeps } from './record-store.ts'
+import {
+  jsonCodec,
+  SignedRecordStore,
+  type SignedRecordStoreDeps,
+  type SignedRecordStoreInit,
+} from './record-store.ts'
 
 /** Stores JSON records by name under one key prefix of the shared state, signed by full nodes. */
 export class NamedStore<Value> {
   readonly #records: SignedRecordStore<Value>
   readonly #prefix: string
 
-  constructor(deps: SignedRecordStoreDeps, prefix: string, schema: ZodType<Value>) {
-    this.#records = new SignedRecordStore(deps, { codec: jsonCodec(schema) })
+  constructor(
+    deps: SignedRecordStoreDeps,
+    prefix: string,
+    schema: ZodType<Value>,
+    init: Omit<SignedRecordStoreInit<Value>, 'codec'> = {},
+  ) {
+    this.#records = new SignedRecordStore(deps, { ...init, codec: jsonCodec(schema) })
     this.#prefix = prefix
   }
 

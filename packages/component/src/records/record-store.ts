@@ -52,6 +52,9 @@ export interface RecordUpdate<Value> {
   readonly conditions?: readonly Compare[]
 }
 
+/** What a transaction must include, so that it fails if what was read no longer holds. */
+export type RecordGuard = Required<Pick<RecordUpdate<never>, 'alongside' | 'conditions'>>
+
 export interface SignedRecordStoreDeps extends Pick<NodeContext, 'clock' | 'logger' | 'signer'> {
   readonly state: KeyValueState
   readonly network: NetworkId
@@ -72,6 +75,23 @@ export interface SignedRecordStoreInit<Value> {
    * @default it throws `error`
    */
   readonly onUnreadable?: (error: NotReadyError) => void
+  /**
+   * Returns what each transaction of `update` must include besides. It may reject to refuse.
+   *
+   * @default nothing
+   */
+  guardOf?(
+    change: { readonly before: Value | undefined; readonly after: Value | undefined },
+    options: AbortOptions,
+  ): Promise<RecordGuard>
+}
+
+/** Returns a guard that holds only if all of these do. */
+export function joinGuards(guards: readonly RecordGuard[]): RecordGuard {
+  return {
+    alongside: guards.flatMap(({ alongside }) => alongside),
+    conditions: guards.flatMap(({ conditions }) => conditions),
+  }
 }
 
 /** Returns a codec for JSON. With a loose schema, fields of later versions survive an update. */
@@ -182,6 +202,14 @@ export class SignedRecordStore<Value> {
     })
   }
 
+  /** Reads as {@link entries} does, but rejects as `onUnreadable` says instead of skipping. */
+  async allEntries(prefix: string, options: AbortOptions): Promise<(readonly [string, Value])[]> {
+    return (await readPrefix(this.#deps.state, prefix, options)).flatMap((item) => {
+      const record = this.#openOrRefuse(item)
+      return record ? [[item.key, record.value] as const] : []
+    })
+  }
+
   /** Reads the current record. Rejects as `onUnreadable` says if it cannot be read. */
   async read(key: string, options: AbortOptions): Promise<StoredRecord<Value> | undefined> {
     return this.#openOrRefuse(await this.#deps.state.get(key, options))
@@ -213,20 +241,19 @@ export class SignedRecordStore<Value> {
     decide: (current: Value | undefined) => RecordUpdate<After> | Promise<RecordUpdate<After>>,
     options: AbortOptions,
   ): Promise<StoredRecord<After>> {
-    const { state, clock } = this.#deps
-    const { codec, attemptsMax = ATTEMPTS_MAX } = this.#init
+    const { state } = this.#deps
+    const { attemptsMax = ATTEMPTS_MAX } = this.#init
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
       const stored = await state.get(key, options)
       const { value: current, at: before = 0 } = this.#openOrRefuse(stored) ?? {}
       const { value, isUnchanged, alongside = [], conditions = [] } = await decide(current)
       if (isUnchanged) return { value, at: before }
-      const at = Math.max(Math.floor(clock.unixMs()), before + 1)
-      const own: Mutation =
-        value === undefined
-          ? { type: 'delete', range: { key } }
-          : this.signedPut(key, codec.encode(value), at)
-      const compare = [{ key, modRevision: stored?.modRevision ?? 0n }, ...conditions]
-      const { succeeded } = await state.transact({ compare, success: [own, ...alongside] }, options)
+      const guard = await this.#init.guardOf?.({ before: current, after: value }, options)
+      const at = this.#timeAfter(before)
+      const own = { key, modRevision: stored?.modRevision ?? 0n }
+      const compare = [own, ...conditions, ...(guard?.conditions ?? [])]
+      const success = [this.#mutationOf(key, value, at), ...alongside, ...(guard?.alongside ?? [])]
+      const { succeeded } = await state.transact({ compare, success }, options)
       if (succeeded) return { value, at }
     }
     throw new NotReadyError(`other nodes keep changing ${key}`, { fix: 'try again' })
@@ -251,10 +278,37 @@ export class SignedRecordStore<Value> {
     }
   }
 
+  /**
+   * Reads a record, and returns its change for the transaction of another record's update.
+   *
+   * @param by - returns the new value, or `undefined` to delete the record
+   */
+  async prepare(
+    key: string,
+    by: (current: Value | undefined) => Value | undefined,
+    options: AbortOptions,
+  ): Promise<RecordGuard> {
+    const stored = await this.#deps.state.get(key, options)
+    const { value, at = 0 } = this.#openOrRefuse(stored) ?? {}
+    return {
+      alongside: [this.#mutationOf(key, by(value), this.#timeAfter(at))],
+      conditions: [{ key, modRevision: stored?.modRevision ?? 0n }],
+    }
+  }
+
   /** Returns a mutation that writes any content as a signed record, for use in `alongside`. */
   signedPut(key: string, content: Uint8Array, at = Math.floor(this.#deps.clock.unixMs())): Put {
     const { signer, network } = this.#deps
     return { type: 'put', key, value: signRecord(signer, { network, key }, { at, content }) }
+  }
+
+  #timeAfter(before: UnixMs): UnixMs {
+    return Math.max(Math.floor(this.#deps.clock.unixMs()), before + 1)
+  }
+
+  #mutationOf(key: string, value: Value | undefined, at: UnixMs): Mutation {
+    if (value === undefined) return { type: 'delete', range: { key } }
+    return this.signedPut(key, this.#init.codec.encode(value), at)
   }
 
   #open(stored: KeyValue): StoredRecord<Value> {

@@ -162,6 +162,7 @@ export class NodeRun implements AsyncDisposable {
       call: (...args) => this.call(...args),
       auditRefusal: (...args) => this.#refusals.append(...args),
       declaredSecrets: () => this.#host.declaredSecrets(),
+      declaredNamespaced: () => this.#host.declaredNamespaced(),
       trust: this.#host.trust,
       workload: this.#host.workload,
       listen: [ADDRESS],

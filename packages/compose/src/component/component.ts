@@ -49,5 +49,6 @@ export const projectsComponent: Component = defineComponent({
     },
   },
   loadSecret: async () => (await import('./secret.ts')).PROJECT_KEY,
+  loadNamespaced: async () => (await import('./namespaced.ts')).NAMESPACED_PROJECTS,
   load: async () => (await import('./running.ts')).createProjects,
 })

@@ -6,6 +6,7 @@ import * as z from 'zod'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { PROJECTS_PREFIX } from './commands.ts'
 import { storedSite } from './https/schemas.ts'
+import { NAMESPACED_PROJECTS } from './namespaced.ts'
 
 const pendingSchema = z.looseObject({
   /** The name of the snapshot from before it. */
@@ -64,7 +65,7 @@ export class ProjectStore extends NamedStore<ProjectRecord> {
   readonly #state: SignedRecordStoreDeps['state']
 
   constructor(deps: SignedRecordStoreDeps) {
-    super(deps, PROJECTS_PREFIX, schema)
+    super(deps, PROJECTS_PREFIX, schema, NAMESPACED_PROJECTS.guarded(deps))
     this.#state = deps.state
   }
 

@@ -11,5 +11,6 @@ export const networksComponent: Component = defineComponent({
   records: VMS_PREFIX,
   commands: NETWORK_COMMANDS,
   cli: addNetwork,
+  loadNamespaced: async () => (await import('./namespaced.ts')).NAMESPACED_NETWORKS,
   load: async () => (await import('./running.ts')).createNetworks,
 })

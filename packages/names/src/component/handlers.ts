@@ -10,12 +10,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
-import {
-  type LAN_COMMANDS,
-  NAMESPACES_PREFIX,
-  namespaceStore,
-  refuseUnknownNamespace,
-} from '@mycelium/vms'
+import type { LAN_COMMANDS } from '@mycelium/vms'
 import { NETWORKS_MAX } from '../constants.ts'
 import { freeVlan } from '../core/free-vlan.ts'
 import { addressIn, type PrivateNetwork, subnetOf } from '../core/networks.ts'
@@ -47,10 +42,6 @@ export async function create(
   const [{ name }, namespace] = [input, namespaceOf(input, options)]
   // A gateway of an earlier release drops the frames of private networks.
   checkReleases(context)
-  const isKnown =
-    namespace === DEFAULT_NAMESPACE ||
-    (await namespaceStore(context).read(NAMESPACES_PREFIX + namespace, options))
-  if (!isKnown) refuseUnknownNamespace(namespace)
   const lan = await callerOf<typeof LAN_COMMANDS>(context)('house.list', {}, options)
   const added = (now: readonly PrivateNetwork[]): PrivateNetwork[] => {
     if (now.some((one) => one.name === name))

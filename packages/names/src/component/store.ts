@@ -4,6 +4,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import * as z from 'zod'
 import { NETWORKS_PREFIX, RECORD_BYTES_MAX } from '../constants.ts'
 import type { Attachment, PrivateNetwork } from '../core/networks.ts'
+import { NAMESPACED_NETWORKS } from './namespaced.ts'
 
 const byte = z.int().min(2).max(254)
 const ofNetwork = { name: z.string(), vlan: byte }
@@ -38,7 +39,7 @@ export interface NetworksRecord {
 /** Stores the private networks. Those of one namespace change atomically. */
 export class NetworkStore extends NamedStore<NetworksRecord> {
   constructor(deps: SignedRecordStoreDeps) {
-    super(deps, NETWORKS_PREFIX, schema)
+    super(deps, NETWORKS_PREFIX, schema, NAMESPACED_NETWORKS.guarded(deps))
   }
 
   async read(namespace: string, options: AbortOptions): Promise<Networks> {

@@ -60,6 +60,7 @@ const vms = defineComponent({
   idleMetrics: vmMetrics([]),
   words: VMS_WORDS,
   dev: async (init) => await (await import('./dev.ts')).prepareDev(init),
+  loadNamespaced: async () => (await import('./namespaced.ts')).NAMESPACED_VMS,
   load: async () => (await import('./running.ts')).createVms,
 })
 

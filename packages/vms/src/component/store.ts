@@ -1,7 +1,12 @@
 import { ConflictError, UsageError } from '@mycelium/component'
 import {
+  type NamespaceRecord,
+  NAMESPACES_PREFIX,
+  namespaceStore,
   type RecordCodec,
+  type RecordGuard,
   type RecordUpdate,
+  refuseUnknownNamespace,
   SignedRecordStore,
   type SignedRecordStoreDeps,
 } from '@mycelium/component/records'
@@ -10,7 +15,7 @@ import type { AbortOptions, UnixMs } from '@mycelium/interface'
 import type { Mirror } from '@mycelium/interface/mirror'
 import { withTimeout } from '@mycelium/interface/system'
 import { SporesRecordError } from '@mycelium/spores'
-import { GATEWAY_GUARD_KEY, NAMESPACES_PREFIX, VMS_PREFIX } from '../constants.ts'
+import { GATEWAY_GUARD_KEY, VMS_PREFIX } from '../constants.ts'
 import {
   addressKeyOf,
   decodeDefinition,
@@ -21,7 +26,6 @@ import {
 } from './definition.ts'
 import { isSameNetwork, parseIpv4Interface } from '../core/ipv4.ts'
 import { type CountedVm, excessOf, isGrowth } from '../core/quota.ts'
-import { type NamespaceRecord, namespaceStore, refuseUnknownNamespace } from './namespaces.ts'
 
 /** How often a write or an address is tried. In each round, one of the concurrent VMs succeeds. */
 const ATTEMPTS_MAX = 64
@@ -29,8 +33,6 @@ const ATTEMPTS_MAX = 64
 const CACHE_LAG_MS_MAX = 5_000
 
 type Elsewhere = (taken: readonly string[]) => Promise<VmDefinition>
-/** What a transaction must include, so that it fails if a check no longer holds. */
-type Guard = Required<Pick<RecordUpdate<never>, 'alongside' | 'conditions'>>
 
 const codec: RecordCodec<VmDefinition> = {
   encode: encodeDefinition,
@@ -183,10 +185,12 @@ export class VmStore implements AsyncDisposable {
       readonly after: CountedVm & Pick<VmDefinition, 'name' | 'namespace'>
     },
     options: AbortOptions,
-  ): Promise<Guard> {
+  ): Promise<RecordGuard> {
     const { name, namespace } = change.after
     const own = { before: change.before ? [change.before] : [], after: [change.after] }
-    if (namespace === undefined || !isGrowth(own)) return { alongside: [], conditions: [] }
+    // A new VM needs its namespace even if it uses nothing of the quota.
+    if (namespace === undefined || (change.before && !isGrowth(own)))
+      return { alongside: [], conditions: [] }
     // The guard is read before the VMs, so it also covers a growth between the two reads.
     const { value, ...guard } =
       (await this.#namespaces.guard(NAMESPACES_PREFIX + namespace, options)) ??
@@ -212,7 +216,7 @@ export class VmStore implements AsyncDisposable {
   async checkGatewayRoom(
     vm: Pick<VmDefinition, 'gateways' | 'network'>,
     options: AbortOptions,
-  ): Promise<Guard> {
+  ): Promise<RecordGuard> {
     if (vm.gateways.length === 0) return { alongside: [], conditions: [] }
     const { modRevision = 0n } = (await this.#state.get(GATEWAY_GUARD_KEY, options)) ?? {}
     const subnetOf = ({ network }: typeof vm) => network && parseIpv4Interface(network.address)

@@ -1,14 +1,6 @@
 /** Computes what VMs use of the quota of their namespace. */
+import type { Quota, Usage } from '@mycelium/component/core'
 import { diskBytesOf, type SizedDisk } from './disk-growth.ts'
-
-export interface Usage {
-  readonly memoryMebibytes: number
-  readonly diskMebibytes: number
-  readonly projects: number
-}
-
-/** The limits of a namespace. An absent one is unlimited. */
-export type Quota = { readonly [Key in keyof Usage]?: number | undefined }
 
 /** The fields of a definition that count. */
 export interface CountedVm extends SizedDisk {

@@ -1,3 +1,5 @@
+import type { Quota } from '@mycelium/component/core'
+import { NAMESPACES_PREFIX, namespaceStore } from '@mycelium/component/records'
 import { VMS_MAX } from '@mycelium/gateway'
 import { createCrypto, createSigner, networkIdOf } from '@mycelium/identity'
 import type { KeyValueState, NodeId } from '@mycelium/interface'
@@ -7,12 +9,10 @@ import { createMemoryKeyValueStates, type MemoryKeyValueStates } from '@mycelium
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import { readRecord, signRecord } from '@mycelium/spores'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { NAMESPACES_PREFIX, VMS_PREFIX } from '../../src/constants.ts'
+import { VMS_PREFIX } from '../../src/constants.ts'
 import { encodeDefinition, type VmDefinition } from '../../src/component/definition.ts'
 import { VmStore } from '../../src/component/store.ts'
 import { someVm } from '../some-vm.ts'
-import { namespaceStore } from '../../src/component/namespaces.ts'
-import type { Quota } from '../../src/core/quota.ts'
 
 const crypto = createCrypto()
 const [one, other] = [1, 2].map((number) => createSigner(new Uint8Array(32).fill(number))) as [

@@ -1,8 +1,8 @@
 /** What the commands that hand out grants and secrets share. */
 import { type ResultOf, UsageError } from '@mycelium/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
+import { NAMESPACES_PREFIX, refuseUnknownNamespace } from '@mycelium/component/records'
 import type { AbortOptions } from '@mycelium/interface'
-import { NAMESPACES_PREFIX, refuseUnknownNamespace } from '@mycelium/vms'
 import type { Accounts } from '../../core/accounts.ts'
 import { NETWORK, parseGrants } from '../../core/grants.ts'
 import type { Commands } from '../commands.ts'

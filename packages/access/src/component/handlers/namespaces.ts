@@ -1,13 +1,10 @@
 import { checkReleases, ConflictError, type InputOf, UsageError } from '@mycelium/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
-import type { AbortOptions } from '@mycelium/interface'
 import {
   type NamespaceRecord,
   NAMESPACES_PREFIX,
   refuseUnknownNamespace,
-  usageOf,
-} from '@mycelium/vms'
-import { validKeys } from '../../core/accounts.ts'
+} from '@mycelium/component/records'
 import { hasRole, NETWORK, parseGrants } from '../../core/grants.ts'
 import type { Commands, HandlersOf } from '../commands.ts'
 import type { Context } from '../context.ts'
@@ -21,15 +18,20 @@ const DEFAULT: NamespaceRecord = {
 
 /** Returns the handlers of the `namespace` commands. */
 export function namespaceHandlers(context: Context): HandlersOf<'namespace'> {
-  const { store } = context
+  const { store, contents } = context
   return {
     'namespace.create': async (input, options) => {
       const { name } = input
       // An earlier release cannot read the guests of a namespace, and would not back them up.
       checkReleases(context)
       const value = changed({ ...DEFAULT, name, reachesLan: false }, input)
-      if (await store.namespaces.create(recordKeyOf(name), { value }, options)) return {}
-      throw new ConflictError(`there is a namespace ${name} already`)
+      const decide = async (now: NamespaceRecord | undefined) => {
+        if (now) throw new ConflictError(`there is a namespace ${name} already`)
+        // An earlier release has removed namespaces without asking all that referred to them.
+        return { value, ...(await contents.release(name, options)) }
+      }
+      await store.namespaces.update(recordKeyOf(name), decide, options)
+      return {}
     },
     'namespace.set': async (input, options) => {
       const decide = (now: NamespaceRecord = refuseUnknownNamespace(input.name)) => ({
@@ -39,18 +41,18 @@ export function namespaceHandlers(context: Context): HandlersOf<'namespace'> {
       return {}
     },
     'namespace.remove': async ({ name }, options) => {
-      // A new guest writes this record too, so it cannot slip in after the check.
-      const decide = async (now: NamespaceRecord = refuseUnknownNamespace(name)) => {
-        await checkUnused(context, now.name, options)
-        return { value: undefined }
-      }
+      // A new referrer writes this record too, so it cannot slip in after the check.
+      const decide = async (now: NamespaceRecord = refuseUnknownNamespace(name)) => ({
+        value: undefined,
+        ...(await contents.release(now.name, options)),
+      })
       await store.namespaces.update(recordKeyOf(name), decide, options)
       return {}
     },
     'namespace.list': async (_, options) => {
-      const [records, vms] = await Promise.all([
+      const [records, usageOf] = await Promise.all([
         store.namespaces.list(NAMESPACES_PREFIX, options),
-        store.vms.list(options),
+        contents.readUsage(options),
       ])
       const { actor } = options
       const grants = actor && parseGrants(actor.grants ?? [])
@@ -58,10 +60,7 @@ export function namespaceHandlers(context: Context): HandlersOf<'namespace'> {
         .filter(
           ({ name }) => !grants || [NETWORK, name].some((scope) => hasRole(grants, scope, 'read')),
         )
-        .map(({ name, quota, reachesLan }) => {
-          const usage = usageOf(vms.filter(({ namespace }) => namespace === name))
-          return { name, quota, reachesLan, usage }
-        })
+        .map(({ name, quota, reachesLan }) => ({ name, quota, reachesLan, usage: usageOf(name) }))
       return { namespaces }
     },
   }
@@ -80,19 +79,4 @@ function changed(
   for (const [key, limit] of Object.entries(limits))
     quota[key] = limit === 'none' ? undefined : limit
   return { ...now, name, quota, reachesLan }
-}
-
-/** A grant that stayed would apply to a later namespace of the same name. */
-async function checkUnused(
-  { store, clock }: Context,
-  name: string,
-  options: AbortOptions,
-): Promise<void> {
-  const project = (await store.listOwned(options)).find(({ namespace }) => namespace === name)
-  if (project) throw new ConflictError(`${name} still has the project ${project.name}`)
-  const accounts = await store.read(options)
-  const holder = [...accounts.people, ...validKeys(accounts, clock.unixMs())].find(
-    ({ grants = [] }) => parseGrants(grants).has(name),
-  )
-  if (holder) throw new ConflictError(`${holder.name} still has a role in ${name}`)
 }

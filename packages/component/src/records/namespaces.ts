@@ -1,11 +1,10 @@
 /** The records of namespaces, which hold the quotas of VMs and their access to the LAN. */
-import { UsageError } from '@mycelium/component'
-import {
-  jsonCodec,
-  SignedRecordStore,
-  type SignedRecordStoreDeps,
-} from '@mycelium/component/records'
 import * as z from 'zod'
+import { UsageError } from '../errors.ts'
+import { jsonCodec, SignedRecordStore, type SignedRecordStoreDeps } from './record-store.ts'
+
+/** The key prefix of namespaces in the shared state. */
+export const NAMESPACES_PREFIX = 'config/access/namespaces/'
 
 const schema = z.lazy(() => {
   const limit = z.int().min(0).optional()
