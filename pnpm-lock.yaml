@@ -159,6 +159,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
 
   packages/backup:
     dependencies:

@@ -7,7 +7,7 @@
  */
 const REVIEWED = {
   anyone: `
-    ssh.add ssh.list ssh.remove ssh.show
+    ca.show ssh.add ssh.list ssh.remove ssh.show
     access.login access.logout access.whoami key.create key.list key.remove namespace.list
     house.list https.list network.list page.credentials page.passkeys page.show vm.list`,
   'shop=read': `
@@ -43,7 +43,7 @@ const REVIEWED = {
   both: `
     vm.create vm.plan`,
   local: `
-    links.check process.run
+    ca.replace links.check process.run
     alerts.add alerts.remove alerts.test domain.set
     approve backup.check backup.list backup.off backup.passphrase backup.pause backup.read
     backup.prune backup.remove backup.restore backup.test backup.to bench.net bridge.tunnel

@@ -78,7 +78,7 @@ export {
   type RenewalInit,
 } from './renewal.ts'
 export type { CommandTracer, TracedCommand } from './command-tracer.ts'
-export { checkReleases } from './check-releases.ts'
+export { checkReleases, findEarlierMember } from './check-releases.ts'
 export { isFullNode, requireFullNode } from './full-node.ts'
 export { diskFault, type DiskFaultKind, isDiskFault } from './disk-faults.ts'
 export { examine, type Examined } from './complaint.ts'

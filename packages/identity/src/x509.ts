@@ -46,6 +46,8 @@ const COMMON_NAME = Buffer.from('0603550403', 'hex')
 const ORGANIZATION = Buffer.from('060355040a', 'hex')
 /** The extension basicConstraints (RFC 5280, section 4.2.1.9): critical, cA, no CA below it. */
 const IS_AUTHORITY = Buffer.from('30120603551d130101ff040830060101ff020100', 'hex')
+/** The same, with at most one CA below it. */
+const IS_ROOT = Buffer.from('30120603551d130101ff040830060101ff020101', 'hex')
 /** keyUsage (4.2.1.3): critical, keyCertSign. extKeyUsage (4.2.1.12): serverAuth, clientAuth. */
 const USAGES = {
   authority: Buffer.from('300e0603551d0f0101ff040403020204', 'hex'),
@@ -79,6 +81,8 @@ export interface CertificateInit {
   readonly hosts?: readonly string[]
   /** For an authority: the only domains and IPv4 subnets (`10.0.0.0/8`) that it may sign for. */
   readonly permitted?: readonly string[]
+  /** For an authority: it may sign an intermediate one. @default false */
+  readonly isRoot?: boolean
 }
 
 /**
@@ -155,7 +159,8 @@ function extensionOf(name: keyof typeof EXTENSIONS, value: Buffer): Buffer {
 
 function extensionsOf(init: CertificateInit): Buffer[] {
   const { isAuthority, usage, hosts = [], publicKey, issuerKey } = init
-  const extensions: Buffer[] = isAuthority || usage === 'authority' ? [IS_AUTHORITY] : []
+  const constraints = init.isRoot ? IS_ROOT : IS_AUTHORITY
+  const extensions: Buffer[] = isAuthority || usage === 'authority' ? [constraints] : []
   const add = (name: keyof typeof EXTENSIONS, value: Buffer): void => {
     extensions.push(extensionOf(name, value))
   }

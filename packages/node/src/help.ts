@@ -57,6 +57,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'person',
     'key',
     'namespace',
+    'ca',
     'vpn',
     'ssh',
     'bridge',

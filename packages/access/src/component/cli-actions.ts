@@ -1,5 +1,6 @@
 /** Implements the commands that cli.ts declares. */
 import { renderTable } from '@mycelium/component/cli'
+import { replaceCa, showCa } from './cli-ca.ts'
 import { list, login, logout, remove, use } from './cli-contexts.ts'
 import { type Action, type Named, runCommand } from './client.ts'
 
@@ -95,4 +96,6 @@ export const ACTIONS = {
   'namespace.create': changing('namespace.create', 'created'),
   'namespace.set': changing('namespace.set', 'changed'),
   'namespace.remove': changing('namespace.remove', 'removed'),
+  'ca.show': showCa,
+  'ca.replace': replaceCa,
 } as const

@@ -8,18 +8,21 @@ import {
   integer,
   mebibytes,
   repeated,
+  yesOption,
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { KEY_SECONDS_MAX } from '../constants.ts'
 import type { ACTIONS } from './cli-actions.ts'
 import { ACCESS_COMMANDS, type Commands } from './commands.ts'
 
-/** Adds the commands for logins, people, keys and namespaces. */
+/** Adds the commands for logins, people, keys, namespaces and the CA. */
 export const addAccess: AddCommand = (program, act) => {
   const add = (group: Command, name: Exclude<keyof Commands, 'access.login'>): Command => {
     const [noun, verb = ''] = name.split('.')
-    const command = verb === 'list' ? addDefaultCommand(group, verb) : group.command(verb)
-    if (verb !== 'list' && group !== program) command.argument('<name>', `name of the ${noun}`)
+    const isDefault = verb === 'list' || verb === 'show'
+    const command = isDefault ? addDefaultCommand(group, verb) : group.command(verb)
+    if (!isDefault && noun !== 'ca' && group !== program)
+      command.argument('<name>', `name of the ${noun}`)
     return withAction(addNodeOptions(command.description(ACCESS_COMMANDS[name].summary)), act, name)
   }
   addContexts(program, act)
@@ -44,6 +47,9 @@ export const addAccess: AddCommand = (program, act) => {
   withLimits(add(namespace, 'namespace.create'))
   withLimits(add(namespace, 'namespace.set')).option('--no-lan', 'keep its guests from the LAN')
   add(namespace, 'namespace.remove')
+  const ca = program.command('ca').description("Show or replace the network's CA")
+  add(ca, 'ca.show').option('--pem', 'print only its certificate')
+  add(ca, 'ca.replace').addOption(yesOption())
 }
 
 function addContexts(program: Command, act: Act): void {

@@ -1,4 +1,4 @@
-/** The input and output schemas of the commands for people, keys and namespaces. */
+/** The input and output schemas of the commands for people, keys, namespaces and the CA. */
 import {
   type CommandSpecs,
   type Handlers,
@@ -30,6 +30,17 @@ const holder = z.lazy(() => z.object({ name: z.string(), grants: texts }))
 /** `token` is for `mycelium login`, and `secret` for the header `Authorization: Bearer`. */
 const issued = z.lazy(() =>
   z.object({ name: z.string(), token: z.string(), secret: z.string(), ca: z.string() }),
+)
+
+const authority = z.lazy(() =>
+  z.object({
+    name: z.string(),
+    /** The SHA-256 of the certificate. */
+    fingerprint: z.string(),
+    certificate: z.string(),
+    /** False for the CA of an earlier release, whose limits some clients ignore. */
+    hasIntermediate: z.boolean(),
+  }),
 )
 
 /** An absent field keeps its value, and `none` removes a limit. */
@@ -129,6 +140,18 @@ export const ACCESS_COMMANDS = {
       })
       const namespace = z.object({ name, usage, quota: usage.partial(), reachesLan: z.boolean() })
       return z.object({ namespaces: z.array(namespace) })
+    }),
+  },
+  'ca.show': { ...READ, summary: "Show the network's CA", access: ANYONE, output: authority },
+  // A remote caller would end its own login, and could invite nobody again.
+  'ca.replace': {
+    ...CHANGE,
+    summary: "Replace the network's CA, and end all logins, API keys and passwords",
+    input: nothing,
+    /** `people` need new invitations, and `keys` are the revoked API keys. */
+    output: z.lazy(() => {
+      const person = z.object({ name: z.string(), hadPassword: z.boolean() })
+      return authority.unwrap().extend({ people: z.array(person), keys: z.array(holder) })
     }),
   },
   'access.login': {

@@ -8,6 +8,7 @@ import { ConnectionSet } from './connection-set.ts'
 const HANDSHAKE_MS_MAX = 10_000
 /** How often the time limit of requests is checked. */
 const CHECK_INTERVAL_MS = 2_000
+const TLS = { minVersion: 'TLSv1.3' } as const
 
 export interface ListenerInit {
   readonly host: string | undefined
@@ -22,6 +23,8 @@ export interface Listener extends AsyncDisposable {
   readonly port: number
   /** Notes that a connection has a valid key, so that no newer one displaces it. */
   recognize(socket: Socket): void
+  /** Shows another certificate to new connections. */
+  renew(credentials: Pick<ListenerInit, 'key' | 'cert'>): void
 }
 
 /** Starts to listen. Rejects with a `PortError` if the port cannot be used. */
@@ -33,7 +36,7 @@ export async function listen({
 }: ListenerInit): Promise<Listener> {
   const server = createServer({
     ...credentials,
-    minVersion: 'TLSv1.3',
+    ...TLS,
     handshakeTimeout: HANDSHAKE_MS_MAX,
     connectionsCheckingInterval: CHECK_INTERVAL_MS,
   })
@@ -48,6 +51,7 @@ export async function listen({
   return {
     port: (server.address() as AddressInfo).port,
     recognize: (socket) => connections.recognize(socket),
+    renew: (next) => server.setSecureContext({ ...next, ...TLS }),
     [Symbol.asyncDispose]: async () => {
       const closed = once(server.close(), 'close')
       connections[Symbol.dispose]()

@@ -1,7 +1,13 @@
 /** The network's CA for HTTPS. Only full nodes can decrypt its key. */
-import { createPrivateKey, generateKeyPairSync, hkdfSync } from 'node:crypto'
+import {
+  createPrivateKey,
+  generateKeyPairSync,
+  hkdfSync,
+  randomBytes,
+  X509Certificate,
+} from 'node:crypto'
 import { BlockList, isIPv4 } from 'node:net'
-import { API_HOST_NAME, NotReadyError } from '@mycelium/component'
+import { API_HOST_NAME, findEarlierMember, NotReadyError } from '@mycelium/component'
 import { buildCertificate, type CertificateInit } from '@mycelium/identity/x509'
 import type { AbortOptions } from '@mycelium/interface'
 import { CA_KEY } from '../constants.ts'
@@ -20,6 +26,7 @@ const PERMITTED = [
   '172.16.0.0/12',
   '192.168.0.0/16',
 ]
+const AUTHORITY = { usage: 'authority', permitted: PERMITTED } as const
 
 /** The keys use P-256, because many TLS clients reject Ed25519. */
 const newKeyPair = () => generateKeyPairSync('ec', { namedCurve: 'P-256' })
@@ -34,7 +41,7 @@ export async function ensureCa(context: Context, options: AbortOptions): Promise
 }
 
 /**
- * Issues a key and a certificate for this node's listener, as PEM. They stay in memory.
+ * Issues a key and a chain for this node's listener, as PEM. They stay in memory.
  * @throws {NotReadyError} if the CA's key has not been sealed for this node yet
  */
 export function certifyServer(context: Context, ca: CaRecord): { key: string; cert: string } {
@@ -77,6 +84,13 @@ export class NetworkAuthority {
     })
   }
 
+  /** Returns whether the present CA has signed a server's certificate. */
+  hasIssued(certificate: X509Certificate): boolean {
+    const { certificate: root, intermediate = root } = this.#record
+    return certificate.verify(new X509Certificate(intermediate).publicKey)
+  }
+
+  /** Returns the chain that the server sends, as PEM. Its own certificate is the first. */
   signServer(init: ServerInit): string {
     return signServer(this.#context, this.#record, init)
   }
@@ -96,13 +110,35 @@ export class NetworkAuthority {
 
 function signServer(context: Context, ca: CaRecord, init: ServerInit): string {
   const issuerKey = createPrivateKey({ key: CA_SECRET.open(context, ca), ...KEY_FORM })
-  return buildCertificate({ ...init, issuer: ISSUER, issuerKey, usage: 'server' })
+  const own = buildCertificate({ ...init, issuer: ISSUER, issuerKey, usage: 'server' })
+  return own + (ca.intermediate ?? '')
 }
 
-function createCa(context: Context): CaRecord {
-  const { publicKey, privateKey: issuerKey } = newKeyPair()
-  const names = { subject: ISSUER, issuer: ISSUER, permitted: PERMITTED }
-  const certificate = buildCertificate({ ...names, publicKey, issuerKey, usage: 'authority' })
-  const record = { version: 1, certificate, copies: {} } as const
-  return CA_SECRET.seal(context, record, issuerKey.export(KEY_FORM))
+/**
+ * Creates a CA that no node has known. Some clients ignore the constraints of a root, so the key
+ * that is kept is that of an intermediate (ADR 127). An earlier release can use only a root.
+ */
+export function createCa(context: Context): CaRecord {
+  const { publicKey, privateKey } = newKeyPair()
+  const own = { ...AUTHORITY, subject: ISSUER, publicKey }
+  const sealed = (record: CaRecord) => CA_SECRET.seal(context, record, privateKey.export(KEY_FORM))
+  if (findEarlierMember(context) !== undefined) {
+    const certificate = buildCertificate({ ...own, issuer: ISSUER, issuerKey: privateKey })
+    return sealed({ version: 1, certificate, copies: {} })
+  }
+  const root = newKeyPair()
+  // The number tells it from a former root in a device's list.
+  const issuer = `mycelium network root ${randomBytes(4).toString('hex')}`
+  const byRoot = { ...AUTHORITY, issuer, issuerKey: root.privateKey }
+  return sealed({
+    version: 2,
+    certificate: buildCertificate({
+      ...byRoot,
+      subject: issuer,
+      publicKey: root.publicKey,
+      isRoot: true,
+    }),
+    intermediate: buildCertificate({ ...own, ...byRoot }),
+    copies: {},
+  })
 }

@@ -22,6 +22,7 @@ import type { Context } from './context.ts'
 import { FINDINGS } from './findings.ts'
 import { listen, type Listener } from './listener.ts'
 import { certifyServer } from './network-ca.ts'
+import { CA_SECRET } from './secret.ts'
 import type { AccessContext } from './services.ts'
 import type { CaRecord } from './store.ts'
 
@@ -93,10 +94,13 @@ export class Reconciler implements AsyncDisposable {
   async #reconcile(): Promise<void> {
     const context = this.#context
     const [stored] = isFullNode(context) ? context.store.ca.values : []
-    const ca = isEmpty(context.store.cached) ? undefined : stored
-    if (this.#open?.ca !== ca?.certificate) await this.#close()
-    const isDue = ca !== undefined && !this.#open && context.membership.node in ca.copies
-    this.faults = isDue ? await this.#listen(ca) : []
+    const isDue = stored && CA_SECRET.isHeld(context, stored) && !isEmpty(context.store.cached)
+    if (!isDue) await this.#close()
+    else if (this.#open && this.#open.ca !== stored.certificate) {
+      this.#open.listener.renew(certifyServer(context, stored))
+      this.#open = { ...this.#open, ca: stored.certificate }
+    }
+    this.faults = isDue && !this.#open ? await this.#listen(stored) : []
   }
 
   async #listen(ca: CaRecord): Promise<Finding[]> {

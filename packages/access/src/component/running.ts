@@ -5,6 +5,7 @@ import type { BrowserLogins } from './browser/logins.ts'
 import type { Commands } from './commands.ts'
 import type { Context } from './context.ts'
 import { onFullNode } from './full-node.ts'
+import { caHandlers } from './handlers/ca.ts'
 import { checkScopes } from './handlers/issue.ts'
 import { keyHandlers, loginHandlers } from './handlers/keys.ts'
 import { namespaceHandlers } from './handlers/namespaces.ts'
@@ -35,6 +36,7 @@ export function createAccess(
       ...keyHandlers(deps),
       ...loginHandlers(deps),
       ...namespaceHandlers(deps),
+      ...caHandlers(deps),
     }),
     provides: { access },
     start: () => reconciler.start(),

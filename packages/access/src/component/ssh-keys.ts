@@ -1,6 +1,6 @@
 /**
  * The SSH keys of people. Each is a login whose hash is the key's fingerprint, so it ends with its
- * person. No secret has such a hash, because those are hexadecimal.
+ * person.
  */
 import {
   type ActorOptions,
@@ -9,7 +9,7 @@ import {
   type RemoteCaller,
   UsageError,
 } from '@mycelium/component'
-import { type Accounts, grantsOf, type Key } from '../core/accounts.ts'
+import { type Accounts, grantsOf, isSshKey, type Key } from '../core/accounts.ts'
 import { isBrowser } from '../core/browser-keys.ts'
 import { hasRole, NETWORK } from '../core/grants.ts'
 import type { KeyAuthenticator } from './authentication.ts'
@@ -90,7 +90,7 @@ export class SshKeys {
   }
 
   #managed(now: Accounts, options: ActorOptions): Key[] {
-    return managedKeys(this.#context, now, options).filter(({ hash }) => hash.startsWith('SHA256:'))
+    return managedKeys(this.#context, now, options).filter(isSshKey)
   }
 }
 

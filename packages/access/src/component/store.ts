@@ -18,7 +18,7 @@ import {
   KEYS_OF_PERSON_MAX,
   PEOPLE_MAX,
 } from '../constants.ts'
-import { type Accounts, isEmpty, validKeys } from '../core/accounts.ts'
+import { type Accounts, isEmpty, validKeys, withoutSharedSecrets } from '../core/accounts.ts'
 import { isBrowser } from '../core/browser-keys.ts'
 import { accountsSchema } from './accounts-schema.ts'
 import { NAMESPACED_ACCOUNTS } from './namespaced.ts'
@@ -31,10 +31,13 @@ const REPEATED_READ_MS_MAX = 1_000
 const NO_ACCOUNTS = { version: 1, people: [], keys: [] }
 
 const caSchema = z.looseObject({
-  version: z.literal(1),
-  /** The certificate, as PEM. */
+  /** Version 2 has an `intermediate`, which an earlier release would not send to clients. */
+  version: z.literal([1, 2]),
+  /** The certificate that clients trust, as PEM. */
   certificate: z.string(),
-  /** The private key, sealed for each full node. */
+  /** The only certificate that the root has signed before its key was discarded, as PEM. */
+  intermediate: z.string().optional(),
+  /** The private key of the intermediate, or else of the root, sealed for each full node. */
   copies: z.record(z.string(), z.string()),
 })
 export type CaRecord = z.output<typeof caSchema>
@@ -104,6 +107,25 @@ export class AccessStore {
       return { value: isEmpty(after) ? undefined : after }
     }
     await this.#accounts.update(ACCOUNTS_KEY, decide, options)
+  }
+
+  /**
+   * Stores a new CA, and ends the credentials that depend on the former one, in one transaction.
+   * @returns the people and keys from before
+   */
+  async replaceCa(value: CaRecord, options: AbortOptions): Promise<Accounts> {
+    let before: Accounts = NO_ACCOUNTS
+    const change = (stored: Accounts = NO_ACCOUNTS): Accounts | undefined => {
+      before = { ...stored, keys: validKeys(stored, this.#clock.unixMs()) }
+      const after = withoutSharedSecrets(before)
+      return isEmpty(after) ? undefined : after
+    }
+    const decide = async () => ({
+      value,
+      ...(await this.#accounts.prepare(ACCOUNTS_KEY, change, options)),
+    })
+    await this.ca.update(CA_KEY, decide, options)
+    return before
   }
 }
 

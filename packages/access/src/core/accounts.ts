@@ -80,3 +80,15 @@ export function callerNameOf({ kind, name, person = name }: Key): string {
 }
 
 export const isEmpty = ({ people, keys }: Accounts): boolean => people.length + keys.length === 0
+
+/** No secret has such a hash, because those are hexadecimal. */
+export const isSshKey = ({ hash }: Key): boolean => hash.startsWith('SHA256:')
+
+/**
+ * Leaves out the keys and passwords that their holders send to a server. Whoever has had the key of
+ * the CA may have collected them. SSH keys, passkeys and devices never leave their holders.
+ */
+export function withoutSharedSecrets(accounts: Accounts): Accounts {
+  const people = accounts.people.map((person) => ({ ...person, password: undefined }))
+  return { ...accounts, people, keys: accounts.keys.filter(isSshKey) }
+}

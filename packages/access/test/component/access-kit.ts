@@ -1,5 +1,5 @@
 /** The component on a test network. Its listeners are real, on free ports of loopback. */
-import type { RemoteCaller, SharedState } from '@mycelium/component'
+import type { Component, NodeContext, RemoteCaller, SharedState } from '@mycelium/component'
 import { createTestNetwork, type TestNode, type TestNodeType } from '@mycelium/component/testing'
 import { createVirtualClock } from '@mycelium/simulator'
 import { onTestFinished } from 'vitest'
@@ -29,14 +29,29 @@ export async function callWith(node: TestNode, secret: string, name: string, inp
   return await node.call(name, input, { caller: await callerAt(node, secret) })
 }
 
-export async function openAccess(nodes: readonly TestNodeType[] = ['full', 'full']) {
+/** Returns the component with some members of its context replaced. */
+export function accessWith(change: (context: NodeContext & SharedState) => object): Component {
+  return {
+    ...accessComponent,
+    load: async () => {
+      const create = await accessComponent.load!()
+      return (context, config) => create({ ...context, ...change(context as never) }, config)
+    },
+  }
+}
+
+export async function openAccess(
+  nodes: readonly TestNodeType[] = ['full', 'full'],
+  { components = [accessComponent], accessPort = 0 } = {},
+) {
   const clock = createVirtualClock()
-  const init = { components: [accessComponent], nodes, settings: { accessPort: 0 } }
+  const init = { components, nodes, settings: { accessPort } }
   const network = await createTestNetwork({ clock }, init)
   onTestFinished(() => network[Symbol.asyncDispose]())
   const [one, two] = network.nodes as [TestNode, TestNode]
   // The first import is real I/O, during which the virtual time would run away.
   await accessComponent.load?.()
+  await accessComponent.loadNamespaced?.()
 
   /** Advances the clock until the command has ended. A token waits for the other listeners. */
   const issue = async (command: Promise<unknown>): Promise<Issued> => {

@@ -1,3 +1,4 @@
+import { NAMESPACES_PREFIX } from '@mycelium/component/records'
 import { createCrypto, createSigner, networkIdOf } from '@mycelium/identity'
 import { createSystemClock } from '@mycelium/interface/system'
 import { createMemoryKeyValueStates } from '@mycelium/interface/testing'
@@ -24,6 +25,8 @@ it('stores the largest accounts that its limits allow, and no more', async () =>
     state: group.states[0]!,
     logger: { log: () => {} },
   })
+  const value = { version: 1, name: 'shop', quota: {}, reachesLan: false } as const
+  await store.namespaces.create(`${NAMESPACES_PREFIX}shop`, { value }, {})
   const person = { name: 'ann', grants: many(3, 'shop=operate') }
   const key = { ...person, kind: 'api', hash: 'h'.repeat(64) } as const
   const room =

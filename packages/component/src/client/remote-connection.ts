@@ -20,6 +20,8 @@ import {
 const ATTEMPT_DELAY_MS = 250
 /** The time limit of one connection attempt, with its handshake. */
 const CONNECT_MS_MAX = 10_000
+/** The errors of OpenSSL for a certificate of another CA. */
+const OTHER_CA = /^(?:UNABLE_TO_(?:GET_ISSUER|VERIFY_LEAF)|CERT_SIGNATURE_FAILURE)/
 
 export interface RemoteConnection {
   readonly socket: Duplex
@@ -82,8 +84,10 @@ async function connectFirst(
   return await Promise.any(attempts).catch(({ errors }: AggregateError) => {
     given?.throwIfAborted()
     const causes = addresses.map((address, index) => `${address}: ${codeOf(errors[index])}`)
-    throw new NotReadyError(`no node of ${network} answers (${causes.join(', ')})`, {
-      fix: 'check that a full node runs, and that this machine reaches its port',
-    })
+    const fix = errors.some((error) => OTHER_CA.test(codeOf(error) ?? ''))
+      ? "a server has another CA than this login. If an admin has replaced the network's CA, " +
+        'ask for a new invitation or key, and run mycelium context remove NAME and mycelium login'
+      : 'check that a full node runs, and that this machine reaches its port'
+    throw new NotReadyError(`no node of ${network} answers (${causes.join(', ')})`, { fix })
   })
 }

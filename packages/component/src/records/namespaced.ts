@@ -61,7 +61,7 @@ export class NamespacedRecords<Value = unknown> {
    * Returns the options for the store that writes these records. Its updates then refuse a new
    * reference to a namespace that does not exist, or that is removed at the same time.
    */
-  guarded(deps: SignedRecordStoreDeps): Omit<SignedRecordStoreInit<unknown>, 'codec'> {
+  guarded<Stored>(deps: SignedRecordStoreDeps): Omit<SignedRecordStoreInit<Stored>, 'codec'> {
     const namespaces = namespaceStore(deps)
     const namedBy = (record: unknown): string[] =>
       record === undefined ? [] : this.#namespacesIn(this.spec.schema.parse(record))

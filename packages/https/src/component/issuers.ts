@@ -1,5 +1,5 @@
 /** The two sources of certificates: the network's CA, and the ACME server of its domain. */
-import { type KeyObject, X509Certificate } from 'node:crypto'
+import type { KeyObject, X509Certificate } from 'node:crypto'
 import type { CertificateKind } from '@mycelium/compose'
 import { isInDomain, NAME_LENGTH_MAX } from '@mycelium/compose/component'
 import { pause } from '@mycelium/interface/system'
@@ -50,9 +50,8 @@ async function networkCa(context: Context, wanted: Wanted, signal: AbortSignal):
   for (let poll = 0; poll < CA_POLLS_MAX && !authority.certificate; poll++)
     await pause(CA_POLL_INTERVAL_MS, signal, clock)
   if (!authority.certificate) throw new Error("this node lacks the key of the network's CA")
-  const ca = new X509Certificate(authority.certificate)
   return {
-    hasIssued: (certificate) => certificate.verify(ca.publicKey),
+    hasIssued: (certificate) => authority.hasIssued(certificate),
     sign: async ({ publicKey }) => {
       // A device's clock may be behind.
       const from = clock.unixMs() - DAY_MS

@@ -26,6 +26,7 @@ export interface SiteState {
   readonly checked?:
     | (Record<'revision' | 'at' | 'failures', number> & {
         readonly certificates: readonly CertificateState[]
+        readonly authority?: string | undefined
       })
     | undefined
 }
@@ -34,8 +35,14 @@ export interface SiteState {
 export const dueTimeOf = ({ validFrom = 0, validUntil = 0 }: CertificateState): number =>
   renewalTimeOf({ validFrom, validUntil })
 
-export function isCheckDue({ revision, checked }: SiteState, now: number): boolean {
+/** @param authority - identifies the network's CA, if the site needs it and this node has it */
+export function isCheckDue(
+  { revision, checked }: SiteState,
+  now: number,
+  authority?: string,
+): boolean {
   if (checked?.revision !== revision) return true
+  if (authority !== undefined && authority !== checked.authority) return true
   const { at, failures, certificates } = checked
   // A check in the future was made by a wrong clock.
   if (Math.abs(now - at) >= CHECK_INTERVAL_MS) return true

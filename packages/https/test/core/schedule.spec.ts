@@ -38,3 +38,10 @@ it('a renewal that fails is reported 30 days before the end', () => {
   ])
   expect(troubleOf(siteAt(DAY), 61 * DAY).join()).toContain('no full node checks it')
 })
+
+it("a site is checked at once after the network's CA has changed", () => {
+  const { revision, checked } = siteAt(0)
+  const site = { revision, checked: checked && { ...checked, authority: 'old' } }
+  const due = ['old', 'new', undefined].map((authority) => isCheckDue(site, MINUTE, authority))
+  expect(due).toEqual([false, true, false])
+})

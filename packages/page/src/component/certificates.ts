@@ -53,7 +53,9 @@ export class Certificates {
 
   credentialsOf(owner: string): Credentials | undefined {
     const cert = this.stored(owner)
-    if (cert === undefined) return undefined
+    // After a replacement of the CA, the stored one lacks its key until the next pass.
+    if (cert === undefined || !new X509Certificate(cert).checkPrivateKey(this.#privateKey))
+      return undefined
     return { cert, key: this.#privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() }
   }
 

@@ -266,6 +266,8 @@ describe('a namespace', () => {
 
   it('must exist, and can shrink when it is above its quota', async () => {
     await expect(here.create(inShop('a'))).rejects.toThrow('there is no namespace shop')
+    const uncounted = inShop('a', { isUncounted: true })
+    await expect(here.create(uncounted)).rejects.toThrow('there is no namespace shop')
     await setQuota({})
     await here.create(inShop('a'))
     await expect(there.create(inShop('a'))).rejects.toThrow('there is a VM a already')

@@ -41,6 +41,8 @@ const schema = z.looseObject({
       /** How many checks in a row have had a problem. */
       failures: z.int(),
       certificates: z.array(certificate),
+      /** A digest of the network's CA at that time, if the site has local names. */
+      authority: z.string().optional(),
     })
     .optional(),
 })

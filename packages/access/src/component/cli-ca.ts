@@ -1,0 +1,52 @@
+/** Implements the commands for the network's CA. */
+import { UsageError } from '@mycelium/component'
+import { confirm } from '@mycelium/component/cli'
+import { type Action, runCommand } from './client.ts'
+
+const CONSEQUENCES = [
+  "Replacing the network's CA has these effects:",
+  '  All logins, invitations, codes, API keys and passwords end.',
+  '  People, their roles, SSH keys, passkeys and VPN devices stay.',
+  '  The SSH host key changes, and SSH sessions end.',
+  '  The web page and the .local names of projects get new certificates.',
+  '  Devices trust the old CA until you remove it from them.',
+]
+
+export const showCa: Action<{ readonly pem?: boolean }> = async (options, context) => {
+  const ca = await runCommand('ca.show', {}, options, context)
+  if (options.pem) return [ca, ca.certificate.trim().split('\n')]
+  const limits = ca.hasIntermediate
+    ? 'It can vouch only for private addresses and for names in .local and .internal.'
+    : 'Some clients let it vouch for any site. To get one that cannot: mycelium ca replace'
+  const hint = 'To save its certificate: mycelium ca --pem > ca.crt'
+  return [ca, [ca.name, `SHA-256 ${ca.fingerprint}`, context.typed(limits), context.typed(hint)]]
+}
+
+export const replaceCa: Action<{ readonly yes?: boolean }> = async (options, context) => {
+  // This fails before the question if there is nothing to replace.
+  const former = await runCommand('ca.show', {}, options, context)
+  for (const line of CONSEQUENCES) context.progress(line)
+  if (!options.yes) {
+    if (!(context.isLive && process.stdin.isTTY))
+      throw new UsageError('nothing was replaced, because there is no terminal to ask at: give -y')
+    if (!(await confirm('Replace it?', context, { isRisky: true })))
+      throw new UsageError('nothing was replaced')
+  }
+  const ca = await runCommand('ca.replace', {}, options, context)
+  const steps = [
+    `On each device that has installed "${former.name}", remove it.`,
+    'Install the new CA in its place: mycelium ca --pem > ca.crt',
+    'If you use SSH, replace the line in known_hosts: mycelium ssh',
+    ...ca.people.flatMap(({ name, hadPassword }) => [
+      `For the command line of ${name}: mycelium person invite ${name}`,
+      ...(hadPassword ? [`For the password of ${name}: mycelium page invite ${name}`] : []),
+    ]),
+    ...ca.keys.map(({ name, grants }) => {
+      const [own, person] = name.split('/').reverse()
+      const create = [`mycelium key create ${own}`, ...grants].join(' --grant ')
+      return `For the key ${name}${person ? `, as ${person}` : ''}: ${create}`
+    }),
+  ]
+  const done = `The CA is now "${ca.name}", with the SHA-256 ${ca.fingerprint}. To do:`
+  return [ca, [done, ...steps.map((step) => `  ${context.typed(step)}`)]]
+}
