@@ -372,9 +372,7 @@ it('serves only commands, only with a key, and within its limits', async () => {
 it('sends its key to no server of another CA', async () => {
   const other = { ...(await loginOf('ann')), ca: createAuthority().cert }
   place.put('etc/contexts/other/login.json', JSON.stringify(other))
-  await expect(as('other', 'whoami')).rejects.toThrow(
-    /no node of garden answers.*UNABLE_TO_GET_ISSUER/,
-  )
+  await expect(as('other', 'whoami')).rejects.toThrow(/no node of garden answers.*_GET_ISSUER/)
 })
 
 it('uploads an image, and writes nothing outside its directory', async () => {

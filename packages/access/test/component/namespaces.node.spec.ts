@@ -42,7 +42,7 @@ async function open(access = accessComponent) {
   return { ...opened, storeOf, put, putRaw }
 }
 
-it('a removal names a referrer and its remedy, and deletes what is part of the namespace', async () => {
+it('a removal names a referrer, and deletes what is part of the namespace', async () => {
   const { one, put, storeOf } = await open()
   for (const input of [SHOP, BLOG]) await one.call('namespace.create', input)
   await Promise.all([put('boxes', 'a', 'shop'), put('boxes', 'b', 'shop')])
