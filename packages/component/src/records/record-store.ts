@@ -3,15 +3,18 @@ import {
   createCrypto,
   type Crypto,
   type NetworkId,
+  type Signer,
   signRecord,
   verifyRecord,
 } from '@mycelium/identity'
 import type {
   AbortOptions,
+  Clock,
   Compare,
   Defaulted,
   KeyValue,
   KeyValueState,
+  Logger,
   Mutation,
   UnixMs,
 } from '@mycelium/interface'
@@ -19,7 +22,6 @@ import { Mirror, readPrefix } from '@mycelium/interface/mirror'
 import { withClock } from '@mycelium/interface/system'
 import type { ZodType } from 'zod'
 import { NotReadyError } from '../errors.ts'
-import type { NodeContext } from '../node-context.ts'
 
 /** How often an update is tried by default, while other nodes change the same record. */
 const ATTEMPTS_MAX = 8
@@ -55,7 +57,10 @@ export interface RecordUpdate<Value> {
 /** What a transaction must include, so that it fails if what was read no longer holds. */
 export type RecordGuard = Required<Pick<RecordUpdate<never>, 'alongside' | 'conditions'>>
 
-export interface SignedRecordStoreDeps extends Pick<NodeContext, 'clock' | 'logger' | 'signer'> {
+export interface SignedRecordStoreDeps {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly signer: Signer
   readonly state: KeyValueState
   readonly network: NetworkId
 }
