@@ -1,6 +1,12 @@
 import { setMaxListeners } from 'node:events'
 import type { FabricTransport, TransportInit } from '@mycelium/fabric'
-import type { Clock, FencingLeases, KeyValueState, NodeId } from '@mycelium/interface'
+import type {
+  BulkChannelProvider,
+  Clock,
+  FencingLeases,
+  KeyValueState,
+  NodeId,
+} from '@mycelium/interface'
 import {
   createMemoryKeyValueStates,
   createMemoryTransports,
@@ -9,6 +15,7 @@ import {
 } from '@mycelium/interface/testing'
 import { createMemoryLeases, type MemoryLeases } from '@mycelium/lease/testing'
 import { NotReadyError } from '../errors.ts'
+import { MemoryChannels } from './memory-channels.ts'
 import { RunTransport } from './run-transport.ts'
 
 /** The default of the fabric, which is larger than that of a transport in memory. */
@@ -20,6 +27,7 @@ const STARTS_MAX = 1_024
 export interface Connection {
   readonly state: KeyValueState
   readonly leases: FencingLeases
+  readonly channels: BulkChannelProvider
   /** Aborts when the connection is closed. */
   readonly ended: AbortSignal
   /** @throws {TypeError} if another component of this node has used the name, as a fabric does */
@@ -39,6 +47,7 @@ export class MemoryLinks implements AsyncDisposable {
   readonly #online = new Set<NodeId>()
   readonly #states: MemoryKeyValueStates
   readonly #leases: MemoryLeases
+  readonly #channels: MemoryChannels
   readonly #transports = new Map<string, MemoryTransports>()
   #starts = 0
 
@@ -47,6 +56,7 @@ export class MemoryLinks implements AsyncDisposable {
     this.#nodes = nodes
     const init = { clientsCount: STARTS_MAX, disconnected: 'reject' } as const
     this.#states = createMemoryKeyValueStates({ clock }, init)
+    this.#channels = new MemoryChannels(clock, (node) => this.isOnline(node))
     this.#leases = createMemoryLeases({ clock })
   }
 
@@ -71,12 +81,14 @@ export class MemoryLinks implements AsyncDisposable {
       this.#online[isOnline ? 'add' : 'delete'](node)
       this.#states[isOnline ? 'connect' : 'disconnect'](index)
       client.setConnected(isOnline)
+      if (!isOnline) this.#channels.cutOff(node)
       for (const transports of this.#transports.values()) this.#link(transports, node)
     }
     setOnline(true)
     return {
       state,
       leases: client.leases,
+      channels: this.#channels.providerOf(node, closed.signal),
       ended: closed.signal,
       transport: this.#transportsOf(node, closed.signal),
       setOnline,

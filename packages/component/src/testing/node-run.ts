@@ -18,6 +18,7 @@ import type { NodeContext } from '../node-context.ts'
 import type { Paths } from '../paths.ts'
 import { ReconcileLoop } from '../reconcile-loop.ts'
 import type { Fault } from '../running-component.ts'
+import { createLinksComponent } from './links-component.ts'
 import type { Connection } from './memory-links.ts'
 import { createStateComponent, type StateDeps } from './state-component.ts'
 import type { TestComposition } from './test-composition.ts'
@@ -58,7 +59,11 @@ export class NodeRun implements AsyncDisposable {
       { ...deps, refusals: this.#refusals },
       { paths: deps.paths, allowed: composition.allowedDirectories },
     )
-    this.#components = [createStateComponent({ ...deps, connection }), ...composition.components]
+    this.#components = [
+      createLinksComponent(connection),
+      createStateComponent({ ...deps, connection }),
+      ...composition.components,
+    ]
     this.#history = new EventFeed(logger, membership.node)
     this.#history.follow(deps.onEvent)
     const contextOf = (component: Component): NodeContext => this.#createContext(component)

@@ -7,7 +7,7 @@ import type { OwnedCommand } from '../host/checked-command.ts'
 import { secretsComponent } from '../secrets/component.ts'
 import type { ConfigOf, SettingsShape } from '../settings.ts'
 
-/** The components of a test network besides `state`, with their commands and settings. */
+/** The components of a test network besides `links` and `state`, with their commands and settings. */
 export interface TestComposition {
   readonly components: readonly Component[]
   readonly commands: ReadonlyMap<string, OwnedCommand>
@@ -21,7 +21,7 @@ export function composeForTest(
   settings: Readonly<Record<string, unknown>>,
 ): TestComposition {
   const components = [secretsComponent, ...given]
-  checkNames([{ name: 'state' }, ...components])
+  checkNames([{ name: 'links' }, { name: 'state' }, ...components])
   const shape = components.flatMap((one) => Object.entries(one.settings?.shape ?? {}))
   const own = { allowedDirectories: z.array(z.string()).default([]) }
   const { data, complaint } = examine(

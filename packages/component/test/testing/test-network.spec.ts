@@ -265,7 +265,7 @@ const withTransport = (name: string) =>
   })
 
 it.each([
-  [{ components: [{ name: 'a', needs: ['links'] }] }, 'a needs links'],
+  [{ components: [{ name: 'a', needs: ['volumes'] }] }, 'a needs volumes'],
   [{ components: [{ name: 'a' }, { name: 'a' }] }, 'has the name a'],
   [{ components: [withTransport('a'), withTransport('b')] }, 'name must be new'],
   [{ settings: { tone: 1 } }, 'tone'],
