@@ -66,6 +66,7 @@ export const component: Component = defineComponent({
     'safe.remove': { ...ADMIN, summary: 'Forget the safe', input: nothing, output: nothing },
   },
   loadSecret: async () => CODE,
+  loadPeers: async () => [TRY_CODE],
   load: async () => (context) => {
     const store = new NamedStore(context, PREFIX, schema)
     const following = store.follow()

@@ -6,6 +6,7 @@ import type { EventWords } from './core/event-words.ts'
 import type { Metric } from './core/metric.ts'
 import type { Links, NodeContext, OfflineContext, SharedState } from './node-context.ts'
 import type { Paths } from './paths.ts'
+import type { PeerDeclaration } from './peers/rule.ts'
 import type { NamespacedRecords } from './records/namespaced.ts'
 import type { SharedSecret } from './records/secret.ts'
 import type { RemedyOf } from './remedy.ts'
@@ -76,6 +77,8 @@ export interface Component<
    * running the component, so it should import little else.
    */
   loadNamespaced?(): Promise<NamespacedRecords>
+  /** Imports the declarations of all that other nodes can ask of it. A daemon does not call it. */
+  loadPeers?(): Promise<readonly PeerDeclaration[]>
   /** Imports the code that it runs without a daemon. */
   loadOffline?(): Promise<OfflinePart<Specs>>
   /** Its metrics while it is stopped, so that a collector always sees the same names. */

@@ -1,7 +1,15 @@
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished } from 'vitest'
 import * as z from 'zod'
-import { PeerMessage, PeerRequest, type PeerRequestSpec } from '../src/peers.ts'
+import type { Links } from '../src/index.ts'
+import {
+  type ChannelHandler,
+  PeerChannel,
+  type PeerChannelSpec,
+  PeerMessage,
+  PeerRequest,
+  type PeerRequestSpec,
+} from '../src/peers.ts'
 import { createTestNetwork } from '../src/testing.ts'
 
 const SPEC: PeerRequestSpec<string, string> = {
@@ -18,7 +26,11 @@ async function createNetwork() {
   const network = await createTestNetwork({ clock }, { components: [], nodes })
   onTestFinished(() => network[Symbol.asyncDispose]())
   const [one, two, light] = await Promise.all(
-    network.nodes.map(async (node) => ({ ...(await node.contextWith([])), node, id: node.id })),
+    network.nodes.map(async (node) => ({
+      ...(await node.contextWith<Links>(['links'])),
+      node,
+      id: node.id,
+    })),
   )
   const settled = async <Result>(asked: Promise<Result>): Promise<Result> => {
     await Promise.allSettled([asked, clock.advance(3_000)])
@@ -83,11 +95,72 @@ it('passes a message only among the nodes of its rule', async () => {
   const heard: unknown[] = []
   const { signal } = new AbortController()
   for (const node of [one, light])
-    news.listen(node, (message, from) => heard.push([node.id, message, from]), signal)
-  news.broadcast(two, 1)
-  news.broadcast(two, 0.5)
-  news.broadcast(light, 2)
+    news.listen(node, (message, from) => heard.push([node.id, message, from]), { signal })
+  news.send(two, 1)
+  news.send(two, 0.5)
+  news.send(light, 2)
   await clock.advance(100)
   expect(heard).toEqual([[one.id, 1, two.id]])
   expect(audited()).toMatchObject([{ node: light.id }])
+})
+
+async function serveChannels(more: Partial<PeerChannelSpec>, handle: ChannelHandler) {
+  const parts = await createNetwork()
+  const stop = new AbortController()
+  const spec = { name: 'film/1/', summary: 'see films', callers: 'full-nodes', ...more } as const
+  const serving = new PeerChannel(spec).serve(parts.one, handle, stop.signal)
+  const open = async ({ channels }: Links) =>
+    (await channels.open(parts.one.id, 'film/1/a')).receive()
+  return { ...parts, stop, serving, open }
+}
+
+const ABORTED = { code: 'ERR_BULK_ABORTED' }
+const greet: ChannelHandler = (channel) => channel.send(Buffer.from('hi'))
+const textOf = ({ value }: IteratorResult<{ bytes: Uint8Array }, void>) =>
+  value && Buffer.from(value.bytes).toString()
+
+it('aborts the channel of a refused caller, and of a handler that fails', async () => {
+  const handled: string[] = []
+  const { two, light, open, audited } = await serveChannels({}, ({ remote }) => {
+    handled.push(remote)
+    throw new Error('no film')
+  })
+  for (const node of [light, two])
+    await expect((await open(node)).next()).rejects.toMatchObject(ABORTED)
+  expect(handled).toEqual([two.id])
+  const reason = 'refused: only full nodes may see films'
+  expect(audited()).toEqual([{ event: 'peer:film', node: light.id, reason }])
+})
+
+it('sends a refusal on the channel if the format has room for one', async () => {
+  const refuse: PeerChannelSpec['refuse'] = (channel, { message }) =>
+    channel.send(Buffer.from(message))
+  const { two, light, open } = await serveChannels({ refusal: 'no', refuse, channelsMax: 1 }, greet)
+  expect(textOf(await (await open(light)).next())).toBe('no')
+  expect(textOf(await (await open(two)).next())).toBe('hi')
+})
+
+it('counts a channel until it closes, and aborts the open ones at the end', async () => {
+  const { clock, two, open, stop, serving } = await serveChannels({ channelsMax: 1 }, greet)
+  const first = await open(two)
+  await first.next()
+  await expect((await open(two)).next()).rejects.toMatchObject(ABORTED)
+  await first.return()
+  await clock.advance(1)
+  const last = await open(two)
+  expect(textOf(await last.next())).toBe('hi')
+  stop.abort()
+  await serving
+  await expect(last.next()).rejects.toMatchObject(ABORTED)
+})
+
+it('tells a handler that its caller is gone', async () => {
+  const gone = Promise.withResolvers<unknown>()
+  const { two, open } = await serveChannels({}, (channel, closed) => {
+    closed.addEventListener('abort', () => gone.resolve(closed.reason))
+    return greet(channel, closed)
+  })
+  await (await open(two)).next()
+  await two.node.kill()
+  expect(await gone.promise).toMatchObject({ message: 'the caller is gone' })
 })

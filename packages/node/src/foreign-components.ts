@@ -23,6 +23,7 @@ const DECLARATION = z.strictObject({
   loadNamespaced: callback,
   loadOffline: callback,
   loadSecret: callback,
+  loadPeers: callback,
   isWantedAtStart: callback,
   dev: callback,
   offer: z

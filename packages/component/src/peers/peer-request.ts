@@ -4,7 +4,16 @@ import type { ZodType } from 'zod'
 import { NotReadyError, UsageError } from '../errors.ts'
 import type { NodeContext } from '../node-context.ts'
 import { jsonCodec, type RecordCodec } from '../records/record-store.ts'
-import { eventOf, type PeerDeps, type PeerRule, refusalOf } from './rule.ts'
+import {
+  eventOf,
+  type PeerDeclaration,
+  type PeerDeps,
+  type PeerException,
+  type PeerRule,
+  refusalOf,
+  type TransportDeps,
+  type TransportLimits,
+} from './rule.ts'
 
 const TIMEOUT_MS = 10_000
 
@@ -13,9 +22,9 @@ export interface PeerRequestSpec<Request, Response> extends PeerRule {
   readonly request: ZodType<Request> | RecordCodec<Request>
   readonly response: ZodType<Response> | RecordCodec<Response>
   /** The requests that have another rule. The first that matches counts. */
-  readonly exceptions?: readonly (Omit<PeerRule, 'name'> & { matches(request: Request): boolean })[]
+  readonly exceptions?: readonly (PeerException & { matches(request: Request): boolean })[]
   /** The size limit of a message, and of the requests that one peer may have under way. */
-  readonly limits?: Parameters<NodeContext['transport']>[1]
+  readonly limits?: TransportLimits
   /** @default 10_000 */
   readonly timeoutMs?: number
   /**
@@ -24,7 +33,7 @@ export interface PeerRequestSpec<Request, Response> extends PeerRule {
    */
   auditAs?(request: Request): string | undefined
   /**
-   * Turns a failure or a refusal into a response.
+   * Turns a failure or a refusal into a response, or throws to pass it on.
    * @default the caller gets `ERR_TRANSPORT_REFUSED`, with only the code of the error
    */
   responseTo?(error: unknown): Response
@@ -36,10 +45,11 @@ export type PeerHandler<Request, Response> = (
   caller: { readonly from: NodeId; readonly signal: AbortSignal },
 ) => Promise<Response> | Response
 
-type Deps = PeerDeps & Pick<NodeContext, 'clock' | 'transport'>
+export type PeerRequestDeps = PeerDeps & TransportDeps & Pick<NodeContext, 'clock'>
 
 /** A request that one node sends to another, or to itself. */
-export class PeerRequest<Request, Response> {
+export class PeerRequest<Request, Response> implements PeerDeclaration {
+  readonly carrier = 'transport'
   readonly spec: PeerRequestSpec<Request, Response>
   readonly #requests: RecordCodec<Request>
   readonly #responses: RecordCodec<Response>
@@ -53,12 +63,12 @@ export class PeerRequest<Request, Response> {
   }
 
   /** Returns the transport, whose `peers` are the nodes that are connected. */
-  transportOf(deps: Pick<Deps, 'transport'>): MessageTransport {
+  transportOf(deps: TransportDeps): MessageTransport {
     return deps.transport(this.spec.name, this.spec.limits)
   }
 
   /** Answers it on this node, until the result is disposed of. */
-  serve(deps: Deps, handler: PeerHandler<Request, Response>): Disposable {
+  serve(deps: PeerRequestDeps, handler: PeerHandler<Request, Response>): Disposable {
     const transport = this.transportOf(deps)
     const end = transport.handle((from, bytes, { signal }) =>
       this.#answer(deps, handler, bytes, { from, signal }),
@@ -78,7 +88,7 @@ export class PeerRequest<Request, Response> {
    * handler passes its errors on as they are.
    */
   async ask(
-    deps: Deps,
+    deps: PeerRequestDeps,
     node: NodeId,
     request: Request,
     { timeoutMs, ...options }: AbortOptions & { readonly timeoutMs?: number } = {},
@@ -97,7 +107,7 @@ export class PeerRequest<Request, Response> {
   }
 
   async #answer(
-    deps: Deps,
+    deps: PeerRequestDeps,
     handler: PeerHandler<Request, Response>,
     bytes: Uint8Array,
     caller: Parameters<PeerHandler<Request, Response>>[1],
@@ -107,10 +117,13 @@ export class PeerRequest<Request, Response> {
       const request = this.#requests.decode(bytes, 'request')
       const exception =
         request === undefined ? undefined : spec.exceptions?.find((one) => one.matches(request))
-      const refusal = refusalOf(deps, { ...spec, ...exception }, caller.from)
+      const refusal = refusalOf(
+        deps,
+        exception ? { ...exception, name: spec.name } : spec,
+        caller.from,
+      )
       if (refusal) throw refusal
-      if (request === undefined)
-        throw new UsageError('that node cannot read the request. To do: update it')
+      if (request === undefined) throw new UsageError('it is too old for this request: update it')
       const what = spec.auditAs?.(request)
       if (what !== undefined)
         deps.audit.append({ event: eventOf(spec), node: caller.from, detail: { what } })

@@ -15,5 +15,6 @@ export const vpnComponent: Component = defineComponent({
   commands: VPN_COMMANDS,
   cli: addVpn,
   loadSecret: async () => (await import('./secret.ts')).SERVER_KEY,
+  loadPeers: async () => [(await import('./peer-rpc.ts')).SIGHTINGS],
   load: async () => (await import('./running.ts')).createVpn,
 })

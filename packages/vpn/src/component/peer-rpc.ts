@@ -34,7 +34,7 @@ export class SightingExchange {
   constructor(context: Context, sightings: Sightings, signal: AbortSignal) {
     this.#context = context
     this.#sightings = sightings
-    SIGHTINGS.listen(context, (all) => sightings.merge(all), signal)
+    SIGHTINGS.listen(context, (all) => sightings.merge(all), { signal })
   }
 
   /** Sends the table if it has changed or is due. */
@@ -45,6 +45,6 @@ export class SightingExchange {
     if (all.length === 0 || isKnown || !isFullNode(this.#context)) return
     this.#sent = text
     this.#repeatsAt = now + REPEAT_MS
-    SIGHTINGS.broadcast(this.#context, all)
+    SIGHTINGS.send(this.#context, all)
   }
 }
