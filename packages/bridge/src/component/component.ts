@@ -34,6 +34,10 @@ export const bridgesComponent: Component = defineComponent({
   },
   loadSecret: async () => (await import('./secret.ts')).BRIDGE_KEY,
   loadNamespaced: async () => (await import('./namespaced.ts')).NAMESPACED_BRIDGES,
+  loadPeers: async () => {
+    const { STORE_REQUESTS, STORE_STREAMS } = await import('./backups/peer-rpc.ts')
+    return [(await import('./peer-rpc.ts')).HOLDER_CHANNELS, STORE_REQUESTS, STORE_STREAMS]
+  },
   load: async () => (await import('./running.ts')).createBridges,
 })
 

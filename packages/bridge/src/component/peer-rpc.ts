@@ -2,8 +2,8 @@
 import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
 import { type Links, type NodeContext, NotReadyError } from '@mycelium/component'
+import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
-import { messageOf } from '@mycelium/interface/errors'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import { ChannelStream } from '@mycelium/vms'
 import type { Report } from './holder.ts'
@@ -12,10 +12,15 @@ import type { Report } from './holder.ts'
 const PREFIX = 'bridge/1/'
 const REPORT = 'report'
 const REPORT_MS_MAX = 5_000
-/** The most concurrent channels that are served for other nodes. */
-const CHANNELS_MAX = 2_048
 
-type Deps = Links & Pick<NodeContext, 'clock' | 'logger'>
+export const HOLDER_CHANNELS = new PeerChannel({
+  name: PREFIX,
+  summary: 'use an import that it listens for or whose guests it serves; a full node, any bridge',
+  callers: 'members',
+  channelsMax: 2_048,
+})
+
+type Deps = Links & Pick<NodeContext, 'clock'>
 
 export interface HolderRequest {
   /** `import` opens an import. `link` reaches the bridge's listener, for the other side. */
@@ -68,33 +73,23 @@ export async function askReport(
 
 /** Serves other nodes until the signal aborts. Never rejects. */
 export async function serveHolder(
-  { channels, logger }: Deps,
+  deps: PeerChannelDeps,
   service: HolderService,
   signal: AbortSignal,
 ): Promise<void> {
-  const open = new Set<BulkChannel>()
-  const serve = async (channel: BulkChannel): Promise<void> => {
-    if (open.size >= CHANNELS_MAX) throw new NotReadyError('too many connections are open')
-    if (channel.state === 'closed') return
-    const closed = new AbortController()
-    open.add(channel)
-    channel.addEventListener('closed', () => {
-      open.delete(channel)
-      closed.abort()
-    })
+  const serve = async (channel: BulkChannel, closed: AbortSignal): Promise<void> => {
     const [type, bridge = '', subject = ''] = channel.purpose.slice(PREFIX.length).split('/')
     if (type === 'import' || type === 'link') {
-      const stream = await service.open(channel.remote, { type, bridge, subject }, closed)
+      const stream = await service.open(
+        channel.remote,
+        { type, bridge, subject },
+        { signal: closed },
+      )
       new ChannelStream(channel).leadTo(stream)
     } else if (type === REPORT) {
-      await channel.send(Buffer.from(JSON.stringify(await service.report(channel.remote, bridge))))
+      const report = await unlessAborted(service.report(channel.remote, bridge), closed)
+      await channel.send(Buffer.from(JSON.stringify(report)))
     } else throw new NotReadyError('this node does not know the request')
   }
-  try {
-    for await (const channel of channels.accept(PREFIX, { signal }))
-      serve(channel).catch((error: unknown) => channel.abort(error as Error))
-  } catch (error) {
-    if (!signal.aborted) logger.log('error', 'bridges are not served', { error: messageOf(error) })
-  }
-  for (const channel of open) channel.abort(new Error('the node stops'))
+  await HOLDER_CHANNELS.serve(deps, serve, signal)
 }
