@@ -39,6 +39,7 @@ export const consensusComponent: Component = defineComponent({
       decided: ({ what }) => `decided: ${what}`,
     },
   },
+  loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
   load: async () => (await import('./running.ts')).createConsensusComponent,
   loadOffline: async () => {
     const { openProgress } = await import('./store/progress.ts')

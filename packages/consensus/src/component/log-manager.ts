@@ -17,7 +17,7 @@ import { ProposalStore } from './store/proposals.ts'
 import { stateFolderOf } from './store/files.ts'
 import { Bootstrap } from './bootstrap.ts'
 import { partnersOf } from './partners.ts'
-import { type Card, PeerRpc, PEER_MESSAGE_BYTES, type PeerRequest } from './peer-rpc.ts'
+import { type Card, type LobbyRequest, PeerRpc } from './peer-rpc.ts'
 import { saveProgress, type Progress, openProgress } from './store/progress.ts'
 import { PROPOSAL } from './proposal.ts'
 import { INITIAL_STATE, type DecidedState } from './decided-state.ts'
@@ -58,7 +58,7 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
   #running: Promise<void> | undefined
 
   constructor(context: NodeContext, rules: readonly Rule[]) {
-    const { clock, logger, membership } = context
+    const { membership } = context
     const { state } = mandatedOf(membership)
     const { signal } = this.#ended
     this.context = context
@@ -72,10 +72,8 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
     })
     const keys = (this.#keys = new VoteKeys(context))
     const rpc = (this.rpc = new PeerRpc({
-      clock,
-      logger,
+      ...context,
       signal,
-      transport: context.transport('consensus-lobby', { messageBytesMax: PEER_MESSAGE_BYTES }),
       card: () => this.#card(),
       answer: (from, request) => this.#answer(from, request),
       heard: (from, card) => this.#hear(from, card),
@@ -246,7 +244,7 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
     }
   }
 
-  async #answer(from: NodeId, request: PeerRequest): Promise<Uint8Array | undefined> {
+  async #answer(from: NodeId, request: LobbyRequest): Promise<Uint8Array | undefined> {
     const as = <Value>(codec: Codec<Value>, value: Value | undefined): Uint8Array | undefined =>
       value === undefined ? undefined : encode(codec, value)
     switch (request.type) {

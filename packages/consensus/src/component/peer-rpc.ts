@@ -1,5 +1,6 @@
 /** The RPC between nodes outside the log: which log each follows, and what it approves. */
-import type { Clock, Logger, MessageTransport, NodeId } from '@mycelium/interface'
+import { type PeerDeclaration, PeerRequest, type PeerRequestDeps } from '@mycelium/component/peers'
+import type { Logger, MessageTransport, NodeId } from '@mycelium/interface'
 import { GENESIS_DATA_BYTES_MAX, MEMBERS_MAX } from '../constants.ts'
 import { GENESIS, type LogGenesis } from '../core/lineage.ts'
 import { SEAT, type Seat } from '../core/members.ts'
@@ -12,7 +13,6 @@ export const PEER_MESSAGE_BYTES = 2 * GENESIS_DATA_BYTES_MAX
 const CARD_MS = 30_000
 /** The same interval for a node that did not respond. */
 const SILENT_MS = 5_000
-const ANSWER_MS = 5_000
 
 /** The status that a node publishes about itself. */
 export interface Card {
@@ -34,13 +34,13 @@ export const CARD = struct<Card>({
   rejected: IDS,
 })
 
-export type PeerRequest =
+export type LobbyRequest =
   | { readonly type: 'charter' }
   | { readonly type: 'proposal'; readonly id: Hash }
   | { readonly type: 'seat'; readonly generation: number }
   | { readonly type: 'pledge'; readonly genesis: LogGenesis }
 
-type Asked = PeerRequest | { readonly type: 'card' }
+type Asked = LobbyRequest | { readonly type: 'card' }
 export const ASKED = union<Asked>({
   card: {},
   charter: {},
@@ -49,20 +49,45 @@ export const ASKED = union<Asked>({
   pledge: { genesis: GENESIS },
 })
 
-export interface PeerRpcDeps {
-  readonly clock: Clock
+const LOBBY = new PeerRequest<Asked, Uint8Array>({
+  name: 'consensus-lobby',
+  summary: 'ask for the open proposals, and for the seat and votes of the node',
+  callers: 'members',
+  request: {
+    encode: (asked: Asked) => encode(ASKED, asked),
+    decode: (bytes: Uint8Array) => decode(ASKED, bytes, PEER_MESSAGE_BYTES),
+  },
+  // Each request has its own format of response.
+  response: { encode: (bytes: Uint8Array) => bytes, decode: (bytes: Uint8Array) => bytes },
+  limits: { messageBytesMax: PEER_MESSAGE_BYTES },
+  timeoutMs: 5_000,
+})
+
+export const PEERS: readonly PeerDeclaration[] = [
+  LOBBY,
+  {
+    carrier: 'transport',
+    spec: {
+      name: 'consensus',
+      summary: 'send the signed proposals and votes of decisions',
+      callers: 'members',
+    },
+  },
+]
+
+export interface PeerRpcDeps extends PeerRequestDeps {
   readonly logger: Logger
-  readonly transport: MessageTransport
   readonly signal: AbortSignal
   readonly card: () => Card
   /** Handles a request. `undefined` declines it. */
-  readonly answer: (from: NodeId, request: PeerRequest) => Promise<Uint8Array | undefined>
+  readonly answer: (from: NodeId, request: LobbyRequest) => Promise<Uint8Array | undefined>
   /** Handles a node's card. The next card from that node is not fetched until it resolves. */
   readonly heard: (from: NodeId, card: Card) => Promise<void>
 }
 
 export class PeerRpc {
   readonly #deps: PeerRpcDeps
+  readonly #transport: MessageTransport
   readonly #cards = new Map<NodeId, Card>()
   readonly #dueAt = new Map<NodeId, number>()
   readonly #reading = new Map<NodeId, Promise<void>>()
@@ -74,18 +99,17 @@ export class PeerRpc {
 
   constructor(deps: PeerRpcDeps) {
     this.#deps = deps
+    this.#transport = LOBBY.transportOf(deps)
   }
 
   /** The cards of this node and of the connected nodes that have responded. */
   get cards(): ReadonlyMap<NodeId, Card> {
-    return new Map([...this.#cards, [this.#deps.transport.self, this.#deps.card()]])
+    return new Map([...this.#cards, [this.#transport.self, this.#deps.card()]])
   }
 
   start(): void {
-    const { transport, signal } = this.#deps
-    const end = transport.handle((from, bytes) =>
-      this.#answer(from, decode(ASKED, bytes, PEER_MESSAGE_BYTES)),
-    )
+    const [transport, { signal }] = [this.#transport, this.#deps]
+    const served = LOBBY.serve(this.#deps, (asked, { from }) => this.#answer(from, asked))
     const changed = ({ detail: { from } }: { detail: { from: NodeId } }): void => {
       this.#dueAt.delete(from)
       this.#read(from)
@@ -96,12 +120,12 @@ export class PeerRpc {
     }
     transport.addEventListener('message', changed, { signal })
     transport.addEventListener('peer:down', gone, { signal })
-    signal.addEventListener('abort', end)
+    signal.addEventListener('abort', () => served[Symbol.dispose]())
   }
 
   /** Notifies all peers if this node's card has changed, and fetches the due cards of `nodes`. */
   poll(nodes: readonly NodeId[]): void {
-    const { transport, card } = this.#deps
+    const [transport, { card }] = [this.#transport, this.#deps]
     const own = encode(CARD, card())
     const isNews = Buffer.compare(own, this.#told) !== 0
     this.#told = own
@@ -117,16 +141,14 @@ export class PeerRpc {
    * respond, or sends an invalid response.
    */
   async ask<Answer>(node: NodeId, asked: Asked, codec: Codec<Answer>): Promise<Answer | undefined> {
-    const { transport, logger } = this.#deps
+    const { logger, signal } = this.#deps
     // A local failure, such as a full disk, is thrown for the caller to report.
-    const own = node === transport.self ? await this.#answer(node, asked) : undefined
-    const timeout = AbortSignal.timeout(ANSWER_MS)
-    const signal = AbortSignal.any([this.#deps.signal, timeout])
+    const own = node === this.#transport.self ? await this.#answer(node, asked) : undefined
     try {
-      const bytes = own ?? (await transport.request(node, encode(ASKED, asked), { signal }))
+      const bytes = own ?? (await LOBBY.ask(this.#deps, node, asked, { signal }))
       return bytes.length === 0 ? undefined : decode(codec, bytes, PEER_MESSAGE_BYTES)
     } catch (error) {
-      logger.log('debug', 'no answer about decisions', { node, error, isLate: timeout.aborted })
+      logger.log('debug', 'no answer about decisions', { node, error })
       return undefined
     }
   }
@@ -165,7 +187,7 @@ export class PeerRpc {
       .finally(() => {
         this.#reading.delete(node)
         // The card changed meanwhile.
-        if (!this.#dueAt.has(node) && this.#deps.transport.peers().includes(node)) this.#read(node)
+        if (!this.#dueAt.has(node) && this.#transport.peers().includes(node)) this.#read(node)
       })
     this.#reading.set(node, reading)
   }

@@ -2,6 +2,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { createMemoryTransports } from '@mycelium/interface/testing'
 import { createVirtualClock } from '@mycelium/simulator'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { PeerRpc } from '../../src/component/peer-rpc.ts'
 
@@ -15,7 +16,8 @@ it('announces a changed card again at the next poll if the transport dropped it'
   const [founder, other] = transports.map((transport) => {
     const rpc = new PeerRpc({
       clock,
-      transport,
+      ...peerDepsOf(),
+      transport: () => transport,
       logger: { log: () => {} },
       signal: ended.signal,
       card: () => ({ log, height: 0, seat: undefined, approved: [], rejected: [] }),

@@ -7,6 +7,7 @@ import { type NodeContext, ReconcileLoop } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { createMemoryTransports } from '@mycelium/interface/testing'
 import { createSeededRandom } from '@mycelium/simulator'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { expect, it, onTestFinished } from 'vitest'
 import { Reconciler, type ReconcilerDeps } from '../../src/component/reconciler.ts'
 import { ProposalStore } from '../../src/component/store/proposals.ts'
@@ -112,7 +113,8 @@ class Network {
       ...{ transport: () => transport, membership: { node }, audit: { append: () => {} } },
     }
     const rpc = new PeerRpc({
-      ...{ clock, logger, signal, transport: this.#lobbies.transports[index]! },
+      ...{ clock, logger, signal, transport: () => this.#lobbies.transports[index]! },
+      ...peerDepsOf(),
       ...{ card, answer: async () => undefined, heard: async () => {} },
     })
     return {
