@@ -10,5 +10,6 @@ export const historyComponent: Component = defineComponent({
   starts: 'always',
   commands: HISTORY_COMMANDS,
   cli: addEvents,
+  loadPeers: async () => [(await import('./peer-rpc.ts')).HISTORY],
   load: async () => (await import('./running.ts')).createHistory,
 })

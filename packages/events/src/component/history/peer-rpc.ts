@@ -1,8 +1,8 @@
 /** The requests with which members add to the history of a full node, and read it. */
-import { isFullNode, NotReadyError, UsageError, wholeNumber } from '@mycelium/component'
-import { jsonCodec } from '@mycelium/component/records'
+import { isFullNode, NotReadyError, wholeNumber } from '@mycelium/component'
+import { PeerRequest } from '@mycelium/component/peers'
 import type { MessageTransport, NodeId } from '@mycelium/interface'
-import { unlessAborted, withTimeout } from '@mycelium/interface/system'
+import { unlessAborted } from '@mycelium/interface/system'
 import * as z from 'zod'
 import { EVENTS_LISTED_MAX, EVENTS_PENDING_MAX } from '../../constants.ts'
 import { EventLimit } from '../../core/event-limit.ts'
@@ -13,8 +13,6 @@ import type { EventStore } from './store.ts'
 
 /** About how many reports one event can have: one of each voter, or of its host and gateways. */
 export const REPORTS_PER_EVENT = 5
-const REQUEST_MS_MAX = 5_000
-const MESSAGE_BYTES_MAX = 4 * 2 ** 20
 
 const request = z.union([
   z.object({ add: z.array(networkEvent).max(EVENTS_PENDING_MAX) }),
@@ -26,27 +24,32 @@ const request = z.union([
     }),
   }),
 ])
-type PeerRequest = z.output<typeof request>
+type Request = z.output<typeof request>
 
-const [requests, responses] = [jsonCodec(request), jsonCodec(z.array(networkEvent))]
+export const HISTORY = new PeerRequest({
+  name: 'events',
+  summary: 'read the history of the network, and add events to it',
+  callers: 'members',
+  request,
+  response: z.array(networkEvent),
+  limits: { messageBytesMax: 4 * 2 ** 20, handlersMax: 8 },
+  timeoutMs: 5_000,
+})
 
 export class HistoryRpc implements Disposable {
   readonly transport: MessageTransport
   readonly #context: Context
   readonly #store: EventStore
-  readonly #unhandle: () => void
+  readonly #served: Disposable
   readonly #limit = new EventLimit()
 
   constructor(context: Context, store: EventStore) {
     this.#context = context
     this.#store = store
-    const limits = { messageBytesMax: MESSAGE_BYTES_MAX, handlersMax: 8 }
-    this.transport = context.transport('events', limits)
-    this.#unhandle = this.transport.handle(async (from, bytes, { signal }) => {
-      const asked = requests.decode(bytes, 'request')
-      if (asked === undefined) throw new UsageError('the request is malformed')
-      return responses.encode(await this.#answer(from, asked, signal))
-    })
+    this.transport = HISTORY.transportOf(context)
+    this.#served = HISTORY.serve(context, (asked, { from, signal }) =>
+      this.#answer(from, asked, signal),
+    )
   }
 
   /** The full nodes, and whether each is connected. None gets a connection only for events. */
@@ -57,22 +60,15 @@ export class HistoryRpc implements Disposable {
   }
 
   /** Sends a request to a full node, which may be this one. */
-  ask(node: NodeId, asked: PeerRequest, stopped: AbortSignal): Promise<NetworkEvent[]> {
-    const limit = { clock: this.#context.clock, ms: REQUEST_MS_MAX, signal: stopped }
-    return withTimeout(limit, async (signal) => {
-      if (node === this.transport.self) return await this.#answer(node, asked, signal)
-      const bytes = await this.transport.request(node, requests.encode(asked), { signal })
-      const events = responses.decode(bytes, 'response')
-      if (events === undefined) throw new NotReadyError(`the response of ${node} is malformed`)
-      return events
-    })
+  ask(node: NodeId, asked: Request, signal: AbortSignal): Promise<NetworkEvent[]> {
+    return HISTORY.ask(this.#context, node, asked, { signal })
   }
 
   [Symbol.dispose](): void {
-    this.#unhandle()
+    this.#served[Symbol.dispose]()
   }
 
-  async #answer(from: NodeId, asked: PeerRequest, signal: AbortSignal): Promise<NetworkEvent[]> {
+  async #answer(from: NodeId, asked: Request, signal: AbortSignal): Promise<NetworkEvent[]> {
     const { clock, hasDiskFault } = this.#context
     if (!isFullNode(this.#context)) throw new NotReadyError('only full nodes keep the history')
     if ('read' in asked) return await unlessAborted(this.#store.read(asked.read, signal), signal)
