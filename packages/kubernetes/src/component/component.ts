@@ -15,5 +15,6 @@ export const kubernetesComponent: Component = defineComponent({
     existsSync(join(dataFolder, 'components', 'kubernetes', ENABLED_FILE)),
   commands: KUBERNETES_COMMANDS,
   cli: addKubernetes,
+  loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
   load: async () => (await import('./running.ts')).createKubernetes,
 })

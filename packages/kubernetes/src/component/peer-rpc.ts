@@ -1,9 +1,9 @@
 /** The requests from agents to servers, which alone write the roster and hold the secrets. */
 import { ConflictError, NotReadyError } from '@mycelium/component'
+import { type PeerDeclaration, PeerRequest } from '@mycelium/component/peers'
 import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
-import { within } from '@mycelium/interface/system'
 import * as z from 'zod'
 import {
   type Applicant,
@@ -17,9 +17,6 @@ import {
 import { distribution, machineName } from './commands.ts'
 import type { Context } from './context.ts'
 import type { RosterStore } from './store.ts'
-
-const TRANSPORT = 'kubernetes'
-const ANSWER_MS_MAX = 10_000
 
 const keyPair = z.object({ cert: z.string(), key: z.string() })
 const ticket = z.object({
@@ -49,13 +46,33 @@ const answer = z.object({
 
 /** The credentials that an agent needs to run. */
 export type Ticket = z.output<typeof ticket>
-type PeerRequest = z.output<typeof peerRequest>
+type Request = z.output<typeof peerRequest>
 type Answer = z.output<typeof answer>
 /** Issues the credentials of an agent. */
 export type Issue = (machine: Machine, signal: AbortSignal) => Promise<Ticket>
 
-const encode = (message: PeerRequest | Answer): Buffer => Buffer.from(JSON.stringify(message))
-const decode = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
+const AGENT_REQUESTS = new PeerRequest({
+  name: 'kubernetes',
+  summary: 'join the cluster once it is admitted, get its own credentials, and leave',
+  callers: 'members',
+  request: peerRequest,
+  response: answer,
+  responseTo: (error): Answer => ({
+    [error instanceof ConflictError ? 'refusal' : 'trouble']: messageOf(error),
+  }),
+})
+
+export const PEERS: readonly PeerDeclaration[] = [
+  AGENT_REQUESTS,
+  {
+    carrier: 'channel',
+    spec: {
+      name: 'kubernetes/',
+      summary: 'reach the API server, if it is a machine of the cluster',
+      callers: 'members',
+    },
+  },
+]
 
 export class PeerRpc {
   readonly #context: Context
@@ -68,30 +85,22 @@ export class PeerRpc {
 
   /** Serves the requests of agents on a server, until the result is disposed of. */
   open(issue: Issue): Disposable {
-    const close = this.#context.transport(TRANSPORT).handle(async (from, bytes, { signal }) => {
-      try {
-        return encode(await this.#answer(from, peerRequest.parse(decode(bytes)), issue, signal))
-      } catch (error) {
-        return encode({
-          [error instanceof ConflictError ? 'refusal' : 'trouble']: messageOf(error),
-        })
-      }
-    })
-    return { [Symbol.dispose]: close }
+    return AGENT_REQUESTS.serve(this.#context, (asked, { from, signal }) =>
+      this.#answer(from, asked, issue, signal),
+    )
   }
 
   /**
    * Sends a request to each server in turn. Rejects with `ERR_NODE_CONFLICT` or
    * `ERR_NODE_NOT_READY`.
    */
-  async ask(asked: PeerRequest, signal: AbortSignal): Promise<Answer> {
-    const transport = this.#context.transport(TRANSPORT)
+  async ask(asked: Request, signal: AbortSignal): Promise<Answer> {
     const { machines = [] } = (await this.#roster.read({ signal })) ?? {}
     const troubles: string[] = []
     for (const { node, name } of machines.filter(({ role }) => role === 'server')) {
-      const said = await within(ANSWER_MS_MAX, signal, async (signal) =>
-        answer.parse(decode(await transport.request(node as NodeId, encode(asked), { signal }))),
-      ).catch((error: unknown): Answer => ({ trouble: messageOf(error) }))
+      const said = await AGENT_REQUESTS.ask(this.#context, node as NodeId, asked, { signal }).catch(
+        (error: unknown): Answer => ({ trouble: messageOf(error) }),
+      )
       if (said.refusal !== undefined) throw new ConflictError(said.refusal)
       if (said.trouble === undefined) return said
       troubles.push(`${name}: ${said.trouble}`)
@@ -144,12 +153,7 @@ export class PeerRpc {
     if (nodeType === 'hypha') throw new ConflictError('a client node (hypha) cannot run pods')
   }
 
-  async #answer(
-    node: NodeId,
-    asked: PeerRequest,
-    issue: Issue,
-    signal: AbortSignal,
-  ): Promise<Answer> {
+  async #answer(node: NodeId, asked: Request, issue: Issue, signal: AbortSignal): Promise<Answer> {
     switch (asked.type) {
       case 'join': {
         this.#checkType(node)
