@@ -9,6 +9,7 @@ import {
   type Offer,
   type SharedState,
 } from '@mycelium/component'
+import { PeerChannel } from '@mycelium/component/peers'
 import {
   type ArchiveHead,
   checkSignatures,
@@ -17,7 +18,6 @@ import {
   unpack,
 } from '@mycelium/component/signed'
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
-import { messageOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 
 export type ArchiveExchangeDeps = NodeContext & Links & Pick<SharedState, 'directory'>
@@ -35,6 +35,17 @@ const SENDING_MAX = 4
 /** A transfer is given up when its peer has sent or taken nothing for this long. */
 const SILENCE_MS_MAX = 60_000
 
+const serviceOf = (kind: ArchiveExchangeInit['kind']): string => `mycelium-${kind}-archives`
+
+export function archiveChannelsOf(kind: ArchiveExchangeInit['kind']): PeerChannel {
+  return new PeerChannel({
+    name: `${serviceOf(kind)}/`,
+    summary: `fetch the signed archive of a ${kind}`,
+    callers: 'members',
+    channelsMax: SENDING_MAX,
+  })
+}
+
 /** Keeps unpacked archives in a directory, offers them to members, and fetches missing ones. */
 export class ArchiveExchange {
   readonly #deps: ArchiveExchangeDeps
@@ -47,7 +58,7 @@ export class ArchiveExchange {
   constructor(deps: ArchiveExchangeDeps, init: ArchiveExchangeInit) {
     this.#deps = deps
     this.#init = init
-    this.#service = `mycelium-${init.kind}-archives`
+    this.#service = serviceOf(init.kind)
   }
 
   /** The ids of the archives that are here. Their files may have been damaged since they came. */
@@ -72,24 +83,7 @@ export class ArchiveExchange {
 
   /** Sends archives to the members that ask, until the signal aborts. It never rejects. */
   async serve(signal: AbortSignal): Promise<void> {
-    const prefix = `${this.#service}/`
-    const sending = new Set<Promise<void>>()
-    try {
-      for await (const channel of this.#deps.channels.accept(prefix, { signal })) {
-        const id = channel.purpose.slice(prefix.length)
-        if (!this.#ids.includes(id) || sending.size >= SENDING_MAX) {
-          channel.abort(new NotReadyError('it cannot send the archive now'))
-          continue
-        }
-        const sent: Promise<void> = this.#send(channel, id, signal)
-          .catch((error: unknown) => channel.abort(new NotReadyError(messageOf(error))))
-          .finally(() => sending.delete(sent))
-        sending.add(sent)
-      }
-    } catch (error) {
-      if (!signal.aborted) this.#deps.logger.log('warn', 'failed to serve archives', { error })
-    }
-    await Promise.all(sending)
+    await archiveChannelsOf(this.#init.kind).serve(this.#deps, (one) => this.#send(one), signal)
   }
 
   /**
@@ -141,9 +135,11 @@ export class ArchiveExchange {
     await this.#changes.run(() => rm(this.folderOf(id), { recursive: true, force: true }))
   }
 
-  async #send(channel: BulkChannel, id: string, signal: AbortSignal): Promise<void> {
+  async #send(channel: BulkChannel): Promise<void> {
+    const id = channel.purpose.slice(`${this.#service}/`.length)
+    if (!this.#ids.includes(id)) throw new NotReadyError('it cannot send the archive now')
     const { bytes } = await openFolder(this.folderOf(id))
-    using watch = this.#watch(channel, signal)
+    using watch = this.#watch(channel)
     await channel.sink(watch.pass(bytes))
     await channel.close()
   }
@@ -157,7 +153,7 @@ export class ArchiveExchange {
   }
 
   /** Aborts a channel with the signal, when no piece passes for too long, and at the disposal. */
-  #watch(channel: BulkChannel, signal: AbortSignal | undefined) {
+  #watch(channel: BulkChannel, signal?: AbortSignal) {
     const { clock } = this.#deps
     const end = (): void => channel.abort(new NotReadyError('the transfer has stopped'))
     let cancel = clock.schedule(clock.now() + SILENCE_MS_MAX, end)

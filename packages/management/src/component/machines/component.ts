@@ -38,5 +38,6 @@ export const machinesComponent: Component = defineComponent({
       'the system shuts down': () => 'the system shuts down, so this node drains first',
     },
   },
+  loadPeers: async () => [(await import('./peer-rpc.ts')).MACHINES],
   load: async () => (await import('./running.ts')).createMachines,
 })

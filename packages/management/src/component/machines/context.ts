@@ -1,5 +1,4 @@
 import type { DrainState, NodeContext } from '@mycelium/component'
-import type { MessageTransport } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
 import type { Drain } from '../../core/turn.ts'
 import type { TurnStore } from './store.ts'
@@ -7,7 +6,6 @@ import type { TurnStore } from './store.ts'
 /** What the parts of the component share. */
 export interface Context extends NodeContext, PrimaryState {
   readonly store: TurnStore
-  readonly peers: MessageTransport
   readonly bootId: string
   /** An id of this run of the daemon. */
   readonly runId: string

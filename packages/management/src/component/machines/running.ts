@@ -17,12 +17,11 @@ import { RELEASE_SERVICE } from '../upgrades/constants.ts'
 import type { MACHINE_COMMANDS } from './commands.ts'
 import { type Context, REBOOT_SERVICE, stateOf } from './context.ts'
 import { describeDrain, describeManagers, describeRecord, type Managers } from './describe.ts'
+import { MACHINES } from './peer-rpc.ts'
 import type { Manager } from './reconciler.ts'
 import { TurnStore } from './store.ts'
 import type { Turns, TurnsOfNode } from './turns.ts'
 
-/** A message holds the duties that only one machine knows. */
-const TRANSPORT = { messageBytesMax: 1_048_576, handlersMax: 8 }
 /** How long `status` waits to learn where the managers run. */
 const REFRESH_MS_MAX = 1_500
 /** The file by which Debian and Ubuntu ask for a reboot after an update. */
@@ -35,13 +34,12 @@ export function createMachines(
   const context: Context = {
     ...node,
     store: new TurnStore(node),
-    peers: node.transport('machines', TRANSPORT),
     bootId: readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(),
     runId: crypto.randomUUID(),
   }
-  const { store, peers, membership } = context
-  const endHandler = peers.handle(async (from, bytes, options) =>
-    (await import('./peer-rpc.ts')).answer(context, from, bytes, options),
+  const { store, membership } = context
+  const served = MACHINES.serve(context, async (asked, { from, signal }) =>
+    (await import('./answer.ts')).answer(context, from, asked, { signal }),
   )
   const handlers = () => import('./handlers.ts')
   const drainOf = (id: NodeId): DrainState | undefined => {
@@ -84,7 +82,7 @@ export function createMachines(
       if (process.env['INVOCATION_ID']) await (await import('./shutdown.ts')).drainIfDue(context)
     },
     [Symbol.asyncDispose]: async () => {
-      endHandler()
+      served[Symbol.dispose]()
       await mirror?.stop()
       await (
         await manager

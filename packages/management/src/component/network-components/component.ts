@@ -17,5 +17,9 @@ export const networkComponentsComponent: Component = defineComponent({
     existsSync(join(dataFolder, 'components', SUPPLIER, 'archives')),
   commands: COMPONENT_COMMANDS,
   cli: addComponents,
+  loadPeers: async () => [
+    (await import('./peer-rpc.ts')).TRIALS,
+    (await import('../archive-exchange.ts')).archiveChannelsOf('component'),
+  ],
   load: async () => (await import('./running.ts')).createNetworkComponents,
 })

@@ -1,5 +1,4 @@
 import type { ComponentLoader, Links, NodeContext } from '@mycelium/component'
-import type { MessageTransport } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
 import type { ArchiveExchange } from '../archive-exchange.ts'
 import type { ComponentStore } from './store.ts'
@@ -9,7 +8,6 @@ export interface Context extends NodeContext, PrimaryState, Links {
   readonly loader: ComponentLoader
   readonly store: ComponentStore
   readonly archives: ArchiveExchange
-  readonly peers: MessageTransport
   /** Aborts when this component stops. */
   readonly stopped: AbortSignal
 }

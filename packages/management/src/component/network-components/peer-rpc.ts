@@ -1,14 +1,13 @@
 /** The request with which `component add` has another full node try a version. */
-import { jsonCodec } from '@mycelium/component/records'
+import { ForbiddenError, UsageError } from '@mycelium/component'
+import { PeerRequest } from '@mycelium/component/peers'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
-import { withTimeout } from '@mycelium/interface/system'
 import * as z from 'zod'
 import type { TrialReport } from '../../core/trial-watch.ts'
+import { SUPPLIER } from './constants.ts'
 import type { Context } from './context.ts'
 import type { Trial } from './own-component.ts'
 import type { Reconciler } from './reconciler.ts'
-
-const REQUEST_MS_MAX = 5_000
 
 /** With `mayBegin`, the node begins the try unless it has. A restarted daemon has none. */
 const request = z.object({ name: z.string(), token: z.string(), mayBegin: z.boolean() })
@@ -17,7 +16,19 @@ const report = z.object({
   message: z.string().optional(),
 })
 
-const [requests, reports] = [jsonCodec(request), jsonCodec<TrialReport>(report)]
+export const TRIALS = new PeerRequest<z.output<typeof request>, TrialReport>({
+  name: SUPPLIER,
+  summary: 'have the node try the version of a component that the caller has recorded',
+  callers: 'full-nodes',
+  request,
+  response: report,
+  timeoutMs: 5_000,
+  responseTo: (error) => {
+    if (error instanceof ForbiddenError || error instanceof UsageError) return { state: 'none' }
+    throw error
+  },
+})
+
 const MESSAGE_LENGTH_MAX = 1_024
 
 export function reportOf(trial: Trial | undefined): TrialReport {
@@ -30,15 +41,12 @@ export function reportOf(trial: Trial | undefined): TrialReport {
 
 /** Asks a node about its try. Resolves to `undefined` if it does not answer. */
 export async function askTrial(
-  { clock, peers }: Context,
+  context: Context,
   node: NodeId,
   asked: z.output<typeof request>,
   options: AbortOptions,
 ): Promise<TrialReport | undefined> {
-  const bytes = await withTimeout({ clock, ms: REQUEST_MS_MAX, ...options }, (signal) =>
-    peers.request(node, requests.encode(asked), { signal }),
-  ).catch(() => undefined)
-  return bytes && reports.decode(bytes, 'response')
+  return await TRIALS.ask(context, node, asked, options).catch(() => undefined)
 }
 
 /** Answers a request. A node tries only the candidate that an authority has recorded. */
@@ -46,13 +54,11 @@ export function answerTrial(
   { store }: Context,
   reconciler: Reconciler,
   from: NodeId,
-  bytes: Uint8Array,
-): Uint8Array {
-  const asked = requests.decode(bytes, 'request')
-  const candidate = asked && store.cached(asked.name).candidate
-  if (!asked || candidate?.token !== asked.token || candidate.by !== from)
-    return reports.encode({ state: 'none' })
+  asked: z.output<typeof request>,
+): TrialReport {
+  const { candidate } = store.cached(asked.name)
+  if (candidate?.token !== asked.token || candidate.by !== from) return { state: 'none' }
   const own = reconciler.componentOf(candidate.name)
   const trial = own.trial?.addition.token === candidate.token ? own.trial : undefined
-  return reports.encode(reportOf(trial ?? (asked.mayBegin ? own.beginTrial(candidate) : undefined)))
+  return reportOf(trial ?? (asked.mayBegin ? own.beginTrial(candidate) : undefined))
 }

@@ -9,10 +9,9 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { ArchiveExchange } from '../archive-exchange.ts'
 import type { Commands } from './commands.ts'
-import { SUPPLIER } from './constants.ts'
 import type { Context } from './context.ts'
 import { handlersOf, supplierOf } from './handlers.ts'
-import { answerTrial } from './peer-rpc.ts'
+import { answerTrial, TRIALS } from './peer-rpc.ts'
 import { Reconciler } from './reconciler.ts'
 import { ComponentStore } from './store.ts'
 
@@ -27,8 +26,7 @@ export function createNetworkComponents(
     kind: 'component',
     folder: join(folder, 'archives'),
   })
-  const peers = node.transport(SUPPLIER)
-  const context: Context = { ...node, loader, store, archives, peers, stopped: stop.signal }
+  const context: Context = { ...node, loader, store, archives, stopped: stop.signal }
   const reconciler = new Reconciler(context)
   const { loop } = reconciler
   const ends = new AsyncDisposableStack()
@@ -42,7 +40,9 @@ export function createNetworkComponents(
         .open()
         .catch((error: unknown) => node.logger.log('warn', 'failed to list components', { error }))
       ends.use(store.follow(() => loop.wake()))
-      ends.defer(peers.handle(async (from, bytes) => answerTrial(context, reconciler, from, bytes)))
+      ends.use(
+        TRIALS.serve(node, (asked, { from }) => answerTrial(context, reconciler, from, asked)),
+      )
       const running = [archives.serve(stop.signal), loop.run(() => reconciler.reconcile())]
       ends.defer(async () => void (await Promise.all(running)))
     },

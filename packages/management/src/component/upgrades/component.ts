@@ -20,5 +20,6 @@ export const upgradesComponent: Component = defineComponent({
       return [['upgrade', upgrade.fix === undefined ? upgrade.message : upgrade.state]]
     },
   },
+  loadPeers: async () => [(await import('../archive-exchange.ts')).archiveChannelsOf('release')],
   load: async () => (await import('./running.ts')).createUpgrades,
 })
