@@ -19,5 +19,6 @@ export const linksComponent: Component = defineComponent({
     },
     untold: ['link lost'],
   },
+  loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
   load: async () => (await import('./running.ts')).createLinks,
 })

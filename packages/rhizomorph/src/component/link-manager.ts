@@ -56,7 +56,7 @@ export class LinksPart implements AsyncDisposable {
     this.#transport = deps.transport('links')
     this.#failures = new ConnectionFailures({ clock })
     this.#portCheck = new PortCheck({
-      transport: deps.transport('ports'),
+      ...deps,
       hosts: () => this.hosts,
       ports: () => this.#ports,
       mayName: (member, host) => this.#isFullNode(member) || this.#hostOf(member) === host,
@@ -76,7 +76,7 @@ export class LinksPart implements AsyncDisposable {
         ...(port > 0 && { webSockets: { port, addresses } }),
       },
     )
-    this.#bench = new NetBenchServer(this.channels, this.portRange)
+    this.#bench = new NetBenchServer({ ...deps, channels: this.channels }, this.portRange)
     membership.addEventListener('member:revoked', ({ detail: { node } }) => {
       if (node !== undefined) this.channels.drop(node, new Error('it was revoked'))
     })

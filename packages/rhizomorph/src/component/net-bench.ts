@@ -4,6 +4,7 @@
  */
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
+import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
 import type { BulkChannel, BulkChannelProvider, NodeId, Random } from '@mycelium/interface'
 import { listenOnOne, portOf, type PortRange, portsToTry } from '@mycelium/interface/net'
 import type { LinkedChannel } from '../linked-channel.ts'
@@ -28,6 +29,12 @@ const PLAIN_MS_MAX = 15_000
 /** The maximum number of plain TCP listeners for all peers. Each uses a port and CPU time. */
 const PLAIN_MAX = 4
 
+export const NET_BENCH = new PeerChannel({
+  name: PURPOSE,
+  summary: 'measure the speed of the links between the two',
+  callers: 'members',
+})
+
 export interface NetBenchRow {
   /** `link`: one of them alone. `all`: a channel over all. `tcp`: a plain connection. */
   readonly kind: 'link' | 'all' | 'tcp'
@@ -39,26 +46,19 @@ export interface NetBenchRow {
 
 /** Serves the benchmarks that other nodes run against this one. */
 export class NetBenchServer implements AsyncDisposable {
-  readonly #channels: BulkChannelProvider
+  readonly #deps: PeerChannelDeps
   readonly #portRange: PortRange | undefined
   readonly #ends = new AbortController()
   readonly #servers = new Set<Server>()
 
   /** @param portRange - the ports for plain connections */
-  constructor(channels: BulkChannelProvider, portRange?: PortRange) {
+  constructor(deps: PeerChannelDeps, portRange?: PortRange) {
     this.#portRange = portRange
-    this.#channels = channels
+    this.#deps = deps
   }
 
   start(): void {
-    void this.#accept().catch(() => {}) // it was stopped
-  }
-
-  async #accept(): Promise<void> {
-    const { signal } = this.#ends
-    for await (const channel of this.#channels.accept(PURPOSE, { signal })) {
-      void this.#serve(channel).catch(() => {}) // the peer sees its channel end
-    }
+    void NET_BENCH.serve(this.#deps, (channel) => this.#serve(channel), this.#ends.signal)
   }
 
   async #serve(channel: BulkChannel): Promise<void> {

@@ -5,12 +5,8 @@
 import { connect, createServer, type Server } from 'node:net'
 import { codeOf } from '@mycelium/component'
 import type { PortUse } from '@mycelium/component/core'
-import {
-  type MessageTransport,
-  type NodeId,
-  TransportRefusedError,
-  TransportUnreachableError,
-} from '@mycelium/interface'
+import { PeerRequest, type PeerRequestDeps } from '@mycelium/component/peers'
+import { type NodeId, TransportRefusedError, TransportUnreachableError } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { dialableHosts, listenOnHosts } from '@mycelium/interface/net'
 import { Serial } from '@mycelium/interface/serial'
@@ -21,8 +17,6 @@ import { type CommandResult, portTest } from './commands.ts'
 
 /** The timeout of a connection. It allows for one lost SYN, which TCP repeats after 1 s. */
 const CONNECT_MS = 2_500
-/** The timeout of a member's answer. */
-const ANSWER_MS = 8_000
 /** The most ports that a member may ask to be tested. */
 export const TARGETS_MAX = 32
 
@@ -42,8 +36,18 @@ const request = z.discriminatedUnion('op', [
   z.object({ op: z.literal('listen') }),
 ])
 
-export interface PortCheckDeps {
-  readonly transport: MessageTransport
+type Request = z.output<typeof request>
+
+export const PORT_TESTS = new PeerRequest({
+  name: 'ports',
+  summary: 'test the ports between the two; only a full node may name other hosts',
+  callers: 'members',
+  request,
+  response: tests,
+  timeoutMs: 8_000,
+})
+
+export interface PortCheckDeps extends PeerRequestDeps {
   /** Returns the hosts on which this node listens, and those at which others reach it. */
   readonly hosts: () => { readonly listen: string[]; readonly reachable: string[] }
   /** Returns the ports of this node. One that `isBound` is known to have its listener. */
@@ -56,22 +60,21 @@ export class PortCheck implements Disposable {
   readonly #deps: PortCheckDeps
   /** One test would take the temporary listeners of another for lasting ones. */
   readonly #listening = new Serial()
-  readonly #unhandle: () => void
+  readonly #served: Disposable
 
   constructor(deps: PortCheckDeps) {
     this.#deps = deps
-    this.#unhandle = deps.transport.handle(async (from, message, { signal }) => {
-      const asked = request.parse(decode(message))
-      if (asked.op === 'connect') return encode(await this.#connect(from, asked))
-      const answer = await this.#whileListening((connect) => this.#ask(from, connect), signal)
-      return encode(answer)
-    })
+    this.#served = PORT_TESTS.serve(deps, (asked, { from, signal }) =>
+      asked.op === 'connect'
+        ? this.#connect(from, asked)
+        : this.#whileListening((connect) => this.#ask(from, connect), signal),
+    )
   }
 
   /** Tests the ports between this node and each member, in both directions. */
   async check(members: readonly NodeId[]): Promise<Direction[]> {
-    const { self } = this.#deps.transport
-    const test = async (from: NodeId, to: NodeId, message: object): Promise<Direction> => {
+    const { self } = PORT_TESTS.transportOf(this.#deps)
+    const test = async (from: NodeId, to: NodeId, message: Request): Promise<Direction> => {
       try {
         return { from, to, tests: await this.#ask(from === self ? to : from, message) }
       } catch (error) {
@@ -86,12 +89,11 @@ export class PortCheck implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#unhandle()
+    this.#served[Symbol.dispose]()
   }
 
-  async #ask(member: NodeId, message: object): Promise<PortTest[]> {
-    const options = { signal: AbortSignal.timeout(ANSWER_MS) }
-    return tests.parse(decode(await this.#deps.transport.request(member, encode(message), options)))
+  async #ask(member: NodeId, message: Request): Promise<PortTest[]> {
+    return await PORT_TESTS.ask(this.#deps, member, message)
   }
 
   /**
@@ -99,7 +101,7 @@ export class PortCheck implements Disposable {
    * just as a closed port does. It takes both ends of a range, and skips users' ports that are off.
    */
   async #whileListening<Result>(
-    work: (request: object) => Promise<Result>,
+    work: (request: Request) => Promise<Result>,
     signal?: AbortSignal,
   ): Promise<Result> {
     return await this.#listening.run(async () => {
@@ -124,10 +126,7 @@ export class PortCheck implements Disposable {
   }
 
   /** Tests each port at all hosts of a member. Like links, it needs only one of them. */
-  async #connect(
-    member: NodeId,
-    asked: z.output<typeof request> & { readonly op: 'connect' },
-  ): Promise<PortTest[]> {
+  async #connect(member: NodeId, asked: Request & { readonly op: 'connect' }): Promise<PortTest[]> {
     const named = withoutLoopback(dialableHosts(asked.hosts), (host) => host)
     const hosts = named.filter((host) => this.#deps.mayName(member, host))
     if (hosts.length === 0) return []
@@ -171,12 +170,4 @@ function failureOf(error: unknown): string {
     error instanceof TransportRefusedError || error instanceof TransportUnreachableError
   const hint = isUnknown ? '; it may run an older release' : ''
   return `${messageOf(error)}${hint}`
-}
-
-function encode(value: unknown): Uint8Array {
-  return Buffer.from(JSON.stringify(value))
-}
-
-function decode(bytes: Uint8Array): unknown {
-  return JSON.parse(new TextDecoder().decode(bytes))
 }

@@ -3,6 +3,7 @@ import type { NodeId } from '@mycelium/interface'
 import { listenOnOne, portOf } from '@mycelium/interface/net'
 import { createSystemClock } from '@mycelium/interface/system'
 import { createMemoryTransports } from '@mycelium/interface/testing'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { expect, it, onTestFinished } from 'vitest'
 import { PortCheck, type PortCheckDeps, TARGETS_MAX } from '../../src/component/port-check.ts'
 
@@ -22,10 +23,12 @@ const use = (setting: string, port: number, usedBy: 'members' | 'users' = 'membe
 
 /** Creates two nodes and one that does not know the test. Returns the first. */
 function pair(...given: Partial<PortCheckDeps>[]): PortCheck {
-  const { transports } = createMemoryTransports({ clock: createSystemClock() }, [A, B, OLD])
+  const clock = createSystemClock()
+  const { transports } = createMemoryTransports({ clock }, [A, B, OLD])
   const hosts = () => ({ listen: [HOST], reachable: [HOST] })
   const [first] = transports.slice(0, 2).map((transport, at) => {
-    return new PortCheck({ transport, hosts, ports: () => [], mayName: () => true, ...given[at] })
+    const deps = { ...peerDepsOf(), clock, transport: () => transport }
+    return new PortCheck({ ...deps, hosts, ports: () => [], mayName: () => true, ...given[at] })
   })
   return first ?? expect.unreachable()
 }
