@@ -30,6 +30,7 @@ export const stateComponent: Component = defineComponent({
   words: STATE_WORDS,
   dev: () =>
     Promise.resolve({ steps: [['mycelium kv put greeting hello', 'a key of the shared state']] }),
+  loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
   load: async () => (await import('./running.ts')).createState,
   loadOffline: async () => (await import('./offline.ts')).OFFLINE_STATE,
 })

@@ -6,14 +6,14 @@ import { createTestNetwork } from '@mycelium/component/testing'
 import { openPlace } from '@mycelium/places'
 import { expect, it, onTestFinished } from 'vitest'
 import { guardPlace } from '../../src/component/witness/guarded-place.ts'
+import { type Call, RACE_CALLS } from '../../src/component/witness/peer-rpc.ts'
 import { Races } from '../../src/component/witness/races.ts'
 
 const BYTE = Uint8Array.of(1)
 
 function racesOf(context: NodeContext): Races {
-  const transport = context.transport('places')
-  const races = new Races(context, transport)
-  transport.handle((from, bytes) => races.answer(from, bytes))
+  const races = new Races(context)
+  RACE_CALLS.serve(context, (asked) => races.answer(asked))
   onTestFinished(() => races[Symbol.asyncDispose]())
   return races
 }
@@ -40,11 +40,9 @@ it('neither reads nor writes a directory that only a record names', async () => 
 
 it('does not race in a directory that only a peer names', async () => {
   const { url, one, two } = await start()
-  const races = racesOf(two)
-  const ask = async (call: object): Promise<string> => {
-    const bytes = Buffer.from(JSON.stringify({ race: '1', call }))
-    return Buffer.from(await races.answer(one.membership.node, bytes)).toString()
-  }
+  racesOf(two)
+  const ask = async (call: Call): Promise<string> =>
+    JSON.stringify(await RACE_CALLS.ask(one, two.membership.node, { race: '1', call }))
   await ask({ type: 'open', url })
   expect(await ask({ type: 'create', path: 'race-1', data: '' })).toContain('allowedDirectories')
   expect(readdirSync(url)).toEqual([])

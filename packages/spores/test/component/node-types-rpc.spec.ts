@@ -1,15 +1,20 @@
 import type { NodeContext } from '@mycelium/component'
-import type { MessageTransport, NodeId } from '@mycelium/interface'
+import type { NodeId } from '@mycelium/interface'
+import { createMemoryTransports } from '@mycelium/interface/testing'
+import { createVirtualClock } from '@mycelium/simulator'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { expect, it } from 'vitest'
 import { PeerRpc } from '../../src/component/node-types/peer-rpc.ts'
 import type { PromotionReconciler } from '../../src/component/node-types/reconciler.ts'
 
 /** Returns the response of a node whose only authority is `boss`. A refusal uses nothing else. */
 async function answer(from: string, request: object): Promise<string> {
-  const membership = { node: 'self', status: () => ({ network: { authorities: ['boss'] } }) }
-  const context = { membership } as unknown as NodeContext
-  const rpc = new PeerRpc(context, {} as MessageTransport, {} as PromotionReconciler)
-  const bytes = await rpc.answer(from as NodeId, Buffer.from(JSON.stringify(request)))
+  const [clock, nodes] = [createVirtualClock(), ['self', from] as NodeId[]]
+  const [own, other] = createMemoryTransports({ clock }, nodes).transports
+  const context = { ...peerDepsOf(['boss']), transport: () => own } as unknown as NodeContext
+  using _rpc = new PeerRpc(context, {} as PromotionReconciler)
+  const asked = other!.request(own!.self, Buffer.from(JSON.stringify(request)))
+  const [bytes] = await Promise.all([asked, clock.advance(100)])
   return Buffer.from(bytes).toString()
 }
 

@@ -7,15 +7,17 @@ import { shareKey } from '@mycelium/component/records'
 import { createTestNetwork } from '@mycelium/component/testing'
 import { createMembership } from '@mycelium/identity'
 import { createMemoryStore } from '@mycelium/identity/testing'
-import type { MessageTransport, NodeId } from '@mycelium/interface'
+import type { NodeId } from '@mycelium/interface'
 import { createMemoryTransports } from '@mycelium/interface/testing'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished } from 'vitest'
 import { RACE_MS_MAX, RACES_MAX } from '../../src/component/witness/constants.ts'
+import { type Call, RACE_CALLS, type RaceRequest } from '../../src/component/witness/peer-rpc.ts'
 import { Races } from '../../src/component/witness/races.ts'
 import { WITNESS_LOGIN } from '../../src/component/witness/secret.ts'
+import { signingNode } from '../signers.ts'
 
-const OTHER = 'other' as NodeId
+const OTHER = signingNode(1).id
 const OPENED = '{"hasSubfolders":true}'
 
 /** Creates a founder, and a directory for its races. */
@@ -32,21 +34,32 @@ async function racer() {
     { components: [], settings: { allowedDirectories: [url] } },
   )
   const directories = directoriesOf(await network.nodes[0]!.contextWith([]))
-  const races = new Races({ clock, membership, seed, directories }, transport as MessageTransport)
+  const deps = {
+    clock,
+    membership,
+    seed,
+    directories,
+    transport: () => transport!,
+    audit: { append() {} },
+  }
+  const races = new Races(deps)
+  RACE_CALLS.serve(deps, (asked) => races.answer(asked))
   onTestFinished(async () => {
     await races[Symbol.asyncDispose]()
     await membership[Symbol.asyncDispose]()
     await network[Symbol.asyncDispose]()
     rmSync(url, { recursive: true })
   })
-  const ask = async (race: string, call: object, from: NodeId = node): Promise<string> =>
-    Buffer.from(await races.answer(from, Buffer.from(JSON.stringify({ race, call })))).toString()
+  const ask = async (race: string, call: object, from: NodeId = node): Promise<string> => {
+    const asker = from === node ? deps : { ...deps, transport: () => other! }
+    return JSON.stringify(await RACE_CALLS.ask(asker, node, { race, call: call as Call }))
+  }
   return { ask, clock, node, races, other, open: { type: 'open', url } }
 }
 
 it('runs a witness race test only for authorities, and touches only its files', async () => {
   const { ask, open } = await racer()
-  expect(await ask('1', open, 'member' as NodeId)).toContain('only authorities')
+  expect(await ask('1', open, OTHER)).toContain('only authorities')
   expect(await ask('1', open)).toBe(OPENED)
   expect(await ask('1', { type: 'remove', path: 'race-1' })).toBe('{}')
   expect(await ask('1', { type: 'remove', path: 'race-1/2' })).toBe('{}')
@@ -71,12 +84,12 @@ it('limits concurrent race tests, and times out abandoned ones', async () => {
 })
 
 it('runs a race test with an older version, which refuses subdirectory paths', async () => {
-  const { races, other, node, open } = await racer()
+  const { races, other, ask, open } = await racer()
   other?.handle(async (_, bytes) => {
-    const { call } = JSON.parse(Buffer.from(bytes).toString()) as { call: Record<string, string> }
-    if (call['path']?.includes('/')) return Buffer.from('{"error":"no such name"}')
-    const answer = await races.answer(node, bytes)
-    return call['type'] === 'open' ? Buffer.from('{}') : answer
+    const { race, call } = JSON.parse(Buffer.from(bytes).toString()) as RaceRequest
+    if ('path' in call && call.path.includes('/')) return Buffer.from('{"error":"no such name"}')
+    const answer = Buffer.from(await ask(race, call))
+    return call.type === 'open' ? Buffer.from('{}') : answer
   })
   expect(await races.run({ url: open.url }, [OTHER], {})).toMatchObject({ namesCount: 50 })
 })

@@ -32,5 +32,6 @@ export const gossipComponent: Component = defineComponent({
     lines: (status: { readonly droppedRecords?: readonly DroppedRecords[] }) =>
       (status.droppedRecords ?? []).map((one) => ['gossip', describeDropped(one)]),
   },
+  loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
   load: async () => (await import('./running.ts')).createGossip,
 })

@@ -46,7 +46,7 @@ export class GossipReconciler implements Disposable {
     )
     this.#older = new OlderPeers(
       {
-        transport: context.transport('peers'),
+        ...context,
         all: () => [addressesIn(this.gossip.own), ...store.all],
         told: (one) => this.#told(one),
         refused: (node) =>

@@ -12,5 +12,6 @@ export const namesComponent: Component = defineComponent({
   settings: NAME_SETTINGS,
   commands: NAME_COMMANDS,
   cli: addNodeSet,
+  loadPeers: async () => [(await import('./peer-rpc.ts')).NAME_CLAIMS],
   load: async () => (await import('./running.ts')).createNames,
 })

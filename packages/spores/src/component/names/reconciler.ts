@@ -1,11 +1,12 @@
 import { hostname } from 'node:os'
 import { type NodeContext, ReconcileLoop } from '@mycelium/component'
 import type { NodeLabels, NodeNames } from '@mycelium/component/core'
-import type { AbortOptions, MessageTransport, NodeId } from '@mycelium/interface'
+import type { PeerRequestDeps } from '@mycelium/component/peers'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { Mirror } from '@mycelium/interface/mirror'
 import { nameFromHostName } from '../../core/node-name-choice.ts'
 import type { CachedNames } from './cached-names.ts'
-import { requestName } from './peer-rpc.ts'
+import { NAME_CLAIMS, requestName } from './peer-rpc.ts'
 import type { NameStore, NameStoreDeps } from './store.ts'
 
 /** The delay after a failed pass. It doubles with each further failure, up to the maximum. */
@@ -13,10 +14,9 @@ const RETRY_MS_MIN = 250
 const RETRY_MS_MAX = 30_000
 
 export interface NameReconcilerDeps
-  extends Pick<NodeContext, 'clock' | 'logger' | 'membership'>, Pick<NameStoreDeps, 'isRevoked'> {
+  extends PeerRequestDeps, Pick<NodeContext, 'logger'>, Pick<NameStoreDeps, 'isRevoked'> {
   readonly store: NameStore
   readonly cache: CachedNames
-  readonly transport: MessageTransport
   readonly isReachable: (node: NodeId) => boolean
   /** The setting `nodeName`. */
   readonly configuredName: string
@@ -76,7 +76,8 @@ export class NameReconciler implements AsyncDisposable {
   }
 
   start(): void {
-    const { store, membership, transport } = this.#deps
+    const { store, membership } = this.#deps
+    const transport = NAME_CLAIMS.transportOf(this.#deps)
     const { signal } = this.#stopped
     const changed = (): void => {
       this.#names = this.#labels = undefined
@@ -138,7 +139,7 @@ export class NameReconciler implements AsyncDisposable {
   }
 
   async #claim(options: AbortOptions): Promise<void> {
-    const { store, cache, membership, transport, configuredName, isRevoked } = this.#deps
+    const { store, cache, membership, configuredName, isRevoked } = this.#deps
     const { node, network } = membership.status()
     if (network === undefined || this.names.has(node) || isRevoked(node)) return
     // A node that is leaving must not take back the name that an authority has just freed.
@@ -147,7 +148,7 @@ export class NameReconciler implements AsyncDisposable {
     const wanted = cache.names.get(node) ?? (configuredName || nameFromHostName(hostname()))
     if (network.isAuthority) return void (await store.claim(node, wanted, options))
     const authorities = network.authorities.filter((one) => this.#deps.isReachable(one))
-    await requestName(transport, { authorities, wanted }, options)
+    await requestName(this.#deps, { authorities, wanted }, options)
   }
 
   async #releaseRevoked(options: AbortOptions): Promise<void> {

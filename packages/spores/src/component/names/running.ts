@@ -5,7 +5,7 @@ import type { PrimaryState } from '../running.ts'
 import { CachedNames } from './cached-names.ts'
 import type { NAME_COMMANDS } from './commands.ts'
 import { checkAuthority, handlersOf, NAMED_MS_MAX } from './handlers.ts'
-import { NAMES_TRANSPORT, serveClaims } from './peer-rpc.ts'
+import { NAME_CLAIMS } from './peer-rpc.ts'
 import { NameReconciler } from './reconciler.ts'
 import { NameStore } from './store.ts'
 
@@ -19,16 +19,16 @@ export async function createNames(
   const store = new NameStore({ ...context, isRevoked })
   const cache = new CachedNames({ folder, network })
   await cache.open()
-  const transport = context.transport('names', NAMES_TRANSPORT)
-  const parts = { store, cache, transport, isRevoked, configuredName }
+  const parts = { store, cache, isRevoked, configuredName }
   const reconciler = new NameReconciler({
     ...context,
     ...parts,
     isReachable: (node) => isReachable(context, node),
   })
-  const stopServing = serveClaims(transport, async (node, wanted, options) => {
+  const served = NAME_CLAIMS.serve(context, async (wanted, { from, signal }) => {
     checkAuthority(context)
-    await store.claim(node, wanted, options)
+    await store.claim(from, wanted, { signal })
+    return null
   })
   return {
     start: () => reconciler.start(),
@@ -39,7 +39,7 @@ export async function createNames(
     },
     handlers: handlersOf(context, { store, reconciler, isRevoked }),
     [Symbol.asyncDispose]: async () => {
-      stopServing()
+      served[Symbol.dispose]()
       await reconciler[Symbol.asyncDispose]()
     },
   }

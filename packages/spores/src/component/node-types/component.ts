@@ -29,5 +29,6 @@ export const nodeTypesComponent: Component = defineComponent({
         `this node is ${isPromoted ? 'promoted' : 'demoted'} ${reason}`,
     },
   },
+  loadPeers: async () => [(await import('./peer-rpc.ts')).TYPE_CHANGES],
   load: async () => (await import('./running.ts')).createNodeTypes,
 })

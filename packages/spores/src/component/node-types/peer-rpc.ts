@@ -7,16 +7,12 @@ import {
   NotReadyError,
   withRemedy,
 } from '@mycelium/component'
-import { jsonCodec } from '@mycelium/component/records'
+import { PeerRequest } from '@mycelium/component/peers'
 import { nodeTypesOf } from '@mycelium/identity'
-import type { AbortOptions, MessageTransport, NodeId } from '@mycelium/interface'
-import { withTimeout } from '@mycelium/interface/system'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
 import * as z from 'zod'
 import { promotionView } from './commands.ts'
 import type { PromotionReconciler } from './reconciler.ts'
-
-/** The time limit of a request. A node shows a new certificate to its peers before it responds. */
-const REQUEST_MS_MAX = 30_000
 
 const request = z.union([
   z.object({ type: z.enum(['promote', 'demote', 'auto', 'full-node-work']) }),
@@ -27,20 +23,33 @@ const response = z.object({
   fullNodeWork: z.array(z.string()).optional(),
   error: z.object({ code: z.string(), message: z.string() }).optional(),
 })
-type PeerRequest = z.output<typeof request>
-type PeerResponse = z.output<typeof response>
+type Request = z.output<typeof request>
+type Response = z.output<typeof response>
 
-const [requests, responses] = [jsonCodec(request), jsonCodec(response)]
+export const TYPE_CHANGES = new PeerRequest({
+  name: 'node-types',
+  summary: 'promote or demote the node, and change its type',
+  callers: 'full-nodes',
+  refusal: 'only authorities change other nodes',
+  // A request of a later release becomes null, so that the response can name this node.
+  request: request.nullable().catch(null),
+  response,
+  // A message holds one certificate, or a short list of work.
+  limits: { messageBytesMax: 65_536, handlersMax: 4 },
+  // A node shows a new certificate to its peers before it responds.
+  timeoutMs: 30_000,
+  responseTo: (error): Response => ({ error: { code: codeOf(error), message: withRemedy(error) } }),
+})
 
-export class PeerRpc {
+export class PeerRpc implements Disposable {
   readonly #context: NodeContext
-  readonly #transport: MessageTransport
   readonly #promotion: PromotionReconciler
+  readonly #served: Disposable
 
-  constructor(context: NodeContext, transport: MessageTransport, promotion: PromotionReconciler) {
+  constructor(context: NodeContext, promotion: PromotionReconciler) {
     this.#context = context
-    this.#transport = transport
     this.#promotion = promotion
+    this.#served = TYPE_CHANGES.serve(context, (asked, { from }) => this.#execute(from, asked))
   }
 
   /**
@@ -49,38 +58,25 @@ export class PeerRpc {
    * @throws {NotReadyError} the node does not respond, or lacks something
    * @throws {ConflictError} the node refuses
    */
-  async ask(node: NodeId, asked: PeerRequest, { signal }: AbortOptions): Promise<PeerResponse> {
-    const { clock } = this.#context
-    const createError = (message: string): Error => new Error(message)
-    const limit = { clock, ms: REQUEST_MS_MAX, createError, ...(signal && { signal }) }
-    const bytes = await withTimeout(limit, (within) =>
-      this.#transport.request(node, requests.encode(asked), { signal: within }),
-    ).catch((cause: unknown) => {
-      signal?.throwIfAborted()
-      throw this.#unreachable(node, cause)
-    })
-    const answer = responses.decode(bytes, 'response')
-    if (answer === undefined) throw this.#unreachable(node, undefined)
+  async ask(node: NodeId, asked: Request, options: AbortOptions): Promise<Response> {
+    const answer = await TYPE_CHANGES.ask(this.#context, node, asked, options).catch(
+      (cause: unknown) => {
+        options.signal?.throwIfAborted()
+        throw this.#unreachable(node, cause)
+      },
+    )
     if (answer.error === undefined) return answer
     const { code, message } = answer.error
     throw code === 'ERR_NODE_NOT_READY' ? new NotReadyError(message) : new ConflictError(message)
   }
 
-  /** Handles a request of another node. A failure becomes part of the response. */
-  async answer(from: NodeId, bytes: Uint8Array): Promise<Uint8Array> {
-    try {
-      return responses.encode(await this.#execute(from, requests.decode(bytes, 'request')))
-    } catch (error) {
-      return responses.encode({ error: { code: codeOf(error), message: withRemedy(error) } })
-    }
+  [Symbol.dispose](): void {
+    this.#served[Symbol.dispose]()
   }
 
-  async #execute(from: NodeId, asked: PeerRequest | undefined): Promise<PeerResponse> {
+  async #execute(from: NodeId, asked: Request | null): Promise<Response> {
     const { membership, audit, workload } = this.#context
-    if (membership.status().network?.authorities.includes(from) !== true) {
-      throw new ConflictError('only authorities change other nodes')
-    }
-    if (asked === undefined) throw new ConflictError(`${membership.node} is too old: update it`)
+    if (asked === null) throw new ConflictError(`${membership.node} is too old: update it`)
     if (asked.type === 'full-node-work') {
       return { fullNodeWork: [...(workload?.fullNodeWork() ?? [])] }
     }

@@ -2,16 +2,14 @@ import type { MemberPromotion, NodeContext, RunningComponent } from '@mycelium/c
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { PrimaryState } from '../running.ts'
 import type { NODE_TYPE_COMMANDS } from './commands.ts'
-import type { PeerRpc } from './peer-rpc.ts'
+import { PeerRpc } from './peer-rpc.ts'
 import { PromotionReconciler } from './reconciler.ts'
 import type { PromotionConfig } from './settings.ts'
 
 /** The service under which a light node publishes a promotion that is not the default. */
 const SERVICE = 'mycelium-promotion'
-/** A message holds one certificate, or a short list of work. */
-const TRANSPORT = { messageBytesMax: 65_536, handlersMax: 4 }
 
-/** Creates the component. The code for commands and requests is loaded when the first arrives. */
+/** Creates the component. The code for commands is loaded when the first arrives. */
 export async function createNodeTypes(
   context: NodeContext & PrimaryState,
   config: PromotionConfig,
@@ -19,16 +17,13 @@ export async function createNodeTypes(
   const self = context.membership.node
   const promotion = new PromotionReconciler(context, config)
   await promotion.open()
-  const transport = context.transport('node-types', TRANSPORT)
-  const rpc = async (): Promise<PeerRpc> =>
-    new (await import('./peer-rpc.ts')).PeerRpc(context, transport, promotion)
-  const endHandler = transport.handle(async (from, bytes) => (await rpc()).answer(from, bytes))
+  const rpc = new PeerRpc(context, promotion)
   const promote =
     (type: 'promote' | 'demote' | 'auto') =>
     async ({ node = self }: { readonly node?: string | undefined }, options: AbortOptions) => {
       if (node === self) return { node, promotion: await promotion.command(type) }
       const { promoteOther } = await import('./handlers.ts')
-      const deps = { ...context, rpc: await rpc() }
+      const deps = { ...context, rpc }
       return { node, promotion: await promoteOther(deps, { node: node as NodeId, type }, options) }
     }
   const own = (): MemberPromotion | undefined => {
@@ -43,7 +38,7 @@ export async function createNodeTypes(
       'node.auto': promote('auto'),
       'node.type': async (input, options) => {
         const { changeType } = await import('./handlers.ts')
-        await changeType({ ...context, rpc: await rpc() }, input, options)
+        await changeType({ ...context, rpc }, input, options)
         return { node: input.node, nodeType: input.nodeType }
       },
     },
@@ -58,7 +53,7 @@ export async function createNodeTypes(
     },
     status: () => ({ fields: promotion.isLight ? { promotion: promotion.view } : {} }),
     [Symbol.asyncDispose]: async () => {
-      endHandler()
+      rpc[Symbol.dispose]()
       await promotion[Symbol.asyncDispose]()
     },
   }

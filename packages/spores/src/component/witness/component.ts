@@ -26,5 +26,6 @@ export const placesComponent: Component = defineComponent({
       ]),
   },
   loadSecret: async () => (await import('./secret.ts')).WITNESS_LOGIN,
+  loadPeers: async () => [(await import('./peer-rpc.ts')).RACE_CALLS],
   load: async () => (await import('./running.ts')).createWitnesses,
 })

@@ -4,38 +4,17 @@
  */
 import { randomUUID } from 'node:crypto'
 import { type NodeContext, NotReadyError } from '@mycelium/component'
-import type { AbortOptions, MessageTransport, NodeId, Place } from '@mycelium/interface'
+import type { PeerRequestDeps } from '@mycelium/component/peers'
+import type { AbortOptions, NodeId, Place } from '@mycelium/interface'
 import { type OpenedPlace, openPlace, provePlace } from '@mycelium/places'
-import * as z from 'zod'
 import { withAccessFix } from './access-fix.ts'
 import { RACE_CALL_MS, RACE_MS_MAX, RACES_MAX } from './constants.ts'
 import { type GuardDeps, guardPlace, withMarker } from './guarded-place.ts'
+import { type Answer, type Call, RACE_CALLS, type RaceRequest } from './peer-rpc.ts'
 import { openLogin, type PlaceRecord } from './store.ts'
-
-/** The pattern keeps a peer from reading or removing any other file. */
-const path = z.string().regex(/^race-[0-9a-f]+(?:\/\d)?$/)
-const call = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('open'), url: z.string(), sealed: z.string().optional() }),
-  z.object({ type: z.literal('create'), path, data: z.string() }),
-  z.object({ type: z.enum(['read', 'remove']), path }),
-  z.object({ type: z.enum(['serves', 'close']) }),
-])
-const request = z.object({ race: z.string(), call })
-const answer = z.object({
-  isSo: z.boolean().optional(),
-  data: z.string().optional(),
-  error: z.string().optional(),
-  /** Returned by `open`. A racer of an older version accepts only top-level names. */
-  hasSubfolders: z.boolean().optional(),
-})
-type Call = z.output<typeof call>
-type RaceRequest = z.output<typeof request>
-type Answer = z.output<typeof answer>
 
 const OPENED: Answer = { hasSubfolders: true }
 
-const encode = (value: RaceRequest | Answer): Uint8Array => Buffer.from(JSON.stringify(value))
-const decode = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
 const base64Of = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
 
 interface OpenRace {
@@ -49,17 +28,15 @@ interface Outcome {
   readonly serves: PlaceRecord['serves']
 }
 
-type Deps = Pick<NodeContext, 'clock' | 'seed'> & GuardDeps
+type Deps = PeerRequestDeps & Pick<NodeContext, 'seed'> & GuardDeps
 
 /** Coordinates races, and takes part in those of other nodes. */
 export class Races implements AsyncDisposable {
   readonly #deps: Deps
-  readonly #transport: MessageTransport
   readonly #open = new Map<string, OpenRace>()
 
-  constructor(deps: Deps, transport: MessageTransport) {
+  constructor(deps: Deps) {
     this.#deps = deps
-    this.#transport = transport
   }
 
   /**
@@ -74,7 +51,7 @@ export class Races implements AsyncDisposable {
     const { url } = witness
     const onUnwritable = (cause: unknown): void => {
       // A node that does not race need not have the directory.
-      if (racers.includes(this.#transport.self))
+      if (racers.includes(this.#deps.membership.node))
         throw new NotReadyError(`on this node: ${withAccessFix(url, cause)}`, { cause })
     }
     const test = (): Promise<Outcome> => this.#race(witness, racers, options)
@@ -105,17 +82,14 @@ export class Races implements AsyncDisposable {
     }
   }
 
-  async answer(from: NodeId, bytes: Uint8Array): Promise<Uint8Array> {
-    if (!this.#deps.membership.status().network?.authorities.includes(from)) {
-      return encode({ error: 'only authorities add witnesses' })
-    }
-    let url: string | undefined
+  /** Executes a call that the rule has allowed. */
+  async answer(asked: RaceRequest): Promise<Answer> {
+    const url = this.#open.get(asked.race)?.url
     try {
-      const asked = request.parse(decode(bytes))
-      url = this.#open.get(asked.race)?.url
-      return encode(await this.#execute(asked))
+      return await this.#execute(asked)
     } catch (error) {
-      return encode({ error: url ? withAccessFix(url, error) : (error as Error).message })
+      if (!url) throw error
+      return { error: withAccessFix(url, error) }
     }
   }
 
@@ -124,17 +98,11 @@ export class Races implements AsyncDisposable {
   }
 
   async #ask(node: NodeId, what: RaceRequest): Promise<Answer> {
-    const isSelf = node === this.#transport.self
-    const asked = isSelf
-      ? this.answer(node, encode(what))
-      : this.#transport.request(node, encode(what), {
-          signal: AbortSignal.timeout(2 * RACE_CALL_MS),
-        })
-    const bytes = await asked.catch((cause: unknown) => {
+    const isSelf = node === this.#deps.membership.node
+    const got = await RACE_CALLS.ask(this.#deps, node, what).catch((cause: unknown) => {
       const fix = 'start it, or update it if it runs an older version'
       throw new NotReadyError(`the replica ${node} did not join the witness test`, { cause, fix })
     })
-    const got = answer.parse(decode(bytes))
     if (got.error === undefined) return got
     throw new NotReadyError(`on ${isSelf ? 'this node' : node}: ${got.error}`)
   }

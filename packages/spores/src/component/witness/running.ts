@@ -3,24 +3,19 @@ import type * as Changes from './handlers.ts'
 import type { PLACE_COMMANDS } from './commands.ts'
 import type { WitnessContext } from './context.ts'
 import { describeWitnesses } from './describe.ts'
+import { RACE_CALLS } from './peer-rpc.ts'
 import { WitnessReconciler } from './reconciler.ts'
 import type { Races } from './races.ts'
-
-/**
- * A message holds a URL and sealed credentials. The handlers cover all writers of several races.
- */
-const TRANSPORT = { messageBytesMax: 16_384, handlersMax: 128 }
 
 /**
  * Creates the witness component. A node without witnesses never loads the code that accesses them.
  */
 export function createWitnesses(context: WitnessContext): RunningComponent<typeof PLACE_COMMANDS> {
   const follower = new WitnessReconciler(context)
-  const transport = context.transport('places', TRANSPORT)
   let loaded: Promise<Races> | undefined
   const races = (): Promise<Races> =>
-    (loaded ??= import('./races.ts').then(({ Races }) => new Races(context, transport)))
-  const endHandler = transport.handle(async (from, bytes) => (await races()).answer(from, bytes))
+    (loaded ??= import('./races.ts').then(({ Races }) => new Races(context)))
+  const served = RACE_CALLS.serve(context, async (asked) => (await races()).answer(asked))
   const change = async <T>(make: (changes: typeof Changes) => Promise<T>) => {
     const changes = await import('./handlers.ts')
     return await context.askState(async () => {
@@ -50,7 +45,7 @@ export function createWitnesses(context: WitnessContext): RunningComponent<typeo
       return { fields: places.length > 0 ? { places } : {} }
     },
     [Symbol.asyncDispose]: async () => {
-      endHandler()
+      served[Symbol.dispose]()
       await (await loaded)?.[Symbol.asyncDispose]()
       await follower[Symbol.asyncDispose]()
     },

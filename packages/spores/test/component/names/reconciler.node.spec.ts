@@ -26,10 +26,11 @@ it('an authority frees the name of a node that leaves', async () => {
   const deps = { clock, logger: { log() {} }, isRevoked: () => false }
   const store = new NameStore({ ...deps, signer, network, state: group.states[0]! })
   await store.claim(leaver, 'pi', {})
+  const { transports } = createMemoryTransports({ clock }, [membership.node])
   await using reconciler = new NameReconciler({
     ...{ ...deps, membership, store, configuredName: 'nuc', isReachable: () => true },
     cache: new CachedNames({ folder, network }),
-    transport: createMemoryTransports({ clock }, [membership.node]).transports[0]!,
+    ...{ transport: () => transports[0]!, audit: { append: () => {} } },
   })
   reconciler.start()
   await reconciler.until(({ size }) => size === 2, PATIENCE_MS)
