@@ -73,5 +73,6 @@ export const volumesComponent: Component = defineComponent({
         : [],
   }),
   loadSecret: async () => (await import('./secret.ts')).VOLUME_KEY,
+  loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
   load: async () => (await import('./running.ts')).createVolumes,
 })

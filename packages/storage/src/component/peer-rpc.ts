@@ -1,6 +1,12 @@
 /** The RPC between nodes about volumes: JSON requests on channels, one at a time on each. */
 import { nodeId } from '@mycelium/component'
-import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
+import {
+  PeerChannel,
+  type PeerChannelDeps,
+  type PeerDeclaration,
+  type PeerException,
+} from '@mycelium/component/peers'
+import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { within } from '@mycelium/interface/system'
 import * as z from 'zod'
 import { COPIES_MAX } from '../constants.ts'
@@ -17,8 +23,6 @@ const PURPOSE = 'volumes/1'
  */
 const MESSAGE_BYTES_MAX = 65_536
 const REFUSAL_LENGTH_MAX = 512
-/** The maximum number of concurrent requests, which allows several for each possible volume. */
-const SERVED_MAX = 1_024
 /** The timeout for reaching a node, and for requests that it answers from memory. */
 const ANSWER_MS = 3_000
 
@@ -77,9 +81,35 @@ export type PeerResponse<Type extends PeerRequest['type'] = PeerRequest['type']>
   (typeof RESPONSES)[Type]
 >
 
-interface PeerRpcDeps {
+const JOBS: PeerException = {
+  summary: 'move, resize, scrub and snapshot a volume that the node has open',
+  callers: 'full-nodes',
+  refusal: 'only full nodes change volumes',
+}
+
+const REQUESTS = new PeerChannel({
+  name: PURPOSE,
+  summary: 'read the free space and list the replicas, and claim a volume that it may use',
+  callers: 'members',
+  exceptions: [JOBS],
+  // This allows several requests for each possible volume.
+  channelsMax: 1_024,
+})
+
+export const PEERS: readonly PeerDeclaration[] = [
+  REQUESTS,
+  {
+    carrier: 'channel',
+    spec: {
+      name: 'storage/',
+      summary: 'read and write the replicas of a volume that it may open',
+      callers: 'members',
+    },
+  },
+]
+
+interface PeerRpcDeps extends PeerChannelDeps {
   readonly self: NodeId
-  readonly channels: BulkChannelProvider
   /** Handles a request. `signal` aborts when the caller has gone. */
   answer(from: NodeId, request: PeerRequest, signal: AbortSignal): Promise<PeerResponse>
 }
@@ -102,9 +132,7 @@ export class PeerRpc {
     signal: AbortSignal,
   ): Promise<PeerResponse<Asked['type']>> {
     const ask = (until: AbortSignal): Promise<unknown> =>
-      node === this.#deps.self
-        ? this.#deps.answer(node, asked, until)
-        : this.#call(node, asked, until)
+      node === this.#deps.self ? this.#answer(node, asked, until) : this.#call(node, asked, until)
     const answer = await (asked.type === 'errand' ? ask(signal) : within(ANSWER_MS, signal, ask))
     const { data } = refusal.safeParse(answer)
     if (data) throw new Error(`${node} says: ${data.refusal}`)
@@ -114,21 +142,14 @@ export class PeerRpc {
 
   /** Serves requests until `signal` aborts. */
   async serve(signal: AbortSignal): Promise<void> {
-    const served = new Map<BulkChannel, Promise<unknown>>()
-    try {
-      for await (const channel of this.#deps.channels.accept(PURPOSE, { signal })) {
-        if (served.size >= SERVED_MAX) channel.abort(new Error('too many requests at once'))
-        else
-          served.set(
-            channel,
-            this.#reply(channel).finally(() => served.delete(channel)),
-          )
-      }
-    } finally {
-      this.#pool.clear()
-      for (const channel of served.keys()) channel.abort(new Error('the node stops'))
-      await Promise.all(served.values())
-    }
+    await REQUESTS.serve(this.#deps, (channel) => this.#reply(channel), signal)
+    this.#pool.clear()
+  }
+
+  async #answer(from: NodeId, asked: PeerRequest, signal: AbortSignal): Promise<PeerResponse> {
+    const refused = asked.type === 'errand' && REQUESTS.refusalOf(this.#deps, from, JOBS)
+    if (refused) throw refused
+    return await this.#deps.answer(from, asked, signal)
   }
 
   async #call(node: NodeId, asked: PeerRequest, signal: AbortSignal): Promise<unknown> {
@@ -167,20 +188,16 @@ export class PeerRpc {
 
   /** Serves requests until the caller closes the channel, with or without the last response. */
   async #reply(channel: BulkChannel): Promise<void> {
-    try {
-      const messages = channel.receive()
-      for (let coming = next(messages); ;) {
-        const asked = request.parse(await coming)
-        const gone = new AbortController()
-        coming = next(messages)
-        coming.catch(() => gone.abort())
-        const answer = await this.#deps
-          .answer(channel.remote, asked, gone.signal)
-          .catch((error: Error) => ({ refusal: error.message.slice(0, REFUSAL_LENGTH_MAX) }))
-        await channel.send(encodeJson(answer))
-      }
-    } catch (error) {
-      channel.abort(error as Error)
+    const messages = channel.receive()
+    for (let coming = next(messages); ;) {
+      const asked = request.parse(await coming)
+      const gone = new AbortController()
+      coming = next(messages)
+      coming.catch(() => gone.abort())
+      const answer = await this.#answer(channel.remote, asked, gone.signal).catch(
+        (error: Error) => ({ refusal: error.message.slice(0, REFUSAL_LENGTH_MAX) }),
+      )
+      await channel.send(encodeJson(answer))
     }
   }
 }

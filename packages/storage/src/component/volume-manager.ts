@@ -328,7 +328,6 @@ export class VolumeManager implements AsyncDisposable {
         if (this.#mayUse(from, request.id)) await openVolumes.giveWay(request.id)
         return openVolumes.useOf(request.id)
       case 'errand':
-        if (!members.authorities.includes(from)) throw new Error('only full nodes change volumes')
         return await openVolumes.perform(request.id, request.errand, signal)
     }
   }

@@ -1,4 +1,5 @@
 import type { FencingLease, NodeId } from '@mycelium/interface'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { expect, onTestFinished, test } from 'vitest'
 import { PeerRpc } from '../../src/component/peer-rpc.ts'
 import type { VolumeDefinition } from '../../src/component/definition.ts'
@@ -16,7 +17,7 @@ function partsOn(
   const openVolumes = new OpenVolumes({ ...node, logger: { log: () => {} } })
   onTestFinished(() => openVolumes[Symbol.asyncDispose]())
   const rpc = new PeerRpc({
-    ...node,
+    ...{ ...node, ...peerDepsOf([A, B]), logger: { log: () => {} } },
     answer: () => openVolumes.giveWay(ID).then(() => openVolumes.useOf(ID)),
   })
   void rpc.serve(signal) // ends with the channels
