@@ -27,6 +27,7 @@ const leases = defineComponent({
   name: 'vm-leases',
   needs: [NODE_LINKS_SERVICE, PRIMARY_SERVICE],
   starts: 'always',
+  loadPeers: async () => [(await import('./host-channels.ts')).HOST_CHANNELS],
   load: async () => (await import('./host-channels.ts')).createHostLeases,
 })
 
@@ -43,6 +44,7 @@ const images = defineComponent({
   needs: [NODE_LINKS_SERVICE, HOSTING_SERVICE],
   commands: IMAGE_COMMANDS,
   cli: addImage,
+  loadPeers: async () => [(await import('./images/image-manager.ts')).IMAGE_TRANSFERS],
   load: async () => (await import('./images/running.ts')).createImages,
 })
 
@@ -61,6 +63,7 @@ const vms = defineComponent({
   words: VMS_WORDS,
   dev: async (init) => await (await import('./dev.ts')).prepareDev(init),
   loadNamespaced: async () => (await import('./namespaced.ts')).NAMESPACED_VMS,
+  loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
   load: async () => (await import('./running.ts')).createVms,
 })
 

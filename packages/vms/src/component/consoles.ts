@@ -1,5 +1,6 @@
 import { NotReadyError } from '@mycelium/component'
-import type { AbortOptions, Clock, MessageTransport, NodeId } from '@mycelium/interface'
+import { PeerRequest, type PeerRequestDeps } from '@mycelium/component/peers'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import * as z from 'zod'
 import type { ConsolePart } from '../core/console-tail.ts'
@@ -19,12 +20,15 @@ const question = z.object({
 })
 export type ConsoleQuestion = z.output<typeof question>
 
-const answer = z.object({ lines: z.array(z.string()), next: z.string(), missed: z.int() })
+export const CONSOLES = new PeerRequest<ConsoleQuestion, ConsolePart>({
+  name: 'vm-consoles',
+  summary: 'read the console output of any guest on the node',
+  callers: 'members',
+  request: question,
+  response: z.object({ lines: z.array(z.string()), next: z.string(), missed: z.int() }),
+})
 
-export interface ConsolesDeps {
-  readonly clock: Clock
-  /** The transport between daemons. This class registers its handler. */
-  readonly transport: MessageTransport
+export interface ConsolesDeps extends PeerRequestDeps {
   readonly hosts: { get(vm: string): LocalHost | undefined }
   /** Looks up which node runs a VM. */
   readonly vms: {
@@ -43,14 +47,11 @@ export interface ConsolesDeps {
  */
 export class Consoles implements Disposable {
   readonly #deps: ConsolesDeps
-  readonly #unhandle: () => void
+  readonly #served: Disposable
 
   constructor(deps: ConsolesDeps) {
     this.#deps = deps
-    this.#unhandle = deps.transport.handle(async (_, message, { signal }) => {
-      const asked = question.parse(JSON.parse(Buffer.from(message).toString()))
-      return Buffer.from(JSON.stringify(await this.#readHere(asked, signal)))
-    })
+    this.#served = CONSOLES.serve(deps, (asked, { signal }) => this.#readHere(asked, signal))
   }
 
   /**
@@ -74,14 +75,14 @@ export class Consoles implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#unhandle()
+    this.#served[Symbol.dispose]()
   }
 
   async #read(
     asked: ConsoleQuestion,
     signal: AbortSignal,
   ): Promise<ConsolePart & { readonly node?: NodeId }> {
-    const { transport, vms } = this.#deps
+    const { vms } = this.#deps
     const { vm, waitMs } = asked
     const { active: node, record } = await vms.view(vm)
     if (node === undefined) {
@@ -91,7 +92,9 @@ export class Consoles implements Disposable {
       }
       throw new NotReadyError(`no node runs ${vm}`)
     }
-    if (node === transport.self) return { ...(await this.#readHere(asked, signal)), node }
+    // The errors of this node are passed on as they are.
+    if (node === CONSOLES.transportOf(this.#deps).self)
+      return { ...(await this.#readHere(asked, signal)), node }
     const done = new AbortController()
     const within = AbortSignal.any([signal, done.signal])
     // A failed node sends no response, so the lease is watched to end the request early.
@@ -101,12 +104,9 @@ export class Consoles implements Disposable {
         () => done.abort(),
         () => {}, // the request has its own timeout
       )
-    const late = AbortSignal.timeout(waitMs + ANSWER_MS_MAX)
     try {
-      const bytes = Buffer.from(JSON.stringify(asked))
-      const options = { signal: AbortSignal.any([within, late]) }
-      const answered = await transport.request(node, bytes, options)
-      return { ...answer.parse(JSON.parse(Buffer.from(answered).toString())), node }
+      const options = { signal: within, timeoutMs: waitMs + ANSWER_MS_MAX }
+      return { ...(await CONSOLES.ask(this.#deps, node, asked, options)), node }
     } catch (cause) {
       throw new NotReadyError(`${node} did not send the console output of ${vm}`, { cause })
     } finally {

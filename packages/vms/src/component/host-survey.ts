@@ -1,11 +1,11 @@
 import { NotReadyError } from '@mycelium/component'
+import { PeerRequest, type PeerRequestDeps } from '@mycelium/component/peers'
 import { hostsThatCanEnd } from '@mycelium/endophyte'
-import type { Clock, LeaseView, MessageTransport, NodeId } from '@mycelium/interface'
-import { pause, withTimeout } from '@mycelium/interface/system'
+import type { LeaseView, NodeId } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import * as z from 'zod'
 import { vmViewOf } from './vm-view.ts'
 
-const ANSWER_MS_MAX = 5_000
 const POLL_INTERVAL_MS = 100
 
 /**
@@ -18,10 +18,22 @@ const POLL_INTERVAL_MS = 100
 const holding = z.enum(['memory', 'nothing', 'ended', 'unknown'])
 export type Holding = z.output<typeof holding>
 
-export interface HostSurveyDeps {
-  readonly clock: Clock
-  /** The transport between daemons. This class registers its handler. */
-  readonly transport: MessageTransport
+const encode = (text: string): Uint8Array => Buffer.from(text)
+const decode = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
+
+export const HOLDINGS = new PeerRequest<string, Holding>({
+  name: 'vm-hosts',
+  summary: 'ask whether the node holds the memory of a guest',
+  callers: 'members',
+  request: { encode, decode },
+  response: {
+    encode,
+    decode: (bytes: Uint8Array) => holding.catch('unknown').parse(decode(bytes)),
+  },
+  timeoutMs: 5_000,
+})
+
+export interface HostSurveyDeps extends PeerRequestDeps {
   /** Returns what this node holds of a VM. */
   holdingOf(vm: string): Promise<Holding>
 }
@@ -32,18 +44,17 @@ export interface HostSurveyDeps {
  */
 export class HostSurvey implements Disposable {
   readonly #deps: HostSurveyDeps
-  readonly #unhandle: () => void
+  readonly #served: Disposable
 
   constructor(deps: HostSurveyDeps) {
     this.#deps = deps
-    this.#unhandle = deps.transport.handle(async (_, vm) =>
-      Buffer.from(await deps.holdingOf(Buffer.from(vm).toString())),
-    )
+    this.#served = HOLDINGS.serve(deps, (vm) => deps.holdingOf(vm))
   }
 
   /** Returns the answers in order. Nodes that are away or of an older version give none. */
   async ask(vm: string, nodes: readonly NodeId[]): Promise<readonly (Holding | undefined)[]> {
-    return await Promise.all(nodes.map((node) => this.#askOne(vm, node).catch(() => undefined)))
+    const askOne = (node: NodeId) => HOLDINGS.ask(this.#deps, node, vm).catch(() => undefined)
+    return await Promise.all(nodes.map(askOne))
   }
 
   /**
@@ -76,15 +87,6 @@ export class HostSurvey implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#unhandle()
-  }
-
-  async #askOne(vm: string, node: NodeId): Promise<Holding> {
-    const { clock, transport, holdingOf } = this.#deps
-    if (node === transport.self) return await holdingOf(vm)
-    const answer = await withTimeout({ clock, ms: ANSWER_MS_MAX }, (signal) =>
-      transport.request(node, Buffer.from(vm), { signal }),
-    )
-    return holding.catch('unknown').parse(Buffer.from(answer).toString())
+    this.#served[Symbol.dispose]()
   }
 }

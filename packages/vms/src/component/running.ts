@@ -160,7 +160,6 @@ function createPrivatePorts(context: VmManagerDeps, vms: VmManager): PrivatePort
       return known?.isStopped === false ? known : await vms.definitions.find(name, options)
     },
     self: context.membership.node,
-    isAuthority: (node) => context.membership.status().network?.authorities.includes(node) === true,
     gateway: () => vms.gateway,
     reached: () => context.fabric.peers.map(({ peer }) => peer),
   })

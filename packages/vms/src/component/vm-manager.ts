@@ -118,8 +118,7 @@ export class VmManager implements AsyncDisposable {
     this.leases = new VmLeases(deps, this.#stopped.signal)
     this.survey = this.#ends.use(
       new HostSurvey({
-        clock,
-        transport: deps.transport('vm-hosts'),
+        ...deps,
         holdingOf: async (vm) => (await this.#hosts?.holdingOf(vm)) ?? 'unknown',
       }),
     )
@@ -208,7 +207,7 @@ export class VmManager implements AsyncDisposable {
   }
 
   async start(): Promise<void> {
-    const { clock, logger, links, primary, transport, hosting, paths } = this.#deps
+    const { logger, links, primary, hosting, paths } = this.#deps
     const changed = (): void => this.loops.forEach((loop) => loop.changed())
     const definitions = new VmStore(this.#deps, changed)
     this.#definitions = this.#ends.use(definitions)
@@ -217,10 +216,8 @@ export class VmManager implements AsyncDisposable {
     const folder = hostFolderOf(paths.socket)
     const hosts = new LocalHosts(
       {
-        clock,
-        logger,
+        ...this.#deps,
         near: this.#near,
-        vmLinks: transport('vm-links'),
         askNode: (to, question) => links.ask(to, question),
         leaseListener: this.#deps.leaseDoor,
         serveDisk: (channel) => serveDisk(this.#deps, channel),
@@ -250,9 +247,7 @@ export class VmManager implements AsyncDisposable {
     this.#hosts = this.#ends.use(hosts)
     this.#ends.use(this.health).start()
     this.#startRepair(definitions)
-    this.#consoles = this.#ends.use(
-      new Consoles({ clock, transport: transport('vm-consoles'), hosts, vms: this.leases }),
-    )
+    this.#consoles = this.#ends.use(new Consoles({ ...this.#deps, hosts, vms: this.leases }))
     this.#ends.use(
       await listenForReleases(this.#near.socketPath('release' as NodeId), (message) => {
         primary.leases.giveBack(message, this.#stopped).catch((error: unknown) => {
@@ -260,7 +255,7 @@ export class VmManager implements AsyncDisposable {
         })
       }),
     )
-    void acceptHosts({ channels: this.#near, logger }, (one) => hosts.serve(one), this.#stopped)
+    void acceptHosts({ near: this.#near, logger }, (one) => hosts.serve(one), this.#stopped)
     this.#ends.use(this.own)
     if (this.#init.gateway !== '') await this.own.open({ address: this.#init.gateway })
     this.loops.add(this.#loop)

@@ -1,6 +1,7 @@
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair, createMemoryTransports } from '@mycelium/interface/testing'
 import { createBoottimeClock } from '@mycelium/ram'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { beforeEach, expect, it } from 'vitest'
 import { Consoles } from '../../src/component/consoles.ts'
 import { encodeControl } from '../../src/component/host-wire.ts'
@@ -66,7 +67,8 @@ beforeEach(() => {
   consoles = new Map(
     transports.map((transport) => {
       const hosts = { get: () => guests.get(transport.self)?.host }
-      return [transport.self, new Consoles({ clock, transport, hosts, vms: { view, until } })]
+      const deps = { ...peerDepsOf(), clock, transport: () => transport }
+      return [transport.self, new Consoles({ ...deps, hosts, vms: { view, until } })]
     }),
   )
 })

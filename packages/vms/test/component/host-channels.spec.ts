@@ -1,4 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createHostLeases } from '../../src/component/host-channels.ts'
 import { controlPurpose, leasesPurpose } from '../../src/component/purposes.ts'
@@ -12,6 +13,7 @@ it("a remote host gets leases under its node's name, and no control channel", as
   onTestFinished(() => run.abort())
   const listener = { serve: async (delegate: NodeId) => void served.push(delegate) }
   const context = {
+    ...peerDepsOf(),
     channels: network.provider(self),
     logger: { log: () => {} },
     leaseDoor: listener,

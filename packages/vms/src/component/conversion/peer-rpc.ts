@@ -3,7 +3,8 @@
  * reports its progress, and then its outcome, in JSON.
  */
 import { NotReadyError, withRemedy } from '@mycelium/component'
-import type { BulkChannel, BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
+import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
+import type { BulkChannel, Clock, NodeId } from '@mycelium/interface'
 import * as z from 'zod'
 import { job, type Job, type JobOptions } from './jobs.ts'
 
@@ -18,12 +19,17 @@ const report = z.discriminatedUnion('type', [
   z.object({ type: z.literal('failed'), why: z.string() }),
 ])
 
-export interface PeerRpcDeps {
+export const CONVERSION_JOBS = new PeerChannel({
+  name: PURPOSE,
+  summary: 'have the node copy a disk or fetch an image, to convert a VM',
+  callers: 'full-nodes',
+  refusal: 'only full nodes change VMs',
+  refuse: (channel, { message }) => channel.send(encode({ type: 'failed', why: message })),
+})
+
+export interface PeerRpcDeps extends PeerChannelDeps {
   readonly clock: Clock
-  readonly logger: Logger
   readonly self: NodeId
-  readonly channels: BulkChannelProvider
-  readonly isAuthority: (node: NodeId) => boolean
   readonly run: (job: Job, options: JobOptions) => Promise<boolean>
 }
 
@@ -84,30 +90,17 @@ async function askOther(
 
 /** Serves the jobs of full nodes until `signal` aborts and they have ended. Never rejects. */
 export async function serveJobs(deps: PeerRpcDeps, signal: AbortSignal): Promise<void> {
-  const running = new Set<Promise<void>>()
-  try {
-    for await (const channel of deps.channels.accept(PURPOSE, { signal })) {
-      const done: Promise<void> = serve(deps, channel, signal).finally(() => running.delete(done))
-      running.add(done)
-    }
-  } catch (error) {
-    if (!signal.aborted) deps.logger.log('warn', 'no VM can be converted', { error: String(error) })
-  }
-  await Promise.all(running)
+  await CONVERSION_JOBS.serve(deps, (channel, closed) => serve(deps, channel, closed), signal)
 }
 
 async function serve(
-  { clock, isAuthority, run }: PeerRpcDeps,
+  { clock, run }: PeerRpcDeps,
   channel: BulkChannel,
-  stopped: AbortSignal,
+  closed: AbortSignal,
 ): Promise<void> {
   // The asker ends the channel when it has read the outcome, or when it has given up.
   const send = (said: z.output<typeof report>): Promise<void> =>
     channel.send(encode(said)).catch(() => {})
-  const gone = new AbortController()
-  const end = (): void => channel.abort(new Error('the node stops'))
-  channel.addEventListener('closed', () => gone.abort(new Error('the asker is gone')))
-  stopped.addEventListener('abort', end, { signal: gone.signal })
   let reportAt = -Infinity
   const onProgress = (): void => {
     if (clock.now() < reportAt) return
@@ -115,10 +108,9 @@ async function serve(
     void send({ type: 'progress' })
   }
   try {
-    if (!isAuthority(channel.remote)) throw new Error('only full nodes change VMs')
     const { value } = await channel.receive().next()
-    if (value === undefined) return end()
-    const result = await run(job.parse(decode(value.bytes)), { signal: gone.signal, onProgress })
+    if (value === undefined) return channel.abort(new Error('no job has arrived'))
+    const result = await run(job.parse(decode(value.bytes)), { signal: closed, onProgress })
     await send({ type: 'done', result })
   } catch (error) {
     await send({ type: 'failed', why: withRemedy(error) })

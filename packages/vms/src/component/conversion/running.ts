@@ -1,5 +1,4 @@
 /** Sets up conversions in a daemon. A conversion changes a VM's `--survive` mode. */
-import type { NodeId } from '@mycelium/interface'
 import { diskFolderOf } from '../folders.ts'
 import type { VmManager, VmManagerDeps } from '../vm-manager.ts'
 import type { ConverterDeps } from './converter.ts'
@@ -12,7 +11,7 @@ export interface Conversions extends ConverterDeps, AsyncDisposable {
 }
 
 export function createConversions(context: VmManagerDeps, vms: VmManager): Conversions {
-  const { clock, logger, channels, volumes, membership, paths, primary } = context
+  const { clock, logger, volumes, membership, paths, primary } = context
   const self = membership.node
   const stopping = new AbortController()
   const jobs: JobDeps = {
@@ -22,8 +21,8 @@ export function createConversions(context: VmManagerDeps, vms: VmManager): Conve
     fetchImage: (image) => vms.ensureImage(image),
   }
   const rpc: PeerRpcDeps = {
-    ...{ clock, logger, self, channels },
-    isAuthority: (node: NodeId) => membership.status().network?.authorities.includes(node) === true,
+    ...context,
+    self,
     run: (job, options) => runJob(jobs, job, options),
   }
   let serving = Promise.resolve()

@@ -5,13 +5,13 @@ import {
   type ActorOptions,
   ForbiddenError,
   type HandlerOptions,
-  type Links,
   NotReadyError,
   relay,
   UsageError,
 } from '@mycelium/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
-import type { AbortOptions, BulkChannel, Logger, NodeId } from '@mycelium/interface'
+import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
+import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 import { ChannelStream } from './channel-stream.ts'
 import type { ServiceGateway } from './service-gateway.ts'
@@ -22,16 +22,20 @@ const PREFIX = 'vm-port/1/'
 const ORDINARY = 'ordinary'
 /** The connect timeout per gateway. It is longer than a takeover. */
 const CONNECT_MS_MAX = 15_000
-/** The most concurrent connections that are relayed for other nodes. */
-const STREAMS_MAX = 1_024
 const FULL_NODES = 'only full nodes connect to the ports of a VM'
 
-export interface PrivatePortsDeps extends Links {
+export const VM_PORTS = new PeerChannel({
+  name: PREFIX,
+  summary: 'connect to any port of a VM through its gateway',
+  callers: 'full-nodes',
+  refusal: FULL_NODES,
+  channelsMax: 1_024,
+})
+
+export interface PrivatePortsDeps extends PeerChannelDeps {
   readonly self: NodeId
-  readonly logger: Logger
   readonly find: (name: string, options: AbortOptions) => Promise<VmDefinition | undefined>
   readonly gateway: () => Pick<ServiceGateway, 'serves' | 'dial'> | undefined
-  readonly isAuthority: (node: NodeId) => boolean
   /** Returns the other nodes that are connected. */
   readonly reached: () => readonly NodeId[]
 }
@@ -40,7 +44,6 @@ export class PrivatePorts implements Disposable {
   readonly #deps: PrivatePortsDeps
   readonly #stopped = new AbortController()
   readonly #streams = new Set<Duplex>()
-  readonly #served = new Set<BulkChannel>()
 
   constructor(deps: PrivatePortsDeps) {
     this.#deps = deps
@@ -48,15 +51,7 @@ export class PrivatePorts implements Disposable {
 
   /** Relays connections for other nodes until this object is disposed of. Never rejects. */
   async serve(): Promise<void> {
-    const { channels, logger } = this.#deps
-    const { signal } = this.#stopped
-    try {
-      for await (const channel of channels.accept(PREFIX, { signal })) {
-        this.#lead(channel).catch((error: unknown) => channel.abort(error as Error))
-      }
-    } catch (error) {
-      if (!signal.aborted) logger.log('error', 'ports are not served', { error: String(error) })
-    }
+    await VM_PORTS.serve(this.#deps, (channel) => this.#lead(channel), this.#stopped.signal)
   }
 
   /** Implements `VmsOfNode.connectVm`. */
@@ -87,9 +82,9 @@ export class PrivatePorts implements Disposable {
   }
 
   async #connect(vm: VmDefinition, port: number, options: AbortOptions): Promise<Duplex> {
-    const { gateway, reached } = this.#deps
+    const { gateway, reached, membership, self } = this.#deps
     const { name } = vm
-    if (!this.#deps.isAuthority(this.#deps.self)) throw new UsageError(FULL_NODES)
+    if (!membership.status().network?.authorities.includes(self)) throw new UsageError(FULL_NODES)
     const others = vm.gateways.filter((node) => reached().includes(node))
     let why = 'none of its gateways is reachable'
     for (const node of gateway()?.serves(name) ? [undefined, ...others] : others) {
@@ -166,11 +161,6 @@ export class PrivatePorts implements Disposable {
   }
 
   async #lead(channel: BulkChannel): Promise<void> {
-    if (!this.#deps.isAuthority(channel.remote)) throw new UsageError(FULL_NODES)
-    if (this.#served.size >= STREAMS_MAX) throw new NotReadyError('too many connections are open')
-    if (channel.state === 'closed') return
-    this.#served.add(channel)
-    channel.addEventListener('closed', () => this.#served.delete(channel))
     const [name = '', text, kind] = channel.purpose.slice(PREFIX.length).split('/')
     const port = Number(text)
     const vm = await this.#find({ name, port, isPrivate: kind !== ORDINARY }, this.#stopped)

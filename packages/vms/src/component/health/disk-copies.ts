@@ -1,11 +1,6 @@
+import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
 import { receiveDisk, sendDisk } from '@mycelium/endophyte'
-import type {
-  BulkChannel,
-  BulkChannelProvider,
-  FencingEpoch,
-  Logger,
-  NodeId,
-} from '@mycelium/interface'
+import type { BulkChannel, FencingEpoch, NodeId } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 import { diskOf } from '../disk-folders.ts'
 import type { VmView } from '../vm-view.ts'
@@ -13,11 +8,15 @@ import type { VmView } from '../vm-view.ts'
 /** The channel purpose, followed by the VM's id and its last fencing epoch. */
 const PREFIX = 'vm-disk/1/'
 
-export interface DiskCopiesDeps {
+export const DISK_COPIES = new PeerChannel({
+  name: PREFIX,
+  summary: 'fetch the disk of a stopped VM, if it is a host of that VM',
+  callers: 'members',
+})
+
+export interface DiskCopiesDeps extends PeerChannelDeps {
   readonly self: NodeId
   readonly diskFolder: string
-  readonly channels: BulkChannelProvider
-  readonly logger: Logger
   /** Reads the VM's lease, and rejects if that fails. */
   readonly view: (name: string) => Promise<VmView>
   /** Returns true if a host process of the VM is running or starting on this node. */
@@ -45,7 +44,7 @@ export class DiskCopies implements AsyncDisposable {
   }
 
   start(): void {
-    this.#serving = this.#serve()
+    this.#serving = DISK_COPIES.serve(this.#deps, (one) => this.#serve(one), this.#stopped.signal)
   }
 
   /**
@@ -108,20 +107,12 @@ export class DiskCopies implements AsyncDisposable {
     this.#transfers.set(id, { controller, done })
   }
 
-  async #serve(): Promise<void> {
-    const { channels, logger } = this.#deps
-    const { signal } = this.#stopped
-    try {
-      for await (const channel of channels.accept(PREFIX, { signal })) {
-        const [id = '', epoch = ''] = channel.purpose.slice(PREFIX.length).split('/')
-        const vm = this.#vms.get(id)
-        if (vm?.hosts.includes(channel.remote) && this.#isFree(vm)) {
-          this.#begin(vm, (ended) => this.#give(channel, vm, epoch, ended))
-        } else channel.abort(new Error('that disk is not available now'))
-      }
-    } catch (error) {
-      if (!signal.aborted) logger.log('warn', 'disks are not served', { error: String(error) })
-    }
+  #serve(channel: BulkChannel): void {
+    const [id = '', epoch = ''] = channel.purpose.slice(PREFIX.length).split('/')
+    const vm = this.#vms.get(id)
+    if (!vm?.hosts.includes(channel.remote) || !this.#isFree(vm))
+      throw new Error('that disk is not available now')
+    this.#begin(vm, (ended) => this.#give(channel, vm, epoch, ended))
   }
 
   async #give(channel: BulkChannel, vm: VmDefinition, epoch: string, signal: AbortSignal) {

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { NotReadyError, UsageError } from '@mycelium/component'
+import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
 import { openPrivateFolder } from '@mycelium/disk'
 import {
   type BootImage,
@@ -15,14 +16,7 @@ import {
   openImageStore,
   type OwnLoaderSource,
 } from '@mycelium/images'
-import type {
-  AbortOptions,
-  BulkChannel,
-  BulkChannelProvider,
-  Logger,
-  NodeId,
-} from '@mycelium/interface'
-import { errorOf } from '@mycelium/interface/errors'
+import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
 import { incomingFolder } from '../folders.ts'
 import { diskBytesFor } from '../own-loader/plan.ts'
@@ -78,9 +72,13 @@ export interface ImportInit extends Pick<OwnLoaderSource, 'boot' | 'diskFormat'>
   readonly spareBytes?: number
 }
 
-export interface ImageManagerDeps {
-  readonly channels: BulkChannelProvider
-  readonly logger: Logger
+export const IMAGE_TRANSFERS = new PeerChannel({
+  name: PREFIX,
+  summary: 'fetch a VM image whose digest it knows',
+  callers: 'members',
+})
+
+export interface ImageManagerDeps extends PeerChannelDeps {
   readonly making: ImageJobs
 }
 
@@ -300,18 +298,15 @@ export class ImageManager implements AsyncDisposable {
   }
 
   async #serve(): Promise<void> {
-    const { channels, logger } = this.#deps
-    const { signal } = this.#stopped
-    try {
-      for await (const channel of channels.accept(PREFIX, { signal })) {
-        this.#give(channel).catch((error: unknown) => {
-          channel.abort(errorOf(error))
-          logger.log('info', 'image not sent', { to: channel.remote, error: String(error) })
+    const give = (channel: BulkChannel): Promise<void> =>
+      this.#give(channel).catch((error: unknown) => {
+        this.#deps.logger.log('info', 'image not sent', {
+          to: channel.remote,
+          error: String(error),
         })
-      }
-    } catch (error) {
-      if (!signal.aborted) logger.log('warn', 'images are not served', { error: String(error) })
-    }
+        throw error
+      })
+    await IMAGE_TRANSFERS.serve(this.#deps, give, this.#stopped.signal)
   }
 
   async #give(channel: BulkChannel): Promise<void> {

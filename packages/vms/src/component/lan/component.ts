@@ -30,5 +30,6 @@ export const lan: Component = defineComponent({
         `the virtual IP ${address} cannot be used: ${by} has it`,
     },
   },
+  loadPeers: async () => [(await import('./splice-tables.ts')).SPLICE_TABLES],
   load: async () => (await import('./running.ts')).createLan,
 })

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
-import type { Links, NodeContext } from '@mycelium/component'
+import type { NodeContext } from '@mycelium/component'
+import type { PeerChannelDeps } from '@mycelium/component/peers'
 import {
   HELLO_MS,
   HELLO_PIECES_MAX,
@@ -20,7 +21,7 @@ export interface Routed extends Route {
   readonly definition: VmDefinition
 }
 
-type Deps = Pick<NodeContext, 'clock' | 'logger' | 'membership'> & Links
+type Deps = Pick<NodeContext, 'clock'> & PeerChannelDeps
 
 /** A gateway's routing by name at the shared address: by splicing, or else by relays. */
 export class NameRouter implements AsyncDisposable {

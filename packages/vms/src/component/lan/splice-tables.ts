@@ -1,7 +1,7 @@
 /** Copies the tables of spliced connections between gateways. */
-import type { Links } from '@mycelium/component'
+import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
 import { SPLICE_BYTES, SPLICES_MAX, type Splicing } from '@mycelium/gateway'
-import type { BulkChannel, Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
+import type { BulkChannel, Clock, MonotonicMs, NodeId } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { withTimeout } from '@mycelium/interface/system'
 
@@ -17,9 +17,14 @@ const PAUSE_MS_MAX = 5_000
 /** The longest pause. It repairs what this gateway has missed without noticing. */
 const REFRESH_MS = 60_000
 
-interface Deps extends Links {
+export const SPLICE_TABLES = new PeerChannel({
+  name: PURPOSE,
+  summary: 'fetch the table of connections, if both are gateways of a VM with names',
+  callers: 'members',
+})
+
+interface Deps extends PeerChannelDeps {
   readonly clock: Clock
-  readonly logger: Logger
 }
 
 interface Peer {
@@ -44,7 +49,7 @@ export class SpliceTables implements AsyncDisposable {
   constructor(deps: Deps, splicing: Splicing) {
     this.#deps = deps
     this.#splicing = splicing
-    this.#start(this.#serve())
+    this.#start(SPLICE_TABLES.serve(deps, (channel) => this.#serve(channel), this.#stopped.signal))
   }
 
   /**
@@ -95,14 +100,10 @@ export class SpliceTables implements AsyncDisposable {
     }
   }
 
-  async #serve(): Promise<void> {
-    const { signal } = this.#stopped
-    for await (const channel of this.#deps.channels.accept(PURPOSE, { signal })) {
-      const { remote } = channel
-      if (this.#peers.has(remote) && !this.#answering.has(remote))
-        this.#start(this.#answer(channel))
-      else channel.abort(new Error('only gateways of VMs with names get the table, one at a time'))
-    }
+  #serve(channel: BulkChannel): void {
+    if (!this.#peers.has(channel.remote) || this.#answering.has(channel.remote))
+      throw new Error('only gateways of VMs with names get the table, one at a time')
+    this.#start(this.#answer(channel))
   }
 
   async #answer(channel: BulkChannel): Promise<void> {

@@ -4,15 +4,9 @@ import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isAnswering, NotReadyError, withRemedy } from '@mycelium/component'
+import type { PeerRequestDeps } from '@mycelium/component/peers'
 import type { BootImage } from '@mycelium/images'
-import type {
-  BulkChannel,
-  Clock,
-  Logger,
-  MessageTransport,
-  NodeId,
-  UnixMs,
-} from '@mycelium/interface'
+import type { BulkChannel, Logger, NodeId, UnixMs } from '@mycelium/interface'
 import { delegateLinks, DELEGATION_MS_MAX, type UnixChannels } from '@mycelium/rhizomorph'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { alertOf } from '../../core/vm-figures.ts'
@@ -27,6 +21,7 @@ import {
   type Takeover,
 } from '../host-wire.ts'
 import type { Holding } from '../host-survey.ts'
+import { INTRODUCTIONS } from '../introductions.ts'
 import { LocalHost } from '../local-host.ts'
 import { partsOf } from '../purposes.ts'
 import type { FailedStarts } from '../failed-starts.ts'
@@ -49,13 +44,10 @@ const NEVER = -Infinity
 /** How long a host process that is bound to its daemon has to exit before it is killed. */
 const STOP_MS_MAX = 5_000
 
-export interface LocalHostsDeps {
-  readonly clock: Clock
+export interface LocalHostsDeps extends PeerRequestDeps {
   readonly logger: Logger
   /** The Unix socket channels on this machine. */
   readonly near: UnixChannels
-  /** The transport between a VM's hosts on different nodes. This class registers its handler. */
-  readonly vmLinks: MessageTransport
   /** Asks the daemon of another node for an introduction. */
   readonly askNode: (to: NodeId, question: Uint8Array) => Promise<Uint8Array>
   readonly leaseListener: PrimaryState['leaseDoor']
@@ -125,17 +117,15 @@ export class LocalHosts implements AsyncDisposable {
   readonly #attached = new Map<string, LocalHost>()
   /** The processes that must not outlive this one. */
   readonly #bound = new Set<ChildProcess>()
-  readonly #unhandle: () => void
+  readonly #served: Disposable
 
   constructor(deps: LocalHostsDeps, init: LocalHostsInit) {
     this.#deps = deps
     this.#init = init
-    this.#unhandle = deps.vmLinks.handle(async (from, message) => {
-      const length = message[0] ?? 0
-      const vm = Buffer.from(message.subarray(1, 1 + length)).toString()
+    this.#served = INTRODUCTIONS.serve(deps, async ({ vm, question }, { from }) => {
       const host = this.#attached.get(vm)
       if (host === undefined) throw new NotReadyError(`no host of ${vm} is here`)
-      return await host.asked(from, message.subarray(1 + length))
+      return await host.asked(from, question)
     })
   }
 
@@ -238,7 +228,7 @@ export class LocalHosts implements AsyncDisposable {
 
   /** Leaves the host processes running, unless they are bound to this process. */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#unhandle()
+    this.#served[Symbol.dispose]()
     if (!this.#init.areBound) return
     await Promise.all([...this.#bound].map(endChild))
   }
@@ -330,8 +320,7 @@ export class LocalHosts implements AsyncDisposable {
       },
       ask: async ({ of, to, question }) => {
         if (of === 'node') return await this.#deps.askNode(to, question)
-        const name = Buffer.from(vm)
-        return await this.#deps.vmLinks.request(to, [Uint8Array.of(name.length), name, question])
+        return await INTRODUCTIONS.ask(this.#deps, to, { vm, question })
       },
     })
     this.#attached.get(vm)?.abort(new Error('it has a newer channel'))

@@ -1,7 +1,6 @@
 /** Asks daemons whether their host process of a VM is old, and has them end an old one. */
-import { nodeId } from '@mycelium/component'
-import type { AbortOptions, Clock, MessageTransport, NodeId } from '@mycelium/interface'
-import { withTimeout } from '@mycelium/interface/system'
+import { PeerRequest, type PeerRequestDeps } from '@mycelium/component/peers'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
 import * as z from 'zod'
 import { vmName } from '../commands.ts'
 import { standbysIn } from '../describe.ts'
@@ -9,12 +8,10 @@ import type { LocalHosts } from '../reconciler/local-hosts.ts'
 import type { VmView } from '../vm-view.ts'
 import { runsReplacedFiles } from './replaced-files.ts'
 
-const ANSWER_MS_MAX = 5_000
-
 const request = z.object({
   vm: vmName,
   /** Ends the process if it is an old standby, and `protector` is in sync. */
-  end: z.object({ protector: nodeId.optional() }).optional(),
+  end: z.object({ protector: z.string().optional() }).optional(),
 })
 const response = z.object({
   process: z.enum(['old', 'current', 'unknown']),
@@ -27,49 +24,55 @@ const response = z.object({
 type Request = z.output<typeof request>
 export type HostReport = z.output<typeof response>
 
-export interface RenewalRpcDeps {
-  readonly clock: Clock
-  /** The transport between daemons. This class registers its handler. */
-  readonly transport: MessageTransport
+export const RENEWALS = new PeerRequest({
+  name: 'vm-renewal',
+  summary: 'ask whether the host process of a VM is of an old release',
+  callers: 'members',
+  exceptions: [
+    {
+      summary: 'end an old host process that is a standby',
+      callers: 'full-nodes',
+      refusal: 'only a full node may end a host process',
+      matches: ({ end }) => end !== undefined,
+    },
+  ],
+  request,
+  response,
+  timeoutMs: 5_000,
+})
+
+export interface RenewalRpcDeps extends PeerRequestDeps {
   readonly version: string
   readonly hosts: () => Pick<LocalHosts, 'get' | 'holdingOf'>
   readonly view: (vm: string) => Promise<VmView>
   readonly mayHost: () => boolean
-  readonly isAuthority: (node: NodeId) => boolean
 }
 
 export class RenewalRpc implements Disposable {
   readonly #deps: RenewalRpcDeps
-  readonly #unhandle: () => void
+  readonly #served: Disposable
 
   constructor(deps: RenewalRpcDeps) {
     this.#deps = deps
-    this.#unhandle = deps.transport.handle(async (from, bytes) =>
-      encode(await this.#answer(from, request.parse(decode(bytes)))),
-    )
+    this.#served = RENEWALS.serve(deps, (asked) => this.#answer(asked))
   }
 
   /** Sends a request to a node, which may be this one. */
   async ask(node: NodeId, asked: Request, options: AbortOptions): Promise<HostReport> {
-    const { clock, transport } = this.#deps
-    if (node === transport.self) return await this.#answer(node, asked)
-    const answer = await withTimeout({ clock, ms: ANSWER_MS_MAX, ...options }, (signal) =>
-      transport.request(node, encode(asked), { signal }),
-    )
-    return response.parse(decode(answer))
+    return await RENEWALS.ask(this.#deps, node, asked, options)
   }
 
   [Symbol.dispose](): void {
-    this.#unhandle()
+    this.#served[Symbol.dispose]()
   }
 
-  async #answer(from: NodeId, { vm, end }: Request): Promise<HostReport> {
-    const { isAuthority, view, hosts, transport } = this.#deps
+  async #answer({ vm, end }: Request): Promise<HostReport> {
+    const { view, hosts } = this.#deps
+    const { self } = RENEWALS.transportOf(this.#deps)
     if (end === undefined) return await this.#report(vm)
-    if (!isAuthority(from)) throw new Error('only a full node may end a host process')
     // The guest may have failed over since the step was planned.
     const now = await view(vm)
-    const isElsewhere = now.active !== undefined && now.active !== transport.self
+    const isElsewhere = now.active !== undefined && now.active !== self
     const isProtected =
       end.protector === undefined || standbysIn(now).some((node) => node === end.protector)
     const { process, isStandby } = await this.#report(vm)
@@ -94,6 +97,3 @@ export class RenewalRpc implements Disposable {
     }
   }
 }
-
-const encode = (value: Request | HostReport): Uint8Array => Buffer.from(JSON.stringify(value))
-const decode = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())

@@ -7,13 +7,12 @@ export function createRenewal(
   context: VmManagerDeps,
   vms: VmManager,
 ): Required<RenewalHook> & Disposable {
-  const { clock, version, hosting, membership } = context
+  const { hosting } = context
   const rpc = new RenewalRpc({
-    ...{ clock, version, transport: context.transport('vm-renewal') },
+    ...context,
     hosts: () => vms.hosts,
     view: (name) => vms.leases.view(name),
     mayHost: () => !hosting.isKnown || hosting.abilities !== undefined,
-    isAuthority: (node) => membership.status().network?.authorities.includes(node) === true,
   })
   return {
     renew: async (...given) =>

@@ -5,25 +5,35 @@ import {
   type ActorOptions,
   ForbiddenError,
   type HandlerOptions,
+  isFullNode,
   NotReadyError,
   relay,
   UsageError,
 } from '@mycelium/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
-import type { NodeId } from '@mycelium/interface'
+import { PeerChannel } from '@mycelium/component/peers'
+import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { ChannelStream } from '../gateway/channel-stream.ts'
 import { definitionOf } from '../handlers/lifecycle.ts'
 import type { VmManager, VmManagerDeps } from '../vm-manager.ts'
 import { checkHasScreen } from './no-screen.ts'
-import { serveScreens } from './serve-screens.ts'
+import { leadToScreen } from './serve-screens.ts'
 
 /** The channel purpose. It does not begin with `vm/`, so VM host processes cannot open it. */
 const PREFIX = 'vm-screen/1/'
 const POLL_INTERVAL_MS = 250
 /** How long the node that runs a VM may fail to connect, before the caller is told why. */
 const CONNECT_MS_MAX = 15_000
+const FULL_NODES = 'only full nodes open the screen of a VM on another node'
+
+export const SCREENS = new PeerChannel({
+  name: PREFIX,
+  summary: 'see and control the screen of any guest on the node',
+  callers: 'full-nodes',
+  refusal: FULL_NODES,
+})
 
 type Call = Required<HandlerOptions> & ActorOptions
 
@@ -39,13 +49,12 @@ export class Screens implements Disposable {
 
   /** Serves the screens of local VMs to other nodes, until this object is disposed of. */
   start(): void {
-    const { channels, membership } = this.#deps
-    const { signal } = this.#stopped
-    void serveScreens(channels.accept(PREFIX, { signal }), async ({ remote, purpose }) => {
-      this.#checkIsFull(remote)
-      const { name } = await definitionOf(this.#vms, purpose.slice(PREFIX.length))
-      return await this.#connect(name, membership.node, signal)
-    })
+    const [deps, { signal }] = [this.#deps, this.#stopped]
+    const serve = async (channel: BulkChannel): Promise<void> => {
+      const { name } = await definitionOf(this.#vms, channel.purpose.slice(PREFIX.length))
+      leadToScreen(channel, await this.#connect(name, deps.membership.node, signal))
+    }
+    void SCREENS.serve(deps, serve, signal)
   }
 
   /** Handles `vm.screen`. */
@@ -60,7 +69,7 @@ export class Screens implements Disposable {
         since = clock.now()
         continue
       }
-      if (active !== membership.node) this.#checkIsFull(membership.node)
+      if (active !== membership.node && !isFullNode(this.#deps)) throw new UsageError(FULL_NODES)
       const moved = new AbortController()
       const signal = AbortSignal.any([ended, moved.signal])
       void this.#untilMoved(name, view.epoch, signal).then(() => moved.abort())
@@ -89,11 +98,6 @@ export class Screens implements Disposable {
     if (actor && actor.namespace !== (vm.namespace ?? DEFAULT_NAMESPACE))
       throw new ForbiddenError(`${name} is not in the namespace ${actor.namespace}`)
     checkHasScreen(vm)
-  }
-
-  #checkIsFull(node: NodeId): void {
-    if (this.#deps.membership.status().network?.authorities.includes(node)) return
-    throw new UsageError('only full nodes open the screen of a VM on another node')
   }
 
   /** A machine that loses power closes no channel, so this watches the lease. Never rejects. */

@@ -3,16 +3,18 @@ import type { BulkChannel } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { ChannelStream } from '../gateway/channel-stream.ts'
 
-/** Joins each channel to a connection that leads to a screen. Never rejects. */
+/** Joins a channel to a connection that leads to a screen. */
+export function leadToScreen(channel: BulkChannel, screen: Duplex | undefined): void {
+  if (screen === undefined || screen.destroyed) throw new Error('the guest does not run here')
+  new ChannelStream(channel).leadTo(screen)
+}
+
+/** Serves the screen of a host process to its daemon. Never rejects. */
 export async function serveScreens(
   channels: AsyncIterable<BulkChannel>,
-  open: (channel: BulkChannel) => Promise<Duplex> | undefined,
+  open: () => Promise<Duplex> | undefined,
 ): Promise<void> {
-  const serve = async (channel: BulkChannel): Promise<void> => {
-    const screen = await open(channel)
-    if (screen === undefined || screen.destroyed) throw new Error('the guest does not run here')
-    new ChannelStream(channel).leadTo(screen)
-  }
+  const serve = async (channel: BulkChannel): Promise<void> => leadToScreen(channel, await open())
   try {
     for await (const channel of channels)
       serve(channel).catch((error: unknown) => channel.abort(errorOf(error)))

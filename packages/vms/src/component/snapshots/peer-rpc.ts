@@ -6,7 +6,8 @@ import {
   NotReadyError,
   serveCalls,
 } from '@mycelium/component'
-import type { BulkChannel, BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
+import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
+import type { BulkChannel, Clock, NodeId } from '@mycelium/interface'
 import { pause, within } from '@mycelium/interface/system'
 import type { VmDefinition } from '../definition.ts'
 import type { VmManager } from '../vm-manager.ts'
@@ -20,11 +21,20 @@ const RETRY_MS = 250
 /** What a host answers while a disk passes between its daemon and a host process. */
 const TRANSIENT = ['ERR_NODE_NOT_READY', 'ERR_VOLUME_LOCKED', 'ERR_VOLUME_CLOSED']
 
-export interface CopyRpcDeps {
+/** A caller repeats a request after this code, since a host may not yet know it as a full node. */
+const refuse = ({ message }: Error): Promise<never> => Promise.reject(new NotReadyError(message))
+
+export const DISK_REQUESTS = new PeerChannel({
+  name: PREFIX,
+  summary: 'read, write, snapshot and roll back the local copy of the disk of a VM',
+  callers: 'full-nodes',
+  refusal: 'only full nodes may use the disks of VMs',
+  refuse: (channel, error) => serveCalls(channel, () => refuse(error)),
+})
+
+export interface CopyRpcDeps extends PeerChannelDeps {
   readonly clock: Clock
-  readonly logger: Logger
   readonly self: NodeId
-  readonly channels: BulkChannelProvider
   readonly vms: VmManager
   readonly isAuthority: (node: NodeId) => boolean
   readonly isReachable: (node: NodeId) => boolean
@@ -93,25 +103,15 @@ export const isTransient = (error: unknown): boolean => TRANSIENT.includes(codeO
 
 /** Serves full nodes until `signal` aborts and their requests have ended. Never rejects. */
 export async function serveCopies(deps: CopyRpcDeps, signal: AbortSignal): Promise<void> {
-  const served = new Map<BulkChannel, Promise<void>>()
-  try {
-    for await (const channel of deps.channels.accept(PREFIX, { signal })) {
-      const done = serve(deps, channel).finally(() => served.delete(channel))
-      served.set(channel, done)
-    }
-  } catch (error) {
-    if (!signal.aborted)
-      deps.logger.log('warn', 'snapshots are not served', { error: String(error) })
-  }
-  for (const channel of served.keys()) channel.abort(new Error('the node stops'))
-  await Promise.all(served.values())
+  await DISK_REQUESTS.serve(deps, (channel) => serve(deps, channel), signal)
 }
 
-async function serve({ self, vms, isAuthority }: CopyRpcDeps, channel: BulkChannel): Promise<void> {
+async function serve(deps: CopyRpcDeps, channel: BulkChannel): Promise<void> {
   const [vm = '', folder = ''] = channel.purpose.slice(PREFIX.length).split('/')
-  using copy = new LocalCopy(vms, self, { vm, folder })
+  using copy = new LocalCopy(deps.vms, deps.self, { vm, folder })
   await serveCalls(channel, async (request, signal) => {
-    if (isAuthority(channel.remote)) return await copy.perform(request, signal)
-    throw new NotReadyError('only full nodes may use the disks of VMs')
+    // A channel may outlast the caller's time as a full node.
+    const refusal = DISK_REQUESTS.refusalOf(deps, channel.remote)
+    return await (refusal ? refuse(refusal) : copy.perform(request, signal))
   })
 }

@@ -14,11 +14,11 @@ export interface RunningSnapshots extends AsyncDisposable {
 }
 
 export function createSnapshots(context: VmManagerDeps, vms: VmManager): RunningSnapshots {
-  const { clock, logger, channels, membership, primary, volumeSnapshots } = context
+  const { membership, primary } = context
   const stopping = new AbortController()
   const self = membership.node
   const deps: RollbackDeps = {
-    ...{ clock, logger, channels, vms, volumeSnapshots, self },
+    ...{ ...context, vms, self },
     ...{ leases: primary.leases, stopped: stopping.signal },
     isAuthority: (node) => membership.status().network?.authorities.includes(node) === true,
     isReachable: (node) => node === self || isReachable(context, node),

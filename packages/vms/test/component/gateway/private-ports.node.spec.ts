@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import type { NodeId } from '@mycelium/interface'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { expect, it, onTestFinished } from 'vitest'
 import { PrivatePorts } from '../../../src/component/gateway/private-ports.ts'
 import { MemoryNetwork } from '../../memory-network.ts'
@@ -24,7 +25,7 @@ async function nodeBefore(guest: (socket: Socket) => void, name = 'full') {
       logger: { log: () => {} },
       find: () => Promise.resolve(someVm({ gateways, privatePorts: [7] })),
       gateway: () => (self === 'gateway' ? gateway : undefined),
-      isAuthority: (node) => node === self || node === 'full',
+      ...peerDepsOf([self, 'full']),
       reached: () => gateways,
     })
     onTestFinished(() => ports[Symbol.dispose]())

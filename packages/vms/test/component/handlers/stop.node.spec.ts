@@ -7,6 +7,7 @@ import type { NodeId } from '@mycelium/interface'
 import { createMemoryTransports } from '@mycelium/interface/testing'
 import { createLeaseClient, createLeaseServer } from '@mycelium/lease'
 import { createBoottimeClock } from '@mycelium/ram'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import { vmStop } from '../../../src/component/handlers/lifecycle.ts'
@@ -42,7 +43,7 @@ async function lostVm(record: VmRecord, more: Partial<VmDefinition> = {}) {
       state.asked++
       return state.holdings.get(transport.self) ?? (await Promise.reject(new Error('it is away')))
     }
-    return new HostSurvey({ clock, transport, holdingOf })
+    return new HostSurvey({ ...peerDepsOf(), clock, transport: () => transport, holdingOf })
   })
   const primary = { leases } as unknown as ConstructorParameters<typeof VmLeases>[0]['primary']
   const vms = {

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { readDiskState, type VmRecord } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import { diskOf } from '../../../src/component/disk-folders.ts'
@@ -43,6 +44,7 @@ class Host {
     this.disk = diskOf(vm, diskFolder)!
     const view = { name: vm.name, epoch: EPOCH, version: 9n, record: new Uint8Array(1) }
     this.health = new VmHealth({
+      ...peerDepsOf(),
       ...{ clock, self: node, diskFolder, channels: network.provider(node) },
       logger: { log: () => {} },
       view: () => Promise.resolve({ view, record, ...(active && { active }) }),

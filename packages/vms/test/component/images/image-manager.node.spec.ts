@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { type ImageSource, openImageStore } from '@mycelium/images'
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { incomingFolder } from '../../../src/component/folders.ts'
 import { type ImageRef, ImageManager } from '../../../src/component/images/image-manager.ts'
@@ -34,7 +35,9 @@ afterEach(async () => {
 function startPart(node: NodeId): ImageManager {
   const logger = { log: () => {} }
   const deps = { channels: network.provider(node), logger, making: new ImageJobs(logger) }
-  const part = ends.use(new ImageManager(deps, { dataFolder: join(home, node) }))
+  const part = ends.use(
+    new ImageManager({ ...peerDepsOf(), ...deps }, { dataFolder: join(home, node) }),
+  )
   part.start()
   return part
 }

@@ -5,6 +5,7 @@ import { createMemoryChannelPair, createMemoryTransports } from '@mycelium/inter
 import { createUnixChannels } from '@mycelium/rhizomorph'
 import { createVirtualClock } from '@mycelium/simulator'
 import { LeaseListener } from '@mycelium/spores/component'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { beforeEach, expect, it, vi } from 'vitest'
 import {
   DAEMON,
@@ -74,7 +75,8 @@ beforeEach(() => {
       ...{
         clock,
         near,
-        vmLinks,
+        ...peerDepsOf(),
+        transport: () => vmLinks,
         leaseListener,
         logger,
         refusals: (refused = new FailedStarts(clock)),

@@ -3,6 +3,7 @@ import { NotReadyError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { createSystemClock } from '@mycelium/interface/system'
 import { createMemoryTransports } from '@mycelium/interface/testing'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { beforeEach, expect, it } from 'vitest'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import { withExtraHost } from '../../../src/component/extra-host.ts'
@@ -205,15 +206,15 @@ it.each<[string, () => unknown]>([
 
 it('a node ends only an old standby whose protector is in sync, and for a full node', async () => {
   const [transport] = createMemoryTransports({ clock }, [b]).transports
-  let isAuthority = false
+  const fullNodes: NodeId[] = []
   using rpc = new RenewalRpc({
-    ...{ clock, transport: transport!, version: NEW, mayHost: () => true },
-    ...{ hosts: () => managerOf(b).hosts, isAuthority: () => isAuthority },
+    ...{ clock, transport: () => transport!, version: NEW, mayHost: () => true },
+    ...{ hosts: () => managerOf(b).hosts, ...peerDepsOf(fullNodes) },
     view: () => Promise.resolve(view()),
   })
   const end = (protector?: NodeId) => rpc.ask(b, { vm: 'db', end: { protector } }, {})
   await expect(end()).rejects.toThrow('only a full node')
-  isAuthority = true
+  fullNodes.push(b)
   await end(c)
   for (active of [b, undefined]) await end()
   expect(events).toEqual([])

@@ -8,6 +8,7 @@ import type { Cluster, PodNetwork, PodNetworkInit } from '@mycelium/cni'
 import type { Vlan } from '@mycelium/gateway'
 import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
 import { serveProcedures } from '@mycelium/test-support/namespace-process'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import type { LanPlan } from '../../../src/core/lan/plan.ts'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import type { ServiceGateway } from '../../../src/component/gateway/service-gateway.ts'
@@ -64,7 +65,7 @@ async function openPrivatePorts(vms: readonly VmDefinition[], gateway?: object):
     logger,
     find: async (name) => vms.find((vm) => vm.name === name),
     gateway: () => gateway as never,
-    isAuthority: (node) => node === self || node === 'bob',
+    ...peerDepsOf([self, 'bob']),
     reached: () => ['gateway' as NodeId],
   })
   void ports.serve()

@@ -1,0 +1,23 @@
+import type { PeerDeclaration } from '@mycelium/component/peers'
+import { CONSOLES } from './consoles.ts'
+import { CONVERSION_JOBS } from './conversion/peer-rpc.ts'
+import { VM_PORTS } from './gateway/private-ports.ts'
+import { DISK_COPIES } from './health/disk-copies.ts'
+import { HOLDINGS } from './host-survey.ts'
+import { INTRODUCTIONS } from './introductions.ts'
+import { RENEWALS } from './renewal/peer-rpc.ts'
+import { SCREENS } from './screen/screens.ts'
+import { DISK_REQUESTS } from './snapshots/peer-rpc.ts'
+
+/** What other nodes ask of the component `vms`. */
+export const PEERS: readonly PeerDeclaration[] = [
+  CONSOLES,
+  HOLDINGS,
+  INTRODUCTIONS,
+  RENEWALS,
+  DISK_COPIES,
+  CONVERSION_JOBS,
+  DISK_REQUESTS,
+  VM_PORTS,
+  SCREENS,
+]
