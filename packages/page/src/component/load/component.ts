@@ -9,5 +9,6 @@ export const loadComponent: Component = defineComponent({
   records: PAGE_KEY,
   commands: LOAD_COMMANDS,
   cli: () => {}, // Only the page shows the samples.
+  loadPeers: async () => [(await import('./peer-rpc.ts')).LOAD],
   load: async () => (await import('./running.ts')).createLoad,
 })
