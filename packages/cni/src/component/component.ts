@@ -6,5 +6,6 @@ export const cniComponent: Component = defineComponent({
   name: CNI_SERVICE,
   needs: [LINKS_SERVICE],
   words: { exitCodes: { ERR_CNI_SYSTEM: EXIT_NOT_READY } },
+  loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
   load: async () => (await import('./running.ts')).createCni,
 })

@@ -23,6 +23,7 @@ export const endpointsComponent: Component = defineComponent({
       ERR_ENDPOINTS_LISTEN: EXIT_NOT_READY,
     },
   },
+  loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
   load: async () => {
     const { createEndpoints } = await import('./running.ts')
     // The counter is outside the component, so that IDs stay unique when it restarts.

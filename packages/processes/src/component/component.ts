@@ -44,5 +44,6 @@ export const processesComponent: Component = defineComponent({
       }),
     },
   },
+  loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
   load: async () => (await import('./running.ts')).createProcesses,
 })

@@ -30,5 +30,6 @@ export const tasksComponent: Component = defineComponent({
         ? 'compare --requires with taskCapabilities of the nodes that offer CPU time, or try later'
         : undefined,
   },
+  loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
   load: async () => (await import('./running.ts')).createTasks,
 })
