@@ -1,6 +1,6 @@
-import { codeOf, type NodeContext } from '@mycelium/component'
+import { callerOf, codeOf, type NodeContext } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import type { VolumesOfNode, VolumeView } from '@mycelium/storage/component'
+import type { VOLUME_COMMANDS, VolumesOfNode, VolumeView } from '@mycelium/storage/component'
 import type { VolumeStore } from '../volume-store.ts'
 
 /** Handles an error, unless it says more than that the volume does not exist. */
@@ -10,15 +10,17 @@ export function unlessGone(error: unknown): undefined {
 
 /** Returns a store that calls the node's commands, so the audit log shows what Kubernetes does. */
 export function storeOf(context: NodeContext & VolumesOfNode): VolumeStore {
-  const { call, membership, members, volumeSnapshots } = context
+  const { membership, members, volumeSnapshots } = context
+  const call = callerOf<typeof VOLUME_COMMANDS>(context)
   const show = (name: string, options: AbortOptions): Promise<VolumeView> =>
-    call('volume.show', { name }, options) as Promise<VolumeView>
+    call('volume.show', { name }, options)
   return {
     async make(name, wish, options) {
       const found = await show(name, options).catch(unlessGone)
       if (found?.state === 'incomplete') await call('volume.delete', { name }, options)
       else if (found) return
-      await call('volume.create', { ...wish, name }, options)
+      // The wish has the unchecked text of a storage class, which the command validates.
+      await context.call('volume.create', { ...wish, name }, options)
     },
     async allow(name, nodes, options) {
       const full = membership.status().network?.authorities ?? []

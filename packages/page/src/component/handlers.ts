@@ -1,7 +1,8 @@
 import { X509Certificate } from 'node:crypto'
-import { type Handlers, NotReadyError, requireFullNode } from '@mycelium/component'
+import { callerOf, type Handlers, NotReadyError, requireFullNode } from '@mycelium/component'
 import { namesOfNodes } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
+import type { LAN_COMMANDS } from '@mycelium/vms'
 import { PAGE_KEY } from '../constants.ts'
 import type { PAGE_COMMANDS, PageView } from './commands.ts'
 import type { Context } from './context.ts'
@@ -72,7 +73,7 @@ async function switchOn(deps: Deps, options: AbortOptions): Promise<void> {
   await reconciler.loop.until(() => reconciler.urls.length + reconciler.faults.length > 0, wait)
   const [fault] = reconciler.faults
   if (fault) throw new NotReadyError(fault.message, fault)
-  const { range } = (await call('house.list', {}, options)) as { readonly range?: string }
+  const { range } = await callerOf<typeof LAN_COMMANDS>({ call })('house.list', {}, options)
   if (range !== undefined && range !== 'own')
     await reconciler.loop.until(() => reconciler.isShared, wait)
 }

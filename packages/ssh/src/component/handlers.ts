@@ -1,6 +1,7 @@
-import { type Handlers, NotReadyError, requireFullNode } from '@mycelium/component'
+import { callerOf, type Handlers, NotReadyError, requireFullNode } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { readPublicKey } from '@mycelium/component/ssh-key'
+import type { LAN_COMMANDS } from '@mycelium/vms'
 import { SSH_KEY } from '../constants.ts'
 import type { SSH_COMMANDS, SshView } from './commands.ts'
 import type { Context } from './context.ts'
@@ -47,10 +48,10 @@ export function sshHandlers(context: Context, server: Reconciler): Handlers<type
 }
 
 async function switchOn(context: Context, server: Reconciler, options: AbortOptions) {
-  const { store, access, networkAddress, call } = context
+  const { store, access, networkAddress } = context
   await access.authority.ensure(options)
   await store.update(SSH_KEY, (now) => ({ value: now ?? { version: 1 } }), options)
-  const lan = (await call('house.list', {}, options)) as { readonly range?: string }
+  const lan = await callerOf<typeof LAN_COMMANDS>(context)('house.list', {}, options)
   const hasVirtualIps = lan.range !== undefined && lan.range !== 'own'
   const isReady = (): boolean =>
     server.addresses.length > 0 && (!hasVirtualIps || networkAddress.current().holder !== undefined)
