@@ -48,7 +48,7 @@ import { DaemonView, type Running, type ViewedNode } from './daemon-view.ts'
 import { discover } from './discover.ts'
 import { DiskWatch } from './disk-watch.ts'
 import { createDispatcher } from './dispatcher.ts'
-import { FaultExchange } from './fault-exchange.ts'
+import { FaultExchange, faultPeersOf } from './fault-exchange.ts'
 import type { Executor } from './handlers.ts'
 import { JoinCodes } from './join-codes.ts'
 import { configuredPeers, createMeshControl, fabricOfComponents } from './mesh-access.ts'
@@ -247,8 +247,8 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     const warnings = new WarningWatch({ clock, logger, fabric, membership })
     const disk = this.#ends.use(new DiskWatch(paths.dataFolder))
     const own = (): readonly Fault[] => components.faults()
-    const transport = fabric.transport('faults')
-    const faults = this.#ends.use(new FaultExchange({ clock, logger, transport, own, history }))
+    const peers = faultPeersOf(parts, fabric)
+    const faults = this.#ends.use(new FaultExchange({ ...peers, clock, logger, own, history }))
     this.running = { parts, bootstrap, warnings, fabric, components, disk, faults, codes, history }
     this.#listen(this.running)
     bootstrap.start()

@@ -4,8 +4,10 @@
  */
 import { type Fault, isDiskFault } from '@mycelium/component'
 import type { History } from '@mycelium/component/core'
+import { type PeerDeps, PeerMessage, type TransportDeps } from '@mycelium/component/peers'
 import type { Clock, Logger, MessageTransport, MonotonicMs, NodeId } from '@mycelium/interface'
 import * as z from 'zod'
+import type { NodeParts } from './node-parts.ts'
 
 const COLLECT_EVERY_MS = 1_000
 /** Messages may be lost, so faults are sent again. A member without faults sends nothing. */
@@ -25,19 +27,38 @@ const fault = z.object({
   ...{ name: text, message: text, fix: text },
   ...{ subject: text.exactOptional(), isCritical: z.boolean().exactOptional() },
 })
-const report = z.array(fault).max(FAULTS_MAX)
+
+export const FAULT_REPORTS = new PeerMessage<readonly Fault[]>({
+  name: 'faults',
+  summary: 'report the faults of its own machine',
+  callers: 'members',
+  message: z.array(fault).max(FAULTS_MAX),
+})
 
 export interface NodeFault extends Fault {
   readonly node: NodeId
 }
 
-export interface FaultExchangeDeps {
+export interface FaultExchangeDeps extends PeerDeps, TransportDeps {
   readonly clock: Clock
   readonly logger: Logger
-  readonly transport: MessageTransport
   readonly history?: History
   /** The faults of this machine, the most important first. */
   readonly own: () => readonly Fault[]
+}
+
+/** Opens the transport of the reports, which a fabric does only once. */
+export function faultPeersOf(
+  { membership, audit, refusals }: NodeParts,
+  fabric: TransportDeps,
+): PeerDeps & TransportDeps {
+  const transport = FAULT_REPORTS.transportOf(fabric)
+  return {
+    membership,
+    audit,
+    auditRefusal: (...args) => refusals.append(...args),
+    transport: () => transport,
+  }
 }
 
 interface Report {
@@ -48,6 +69,7 @@ interface Report {
 /** The faults of this member and of all members that are connected to it. */
 export class FaultExchange implements Disposable {
   readonly #deps: FaultExchangeDeps
+  readonly #transport: MessageTransport
   readonly #stopped = new AbortController()
   readonly #reports = new Map<NodeId, Report>()
   #own: readonly Fault[] = []
@@ -57,12 +79,15 @@ export class FaultExchange implements Disposable {
 
   constructor(deps: FaultExchangeDeps) {
     this.#deps = deps
-    const { transport } = deps
+    const { clock, logger } = deps
+    const transport = (this.#transport = FAULT_REPORTS.transportOf(deps))
     const options = { signal: this.#stopped.signal }
-    transport.addEventListener(
-      'message',
-      ({ detail }) => this.#receive(detail.from, detail.message),
-      options,
+    const onMalformed = (from: NodeId): void =>
+      logger.log('debug', 'a report of faults is malformed', { from })
+    FAULT_REPORTS.listen(
+      deps,
+      (faults, from) => this.#reports.set(from, { faults, until: clock.now() + REPORT_LIFE_MS }),
+      { ...options, onMalformed },
     )
     transport.addEventListener(
       'peer:down',
@@ -74,16 +99,16 @@ export class FaultExchange implements Disposable {
 
   /** All faults, starting with this member's. */
   get all(): readonly NodeFault[] {
-    const { transport, own } = this.#deps
+    const { own } = this.#deps
     const peers = [...this.#reports.keys()].sort()
     return [
-      ...own().map((fault) => ({ ...fault, node: transport.self })),
+      ...own().map((fault) => ({ ...fault, node: this.#transport.self })),
       ...peers.flatMap((node) => this.#reportedBy(node).map((fault) => ({ ...fault, node }))),
     ]
   }
 
   hasDiskFault(node: NodeId): boolean {
-    const isSelf = node === this.#deps.transport.self
+    const isSelf = node === this.#transport.self
     return (isSelf ? this.#own : this.#reportedBy(node)).some(isDiskFault)
   }
 
@@ -106,21 +131,21 @@ export class FaultExchange implements Disposable {
   }
 
   #collect(): void {
-    const { clock, transport, own } = this.#deps
+    const { clock, own } = this.#deps
     const before = this.#own
     this.#own = own()
     this.#tellChanges(before)
-    const json = JSON.stringify(bounded(this.#own))
+    const faults = bounded(this.#own)
+    const json = JSON.stringify(faults)
     if (json === this.#sent && clock.now() < this.#repeatAt) return
     this.#sent = json
     this.#repeatAt = this.#own.length > 0 ? clock.now() + REPEAT_EVERY_MS : Infinity
-    const bytes = Buffer.from(json)
-    for (const peer of transport.peers()) transport.send(peer, bytes)
+    FAULT_REPORTS.send(this.#deps, faults)
   }
 
   #tellChanges(before: readonly Fault[]): void {
-    const { logger, history, transport } = this.#deps
-    const subject = transport.self
+    const { logger, history } = this.#deps
+    const subject = this.#transport.self
     const onlyIn = (faults: readonly Fault[], others: readonly Fault[]): Fault[] =>
       faults.filter(
         ({ name, subject }) =>
@@ -134,16 +159,6 @@ export class FaultExchange implements Disposable {
       logger.log('warn', message, { fix })
       const begun = `${subject} has a fault: ${message}.`
       history?.record({ type: 'fault.begun', subject, message: begun, isTrouble: true })
-    }
-  }
-
-  #receive(from: NodeId, bytes: Uint8Array): void {
-    const { clock, logger } = this.#deps
-    try {
-      const faults = report.parse(JSON.parse(new TextDecoder().decode(bytes)))
-      this.#reports.set(from, { faults, until: clock.now() + REPORT_LIFE_MS })
-    } catch {
-      logger.log('debug', 'a report of faults is malformed', { from })
     }
   }
 }

@@ -2,6 +2,7 @@ import { diskFault, type Fault } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { createMemoryTransports } from '@mycelium/interface/testing'
 import { createVirtualClock } from '@mycelium/simulator'
+import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { expect, it } from 'vitest'
 import {
   FaultExchange,
@@ -23,8 +24,9 @@ function pair() {
     log: (level: string, message: string) => void logged.push(`${level} ${message}`),
   }
   const [ofA, ofB] = network.transports
-  const a = new FaultExchange({ clock, logger, transport: ofA!, own: () => [...faults] })
-  const b = new FaultExchange({ clock, logger, transport: ofB!, own: () => [] })
+  const deps = { ...peerDepsOf(), clock, logger }
+  const a = new FaultExchange({ ...deps, transport: () => ofA!, own: () => [...faults] })
+  const b = new FaultExchange({ ...deps, transport: () => ofB!, own: () => [] })
   return { clock, network, faults, logged, a, b, ofA: ofA!, ofB: ofB! }
 }
 
