@@ -17,7 +17,13 @@ it('the generated references match the code', async ({ signal }) => {
   await promisify(execFile)(process.execPath, args, { cwd: root, env, signal })
 
   const names = await readdir(folder)
-  expect(names.toSorted()).toEqual(['commands.md', 'errors.md', 'findings.md', 'settings.md'])
+  expect(names.toSorted()).toEqual([
+    'commands.md',
+    'errors.md',
+    'findings.md',
+    'peer-requests.md',
+    'settings.md',
+  ])
   for (const name of names) {
     const committed = await readFile(join(root, 'docs/reference', name), 'utf8')
     expect
