@@ -12,7 +12,7 @@ import {
 
 /** Its `name` is the prefix of the channels' purposes, such as `greetings/1/`. */
 export interface PeerChannelSpec extends PeerRule {
-  /** The stricter rules of some requests on a channel. The handler applies them with `refusalOf`. */
+  /** The stricter rules of some requests. The handler applies them with `refusalOf`. */
   readonly exceptions?: readonly PeerException[]
   /**
    * The most channels that are served at once. Further ones are aborted.

@@ -7,7 +7,7 @@ import type { OwnedCommand } from '../host/checked-command.ts'
 import { secretsComponent } from '../secrets/component.ts'
 import type { ConfigOf, SettingsShape } from '../settings.ts'
 
-/** The components of a test network besides `links` and `state`, with their commands and settings. */
+/** The components of a test network besides its stand-ins, with their commands and settings. */
 export interface TestComposition {
   readonly components: readonly Component[]
   readonly commands: ReadonlyMap<string, OwnedCommand>

@@ -6,7 +6,7 @@ export const PEERS: readonly PeerDeclaration[] = [
     carrier: 'transport',
     spec: {
       name: 'raft',
-      summary: 'send the messages with which the replicas copy the shared state',
+      summary: 'take part in copying the shared state, if it may keep a replica',
       callers: 'members',
     },
   },
