@@ -6,6 +6,7 @@
 import { readdirSync } from 'node:fs'
 import { readSessions } from '../scripts/checks/readmes.ts'
 import type { SystemName } from './kvm/systems.ts'
+import { OWN_COVERAGE } from './own-coverage.ts'
 import {
   exitCode,
   packageTests,
@@ -310,6 +311,17 @@ export const SUBJECTS: readonly Subject[] = [
     tests: systemTests('node', 'component', 'interface'),
     short: { covers: "the daemon's start, its commands and their errors" },
     long: { covers: 'a clock skew between members' },
+  },
+  {
+    name: 'own-coverage',
+    packages: Object.keys(OWN_COVERAGE),
+    needs: [],
+    reads: Object.keys(OWN_COVERAGE).map((name) => `packages/${name}/test/**`),
+    short: {
+      covers: "that these packages' own tests run 80 % of their lines",
+      steps: [tap('check:own-coverage')],
+    },
+    long: { covers: 'nothing' },
   },
   {
     name: 'packaging',
