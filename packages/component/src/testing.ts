@@ -11,4 +11,5 @@ export type {
   TestNetworkInit,
   TestNode,
   TestNodeType,
+  TestOutput,
 } from './testing/types.ts'

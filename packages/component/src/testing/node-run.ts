@@ -11,17 +11,20 @@ import { checkedCommand } from '../host/checked-command.ts'
 import { ComponentHost } from '../host/component-host.ts'
 import { DirectoryGuard } from '../host/directory-guard.ts'
 import { EventFeed } from '../host/event-feed.ts'
-import { type Dispatcher, execute, type ExecuteOptions } from '../host/execute.ts'
+import { type Dispatcher, execute, type ExecuteOptions, screen } from '../host/execute.ts'
 import { RefusalAudit } from '../host/refusal-audit.ts'
 import type { MemberStatus } from '../node-commands.ts'
 import type { NodeContext } from '../node-context.ts'
 import type { Paths } from '../paths.ts'
 import { ReconcileLoop } from '../reconcile-loop.ts'
+import type { CallAs } from '../remote-caller.ts'
 import type { Fault } from '../running-component.ts'
+import { failureOf } from './admin-socket.ts'
 import { createLinksComponent } from './links-component.ts'
 import type { Connection } from './memory-links.ts'
 import { createStateComponent, type StateDeps } from './state-component.ts'
 import type { TestComposition } from './test-composition.ts'
+import type { TestNetworkInit } from './types.ts'
 
 const VERSION = '0.0.0'
 /** Components derive the hosts of their listeners from it, so a test listens on loopback only. */
@@ -38,6 +41,7 @@ export interface NodeRunDeps extends Omit<StateDeps, 'connection'> {
   readonly audit: AuditSink
   readonly onEvent: (event: NewEvent) => void
   readonly isRevoked: () => boolean
+  readonly extendContext: TestNetworkInit['extendContext']
 }
 
 export class NodeRun implements AsyncDisposable {
@@ -66,7 +70,10 @@ export class NodeRun implements AsyncDisposable {
     ]
     this.#history = new EventFeed(logger, membership.node)
     this.#history.follow(deps.onEvent)
-    const contextOf = (component: Component): NodeContext => this.#createContext(component)
+    const contextOf = (component: Component): NodeContext => {
+      const context = this.#createContext(component)
+      return { ...context, ...deps.extendContext?.(context) }
+    }
     this.#host = new ComponentHost(
       { clock, logger, contextOf, config: composition.config, isSelfRevoked: deps.isRevoked },
       this.#components,
@@ -86,12 +93,29 @@ export class NodeRun implements AsyncDisposable {
   }
 
   async call(name: string, input: object, options: ExecuteOptions): Promise<unknown> {
+    const command = checkedCommand(this.#deps.composition, name, input, this.#host.naming?.names())
+    const dispatcher = this.#dispatcherOf(name)
+    const { ended } = this.connection
+    const signal = AbortSignal.any([ended, ...(options.signal ? [options.signal] : [])])
+    return await unlessAborted(execute(dispatcher, command, { ...options, signal }), ended)
+  }
+
+  readonly #callAs: CallAs = async (caller, { name, input, ...options }) => {
+    try {
+      screen(this.#dispatcherOf(name), name, caller)
+      const init = { ...options, caller, request: { traceparent: undefined } }
+      return { result: (await this.call(name, (await input()) as object, init)) ?? {} }
+    } catch (error) {
+      return { error: failureOf(error) }
+    }
+  }
+
+  #dispatcherOf(name: string): Dispatcher {
     const { audit, composition } = this.#deps
-    const command = checkedCommand(composition, name, input, this.#host.naming?.names())
     const owned = composition.commands.get(name)
-    if (!owned || owned.spec.where === 'offline')
-      throw new UsageError(`${name} works only without a daemon`)
-    const dispatcher: Dispatcher = {
+    if (!owned) throw new UsageError('there is no such command')
+    if (owned.spec.where === 'offline') throw new UsageError(`${name} works only without a daemon`)
+    return {
       audit,
       refusals: this.#refusals,
       command: () => owned,
@@ -99,9 +123,17 @@ export class NodeRun implements AsyncDisposable {
       call: (...args) => this.#host.call(...args),
       history: this.#history,
     }
-    const { ended } = this.connection
-    const signal = AbortSignal.any([ended, ...(options.signal ? [options.signal] : [])])
-    return await unlessAborted(execute(dispatcher, command, { ...options, signal }), ended)
+  }
+
+  async status(): Promise<readonly string[]> {
+    await this.#host.refresh()
+    const fields = Object.assign({}, ...this.#host.statuses().map((one) => one.fields)) as object
+    const rows = this.#components.flatMap(({ status }) => status?.lines(fields) ?? [])
+    return rows.map((row) => row.join(': '))
+  }
+
+  async beforeStop(): Promise<void> {
+    await this.#host.beforeStop()
   }
 
   async contextWith(needs: readonly string[]): Promise<NodeContext> {
@@ -158,6 +190,7 @@ export class NodeRun implements AsyncDisposable {
         learn: () => {},
       },
       transport: (protocol, init) => this.connection.transport(name, protocol, init),
+      callAs: this.#callAs,
       members: () => this.#members(),
       isSelfRevoked: isRevoked,
       warnings: () => [

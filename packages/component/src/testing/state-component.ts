@@ -1,5 +1,5 @@
 /** The component `state` of a test network, which has no replicas and no elections. */
-import type { Clock, RangePage } from '@mycelium/interface'
+import type { Clock, NodeId, RangePage } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { type Component, defineComponent } from '../component.ts'
 import { codeOf } from '../errors.ts'
@@ -40,8 +40,27 @@ function createState(
       ...{ state, leases, directory },
       network: context.membership.status().network!.id,
       askState: async <Result>(ask: () => Promise<Result>) => await ask(),
-    } satisfies StateService,
+      primary: createPrimary(deps, context),
+    } satisfies StateService & { readonly primary: object },
     management: createManagement(deps, context),
+  }
+}
+
+/**
+ * Stands in for the part of `Primary` of `@mycelium/spores` that tells who votes and leads. All
+ * full nodes vote, and the first that is online leads those that are.
+ */
+function createPrimary({ links }: StateDeps, { membership, members }: NodeContext): object {
+  const viewNow = () => {
+    const voters = members().flatMap(({ node, isAuthority }) => (isAuthority ? node : []))
+    const online = voters.filter((node) => links.isOnline(node as NodeId))
+    const leader = links.isOnline(membership.node) ? online[0] : undefined
+    const roleOf = (node: string): string => (node === leader ? 'leader' : 'voter')
+    return { leader, members: voters.map((node) => ({ node, role: roleOf(node) })) }
+  }
+  return {
+    status: () => ({ leader: viewNow().leader, view: viewNow() }),
+    members: async () => viewNow(),
   }
 }
 

@@ -6,6 +6,7 @@ import { checkNames } from '../host/check-names.ts'
 import type { OwnedCommand } from '../host/checked-command.ts'
 import { secretsComponent } from '../secrets/component.ts'
 import type { ConfigOf, SettingsShape } from '../settings.ts'
+import { nodesComponent } from './nodes-component.ts'
 
 /** The components of a test network besides its stand-ins, with their commands and settings. */
 export interface TestComposition {
@@ -20,7 +21,7 @@ export function composeForTest(
   given: readonly Component[],
   settings: Readonly<Record<string, unknown>>,
 ): TestComposition {
-  const components = [secretsComponent, ...given]
+  const components = [nodesComponent, secretsComponent, ...given]
   checkNames([{ name: 'links' }, { name: 'state' }, ...components])
   const shape = components.flatMap((one) => Object.entries(one.settings?.shape ?? {}))
   const own = { allowedDirectories: z.array(z.string()).default([]) }

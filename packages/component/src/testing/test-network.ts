@@ -34,7 +34,7 @@ const NODE_TYPE_OF = { full: 'sclerotium-dedicated', light: 'rhizomorph' } as co
  */
 export async function createTestNetwork(
   deps: TestNetworkDeps,
-  { components, nodes: types = ['full'], settings = {} }: TestNetworkInit,
+  { components, nodes: types = ['full'], settings = {}, extendContext }: TestNetworkInit,
 ): Promise<TestNetwork> {
   if (types[0] !== 'full') throw new RangeError(`nodes must begin with full, got ${types[0]}`)
   const { clock = createSystemClock(), random = createSystemRandom() } = deps
@@ -53,7 +53,7 @@ export async function createTestNetwork(
   }
   const composition = composeForTest(components, settings)
   const ends = opened.move()
-  const common = { ...shared, clock, random, composition }
+  const common = { ...shared, clock, random, composition, extendContext }
   const network = new MemoryNetwork({ common, logger: deps.logger, memberships, folder, ends })
   try {
     for (const type of types) await network.add(type)
@@ -65,7 +65,7 @@ export async function createTestNetwork(
 }
 
 interface MemoryNetworkDeps {
-  readonly common: Pick<MemoryNodeDeps, 'links' | 'directory' | 'clock' | 'random' | 'composition'>
+  readonly common: Omit<MemoryNodeDeps, 'membership' | 'paths' | 'logger' | 'spreadFacts'>
   readonly logger: Logger | undefined
   /** The identities of the present and future nodes, in their order. */
   readonly memberships: readonly Membership[]
@@ -111,7 +111,7 @@ class MemoryNetwork implements TestNetwork {
       spreadFacts: () => this.#spreadFacts(),
     })
     this.nodes.push(node)
-    ends.defer(() => node.kill())
+    ends.use(node)
     await node.start()
     return node
   }

@@ -4,8 +4,10 @@ import type { NewEvent } from '../core/history.ts'
 import { NotReadyError } from '../errors.ts'
 import type { NodeContext } from '../node-context.ts'
 import type { Fault } from '../running-component.ts'
+import { serveAdminSocket } from './admin-socket.ts'
+import { runCommandLine } from './command-line.ts'
 import { NodeRun, type NodeRunDeps } from './node-run.ts'
-import type { TestCallOptions, TestNode } from './types.ts'
+import type { TestCallOptions, TestNode, TestOutput } from './types.ts'
 
 export interface MemoryNodeDeps extends Omit<NodeRunDeps, 'onEvent' | 'isRevoked' | 'audit'> {
   /** Lets the nodes that are online learn each other's facts. */
@@ -13,11 +15,13 @@ export interface MemoryNodeDeps extends Omit<NodeRunDeps, 'onEvent' | 'isRevoked
 }
 
 /** A node of a test network, with what outlasts its runs. */
-export class MemoryNode implements TestNode {
+export class MemoryNode implements TestNode, AsyncDisposable {
   readonly id: NodeId
   readonly audit: AuditEntry[] = []
   readonly events: NewEvent[] = []
   readonly #deps: MemoryNodeDeps
+  readonly #ended = new AbortController()
+  #socket: Promise<Disposable> | undefined
   #run: NodeRun | undefined
   #isRevoked = false
 
@@ -34,6 +38,17 @@ export class MemoryNode implements TestNode {
   async call(name: string, input: object = {}, options: TestCallOptions = {}): Promise<unknown> {
     const request = { traceparent: undefined }
     return await this.#running.call(name, input, { ...options, request })
+  }
+
+  async run(...words: readonly string[]): Promise<TestOutput> {
+    const { paths, composition } = this.#deps
+    await (this.#socket ??= serveAdminSocket(paths.socket, (...args) => this.call(...args)))
+    const init = { dataDir: paths.dataFolder, signal: this.#ended.signal }
+    return await runCommandLine(words, { ...init, components: composition.components })
+  }
+
+  async status(): Promise<readonly string[]> {
+    return await this.#running.status()
   }
 
   async contextWith<Needs extends object>(needs: readonly string[]): Promise<NodeContext & Needs> {
@@ -65,6 +80,17 @@ export class MemoryNode implements TestNode {
     const run = this.#run
     this.#run = undefined
     await run?.[Symbol.asyncDispose]()
+  }
+
+  async stop(): Promise<void> {
+    await this.#run?.beforeStop()
+    await this.kill()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#ended.abort(new NotReadyError('the test network has ended'))
+    using _socket = await this.#socket?.catch(() => undefined)
+    await this.kill()
   }
 
   async start(): Promise<void> {

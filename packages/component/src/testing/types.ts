@@ -40,6 +40,12 @@ export interface TestNetworkInit {
    * @default the components' defaults
    */
   readonly settings?: Readonly<Record<string, unknown>>
+  /**
+   * Returns members to add to a component's context or to replace in it, such as `releases`. It is
+   * called whenever a node creates a component.
+   * @default none
+   */
+  readonly extendContext?: ((context: NodeContext) => Partial<NodeContext>) | undefined
 }
 
 export interface TestNetwork extends AsyncDisposable {
@@ -59,6 +65,13 @@ export interface TestCallOptions extends HandlerOptions {
   readonly caller?: RemoteCaller
 }
 
+/** What a command line has printed for people, and its exit code. */
+export interface TestOutput {
+  readonly exitCode: number
+  readonly stdout: string
+  readonly stderr: string
+}
+
 export interface TestNode {
   readonly id: NodeId
   /** The entries of its audit log. */
@@ -67,6 +80,13 @@ export interface TestNode {
   readonly events: readonly NewEvent[]
   /** Validates, authorizes, runs and audits a command of a component, as a daemon does. */
   call(name: string, input?: object, options?: TestCallOptions): Promise<unknown>
+  /**
+   * Runs the words after `mycelium` in this process, through an admin socket of this node. Rejects
+   * with the error that the program would print.
+   */
+  run(...words: readonly string[]): Promise<TestOutput>
+  /** Returns the rows that its components add to `mycelium status`, each as `LABEL: TEXT`. */
+  status(): Promise<readonly string[]>
   /** Starts the named components, keeps them running, and returns a context that needs them. */
   contextWith<Needs extends object>(needs: readonly string[]): Promise<NodeContext & Needs>
   /** Returns the faults and warnings that its components report now. */
@@ -76,6 +96,8 @@ export interface TestNode {
   connect(): Promise<void>
   /** Ends it as a power failure does: nobody hears of it, and its leases have to expire. */
   kill(): Promise<void>
-  /** Starts it again after `kill`, with the same key and files. */
+  /** Like `kill`, but first lets its components prepare in `beforeStop`. */
+  stop(): Promise<void>
+  /** Starts it again after `kill` or `stop`, with the same key and files. */
   start(): Promise<void>
 }
