@@ -64,7 +64,7 @@ export class UpgradeManager implements AsyncDisposable {
       move.type === 'rest' && !isPaused && !roll.stop && renewal?.waits.length !== 0
     if (isRenewing) return { type: 'renew' }
     if (turnOf(this.#context, RENEWAL_PURPOSE) !== undefined) return { type: 'end-renewal' }
-    return move.type === 'rest' && former && Date.now() > doneAt + UNDO_MS
+    return move.type === 'rest' && former && this.#context.clock.unixMs() > doneAt + UNDO_MS
       ? { type: 'finish' }
       : move
   }
@@ -110,7 +110,7 @@ export class UpgradeManager implements AsyncDisposable {
   }
 
   async #renew(upgrade: Upgrade, options: AbortOptions): Promise<Upgrade> {
-    const { turns, membership, workload } = this.#context
+    const { clock, turns, membership, workload } = this.#context
     const node = turnOf(this.#context, RENEWAL_PURPOSE) ?? membership.node
     if (!(await turns.take({ node, purpose: RENEWAL_PURPOSE }, options))) {
       const other = turns.current()
@@ -119,7 +119,7 @@ export class UpgradeManager implements AsyncDisposable {
     }
     const { waits = [], left = [] } = (await workload?.renew?.(upgrade, options)) ?? {}
     const renewal = { waits: waits.slice(0, SENTENCES_MAX), left: left.slice(0, SENTENCES_MAX) }
-    const doneAt = upgrade.doneAt ?? (waits.length === 0 ? Date.now() : undefined)
+    const doneAt = upgrade.doneAt ?? (waits.length === 0 ? clock.unixMs() : undefined)
     return { ...upgrade, wait: undefined, renewal, doneAt }
   }
 }
