@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import {
   ConflictError,
   type Handlers,
+  isFullNode,
   NEEDS_FULL_NODE,
   type ResultOf,
   UsageError,
@@ -94,8 +95,8 @@ async function commit(
   change: Change,
   options: AbortOptions,
 ): Promise<ResultOf<Commands['settings.set']>> {
-  const { membership, store, askState } = context
-  if (membership.status().network?.isAuthority !== true) {
+  const { store, askState } = context
+  if (!isFullNode(context)) {
     throw new ConflictError(`only full nodes change the settings. To do: ${NEEDS_FULL_NODE}`)
   }
   let result = { revision: 0, isNew: false, leftOut: [] as number[] }
