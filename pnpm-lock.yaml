@@ -654,6 +654,13 @@ importers:
       zod:
         specifier: ^4.6.7
         version: 4.6.7
+    devDependencies:
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
 
   packages/fabric:
     dependencies:
@@ -1160,9 +1167,15 @@ importers:
       '@mycelium/rhizomorph':
         specifier: workspace:^
         version: link:../rhizomorph
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
       '@mycelium/storage':
         specifier: workspace:^
         version: link:../storage
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       '@novnc/novnc':
         specifier: 1.7.0
         version: 1.7.0

@@ -1,0 +1,38 @@
+import { expect, it } from 'vitest'
+import { openEvents } from './events-kit.ts'
+
+it('says that all is well, and which machine may not fail', async () => {
+  const { one, two, service, run } = await openEvents()
+  service.needs = two.id
+  const { exitCode, stdout } = await run(one, 'overview')
+  expect(exitCode).toBe(0)
+  expect(stdout).toContain(`All is well. Any one machine may fail, except ${two.id}.`)
+  expect(stdout).toMatch(new RegExp(`${two.id} +up +no +photos stops`))
+})
+
+it('fails with the gravest finding first, and gives each its remedy', async () => {
+  const { one, three, service, run } = await openEvents()
+  service.state = 'down'
+  await three.kill()
+  const { exitCode, stdout } = await run(one, 'overview')
+  expect(exitCode).toBe(1)
+  expect(stdout).toMatch(/^The project photos is down: it has crashed\. There is 1 more problem/)
+  expect(stdout).toMatch(/-> start it\nwarning +\w+ is unreachable\.\n +-> check its power/)
+})
+
+it('never calls a network well that it could not check', async () => {
+  const { network, one, two, three, service, time } = await openEvents()
+  const overviewOf = (node: typeof one) => time.during(node.call('overview.show'))
+  const unchecked = (level: string, words: string) => ({
+    level,
+    isComplete: false,
+    verdict: expect.stringContaining(words) as string,
+  })
+  service.failure = 'the disk hangs'
+  expect(await overviewOf(one)).toMatchObject(unchecked('warning', 'the disk hangs'))
+  delete service.failure
+  two.disconnect()
+  expect(await overviewOf(two)).toMatchObject(unchecked('critical', 'no working majority'))
+  await network.revoke(three)
+  expect(await overviewOf(three)).toMatchObject(unchecked('critical', 'has been removed'))
+})
