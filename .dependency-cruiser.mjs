@@ -94,7 +94,7 @@ export default {
         pathNot: [
           '^packages/$1/',
           '^packages/[^/]+/src/(?:index|cli|core|disposal|events|testing)[.]ts$',
-          '^packages/interface/src/(?:errors|ipv4|mirror|net|serial|system|tar)[.]ts$',
+          '^packages/interface/src/(?:errors|ipv4|mirror|net|serial|streams|system|tar)[.]ts$',
           '^packages/identity/src/x509[.]ts$',
           '^packages/storage/src/engine[.]ts$',
           '^packages/component/src/(?:conversation|host|peers|records|signed|ssh-key|yaml)[.]ts$',
