@@ -305,11 +305,12 @@ export class MemberHost implements HandshakeHost, ServiceHost {
 
   /** Issues a replacement for a certificate that the peer has proved to be its own. */
   #renew({ serial, subject, ...rest }: Certificate): Promise<Welcome | RefusalReason> {
-    const { authority, audit, serial: queue } = this.#deps
+    const { authority, audit, records, serial: queue } = this.#deps
     return queue.run(async () => {
       const { state } = this.#member()
       if (state.isNodeRevoked(subject) || state.isCertificateRevoked(serial)) return 'revoked'
-      if (!authority.isAuthority) return 'certificate-expired'
+      // What a replaced key signs may soon be invalid, so the peer should ask another authority.
+      if (!authority.isAuthority || records.isReplaced) return 'certificate-expired'
       const { nodeType, roles, capabilities } = rest
       try {
         const certificate = await authority.certify({ subject, nodeType, roles, capabilities })

@@ -21,7 +21,7 @@ import type {
   TrustSource,
 } from './core/model.ts'
 import type { NetworkState } from './core/network-state.ts'
-import { isRenewalDue } from './core/renewal.ts'
+import { canCertifyItselfInstead, isRenewalDue } from './core/renewal.ts'
 import { nodeRotationBody } from './core/transcript.ts'
 import type { PeerAddresses } from './core/welcome.ts'
 import { createSigner } from './crypto.ts'
@@ -84,6 +84,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
   #service: Libp2pMembershipService | undefined
   #renewAt = 0
   #asked: Promise<void> | undefined
+  #recertifying: Promise<void> | undefined
 
   constructor(deps: MemberNodeDeps, init: MembershipInit) {
     super()
@@ -135,8 +136,13 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
         this.#service?.enforce(true)
         if (envelopes.length > 0) this.#service?.push(envelopes, from)
         this.#askForIsolationKeys()
+        this.#recertify()
       },
       sweep: () => this.#sweep(),
+    })
+    // Members close their connections to this node before they could tell it of the revocation.
+    this.addEventListener('member:refused', ({ detail: { reason, isByPeer } }) => {
+      if (isByPeer && reason === 'certificate-invalid') this.#recertify({ isRefused: true })
     })
   }
 
@@ -165,6 +171,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     return new MemberRecovery({
       ...this.#deps,
       host: this.#host,
+      authority: this.#authority,
       serial: this.#serial,
       isConnected: (node) => this.#service?.connected().some((one) => one.node === node) === true,
     })
@@ -277,15 +284,16 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     return this.#member().state.network
   }
 
-  revoke(
+  async revoke(
     target: { readonly node: NodeId } | { readonly serial: Uint8Array },
     reason: RevocationReason,
   ): Promise<void> {
-    return this.#serial.run(() =>
+    await this.#serial.run(() =>
       'node' in target
         ? this.#authority.revokeNode(publicKeyOf(target.node), reason)
         : this.#authority.revokeCertificate(target.serial, reason),
     )
+    await this.#recertifying
   }
 
   async rotateNodeKey(): Promise<NodeId> {
@@ -359,6 +367,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#service?.stop()
+    await this.#recertifying
     await this.#serial.run(() => Promise.resolve())
     await this.#deps.store[Symbol.asyncDispose]()
   }
@@ -391,13 +400,34 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
 
   #sweep(): void {
     const { member } = this.#records
-    const { clock, logger } = this.#deps
+    const { clock } = this.#deps
     if (member === undefined) return
     this.#askForIsolationKeys()
+    this.#recertify()
     if (clock.now() < this.#renewAt || !isRenewalDue(member, unixSecondsOf(clock))) return
     this.#renewAt = clock.now() + RENEWAL_RETRY_MS
-    void this.renew().catch((error: unknown) => {
-      logger?.log('warn', 'certificate:not-renewed', { why: String(error) })
+    void this.#renewOrLog()
+  }
+
+  /**
+   * Replaces the certificate of an authority that signs alone, if its signer was compromised. Any
+   * other member needs a token, because a thief may have admitted it.
+   */
+  #recertify({ isRefused = false } = {}): void {
+    const { member } = this.#records
+    const { crypto, clock } = this.#deps
+    if (!member || this.#recertifying || !canCertifyItselfInstead(crypto, member)) return
+    const { state, certificate, own } = member
+    const verdict = state.checkCertificate(certificate, own.subject, unixSecondsOf(clock))
+    if (!isRefused && !('refused' in verdict && verdict.refused === 'certificate-invalid')) return
+    this.#recertifying = this.#renewOrLog().finally(() => {
+      this.#recertifying = undefined
+    })
+  }
+
+  #renewOrLog(): Promise<void> {
+    return this.renew().catch((error: unknown) => {
+      this.#deps.logger?.log('warn', 'certificate:not-renewed', { why: String(error) })
     })
   }
 

@@ -104,6 +104,11 @@ export class NetworkRecords {
     return this.#member
   }
 
+  /** True once the store may hold another key than the one in use. */
+  get isReplaced(): boolean {
+    return this.#isReplaced
+  }
+
   get tokens(): readonly TokenRecord[] {
     return this.#tokens
   }

@@ -1,10 +1,12 @@
-import type { Clock, NodeId } from '@mycelium/interface'
+import type { Clock, NodeId, Random } from '@mycelium/interface'
 import type { Serial } from '@mycelium/interface/serial'
+import type { Authority } from './authority.ts'
 import { KEY_BYTES } from './constants.ts'
-import { publicKeyOf } from './core/ids.ts'
+import { nodeIdOf, publicKeyOf } from './core/ids.ts'
 import type { Crypto } from './core/model.ts'
 import { isPastRenewal } from './core/renewal.ts'
-import { JoinError, MemberAlreadyError, NotMemberError } from './errors.ts'
+import { createSigner } from './crypto.ts'
+import { JoinError, MemberAlreadyError, NotMemberError, UndecidedError } from './errors.ts'
 import { unixSecondsOf } from './handshake-run.ts'
 import { dialIssuers, type Joining, readToken } from './joining.ts'
 import { openKeyUpdate, sealKeyUpdate, validKeysOf } from './key-update.ts'
@@ -18,7 +20,7 @@ const REJOIN_TRIES_MAX = 3
 /** The digits of a time in a rotation's name, which make the names sort as text. */
 const TIME_DIGITS = 12
 
-/** The ways back into the network for a member that was off for a long time. */
+/** The ways back for a member that was off for a long time, or whose key others may have. */
 export interface Recovery {
   /**
    * Names the newest rotation of the isolation key. A later rotation's name sorts later. It is
@@ -50,12 +52,26 @@ export interface Recovery {
    * one. The token is then used, and nothing has changed on this node
    */
   rejoin(token: string, init: JoinInit): Promise<void>
+  /**
+   * Makes a new key an authority beside this one, and stores it for the next start. Unlike
+   * `rotateNodeKey`, it leaves the present key an authority. So after a crash at any point, the key
+   * with which the node starts can revoke the other.
+   *
+   * @param note - must store the new id durably. Nothing has changed when it is called
+   * @throws {NotAuthorityError} `ERR_IDENTITY_NOT_AUTHORITY`
+   * @throws {UndecidedError} `ERR_IDENTITY_UNDECIDED`: a quorum decides on members
+   */
+  addNextKey(note: (next: NodeId) => Promise<void>): Promise<NodeId>
+  /** Returns true if this node may have another key at its next start. */
+  hasNextKey(): boolean
 }
 
 export interface RecoveryDeps {
   readonly records: NetworkRecords
   readonly host: MemberHost
+  readonly authority: Authority
   readonly serial: Serial
+  readonly random: Random
   readonly clock: Clock
   readonly crypto: Crypto
   readonly isConnected: (node: NodeId) => boolean
@@ -118,6 +134,26 @@ export class MemberRecovery implements Recovery {
     } finally {
       host.joining = undefined
     }
+  }
+
+  addNextKey(note: (next: NodeId) => Promise<void>): Promise<NodeId> {
+    const { records, authority, serial, random } = this.#deps
+    return serial.run(async () => {
+      const { own, state } = this.#member()
+      if (state.mandate) throw new UndecidedError()
+      const seed = random.bytes(KEY_BYTES)
+      const { publicKey: subject } = createSigner(seed)
+      const { nodeType, roles, capabilities } = own
+      const certificate = await authority.certify({ subject, nodeType, roles, capabilities })
+      await note(nodeIdOf(subject))
+      await authority.issueFact({ kind: 'authority-added', node: subject })
+      await records.replaceKey(seed, certificate)
+      return nodeIdOf(subject)
+    })
+  }
+
+  hasNextKey(): boolean {
+    return this.#deps.records.isReplaced
   }
 
   #member(): MemberRecords {

@@ -39,6 +39,7 @@ export class WarningWatch {
     deps.membership.addEventListener('member:refused', ({ detail: { reason, isByPeer } }) => {
       if (isByPeer) this.#lockout.refused(reason, deps.clock.now())
     })
+    deps.membership.addEventListener('certificate:renewed', () => this.#lockout.renewed())
   }
 
   /** Set if the other members will not admit this node again without a new token. */

@@ -1,7 +1,8 @@
 import { RENEWAL_GRACE_S } from '../constants.ts'
 import { areEqual } from '../wire.ts'
 import { isRenewableEarly, renewalDueAt, validityOf } from './certificate.ts'
-import type { Certificate, UnixSeconds } from './model.ts'
+import { decodeEnvelope, verifyEnvelope } from './envelope.ts'
+import type { Certificate, Crypto, UnixSeconds } from './model.ts'
 import type { NetworkState } from './network-state.ts'
 
 interface Member {
@@ -20,6 +21,16 @@ export function isRenewalDue({ own, state }: Member, now: UnixSeconds): boolean 
 /** Returns true if a member needs a join token, because its certificate expired too long ago. */
 export function isPastRenewal(member: Member, now: UnixSeconds): boolean {
   return now > member.own.notAfter + RENEWAL_GRACE_S && !signsAlone(member)
+}
+
+/** Returns true if a member could sign its own certificate, and has one that another has signed. */
+export function canCertifyItselfInstead(
+  crypto: Crypto,
+  member: Member & { readonly certificate: Uint8Array },
+): boolean {
+  if (!signsAlone(member)) return false
+  const signers = verifyEnvelope(crypto, 'certificate', decodeEnvelope(member.certificate)) ?? []
+  return !signers.some((key) => areEqual(key, member.own.subject))
 }
 
 function signsAlone({ own, state }: Member): boolean {

@@ -79,6 +79,17 @@ export const FINDINGS = defineFindings({
       '{options} on a full node',
     ],
   },
+  /** A revocation with the reason `compromised` invalidates what that node has signed. */
+  'certificate-refused': {
+    code: 'membership',
+    scope: 'network',
+    severity: 'warning',
+    message: 'members refuse the certificate of this node: a compromised node may have signed it',
+    fix: [
+      'run mycelium rejoin --token-file FILE here, with the output of mycelium token create',
+      '{options} on a full node',
+    ],
+  },
   /**
    * A refusal has stood for 15 s. See docs/explanation/security.md#returning-after-a-long-absence.
    */

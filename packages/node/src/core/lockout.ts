@@ -1,4 +1,4 @@
-/** Detects that a node has been off for so long that only `mycelium rejoin` can readmit it. */
+/** Detects that only `mycelium rejoin` can readmit a node, as after a long absence. */
 import type { Finding } from '@mycelium/component/core'
 import type { MonotonicMs } from '@mycelium/interface'
 import { FINDINGS } from './findings.ts'
@@ -26,6 +26,13 @@ export interface OwnCertificate {
 export class Lockout {
   #connectedAt = -Infinity
   #refused: { readonly since: MonotonicMs; readonly last: MonotonicMs } | undefined
+  /** When a peer last found this node's certificate invalid. */
+  #invalidAt = -Infinity
+
+  /** Reports that this node has a new certificate. */
+  renewed(): void {
+    this.#invalidAt = -Infinity
+  }
 
   /** Reports that a member is connected. */
   connected(now: MonotonicMs): void {
@@ -35,14 +42,17 @@ export class Lockout {
 
   /** Reports that a peer refused this node. */
   refused(reason: string, now: MonotonicMs): void {
+    if (reason === 'certificate-invalid') this.#invalidAt = now
     if (reason !== 'wrong-network' && reason !== 'stale-key-chain') return
     this.#refused = { since: this.#refusedSince(now) ?? now, last: now }
   }
 
   warning(own: OwnCertificate, now: MonotonicMs): Finding | undefined {
-    if (now - this.#connectedAt < RECENTLY_CONNECTED_MS) return undefined
     const type = TOKEN_TYPES[own.nodeType] ?? own.nodeType
     const options = [`--type ${type}`, ...own.roles.map((one) => `--role ${one}`)].join(' ')
+    if (now - this.#invalidAt <= REFUSAL_MEMORY_MS)
+      return FINDINGS['certificate-refused']({ options })
+    if (now - this.#connectedAt < RECENTLY_CONNECTED_MS) return undefined
     if (own.isPastRenewal) return FINDINGS['past-renewal']({ options })
     if (now - (this.#refusedSince(now) ?? now) < REFUSED_MS_MIN) return undefined
     return FINDINGS['keys-refused']({ options })

@@ -18,3 +18,15 @@ it('does not blame a node that was connected a moment ago', () => {
   lockout.refused('wrong-network', 1_000)
   expect(lockout.warning(OWN, 60_000)).toBeUndefined()
 })
+
+it('reports an invalid certificate at once, until it is replaced', () => {
+  const lockout = new Lockout()
+  lockout.connected(0)
+  lockout.refused('certificate-invalid', 1_000)
+  expect(lockout.warning(OWN, 1_000)).toMatchObject({
+    message: expect.stringContaining('a compromised node'),
+    fix: expect.stringMatching(/rejoin.*create --type light --role edge/),
+  })
+  lockout.renewed()
+  expect(lockout.warning(OWN, 1_000)).toBeUndefined()
+})
