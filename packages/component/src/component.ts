@@ -68,10 +68,10 @@ export interface Component<
    */
   load?(): Promise<CreateComponent<Shape, Specs, Needs>>
   /**
-   * Imports the declaration of the secret in its records. Every full node loads it, so it should
+   * Imports the declaration of the secrets in its records. Every full node loads it, so it should
    * import little else.
    */
-  loadSecret?(): Promise<SharedSecret>
+  loadSecret?(): Promise<SharedSecret | readonly SharedSecret[]>
   /**
    * Imports the declaration of its records that name a namespace. The node reads them by it without
    * running the component, so it should import little else.

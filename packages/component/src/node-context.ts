@@ -89,6 +89,8 @@ export interface NodeContext extends OfflineContext {
   readonly declaredSecrets?: () => Promise<readonly SharedSecret[]>
   /** Returns the records with namespaces that the components declare, in their order. */
   readonly declaredNamespaced?: () => Promise<readonly NamespacedRecords[]>
+  /** Prepares the audit log for a new node key, for the component that replaces that key. */
+  readonly keepFormerKey?: () => Promise<void>
   /** Which nodes may get work and data, and what the network has decided. */
   readonly trust: Trust
   /** The multiaddrs that the node is configured to listen on. */
@@ -124,6 +126,8 @@ export interface Workload extends DrainHooks, RenewalHook {
   drainOf?(node: NodeId): DrainState | undefined
   /** Returns the `work` of all running components. */
   work(): readonly string[]
+  /** Returns the `irreplaceable` of all components. */
+  irreplaceable?(): Promise<readonly string[]>
   /** Returns the `fullNodeWork` of all running components. */
   fullNodeWork(): readonly string[]
   /** Returns the `placer` of each component that runs or has records. */

@@ -64,7 +64,10 @@ const backups = defineComponent({
     },
     remedyOf: (error) => REMEDIES[codeOf(error)],
   },
-  loadSecret: async () => (await import('./secret.ts')).TARGET_SECRET,
+  loadSecret: async () => {
+    const { TARGET_SECRET, IDENTITY_SECRET } = await import('./secret.ts')
+    return [TARGET_SECRET, IDENTITY_SECRET]
+  },
   load: async () => (await import('./running.ts')).createBackups,
 })
 

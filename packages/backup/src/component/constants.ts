@@ -1,5 +1,7 @@
 /** The key prefix of all records about backups in the shared state. */
 export const BACKUPS_PREFIX = 'placement/backups/'
+/** The key prefix of the identities in backups. These records stay when backups are turned off. */
+export const IDENTITIES_PREFIX = 'config/backup-identities/'
 /** The name under which the identity and the shared state are backed up. */
 export const NETWORK_KEY = 'network.state'
 /** What the name of a volume follows in a repository. The names of VMs have no dot. */

@@ -3,6 +3,7 @@ import { isFullNode, ReconcileLoop } from '@mycelium/component'
 import { isSaveDue, isSince, isTestDue, lastDueAt, mayStandIn } from '../core/schedule.ts'
 import { NETWORK_KEY } from './constants.ts'
 import type { Context, Job } from './context.ts'
+import { assumeIdentity } from './identities.ts'
 import { beginRecovery, continueRecovery } from './recovery.ts'
 import { maintain } from './run/maintain.ts'
 import { removeTestCopies, testAll } from './run/restore-test.ts'
@@ -32,6 +33,7 @@ export async function reconcile(context: Context): Promise<void> {
     if (!isFullNode(context)) return
     await beginRecovery(context, job)
     const { target, items } = store.cached
+    await assumeIdentity(context, target, job)
     const keys = target?.keys[membership.node]
     if (
       target === undefined ||

@@ -12,6 +12,7 @@ import type { Context, Job } from './context.ts'
 import { complete, create } from './create.ts'
 import { newTarget } from './handlers/target.ts'
 import { decodeHandover } from './handover.ts'
+import { closeFormerRepositories } from './identities.ts'
 import { keyOf, nameOf, parseManifest, type Subject } from './manifest.ts'
 import { restoreBackup } from './restore.ts'
 import { restoreImage } from './run/images.ts'
@@ -45,6 +46,7 @@ export async function beginRecovery(context: Context, job: Job): Promise<void> {
     recovery,
   })
   await store.replaceTarget(paused, job)
+  await closeFormerRepositories(context, job)
   await rm(path)
   logger.log('warn', 'recovery from backups has begun', { count: recovery.pending.length })
 }

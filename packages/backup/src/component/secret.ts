@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type SecretDeps, SharedSecret } from '@mycelium/component/records'
-import { BACKUPS_PREFIX } from './constants.ts'
-import type { Target } from './store.ts'
+import { publicKeyOf } from '@mycelium/identity'
+import { BACKUPS_PREFIX, IDENTITIES_PREFIX } from './constants.ts'
+import type { SavedIdentity, Target } from './store.ts'
 
 /** The name of the content that opens a repository. */
 export const REPOSITORY = 'backup-repository'
@@ -33,6 +34,26 @@ export const TARGET_SECRET: SharedSecret<Target> = new SharedSecret({
       isIn: ({ url }) => !/^(?:file|bridge):/.test(url),
       isSame: (one, other) =>
         loginIn(one) !== undefined && isDeepStrictEqual(loginIn(one), loginIn(other)),
+    },
+  },
+})
+
+/** The key of a node that has made a backup. Whoever can open that repository has it. */
+export const IDENTITY_SECRET: SharedSecret<SavedIdentity> = new SharedSecret({
+  records: IDENTITIES_PREFIX,
+  field: 'holders',
+  nameOf: ({ node }) => node,
+  owner: 'the node',
+  // A node that joins later never gets the key of a former repository.
+  usersOf: ({ revision }, fullNodes) => (revision === undefined ? [] : fullNodes),
+  contents: {
+    'node-key': {
+      title: 'the key of a node, which is in the backups',
+      fix:
+        'first give the backups a new repository or turn them off, and then run mycelium node ' +
+        'replace-key on NAME, or revoke it if it is gone. Replace other secrets after that',
+      isIn: ({ node }, { state }) => state?.isNodeRevoked(publicKeyOf(node)) !== true,
+      mustBeReplaced: true,
     },
   },
 })

@@ -4,7 +4,7 @@ import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/component/reco
 import type { AbortOptions } from '@mycelium/interface'
 import * as z from 'zod'
 import { settings, storeUsage } from './commands.ts'
-import { BACKUPS_PREFIX, NO_TARGET_FIX } from './constants.ts'
+import { BACKUPS_PREFIX, IDENTITIES_PREFIX, NO_TARGET_FIX } from './constants.ts'
 
 const TARGET = 'current'
 
@@ -33,6 +33,8 @@ const target = z.looseObject({
   /** The full node that runs the backups, unless it fails to. */
   node: nodeId,
   isPaused: z.boolean(),
+  /** True if each identity in the repository has its record. Earlier releases made none. */
+  areIdentitiesNoted: z.boolean().optional(),
   /** The last backups of things whose name another has taken. Retention leaves them alone. */
   keptIds: z.array(z.string()).optional(),
   /**
@@ -76,11 +78,22 @@ const item = z.looseObject({
 /** The latest outcomes for one project, VM or volume, or for the network's own state. */
 export type Item = z.output<typeof item>
 
+const savedIdentity = z.looseObject({
+  node: nodeId,
+  /** That of the present target, if its repository has the identity. */
+  revision: z.string().optional(),
+})
+
+/** A node whose identity is in a backup. The record remembers who could open that. */
+export type SavedIdentity = z.output<typeof savedIdentity>
+
 export class BackupStore {
+  readonly identities: NamedStore<SavedIdentity>
   readonly #targets: NamedStore<Target>
   readonly #items: NamedStore<Item>
 
   constructor(deps: SignedRecordStoreDeps) {
+    this.identities = new NamedStore(deps, IDENTITIES_PREFIX, savedIdentity)
     this.#targets = new NamedStore(deps, `${BACKUPS_PREFIX}target/`, target)
     this.#items = new NamedStore(deps, `${BACKUPS_PREFIX}items/`, item)
   }

@@ -54,6 +54,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   readonly workload: Workload = {
     takesWork: () => (this.promotions?.takesWork() ?? true) && !isDrained(this.maintenance?.own),
     drainOf: (node) => this.maintenance?.drainOf(node),
+    irreplaceable: () => this.irreplaceable(),
     beforeLeaving: (departure, options) =>
       this.#askAll(options, async (one) => await one.beforeLeaving?.(departure, options)),
     drain: async (departure, options) => {
@@ -313,8 +314,8 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     return (await Promise.all(asked)).flat()
   }
 
-  declaredSecrets(): Promise<SharedSecret[]> {
-    return Promise.all(this.#slots.flatMap((slot) => slot.secret ?? []))
+  async declaredSecrets(): Promise<SharedSecret[]> {
+    return (await Promise.all(this.#slots.flatMap((slot) => slot.secret ?? []))).flat()
   }
 
   declaredNamespaced(): Promise<NamespacedRecords[]> {

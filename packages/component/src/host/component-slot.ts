@@ -43,7 +43,7 @@ export class ComponentSlot {
   readonly #deps: SlotDeps
   #run = new AbortController()
   #create: CreateComponent | undefined
-  #secret: Promise<SharedSecret> | undefined
+  #secret: Promise<SharedSecret | readonly SharedSecret[]> | undefined
   #namespaced: Promise<NamespacedRecords> | undefined
   #started: Promise<RunningComponent> | undefined
   #ended: Promise<void> = Promise.resolve()
@@ -58,8 +58,8 @@ export class ComponentSlot {
     return this.#deps.isFromNetwork ?? false
   }
 
-  /** The secret that it declares, whether or not it runs. */
-  get secret(): Promise<SharedSecret> | undefined {
+  /** The secrets that it declares, whether or not it runs. */
+  get secret(): Promise<SharedSecret | readonly SharedSecret[]> | undefined {
     return (this.#secret ??= this.component.loadSecret?.())
   }
 

@@ -4,7 +4,13 @@
  */
 import { type Membership, publicKeyOf } from '@mycelium/identity'
 import type { KnownSecret } from '../core/known-secrets.ts'
-import { keyHolders, openSharedKey, type SealedCopies, shareKey } from './shared-key.ts'
+import {
+  keyHolders,
+  openSharedKey,
+  type SealedCopies,
+  type SharedKey,
+  shareKey,
+} from './shared-key.ts'
 
 /** The most former holders that an entry remembers for one content, so that its record fits. */
 const FORMER_HOLDERS_MAX = 64
@@ -16,7 +22,7 @@ export interface SecretContent<Entry = never> {
   /** The command that replaces it, or else what to do. `NAME` stands for the entry's name. */
   readonly fix: string
   /** @default every entry with a sealed secret has it */
-  isIn?(entry: Entry): boolean
+  isIn?(entry: Entry, membership: Membership): boolean
   /**
    * Returns true if two secrets have the same value for it.
    * @default they are equal
@@ -39,8 +45,11 @@ export interface SecretSpec<Entry> {
   readonly field: string
   /** The object in the entry that has those fields, if it is not the entry itself. */
   readonly within?: string
-  /** Returns the text that the copies are bound to. Stored copies open only with the same text. */
-  purposeOf(entry: Entry): string
+  /**
+   * Returns the text that the copies are bound to. Stored copies open only with the same text.
+   * Without it, the secret is kept elsewhere. The copies are then empty, and only say who has it.
+   */
+  purposeOf?(entry: Entry): string
   /** Returns the name of an entry, if a network can have several. */
   nameOf?(entry: Entry): string
   /** What has the secret, for errors: `the share`. */
@@ -79,19 +88,25 @@ export class SharedSecret<Entry extends object = object> {
     this.spec = spec
   }
 
+  /** Returns the text that the copies are bound to. */
+  purposeOf(entry: Entry): string {
+    return this.spec.purposeOf?.(entry) ?? ''
+  }
+
   /** Returns the nodes that have a copy. */
   holdersOf(entry: Entry): string[] {
     return Object.keys(this.#copiesOf(entry))
   }
 
+  /** Returns true if this node can give others a copy. */
   isHeld({ membership }: Pick<SecretDeps, 'membership'>, entry: Entry): boolean {
-    return membership.node in this.#copiesOf(entry)
+    return this.spec.purposeOf === undefined || membership.node in this.#copiesOf(entry)
   }
 
   /** @throws {NotReadyError} `ERR_NODE_NOT_READY`: it has not been sealed for this node yet */
   open({ membership, seed }: SecretDeps, entry: Entry): Buffer {
     const { spec } = this
-    const key = { purpose: spec.purposeOf(entry), copies: this.#copiesOf(entry) }
+    const key = this.#keyOf(entry)
     const owner = spec.nameOf ? `${spec.owner} ${spec.nameOf(entry)}` : spec.owner
     return Buffer.from(openSharedKey(key, { self: membership.node, seed }, owner))
   }
@@ -99,13 +114,13 @@ export class SharedSecret<Entry extends object = object> {
   /** Returns the entry with this secret in place of any that it has. */
   seal(deps: SecretDeps, entry: Entry, secret: Uint8Array, init: SealInit<Entry> = {}): Entry {
     const { previous, replaced = [], holders = this.#withUsers(deps, entry, {}) } = init
-    const copies = shareKey(secret, { purpose: this.spec.purposeOf(entry), copies: {} }, holders)
+    const copies = shareKey(secret, { ...this.#keyOf(entry), copies: {} }, holders)
     const before = previous && this.isHeld(deps, previous) ? this.open(deps, previous) : undefined
     return this.#with(deps, entry, copies, (name, { isSame = areEqual }) => {
       if (previous === undefined || replaced.includes(name)) return []
       // A secret that this node cannot open may be the same.
       const isKept = before === undefined || isSame(before, Buffer.from(secret))
-      return isKept ? this.#knowersOf(previous, name) : []
+      return isKept ? this.knowersOf(previous, name) : []
     })
   }
 
@@ -114,10 +129,12 @@ export class SharedSecret<Entry extends object = object> {
    * @throws as {@link open} does, if a node needs a copy
    */
   share(deps: SecretDeps, entry: Entry, holders: readonly string[]): Entry {
-    const key = { purpose: this.spec.purposeOf(entry), copies: this.#copiesOf(entry) }
+    const key = this.#keyOf(entry)
     const isNeeded = holders.some((node) => !(node in key.copies))
-    const copies = shareKey(isNeeded ? this.open(deps, entry) : Buffer.alloc(0), key, holders)
-    return this.#with(deps, entry, copies, (name) => this.#knowersOf(entry, name))
+    const copies = this.spec.purposeOf
+      ? shareKey(isNeeded ? this.open(deps, entry) : Buffer.alloc(0), key, holders)
+      : Object.fromEntries(holders.map((node) => [node, '']))
+    return this.#with(deps, entry, copies, (name) => this.knowersOf(entry, name))
   }
 
   /** Returns the nodes that should have a copy. Only revoked nodes lose theirs. */
@@ -129,8 +146,8 @@ export class SharedSecret<Entry extends object = object> {
   knownToRevoked({ membership }: Pick<SecretDeps, 'membership'>, entry: Entry): KnownSecret[] {
     const name = this.spec.nameOf?.(entry)
     return Object.entries(this.spec.contents).flatMap(([content, { title, fix, isIn }]) => {
-      const nodes = this.#knowersOf(entry, content).filter((node) => isRevoked(membership, node))
-      if (nodes.length === 0 || isIn?.(entry) === false) return []
+      const nodes = this.knowersOf(entry, content).filter((node) => isRevoked(membership, node))
+      if (nodes.length === 0 || isIn?.(entry, membership) === false) return []
       const id = name === undefined ? content : `${content}/${name}`
       const isAnyCompromised = nodes.some((node) => isCompromised(membership, node))
       return { id, content, name, title, fix, nodes, isCompromised: isAnyCompromised }
@@ -142,8 +159,32 @@ export class SharedSecret<Entry extends object = object> {
     const isMember = (node: string): boolean => !isRevoked(deps.membership, node)
     const copies = Object.entries(this.#copiesOf(entry)).filter(([node]) => isMember(node))
     return this.#with(deps, entry, Object.fromEntries(copies), (name) =>
-      this.#knowersOf(entry, name).filter((node) => isMember(node) || !contents.includes(name)),
+      this.knowersOf(entry, name).filter((node) => isMember(node) || !contents.includes(name)),
     )
+  }
+
+  /**
+   * Returns the entry in which this node takes the place of its own former id. That id is revoked,
+   * but its machine has not left, so it is no reason to replace the secret.
+   */
+  inherit(deps: SecretDeps, entry: Entry, former: string): Entry {
+    const knowersOf = (name: string): string[] => this.knowersOf(entry, name)
+    if (!Object.keys(this.spec.contents).flatMap(knowersOf).includes(former)) return entry
+    const { [former]: _, ...copies } = this.#copiesOf(entry)
+    return this.#with(deps, entry, copies, (name) => [
+      ...new Set(knowersOf(name).map((node) => (node === former ? deps.membership.node : node))),
+    ])
+  }
+
+  /** Returns the former and the present holders of a content. */
+  knowersOf(entry: Entry, content: string): string[] {
+    // SAFETY: only `#with` writes this field.
+    const former = this.#fieldsOf(entry)['formerHolders'] as FormerHolders | undefined
+    return [...new Set([...(former?.[content] ?? []), ...this.holdersOf(entry)])]
+  }
+
+  #keyOf(entry: Entry): SharedKey {
+    return { purpose: this.purposeOf(entry), copies: this.#copiesOf(entry) }
   }
 
   #withUsers(
@@ -166,13 +207,6 @@ export class SharedSecret<Entry extends object = object> {
   #copiesOf(entry: Entry): SealedCopies {
     // SAFETY: only `#with` and the stores of earlier releases have written this field.
     return (this.#fieldsOf(entry)[this.spec.field] ?? {}) as SealedCopies
-  }
-
-  /** Returns the former and the present holders of a content. */
-  #knowersOf(entry: Entry, content: string): string[] {
-    // SAFETY: only `#with` writes this field.
-    const former = this.#fieldsOf(entry)['formerHolders'] as FormerHolders | undefined
-    return [...new Set([...(former?.[content] ?? []), ...this.holdersOf(entry)])]
   }
 
   #with(

@@ -31,8 +31,16 @@ const SECRET = new SharedSecret<Safe>({
   },
 })
 
+const ALARM_PREFIX = 'config/alarms/'
+const ALARM = new SharedSecret({
+  records: ALARM_PREFIX,
+  field: 'holders',
+  owner: 'the alarm',
+  contents: { 'alarm-code': { title: 'the code of the alarm', fix: 'install another' } },
+})
+
 /** It has no code that runs, so all that happens to its records is the node's work. */
-const safes = defineComponent({ name: 'safes', loadSecret: async () => SECRET })
+const safes = defineComponent({ name: 'safes', loadSecret: async () => [SECRET, ALARM] })
 
 async function createNetwork(...nodes: TestNodeType[]) {
   const clock = createVirtualClock()
@@ -182,4 +190,33 @@ it('keeps the last copy, although its holder is revoked', async () => {
   await (await on(bob)).share('desk', bob)
   await revoke(bob)
   expect(Object.keys((await own.read('desk')).copies)).toEqual([bob.id])
+})
+
+it('names a secret that is kept elsewhere, if the node was a full one while it existed', async () => {
+  const { network, ann, bob, revoke, settle } = await createNetwork('full', 'full', 'full', 'light')
+  const context = await ann.contextWith<StateService>(['state'])
+  const alarms = new NamedStore(context, ALARM_PREFIX, z.looseObject({}))
+  await revoke(bob)
+  await alarms.replace('hall', () => ({}), {})
+  await settle()
+  await revoke(network.nodes[3]!)
+  expect(await knownOn(ann)).toEqual([])
+  await revoke(network.nodes[2]!)
+  expect(ann.problems()).toMatchObject([{ subject: 'alarm-code' }])
+  await ann.call('secrets.accept', { all: true })
+  await settle()
+  expect(ann.problems()).toEqual([])
+})
+
+it('counts a former id as the node that has inherited from it', async () => {
+  const { network, ann, bob, own, revoke } = await createNetwork('full', 'full', 'full')
+  const heir = network.nodes[2]!
+  await own.set('desk', '1')
+  await revoke(bob, 'compromised')
+  const context = await heir.contextWith<StateService>(['state'])
+  const inherited = (now: Safe | undefined) => SECRET.inherit(context, now!, bob.id)
+  await new NamedStore(context, PREFIX, schema).replace('desk', inherited, {})
+  expect(await knownOn(ann)).toEqual([])
+  await revoke(heir)
+  expect(await knownOn(ann)).toEqual(['safe-code/desk'])
 })

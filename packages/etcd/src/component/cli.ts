@@ -8,6 +8,7 @@ import {
   type NodeOptions,
   pathsOf,
   plainCommands,
+  yesOption,
 } from '@mycelium/component/cli'
 import { ETCD_COMMANDS } from './commands.ts'
 
@@ -41,6 +42,15 @@ export const addEtcd: AddCommand = (program, act) => {
     arguments: { name: ['<name>', 'client name'] },
     value: (_, input) => input,
     sentence: (_, { name }) => `${name} is revoked.`,
+  })
+  add<'etcd.reset', { readonly yes?: true }>('etcd.reset', {
+    options: [yesOption('confirm that all clients lose their access')],
+    input: ({ yes }) => {
+      if (yes) return {}
+      throw new UsageError('this revokes all etcd clients: confirm it with --yes')
+    },
+    sentence: () =>
+      'All clients are revoked. Restart the nodes that serve the etcd API, for the new CA.',
   })
 }
 

@@ -46,4 +46,14 @@ export const ETCD_COMMANDS = {
     input: client,
     output: nothing,
   },
+  'etcd.reset': {
+    summary: "Replace the etcd API's CA, and revoke all clients",
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    auditedFields: [],
+    silenceMs: 60_000,
+    input: nothing,
+    output: nothing,
+  },
 } as const satisfies CommandSpecs

@@ -22,5 +22,6 @@ export const etcdComponent: Component = defineComponent({
   },
   commands: ETCD_COMMANDS,
   cli: addEtcd,
+  loadSecret: async () => (await import('./secret.ts')).AUTHORITY_SECRET,
   load: async () => (await import('./running.ts')).createEtcd,
 })

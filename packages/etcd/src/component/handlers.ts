@@ -25,5 +25,9 @@ export function etcdHandlers(
       await ask(() => clients.revoke(name))
       return {}
     },
+    'etcd.reset': async () => {
+      await ask(() => clients.reset())
+      return {}
+    },
   }
 }

@@ -1,7 +1,7 @@
 import type { Providing } from '@mycelium/component'
 import { Clients } from './clients.ts'
 import type { ETCD_COMMANDS } from './commands.ts'
-import { type EtcdContext, SPACES } from './context.ts'
+import { type EtcdContext } from './context.ts'
 import type { EtcdOfNode } from './for-kubernetes.ts'
 import { etcdHandlers } from './handlers.ts'
 import { NodeKubernetesStore } from './kubernetes-store.ts'
@@ -12,7 +12,7 @@ export function createEtcd(
   context: EtcdContext,
   { etcdListen, etcdNames: names }: EtcdConfig,
 ): Providing<typeof ETCD_COMMANDS, EtcdOfNode> {
-  const clients = new Clients(context.keySpace(SPACES.clients))
+  const clients = new Clients(context)
   const address = addressOf(etcdListen)
   const server = address && new UsersServer(context, clients, { ...address, names })
   const kubernetesStore = new NodeKubernetesStore(context)

@@ -73,6 +73,8 @@ export class UsersServer implements AsyncDisposable {
     checkFullNode(context)
     const authority = await this.#clients.authority()
     await this.#readClients()
+    // Earlier releases have admitted clients without it.
+    await this.#clients.noteHolders()
     const addresses = addressesOf(host)
     const own = [...names, ...addresses, '127.0.0.1', '::1', 'localhost', hostname()]
     const hosts = [...new Set(own)].filter((one) => /^[\w.:-]+$/.test(one))

@@ -16,5 +16,6 @@ export const kubernetesComponent: Component = defineComponent({
   commands: KUBERNETES_COMMANDS,
   cli: addKubernetes,
   loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
+  loadSecret: async () => (await import('./secret.ts')).CLUSTER_SECRET,
   load: async () => (await import('./running.ts')).createKubernetes,
 })

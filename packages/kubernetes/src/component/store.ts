@@ -2,13 +2,12 @@ import { ConflictError, nodeId } from '@mycelium/component'
 import { jsonCodec, SignedRecordStore } from '@mycelium/component/records'
 import type { AbortOptions } from '@mycelium/interface'
 import type { Mirror } from '@mycelium/interface/mirror'
-import { CONFIG_PREFIX } from '@mycelium/spores'
 import * as z from 'zod'
 import type { Machine, Roster } from '../core/roster.ts'
 import { distribution, role } from './commands.ts'
 import type { Context } from './context.ts'
+import { ROSTER_KEY } from './secret.ts'
 
-const KEY = `${CONFIG_PREFIX}kubernetes`
 /** Many attempts are allowed, because machines that are enabled together contend for one record. */
 const ATTEMPTS_MAX = 64
 
@@ -30,10 +29,10 @@ export class RosterStore implements AsyncDisposable {
   constructor(context: Context) {
     const codec = jsonCodec<Roster>(schema)
     this.#records = new SignedRecordStore(context, { codec, attemptsMax: ATTEMPTS_MAX })
-    this.#mirror = this.#records.follow({ key: KEY }, ({ isUnreadable }) => {
+    this.#mirror = this.#records.follow({ key: ROSTER_KEY }, ({ isUnreadable }) => {
       // The last readable roster stays in effect, so that the cluster keeps its machines.
       if (isUnreadable) return
-      this.known = this.#records.cached.get(KEY)?.value
+      this.known = this.#records.cached.get(ROSTER_KEY)?.value
       this.changes.dispatchEvent(new Event('change'))
     })
   }
@@ -44,7 +43,7 @@ export class RosterStore implements AsyncDisposable {
 
   /** Reads the current roster from the shared state. */
   async read(options: AbortOptions): Promise<Roster | undefined> {
-    return (await this.#records.read(KEY, options))?.value
+    return (await this.#records.read(ROSTER_KEY, options))?.value
   }
 
   /**
@@ -61,7 +60,7 @@ export class RosterStore implements AsyncDisposable {
       if (typeof value === 'string') throw new ConflictError(value)
       return { value }
     }
-    return (await this.#records.update<After>(KEY, decide, options)).value
+    return (await this.#records.update<After>(ROSTER_KEY, decide, options)).value
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

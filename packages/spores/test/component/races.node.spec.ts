@@ -69,7 +69,7 @@ it('runs a witness race test only for authorities, and touches only its files', 
 
 it("does not use one witness's credentials at another", async () => {
   const { ask, open, node } = await racer()
-  const purpose = WITNESS_LOGIN.spec.purposeOf({ url: `${open.url}/other` })
+  const purpose = WITNESS_LOGIN.purposeOf({ url: `${open.url}/other` })
   const sealed = shareKey(Buffer.from('me\nmade-up'), { purpose, copies: {} }, [node])[node]
   expect(await ask('1', { ...open, sealed })).toContain('for another node or purpose')
 })

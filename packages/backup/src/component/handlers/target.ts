@@ -10,6 +10,7 @@ import type { Input, Result } from '../commands.ts'
 import { NETWORK_KEY } from '../constants.ts'
 import type { Context, Job } from '../context.ts'
 import { readOverview } from '../describe.ts'
+import { assumeIdentity, closeFormerRepositories } from '../identities.ts'
 import { hasDisk, parseManifest } from '../manifest.ts'
 import { withRunLock } from '../run/run.ts'
 import { removeBackupSnapshots } from '../run/save.ts'
@@ -47,6 +48,7 @@ export async function setTarget(
     isGenerated,
     mayCreate: !known || !!given,
   })
+  await assumeIdentity(context, before, job)
   await store.replaceTarget((now) => {
     const fresh = newTarget(context, opened, now)
     const kept = now?.url === url && !isNew ? now : fresh
@@ -67,6 +69,7 @@ export async function setTarget(
     const replaced = isNew && !isOldPassphrase ? [REPOSITORY] : []
     return {
       ...sealAccess(context, kept, opened, { previous: now, replaced }),
+      ...(isNew && { areIdentitiesNoted: true }),
       node: fresh.node,
       at,
       timeZone,
@@ -74,6 +77,7 @@ export async function setTarget(
       keep: { days, weeks, months },
     }
   }, job)
+  await closeFormerRepositories(context, job)
   const notes = await warningsOf(context, address, opened)
   return { overview: await readOverview(context, job), notes, ...(isGenerated && { passphrase }) }
 }
@@ -107,12 +111,13 @@ export async function pause(
 
 export async function turnOff(context: Context, job: Job): Promise<Result<'backup.off'>> {
   const { store } = context
-  await store.changeTarget(() => ({ isPaused: true }), job)
+  await assumeIdentity(context, await store.changeTarget(() => ({ isPaused: true }), job), job)
   await withRunLock(context, job, async (_, held) => {
     for (const subject of (await listSubjects(context, held)).filter(hasDisk))
       await removeBackupSnapshots(context, subject)
     await store.removeItemsExcept([], held)
     await store.replaceTarget(() => undefined, held)
+    await closeFormerRepositories(context, held)
   })
   return {}
 }

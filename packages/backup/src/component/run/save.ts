@@ -9,6 +9,7 @@ import type { ByteRange } from '../../types.ts'
 import { NETWORK_KEY } from '../constants.ts'
 import type { Context } from '../context.ts'
 import { FINDINGS } from '../findings.ts'
+import { noteIdentity } from '../identities.ts'
 import { hasDisk, idOf, keyOf, type Manifest, nameOf, type Subject } from '../manifest.ts'
 import { reportProgress } from '../progress.ts'
 import { isExposed } from '../secret.ts'
@@ -156,6 +157,7 @@ async function saveNetwork(run: Run, subjects: Subject[]): Promise<Saved> {
   for (const one of subjects)
     if (one.kind !== 'volume' && !hasDisk(one)) await saveImage(run, one.vm)
   const state = Buffer.from((await call('kv.backup', {}, run)).backup, 'base64')
+  await noteIdentity(context, { target: run.target, node: membership.node }, run)
   const passphrase = randomBytes(32).toString('base64')
   const { backup } = await call('identity.backup', { passphrase }, run)
   const { values } = await call('config.show', {}, run)

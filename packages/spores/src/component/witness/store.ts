@@ -64,7 +64,7 @@ export function openLogin(
   seed: Uint8Array,
 ): PlaceLogin | undefined {
   if (sealed === undefined) return undefined
-  const secret = openKeyCopy(sealed, { seed, purpose: WITNESS_LOGIN.spec.purposeOf({ url }) })
+  const secret = openKeyCopy(sealed, { seed, purpose: WITNESS_LOGIN.purposeOf({ url }) })
   const [user = '', password = ''] = Buffer.from(secret).toString().split('\n')
   return { user, password }
 }
