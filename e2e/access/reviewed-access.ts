@@ -59,7 +59,8 @@ const REVIEWED = {
     upgrades.apply upgrades.finish upgrades.pause upgrades.resume upgrades.skip upgrades.undo
     upgrades.renew
     vm.change vm.verify volume.accept-loss volume.attach volume.change volume.create volume.delete
-    volume.detach volume.resize volume.scrub volume.change-engine ceph.add ceph.remove`,
+    volume.detach volume.resize volume.scrub volume.change-engine ceph.add ceph.remove
+    etcd.reset node.replace-key`,
 }
 
 export type Level = keyof typeof REVIEWED

@@ -39,3 +39,4 @@ export {
   namespaceStore,
   refuseUnknownNamespace,
 } from './records/namespaces.ts'
+export { SecretStore } from './secrets/store.ts'

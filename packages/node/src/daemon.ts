@@ -53,7 +53,7 @@ import type { Executor } from './handlers.ts'
 import { JoinCodes } from './join-codes.ts'
 import { configuredPeers, createMeshControl, fabricOfComponents } from './mesh-access.ts'
 import { NetworkComponents } from './network-components.ts'
-import { type NodeParts, offlineContextOf, openNodeParts } from './node-parts.ts'
+import { keepFormerKey, type NodeParts, offlineContextOf, openNodeParts } from './node-parts.ts'
 import type { LoadedConfig } from './read-config.ts'
 import { DaemonReleases } from './releases/daemon-releases.ts'
 import { scoresBy } from './trust-scores.ts'
@@ -324,6 +324,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       releases,
       loader: this.network,
       auditRefusal: (...args) => parts.refusals.append(...args),
+      keepFormerKey: () => keepFormerKey(parts),
       declaredSecrets: () => host.declaredSecrets(),
       declaredNamespaced: () => host.declaredNamespaced(),
       trust: host.trust,

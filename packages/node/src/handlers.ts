@@ -29,7 +29,7 @@ import type { Composition } from './composition.ts'
 import { type EffectiveConfig, valuesOf } from './config.ts'
 import type { LeveledLogger } from './logger.ts'
 import { removeLedger } from './network-settings.ts'
-import { type NodeParts, offlineContextOf, rotateNodeKey } from './node-parts.ts'
+import { keepFormerKey, type NodeParts, offlineContextOf } from './node-parts.ts'
 
 /**
  * The environment in which commands run: a daemon, or a process that opened the node for one
@@ -182,7 +182,8 @@ export const NODE_HANDLERS: NodeHandlers = {
     const { membership } = executor.parts
     if (what === 'node-key') {
       if (!force) await refuseLoss(executor)
-      const nextNode = await rotateNodeKey(executor.parts)
+      await keepFormerKey(executor.parts)
+      const nextNode = await membership.rotateNodeKey()
       return { ...identityOf(executor), nextNode }
     }
     if (what === 'certificate') await membership.renew()

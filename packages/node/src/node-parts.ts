@@ -26,11 +26,12 @@ import {
   type Membership,
   type MembershipDeps,
   openKeyFile,
+  recoveryOf,
   type SecurityMonitor,
   type Signer,
   type TrustSource,
 } from '@mycelium/identity'
-import type { Clock, Logger, NodeId } from '@mycelium/interface'
+import type { Clock, Logger } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { openOrReplaceAudit } from './audit-folder.ts'
 import type { EffectiveConfig } from './config.ts'
@@ -146,13 +147,14 @@ export function offlineContextOf(
 }
 
 /**
- * Rotates the node key, effective the next time the node is opened. The old key is kept until then,
- * because it has to sign the audit log over to the new key.
+ * Keeps the node key until the node is next opened. Call it before the key is replaced, because the
+ * old key has to sign the audit log over to the new one.
  */
-export async function rotateNodeKey({ paths, store, membership }: NodeParts): Promise<NodeId> {
+export async function keepFormerKey({ paths, store, membership }: NodeParts): Promise<void> {
+  // The store no longer has the key that signs the log.
+  if (recoveryOf(membership).hasNextKey()) return
   const key = await store.read('node-key')
   if (key) await writeStateFile(join(paths.dataFolder, FORMER_KEY), key)
-  return await membership.rotateNodeKey()
 }
 
 /** Throws if a member lacks its key or genesis. A new key would not match its certificate. */

@@ -2,6 +2,7 @@
 import type { Component } from '@mycelium/component'
 import { machinesComponent } from './machines/component.ts'
 import { networkComponentsComponent } from './network-components/component.ts'
+import { nodeKeyComponent } from './node-key/component.ts'
 import { placementComponent } from './placement/component.ts'
 import { settingsComponent } from './settings/component.ts'
 import { upgradesComponent } from './upgrades/component.ts'
@@ -16,6 +17,7 @@ export { UPGRADE_COMMANDS } from './upgrades/commands.ts'
 export const managementComponents: readonly Component[] = [
   machinesComponent,
   networkComponentsComponent,
+  nodeKeyComponent,
   placementComponent,
   settingsComponent,
   upgradesComponent,

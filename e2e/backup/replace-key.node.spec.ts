@@ -1,0 +1,113 @@
+import { cpSync, mkdirSync, rmSync } from 'node:fs'
+import type { NodeStatus } from '@mycelium/component'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { BUNDLE } from '../../packages/node/test/bundle.ts'
+import { must, mycelium, Place } from '../../packages/node/test/commands-kit.ts'
+import { Machine, PATIENCE, TEST_MS_MAX } from '../../packages/node/test/volumes-kit.ts'
+
+vi.setConfig({ testTimeout: TEST_MS_MAX })
+
+const run = (machine: Machine, words: string) => must(...words.split(' '), ...machine.at)
+const refusal = async (machine: Machine, words: string): Promise<string> =>
+  (await mycelium(...words.split(' '), ...machine.at)).stderr
+const eventually = (check: () => Promise<unknown>) => vi.waitFor(check, PATIENCE)
+
+async function knownOn(machine: Machine): Promise<string[]> {
+  const { secrets } = JSON.parse(await run(machine, 'secrets -o json')) as {
+    secrets: { id: string }[]
+  }
+  return secrets.map(({ id }) => id).sort()
+}
+
+async function statusOf(machine: Machine): Promise<NodeStatus> {
+  return JSON.parse((await mycelium('status', '-o', 'json', ...machine.at)).stdout) as NodeStatus
+}
+
+async function untilFullNodesAre(asked: Machine, machines: readonly Machine[]): Promise<void> {
+  await eventually(async () => {
+    const full = (await statusOf(asked)).members.filter(({ isAuthority }) => isAuthority)
+    expect(full.map(({ node }) => node).sort()).toEqual(machines.map(({ node }) => node).sort())
+  })
+}
+
+it('after a theft, names the key in the backups until it is replaced, and keeps all else', async () => {
+  const [, program = ''] = process.argv
+  process.argv[1] = BUNDLE // A daemon starts its backup worker as this program.
+  onTestFinished(() => void (process.argv[1] = program))
+  await using place = new Place()
+  const [ann, bob, cat] = ['ann', 'bob', 'cat'].map((name) => new Machine(place, name)) as [
+    Machine,
+    Machine,
+    Machine,
+  ]
+  const [first, second] = [place.path('first'), place.path('second')]
+  for (const folder of [first, second]) mkdirSync(folder)
+  await ann.found()
+  await bob.join(ann)
+  await run(ann, `backup to ${first}`)
+  await run(ann, 'backup run')
+  await run(ann, `etcd admit app ${place.path('app')}`)
+  await run(ann, 'node set ann --label ssd')
+  await ann.ask('volume.create', { name: 'data', sizeBytes: 2 ** 20, encrypt: true })
+  await ann.untilHealthyOn('data', [ann, bob])
+  await ann.use('data', 'write -P 7 0 4k')
+  await bob.stop()
+  expect(await run(ann, 'revoke bob --reason compromised')).toContain('replace-key on ann')
+  const former = ann.node
+  expect(await knownOn(ann)).toEqual([
+    'backup-repository',
+    'etcd-ca',
+    `node-key/${former}`,
+    'volume-key/data',
+  ])
+  expect(await refusal(ann, 'secrets accept node-key')).toContain('cannot be accepted')
+  await run(ann, `backup to ${second}`)
+  await run(ann, 'backup run')
+  await run(ann, 'etcd reset --yes')
+  await run(ann, 'secrets accept volume-key')
+  expect(await refusal(ann, 'node replace-key')).toContain('no other full node')
+
+  await cat.join(ann)
+  await ann.untilHealthyOn('data', [ann, cat])
+  await eventually(() => run(cat, 'backup run'))
+  expect(await knownOn(ann)).toEqual([`node-key/${former}`])
+  expect(await refusal(ann, 'node replace-key')).toContain('drain ann --for-good')
+  await run(ann, 'drain ann --for-good --accept replica')
+  await eventually(() => run(ann, 'node replace-key'))
+  expect(await refusal(ann, 'node replace-key')).toContain('has a new key already')
+  await ann.stop()
+  await ann.start()
+
+  expect(ann.node).not.toBe(former)
+  await untilFullNodesAre(cat, [ann, cat])
+  await eventually(async () => expect(await run(cat, 'nodes')).toMatch(/^ann .*ssd/m))
+  await eventually(async () => expect(await knownOn(cat)).toEqual([]))
+  await ann.untilHealthyOn('data', [ann, cat])
+  await eventually(() => ann.use('data', 'read -P 7 0 4k'))
+  await eventually(() => run(ann, 'backup run'))
+  await run(ann, 'audit verify')
+  await eventually(async () => expect((await statusOf(cat)).warnings ?? []).toEqual([]))
+})
+
+it('revokes the new key if the power fails before that is stored', async () => {
+  await using place = new Place()
+  const [ann, bob] = [new Machine(place, 'ann'), new Machine(place, 'bob')]
+  await ann.found()
+  await bob.join(ann)
+  await eventually(() => run(bob, 'drain bob --for-good'))
+  const files = ['node-key', 'certificate'].map((name) => place.path(`bob/identity/${name}`))
+  for (const [at, file] of files.entries()) cpSync(file, place.path(`kept-${at}`))
+  await eventually(() => run(bob, 'node replace-key'))
+  const { node } = bob
+  await bob.stop()
+  for (const [at, file] of files.entries()) {
+    rmSync(file)
+    cpSync(place.path(`kept-${at}`), file)
+  }
+  await bob.start()
+  expect(bob.node).toBe(node)
+  await eventually(() => run(bob, 'node replace-key'))
+  await bob.stop()
+  await bob.start()
+  await untilFullNodesAre(ann, [ann, bob])
+})

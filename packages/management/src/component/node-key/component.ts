@@ -1,0 +1,17 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
+import { addReplaceKey } from './cli.ts'
+import { NODE_KEY_COMMANDS } from './commands.ts'
+import { NODE_KEY, REPLACEMENT_FILE } from './constants.ts'
+
+/** The component that gives a full node a new key, and revokes the old one at the next start. */
+export const nodeKeyComponent: Component = defineComponent({
+  name: NODE_KEY,
+  needs: [STATE_SERVICE],
+  isWantedAtStart: (_, { dataFolder }) =>
+    existsSync(join(dataFolder, 'components', NODE_KEY, REPLACEMENT_FILE)),
+  commands: NODE_KEY_COMMANDS,
+  cli: addReplaceKey,
+  load: async () => (await import('./running.ts')).createNodeKey,
+})

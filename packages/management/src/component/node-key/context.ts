@@ -1,0 +1,3 @@
+import type { NodeContext, StateService } from '@mycelium/component'
+
+export type Context = NodeContext & StateService

@@ -1,0 +1,11 @@
+import { defineFindings } from '@mycelium/component'
+import { RESTART } from './constants.ts'
+
+export const FINDINGS = defineFindings({
+  'key-not-replaced': {
+    scope: 'machine',
+    severity: 'warning',
+    message: 'it still runs with the key that is being replaced',
+    fix: `on that machine, ${RESTART}`,
+  },
+})

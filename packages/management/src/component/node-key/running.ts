@@ -1,0 +1,47 @@
+import { ReconcileLoop, type RunningComponent } from '@mycelium/component'
+import { recoveryOf } from '@mycelium/identity'
+import { Serial } from '@mycelium/interface/serial'
+import type { NODE_KEY_COMMANDS } from './commands.ts'
+import type { Context } from './context.ts'
+import { FINDINGS } from './findings.ts'
+import { replaceKey } from './handlers.ts'
+import { completeReplacement } from './reconciler.ts'
+import { readReplacement } from './store.ts'
+
+/** The pause after a failed step. A node that has just started may not reach a majority yet. */
+const RETRY_MS = 2_000
+
+export function createNodeKey(context: Context): RunningComponent<typeof NODE_KEY_COMMANDS> {
+  const recovery = recoveryOf(context.membership)
+  const stopped = new AbortController()
+  const { signal } = stopped
+  const init = { name: 'node key', signal, intervalMs: () => Infinity, retryMs: RETRY_MS }
+  const loop = new ReconcileLoop(context, init)
+  // A replacement that the command is still making looks like an interrupted one.
+  const serial = new Serial()
+  let isComplete = false
+  let running: Promise<void> | undefined
+  const reconcile = async (): Promise<void> => {
+    isComplete = false
+    if (recovery.hasNextKey()) return
+    const replacement = await readReplacement(context)
+    if (replacement) await completeReplacement(context, replacement, { signal })
+    isComplete = true
+  }
+  return {
+    start: () => {
+      running = loop.run(() => serial.run(reconcile))
+    },
+    handlers: {
+      'node.replace-key': async (_, options) => ({
+        nextNode: await serial.run(() => replaceKey(context, options)).finally(() => loop.wake()),
+      }),
+    },
+    isBusy: () => !isComplete,
+    findings: () => (recovery.hasNextKey() ? [FINDINGS['key-not-replaced']()] : []),
+    [Symbol.asyncDispose]: async () => {
+      stopped.abort(new Error('the node stops'))
+      await running
+    },
+  }
+}
