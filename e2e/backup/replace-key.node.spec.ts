@@ -30,6 +30,16 @@ async function untilFullNodesAre(asked: Machine, machines: readonly Machine[]): 
   })
 }
 
+async function untilVotersAre(asked: Machine, machines: readonly Machine[]): Promise<void> {
+  await eventually(async () => {
+    const { members } = JSON.parse(await run(asked, 'members -o json')) as {
+      members: { node: string; role: string }[]
+    }
+    const voters = members.filter(({ role }) => role === 'voter').map(({ node }) => node)
+    expect(voters.sort()).toEqual(machines.map(({ node }) => node).sort())
+  })
+}
+
 it('after a theft, names the key in the backups until it is replaced, and keeps all else', async () => {
   const [, program = ''] = process.argv
   process.argv[1] = BUNDLE // A daemon starts its backup worker as this program.
@@ -89,11 +99,14 @@ it('after a theft, names the key in the backups until it is replaced, and keeps 
   await eventually(async () => expect((await statusOf(cat)).warnings ?? []).toEqual([]))
 })
 
-it('revokes the new key if the power fails before that is stored', async () => {
+it('revokes a new key that a power failure has lost, and regains its vote with the next', async () => {
   await using place = new Place()
   const [ann, bob] = [new Machine(place, 'ann'), new Machine(place, 'bob')]
   await ann.found()
   await bob.join(ann)
+  mkdirSync(place.path('witness'))
+  await run(ann, `witness add ${place.path('witness')}`)
+  await untilVotersAre(ann, [ann, bob])
   await eventually(() => run(bob, 'drain bob --for-good'))
   const files = ['node-key', 'certificate'].map((name) => place.path(`bob/identity/${name}`))
   for (const [at, file] of files.entries()) cpSync(file, place.path(`kept-${at}`))
@@ -110,4 +123,23 @@ it('revokes the new key if the power fails before that is stored', async () => {
   await bob.stop()
   await bob.start()
   await untilFullNodesAre(ann, [ann, bob])
+  await untilVotersAre(ann, [ann, bob])
+})
+
+it('tells a light node how to return if the old key had signed its certificate', async () => {
+  await using place = new Place()
+  const [ann, bob] = [new Machine(place, 'ann'), new Machine(place, 'bob')]
+  const rae = new Machine(place, 'rae')
+  await ann.found()
+  await bob.join(ann)
+  await rae.join(ann, '--type', 'light')
+  await eventually(() => run(ann, 'drain ann --for-good'))
+  await eventually(() => run(ann, 'node replace-key'))
+  await ann.stop()
+  await ann.start()
+  const warningsOfRae = async () => JSON.stringify((await statusOf(rae)).warnings ?? [])
+  await eventually(async () => expect(await warningsOfRae()).toMatch(/compromised node.*rejoin/))
+  const token = place.put('token', await run(ann, 'token create --type light'))
+  await run(rae, `rejoin --token-file ${token}`)
+  expect(await warningsOfRae()).not.toContain('compromised')
 })

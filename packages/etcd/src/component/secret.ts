@@ -13,7 +13,7 @@ export const AUTHORITY_SECRET: SharedSecret = new SharedSecret({
     'etcd-ca': {
       title: 'the CA of the etcd API',
       fix:
-        'mycelium etcd reset, restart the nodes that serve the API, ' +
+        'mycelium etcd reset --yes, restart the nodes that serve the API, ' +
         'and give each client new files from mycelium etcd admit',
     },
   },
