@@ -35,7 +35,7 @@ async function untilVotersAre(asked: Machine, machines: readonly Machine[]): Pro
     const { members } = JSON.parse(await run(asked, 'members -o json')) as {
       members: { node: string; role: string }[]
     }
-    const voters = members.filter(({ role }) => role === 'voter').map(({ node }) => node)
+    const voters = members.filter(({ role }) => role !== 'learner').map(({ node }) => node)
     expect(voters.sort()).toEqual(machines.map(({ node }) => node).sort())
   })
 }
