@@ -40,7 +40,7 @@ async function untilVotersAre(asked: Machine, machines: readonly Machine[]): Pro
   })
 }
 
-it('after a theft, names the key in the backups until it is replaced, and keeps all else', async () => {
+it('after a theft, names the key in the backups until it is replaced', async () => {
   const [, program = ''] = process.argv
   process.argv[1] = BUNDLE // A daemon starts its backup worker as this program.
   onTestFinished(() => void (process.argv[1] = program))
@@ -99,7 +99,7 @@ it('after a theft, names the key in the backups until it is replaced, and keeps 
   await eventually(async () => expect((await statusOf(cat)).warnings ?? []).toEqual([]))
 })
 
-it('revokes a new key that a power failure has lost, and regains its vote with the next', async () => {
+it('revokes a new key that a power failure has lost, and votes with the next', async () => {
   await using place = new Place()
   const [ann, bob] = [new Machine(place, 'ann'), new Machine(place, 'bob')]
   await ann.found()

@@ -8,7 +8,7 @@ import { announceLeave, askForCertificate } from './authority-requests.ts'
 import { gatherSignatures } from './co-signing.ts'
 import { createConnectionEncrypter } from './connection-encrypter.ts'
 import type { EncrypterComponents } from './connection-encrypter.ts'
-import { COMPATIBILITY_VERSION, KEY_BYTES, RENEWAL_RETRY_MS } from './constants.ts'
+import { COMPATIBILITY_VERSION, KEY_BYTES } from './constants.ts'
 import { signedBytes } from './core/envelope.ts'
 import { nodeIdOf, publicKeyOf } from './core/ids.ts'
 import type {
@@ -21,7 +21,6 @@ import type {
   TrustSource,
 } from './core/model.ts'
 import type { NetworkState } from './core/network-state.ts'
-import { canCertifyItselfInstead, isRenewalDue } from './core/renewal.ts'
 import { nodeRotationBody } from './core/transcript.ts'
 import type { PeerAddresses } from './core/welcome.ts'
 import { createSigner } from './crypto.ts'
@@ -55,6 +54,7 @@ import type {
 import type { MemberRecords, NetworkRecords } from './network-records.ts'
 import { networkStatusOf } from './network-status.ts'
 import type { NodeTypesDeps } from './node-types.ts'
+import { OwnRenewal } from './own-renewal.ts'
 import { MemberRecovery, type Recovery } from './recovery.ts'
 import { Sessions } from './sessions.ts'
 import { areEqual } from './wire.ts'
@@ -81,10 +81,9 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
   readonly #founding: Founding
   readonly #admission: Admission
   readonly #host: MemberHost
+  readonly #renewal: OwnRenewal
   #service: Libp2pMembershipService | undefined
-  #renewAt = 0
   #asked: Promise<void> | undefined
-  #recertifying: Promise<void> | undefined
 
   constructor(deps: MemberNodeDeps, init: MembershipInit) {
     super()
@@ -93,6 +92,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     this.#records = records
     this.#versions = init.versions ?? { min: COMPATIBILITY_VERSION, max: COMPATIBILITY_VERSION }
     this.#sessions = new Sessions(clock)
+    this.#renewal = new OwnRenewal({ records, clock, crypto, logger, renew: () => this.renew() })
     this.#founding = new Founding({ records, crypto, random })
     this.#authority = new Authority({
       records,
@@ -136,13 +136,17 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
         this.#service?.enforce(true)
         if (envelopes.length > 0) this.#service?.push(envelopes, from)
         this.#askForIsolationKeys()
-        this.#recertify()
+        this.#renewal.replaceInvalid()
       },
-      sweep: () => this.#sweep(),
+      sweep: () => {
+        this.#askForIsolationKeys()
+        this.#renewal.sweep()
+      },
     })
     // Members close their connections to this node before they could tell it of the revocation.
     this.addEventListener('member:refused', ({ detail: { reason, isByPeer } }) => {
-      if (isByPeer && reason === 'certificate-invalid') this.#recertify({ isRefused: true })
+      if (isByPeer && reason === 'certificate-invalid')
+        this.#renewal.replaceInvalid({ isRefused: true })
     })
   }
 
@@ -293,7 +297,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
         ? this.#authority.revokeNode(publicKeyOf(target.node), reason)
         : this.#authority.revokeCertificate(target.serial, reason),
     )
-    await this.#recertifying
+    await this.#renewal.replacing
   }
 
   async rotateNodeKey(): Promise<NodeId> {
@@ -339,8 +343,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     // An authority has changed this node's type meanwhile, which also gave it a new certificate.
     if (verdict.certificate.nodeType !== this.#member().own.nodeType) return
     await this.#records.setCertificate(envelope)
-    // Allow the next renewal at once, because the clock may be corrected at any moment.
-    if (!isRenewalDue(this.#member(), now)) this.#renewAt = 0
+    this.#renewal.renewed()
     void this.#present(verdict.certificate)
   }
 
@@ -367,7 +370,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#service?.stop()
-    await this.#recertifying
+    await this.#renewal.replacing
     await this.#serial.run(() => Promise.resolve())
     await this.#deps.store[Symbol.asyncDispose]()
   }
@@ -396,39 +399,6 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     const issued = await askForCertificate(this.#service, state, request)
     if (issued !== undefined || !this.#authority.isAuthority) return issued
     return this.#serial.run(() => this.#authority.replaceNode(own, key))
-  }
-
-  #sweep(): void {
-    const { member } = this.#records
-    const { clock } = this.#deps
-    if (member === undefined) return
-    this.#askForIsolationKeys()
-    this.#recertify()
-    if (clock.now() < this.#renewAt || !isRenewalDue(member, unixSecondsOf(clock))) return
-    this.#renewAt = clock.now() + RENEWAL_RETRY_MS
-    void this.#renewOrLog()
-  }
-
-  /**
-   * Replaces the certificate of an authority that signs alone, if its signer was compromised. Any
-   * other member needs a token, because a thief may have admitted it.
-   */
-  #recertify({ isRefused = false } = {}): void {
-    const { member } = this.#records
-    const { crypto, clock } = this.#deps
-    if (!member || this.#recertifying || !canCertifyItselfInstead(crypto, member)) return
-    const { state, certificate, own } = member
-    const verdict = state.checkCertificate(certificate, own.subject, unixSecondsOf(clock))
-    if (!isRefused && !('refused' in verdict && verdict.refused === 'certificate-invalid')) return
-    this.#recertifying = this.#renewOrLog().finally(() => {
-      this.#recertifying = undefined
-    })
-  }
-
-  #renewOrLog(): Promise<void> {
-    return this.renew().catch((error: unknown) => {
-      this.#deps.logger?.log('warn', 'certificate:not-renewed', { why: String(error) })
-    })
   }
 
   /** Fetches from other members any isolation key that a fact names and this node lacks. */

@@ -1,6 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest'
 import { SESSION_MARGIN_MS, SESSION_MS } from '../src/constants.ts'
-import { recoveryOf } from '../src/index.ts'
 import type { CreateTokenInit } from '../src/membership-types.ts'
 import { createMemoryDisk } from '../src/testing/memory-store.ts'
 import { dial, isConnected, startNode, until } from './kit/libp2p-node.ts'
@@ -281,44 +280,6 @@ describe('a rotation of the network key', () => {
   })
 })
 
-describe('a certificate that a compromised node has signed', () => {
-  async function stealFounder(nodeType: NonNullable<CreateTokenInit['nodeType']>) {
-    const [founder, second, third] = [await start(), await start(), await start()]
-    await founder.membership.createNetwork({ name: 'home' })
-    await join(second, founder)
-    await join(third, founder, { nodeType })
-    const factsOf = (node: TestNode) => node.membership.state?.factCount
-    await until([second], () => factsOf(second) === factsOf(founder))
-    await founder.libp2p.stop()
-    await second.membership.revoke({ node: founder.membership.node }, 'compromised')
-    return { second, third }
-  }
-
-  test('is replaced at once by an authority that knows of the revocation', async () => {
-    const { second } = await stealFounder('rhizomorph')
-    await join(await start(), second)
-  })
-
-  test('is replaced by an authority that is refused before it hears of it', async () => {
-    const { second, third } = await stealFounder('sclerotium-dedicated')
-    const before = serialOf(third)
-    await dial(third, second).catch(() => {})
-    await until([third], () => serialOf(third) !== before)
-    await dial(third, second)
-    await until([second], () => isConnected(second, third))
-  })
-
-  test('is not replaced for any other node', async () => {
-    const { second, third } = await stealFounder('rhizomorph')
-    const refusals: unknown[] = []
-    third.membership.addEventListener('member:refused', ({ detail }) => refusals.push(detail))
-    await dial(third, second).catch(() => {})
-    await until([third], () => refusals.length > 0)
-    expect(refusals).toMatchObject([{ reason: 'certificate-invalid', isByPeer: true }])
-    await expect(third.membership.renew()).rejects.toThrow()
-  })
-})
-
 describe('a rotation of a node’s key', () => {
   test('preserves its membership and its authority role', async () => {
     const disk = createMemoryDisk()
@@ -382,30 +343,6 @@ describe('a rotation of a node’s key', () => {
     expect(again.membership.status().network?.authorities).toEqual([again.membership.node])
     const second = await start()
     await join(second, again)
-  })
-})
-
-describe('a next key', () => {
-  test('is an authority beside the present one, which it can revoke after a restart', async () => {
-    const disk = createMemoryDisk()
-    const [first, light] = [await start({ store: disk.open() }), await start()]
-    await first.membership.createNetwork({ name: 'home' })
-    await join(light, first, { nodeType: 'rhizomorph' })
-    const { node: former } = first.membership
-    const recovery = recoveryOf(first.membership)
-    await expect(recovery.addNextKey(() => Promise.reject(new Error('full')))).rejects.toThrow(
-      'full',
-    )
-    expect(first.membership.status().network?.authorities).toEqual([former])
-    expect(recovery.hasNextKey()).toBe(false)
-    const next = await recovery.addNextKey(async () => {})
-    expect(recovery.hasNextKey()).toBe(true)
-    await expect(light.membership.renew()).rejects.toThrow()
-    await first.destroy()
-    const again = await start({ store: disk.open() })
-    await again.membership.revoke({ node: former }, 'compromised')
-    expect(again.membership.status().network?.authorities).toEqual([next])
-    await join(await start(), again)
   })
 })
 

@@ -192,7 +192,7 @@ it('keeps the last copy, although its holder is revoked', async () => {
   expect(Object.keys((await own.read('desk')).copies)).toEqual([bob.id])
 })
 
-it('names a secret that is kept elsewhere, if the node was a full one while it existed', async () => {
+it('names a secret that is kept elsewhere, if the node was full while it existed', async () => {
   const { network, ann, bob, revoke, settle } = await createNetwork('full', 'full', 'full', 'light')
   const context = await ann.contextWith<StateService>(['state'])
   const alarms = new NamedStore(context, ALARM_PREFIX, z.looseObject({}))

@@ -8,7 +8,9 @@ import { RosterStore } from '../../src/component/store.ts'
 const PATIENCE = { timeout: 20_000 }
 
 it('names the keys of a cluster that a revoked full node had, until it is erased', async () => {
-  const components = [defineComponent({ name: 'kubernetes', loadSecret: async () => CLUSTER_SECRET })]
+  const components = [
+    defineComponent({ name: 'kubernetes', loadSecret: async () => CLUSTER_SECRET }),
+  ]
   await using network = await createTestNetwork({}, { components, nodes: ['full', 'full'] })
   const [ann, bob] = network.nodes as [TestNode, TestNode]
   await using roster = new RosterStore(await ann.contextWith<Context>(['state']))
