@@ -68,10 +68,15 @@ export interface Component<
    */
   load?(): Promise<CreateComponent<Shape, Specs, Needs>>
   /**
-   * Imports the declaration of the secrets in its records. Every full node loads it, so it should
-   * import little else.
+   * Imports the declaration of the secrets in its records. Every full node loads it once there is
+   * such a record, so it should import little else.
    */
   loadSecret?(): Promise<SharedSecret | readonly SharedSecret[]>
+  /**
+   * The key prefixes of the records with its secrets.
+   * @default {@link records}
+   */
+  readonly secretRecords?: readonly string[]
   /**
    * Imports the declaration of its records that name a namespace. The node reads them by it without
    * running the component, so it should import little else.

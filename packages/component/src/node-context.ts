@@ -85,8 +85,13 @@ export interface NodeContext extends OfflineContext {
   readonly loader?: ComponentLoader
   /** Audits a refusal. Those of one caller are summed, so that it cannot flood the log. */
   readonly auditRefusal?: (caller: string, entry: AuditEntry) => void
-  /** Returns the secrets that the components of this node declare. */
-  readonly declaredSecrets?: () => Promise<readonly SharedSecret[]>
+  /**
+   * Loads the secrets that the components of this node declare.
+   * @param hasRecords - says whether any key has a prefix, to leave out what is not in use
+   */
+  readonly declaredSecrets?: (
+    hasRecords?: (prefix: string) => boolean,
+  ) => Promise<readonly SharedSecret[]>
   /** Returns the records with namespaces that the components declare, in their order. */
   readonly declaredNamespaced?: () => Promise<readonly NamespacedRecords[]>
   /** Prepares the audit log for a new node key, for the component that replaces that key. */

@@ -325,7 +325,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       loader: this.network,
       auditRefusal: (...args) => parts.refusals.append(...args),
       keepFormerKey: () => keepFormerKey(parts),
-      declaredSecrets: () => host.declaredSecrets(),
+      declaredSecrets: (...args) => host.declaredSecrets(...args),
       declaredNamespaced: () => host.declaredNamespaced(),
       trust: host.trust,
       workload: host.workload,

@@ -23,6 +23,7 @@ const DECLARATION = z.strictObject({
   loadNamespaced: callback,
   loadOffline: callback,
   loadSecret: callback,
+  secretRecords: z.array(z.string()).optional(),
   loadPeers: callback,
   isWantedAtStart: callback,
   dev: callback,

@@ -1,5 +1,5 @@
 import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
-import { ACCOUNTS_KEY } from '../constants.ts'
+import { ACCOUNTS_KEY, CA_KEY } from '../constants.ts'
 import { addAccess } from './cli.ts'
 import { ACCESS_COMMANDS } from './commands.ts'
 import { ACCESS_SERVICE } from './service.ts'
@@ -13,6 +13,7 @@ export const accessComponent: Component = defineComponent({
   settings: { shape: ACCESS_SHAPE, sharing: 'network' },
   commands: ACCESS_COMMANDS,
   cli: addAccess,
+  secretRecords: [CA_KEY],
   loadSecret: async () => (await import('./secret.ts')).CA_SECRET,
   loadNamespaced: async () => (await import('./namespaced.ts')).NAMESPACED_ACCOUNTS,
   load: async () => (await import('./running.ts')).createAccess,

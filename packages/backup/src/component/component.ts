@@ -18,7 +18,7 @@ import * as z from 'zod'
 import type { BridgeRecovery } from './bridge-target.ts'
 import { addBackupCommands } from './cli/commands.ts'
 import { BACKUP_COMMANDS } from './commands.ts'
-import { BACKUPS_PREFIX, RECOVERY_FILE } from './constants.ts'
+import { BACKUPS_PREFIX, IDENTITIES_PREFIX, RECOVERY_FILE } from './constants.ts'
 
 const REMEDIES: Readonly<Record<string, string>> = {
   ERR_BACKUP_DAMAGED: 'choose an older backup with --at, and run mycelium backup check',
@@ -64,6 +64,7 @@ const backups = defineComponent({
     },
     remedyOf: (error) => REMEDIES[codeOf(error)],
   },
+  secretRecords: [BACKUPS_PREFIX, IDENTITIES_PREFIX],
   loadSecret: async () => {
     const { TARGET_SECRET, IDENTITY_SECRET } = await import('./secret.ts')
     return [TARGET_SECRET, IDENTITY_SECRET]

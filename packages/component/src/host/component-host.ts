@@ -314,8 +314,8 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     return (await Promise.all(asked)).flat()
   }
 
-  async declaredSecrets(): Promise<SharedSecret[]> {
-    return (await Promise.all(this.#slots.flatMap((slot) => slot.secret ?? []))).flat()
+  async declaredSecrets(hasRecords?: (prefix: string) => boolean): Promise<SharedSecret[]> {
+    return (await Promise.all(this.#slots.map((slot) => slot.secrets(hasRecords)))).flat()
   }
 
   declaredNamespaced(): Promise<NamespacedRecords[]> {

@@ -58,9 +58,17 @@ export class ComponentSlot {
     return this.#deps.isFromNetwork ?? false
   }
 
-  /** The secrets that it declares, whether or not it runs. */
-  get secret(): Promise<SharedSecret | readonly SharedSecret[]> | undefined {
-    return (this.#secret ??= this.component.loadSecret?.())
+  /** Loads the secrets that it declares, whether or not it runs, unless none can be in use. */
+  async secrets(hasRecords: (prefix: string) => boolean = () => true): Promise<SharedSecret[]> {
+    const { component } = this
+    const { name, secretRecords: prefixes = [component.records ?? ''] } = component
+    if (!component.loadSecret || !prefixes.some((one) => one === '' || hasRecords(one))) return []
+    const secrets = [await (this.#secret ??= component.loadSecret())].flat()
+    const outside = secrets.find(
+      ({ spec }) => !prefixes.some((one) => spec.records.startsWith(one)),
+    )
+    if (outside) throw new TypeError(`secretRecords of ${name} must have ${outside.spec.records}`)
+    return secrets
   }
 
   /** The records with namespaces that it declares, whether or not it runs. */

@@ -112,7 +112,12 @@ export class SharedSecret<Entry extends object = object> {
   }
 
   /** Returns the entry with this secret in place of any that it has. */
-  seal(deps: SecretDeps, entry: Entry, secret: Uint8Array, init: SealInit<Entry> = {}): Entry {
+  seal<Own extends Entry>(
+    deps: SecretDeps,
+    entry: Own,
+    secret: Uint8Array,
+    init: SealInit<Entry> = {},
+  ): Own {
     const { previous, replaced = [], holders = this.#withUsers(deps, entry, {}) } = init
     const copies = shareKey(secret, { ...this.#keyOf(entry), copies: {} }, holders)
     const before = previous && this.isHeld(deps, previous) ? this.open(deps, previous) : undefined
@@ -209,12 +214,12 @@ export class SharedSecret<Entry extends object = object> {
     return (this.#fieldsOf(entry)[this.spec.field] ?? {}) as SealedCopies
   }
 
-  #with(
+  #with<Own extends Entry>(
     { membership }: SecretDeps,
-    entry: Entry,
+    entry: Own,
     copies: SealedCopies,
     knowersOf: (name: string, content: SecretContent<Entry>) => readonly string[],
-  ): Entry {
+  ): Own {
     const { field, within, contents } = this.spec
     const rank = (node: string): number => Number(isCompromised(membership, node))
     const former = Object.entries(contents).flatMap(([name, content]) => {
@@ -226,7 +231,7 @@ export class SharedSecret<Entry extends object = object> {
     const remembered = former.length > 0 && { formerHolders: Object.fromEntries(former) }
     const fields = { ...rest, [field]: copies, ...remembered }
     // SAFETY: the entry keeps its fields, and the copies keep their type.
-    return (within === undefined ? fields : { ...entry, [within]: fields }) as Entry
+    return (within === undefined ? fields : { ...entry, [within]: fields }) as Own
   }
 }
 

@@ -1,5 +1,6 @@
 import type { AbortOptions } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { Mirror } from '@mycelium/interface/mirror'
 import type { KnownSecret } from '../core/known-secrets.ts'
 import { isFullNode } from '../full-node.ts'
 import { ReconcileLoop } from '../reconcile-loop.ts'
@@ -30,6 +31,7 @@ export class Reconciler implements AsyncDisposable {
   readonly #ends = new AsyncDisposableStack()
   readonly #loop: ReconcileLoop
   readonly #followed = new Map<SharedSecret, Followed>()
+  readonly #prefixes = new Map<string, { readonly mirror: Mirror; isUsed: boolean }>()
   /** Changes whenever the full nodes or the revoked nodes may have changed. */
   #members = ''
 
@@ -47,7 +49,10 @@ export class Reconciler implements AsyncDisposable {
   start(): void {
     const { signal } = this.#stopped
     this.#context.membership.addEventListener('fact', () => this.#loop.wake(), { signal })
-    this.#ends.defer(() => this.#followOnly([]))
+    this.#ends.defer(async () => {
+      for (const { mirror } of this.#prefixes.values()) await mirror.stop()
+      await this.#followOnly([])
+    })
     const running = this.#loop.run(() => this.#reconcile({ signal }))
     this.#ends.defer(() => running)
   }
@@ -68,7 +73,10 @@ export class Reconciler implements AsyncDisposable {
 
   async #reconcile(options: AbortOptions): Promise<void> {
     const context = this.#context
-    await this.#followOnly(isFullNode(context) ? ((await context.declaredSecrets?.()) ?? []) : [])
+    const hasRecords = (prefix: string): boolean => this.#hasHadRecords(prefix)
+    const secrets = isFullNode(context) ? await context.declaredSecrets?.(hasRecords) : []
+    await this.#followOnly(secrets ?? [])
+    for (const { mirror, isUsed } of this.#prefixes.values()) if (isUsed) await mirror.stop()
     this.#noteMembers()
     const failures: unknown[] = []
     for (const { store, due, known } of this.#followed.values()) {
@@ -84,6 +92,19 @@ export class Reconciler implements AsyncDisposable {
       }
     }
     if (failures.length > 0) throw failures[0]
+  }
+
+  /** Watches a prefix from the first question on, so that an unused feature loads no code. */
+  #hasHadRecords(prefix: string): boolean {
+    const known = this.#prefixes.get(prefix)
+    if (known) return known.isUsed
+    const changed = (): void => {
+      watched.isUsed = true
+      this.#loop.wake()
+    }
+    const watched = { mirror: new Mirror(this.#context, { prefix, changed }), isUsed: false }
+    this.#prefixes.set(prefix, watched)
+    return false
   }
 
   #noteMembers(): void {

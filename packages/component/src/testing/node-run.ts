@@ -199,7 +199,7 @@ export class NodeRun implements AsyncDisposable {
       ],
       call: (...args) => this.call(...args),
       auditRefusal: (...args) => this.#refusals.append(...args),
-      declaredSecrets: () => this.#host.declaredSecrets(),
+      declaredSecrets: (...args) => this.#host.declaredSecrets(...args),
       declaredNamespaced: () => this.#host.declaredNamespaced(),
       trust: this.#host.trust,
       workload: this.#host.workload,

@@ -40,7 +40,11 @@ const ALARM = new SharedSecret({
 })
 
 /** It has no code that runs, so all that happens to its records is the node's work. */
-const safes = defineComponent({ name: 'safes', loadSecret: async () => [SECRET, ALARM] })
+const safes = defineComponent({
+  name: 'safes',
+  secretRecords: ['config/'],
+  loadSecret: async () => [SECRET, ALARM],
+})
 
 async function createNetwork(...nodes: TestNodeType[]) {
   const clock = createVirtualClock()

@@ -22,6 +22,7 @@ export const etcdComponent: Component = defineComponent({
   },
   commands: ETCD_COMMANDS,
   cli: addEtcd,
+  secretRecords: ['config/etcd/'],
   loadSecret: async () => (await import('./secret.ts')).AUTHORITY_SECRET,
   load: async () => (await import('./running.ts')).createEtcd,
 })

@@ -16,6 +16,7 @@ export const kubernetesComponent: Component = defineComponent({
   commands: KUBERNETES_COMMANDS,
   cli: addKubernetes,
   loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
+  secretRecords: ['config/kubernetes'],
   loadSecret: async () => (await import('./secret.ts')).CLUSTER_SECRET,
   load: async () => (await import('./running.ts')).createKubernetes,
 })

@@ -1,6 +1,6 @@
 import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
 import { addShare } from './cli.ts'
-import { SHARE_COMMANDS } from './commands.ts'
+import { SHARE_COMMANDS, SHARES_PREFIX } from './commands.ts'
 
 /** Keeps the list of the NFS and SMB shares that projects can mount, and their credentials. */
 export const sharesComponent: Component = defineComponent({
@@ -8,6 +8,7 @@ export const sharesComponent: Component = defineComponent({
   needs: [STATE_SERVICE],
   commands: SHARE_COMMANDS,
   cli: addShare,
+  secretRecords: [SHARES_PREFIX],
   loadSecret: async () => (await import('./secret.ts')).SHARE_PASSWORD,
   load: async () => (await import('./running.ts')).createShares,
 })

@@ -1,9 +1,13 @@
 import { SharedSecret } from '@mycelium/component/records'
 import { RECEIVERS_PREFIX } from '../../constants.ts'
-import type { Receiver } from './store.ts'
+
+interface Sealed {
+  readonly id: string
+  readonly name: string
+}
 
 /** The `Target` of a receiver as JSON, which has its URL and its login. */
-export const TARGET_SECRET: SharedSecret<Receiver> = new SharedSecret({
+export const TARGET_SECRET: SharedSecret<Sealed> = new SharedSecret({
   records: RECEIVERS_PREFIX,
   field: 'sealed',
   purposeOf: ({ id }) => `alert receiver ${id}`,

@@ -3,6 +3,7 @@ import * as z from 'zod'
 import { PRIMARY_SERVICE } from '../service.ts'
 import { addWitness, describeServer } from './cli.ts'
 import { PLACE_COMMANDS, witnessView, type WitnessView } from './commands.ts'
+import { WITNESSES_PREFIX } from './constants.ts'
 
 /**
  * The component that manages witnesses: directories and buckets that are the third voter of two
@@ -25,6 +26,7 @@ export const placesComponent: Component = defineComponent({
         ),
       ]),
   },
+  secretRecords: [WITNESSES_PREFIX],
   loadSecret: async () => (await import('./secret.ts')).WITNESS_LOGIN,
   loadPeers: async () => [(await import('./peer-rpc.ts')).RACE_CALLS],
   load: async () => (await import('./running.ts')).createWitnesses,
