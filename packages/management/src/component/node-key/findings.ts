@@ -2,6 +2,7 @@ import { defineFindings } from '@mycelium/component'
 import { RESTART } from './constants.ts'
 
 export const FINDINGS = defineFindings({
+  /** `node replace-key` has stored a new key, which applies from the next start. */
   'key-not-replaced': {
     scope: 'machine',
     severity: 'warning',
