@@ -1,0 +1,171 @@
+/** Tests a revocation against all that the components declare, without guests. */
+import { mkdirSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { askCommand, type Component, type Links, type NodeContext } from '@mycelium/component'
+import { pathsOf } from '@mycelium/component/cli'
+import type { KnownSecret } from '@mycelium/component/core'
+import type { NodeId } from '@mycelium/interface'
+import { freePorts } from '@mycelium/test-support/member-process'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { COMPONENTS } from '../../packages/node/src/components.ts'
+import { Composition } from '../../packages/node/src/composition.ts'
+import { type Daemon, startDaemon } from '../../packages/node/src/daemon.ts'
+import { createLogger } from '../../packages/node/src/logger.ts'
+import { configOf } from '../../packages/node/src/read-config.ts'
+import { BUNDLE } from '../../packages/node/test/bundle.ts'
+import { must, mycelium, Place } from '../../packages/node/test/commands-kit.ts'
+import { PEER_DECLARATIONS } from '../../packages/node/test/peer-declarations.ts'
+import { PATIENCE, TEST_MS_MAX } from '../../packages/node/test/volumes-kit.ts'
+
+vi.setConfig({ testTimeout: TEST_MS_MAX })
+
+const PROBE = fileURLToPath(new URL('../access/programs/state-probe.ts', import.meta.url))
+const SECRETS = (await Promise.all(COMPONENTS.flatMap((one) => one.loadSecret?.() ?? []))).flat()
+const SETTINGS = { vms: false, voters: 1, accessPort: 0, pagePort: 0, sshPort: 0 } as const
+/** The transports that the daemon of the thief uses itself. Its links depend on them. */
+const TAKEN = ['faults', 'links', 'ports']
+
+/** The secrets that need a guest or an outside service. The test writes a record for each. */
+const PLANTED: Readonly<Record<string, object>> = {
+  'alert-receiver': { name: 'pager', id: '1' },
+  'backup-login': { url: 's3:bucket', revision: '1' },
+  'ceph-key': { fsid: '1', allow: [] },
+  'dns-login': {},
+  'kubernetes-keys': {},
+  'project-key': { name: 'photos', id: '1' },
+  'vpn-key': {},
+  'witness-login': { url: 'davs://witness.invalid/' },
+}
+
+const eventually = (check: () => unknown) => vi.waitFor(check, PATIENCE)
+
+/** Returns the local addresses of the TCP sockets on which this process listens. */
+function listeners(): string[] {
+  const own = readdirSync('/proc/self/fd').map((fd) => {
+    try {
+      return readlinkSync(`/proc/self/fd/${fd}`)
+    } catch {
+      return '' // It was the directory's own descriptor.
+    }
+  })
+  return ['tcp', 'tcp6']
+    .flatMap((table) => readFileSync(`/proc/self/net/${table}`, 'utf8').split('\n'))
+    .map((line) => line.trim().split(/\s+/))
+    .filter((fields) => fields[3] === '0A' && own.includes(`socket:[${fields[9]}]`))
+    .map(([, address = '']) => address)
+}
+
+/** Returns the ports of bob, who alone has the address 127.0.0.2. */
+const portsOfBob = (): number[] =>
+  listeners().flatMap((one) => (one.startsWith('0200007F:') ? parseInt(one.slice(9), 16) : []))
+
+/** Tries every declared exchange with the key in a data directory, and lists those that arrive. */
+async function reachedWithKeyOf(dataDir: string, { status }: Daemon, isMember: boolean) {
+  const target = status.node as NodeId
+  const made = Promise.withResolvers<NodeContext & Links>()
+  const thief: Component = {
+    ...{ name: 'thief', needs: ['links'], starts: 'always' },
+    load: async () => (context) => (made.resolve(context as never), { handlers: {} }),
+  }
+  const paths = pathsOf({ dataDir })
+  const values = { listen: ['/ip4/127.0.0.2/tcp/0'], peers: status.listening }
+  const loaded = await configOf(paths, [{ name: 'test', values }])
+  const links = COMPONENTS.filter(({ name }) => name === 'links')
+  const effective = { ...loaded, composition: new Composition([...links, thief]) }
+  const logger = createLogger({ level: 'error', form: 'json', write: () => {}, unixMs: Date.now })
+  await using _daemon = await startDaemon({ logger }, { paths, effective, version: '0.0.0' })
+  const context = await made.promise
+  await eventually(() =>
+    expect(isMember ? context.fabric.peers.length > 0 : context.isSelfRevoked?.()).toBe(true),
+  )
+  const tried = PEER_DECLARATIONS.filter(
+    ({ declaration }) => !TAKEN.includes(declaration.spec.name),
+  )
+  const outcomes = tried.map(async ({ declaration: { carrier, spec } }) => {
+    const options = { signal: AbortSignal.timeout(20_000) }
+    const attempt =
+      carrier === 'transport'
+        ? context.transport(spec.name).request(target, Buffer.from('{}'), options)
+        : context.channels.open(target, spec.name, options).then((one) => one.abort(new Error()))
+    const code = await attempt.then(
+      () => 'answered',
+      (error: { code?: string }) => error.code,
+    )
+    // A handler that rejects the empty request has got it.
+    return code === 'answered' || code === 'ERR_TRANSPORT_REFUSED' ? spec.name : []
+  })
+  return (await Promise.all(outcomes)).flat()
+}
+
+it('a revoked full node has no secret unnamed, no port and no request left', async () => {
+  const [, program = ''] = process.argv
+  process.argv[1] = BUNDLE // A daemon starts its backup worker as this program.
+  onTestFinished(() => void (process.argv[1] = program))
+  await using place = new Place()
+  place.put('etc/config.yaml', JSON.stringify({ components: [PROBE] }))
+  const run = (line: string, node = 'ann') =>
+    must(...line.split(' '), '--data-dir', place.path(node))
+  const startBob = () => place.start('bob', { ...SETTINGS, listen: ['/ip4/127.0.0.2/tcp/0'] })
+  await run('init --name garden')
+  const ann = await place.start('ann', SETTINGS)
+  await run('status --wait')
+  await run(`join --token-file ${place.put('token', await run('token create'))}`, 'bob')
+  let bob = await startBob()
+  const thief = bob.status.node
+  await run('status --wait', 'bob')
+  await eventually(() => expect(portsOfBob()).toHaveLength(2))
+
+  const [bridgePort] = await freePorts(1)
+  mkdirSync(place.path('backups'))
+  for (const line of [
+    'person add eve --grant default=read',
+    'page on',
+    'ssh on',
+    `bridge invite parents --at 127.0.0.1:${bridgePort}`,
+    `share add nas smb://192.0.2.9/media --user me --password-file ${place.put('password', 'pw')}`,
+    'volume create data --size 1M --encrypt',
+    `etcd admit app ${place.path('app')}`,
+    `backup to ${place.path('backups')}`,
+    'backup run',
+  ])
+    await run(line)
+  // Bob has the ports between members, and those of commands, the page, SSH and the bridge.
+  await eventually(() => expect(portsOfBob().length).toBeGreaterThanOrEqual(6))
+  await bob[Symbol.asyncDispose]()
+  const reached = await reachedWithKeyOf(place.path('bob'), ann, true)
+  expect(reached).toEqual(expect.arrayContaining(['primary', 'events', 'bridge/1/']))
+  bob = await startBob()
+  await eventually(() => expect(portsOfBob().length).toBeGreaterThanOrEqual(6))
+
+  for (const secret of SECRETS) {
+    const entry = PLANTED[Object.keys(secret.spec.contents).find((one) => one in PLANTED) ?? '']
+    if (entry === undefined) continue
+    const holders = [ann.status.node, thief]
+    const sealed = secret.seal({} as never, entry, Buffer.from('{}'), { holders })
+    const key = `${secret.spec.records}planted`
+    await askCommand(ann.socket, 'probe.put', { key, json: JSON.stringify(sealed) })
+  }
+  const { secrets } = JSON.parse(await run(`revoke ${thief} --reason compromised -o json`)) as {
+    secrets: KnownSecret[]
+  }
+  const declared = SECRETS.flatMap(({ spec }) => Object.keys(spec.contents)).sort()
+  expect([...new Set(secrets.map(({ content }) => content))].sort()).toEqual(declared)
+  await eventually(() => {
+    const named = ann.status.warnings?.filter(({ name }) => name === 'secret-known')
+    expect(named?.map(({ subject }) => subject).sort()).toEqual(declared)
+  })
+  expect((await mycelium('backup', 'run', '--data-dir', place.path('ann'))).stderr).toContain(
+    'a compromised node could read the backups',
+  )
+  // No record has a copy for it any more, whether or not its secret is declared.
+  await eventually(async () => {
+    const found = await askCommand(ann.socket, 'probe.search', { text: `"${thief}":"` })
+    // The page's record has the public certificate of each node.
+    expect((found as { keys: string[] }).keys.filter((key) => key !== 'config/page')).toEqual([])
+  })
+
+  // Only the two ports between members stay, at which nobody is admitted.
+  await eventually(() => expect(portsOfBob()).toHaveLength(2))
+  await bob[Symbol.asyncDispose]()
+  expect(await reachedWithKeyOf(place.path('bob'), ann, false)).toEqual([])
+})
