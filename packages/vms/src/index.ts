@@ -6,12 +6,12 @@
 export { ADDRESSES_PREFIX, THROWAWAY_OWNER, VMS_PREFIX } from './constants.ts'
 export { VM_COMMANDS, VM_TTL_MS } from './component/commands.ts'
 export { vmComponents } from './component/component.ts'
-export { ChannelStream } from './component/gateway/channel-stream.ts'
-export type { GatewayOfNode } from './component/gateway/gateway-of-node.ts'
-export { checkGuestPath } from './component/gateway/guest-path.ts'
-export type { ServedGuest } from './component/gateway/served-guest.ts'
-export { gatewaySubnetOverlapping, vmSubnetsIn } from './component/gateway/gateway-offers.ts'
-export { LAN_COMMANDS } from './component/lan/commands.ts'
+export { ChannelStream } from '@mycelium/lan'
+export type { GatewayOfNode } from '@mycelium/lan'
+export { checkGuestPath } from '@mycelium/lan'
+export type { ServedGuest } from '@mycelium/lan'
+export { gatewaySubnetOverlapping, vmSubnetsIn } from '@mycelium/lan'
+export { LAN_COMMANDS } from '@mycelium/lan'
 export { type MadeImage, makeImage } from './component/images/made-images.ts'
 export {
   type NamespaceRecord,
@@ -19,8 +19,8 @@ export {
   namespaceStore,
   refuseUnknownNamespace,
 } from '@mycelium/component/records'
-export type { NetworkAddress, NetworkAddressContext } from './component/network-address/context.ts'
-export type { GuestPathResult } from './core/guest-path-result.ts'
+export type { NetworkAddress, NetworkAddressContext } from '@mycelium/lan'
+export type { GuestPathResult } from '@mycelium/lan/core'
 export { type CountedVm, usageOf } from './core/quota.ts'
 export type { Usage } from '@mycelium/component/core'
 export { whyReserved } from './core/reserved-names.ts'
@@ -30,10 +30,10 @@ export type { DiskContent } from './component/snapshots/create-from.ts'
 export { type VmTemplate, vmTemplate } from './component/snapshots/template.ts'
 export type { VmDisks, VmsOfNode } from './component/vms-of-node.ts'
 export { VMS_SERVICE } from './component/service.ts'
-export { NETWORK_ADDRESS_SERVICE } from './component/network-address/service.ts'
+export { NETWORK_ADDRESS_SERVICE } from '@mycelium/lan'
 
 // Earlier releases used this name.
 export {
   /** @deprecated Use `LAN_COMMANDS`. */
   LAN_COMMANDS as HOUSE_COMMANDS,
-} from './component/lan/commands.ts'
+} from '@mycelium/lan'

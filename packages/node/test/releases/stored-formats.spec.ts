@@ -22,7 +22,7 @@ const NUMBERED = {
   'identity-log': 'identity/src/disk/frame-log.ts',
   'image-store': 'images/src/core/store-manifest.ts',
   'key-file': 'identity/src/key-file.ts',
-  'lan-plan': 'vms/src/component/lan/store.ts',
+  'lan-plan': 'lan/src/component/lan/store.ts',
   'lease-log': 'lease/src/lease-log.ts',
   'namespace-record': 'vms/src/component/namespaces.ts',
   'networks-record': 'names/src/component/store.ts',

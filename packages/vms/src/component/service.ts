@@ -1,5 +1,5 @@
 import type { ServiceKey } from '@mycelium/component'
-import type { GatewayOfNode } from './gateway/gateway-of-node.ts'
+import type { GatewayOfNode } from '@mycelium/lan'
 import type { HostingOfNode } from './hosting.ts'
 import type { ImageManager } from './images/image-manager.ts'
 import type { VmManager } from './vm-manager.ts'

@@ -1,6 +1,6 @@
 import { type Settings, yesOrNo } from '@mycelium/component'
 import * as z from 'zod'
-import { parseIpv4Interface } from '../core/ipv4.ts'
+import { parseIpv4Interface } from '@mycelium/lan/core'
 
 const shape = {
   /**

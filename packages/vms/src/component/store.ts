@@ -24,7 +24,7 @@ import {
   REFUSAL_CHARS_MAX,
   type VmDefinition,
 } from './definition.ts'
-import { isSameNetwork, parseIpv4Interface } from '../core/ipv4.ts'
+import { isSameNetwork, parseIpv4Interface } from '@mycelium/lan/core'
 import { type CountedVm, excessOf, isGrowth } from '../core/quota.ts'
 
 /** How often a write or an address is tried. In each round, one of the concurrent VMs succeeds. */

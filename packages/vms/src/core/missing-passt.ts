@@ -1,5 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
-import type { GatewayOffer } from './plan-vm-network.ts'
+import type { GatewayOffer } from '@mycelium/lan/core'
 
 /**
  * The warning for a VM with private ports if one of its gateways has no passt. It is no refusal,

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
 import type { BulkChannel } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
-import { ChannelStream } from '../gateway/channel-stream.ts'
+import { ChannelStream } from '@mycelium/lan'
 
 /** Joins a channel to a connection that leads to a screen. */
 export function leadToScreen(channel: BulkChannel, screen: Duplex | undefined): void {

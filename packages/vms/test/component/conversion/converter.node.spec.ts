@@ -25,7 +25,7 @@ import { VmStore } from '../../../src/component/store.ts'
 import type { VmManager, VmManagerDeps } from '../../../src/component/vm-manager.ts'
 import type { VmView } from '../../../src/component/vm-view.ts'
 import { VmVolumes } from '../../../src/component/volume/vm-volumes.ts'
-import { MemoryNetwork } from '../../memory-network.ts'
+import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 import { someVm } from '../../some-vm.ts'
 
 const [A, B] = ['a', 'b'] as NodeId[] as [NodeId, NodeId]

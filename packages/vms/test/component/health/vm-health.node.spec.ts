@@ -13,7 +13,7 @@ import { OUTDATED_MS } from '../../../src/component/health/disk-check.ts'
 import { REPAIRED_SHOWN_MS } from '../../../src/component/health/recent-fault.ts'
 import { CHECK_MS, VmHealth } from '../../../src/component/health/vm-health.ts'
 import type { HostState } from '../../../src/component/host-wire.ts'
-import { MemoryNetwork } from '../../memory-network.ts'
+import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 import { someVm } from '../../some-vm.ts'
 
 const [A, B] = ['a', 'b'] as NodeId[] as [NodeId, NodeId]

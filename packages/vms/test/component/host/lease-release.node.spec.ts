@@ -7,7 +7,7 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createVirtualClock } from '@mycelium/simulator'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { LeaseRelease } from '../../../src/component/host/lease-release.ts'
-import { MemoryNetwork } from '../../memory-network.ts'
+import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 
 const HOST = '127.0.0.1'
 const RELEASE = 'gives back the lease'

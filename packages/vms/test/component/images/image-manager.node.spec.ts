@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { incomingFolder } from '../../../src/component/folders.ts'
 import { type ImageRef, ImageManager } from '../../../src/component/images/image-manager.ts'
 import { ImageJobs } from '../../../src/component/images/image-jobs.ts'
-import { MemoryNetwork } from '../../memory-network.ts'
+import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 
 const [HERE, THERE, AWAY, LIAR] = ['here', 'there', 'away', 'liar'] as NodeId[] as [
   ...[NodeId, NodeId, NodeId, NodeId],

@@ -1,0 +1,191 @@
+import {
+  clientOf,
+  EXIT_CONFLICT,
+  EXIT_OK,
+  type OptionsOf,
+  type ResultOf,
+} from '@mycelium/component'
+import {
+  type AddCommand,
+  addDefaultCommand,
+  addNodeOptions,
+  type CommandContext,
+  confirm,
+  type NodeOptions,
+  pathsOf,
+  yesOption,
+} from '@mycelium/component/cli'
+import type { Command } from 'commander'
+import { LAN_COMMANDS, type Published } from './commands.ts'
+
+type Commands = Omit<typeof LAN_COMMANDS, 'house.route' | 'house.reserve-shared'>
+
+interface Options extends NodeOptions {
+  readonly publish?: string[]
+  readonly shared?: boolean
+  readonly yes?: boolean
+}
+
+const FIRST_STEP = [
+  'No addresses are reserved. Let your router assign them, or choose some outside its DHCP range:',
+  '  mycelium lan range dhcp',
+  '  mycelium lan range 192.168.1.240-249',
+  "On rented servers, publish ports on the gateways' own addresses:",
+  '  mycelium lan range own',
+]
+const PUBLIC_RANGE = [
+  'These addresses are public, so anyone on the Internet can reach their ports, past the',
+  "gateways' firewalls. Each has its own MAC address, for which a hoster may block the server.",
+  'To publish ports on a rented server, run: mycelium lan range own',
+]
+const PUBLISH = 'Give a VM one of them: mycelium lan publish VM -p 80:80'
+
+const DESCRIPTIONS: Readonly<Record<keyof Commands, string>> = {
+  'house.list': 'List the LAN address range and the published VMs',
+  'house.range': 'Reserve a range of LAN addresses for VMs, or use DHCP',
+  'house.publish': 'Publish exactly these ports of a VM on the LAN',
+  'house.unpublish': "Close a VM's published ports and release its virtual IP",
+}
+
+/** Adds `mycelium lan`, which was released as `house`. */
+export const addLan: AddCommand = (program, act) => {
+  const lan = program
+    .command('lan')
+    .alias('house')
+    .description('Publish VMs on the LAN under virtual IP addresses')
+  const add = <Name extends keyof Commands>(
+    name: Name,
+    command: Command,
+    inputOf: (argument: string, options: Options) => OptionsOf<Commands[Name]>,
+    lines: (result: ResultOf<Commands[Name]>) => readonly string[],
+  ): void => {
+    addNodeOptions(command.description(DESCRIPTIONS[name])).action(
+      act(async (options: Options, context) => {
+        const [argument = ''] = command.args
+        if (name === 'house.range' && !(await mayUse(argument, options, context)))
+          return EXIT_CONFLICT
+        const input = inputOf(argument, options)
+        const init = { paths: pathsOf(options), signal: context.signal }
+        const result = await clientOf(LAN_COMMANDS)(name, input, init)
+        context.result(`mycelium.${name}/1`, result, () =>
+          lines(result).map((line) => context.typed(line)),
+        )
+        return EXIT_OK
+      }),
+    )
+  }
+  add(
+    'house.list',
+    addDefaultCommand(lan, 'list'),
+    () => ({}),
+    ({ range, vms, network, shared, routes, vpnAddress, vpnNote }) => [
+      ...(range === undefined ? FIRST_STEP : [rangeLine(range)]),
+      ...(range !== undefined && vms.length === 0 && !shared ? [PUBLISH] : vms.flatMap(linesOf)),
+      ...sharedLines({ shared, routes }),
+      ...(network ? networkLines(network) : []),
+      ...(vpnAddress ? [`The VPN has ${vpnAddress}`] : []),
+      ...(vpnNote ? [`  ${vpnNote}`] : []),
+    ],
+  )
+  add(
+    'house.range',
+    lan
+      .command('range')
+      .argument('<addresses>', 'address range, such as 192.168.1.240-249, or dhcp, own or none')
+      .addOption(yesOption('use a range of public addresses without asking')),
+    (range) => ({ range }),
+    rangeLines,
+  )
+  const publish = lan
+    .command('publish')
+    .argument('<vm>', 'VM name')
+    .requiredOption(
+      '-p, --publish <ports>',
+      'ports as in Docker (repeatable): 80, 8080:80, 53:53/udp, 127.0.0.1:5432:5432',
+      (text: string, before: string[] = []) => [...before, text],
+    )
+    .option('--shared', 'use the virtual IP that VMs share instead of a dedicated one')
+  add(
+    'house.publish',
+    publish,
+    (vm, { publish: ports = [], shared: isShared }) => ({ vm, ports, isShared }),
+    linesOf,
+  )
+  add(
+    'house.unpublish',
+    lan.command('unpublish').argument('<vm>', 'VM name'),
+    (vm) => ({ vm }),
+    ({ vm }) => [`${vm} has no published ports any more.`],
+  )
+}
+
+/**
+ * Asks before a range of public addresses is used. A script only gets the warning, as it must work
+ * unchanged. The daemon refuses a malformed range.
+ */
+async function mayUse(text: string, { yes }: Options, context: CommandContext): Promise<boolean> {
+  const { formatRange, parseRange } = await import('../../core/plan.ts')
+  const { isPublicAddress } = await import('../../core/links.ts')
+  const range = parseRange(text)
+  if (yes || 'problem' in range || !formatRange(range).split('-').some(isPublicAddress)) return true
+  for (const line of PUBLIC_RANGE) context.note(context.typed(line))
+  if (!context.isLive || !process.stdin.isTTY) return true
+  if (await confirm(`Use ${formatRange(range)}?`, context, { isRisky: true })) return true
+  context.note('Nothing was changed. To go on without a question, give --yes.')
+  return false
+}
+
+function sharedLines({
+  shared,
+  routes = [],
+}: Pick<ResultOf<Commands['house.list']>, 'shared' | 'routes'>): readonly string[] {
+  if (shared === undefined) return []
+  const { address = 'not known yet', holder, standbys = [], notes } = shared
+  const named = routes.flatMap(({ vm, names, isPublic }) =>
+    names.map((name) => `${name} leads to ${vm}, ${isPublic ? 'for everyone' : 'on the LAN only'}`),
+  )
+  const lines = [...holderLines({ holder, standbys }), ...notes, ...named]
+  return [`The shared address is ${address}`, ...lines.map((line) => `  ${line}`)]
+}
+
+function holderLines({ holder, standbys }: Pick<Published, 'holder' | 'standbys'>): string[] {
+  const others = standbys.length === 1 ? 'another gateway' : `${standbys.length} other gateways`
+  const successors = standbys.length === 0 ? 'no other gateway' : others
+  return holder === undefined ? [] : [`through ${holder}; ${successors} can take over`]
+}
+
+function networkLines(
+  network: NonNullable<ResultOf<Commands['house.list']>['network']>,
+): readonly string[] {
+  const { name, address = 'no address', holder, lack = `through ${holder}` } = network
+  return [`The network itself has ${address} (${name})`, `  ${lack}`]
+}
+
+function rangeLines({ range, isHere }: ResultOf<Commands['house.range']>): readonly string[] {
+  if (range === undefined) return ['No addresses are reserved any more.']
+  if (range === 'own') {
+    const warning = 'Where that address is public, anyone on the Internet can reach them.'
+    return [rangeLine(range), warning, PUBLISH]
+  }
+  const lan = range === 'dhcp' ? 'with private addresses' : 'that contains this range'
+  const warning = `This machine is not on a LAN ${lan}. At least one gateway must be.`
+  return [rangeLine(range), ...(isHere ? [] : [warning]), PUBLISH]
+}
+
+function rangeLine(range: string): string {
+  if (range === 'own') return 'Each gateway opens the ports of its VMs on its own address.'
+  return range === 'dhcp'
+    ? 'VMs get their addresses from the DHCP server of the LAN.'
+    : `${range} is reserved for VMs.`
+}
+
+function linesOf(published: Published): readonly string[] {
+  const { vm, ports, notes, urls, address, outgoing = [] } = published
+  const reached = outgoing.map(
+    (one) => `reaches ${one.address}:${one.port} from ${address ?? 'its own address'}`,
+  )
+  return [
+    `${vm} publishes ${ports.join(', ') || 'no ports'}`,
+    ...[...holderLines(published), ...reached, ...notes, ...urls].map((line) => `  ${line}`),
+  ]
+}

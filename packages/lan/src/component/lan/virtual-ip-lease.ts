@@ -1,0 +1,239 @@
+import { hash } from 'node:crypto'
+import type { DhcpVirtualIp, DhcpVirtualIpDeps, LanLink, VirtualIp } from '@mycelium/gateway'
+import type { FencingLease, Logger } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
+import { dhcpNameOf } from '../../core/plan.ts'
+import { hostOf } from '../definition.ts'
+import { POLL_INTERVAL_MS } from '../settling-loop.ts'
+import { DhcpSlot } from './dhcp-slot.ts'
+import { LeaseContest, type LeaseContestDeps, type Won } from './lease-contest.ts'
+import { NameResponder } from './name-responder.ts'
+import { type DhcpStatus, leaseNameOf, type VirtualIpStatus, statusCodec } from './gateway-state.ts'
+import { type Relay, Relays } from './relays.ts'
+
+const RETRY_MS = 1_000
+/** The timeout for releasing a lease. After that it is left to expire. */
+const RELEASE_MS_MAX = 1_000
+/** The most problems that fit into a lease record. */
+const PROBLEMS_MAX = 24
+
+export interface VirtualIpLeaseDeps extends DhcpVirtualIpDeps, LeaseContestDeps {
+  readonly logger: Logger
+  /** The network's id. */
+  readonly network: string
+  /** Returns true if the VM's active host is connected to this gateway. */
+  reaches(vm: string): boolean
+}
+
+export interface VirtualIpLeaseInit {
+  /** A static address, or the name of one that comes from DHCP. */
+  readonly slot: string
+  readonly link: LanLink
+  /** Why this gateway forwards its own ports instead of holding the virtual IP. */
+  readonly whyPorts: string | undefined
+  /**
+   * True if this machine itself has the address, a conflict that its own ARP probes cannot detect.
+   */
+  readonly isOwn: boolean
+}
+
+/** What the holder of a virtual IP must serve. */
+export interface Duty {
+  readonly planAt: number
+  /** The mDNS names, by VM. */
+  readonly names: ReadonlyMap<string, readonly string[]>
+  readonly relays: readonly Relay[]
+  /** The problems of ports that this gateway opens whether it is the holder or not, by VM. */
+  readonly problems?: readonly [string, string][]
+}
+
+/**
+ * Competes for the lease on one virtual IP, serves the address while it holds the lease, and then
+ * competes again.
+ *
+ * The lease lasts, so the address is served without a quorum. That is safe because hosts release
+ * only frames that no takeover can undo. A holder whose lease is late and that reaches none of its
+ * VMs is useless and may have a successor, so it falls silent.
+ */
+export class VirtualIpLease {
+  readonly #deps: VirtualIpLeaseDeps
+  readonly #init: VirtualIpLeaseInit
+  readonly #stopped = new AbortController()
+  readonly #dhcp: DhcpSlot | undefined
+  readonly #contest: LeaseContest
+  readonly #running: Promise<void>
+  #isUnpublished = false
+  duty: Duty
+
+  constructor(deps: VirtualIpLeaseDeps, init: VirtualIpLeaseInit, duty: Duty) {
+    this.#deps = deps
+    this.#init = init
+    this.duty = duty
+    this.#dhcp = dhcpNameOf(init.slot) ? new DhcpSlot(deps, init.link) : undefined
+    this.#contest = new LeaseContest(deps, leaseNameOf(init.slot))
+    this.#running = this.#run()
+  }
+
+  get slot(): string {
+    return this.#init.slot
+  }
+
+  /** What is known of the DHCP lease, if the address comes from DHCP. */
+  get dhcp(): DhcpStatus | undefined {
+    return this.#dhcp?.status
+  }
+
+  /** True if this gateway holds the lease, but no DHCP server gives it an address. */
+  get lacksAddress(): boolean {
+    return this.#dhcp?.lacksAddress === true
+  }
+
+  /**
+   * Releases the lease, so that the next gateway need not wait. Never rejects.
+   * @param why - `unpublished` also returns a leased address to the DHCP server
+   */
+  async stop(why: 'unpublished' | 'handed over'): Promise<void> {
+    this.#isUnpublished = why === 'unpublished'
+    this.#stopped.abort(new Error('this gateway no longer wants the virtual IP'))
+    await this.#running
+  }
+
+  async #run(): Promise<void> {
+    const { clock, logger } = this.#deps
+    const { slot: address } = this.#init
+    const { signal } = this.#stopped
+    while (!signal.aborted) {
+      try {
+        // A deposed holder waits for the lease at once, because its successor may fail too.
+        if ((await this.#holdOnce(signal)) === 'lost') continue
+      } catch (error) {
+        logger.log('debug', 'lease of a virtual IP failed', { address, error: String(error) })
+      }
+      await pause(RETRY_MS, signal, clock)
+    }
+  }
+
+  async #holdOnce(signal: AbortSignal): Promise<'lost' | 'released'> {
+    const { logger } = this.#deps
+    const { slot: address } = this.#init
+    const record = new Uint8Array()
+    const won = await this.#contest.win(
+      (status) => this.#dhcp?.bidFor(status, signal) ?? { record },
+      signal,
+    )
+    await using lease = won.lease
+    await this.#serve(won, signal).catch((error: unknown) => {
+      logger.log('warn', 'a virtual IP cannot be held', { address, error: String(error) })
+    })
+    if (lease.lost.aborted) return 'lost'
+    const options = { signal: AbortSignal.timeout(RELEASE_MS_MAX) }
+    // A later publication under the same name must not use the released DHCP lease.
+    if (this.#dhcp && this.#isUnpublished) await lease.update(record, options)
+    await lease.release(options)
+    return 'released'
+  }
+
+  async #serve(won: Won, stopped: AbortSignal): Promise<void> {
+    const { clock, logger } = this.#deps
+    const { link, whyPorts } = this.#init
+    const { lease } = won
+    const ended = new AbortController()
+    const signal = AbortSignal.any([stopped, lease.lost, ended.signal])
+    const virtualIp = this.#open(won)
+    const isOver = (): boolean => signal.aborted || virtualIp?.isClosed === true
+    const mayAct = (): boolean => !isOver() && (clock.now() < lease.validUntil || this.#reachesVm())
+    let told: VirtualIpStatus | undefined
+    /** The write that is under way. Without a quorum it takes long, so the loop does not wait. */
+    let telling: Promise<void> | undefined
+    try {
+      using relays = new Relays(clock)
+      using responder = new NameResponder({ clock, logger, mayAct }, { own: link.address })
+      while (!isOver()) {
+        const { planAt, names, relays: wanted, problems: known = [] } = this.duty
+        await relays.set(mayAct() ? wanted : [])
+        const where = this.#where(virtualIp)
+        responder.answerFor([...names.values()].flat(), mayAct() ? where.address : undefined)
+        const { problem } = responder
+        const unnamed = problem
+          ? [...names.keys()].map((vm): [string, string] => [vm, problem])
+          : []
+        const problems = [...known, ...relays.problems, ...unnamed].slice(0, PROBLEMS_MAX)
+        const now = { planAt, ...where, whyPorts, problems, dhcp: this.#dhcp?.refresh() }
+        telling ??= this.#tell(lease, { now, told }, signal).then((status) => {
+          told = status
+          telling = undefined
+        })
+        if (this.#dhcp?.hasHadItsTurn) return
+        await pause(POLL_INTERVAL_MS, signal, clock)
+      }
+    } finally {
+      if (this.#isUnpublished && virtualIp && 'release' in virtualIp) virtualIp.release()
+      virtualIp?.close()
+      ended.abort()
+      await telling
+    }
+  }
+
+  #reachesVm(): boolean {
+    return [...this.duty.names.keys()].some((vm) => this.#deps.reaches(vm))
+  }
+
+  #open({ lease, heldAddress }: Won): VirtualIp | DhcpVirtualIp | undefined {
+    const { virtualIps, network } = this.#deps
+    const { slot, link, whyPorts, isOwn } = this.#init
+    if (whyPorts !== undefined || isOwn) return undefined
+    const lasts = { epoch: lease.epoch, reachesGuest: () => this.#reachesVm() }
+    const wasHeld = heldAddress === (this.#dhcp?.status.lease?.address ?? slot)
+    const init = { mac: macIn(network, slot), lease, lasts, wasHeld }
+    return (
+      this.#dhcp?.open({ ...init, hostName: dhcpNameOf(slot) ?? '' }) ??
+      virtualIps.open({ ...init, link, address: slot })
+    )
+  }
+
+  #where(
+    virtualIp: VirtualIp | DhcpVirtualIp | undefined,
+  ): Pick<VirtualIpStatus, 'address' | 'stranger'> {
+    const { slot, link, whyPorts } = this.#init
+    if (virtualIp === undefined)
+      return whyPorts ? { address: hostOf(link.address) } : { stranger: 'a gateway' }
+    if ('release' in virtualIp) return { address: virtualIp.address }
+    const { state } = virtualIp
+    if (state.is === 'taken') return { stranger: `the device ${state.by}` }
+    return state.is === 'held' ? { address: slot } : {}
+  }
+
+  /**
+   * Writes the status to the lease record if it has changed. The address is served even if that
+   * fails.
+   * @returns what the record is known to contain
+   */
+  async #tell(
+    lease: FencingLease,
+    { now, told }: { readonly now: VirtualIpStatus; readonly told: VirtualIpStatus | undefined },
+    signal: AbortSignal,
+  ): Promise<VirtualIpStatus | undefined> {
+    if (JSON.stringify(now) === JSON.stringify(told)) return told
+    const { logger } = this.#deps
+    const { address, stranger: by } = now
+    try {
+      await lease.update(statusCodec.encode(now), { signal })
+    } catch (error) {
+      logger.log('debug', 'status of a virtual IP not recorded', { error: String(error) })
+      return undefined
+    }
+    if (address && address !== told?.address)
+      logger.log('info', 'address is held here', { address })
+    if (by && !told?.stranger)
+      logger.log('warn', 'address is taken', { address: this.#init.slot, by })
+    return now
+  }
+}
+
+/**
+ * Derives a locally administered MAC address. It depends on the network's id, so that another
+ * Mycelium network on the same LAN is detected as a conflict.
+ */
+function macIn(network: string, slot: string): string {
+  return `02${hash('sha256', `${network} ${slot}`).slice(0, 10).replaceAll(/../g, ':$&')}`
+}
