@@ -1,21 +1,29 @@
 /** Layers, lowest first. A package may import only from layers strictly below its own. */
 const layers = [
+  // Libraries that know nothing of a node.
   ['interface'],
   ['disk', 'grpc', 'simulator'],
   ['identity', 'raft', 'lease', 'images', 'places', 'volume'],
   ['fabric'],
+  // The contract between a node and its components.
   ['component'],
-  ['access', 'rhizomorph', 'consensus'],
+  // Libraries, most of which have a component in src/component/.
+  ['rhizomorph', 'consensus'],
   ['ram', 'spores', 'tasks', 'endpoints', 'gateway', 'nbd'],
   ['processes', 'storage'],
   ['etcd', 'cni', 'csi', 'ceph'],
   ['endophyte'],
-  ['vms'],
+  // Parts of the node.
+  ['access', 'lan', 'management', 'traces'],
+  ['events', 'ssh', 'vms'],
   ['names'],
+  // Libraries whose components need those parts.
   ['compose', 'kubernetes'],
-  ['backup', 'management'],
-  ['drills', 'events', 'traces'],
-  ['bridge', 'https', 'page', 'ssh', 'vpn'],
+  ['backup'],
+  ['bridge'],
+  // Parts of the node that nothing but the program imports.
+  ['drills', 'https', 'page', 'vpn'],
+  // The program.
   ['node'],
 ]
 const folders = (names) => `^packages/(?:${names.join('|')})/`
@@ -106,7 +114,7 @@ export default {
       'library-without-node',
       'A library works without its optional peers: only src/component/ knows of a node.',
       {
-        path: '^packages/(?!(?:access|component|vms|drills|events|management|names|node|page|ssh)/)[^/]+/src/(?!component/)',
+        path: '^packages/(?!(?:access|component|vms|drills|events|lan|management|names|node|page|ssh)/)[^/]+/src/(?!component/)',
       },
       { path: ['^packages/component/', '^packages/[^/]+/src/component/'] },
     ),
@@ -125,6 +133,18 @@ export default {
       'Components declare their records that name a namespace, by `loadNamespaced`.',
       { path: folders(['access']) },
       { path: folders(['vms', 'compose']) },
+    ),
+    rule(
+      'page-and-ssh-without-vms',
+      "They take the network's address from @mycelium/lan.",
+      { path: folders(['page', 'ssh']), pathNot: '^packages/page/web/' },
+      { path: folders(['vms']) },
+    ),
+    rule(
+      'browser-takes-only-types-of-vms',
+      'The code for the browser knows VMs by the types of their commands.',
+      { path: '^packages/page/web/' },
+      { path: folders(['vms']), dependencyTypesNot: ['type-only'] },
     ),
     rule(
       'only-node-hosts',

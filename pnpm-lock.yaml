@@ -918,6 +918,49 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  packages/lan:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/gateway':
+        specifier: workspace:^
+        version: link:../gateway
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/rhizomorph':
+        specifier: workspace:^
+        version: link:../rhizomorph
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@mycelium/cni':
+        specifier: workspace:^
+        version: link:../cni
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
+      '@mycelium/images':
+        specifier: workspace:^
+        version: link:../images
+      '@mycelium/lease':
+        specifier: workspace:^
+        version: link:../lease
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+
   packages/lease:
     dependencies:
       '@mycelium/disk':
@@ -1148,9 +1191,9 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
-      '@mycelium/vms':
+      '@mycelium/lan':
         specifier: workspace:^
-        version: link:../vms
+        version: link:../lan
       zod:
         specifier: ^4.6.7
         version: 4.6.7
@@ -1179,6 +1222,9 @@ importers:
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
       '@novnc/novnc':
         specifier: 1.7.0
         version: 1.7.0
@@ -1383,9 +1429,9 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
-      '@mycelium/vms':
+      '@mycelium/lan':
         specifier: workspace:^
-        version: link:../vms
+        version: link:../lan
       commander:
         specifier: ^15.1.0
         version: 15.1.0
@@ -1524,6 +1570,9 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
+      '@mycelium/lan':
+        specifier: workspace:^
+        version: link:../lan
       '@mycelium/ram':
         specifier: workspace:^
         version: link:../ram
@@ -1543,9 +1592,6 @@ importers:
         specifier: ^4.6.7
         version: 4.6.7
     devDependencies:
-      '@mycelium/cni':
-        specifier: workspace:^
-        version: link:../cni
       '@mycelium/lease':
         specifier: workspace:^
         version: link:../lease
@@ -1671,6 +1717,9 @@ importers:
 
   test-support:
     dependencies:
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../packages/interface
       aws4fetch:
         specifier: ^1.0.20
         version: 1.0.20

@@ -32,6 +32,7 @@ const libraries = [
   'ceph',
   'etcd',
   'endophyte',
+  'lan',
   'vms',
   'names',
   'compose',

@@ -49,6 +49,7 @@ export const SMOKE: readonly string[] = packageTests(
   'interface/test/tar.node',
   'kubernetes/test/component/running.node',
   'kubernetes/test/operator.node',
+  'lan/test/component/gateway/private-ports.node',
   'lease/test/lease-server.node',
   'management/test/component/machines.node',
   'management/test/component/network-components.node',

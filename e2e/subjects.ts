@@ -24,7 +24,7 @@ function kvm(name: string, system: SystemName, start?: Step): Subject {
   const args = ['--system', system]
   return {
     name,
-    packages: ['endophyte', 'ram', 'vms', 'gateway'],
+    packages: ['endophyte', 'ram', 'lan', 'vms', 'gateway'],
     needs: ['root', 'qemu', 'mmdebstrap'],
     reads: ['e2e/kvm/**'],
     short: {
@@ -52,7 +52,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'stock',
-    packages: ['node', 'compose', 'vms', 'gateway', 'fabric'],
+    packages: ['node', 'compose', 'lan', 'vms', 'gateway', 'fabric'],
     needs: ['root', 'qemu', 'registry', 'mmdebstrap'],
     isAlways: true,
     reads: ['scripts/package/**'],
@@ -96,7 +96,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'access',
-    packages: ['access', 'vms'],
+    packages: ['access', 'lan', 'vms'],
     needs: ['root', 'qemu'],
     tests: systemTests('access'),
     short: { covers: 'logins, keys and the CA, and every command with every role' },
@@ -147,7 +147,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'compose',
-    packages: ['compose', 'images', 'vms', 'endophyte', 'gateway'],
+    packages: ['compose', 'images', 'lan', 'vms', 'endophyte', 'gateway'],
     needs: ['root', 'qemu', 'registry'],
     short: { covers: 'a Compose project in a real guest, through a power failure' },
     long: {
@@ -165,7 +165,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'demo',
-    packages: ['drills', 'endophyte', 'ram', 'vms', 'gateway'],
+    packages: ['drills', 'endophyte', 'ram', 'lan', 'vms', 'gateway'],
     needs: ['root', 'qemu'],
     short: {
       covers: 'the demo and the failover drill, and an interrupted drill',
@@ -189,7 +189,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'disks',
-    packages: ['vms', 'storage', 'compose'],
+    packages: ['lan', 'vms', 'storage', 'compose'],
     needs: ['root', 'qemu'],
     short: { covers: 'the life of a VM on a volume' },
     long: { covers: 'changed and full disks of Compose guests' },
@@ -262,9 +262,9 @@ export const SUBJECTS: readonly Subject[] = [
   kvm('kvm-no-uffd', 'no-userfaultfd'),
   {
     name: 'lan',
-    packages: ['gateway', 'endpoints', 'vms'],
+    packages: ['gateway', 'endpoints', 'lan', 'vms'],
     needs: ['root', 'qemu'],
-    tests: systemTests('gateway', 'endpoints'),
+    tests: systemTests('gateway', 'endpoints', 'lan'),
     short: { covers: 'virtual IPs and services, between real kernels' },
     long: { covers: 'every failure of a gateway' },
   },
@@ -278,7 +278,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'maintenance',
-    packages: ['management', 'vms', 'drills'],
+    packages: ['management', 'lan', 'vms', 'drills'],
     needs: ['root', 'qemu'],
     short: { covers: 'drains, reboots and placement without guests' },
     long: {
@@ -367,14 +367,14 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'project-network',
-    packages: ['compose', 'gateway', 'names', 'vms'],
+    packages: ['compose', 'gateway', 'names', 'lan', 'vms'],
     needs: ['root', 'qemu'],
     short: { covers: "the network's own address on the LAN" },
     long: { covers: 'leased and shared addresses, private networks and a late passt, with guests' },
   },
   {
     name: 'released-hosts',
-    packages: ['node', 'vms', 'endophyte', 'management'],
+    packages: ['node', 'lan', 'vms', 'endophyte', 'management'],
     needs: ['root', 'qemu'],
     short: {
       covers: 'a VM of the latest release runs on under this build',
@@ -418,14 +418,14 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'snapshots',
-    packages: ['backup', 'vms', 'drills'],
+    packages: ['backup', 'lan', 'vms', 'drills'],
     needs: ['root', 'qemu'],
     short: { covers: 'snapshots and backups of VMs, and `drill backup`' },
     long: { covers: 'disks through deaths, and projects after a failed migration or a total loss' },
   },
   {
     name: 'soak',
-    packages: ['management', 'vms', 'drills'],
+    packages: ['management', 'lan', 'vms', 'drills'],
     needs: ['root', 'qemu'],
     short: { covers: 'each kind of step of `drill soak`, without a guest' },
     long: {
@@ -498,10 +498,10 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'vms',
-    packages: ['vms', 'endophyte'],
+    packages: ['lan', 'vms', 'endophyte'],
     needs: ['root', 'qemu'],
     tests: systemTests('vms'),
-    short: { covers: "hosts, gateways and a VM's screen, with small guests" },
+    short: { covers: "hosts and a VM's screen, with small guests" },
     long: {
       covers: 'manifests, moves, incompatible QEMUs, and the screen with UEFI',
       needs: ['browser', 'vnc'],

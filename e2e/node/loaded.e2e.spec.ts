@@ -22,7 +22,8 @@ const NEVER = [
   /\/images\/src\/(guest|import|store)\//,
   /\/ram\/src\/core\//,
   /\/vms\/src\/component\/(running|host\/)/,
-  /\/lan\/(?!cli|commands|component)[\w-]+\.ts/,
+  /\/lan\/src\/component\/lan\/(?!cli|commands|component)/,
+  /\/lan\/src\/core\/(?!ipv4|networked-vm|plan-vm-network)/,
 ]
 const NOT_IN_A_COMMAND = [
   /^NativeModule (tls|crypto|zlib)$/,

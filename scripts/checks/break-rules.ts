@@ -78,6 +78,18 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       'node-names-no-subsystem',
     ],
     [
+      'page imports VMs',
+      'packages/page/src/broken.ts',
+      append("import '@mycelium/vms'"),
+      'page-and-ssh-without-vms',
+    ],
+    [
+      'browser imports the code of VMs',
+      'packages/page/web/broken.ts',
+      append("import '@mycelium/vms'"),
+      'browser-takes-only-types-of-vms',
+    ],
+    [
       'library knows a node',
       'packages/tasks/src/broken.ts',
       append("import './component/index.ts'"),
@@ -250,6 +262,12 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       core('promise'),
       append('export const p = async (): Promise<void> => {\n  await p()\n}'),
       'is synchronous',
+    ],
+    [
+      'store from spores',
+      shell('store'),
+      append("import { NamedStore } from '@mycelium/spores/component'\nexport { NamedStore }"),
+      'no-store-from-spores',
     ],
     ['former name', shell('door'), append('export interface DoorInit {}'), 'no-former-names'],
     [

@@ -15,6 +15,8 @@ const COLUMNS_MAX = 100
 const LOOPS = 'ForStatement, ForOfStatement, ForInStatement, WhileStatement, DoWhileStatement'
 /** Matches "door" and "house" as a word of a name, in any of our cases. */
 const FORMER_WORD = '/(^door|^house|Door|House)s?([A-Z]|$)|(^|_)(DOOR|HOUSE)S?(_|$)/'
+/** The names that `@mycelium/spores/component` still exports for users of earlier releases. */
+const STORE_NAME = '/Store|Record|Codec|Holders|SealedCopies|[sS]hared?Key/'
 
 /** The formatter wraps code, but leaves long comments and strings as they are. */
 const maxLen: Rule = {
@@ -65,6 +67,10 @@ const rules: Readonly<Record<string, Rule>> = {
   'findings-in-their-file': forbid(
     'CallExpression[callee.name="defineFindings"]',
     'Declare it in a file named findings.ts, from which its reference page is generated.',
+  ),
+  'no-store-from-spores': forbid(
+    `ImportDeclaration[source.value="@mycelium/spores/component"] > [imported.name=${STORE_NAME}]`,
+    'Import stores and shared keys from @mycelium/component/records.',
   ),
   'no-async': forbid('AwaitExpression, :function[async=true]', 'src/core/ is synchronous.'),
 }

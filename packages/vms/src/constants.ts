@@ -1,5 +1,5 @@
-/** The key prefix of VM definitions in the shared state. */
-export const VMS_PREFIX = 'placement/vms/'
+export { VMS_PREFIX } from '@mycelium/lan/core'
+
 /** What `rebalance` moves of a VM: the running guest, or one of its standbys. */
 export const VM_MOVES = ['guest', 'standby'] as const
 /** The key prefix of address reservations. Each value is the name of the VM with that address. */
@@ -14,9 +14,6 @@ export const VMS_SERVICE = 'mycelium-vms'
  * record.
  */
 export const DETAIL_CHARS_MAX = 512
-
-/** The service name under which nodes advertise that they are gateways. */
-export const GATEWAY_SERVICE = 'mycelium-gateway'
 
 /** The key that each new VM with a gateway writes, so that two cannot both take the last place. */
 export const GATEWAY_GUARD_KEY = 'placement/vm-gateway-guard'

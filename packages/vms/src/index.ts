@@ -6,12 +6,7 @@
 export { ADDRESSES_PREFIX, THROWAWAY_OWNER, VMS_PREFIX } from './constants.ts'
 export { VM_COMMANDS, VM_TTL_MS } from './component/commands.ts'
 export { vmComponents } from './component/component.ts'
-export { ChannelStream } from '@mycelium/lan'
-export type { GatewayOfNode } from '@mycelium/lan'
-export { checkGuestPath } from '@mycelium/lan'
-export type { ServedGuest } from '@mycelium/lan'
-export { gatewaySubnetOverlapping, vmSubnetsIn } from '@mycelium/lan'
-export { LAN_COMMANDS } from '@mycelium/lan'
+export type { GatewayOfNode, ServedGuest } from './component/gateway-of-node.ts'
 export { type MadeImage, makeImage } from './component/images/made-images.ts'
 export {
   type NamespaceRecord,
@@ -19,8 +14,6 @@ export {
   namespaceStore,
   refuseUnknownNamespace,
 } from '@mycelium/component/records'
-export type { NetworkAddress, NetworkAddressContext } from '@mycelium/lan'
-export type { GuestPathResult } from '@mycelium/lan/core'
 export { type CountedVm, usageOf } from './core/quota.ts'
 export type { Usage } from '@mycelium/component/core'
 export { whyReserved } from './core/reserved-names.ts'
@@ -30,7 +23,17 @@ export type { DiskContent } from './component/snapshots/create-from.ts'
 export { type VmTemplate, vmTemplate } from './component/snapshots/template.ts'
 export type { VmDisks, VmsOfNode } from './component/vms-of-node.ts'
 export { VMS_SERVICE } from './component/service.ts'
-export { NETWORK_ADDRESS_SERVICE } from '@mycelium/lan'
+export {
+  ChannelStream,
+  checkGuestPath,
+  gatewaySubnetOverlapping,
+  LAN_COMMANDS,
+  NETWORK_ADDRESS_SERVICE,
+  type NetworkAddress,
+  type NetworkAddressContext,
+  vmSubnetsIn,
+} from '@mycelium/lan'
+export type { GuestPathResult } from '@mycelium/lan/core'
 
 // Earlier releases used this name.
 export {

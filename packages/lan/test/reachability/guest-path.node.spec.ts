@@ -8,7 +8,7 @@ import { ENGINE_PORT } from '@mycelium/images'
 import type { NodeId } from '@mycelium/interface'
 import { shortOrLong } from '@mycelium/test-support/long-form'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { macOf } from '../../src/component/definition.ts'
+import { macOf } from '../../src/core/networked-vm.ts'
 import { someVm } from '../some-vm.ts'
 import { Place } from './place.ts'
 

@@ -12,7 +12,7 @@ import { expect, vi } from 'vitest'
 import type { LanPlan, Publication } from '../../src/core/plan.ts'
 import { parsePorts, type Ports } from '../../src/core/ports.ts'
 import { ROUTER_REQUEST } from '../../src/core/routes.ts'
-import { macOf, type VmDefinition } from '../../src/component/definition.ts'
+import { macOf, type NetworkedVm } from '../../src/core/networked-vm.ts'
 import { someVm } from '../some-vm.ts'
 import { Place } from './place.ts'
 
@@ -56,7 +56,7 @@ function keysOf<Key extends string>(record: Record<Key, unknown>): Key[] {
   return Object.keys(record) as Key[]
 }
 
-const VMS = Object.entries(GUESTS).map(([name, address]): VmDefinition => {
+const VMS = Object.entries(GUESTS).map(([name, address]): NetworkedVm => {
   const network = { mac: macOf(address), address: `${address}/24`, router: '10.77.0.1' }
   const closed = PROJECTS.includes(name) && { privatePorts: [ENGINE_PORT] }
   return someVm({ name, network, gateways: ['gateway' as NodeId], ...closed })

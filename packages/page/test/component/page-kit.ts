@@ -7,7 +7,7 @@ import { createTestNetwork, type TestNode, type TestNodeType } from '@mycelium/c
 import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock } from '@mycelium/simulator'
 import { VirtualTime } from '@mycelium/test-support/virtual-time'
-import { NETWORK_ADDRESS_SERVICE, type NetworkAddressContext } from '@mycelium/vms'
+import { NETWORK_ADDRESS_SERVICE, type NetworkAddressContext } from '@mycelium/lan'
 import { onTestFinished } from 'vitest'
 import * as z from 'zod'
 import { pageComponents } from '../../src/component/index.ts'

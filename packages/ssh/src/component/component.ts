@@ -1,6 +1,6 @@
 import { ACCESS_SERVICE } from '@mycelium/access/component'
 import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
-import { NETWORK_ADDRESS_SERVICE } from '@mycelium/vms'
+import { NETWORK_ADDRESS_SERVICE } from '@mycelium/lan'
 import { SSH_KEY } from '../constants.ts'
 import { addSsh } from './cli.ts'
 import { SSH_COMMANDS } from './commands.ts'

@@ -1,6 +1,6 @@
 import type { AccessContext } from '@mycelium/access/component'
 import type { NodeContext, StateService } from '@mycelium/component'
-import type { NetworkAddressContext } from '@mycelium/vms'
+import type { NetworkAddressContext } from '@mycelium/lan'
 import type { HostKey } from './keys.ts'
 import type { SshStore } from './store.ts'
 

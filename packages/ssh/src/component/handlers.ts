@@ -1,7 +1,7 @@
 import { callerOf, type Handlers, NotReadyError, requireFullNode } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { readPublicKey } from '@mycelium/component/ssh-key'
-import type { LAN_COMMANDS } from '@mycelium/vms'
+import type { LAN_COMMANDS } from '@mycelium/lan'
 import { SSH_KEY } from '../constants.ts'
 import type { SSH_COMMANDS, SshView } from './commands.ts'
 import type { Context } from './context.ts'

@@ -10,6 +10,7 @@ import {
   placementRules,
   type ResultOf,
 } from '@mycelium/component'
+import { vmName } from '@mycelium/lan'
 import * as z from 'zod'
 import { memoryComparison, vmHost, vmTakeover, vmTraffic } from './host-figures.ts'
 import { IMAGE_COMMANDS } from './images/commands.ts'
@@ -22,11 +23,12 @@ import {
   unable,
   VERIFIED_CHECKPOINTS,
   vm,
-  vmName,
   vmPacing,
   vmPorts,
 } from './vm-schemas.ts'
 
+export { vmName } from '@mycelium/lan'
+export { VM_TTL_MS } from '@mycelium/lan/core'
 export {
   apartFrom,
   DISK_MEBIBYTES_MAX,
@@ -36,8 +38,6 @@ export {
   UNPROTECTED_POLICIES,
   unprotectedPolicy,
   VERIFIED_CHECKPOINTS,
-  VM_TTL_MS,
-  vmName,
   vmPacing,
   vmPorts,
 } from './vm-schemas.ts'

@@ -1,13 +1,11 @@
 /** The schema of a VM's definition in the shared state, and values derived from it. */
-import { ipv4Bytes } from '@mycelium/interface/ipv4'
+import { GATEWAYS_MAX, hostOf } from '@mycelium/lan/core'
 import * as z from 'zod'
-import { placementRules, UsageError } from '@mycelium/component'
+import { placementRules } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { snapshotListFields } from '@mycelium/storage/component'
 import { applianceFields } from './appliance.ts'
 import { ADDRESSES_PREFIX } from '../constants.ts'
-import { GATEWAYS_MAX } from '@mycelium/lan/core'
-import type { UsedByVms } from '@mycelium/lan/core'
 import { guestCpus, guestHardware } from './hardware.ts'
 import { cloudFields, deviceFields, FIRMWARES } from './own-loader/fields.ts'
 import { vmTuning } from './tuning/fields.ts'
@@ -268,17 +266,6 @@ export function afterEnd(vm: VmDefinition, epoch: bigint): VmDefinition {
   return { ...vm, isNew: false, bootEpoch: String(epoch) }
 }
 
-/** @throws {UsageError} one of these TCP ports or port ranges is private and must not be opened */
-export function checkPrivate(
-  { name, privatePorts }: Pick<VmDefinition, 'name' | 'privatePorts'>,
-  ports: readonly { readonly guest: number; readonly count?: number }[],
-): void {
-  const found = privatePorts?.find((port) =>
-    ports.some(({ guest, count = 1 }) => port >= guest && port < guest + count),
-  )
-  if (found !== undefined) throw new UsageError(`port ${found} of ${name} is private: take another`)
-}
-
 /**
  * Returns the name of the VM's volume. It includes the id, so a later VM of the same name has
  * another.
@@ -290,25 +277,4 @@ export function volumeNameOf(vm: Pick<VmDefinition, 'name' | 'id' | 'volumeId'>)
 /** Returns the key that reserves the VM's address, or undefined if it has no network. */
 export function addressKeyOf({ network }: VmDefinition): string | undefined {
   return network && ADDRESSES_PREFIX + hostOf(network.address)
-}
-
-/** Returns the addresses and gateways that these VMs use. */
-export function usedBy(definitions: readonly VmDefinition[]): UsedByVms {
-  return {
-    addresses: new Set(
-      definitions.flatMap(({ network }) => (network ? hostOf(network.address) : [])),
-    ),
-    gateways: new Set(definitions.flatMap(({ gateways }) => gateways)),
-  }
-}
-
-/** Removes the prefix length from an address. */
-export function hostOf(address: string): string {
-  return address.replace(/\/.*$/, '')
-}
-
-/** Derives a locally administered MAC address (IEEE 802) from the guest's IPv4 address. */
-export function macOf(address: string): string {
-  const parts = Array.from(ipv4Bytes(address), (part) => part.toString(16).padStart(2, '0'))
-  return ['52', '54', ...parts].join(':')
 }

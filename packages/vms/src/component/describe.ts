@@ -1,11 +1,12 @@
 /** Builds the status of a VM that commands return. */
 import { describePlatform, holdersIn } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
+import { hostOf } from '@mycelium/lan/core'
 import type { CommandResult } from './commands.ts'
 import { describeMissingPasst } from '../core/missing-passt.ts'
 import { type HostCandidate, whyNotNew } from '../core/plan-vm-hosts.ts'
 import { type GuestSize, memoryFor } from '../core/vm-memory.ts'
-import { hostOf, isAppliance, type VmDefinition, volumeNameOf } from './definition.ts'
+import { isAppliance, type VmDefinition, volumeNameOf } from './definition.ts'
 import { hasOwnCpu, type KnownHost } from './fit-hosts.ts'
 import { describeFiles, lacksFiles } from './health/describe-files.ts'
 import { emulationCostOf, hostWarnings } from './host-warnings.ts'

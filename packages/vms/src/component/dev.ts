@@ -8,8 +8,7 @@ import {
 } from '@mycelium/component'
 import { probeQemu } from '@mycelium/endophyte'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { takeDevGateway } from '@mycelium/lan'
-import { checkApart, checkWay } from '@mycelium/lan'
+import { checkApart, checkWay, takeDevGateway } from '@mycelium/lan'
 import type { VmsShape } from './settings.ts'
 
 /** The file in the data directory that stores the gateway's address. */

@@ -1,7 +1,7 @@
 import type { PeerDeclaration } from '@mycelium/component/peers'
+import { VM_PORTS } from '@mycelium/lan'
 import { CONSOLES } from './consoles.ts'
 import { CONVERSION_JOBS } from './conversion/peer-rpc.ts'
-import { VM_PORTS } from '@mycelium/lan'
 import { DISK_COPIES } from './health/disk-copies.ts'
 import { HOLDINGS } from './host-survey.ts'
 import { INTRODUCTIONS } from './introductions.ts'

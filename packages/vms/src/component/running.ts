@@ -1,15 +1,14 @@
 import { type ConfigOf, type Finding, isReachable, type Providing } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
+import { type CONNECT_COMMANDS, PrivatePorts, type VmsView } from '@mycelium/lan'
 import { resume, vmConvertAndChange } from './conversion/converter.ts'
 import { createConversions } from './conversion/running.ts'
 import type { VM_COMMANDS } from './commands.ts'
 import { vmMetrics } from '../core/vm-figures.ts'
 import { drainHooksOf } from './drain/running.ts'
-import type { GatewayOfNode } from '@mycelium/lan'
+import type { GatewayOfNode } from './gateway-of-node.ts'
 import { vmReboot } from './handlers/change.ts'
 import { vmCreate, vmPlan } from './handlers/create.ts'
-import type { CONNECT_COMMANDS } from '@mycelium/lan'
-import { PrivatePorts } from '@mycelium/lan'
 import { HostAdvice } from './health/host-advice.ts'
 import { connectionFaults, rangeWarnings } from './host-ports.ts'
 import { updateAdvice } from './images/system-age.ts'
@@ -42,7 +41,7 @@ export function createVms(
   config: ConfigOf<VmsShape>,
 ): Providing<
   typeof VM_COMMANDS & typeof CONNECT_COMMANDS & typeof SCREEN_COMMANDS,
-  VmsOfNode & GatewayOfNode & { readonly vms: VmManager }
+  VmsOfNode & GatewayOfNode & { readonly vms: VmsView }
 > {
   const init: VmManagerInit = { ...config, resume: (vm) => resume(converter, vm) }
   const vms: VmManager = new VmManager(context, init)

@@ -1,8 +1,7 @@
 import type { ServiceKey } from '@mycelium/component'
-import type { GatewayOfNode } from '@mycelium/lan'
+import type { GatewayOfNode } from './gateway-of-node.ts'
 import type { HostingOfNode } from './hosting.ts'
 import type { ImageManager } from './images/image-manager.ts'
-import type { VmManager } from './vm-manager.ts'
 import type { VmsOfNode } from './vms-of-node.ts'
 
 /** Whether this machine can run guests. */
@@ -13,6 +12,3 @@ export const IMAGES_SERVICE: ServiceKey<{ readonly images: ImageManager }> = { n
 
 /** The network's VMs, and this node's gateway. */
 export const VMS_SERVICE: ServiceKey<VmsOfNode & GatewayOfNode> = { name: 'vms' }
-
-/** All of the manager of VMs, for the other components of this package. */
-export const VM_MANAGER_SERVICE: ServiceKey<{ readonly vms: VmManager }> = { name: 'vms' }

@@ -1,6 +1,6 @@
 import { type Settings, yesOrNo } from '@mycelium/component'
-import * as z from 'zod'
 import { parseIpv4Interface } from '@mycelium/lan/core'
+import * as z from 'zod'
 
 const shape = {
   /**

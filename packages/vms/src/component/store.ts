@@ -14,17 +14,16 @@ import { VMS_MAX } from '@mycelium/gateway'
 import type { AbortOptions, UnixMs } from '@mycelium/interface'
 import type { Mirror } from '@mycelium/interface/mirror'
 import { withTimeout } from '@mycelium/interface/system'
+import { hostOf, isSameNetwork, parseIpv4Interface } from '@mycelium/lan/core'
 import { SporesRecordError } from '@mycelium/spores'
 import { GATEWAY_GUARD_KEY, VMS_PREFIX } from '../constants.ts'
 import {
   addressKeyOf,
   decodeDefinition,
   encodeDefinition,
-  hostOf,
   REFUSAL_CHARS_MAX,
   type VmDefinition,
 } from './definition.ts'
-import { isSameNetwork, parseIpv4Interface } from '@mycelium/lan/core'
 import { type CountedVm, excessOf, isGrowth } from '../core/quota.ts'
 
 /** How often a write or an address is tried. In each round, one of the concurrent VMs succeeds. */

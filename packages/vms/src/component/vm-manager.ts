@@ -10,24 +10,30 @@ import {
 import type { AbortOptions, BulkChannel, MonotonicMs, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import {
+  gatewaysIn,
+  OwnGateway,
+  POLL_INTERVAL_MS,
+  type ServiceGateway,
+  SettlingLoop,
+  usableGateways,
+} from '@mycelium/lan'
+import type { GatewayOffer } from '@mycelium/lan/core'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PairStanding } from '@mycelium/spores'
 import type { PrimaryState } from '@mycelium/spores/component'
 import type { VolumesOfNode } from '@mycelium/storage/component'
+import { READS_DEFINITIONS } from './abilities.ts'
 import { Consoles } from './consoles.ts'
 import { VMS_PREFIX } from '../constants.ts'
 import { chooseLeaseServers } from '../core/lease-servers.ts'
 import { NodeVersions } from '../core/node-versions.ts'
-import type { GatewayOffer } from '@mycelium/lan/core'
 import { afterEnd, type VmDefinition } from './definition.ts'
 import { VmStore } from './store.ts'
 import { sweepDisks, wantedDiskNamesOf } from './disk-folders.ts'
 import type { KnownHost } from './fit-hosts.ts'
 import { diskFolderOf, hostFolderOf } from './folders.ts'
-import { OwnGateway } from '@mycelium/lan'
-import { gatewaysIn, usableGateways } from '@mycelium/lan'
-import type { ServiceGateway } from '@mycelium/lan'
 import { nextCheckAt, VmHealth } from './health/vm-health.ts'
 import { acceptHosts } from './host-channels.ts'
 import { listenForReleases } from './host-folder.ts'
@@ -41,7 +47,6 @@ import { HostRepair } from './reconciler/repair.ts'
 import { MergedChannels } from './merged-channels.ts'
 import { Placement, type VmToPlace } from './placement.ts'
 import type { VmsShape } from './settings.ts'
-import { POLL_INTERVAL_MS, SettlingLoop } from '@mycelium/lan'
 import { screenPurpose, snapshotsPurpose } from './purposes.ts'
 import { IdleDisks } from './snapshots/idle-disks.ts'
 import { LocalTuning } from './tuning/local-tuning.ts'
@@ -73,7 +78,7 @@ export class VmManager implements AsyncDisposable {
   readonly placement: Placement
   readonly leases: VmLeases
   readonly volumes: VmVolumes
-  readonly own: OwnGateway
+  readonly own: OwnGateway<VmDefinition>
   readonly health: VmHealth
   readonly survey: HostSurvey
   readonly idleDisks: IdleDisks
@@ -111,7 +116,10 @@ export class VmManager implements AsyncDisposable {
     this.#near = createUnixChannels({ clock, random }, { local: DAEMON, folder, ...DAEMON_TIMES })
     const channels = new MergedChannels([this.#near, deps.channels])
     const reachesLan = (namespace: string): boolean => this.definitions.reachesLan(namespace)
-    this.own = new OwnGateway({ ...deps, channels, reachesLan, self: this.#self }, init)
+    this.own = new OwnGateway(
+      { ...deps, channels, reachesLan, self: this.#self, offerDetails: READS_DEFINITIONS },
+      init,
+    )
     this.images = deps.images
     this.#tuning = new LocalTuning(clock, deps.hosting.untuned)
     this.idleDisks = this.#ends.use(new IdleDisks(clock, diskFolderOf(paths.dataFolder)))
@@ -202,7 +210,7 @@ export class VmManager implements AsyncDisposable {
     throw new NotReadyError('the node is starting')
   }
 
-  get gateway(): ServiceGateway | undefined {
+  get gateway(): ServiceGateway<VmDefinition> | undefined {
     return this.own.gateway
   }
 

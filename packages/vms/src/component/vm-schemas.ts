@@ -1,23 +1,11 @@
 /** The fields of a VM, and the schemas that several `vm.*` commands share. */
 import { name, nameOfNode, nodeId, placementRules } from '@mycelium/component'
+import { vmName } from '@mycelium/lan'
+import { VM_TTL_MS } from '@mycelium/lan/core'
 import * as z from 'zod'
 import { applianceFields, port } from './appliance.ts'
 import { cloudFields, deviceFields, FIRMWARES } from './own-loader/fields.ts'
 import { vmTuning } from './tuning/fields.ts'
-
-/**
- * A VM's name. It must work as a file name and a host name, and fit into a lease's holder name with
- * the node id.
- */
-export const vmName = z
-  .string()
-  .regex(/^[a-z][a-z0-9-]{0,31}$/, 'must be 1 to 32 of a-z, 0-9 and -, the first a letter')
-
-/**
- * The default duration of a VM's lease. It exceeds a leader election (1 to 2 s), during which no
- * lease can be renewed. A shorter lease detects the failure of a whole machine sooner.
- */
-export const VM_TTL_MS = 3_500
 
 /** How many checkpoints `vm verify` compares. Each pauses the guest for about 0.2 s per GiB. */
 export const VERIFIED_CHECKPOINTS = { usual: 3, max: 100 } as const

@@ -1,9 +1,9 @@
+import { macOf } from '@mycelium/lan/core'
 import { expect, it } from 'vitest'
 import {
   afterEnd,
   decodeDefinition,
   encodeDefinition,
-  macOf,
   versionOf,
 } from '../../src/component/definition.ts'
 import { planSurvival } from '../../src/component/volume/plan-survival.ts'

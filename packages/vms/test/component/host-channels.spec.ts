@@ -1,9 +1,9 @@
 import type { NodeId } from '@mycelium/interface'
+import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createHostLeases } from '../../src/component/host-channels.ts'
 import { controlPurpose, leasesPurpose } from '../../src/component/purposes.ts'
-import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 
 it("a remote host gets leases under its node's name, and no control channel", async () => {
   const [self, other] = ['a', 'b'] as [NodeId, NodeId]

@@ -1,7 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
+import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 import { expect, it } from 'vitest'
 import { MergedChannels } from '../../src/component/merged-channels.ts'
-import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 
 const [SELF, A, B] = ['self', 'a', 'b'] as NodeId[] as [NodeId, NodeId, NodeId]
 

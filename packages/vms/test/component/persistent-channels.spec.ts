@@ -1,8 +1,8 @@
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
+import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { PersistentChannels } from '../../src/component/persistent-channels.ts'
-import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 
 const PURPOSE = 'vm/db/leases/1'
 const [SELF, A, B] = ['self', 'a', 'b'] as NodeId[] as [NodeId, NodeId, NodeId]

@@ -1,6 +1,6 @@
 import { type CommandSpecs, nothing } from '@mycelium/component'
 import * as z from 'zod'
-import { vmName } from '../commands.ts'
+import { vmName } from '../vm-name.ts'
 
 /** The command that leads a caller through a gateway. `relay` defines what it streams. */
 export const CONNECT_COMMANDS = {

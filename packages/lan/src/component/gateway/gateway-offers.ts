@@ -12,11 +12,13 @@ import {
 } from '../../core/ipv4.ts'
 import type { GatewayOffer } from '../../core/plan-vm-network.ts'
 import { conflictOf } from '../../core/vm-gateways.ts'
-import { knowsNewVms } from '../abilities.ts'
-import { usedBy, type VmDefinition } from '../definition.ts'
+import { type NetworkedVm, usedBy } from '../../core/networked-vm.ts'
 
 /** The form in which a gateway advertises its address and prefix length. */
 const ENDPOINT = /^\/ip4\/([\d.]+)\/ipcidr\/(\d{1,2})$/
+
+/** The version of definitions that a gateway must read to serve new VMs. */
+const NEW_VMS_VERSION = '2'
 
 /**
  * Returns the advertised gateways.
@@ -33,7 +35,7 @@ export function gatewaysIn(
       {
         node,
         address,
-        ...(!knowsNewVms(details) && { isOld: true }),
+        ...(!details?.['definitions']?.includes(NEW_VMS_VERSION) && { isOld: true }),
         ...traitsOf(details?.['traits']),
       },
     ]
@@ -71,9 +73,9 @@ export function traitsOf(traits: readonly string[] = []): Partial<GatewayOffer> 
 
 /** Returns the gateways of a VM's subnet whose addresses conflict with no other gateway or VM. */
 export function usableGateways(
-  { network }: VmDefinition,
+  { network }: NetworkedVm,
   gateways: readonly GatewayOffer[],
-  all: readonly VmDefinition[],
+  all: readonly NetworkedVm[],
 ): readonly NodeId[] {
   const own = parseIpv4Interface(network?.address ?? '')
   if (own === undefined) return []

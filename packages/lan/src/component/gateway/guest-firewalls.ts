@@ -1,5 +1,5 @@
 import { Firewall, type OpenPort, type Redirect } from '@mycelium/gateway'
-import { hostOf, type VmDefinition } from '../definition.ts'
+import { hostOf, type NetworkedVm } from '../../core/networked-vm.ts'
 import { localSubnets } from '../lan/link.ts'
 
 export interface GuestFirewallsDeps {
@@ -19,7 +19,7 @@ export interface GuestRedirect extends Redirect {
 export class GuestFirewalls {
   readonly #deps: GuestFirewallsDeps
   readonly #gateway: string
-  #served: readonly VmDefinition[] = []
+  #served: readonly NetworkedVm[] = []
   #published: ReadonlyMap<string, readonly OpenPort[]> = new Map()
   #redirects: readonly GuestRedirect[] = []
   #byAddress = new Map<string, Firewall>()
@@ -32,7 +32,7 @@ export class GuestFirewalls {
   }
 
   /** Replaces the served VMs. A firewall keeps its flows while its address stays in use. */
-  serve(served: readonly VmDefinition[]): void {
+  serve(served: readonly NetworkedVm[]): void {
     const before = this.#byAddress
     this.#served = served
     this.#byAddress = new Map()
@@ -74,7 +74,7 @@ export class GuestFirewalls {
     return this.#byAddress.get(address)
   }
 
-  publishedPortsOf({ name, ports, privatePorts = [] }: VmDefinition): readonly OpenPort[] {
+  publishedPortsOf({ name, ports, privatePorts = [] }: NetworkedVm): readonly OpenPort[] {
     const given = ports.map(({ guest }): OpenPort => ({ protocol: 'tcp', port: guest }))
     return [...given, ...(this.#published.get(name) ?? [])].filter(
       ({ protocol, port }) => protocol === 'udp' || !privatePorts.includes(port),

@@ -4,7 +4,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import { withClock } from '@mycelium/interface/system'
 import type { GuestPathResult } from '../../core/guest-path-result.ts'
 import { answerWith } from '../../core/name-table.ts'
-import { macOf } from '../definition.ts'
+import { macOf } from '../../core/networked-vm.ts'
 
 const FAILURES = {
   arp: "a guest gets no answer to its ARP request for the gateway's address",

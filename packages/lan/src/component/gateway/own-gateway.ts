@@ -12,7 +12,7 @@ import {
   parseIpv4Interface,
 } from '../../core/ipv4.ts'
 import type { GatewayOffer } from '../../core/plan-vm-network.ts'
-import type { VmDefinition } from '../definition.ts'
+import type { NetworkedVm } from '../../core/networked-vm.ts'
 import { claimOf, freeNetworksHere } from './dev-gateway.ts'
 import { FirstPlan } from '../lan/first-plan.ts'
 import { ServiceGateway, type ServiceGatewayDeps } from './service-gateway.ts'
@@ -32,15 +32,15 @@ export interface OwnGatewayDeps extends ServiceGatewayDeps, Omit<MirrorDeps, 'lo
  * Opens this node's gateway, either from its configuration or automatically for VMs with
  * `opensGateways`.
  */
-export class OwnGateway implements AsyncDisposable {
+export class OwnGateway<Vm extends NetworkedVm = NetworkedVm> implements AsyncDisposable {
   readonly #deps: OwnGatewayDeps
   readonly #segmentationOffload: boolean
   readonly #ends = new AsyncDisposableStack()
   readonly #serial = new Serial()
-  readonly #listeners = new Set<(gateway: ServiceGateway) => void>()
+  readonly #listeners = new Set<(gateway: ServiceGateway<Vm>) => void>()
   #tryAt = 0
   #problem = ''
-  gateway: ServiceGateway | undefined
+  gateway: ServiceGateway<Vm> | undefined
   firstPlan: FirstPlan | undefined
 
   constructor(deps: OwnGatewayDeps, { gatewayOffload }: { readonly gatewayOffload: boolean }) {
@@ -52,7 +52,7 @@ export class OwnGateway implements AsyncDisposable {
    * Calls `listener` as soon as the gateway is open.
    * @returns a function that unsubscribes
    */
-  whenOpen(listener: (gateway: ServiceGateway) => void): () => void {
+  whenOpen(listener: (gateway: ServiceGateway<Vm>) => void): () => void {
     if (this.gateway) listener(this.gateway)
     else this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
@@ -61,7 +61,7 @@ export class OwnGateway implements AsyncDisposable {
   /** Opens the gateway. Rejects with the errors of the {@link ServiceGateway} constructor. */
   async open(init: { readonly address: string; readonly isAutomatic?: boolean }): Promise<void> {
     const gateway = this.#ends.use(
-      new ServiceGateway(this.#deps, {
+      new ServiceGateway<Vm>(this.#deps, {
         ...init,
         self: this.#deps.self,
         segmentationOffload: this.#segmentationOffload,
@@ -76,7 +76,7 @@ export class OwnGateway implements AsyncDisposable {
   /**
    * Returns what {@link volunteer} would offer, without opening anything. Throws the same errors.
    */
-  plan(all: readonly VmDefinition[]): GatewayOffer {
+  plan(all: readonly NetworkedVm[]): GatewayOffer {
     if (this.gateway) return this.gateway.asOffered
     checkWay()
     const [network] = networksFor(all)
@@ -88,7 +88,7 @@ export class OwnGateway implements AsyncDisposable {
   /**
    * Makes this node a gateway if it is not one yet. Rejects with `ERR_NODE_NOT_READY` and a remedy.
    */
-  async volunteer(all: readonly VmDefinition[]): Promise<GatewayOffer> {
+  async volunteer(all: readonly Vm[]): Promise<GatewayOffer> {
     return await this.#serial.run(async () => {
       for (const network of this.gateway || this.#ends.disposed ? [] : networksFor(all)) {
         if (await this.#openIn(network)) break
@@ -116,7 +116,7 @@ export class OwnGateway implements AsyncDisposable {
    * Updates the served VMs, and opens an automatic gateway if a VM needs one.
    * @param offers - the offers of all reachable gateways
    */
-  reconcile(all: readonly VmDefinition[], offers: readonly GatewayOffer[]): void {
+  reconcile(all: readonly Vm[], offers: readonly GatewayOffer[]): void {
     const { clock, logger, self } = this.#deps
     if (this.firstPlan?.isAwaited() === false) this.gateway?.serve(all, offers)
     if (this.gateway || clock.now() < this.#tryAt) return
@@ -147,7 +147,7 @@ export class OwnGateway implements AsyncDisposable {
 /**
  * Returns the subnet of the VMs with `opensGateways` if there are any, or else the free subnets.
  */
-export function networksFor(all: readonly VmDefinition[]): readonly Ipv4Interface[] {
+export function networksFor(all: readonly NetworkedVm[]): readonly Ipv4Interface[] {
   const used = parseIpv4Interface(
     all.find(({ opensGateways }) => opensGateways)?.network?.address ?? '',
   )

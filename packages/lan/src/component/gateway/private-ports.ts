@@ -12,7 +12,7 @@ import {
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
-import type { VmDefinition } from '../definition.ts'
+import type { NetworkedVm } from '../../core/networked-vm.ts'
 import { ChannelStream } from './channel-stream.ts'
 import type { ServiceGateway } from './service-gateway.ts'
 
@@ -34,7 +34,7 @@ export const VM_PORTS = new PeerChannel({
 
 export interface PrivatePortsDeps extends PeerChannelDeps {
   readonly self: NodeId
-  readonly find: (name: string, options: AbortOptions) => Promise<VmDefinition | undefined>
+  readonly find: (name: string, options: AbortOptions) => Promise<NetworkedVm | undefined>
   readonly gateway: () => Pick<ServiceGateway, 'serves' | 'dial'> | undefined
   /** Returns the other nodes that are connected. */
   readonly reached: () => readonly NodeId[]
@@ -81,7 +81,7 @@ export class PrivatePorts implements Disposable {
     return {}
   }
 
-  async #connect(vm: VmDefinition, port: number, options: AbortOptions): Promise<Duplex> {
+  async #connect(vm: NetworkedVm, port: number, options: AbortOptions): Promise<Duplex> {
     const { gateway, reached, membership, self } = this.#deps
     const { name } = vm
     if (!membership.status().network?.authorities.includes(self)) throw new UsageError(FULL_NODES)
@@ -110,7 +110,7 @@ export class PrivatePorts implements Disposable {
   async #find(
     { name, port, isPrivate }: { name: string; port: number; isPrivate: boolean },
     options: AbortOptions,
-  ): Promise<VmDefinition> {
+  ): Promise<NetworkedVm> {
     const vm = await this.#deps.find(name, options)
     if (vm === undefined) throw new UsageError(`there is no VM ${name}`)
     if (isPrivate !== (vm.privatePorts ?? []).includes(port))
@@ -120,7 +120,7 @@ export class PrivatePorts implements Disposable {
     return vm
   }
 
-  async #dial(vm: VmDefinition, port: number, options: AbortOptions): Promise<Duplex> {
+  async #dial(vm: NetworkedVm, port: number, options: AbortOptions): Promise<Duplex> {
     const socket = this.#deps.gateway()?.dial(vm.name, port)
     if (socket === undefined) throw new NotReadyError('its gateway does not serve it yet')
     return await this.#connected(socket, options)
@@ -128,7 +128,7 @@ export class PrivatePorts implements Disposable {
 
   async #through(
     node: NodeId,
-    { name, privatePorts }: VmDefinition,
+    { name, privatePorts }: NetworkedVm,
     port: number,
     options: AbortOptions,
   ): Promise<Duplex> {

@@ -1,9 +1,9 @@
 import type { OpenPort } from '@mycelium/gateway'
-import type { VmDefinition } from '../definition.ts'
+import type { NetworkedVm } from '../../core/networked-vm.ts'
 
 /** A VM as its gateway sees it. */
-export interface ServedGuest {
-  readonly definition: VmDefinition
+export interface ServedGuest<Vm extends NetworkedVm = NetworkedVm> {
+  readonly definition: Vm
   /** Its IPv4 address in the VM subnet. */
   readonly address: string
   readonly mac: string

@@ -23,9 +23,7 @@ import {
 } from '@mycelium/gateway'
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
 import { formatIpv4 } from '@mycelium/interface/ipv4'
-import { READS_DEFINITIONS } from '../abilities.ts'
 import { GATEWAY_SERVICE } from '../../constants.ts'
-import type { CommandResult } from '../commands.ts'
 import {
   formatIpv4Interface,
   type Ipv4Interface,
@@ -35,7 +33,7 @@ import {
 import { answerWith, NameTable } from '../../core/name-table.ts'
 import type { GatewayOffer } from '../../core/plan-vm-network.ts'
 import { carriesBetween, conflictOf, routersToProxy } from '../../core/vm-gateways.ts'
-import { hostOf, usedBy, type VmDefinition } from '../definition.ts'
+import { hostOf, type NetworkedVm, usedBy } from '../../core/networked-vm.ts'
 import { clientSubnets } from '../lan/link.ts'
 import { STREAM } from '../lan/relays.ts'
 import { FINDINGS } from './findings.ts'
@@ -53,6 +51,8 @@ export interface ServiceGatewayDeps extends GuestFirewallsDeps {
   readonly logger: Logger
   /** Accepts channels from host processes on this and other machines. */
   readonly channels: BulkChannelProvider
+  /** Further details of the gateway's offer, such as the versions of definitions that it reads. */
+  readonly offerDetails?: Offer['details']
 }
 
 interface ServiceGatewayInit {
@@ -78,7 +78,7 @@ function loopbackOf(address: string): string {
 }
 
 /** This node's gateway, which connects its machine and its LAN to the VMs. */
-export class ServiceGateway implements AsyncDisposable {
+export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements AsyncDisposable {
   readonly #gateway: Gateway
   readonly #segment: ProxyArpSegment
   readonly #redirects: RedirectSegment
@@ -104,7 +104,7 @@ export class ServiceGateway implements AsyncDisposable {
   /** The private networks between the VMs. */
   readonly vlans: VlanSwitch = new VlanSwitch()
   readonly #firewalls: GuestFirewalls
-  #served: ReadonlyMap<string, VmDefinition> = new Map()
+  #served: ReadonlyMap<string, Vm> = new Map()
   /** The sockets that `dial` has opened, with the names of their VMs. */
   readonly #dialled = new Map<Socket, string>()
   #gatewaysOf: ReadonlyMap<string, readonly NodeId[]> = new Map()
@@ -112,6 +112,7 @@ export class ServiceGateway implements AsyncDisposable {
   /** The address conflict that keeps this node from serving VMs, if any. */
   #conflict: string | undefined
   readonly #logger: Logger
+  readonly #offerDetails: Offer['details']
 
   /**
    * @throws {NotReadyError} neither a TAP interface nor passt is available; `fix` says what to do
@@ -123,6 +124,7 @@ export class ServiceGateway implements AsyncDisposable {
   ) {
     this.#self = self
     this.#logger = deps.logger
+    this.#offerDetails = deps.offerDetails
     this.#firewalls = new GuestFirewalls(deps, address)
     const parsed = parseIpv4Interface(address)
     if (parsed === undefined) throw new TypeError(`invalid gateway address: ${address}`)
@@ -174,7 +176,7 @@ export class ServiceGateway implements AsyncDisposable {
       service: GATEWAY_SERVICE,
       endpoints: [`/ip4/${hostOf(this.address)}/ipcidr/${this.#address.prefixLength}`],
       details: {
-        ...READS_DEFINITIONS,
+        ...this.#offerDetails,
         ...(traits.length > 0 && { traits }),
         subnets: clientSubnets(),
         ...(this.tunnel.subnet && { tunnel: [this.tunnel.subnet] }),
@@ -211,7 +213,7 @@ export class ServiceGateway implements AsyncDisposable {
    * Serves the VMs that list this node as a gateway.
    * @param offers - the offers of all reachable gateways
    */
-  serve(definitions: readonly VmDefinition[], offers: readonly GatewayOffer[]): void {
+  serve(definitions: readonly Vm[], offers: readonly GatewayOffer[]): void {
     const self = { node: this.#self, address: this.#address }
     const conflict = conflictOf(self, offers, usedBy(definitions))
     if (conflict !== undefined && conflict !== this.#conflict) {
@@ -242,7 +244,7 @@ export class ServiceGateway implements AsyncDisposable {
   }
 
   /** The VMs that this gateway serves. */
-  get guests(): readonly ServedGuest[] {
+  get guests(): readonly ServedGuest<Vm>[] {
     return [...this.#served.values()].flatMap((definition) => {
       const { name, network } = definition
       if (network === undefined) return []
@@ -330,8 +332,8 @@ export class ServiceGateway implements AsyncDisposable {
     }
   }
 
-  #configurePasst(served: readonly VmDefinition[]): void {
-    const guestOf = ({ network, ports }: VmDefinition) => {
+  #configurePasst(served: readonly NetworkedVm[]): void {
+    const guestOf = ({ network, ports }: NetworkedVm) => {
       if (network === undefined) return []
       const { mac, address } = network
       return [{ mac, address: hostOf(address), reachedAt: loopbackOf(address), ports }]
@@ -361,12 +363,10 @@ export class ServiceGateway implements AsyncDisposable {
    * Returns the loopback addresses at which local programs reach a VM, or why they cannot. It is
    * empty if they can use the VM's own address.
    */
-  waysTo({
-    gateways,
-    network,
-    ports,
-    privatePorts,
-  }: VmDefinition): Pick<CommandResult<'vm.show'>['vm'], 'reachedAt' | 'unreachable'> {
+  waysTo({ gateways, network, ports, privatePorts }: NetworkedVm): {
+    reachedAt?: string[]
+    unreachable?: string
+  } {
     const address = parseIpv4Interface(network?.address ?? '')
     if (network === undefined || address === undefined) return {}
     if (!isSameNetwork(address, this.#address)) {
@@ -387,7 +387,7 @@ export class ServiceGateway implements AsyncDisposable {
   }
 
   /** Returns the known addresses and ports at which local programs reach a VM. */
-  endpointsOf(vm: VmDefinition): readonly string[] {
+  endpointsOf(vm: NetworkedVm): readonly string[] {
     const { reachedAt, unreachable } = this.waysTo(vm)
     if (vm.network === undefined || unreachable !== undefined) return []
     const host = hostOf(vm.network.address)

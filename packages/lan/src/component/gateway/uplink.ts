@@ -17,7 +17,7 @@ import {
 } from '@mycelium/gateway'
 import type { Clock, Logger } from '@mycelium/interface'
 import { isOverlapping, parseIpv4Interface } from '../../core/ipv4.ts'
-import { hostOf, macOf } from '../definition.ts'
+import { hostOf, macOf } from '../../core/networked-vm.ts'
 import { OptionalPasst } from './optional-passt.ts'
 
 interface UplinkInit extends EgressInit, Required<Pick<NameServiceInit, 'answerLocally'>> {

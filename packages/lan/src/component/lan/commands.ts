@@ -1,7 +1,7 @@
 /** The schemas of the LAN commands. They keep their released names, `house.*`. */
 import { type CommandSpecs, nodeId, nothing } from '@mycelium/component'
 import * as z from 'zod'
-import { vmName } from '../commands.ts'
+import { vmName } from '../vm-name.ts'
 
 /** The key of the LAN's single record in the shared state. */
 export const LAN_KEY = 'placement/house/plan'

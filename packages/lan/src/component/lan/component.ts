@@ -1,14 +1,14 @@
 import { clientOf, type Component, defineComponent } from '@mycelium/component'
 import { NODE_LINKS_SERVICE } from '@mycelium/rhizomorph/component'
 import { PRIMARY_SERVICE } from '@mycelium/spores/component'
-import { VM_MANAGER_SERVICE } from '../service.ts'
+import { VMS_VIEW_SERVICE } from '../vms-view.ts'
 import { addLan } from './cli.ts'
 import { LAN_COMMANDS, LAN_KEY } from './commands.ts'
 
 /** The LAN component, which gives VMs virtual IPs and mDNS names. Its released name is `house`. */
 export const lan: Component = defineComponent({
   name: 'house',
-  needs: [NODE_LINKS_SERVICE, PRIMARY_SERVICE, VM_MANAGER_SERVICE],
+  needs: [NODE_LINKS_SERVICE, PRIMARY_SERVICE, VMS_VIEW_SERVICE],
   records: LAN_KEY,
   commands: LAN_COMMANDS,
   cli: addLan,

@@ -40,7 +40,8 @@ import {
   withRouting,
 } from '../../core/routes.ts'
 import { isSameNetwork, parseIpv4Interface } from '../../core/ipv4.ts'
-import { checkPrivate, type VmDefinition } from '../definition.ts'
+import { checkPrivate } from '../gateway/check-private.ts'
+import type { NetworkedVm } from '../../core/networked-vm.ts'
 import { describeAddress } from '../network-address/describe.ts'
 import { ALLOCATION_KEY, allocationStore, VPN_ADDRESS } from '../network-address/store.ts'
 import type { LAN_COMMANDS } from './commands.ts'
@@ -281,20 +282,20 @@ class LanCommands {
     return address ? { address } : {}
   }
 
-  async #networked(vm: string, options: AbortOptions): Promise<VmDefinition> {
+  async #networked(vm: string, options: AbortOptions): Promise<NetworkedVm> {
     const definition = await this.#deps.vms.definitions.find(vm, options)
     if (definition === undefined) throw new UsageError(`there is no VM ${vm}`)
     if (definition.network === undefined) throw new UsageError(`${vm} was made without a network`)
     return definition
   }
 
-  async #outgoingOf({ name, id }: VmDefinition, options: AbortOptions): Promise<readonly Server[]> {
+  async #outgoingOf({ name, id }: NetworkedVm, options: AbortOptions): Promise<readonly Server[]> {
     const before = publicationOf((await this.#stored.read(options)).plan, name)
     return before?.id === id ? (before.outgoing ?? []) : []
   }
 
   /** Refuses outgoing routes if a gateway would send the same frames untranslated. */
-  #checkGateways({ name, gateways }: VmDefinition): void {
+  #checkGateways({ name, gateways }: NetworkedVm): void {
     const old = gatewaysWithout(this.#deps.directory, 'outgoing').find((one) =>
       gateways.includes(one),
     )
@@ -352,7 +353,7 @@ class LanCommands {
   /**
    * Refuses a shared address across subnets, because one gateway must serve all VMs that share it.
    */
-  #whyNotShared(plan: LanPlan, { name, network }: VmDefinition): Refusal | undefined {
+  #whyNotShared(plan: LanPlan, { name, network }: NetworkedVm): Refusal | undefined {
     const vm = sharersOf(plan).find((one) => one !== name) ?? ''
     const both = [network, this.#deps.vms.definitions.get(vm)?.network]
     const [own, other] = both.map((one) => parseIpv4Interface(one?.address ?? ''))

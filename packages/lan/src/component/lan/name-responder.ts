@@ -3,7 +3,7 @@ import type { Clock, Logger, MonotonicMs } from '@mycelium/interface'
 import { parseIpv4 } from '@mycelium/interface/ipv4'
 import { announcementOf, plainAnswerOf, readQuery } from '../../core/mdns.ts'
 import { isHostOf, parseIpv4Interface } from '../../core/ipv4.ts'
-import { hostOf } from '../definition.ts'
+import { hostOf } from '../../core/networked-vm.ts'
 
 const GROUP = '224.0.0.251'
 const PORT = 5_353

@@ -12,13 +12,13 @@ import { SPLICED_PORTS } from '@mycelium/interface'
 import { parseIpv4 } from '@mycelium/interface/ipv4'
 import { type LanPlan, NAME_ROUTER, type Route } from '../../core/plan.ts'
 import { HTTP_PORT, httpOwnerOf, HTTPS_PORT } from '../../core/routes.ts'
-import { hostOf, type VmDefinition } from '../definition.ts'
+import { hostOf, type NetworkedVm } from '../../core/networked-vm.ts'
 import type { ServiceGateway } from '../gateway/service-gateway.ts'
 import type { Relay } from './relays.ts'
 import { SpliceTables } from './splice-tables.ts'
 
 export interface Routed extends Route {
-  readonly definition: VmDefinition
+  readonly definition: NetworkedVm
 }
 
 type Deps = Pick<NodeContext, 'clock'> & PeerChannelDeps

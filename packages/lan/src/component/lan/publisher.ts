@@ -3,7 +3,7 @@ import { type LanLink, type OpenPort, whyNoVirtualIp } from '@mycelium/gateway'
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PrimaryState } from '@mycelium/spores/component'
-import { VM_TTL_MS } from '../commands.ts'
+import { VM_TTL_MS } from '../../constants.ts'
 import { CutOff } from '../../core/cut-off.ts'
 import { DhcpSilence } from '../../core/dhcp-silence.ts'
 import { isPublicAddress } from '../../core/links.ts'
@@ -19,10 +19,10 @@ import {
 } from '../../core/plan.ts'
 import { eachPort, isLocal } from '../../core/ports.ts'
 import { HTTPS_PORT, routerOf, routesOf } from '../../core/routes.ts'
-import { hostOf } from '../definition.ts'
+import { hostOf } from '../../core/networked-vm.ts'
 import type { ServiceGateway } from '../gateway/service-gateway.ts'
 import { SettlingLoop } from '../settling-loop.ts'
-import type { VmManager } from '../vm-manager.ts'
+import type { VmsView } from '../vms-view.ts'
 import { type Duty, VirtualIpLease, type VirtualIpLeaseInit } from './virtual-ip-lease.ts'
 import { bestLink, type ChosenLink, linksTo } from './link.ts'
 import { type Ability, cutOffAt, gatewaysWith, offerOf } from './gateway-state.ts'
@@ -47,7 +47,7 @@ const DEFER_MS = 3_000
 const REST_MS = 5_000
 
 export interface LanDeps extends NodeContext, NodeLinks, PrimaryState {
-  readonly vms: VmManager
+  readonly vms: VmsView
 }
 
 interface Tried extends ChosenLink {

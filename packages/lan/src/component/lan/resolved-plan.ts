@@ -3,12 +3,12 @@ import type { OutgoingRoute, PublishedPort } from '@mycelium/gateway'
 import { type Pool, poolOf, type Publication, slotOf } from '../../core/plan.ts'
 import { eachPort, isLocal } from '../../core/ports.ts'
 import { routerOf } from '../../core/routes.ts'
-import type { VmDefinition } from '../definition.ts'
+import type { NetworkedVm } from '../../core/networked-vm.ts'
 import type { Routed } from './name-router.ts'
 import type { DatedPlan } from './store.ts'
 
 export interface Served extends Publication {
-  readonly definition: VmDefinition
+  readonly definition: NetworkedVm
 }
 
 /** The plan with the definitions of its VMs, and without the VMs that have none. */

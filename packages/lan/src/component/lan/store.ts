@@ -19,7 +19,7 @@ import {
   type Refusal,
 } from '../../core/plan.ts'
 import { PORT_MAX } from '../../core/ports.ts'
-import { vmName } from '../commands.ts'
+import { vmName } from '../vm-name.ts'
 import { LAN_KEY as key, PORT_ROWS_MAX, routedNames, servers } from './commands.ts'
 
 /** The most attempts of a write. In each round, one of the concurrent writers succeeds. */

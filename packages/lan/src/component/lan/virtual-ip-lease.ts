@@ -3,7 +3,7 @@ import type { DhcpVirtualIp, DhcpVirtualIpDeps, LanLink, VirtualIp } from '@myce
 import type { FencingLease, Logger } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { dhcpNameOf } from '../../core/plan.ts'
-import { hostOf } from '../definition.ts'
+import { hostOf } from '../../core/networked-vm.ts'
 import { POLL_INTERVAL_MS } from '../settling-loop.ts'
 import { DhcpSlot } from './dhcp-slot.ts'
 import { LeaseContest, type LeaseContestDeps, type Won } from './lease-contest.ts'

@@ -8,7 +8,7 @@ import {
 } from '@mycelium/gateway'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PrimaryState } from '@mycelium/spores/component'
-import { VM_TTL_MS } from '../commands.ts'
+import { VM_TTL_MS } from '../../constants.ts'
 import { MachineWatches } from '../lan/machine-watches.ts'
 import { VirtualIpLease, type VirtualIpLeaseInit } from '../lan/virtual-ip-lease.ts'
 

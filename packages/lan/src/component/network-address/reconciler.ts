@@ -21,7 +21,7 @@ import {
 } from '../../core/network-address.ts'
 import type { LanPlan, Pool } from '../../core/plan.ts'
 import { entriesOf, withoutDeleted } from '../../core/routes.ts'
-import { hostOf } from '../definition.ts'
+import { hostOf } from '../../core/networked-vm.ts'
 import { bestLink, type ChosenLink, linksTo } from '../lan/link.ts'
 import { SlotAddresses } from '../lan/slot-addresses.ts'
 import { StoredPlan } from '../lan/store.ts'

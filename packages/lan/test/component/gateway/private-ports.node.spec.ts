@@ -3,10 +3,10 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import type { NodeId } from '@mycelium/interface'
+import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { expect, it, onTestFinished } from 'vitest'
 import { PrivatePorts } from '../../../src/component/gateway/private-ports.ts'
-import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 import { someVm } from '../../some-vm.ts'
 
 /** Sets up a node that is not a gateway, an unreachable gateway, and one that leads to `guest`. */

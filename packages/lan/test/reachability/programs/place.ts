@@ -10,7 +10,7 @@ import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
 import { serveProcedures } from '@mycelium/test-support/namespace-process'
 import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import type { LanPlan } from '../../../src/core/plan.ts'
-import type { VmDefinition } from '../../../src/component/definition.ts'
+import type { NetworkedVm } from '../../../src/core/networked-vm.ts'
 import type { ServiceGateway } from '../../../src/component/gateway/service-gateway.ts'
 
 /** One attempt to reach a target. */
@@ -57,7 +57,7 @@ function send({ protocol, host, port, fromPort, hello, token }: Probe): void {
 }
 
 /** Opens the private ports. The node claims to be a full node, so that only the gateway decides. */
-async function openPrivatePorts(vms: readonly VmDefinition[], gateway?: object): Promise<void> {
+async function openPrivatePorts(vms: readonly NetworkedVm[], gateway?: object): Promise<void> {
   const { PrivatePorts } = await import('../../../src/component/gateway/private-ports.ts')
   const ports = new PrivatePorts({
     self,
@@ -120,7 +120,7 @@ const verbs = {
     await unix.start()
     channels = unix
   },
-  usePrivatePorts: (vms: readonly VmDefinition[]) => openPrivatePorts(vms),
+  usePrivatePorts: (vms: readonly NetworkedVm[]) => openPrivatePorts(vms),
 
   /** Makes the interface `eth0` the network card of a VM. */
   async plugIn(vm: string, vlan?: number) {
@@ -129,7 +129,7 @@ const verbs = {
   },
 
   /** Runs the gateway as a daemon does, but holds the published addresses without a lease. */
-  async serveVms(vms: readonly VmDefinition[], plan: LanPlan) {
+  async serveVms(vms: readonly NetworkedVm[], plan: LanPlan) {
     const { withClock } = await import('@mycelium/interface/system')
     const { ServiceGateway } = await import('../../../src/component/gateway/service-gateway.ts')
     const { Publisher } = await import('../../../src/component/lan/publisher.ts')

@@ -5,7 +5,7 @@ import { withClockAndRandom } from '@mycelium/interface/system'
 import { createLeaseClient } from '@mycelium/lease'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 import { serveProcedures } from '@mycelium/test-support/namespace-process'
-import type { VmDefinition } from '../../../src/component/definition.ts'
+import type { NetworkedVm } from '../../../src/core/networked-vm.ts'
 import { ServiceGateway } from '../../../src/component/gateway/service-gateway.ts'
 import { AddressChecker } from '../../../src/component/lan/address-checker.ts'
 import { Publisher } from '../../../src/component/lan/publisher.ts'
@@ -27,7 +27,7 @@ export interface Init {
 /** What a daemon would learn from the shared state, the directory and its links. */
 export interface View {
   readonly plan: DatedPlan
-  readonly vms: readonly VmDefinition[]
+  readonly vms: readonly NetworkedVm[]
   readonly offers: readonly KnownOffer[]
   readonly drained: readonly string[]
 }

@@ -1,6 +1,6 @@
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
-import { isUnsettled } from '../../core/conversion.ts'
 import { GATEWAYS_MAX } from '@mycelium/lan/core'
+import { isUnsettled } from '../../core/conversion.ts'
 import type { VmDefinition } from '../definition.ts'
 import { withExtraHost } from '../extra-host.ts'
 import type { Holding } from '../host-survey.ts'

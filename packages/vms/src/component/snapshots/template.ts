@@ -1,7 +1,8 @@
 /** What a clone or a restore needs to know of a VM. Backups store it, so its format must last. */
+import { hostOf } from '@mycelium/lan/core'
 import * as z from 'zod'
 import { VM_COMMANDS } from '../commands.ts'
-import { hostOf, type VmDefinition } from '../definition.ts'
+import type { VmDefinition } from '../definition.ts'
 
 export const vmTemplate = z.lazy(() =>
   z.object({

@@ -13,6 +13,7 @@ import {
 import { createVirtualClock } from '@mycelium/simulator'
 import { StorageNotFoundError } from '@mycelium/storage'
 import type { NewVolume, Volumes } from '@mycelium/storage/component'
+import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 import { expect, it, onTestFinished } from 'vitest'
 import type { CommandInput } from '../../../src/component/commands.ts'
 import { resume, vmConvertAndChange } from '../../../src/component/conversion/converter.ts'
@@ -25,7 +26,6 @@ import { VmStore } from '../../../src/component/store.ts'
 import type { VmManager, VmManagerDeps } from '../../../src/component/vm-manager.ts'
 import type { VmView } from '../../../src/component/vm-view.ts'
 import { VmVolumes } from '../../../src/component/volume/vm-volumes.ts'
-import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 import { someVm } from '../../some-vm.ts'
 
 const [A, B] = ['a', 'b'] as NodeId[] as [NodeId, NodeId]

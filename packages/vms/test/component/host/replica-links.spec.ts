@@ -1,8 +1,8 @@
 import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
+import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ReplicaLinks } from '../../../src/component/host/replica-links.ts'
-import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 
 const SELF = 'self/db' as NodeId
 const [A, B, C] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]

@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { type ImageSource, openImageStore } from '@mycelium/images'
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { incomingFolder } from '../../../src/component/folders.ts'
 import { type ImageRef, ImageManager } from '../../../src/component/images/image-manager.ts'
 import { ImageJobs } from '../../../src/component/images/image-jobs.ts'
-import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 
 const [HERE, THERE, AWAY, LIAR] = ['here', 'there', 'away', 'liar'] as NodeId[] as [
   ...[NodeId, NodeId, NodeId, NodeId],

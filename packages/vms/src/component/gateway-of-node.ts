@@ -1,11 +1,14 @@
 import type { AbortOptions } from '@mycelium/interface'
-import type { VmDefinition } from '../definition.ts'
-import type { OwnGateway } from './own-gateway.ts'
+import type { OwnGateway, ServedGuest as ServedVm } from '@mycelium/lan'
+import type { VmDefinition } from './definition.ts'
+
+/** A VM as its gateway sees it, with its whole definition. */
+export type ServedGuest = ServedVm<VmDefinition>
 
 /** This node's gateway, for the components that have `VMS_SERVICE`. */
 export interface GatewayOfNode {
   readonly vms: {
-    readonly own: Pick<OwnGateway, 'gateway' | 'whenOpen'>
+    readonly own: Pick<OwnGateway<VmDefinition>, 'gateway' | 'whenOpen'>
     /** True once `definitions` may be read. */
     readonly areKnown: boolean
     readonly definitions: {

@@ -1,0 +1,12 @@
+/** The key prefix of VM definitions in the shared state. */
+export const VMS_PREFIX = 'placement/vms/'
+
+/** The service name under which nodes advertise that they are gateways. */
+export const GATEWAY_SERVICE = 'mycelium-gateway'
+
+/**
+ * The default duration of a VM's lease, and the shortest one of a virtual IP's. It exceeds a leader
+ * election (1 to 2 s), during which no lease can be renewed. A shorter lease detects the failure of
+ * a whole machine sooner.
+ */
+export const VM_TTL_MS = 3_500
