@@ -17,7 +17,7 @@ export {
 export { type CountedVm, usageOf } from './core/quota.ts'
 export type { Usage } from '@mycelium/component/core'
 export { whyReserved } from './core/reserved-names.ts'
-export { takesConnections } from './component/reach-vm.ts'
+export { takesConnections } from './component/handlers/reach-vm.ts'
 export { SCREEN_COMMANDS } from './component/screen/commands.ts'
 export type { DiskContent } from './component/snapshots/create-from.ts'
 export { type VmTemplate, vmTemplate } from './component/snapshots/template.ts'

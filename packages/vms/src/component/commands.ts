@@ -12,7 +12,7 @@ import {
 } from '@mycelium/component'
 import { vmName } from '@mycelium/lan'
 import * as z from 'zod'
-import { memoryComparison, vmHost, vmTakeover, vmTraffic } from './host-figures.ts'
+import { memoryComparison, vmHost, vmTakeover, vmTraffic } from './schemas/host-figures.ts'
 import { IMAGE_COMMANDS } from './images/commands.ts'
 import { deviceFields } from './own-loader/fields.ts'
 import { vmTuning } from './tuning/fields.ts'
@@ -25,7 +25,7 @@ import {
   vm,
   vmPacing,
   vmPorts,
-} from './vm-schemas.ts'
+} from './schemas/vm-schemas.ts'
 
 export { vmName } from '@mycelium/lan'
 export { VM_TTL_MS } from '@mycelium/lan/core'
@@ -40,7 +40,7 @@ export {
   VERIFIED_CHECKPOINTS,
   vmPacing,
   vmPorts,
-} from './vm-schemas.ts'
+} from './schemas/vm-schemas.ts'
 
 /** Images and forwarded ports belong to the machines, and not to a namespace. */
 const beyondNamespace = (): string => 'creating a VM from an image of the node'

@@ -25,8 +25,8 @@ const leases = defineComponent({
   name: 'vm-leases',
   needs: [NODE_LINKS_SERVICE, PRIMARY_SERVICE],
   starts: 'always',
-  loadPeers: async () => [(await import('./host-channels.ts')).HOST_CHANNELS],
-  load: async () => (await import('./host-channels.ts')).createHostLeases,
+  loadPeers: async () => [(await import('./channels/host-channels.ts')).HOST_CHANNELS],
+  load: async () => (await import('./channels/host-channels.ts')).createHostLeases,
 })
 
 /** Advertises whether this machine can run guests. */
@@ -34,7 +34,7 @@ const hosting = defineComponent({
   name: HOSTING_SERVICE,
   isWantedAtStart: ({ vms }) => vms,
   settings: VMS_SETTINGS,
-  load: async () => (await import('./hosting.ts')).createHosting,
+  load: async () => (await import('./hosting/hosting.ts')).createHosting,
 })
 
 const images = defineComponent({

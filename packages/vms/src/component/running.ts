@@ -10,15 +10,15 @@ import type { GatewayOfNode } from './gateway-of-node.ts'
 import { vmReboot } from './handlers/change.ts'
 import { vmCreate, vmPlan } from './handlers/create.ts'
 import { HostAdvice } from './health/host-advice.ts'
-import { connectionFaults, rangeWarnings } from './host-ports.ts'
+import { connectionFaults, rangeWarnings } from './reconciler/host-ports.ts'
 import { updateAdvice } from './images/system-age.ts'
-import { placementHooks } from './placement-hooks.ts'
-import { reachVm } from './reach-vm.ts'
+import { placementHooks } from './placement/placement-hooks.ts'
+import { reachVm } from './handlers/reach-vm.ts'
 import { createRenewal } from './renewal/running.ts'
 import type { SCREEN_COMMANDS } from './screen/commands.ts'
 import { Screens } from './screen/screens.ts'
 import { createSnapshots } from './snapshots/running.ts'
-import { surveyVms } from './survey.ts'
+import { surveyVms } from './health/survey.ts'
 import type { VmsShape } from './settings.ts'
 import {
   vmConsole,
@@ -33,7 +33,7 @@ import {
 import type { VmsOfNode } from './vms-of-node.ts'
 import { vmRules } from './handlers/rules.ts'
 import { vmVerify } from './handlers/verify.ts'
-import { VmManager, type VmManagerDeps, type VmManagerInit } from './vm-manager.ts'
+import { VmManager, type VmManagerDeps, type VmManagerInit } from './manager/vm-manager.ts'
 
 /** Creates the `vms` component: the VM manager, the private ports and the command handlers. */
 export function createVms(
@@ -77,7 +77,11 @@ export function createVms(
       'vm.protect': handler(vmProtect),
       'vm.rules': handler(vmRules),
       'vm.migrate': handler(async (_, input, options) =>
-        (await import('./placer.ts')).migrate({ ...context, ...converter }, input, options),
+        (await import('./placement/placer.ts')).migrate(
+          { ...context, ...converter },
+          input,
+          options,
+        ),
       ),
       'vm.failover': handler(vmFailover),
       'vm.verify': handler(vmVerify),

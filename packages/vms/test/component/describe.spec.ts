@@ -1,7 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { expect, test } from 'vitest'
 import { describeVm, withPowerCut } from '../../src/component/describe.ts'
-import type { VmView } from '../../src/component/vm-view.ts'
+import type { VmView } from '../../src/component/leases/vm-view.ts'
 import { someVm } from '../some-vm.ts'
 
 const [a, b, c] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]

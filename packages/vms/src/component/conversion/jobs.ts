@@ -10,9 +10,9 @@ import * as z from 'zod'
 import { diskBytesOf } from '../../core/disk-growth.ts'
 import { vmName } from '../commands.ts'
 import { storageId, type VmDefinition, volumeNameOf } from '../definition.ts'
-import { diskNameOf, diskOf } from '../disk-folders.ts'
+import { diskNameOf, diskOf } from '../reconciler/disk-folders.ts'
 import type { VmStore } from '../store.ts'
-import type { VmView } from '../vm-view.ts'
+import type { VmView } from '../leases/vm-view.ts'
 
 /** The delay before a disk is opened again that a host process or a transfer still has open. */
 const LOCKED_RETRY_MS = 250

@@ -1,7 +1,7 @@
 /** Keeps an interrupted change from `restart` from booting the VM without its scratch disk. */
 import { NotReadyError } from '@mycelium/component'
 import type { VmDefinition } from '../definition.ts'
-import type { VmManager } from '../vm-manager.ts'
+import type { VmManager } from '../manager/vm-manager.ts'
 
 /** Returns true while an attempt is in progress whose volumes only the first host has. */
 export function needsScratchHost({ survive, conversion }: VmDefinition): boolean {

@@ -4,8 +4,8 @@ import type { AbortOptions, Clock, NodeId } from '@mycelium/interface'
 import type { VolumeView } from '@mycelium/storage/component'
 import type { VmDefinition } from '../definition.ts'
 import { standbysWithFiles } from '../describe.ts'
-import type { KnownHost } from '../fit-hosts.ts'
-import type { VmManager } from '../vm-manager.ts'
+import type { KnownHost } from '../placement/fit-hosts.ts'
+import type { VmManager } from '../manager/vm-manager.ts'
 
 export interface DrainDeps {
   readonly clock: Clock

@@ -10,8 +10,8 @@ import { memoryFor } from '../../core/vm-memory.ts'
 import { isAppliance, type VmDefinition, withVersion } from '../definition.ts'
 import { withPowerCut } from '../describe.ts'
 import { definitionOf, describeNow, startAgain, stoppedOn } from './lifecycle.ts'
-import type { VmManager } from '../vm-manager.ts'
-import type { VmView } from '../vm-view.ts'
+import type { VmManager } from '../manager/vm-manager.ts'
+import type { VmView } from '../leases/vm-view.ts'
 import { checkSurvival } from '../volume/plan-survival.ts'
 
 const MEBIBYTE = 2 ** 20

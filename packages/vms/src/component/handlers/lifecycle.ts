@@ -10,10 +10,10 @@ import { type VmDefinition, withVersion } from '../definition.ts'
 import { standbysIn, describeVm, fixOfLost, withPowerCut } from '../describe.ts'
 import { fixOfLostDisk, isDiskLost } from '../health/describe-files.ts'
 import { planBoot } from '../host/plan-boot.ts'
-import { stateOf, type VmView } from '../vm-view.ts'
-import type { WriteOffInit } from '../vm-leases.ts'
+import { stateOf, type VmView } from '../leases/vm-view.ts'
+import type { WriteOffInit } from '../leases/vm-leases.ts'
 import { describeSystemAge } from '../images/system-age.ts'
-import type { VmManager } from '../vm-manager.ts'
+import type { VmManager } from '../manager/vm-manager.ts'
 import { checkStopped } from '../volume/vm-volumes.ts'
 
 /** The most console lines that `vm.show` returns. */

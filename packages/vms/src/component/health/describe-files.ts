@@ -1,7 +1,7 @@
 /** Turns the hosts' reports on a VM's files into parts of its status. */
 import type { NodeId } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
-import type { VmState } from '../vm-view.ts'
+import type { VmState } from '../leases/vm-view.ts'
 import type { FileReport } from './file-reports.ts'
 
 /** A reachable node that hosts VMs. */

@@ -2,8 +2,8 @@ import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
 import { receiveDisk, sendDisk } from '@mycelium/endophyte'
 import type { BulkChannel, FencingEpoch, NodeId } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
-import { diskOf } from '../disk-folders.ts'
-import type { VmView } from '../vm-view.ts'
+import { diskOf } from '../reconciler/disk-folders.ts'
+import type { VmView } from '../leases/vm-view.ts'
 
 /** The channel purpose, followed by the VM's id and its last fencing epoch. */
 const PREFIX = 'vm-disk/1/'

@@ -5,7 +5,7 @@ import type { Clock, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { REPLACED_FILES_SERVICE, replacedFilesAdvice } from '../../core/replaced-files.ts'
 import { cgroupsAbove, swapAdvice } from '../../core/swap.ts'
-import type { LocalHost } from '../local-host.ts'
+import type { LocalHost } from '../reconciler/local-host.ts'
 import { runsReplacedFiles } from '../renewal/replaced-files.ts'
 
 /** The time between two checks. Each reads the memory maps of two processes for each guest. */

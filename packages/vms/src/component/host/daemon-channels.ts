@@ -1,5 +1,5 @@
 import type { AbortOptions, BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
-import { DAEMON } from '../host-wire.ts'
+import { DAEMON } from '../channels/host-wire.ts'
 
 export interface DaemonChannelsDeps {
   readonly self: NodeId

@@ -10,7 +10,7 @@ import { ConnectionFailures, portsToTry } from '@mycelium/interface/net'
 import { createBoottimeClock } from '@mycelium/ram'
 import { createNodeChannels, createUnixChannels, type NodeChannels } from '@mycelium/rhizomorph'
 import { createPrimaryLeases } from '@mycelium/spores'
-import { DAEMON_TIMES, PEER_TIMES } from '../channel-times.ts'
+import { DAEMON_TIMES, PEER_TIMES } from '../channels/channel-times.ts'
 import {
   DAEMON,
   decodeToHost,
@@ -20,8 +20,13 @@ import {
   hostSocketName,
   type Surroundings,
   type ToHost,
-} from '../host-wire.ts'
-import { controlPurpose, leasesPurpose, leaseReleasePurpose, screenPurpose } from '../purposes.ts'
+} from '../channels/host-wire.ts'
+import {
+  controlPurpose,
+  leasesPurpose,
+  leaseReleasePurpose,
+  screenPurpose,
+} from '../channels/purposes.ts'
 import { serveScreens } from '../screen/serve-screens.ts'
 import { remedyOfVms } from '../words.ts'
 import { DaemonChannels } from './daemon-channels.ts'

@@ -1,6 +1,6 @@
 import { versionOf, type VmDefinition } from '../definition.ts'
-import { planPlatform, sharedPlatform } from '../fit-hosts.ts'
-import type { VmManager } from '../vm-manager.ts'
+import { planPlatform, sharedPlatform } from '../placement/fit-hosts.ts'
+import type { VmManager } from '../manager/vm-manager.ts'
 import { isUsable } from '../volume/describe-disk.ts'
 
 /**

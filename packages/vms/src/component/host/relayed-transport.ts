@@ -9,7 +9,7 @@ import {
   TransportUnreachableError,
 } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
-import type { FromHost, IntroducerOf, ToHost } from '../host-wire.ts'
+import type { FromHost, IntroducerOf, ToHost } from '../channels/host-wire.ts'
 
 type Handler = Parameters<MessageTransport['handle']>[0]
 

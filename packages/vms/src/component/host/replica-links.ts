@@ -9,7 +9,7 @@ import type {
 import { TypedTarget } from '@mycelium/interface/events'
 import type { LeaderSource, LeaseTransport } from '@mycelium/spores'
 import { LEASE_MESSAGE_BYTES_MAX } from '@mycelium/spores/component'
-import { PersistentChannels } from '../persistent-channels.ts'
+import { PersistentChannels } from '../channels/persistent-channels.ts'
 
 /** The delay before the next voter is tried. A new leader announces itself within a heartbeat. */
 const SEARCH_MS = 50

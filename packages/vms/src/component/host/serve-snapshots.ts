@@ -1,7 +1,7 @@
 import { serveCalls } from '@mycelium/component'
 import type { DiskSnapshots } from '@mycelium/endophyte'
 import type { BulkChannelProvider } from '@mycelium/interface'
-import { snapshotsPurpose } from '../purposes.ts'
+import { snapshotsPurpose } from '../channels/purposes.ts'
 import { performSnapshotRequest, snapshotRequest } from '../snapshots/requests.ts'
 
 /** Serves the daemon's requests for the snapshots of a host process's disk. Never rejects. */

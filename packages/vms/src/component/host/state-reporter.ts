@@ -4,7 +4,7 @@ import { type EndophyteHost, MachineStateError } from '@mycelium/endophyte'
 import type { Clock } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import type { FailingConnection, PortRange } from '@mycelium/interface/net'
-import type { FromHost, HostState, Takeover } from '../host-wire.ts'
+import type { FromHost, HostState, Takeover } from '../channels/host-wire.ts'
 
 type Pace = NonNullable<HostState['pace']>
 

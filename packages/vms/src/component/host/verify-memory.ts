@@ -1,5 +1,5 @@
 import type { EndophyteHost } from '@mycelium/endophyte'
-import type { MemoryComparison } from '../host-figures.ts'
+import type { MemoryComparison } from '../schemas/host-figures.ts'
 
 /**
  * Sends the hash of every page with the next `checkpoints` checkpoints, and counts the pages that

@@ -2,7 +2,7 @@
 import type { WatchPeer } from '@mycelium/endophyte'
 import type { Clock, NodeId } from '@mycelium/interface'
 import { ProbeLosses, watchMachine } from '@mycelium/rhizomorph'
-import { PEER_TIMES } from '../channel-times.ts'
+import { PEER_TIMES } from '../channels/channel-times.ts'
 import type { LeaseRelease } from './lease-release.ts'
 
 /** The silence after which a peer's kernel is probed: a little more than a keep-alive interval. */

@@ -11,20 +11,20 @@ import { delegateLinks, DELEGATION_MS_MAX, type UnixChannels } from '@mycelium/r
 import type { PrimaryState } from '@mycelium/spores/component'
 import { alertOf } from '../../core/vm-figures.ts'
 import type { VmDefinition } from '../definition.ts'
-import { spawnHost } from '../host-folder.ts'
-import { setupOf } from '../host-setup.ts'
+import { spawnHost } from './host-folder.ts'
+import { setupOf } from './host-setup.ts'
 import {
   type FromHost,
   hostSocketName,
   type HostState,
   type Surroundings,
   type Takeover,
-} from '../host-wire.ts'
-import type { Holding } from '../host-survey.ts'
-import { INTRODUCTIONS } from '../introductions.ts'
-import { LocalHost } from '../local-host.ts'
-import { partsOf } from '../purposes.ts'
-import type { FailedStarts } from '../failed-starts.ts'
+} from '../channels/host-wire.ts'
+import type { Holding } from './host-survey.ts'
+import { INTRODUCTIONS } from '../channels/introductions.ts'
+import { LocalHost } from './local-host.ts'
+import { partsOf } from '../channels/purposes.ts'
+import type { FailedStarts } from '../hosting/failed-starts.ts'
 import { remedyOfVms } from '../words.ts'
 
 /** The first delay before a host process that exited is restarted. It doubles up to the maximum. */

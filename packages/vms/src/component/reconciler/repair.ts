@@ -2,9 +2,9 @@ import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
 import { GATEWAYS_MAX } from '@mycelium/lan/core'
 import { isUnsettled } from '../../core/conversion.ts'
 import type { VmDefinition } from '../definition.ts'
-import { withExtraHost } from '../extra-host.ts'
-import type { Holding } from '../host-survey.ts'
-import { stateOf, type VmView } from '../vm-view.ts'
+import { withExtraHost } from '../placement/extra-host.ts'
+import type { Holding } from './host-survey.ts'
+import { stateOf, type VmView } from '../leases/vm-view.ts'
 
 /**
  * How long a host may be unreachable before it is replaced. Its replacement needs a full copy of

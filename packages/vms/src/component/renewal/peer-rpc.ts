@@ -5,7 +5,7 @@ import * as z from 'zod'
 import { vmName } from '../commands.ts'
 import { standbysIn } from '../describe.ts'
 import type { LocalHosts } from '../reconciler/local-hosts.ts'
-import type { VmView } from '../vm-view.ts'
+import type { VmView } from '../leases/vm-view.ts'
 import { runsReplacedFiles } from './replaced-files.ts'
 
 const request = z.object({

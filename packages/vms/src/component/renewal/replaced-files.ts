@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { mapsReplacedFile } from '../../core/replaced-files.ts'
-import type { LocalHost } from '../local-host.ts'
+import type { LocalHost } from '../reconciler/local-host.ts'
 
 /** Returns whether a host process or its QEMU runs a file that has been replaced on the disk. */
 export async function runsReplacedFiles(

@@ -17,7 +17,7 @@ import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { ChannelStream } from '@mycelium/lan'
 import { definitionOf } from '../handlers/lifecycle.ts'
-import type { VmManager, VmManagerDeps } from '../vm-manager.ts'
+import type { VmManager, VmManagerDeps } from '../manager/vm-manager.ts'
 import { checkHasScreen } from './no-screen.ts'
 import { leadToScreen } from './serve-screens.ts'
 

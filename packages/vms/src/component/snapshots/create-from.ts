@@ -4,7 +4,7 @@ import { createRemoteDisk, diskRequest, type FillDisk } from '@mycelium/storage/
 import { type VmDefinition, withVersion } from '../definition.ts'
 import { defineVm } from '../handlers/create.ts'
 import { startAgain, vmDelete, vmStop } from '../handlers/lifecycle.ts'
-import { type VmLockDeps, withVmLock } from '../vm-lock.ts'
+import { type VmLockDeps, withVmLock } from '../leases/vm-lock.ts'
 import { askStopped } from './host-snapshots.ts'
 import { connectCopy, type CopyRpcDeps } from './peer-rpc.ts'
 import type { VmTemplate } from './template.ts'

@@ -3,7 +3,7 @@ import { NotReadyError } from '@mycelium/component'
 import { type IdleDisk, openBlankDisk, openIdleDisk } from '@mycelium/endophyte'
 import type { Clock } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
-import { diskOf } from '../disk-folders.ts'
+import { diskOf } from '../reconciler/disk-folders.ts'
 
 /** How long a disk stays open after its last request. A backup sends them one after the other. */
 const LINGER_MS = 2_000

@@ -5,8 +5,8 @@ import type { NodeId } from '@mycelium/interface'
 import { within } from '@mycelium/interface/system'
 import { performDiskRequest } from '@mycelium/storage/component'
 import type { VmDefinition } from '../definition.ts'
-import { diskNameOf } from '../disk-folders.ts'
-import type { VmManager } from '../vm-manager.ts'
+import { diskNameOf } from '../reconciler/disk-folders.ts'
+import type { VmManager } from '../manager/vm-manager.ts'
 import {
   type CopyRequest,
   type IdleRequest,

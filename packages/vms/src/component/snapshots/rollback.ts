@@ -18,7 +18,7 @@ import {
 } from '@mycelium/storage/component'
 import { type VmDefinition, volumeNameOf, withVersion } from '../definition.ts'
 import { definitionOf, startAgain, stoppedOn, writeOff } from '../handlers/lifecycle.ts'
-import { type VmLockDeps, withVmLock } from '../vm-lock.ts'
+import { type VmLockDeps, withVmLock } from '../leases/vm-lock.ts'
 import {
   askStopped,
   completeHostsOf,

@@ -6,8 +6,8 @@ import type { Clock } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { allowedCpusIn, hugePartIn, type PinnedGuest, planPinning } from '../../core/host-tuning.ts'
 import type { VmDefinition } from '../definition.ts'
-import type { FailedStarts } from '../failed-starts.ts'
-import type { LocalHost } from '../local-host.ts'
+import type { FailedStarts } from '../hosting/failed-starts.ts'
+import type { LocalHost } from '../reconciler/local-host.ts'
 
 /** The interval between checks. A new QEMU and a new role are checked at once. */
 const CHECK_MS = 10_000

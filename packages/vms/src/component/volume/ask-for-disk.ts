@@ -1,8 +1,8 @@
 import { type AttachedDisk, DiskError, type DiskRequest } from '@mycelium/endophyte'
 import type { BulkChannelProvider, Clock } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
-import { DAEMON } from '../host-wire.ts'
-import { diskPurpose } from '../purposes.ts'
+import { DAEMON } from '../channels/host-wire.ts'
+import { diskPurpose } from '../channels/purposes.ts'
 import {
   type VolumeResponse,
   volumeResponse,

@@ -1,7 +1,7 @@
 /** Turns the state of a VM's volume into parts of the VM's status. */
 import type { VolumeView } from '@mycelium/storage/component'
 import type { VmDefinition } from '../definition.ts'
-import type { VmState } from '../vm-view.ts'
+import type { VmState } from '../leases/vm-view.ts'
 
 export type DiskView = Pick<
   VolumeView,

@@ -3,7 +3,7 @@ import type { BulkChannel, Logger } from '@mycelium/interface'
 import type { Volumes } from '@mycelium/storage/component'
 import * as z from 'zod'
 import { volumeNameOf } from '../definition.ts'
-import { partsOf } from '../purposes.ts'
+import { partsOf } from '../channels/purposes.ts'
 import { volumeRequest, encodeDiskMessage, receiveDiskMessage } from './disk-wire.ts'
 
 /**

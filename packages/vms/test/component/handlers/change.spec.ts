@@ -4,8 +4,8 @@ import { vmChange, vmReboot } from '../../../src/component/handlers/change.ts'
 import type { CommandInput } from '../../../src/component/commands.ts'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import { vmStop } from '../../../src/component/handlers/lifecycle.ts'
-import { setupOf } from '../../../src/component/host-setup.ts'
-import type { VmManager } from '../../../src/component/vm-manager.ts'
+import { setupOf } from '../../../src/component/reconciler/host-setup.ts'
+import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
 import { someVm } from '../../some-vm.ts'
 
 let vm: VmDefinition

@@ -3,7 +3,7 @@ import { ConflictError, NotReadyError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { VmDefinition } from '../../../src/component/definition.ts'
-import type { KnownHost } from '../../../src/component/fit-hosts.ts'
+import type { KnownHost } from '../../../src/component/placement/fit-hosts.ts'
 import {
   describeNow,
   vmFailover,
@@ -11,8 +11,8 @@ import {
   vmProtect,
   vmStart,
 } from '../../../src/component/handlers/lifecycle.ts'
-import type { VmView } from '../../../src/component/vm-view.ts'
-import type { VmManager } from '../../../src/component/vm-manager.ts'
+import type { VmView } from '../../../src/component/leases/vm-view.ts'
+import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
 import { someVm } from '../../some-vm.ts'
 
 const [a, b, c] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]

@@ -9,11 +9,11 @@ import { MemoryNetwork } from '@mycelium/test-support/memory-network'
 import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { VmDefinition } from '../../../src/component/definition.ts'
-import { diskOf } from '../../../src/component/disk-folders.ts'
+import { diskOf } from '../../../src/component/reconciler/disk-folders.ts'
 import { OUTDATED_MS } from '../../../src/component/health/disk-check.ts'
 import { REPAIRED_SHOWN_MS } from '../../../src/component/health/recent-fault.ts'
 import { CHECK_MS, VmHealth } from '../../../src/component/health/vm-health.ts'
-import type { HostState } from '../../../src/component/host-wire.ts'
+import type { HostState } from '../../../src/component/channels/host-wire.ts'
 import { someVm } from '../../some-vm.ts'
 
 const [A, B] = ['a', 'b'] as NodeId[] as [NodeId, NodeId]

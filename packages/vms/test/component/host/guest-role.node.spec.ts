@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { LocalDisk, MemoryDisk } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import { expect, onTestFinished, test } from 'vitest'
-import { setupOf } from '../../../src/component/host-setup.ts'
+import { setupOf } from '../../../src/component/reconciler/host-setup.ts'
 import { machineOf } from '../../../src/component/host/guest-role.ts'
 import { someVm } from '../../some-vm.ts'
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { planBoot } from '../../../src/component/host/plan-boot.ts'
-import type { VmManager } from '../../../src/component/vm-manager.ts'
+import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
 import { someVm } from '../../some-vm.ts'
 
 const abilities = { architecture: 'x86_64', machineTypes: ['pc-q35-7.2'] }

@@ -7,8 +7,12 @@ import {
 } from '@mycelium/interface'
 import { createMemoryChannelPair } from '@mycelium/interface/testing'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { decodeToHost, encodeControl, type FromHost } from '../../../src/component/host-wire.ts'
-import { LocalHost } from '../../../src/component/local-host.ts'
+import {
+  decodeToHost,
+  encodeControl,
+  type FromHost,
+} from '../../../src/component/channels/host-wire.ts'
+import { LocalHost } from '../../../src/component/reconciler/local-host.ts'
 import { RelayedTransport } from '../../../src/component/host/relayed-transport.ts'
 
 const [SELF, A, B] = ['self', 'a', 'b'] as NodeId[] as [NodeId, NodeId, NodeId]

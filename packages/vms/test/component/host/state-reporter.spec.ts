@@ -3,7 +3,11 @@ import type { NodeId } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { createVirtualClock } from '@mycelium/simulator'
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'
-import { decodeFromHost, encodeControl, type FromHost } from '../../../src/component/host-wire.ts'
+import {
+  decodeFromHost,
+  encodeControl,
+  type FromHost,
+} from '../../../src/component/channels/host-wire.ts'
 import { StateReporter } from '../../../src/component/host/state-reporter.ts'
 
 class Events extends TypedTarget<EndophyteEvents> {

@@ -16,10 +16,10 @@ import {
   type HostState,
   type Surroundings,
   type ToHost,
-} from '../../../src/component/host-wire.ts'
+} from '../../../src/component/channels/host-wire.ts'
 import { LocalHosts } from '../../../src/component/reconciler/local-hosts.ts'
-import { controlPurpose, leasesPurpose } from '../../../src/component/purposes.ts'
-import { refusalIn, FailedStarts } from '../../../src/component/failed-starts.ts'
+import { controlPurpose, leasesPurpose } from '../../../src/component/channels/purposes.ts'
+import { refusalIn, FailedStarts } from '../../../src/component/hosting/failed-starts.ts'
 import { someVm } from '../../some-vm.ts'
 
 const seed = new Uint8Array(32).fill(1)

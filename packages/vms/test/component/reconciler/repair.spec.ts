@@ -3,7 +3,7 @@ import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { VmDefinition } from '../../../src/component/definition.ts'
-import type { Holding } from '../../../src/component/host-survey.ts'
+import type { Holding } from '../../../src/component/reconciler/host-survey.ts'
 import { HostRepair } from '../../../src/component/reconciler/repair.ts'
 import { someVm } from '../../some-vm.ts'
 

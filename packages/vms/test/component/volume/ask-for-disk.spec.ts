@@ -5,7 +5,7 @@ import { createVirtualClock } from '@mycelium/simulator'
 import { StorageClosedError, StorageWritesLostError } from '@mycelium/storage'
 import type { Volumes } from '@mycelium/storage/component'
 import { expect, it, onTestFinished } from 'vitest'
-import { hostSocketName } from '../../../src/component/host-wire.ts'
+import { hostSocketName } from '../../../src/component/channels/host-wire.ts'
 import {
   askForDisk,
   BOOT_MS_MAX,

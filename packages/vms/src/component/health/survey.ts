@@ -1,0 +1,19 @@
+import type { ServiceReport } from '@mycelium/component/core'
+import type { AbortOptions } from '@mycelium/interface'
+import { serviceStateOf } from '../../core/service-state.ts'
+import { describeNow } from '../handlers/lifecycle.ts'
+import type { VmManager } from '../manager/vm-manager.ts'
+
+/** Reports the VMs for the verdict. A guest that belongs to something else is reported by that. */
+export async function surveyVms(vms: VmManager, options: AbortOptions): Promise<ServiceReport[]> {
+  await vms.untilKnown(options)
+  const own = vms.definitions.all.filter(({ belongsTo }) => belongsTo === undefined)
+  return await Promise.all(
+    own.map(async (definition) => {
+      const vm = await describeNow(vms, definition)
+      const { name, node, message } = vm
+      const details = `mycelium vm show ${name}`
+      return { kind: 'VM', name, state: serviceStateOf(vm), node, message, details }
+    }),
+  )
+}

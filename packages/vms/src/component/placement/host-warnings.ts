@@ -1,0 +1,132 @@
+/** Warnings about hosts that run a VM more slowly than its owner expects. */
+import { hostArchitecture } from '@mycelium/images'
+import type { NodeId } from '@mycelium/interface'
+import type { GuestSize } from '../../core/vm-memory.ts'
+import type { VmDefinition } from '../definition.ts'
+import { type KnownHost, planPlatform, type PlatformPlan } from './fit-hosts.ts'
+import { tuningWarnings } from '../tuning/warnings.ts'
+
+/** A VM that exists or is planned. */
+type PlacedVm = Pick<
+  VmDefinition,
+  'accelerator' | 'keepsAccelerator' | 'hosts' | 'cpus' | 'backups' | 'tuning'
+> &
+  GuestSize
+
+const EMULATED = 'the guest is emulated, which is much slower'
+
+/** The field `warnings` of a VM or a plan. It is absent if there are none. */
+export function hostWarnings(vm: PlacedVm, known: readonly KnownHost[]): { warnings?: string[] } {
+  const isFallback = vm.accelerator === 'tcg' && !vm.keepsAccelerator
+  const warnings = [
+    ...(isFallback ? whyEmulated(vm, hostsOf(vm, known)) : []),
+    ...whyPaused(vm, known),
+    ...tuningWarnings(vm, hostsOf(vm, known)),
+  ]
+  return warnings.length > 0 ? { warnings } : {}
+}
+
+/**
+ * Estimates the cost of the tier `hash` for a VM with replicated memory: the pause of one
+ * checkpoint with all memory in use, on the slowest host that has only that tier. Standbys count
+ * too, since they run the VM after a takeover. Returns undefined if no host hashes or the VM has no
+ * standby.
+ */
+export function hashCostOf(
+  vm: PlacedVm,
+  known: readonly KnownHost[],
+): { readonly nodes: readonly NodeId[]; readonly pauseMs: number } | undefined {
+  const hashing = hostsOf(vm, known).flatMap(({ node, abilities }) => {
+    const { tier, hashMsPerGibibyte } = abilities?.tracking ?? {}
+    return tier === 'hash' && hashMsPerGibibyte !== undefined ? { node, hashMsPerGibibyte } : []
+  })
+  if (hashing.length === 0 || vm.backups === 0) return undefined
+  const slowest = Math.max(...hashing.map((one) => one.hashMsPerGibibyte))
+  const pauseMs = Math.ceil((slowest * vm.memoryMebibytes) / 1_024)
+  return { nodes: hashing.map(({ node }) => node), pauseMs }
+}
+
+function hostsOf({ hosts }: PlacedVm, known: readonly KnownHost[]): readonly KnownHost[] {
+  return hosts.flatMap((node) => known.find((one) => one.node === node) ?? [])
+}
+
+function whyPaused(vm: PlacedVm, known: readonly KnownHost[]): string[] {
+  const cost = (vm.survive ?? 'memory') === 'memory' ? hashCostOf(vm, known) : undefined
+  if (cost === undefined) return []
+  return [
+    `each checkpoint pauses the guest for up to ${cost.pauseMs} ms, and each response waits for ` +
+      `one. On ${cost.nodes.join(', ')} changed pages are found only by hashing all ` +
+      `${vm.memoryMebibytes} MiB. To do: see what doctor says there, or choose --survive disk`,
+  ]
+}
+
+function whyEmulated(vm: PlacedVm, hosts: readonly KnownHost[]): string[] {
+  const lacking = hosts.filter(({ abilities }) => abilities && !abilities.kvm)
+  if (lacking.length === 0) return whyKvmIsNotShared(vm, hosts)
+  const nodesByCause = new Map<string, string[]>()
+  for (const { node, abilities } of lacking) {
+    const { reason, fix } = abilities?.emulation ?? {
+      reason: 'no KVM',
+      fix: 'see what doctor says there',
+    }
+    const cause = `${reason}. To do: ${fix}`
+    nodesByCause.set(cause, [...(nodesByCause.get(cause) ?? []), node])
+  }
+  return [...nodesByCause].map(([cause, nodes]) => `${EMULATED}. On ${nodes.join(', ')}: ${cause}`)
+}
+
+/**
+ * The field `emulationCost` of a VM or a plan: what replicated memory costs if these hosts can use
+ * KVM only for a guest that reboots. It is absent otherwise.
+ */
+export function emulationCostOf(
+  vm: PlacedVm,
+  hosts: readonly KnownHost[],
+): { emulationCost?: string } {
+  if (vm.keepsAccelerator) return {}
+  const disk = planOn(hosts, { ...vm, survive: 'disk' })
+  if (disk?.platform.accelerator !== 'kvm') return {}
+  const withMemory = { ...vm, survive: 'memory' } as const
+  if (planOn(hosts, withMemory)?.platform.accelerator !== 'tcg') return {}
+  const [why] = obstaclesToKvm(withMemory, hostsOf({ ...vm, hosts: [...disk.hosts] }, hosts))
+  if (why === undefined) return {}
+  const lacks = disk.platform.hardware.architecture === 'x86_64' ? ' and lacks AVX2 and AES' : ''
+  return { emulationCost: `the guest would be emulated, which is much slower${lacks}. ${why}` }
+}
+
+function whyKvmIsNotShared(vm: PlacedVm, hosts: readonly KnownHost[]): string[] {
+  const obstacles = obstaclesToKvm(vm, hosts)
+  const isReplicated = (vm.survive ?? 'memory') === 'memory'
+  if (obstacles.length === 0) {
+    const areAllReady = hosts.filter(({ abilities }) => abilities).length === vm.hosts.length
+    if (isReplicated || !areAllReady || hosts.length === 0) return []
+    return [`${EMULATED}. Its hosts can use KVM by now. To do: stop it, and start it again`]
+  }
+  const steps = [
+    ...(hosts.some((host) => host.needsNamedCpu) ? ['update mycelium on its hosts'] : []),
+    ...(isReplicated ? ['choose --survive disk, with which each host uses its own CPU'] : []),
+  ]
+  const fix = [
+    ...(steps.length > 0 ? [steps.join(' and ')] : []),
+    'add a node like the others, or create the VM with fewer --standbys',
+  ].join(', or ')
+  return obstacles.map((why) => `${EMULATED}. ${why}. To do: ${fix}`)
+}
+
+/** Returns a sentence for each of these hosts that could not share the VM under KVM. */
+function obstaclesToKvm(vm: PlacedVm, hosts: readonly KnownHost[]): string[] {
+  const { candidates = [] } = planOn(hosts, { ...vm, backups: hosts.length }, 'kvm') ?? {}
+  return candidates.flatMap(({ node, unfit: why }) =>
+    why === undefined ? [] : `With KVM ${node} could not take it over: ${why}`,
+  )
+}
+
+function planOn(
+  hosts: readonly KnownHost[],
+  vm: PlacedVm,
+  accelerator?: 'kvm',
+): PlatformPlan | undefined {
+  const { architecture = hostArchitecture() } = hostsOf(vm, hosts)[0]?.abilities ?? {}
+  const wishes = { architecture, accelerator, cpus: vm.cpus, namesGic: true }
+  return planPlatform(hosts, wishes, { ...vm, lost: new Set<NodeId>() })
+}

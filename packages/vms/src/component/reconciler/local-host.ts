@@ -1,0 +1,181 @@
+import { randomBytes } from 'node:crypto'
+import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
+import { ConsoleTail } from '../../core/console-tail.ts'
+import type { MemoryComparison } from '../schemas/host-figures.ts'
+import {
+  decodeFromHost,
+  encodeControl,
+  type FromHost,
+  type HostState,
+  type Surroundings,
+  type Takeover,
+  type ToHost,
+} from '../channels/host-wire.ts'
+
+/** The most pending requests from peers to the host process. */
+const QUESTIONS_MAX = 64
+
+export interface LocalHostDeps {
+  readonly changed: (message: FromHost) => void
+  /** Relays the host's request to another node. Rejects like `MessageTransport.request`. */
+  readonly ask: (message: Extract<FromHost, { readonly type: 'ask' }>) => Promise<Uint8Array>
+}
+
+/** The daemon's handle on a VM's host process on this node. */
+export class LocalHost {
+  readonly #deps: LocalHostDeps
+  readonly #channel: BulkChannel
+  readonly #questions = new Map<number, PromiseWithResolvers<Uint8Array>>()
+  #verifying: (PromiseWithResolvers<MemoryComparison> & { readonly id: number }) | undefined
+  #lastId = 0
+  #surroundings = ''
+  state: HostState = { role: 'starting', text: 'starting' }
+  /** The host's public key in PEM, once it has sent `hello`. */
+  publicKey: string | undefined
+  /** The version that it runs, if it has named one. */
+  release: string | undefined
+  /** True once {@link end} was called. */
+  isEnding = false
+  /** The process ids of the host and of its QEMU. */
+  pid: number | undefined
+  qemuPid: number | undefined
+  vcpuThreads: readonly number[] = []
+  takeover: Takeover | undefined
+  /** The committed console output, which no failover can undo. */
+  readonly console: ConsoleTail = new ConsoleTail(randomBytes(8).toString('hex'))
+  readonly #listeners = new Set<() => void>()
+
+  constructor(channel: BulkChannel, deps: LocalHostDeps) {
+    this.#channel = channel
+    this.#deps = deps
+  }
+
+  /** Handles the host's messages until it or this daemon ends. */
+  async serve(): Promise<void> {
+    try {
+      for await (const { bytes } of this.#channel.receive()) this.#told(decodeFromHost(bytes))
+    } finally {
+      for (const { reject } of this.#questions.values()) reject(new Error('the host has ended'))
+      this.#verifying?.reject(new Error('its host process has ended'))
+      for (const listener of this.#listeners) listener()
+    }
+  }
+
+  /** Resolves when the guest has printed something more, the host has ended, or `signal` aborts. */
+  async prints(signal: AbortSignal): Promise<void> {
+    if (signal.aborted) return
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#listeners.add(resolve)
+    signal.addEventListener('abort', () => resolve(), { once: true })
+    await promise
+    this.#listeners.delete(resolve)
+  }
+
+  tell(message: ToHost): void {
+    this.#channel.send(encodeControl(message)).catch(() => {})
+  }
+
+  /** Ends the process. If this node still hosts the VM, its daemon starts another. */
+  end(): void {
+    this.isEnding = true
+    this.tell({ type: 'end', what: 'host' })
+  }
+
+  /** Sends the network information to the host if it has changed. */
+  surround(surroundings: Surroundings): void {
+    const text = JSON.stringify(surroundings)
+    if (text === this.#surroundings) return
+    this.#surroundings = text
+    this.tell({ type: 'surroundings', surroundings })
+  }
+
+  /** Relays a request from a peer's host process. Rejects with the local host's error code. */
+  async asked(from: NodeId, question: Uint8Array): Promise<Uint8Array> {
+    if (this.#questions.size >= QUESTIONS_MAX) throw new Error('too many requests are pending')
+    const id = ++this.#lastId
+    const pending = Promise.withResolvers<Uint8Array>()
+    this.#questions.set(id, pending)
+    this.tell({ type: 'asked', id, from, question })
+    try {
+      return await pending.promise
+    } finally {
+      this.#questions.delete(id)
+    }
+  }
+
+  /** Has the host compare the guest's memory with its standbys. Rejects with why it cannot. */
+  async verify(checkpoints: number, { signal }: AbortOptions = {}): Promise<MemoryComparison> {
+    signal?.throwIfAborted()
+    if (this.#verifying) throw new Error('another comparison is under way')
+    const verifying = { ...Promise.withResolvers<MemoryComparison>(), id: ++this.#lastId }
+    const cancel = (): void => {
+      this.tell({ type: 'cancel-verify' })
+      verifying.reject(signal?.reason)
+    }
+    this.#verifying = verifying
+    signal?.addEventListener('abort', cancel)
+    this.tell({ type: 'verify', id: verifying.id, checkpoints })
+    try {
+      return await verifying.promise
+    } finally {
+      signal?.removeEventListener('abort', cancel)
+      this.#verifying = undefined
+    }
+  }
+
+  abort(reason: Error): void {
+    this.#channel.abort(reason)
+  }
+
+  #told(message: FromHost): void {
+    switch (message.type) {
+      case 'hello':
+        this.pid = message.pid
+        this.publicKey = message.publicKey
+        this.release = message.release
+        break
+      case 'ask':
+        void this.#ask(message)
+        return
+      case 'answered':
+        return this.#questions.get(message.id)?.resolve(message.answer)
+      case 'refused': {
+        const { code, message: text } = message.failure
+        this.#questions.get(message.id)?.reject(Object.assign(new Error(text), { code }))
+        return
+      }
+      case 'verified': {
+        const { id, result } = message
+        if (id !== this.#verifying?.id) return // it was cancelled
+        if (typeof result === 'string') return this.#verifying.reject(new Error(result))
+        return this.#verifying.resolve(result)
+      }
+      case 'state':
+        this.state = message.state
+        break
+      case 'machine':
+        this.qemuPid = message.pid
+        this.vcpuThreads = message.vcpuThreads
+        break
+      case 'takeover':
+        this.takeover = message.takeover
+        break
+      case 'output':
+        this.console.push(message.lines)
+        for (const listener of this.#listeners) listener()
+        break
+    }
+    this.#deps.changed(message)
+  }
+
+  async #ask(message: Extract<FromHost, { readonly type: 'ask' }>): Promise<void> {
+    const { id } = message
+    try {
+      this.tell({ type: 'answer', id, answer: await this.#deps.ask(message) })
+    } catch (error) {
+      const { remoteCode, code, message: text } = error as Error & Record<string, string>
+      const failure = { code: remoteCode ?? code ?? 'ERR_TRANSPORT_LOST', message: text }
+      this.tell({ type: 'refusal', id, failure })
+    }
+  }
+}
