@@ -33,7 +33,8 @@ import {
 import type { VmsOfNode } from './vms-of-node.ts'
 import { vmRules } from './handlers/rules.ts'
 import { vmVerify } from './handlers/verify.ts'
-import { VmManager, type VmManagerDeps, type VmManagerInit } from './manager/vm-manager.ts'
+import type { VmManagerDeps, VmManagerInit } from './manager/context.ts'
+import { VmManager } from './manager/vm-manager.ts'
 
 /** Creates the `vms` component: the VM manager, the private ports and the command handlers. */
 export function createVms(

@@ -1,17 +1,10 @@
 import { rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import {
-  type ConfigOf,
-  isReachable,
-  type KnownOffer,
-  type NodeContext,
-  NotReadyError,
-} from '@mycelium/component'
-import type { AbortOptions, BulkChannel, MonotonicMs, NodeId } from '@mycelium/interface'
+import { isReachable, NotReadyError } from '@mycelium/component'
+import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import {
-  gatewaysIn,
   OwnGateway,
   POLL_INTERVAL_MS,
   type ServiceGateway,
@@ -20,54 +13,34 @@ import {
 } from '@mycelium/lan'
 import type { GatewayOffer } from '@mycelium/lan/core'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
-import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PairStanding } from '@mycelium/spores'
-import type { PrimaryState } from '@mycelium/spores/component'
-import type { VolumesOfNode } from '@mycelium/storage/component'
 import { READS_DEFINITIONS } from '../hosting/abilities.ts'
 import { Consoles } from '../screen/consoles.ts'
 import { VMS_PREFIX } from '../../constants.ts'
-import { chooseLeaseServers } from '../../core/lease-servers.ts'
-import { NodeVersions } from '../../core/node-versions.ts'
 import { afterEnd, type VmDefinition } from '../definition.ts'
 import { VmStore } from '../store.ts'
-import { sweepDisks, wantedDiskNamesOf } from '../reconciler/disk-folders.ts'
 import type { KnownHost } from '../placement/fit-hosts.ts'
 import { diskFolderOf, hostFolderOf } from '../folders.ts'
-import { nextCheckAt, VmHealth } from '../health/vm-health.ts'
+import { VmHealth } from '../health/vm-health.ts'
 import { acceptHosts } from '../channels/host-channels.ts'
 import { listenForReleases } from '../reconciler/host-folder.ts'
 import { HostSurvey } from '../reconciler/host-survey.ts'
 import { DAEMON_TIMES } from '../channels/channel-times.ts'
-import { DAEMON, hostSocketName, type Surroundings } from '../channels/host-wire.ts'
-import type { HostingOfNode } from '../hosting/hosting.ts'
+import { DAEMON, hostSocketName } from '../channels/host-wire.ts'
 import type { ImageManager } from '../images/image-manager.ts'
 import { LocalHosts } from '../reconciler/local-hosts.ts'
 import { HostRepair } from '../reconciler/repair.ts'
 import { MergedChannels } from '../channels/merged-channels.ts'
 import { Placement, type VmToPlace } from '../placement/placement.ts'
-import type { VmsShape } from '../settings.ts'
 import { screenPurpose, snapshotsPurpose } from '../channels/purposes.ts'
 import { IdleDisks } from '../snapshots/idle-disks.ts'
-import { LocalTuning } from '../tuning/local-tuning.ts'
 import { VmLeases } from '../leases/vm-leases.ts'
 import { serveDisk } from '../volume/serve-disk.ts'
 import { VmVolumes } from '../volume/vm-volumes.ts'
+import type { VmManagerDeps, VmManagerInit } from './context.ts'
+import { KnownNodes, OFFER_MS_MAX } from './known-nodes.ts'
+import { VmReconciler } from './vm-reconciler.ts'
 import { watchNetwork } from './watch-network.ts'
-
-/** How long the offer of a newly started gateway or host may take to become known. */
-const OFFER_MS_MAX = 5_000
-const SWEEP_MS = 600_000
-
-export interface VmManagerDeps
-  extends NodeContext, NodeLinks, PrimaryState, HostingOfNode, VolumesOfNode {
-  readonly images: ImageManager
-}
-
-export interface VmManagerInit extends Pick<ConfigOf<VmsShape>, 'gateway' | 'gatewayOffload'> {
-  /** Finishes or undoes a change whose daemon may have died. {@link HostRepair} calls it. */
-  readonly resume: (definition: VmDefinition) => Promise<void>
-}
 
 /**
  * The VM subsystem of a daemon. It hosts the VMs assigned to this node and acts as their gateway
@@ -82,8 +55,7 @@ export class VmManager implements AsyncDisposable {
   readonly health: VmHealth
   readonly survey: HostSurvey
   readonly idleDisks: IdleDisks
-  readonly #tuning: LocalTuning
-  readonly #versions = new NodeVersions()
+  readonly #nodes: KnownNodes
   readonly #deps: VmManagerDeps
   readonly #init: VmManagerInit
   readonly #self: NodeId
@@ -96,21 +68,15 @@ export class VmManager implements AsyncDisposable {
   #definitions: VmStore | undefined
   #hosts: LocalHosts | undefined
   #consoles: Consoles | undefined
-  #repair: HostRepair | undefined
-  #knownVoters: readonly NodeId[] = []
-  /** When to look for orphaned disks next. */
-  #sweepAt = 0
-  /** True if there may be disks here that still have to be removed. */
-  #hasDisks = false
-  /** True if the last pass has skipped a VM because its disk was open. */
-  #awaitsDisk = false
+  #reconciler: VmReconciler | undefined
 
   constructor(deps: VmManagerDeps, init: VmManagerInit) {
     const { clock, random, membership, paths } = deps
     this.#deps = deps
     this.#init = init
     this.#self = membership.node
-    const timing = { dueAt: () => this.#dueAt, firstDelayMs: POLL_INTERVAL_MS }
+    this.#nodes = new KnownNodes(deps, this.#stopped.signal)
+    const timing = { dueAt: () => this.#reconciler?.dueAt ?? 0, firstDelayMs: POLL_INTERVAL_MS }
     this.#loop = new SettlingLoop(deps, { name: 'VMs', ...timing, signal: this.#stopped.signal })
     const folder = hostFolderOf(paths.socket)
     this.#near = createUnixChannels({ clock, random }, { local: DAEMON, folder, ...DAEMON_TIMES })
@@ -121,7 +87,6 @@ export class VmManager implements AsyncDisposable {
       init,
     )
     this.images = deps.images
-    this.#tuning = new LocalTuning(clock, deps.hosting.untuned)
     this.idleDisks = this.#ends.use(new IdleDisks(clock, diskFolderOf(paths.dataFolder)))
     this.leases = new VmLeases(deps, this.#stopped.signal)
     this.survey = this.#ends.use(
@@ -139,7 +104,7 @@ export class VmManager implements AsyncDisposable {
     })
     this.placement = new Placement({
       ...deps,
-      offersOf: (service) => this.#offersOf(service),
+      offersOf: (service) => this.#nodes.offersOf(service),
       gateways: () => this.gateways.map(({ node }) => node),
       definitions: () => this.#definitions?.all ?? [],
       activeOf: async (name) => (await this.leases.view(name)).active,
@@ -162,7 +127,8 @@ export class VmManager implements AsyncDisposable {
   /** True if there is a VM or a leftover of one, or if that is not known yet. */
   get hasWork(): boolean {
     if (this.#definitions?.isWhole !== true) return true
-    return this.#definitions.all.length > 0 || this.hostStates.length > 0 || this.#hasDisks
+    const hasDisks = this.#reconciler?.hasDisks === true
+    return this.#definitions.all.length > 0 || this.hostStates.length > 0 || hasDisks
   }
 
   /** True once the VM definitions have been read. */
@@ -187,7 +153,7 @@ export class VmManager implements AsyncDisposable {
 
   /** The number of voters, or 0 if this node does not know it. */
   get voterCount(): number {
-    return this.#voters.length
+    return this.#nodes.voters.length
   }
 
   /** The status of a group of two machines and a witness, if this node is one of the two. */
@@ -215,14 +181,88 @@ export class VmManager implements AsyncDisposable {
   }
 
   async start(): Promise<void> {
-    const { logger, links, primary, hosting, paths } = this.#deps
+    const { logger, primary } = this.#deps
     const changed = (): void => this.loops.forEach((loop) => loop.changed())
     const definitions = new VmStore(this.#deps, changed)
     this.#definitions = this.#ends.use(definitions)
     await this.#near.start()
     this.#ends.use(this.#near)
+    const hosts = this.#createHosts(definitions, changed)
+    this.#hosts = this.#ends.use(hosts)
+    this.#ends.use(this.health).start()
+    const repair = this.#startRepair(definitions)
+    const { health, idleDisks, own } = this
+    const parts = { definitions, hosts, repair, health, idleDisks, own, nodes: this.#nodes }
+    const reconciler = new VmReconciler(this.#deps, parts)
+    this.#reconciler = reconciler
+    this.#consoles = this.#ends.use(new Consoles({ ...this.#deps, hosts, vms: this.leases }))
+    this.#ends.use(
+      await listenForReleases(this.#near.socketPath('release' as NodeId), (message) => {
+        primary.leases.giveBack(message, this.#stopped).catch((error: unknown) => {
+          logger.log('debug', 'lease not released', { error: String(error) })
+        })
+      }),
+    )
+    void acceptHosts({ near: this.#near, logger }, (one) => hosts.serve(one), this.#stopped)
+    this.#ends.use(this.own)
+    if (this.#init.gateway !== '') await this.own.open({ address: this.#init.gateway })
+    this.loops.add(this.#loop)
+    this.own.whenOpen(changed)
+    watchNetwork(this.#deps, changed, this.#stopped.signal)
+    void this.#loop.run(() => reconciler.reconcile())
+  }
+
+  /** Stops the manager. Host processes keep running. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort(new Error('the node stops'))
+    const { hasWork } = this
+    await this.#ends.disposeAsync()
+    // The next daemon would take the directory as a sign of VMs. `rmdir` keeps it if it holds a
+    // socket.
+    if (!hasWork) await rmdir(hostFolderOf(this.#deps.paths.socket)).catch(() => {})
+  }
+
+  /** The hosts and gateways of this node's VMs, with which its host processes have channels. */
+  get partners(): readonly NodeId[] {
+    const hosted = this.#definitions?.all.filter(({ hosts }) => hosts.includes(this.#self)) ?? []
+    return hosted.flatMap(({ hosts, gateways }) => [...hosts, ...gateways])
+  }
+
+  /** The reachable gateways. */
+  get gateways(): readonly GatewayOffer[] {
+    return this.#nodes.gateways
+  }
+
+  /** See {@link KnownNodes.findGateways}. */
+  findGateways(options?: AbortOptions): Promise<readonly GatewayOffer[]> {
+    return this.#nodes.findGateways(options)
+  }
+
+  /** See {@link KnownNodes.findHosts}. */
+  findHosts(vm: VmToPlace, options?: AbortOptions): Promise<readonly KnownHost[]> {
+    return this.#nodes.findHosts(this.placement, vm, options)
+  }
+
+  /** Fetches an image, unless it is here. */
+  ensureImage(image: VmDefinition['image']): ReturnType<ImageManager['ensure']> {
+    const nodes = this.#nodes.imageSources(image, this.#definitions?.all ?? [])
+    return this.images.ensure(image, nodes, this.#stopped)
+  }
+
+  /** Opens a channel to the VM's host process, for the snapshots of its disk. */
+  openSnapshotChannel(vm: string, signal: AbortSignal): Promise<BulkChannel> {
+    return this.#near.open(hostSocketName(vm), snapshotsPurpose(vm), { signal })
+  }
+
+  /** Opens a channel to the VM's host process, for one viewer of its screen. */
+  openScreenChannel(vm: string, signal: AbortSignal): Promise<BulkChannel> {
+    return this.#near.open(hostSocketName(vm), screenPurpose(vm), { signal })
+  }
+
+  #createHosts(definitions: VmStore, changed: () => void): LocalHosts {
+    const { logger, links, hosting, paths } = this.#deps
     const folder = hostFolderOf(paths.socket)
-    const hosts = new LocalHosts(
+    return new LocalHosts(
       {
         ...this.#deps,
         near: this.#near,
@@ -252,117 +292,11 @@ export class VmManager implements AsyncDisposable {
         areBound: this.#deps.isTemporary,
       },
     )
-    this.#hosts = this.#ends.use(hosts)
-    this.#ends.use(this.health).start()
-    this.#startRepair(definitions)
-    this.#consoles = this.#ends.use(new Consoles({ ...this.#deps, hosts, vms: this.leases }))
-    this.#ends.use(
-      await listenForReleases(this.#near.socketPath('release' as NodeId), (message) => {
-        primary.leases.giveBack(message, this.#stopped).catch((error: unknown) => {
-          logger.log('debug', 'lease not released', { error: String(error) })
-        })
-      }),
-    )
-    void acceptHosts({ near: this.#near, logger }, (one) => hosts.serve(one), this.#stopped)
-    this.#ends.use(this.own)
-    if (this.#init.gateway !== '') await this.own.open({ address: this.#init.gateway })
-    this.loops.add(this.#loop)
-    this.own.whenOpen(changed)
-    watchNetwork(this.#deps, changed, this.#stopped.signal)
-    void this.#loop.run(() => this.#reconcile())
   }
 
-  /**
-   * Returns the gateways. If there is none, it waits briefly for one that may have just started.
-   */
-  async findGateways({ signal }: AbortOptions = {}): Promise<readonly GatewayOffer[]> {
-    const { clock } = this.#deps
-    const end = AbortSignal.any([this.#stopped.signal, ...(signal ? [signal] : [])])
-    const until = clock.now() + OFFER_MS_MAX
-    while (this.gateways.length === 0 && clock.now() < until && !end.aborted) {
-      await pause(POLL_INTERVAL_MS, end, clock)
-    }
-    end.throwIfAborted()
-    return this.gateways
-  }
-
-  /**
-   * Returns the nodes that host VMs, after waiting until this node has probed itself and advertised
-   * the result.
-   */
-  async findHosts(vm: VmToPlace, { signal }: AbortOptions = {}): Promise<readonly KnownHost[]> {
-    const { clock, hosting } = this.#deps
-    const end = AbortSignal.any([this.#stopped.signal, ...(signal ? [signal] : [])])
-    while (!hosting.isKnown && !end.aborted) await pause(POLL_INTERVAL_MS, end, clock)
-    const until = clock.now() + OFFER_MS_MAX
-    for (;;) {
-      end.throwIfAborted()
-      const hosts = await this.placement.hosts(vm)
-      const isTold = hosts.some(({ node }) => node === this.#self)
-      if (isTold || hosting.abilities === undefined || clock.now() >= until) return hosts
-      await pause(POLL_INTERVAL_MS, end, clock)
-    }
-  }
-
-  /** Stops the manager. Host processes keep running. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#stopped.abort(new Error('the node stops'))
-    const { hasWork } = this
-    await this.#ends.disposeAsync()
-    // The next daemon would take the directory as a sign of VMs. `rmdir` keeps it if it holds a
-    // socket.
-    if (!hasWork) await rmdir(hostFolderOf(this.#deps.paths.socket)).catch(() => {})
-  }
-
-  /** The voters. The list is empty if this node has no replica of the shared state. */
-  get #voters(): readonly NodeId[] {
-    const members = this.#deps.primary.status().view?.members ?? []
-    return members.filter(({ role }) => role !== 'learner').map(({ node }) => node)
-  }
-
-  /** The hosts and gateways of this node's VMs, with which its host processes have channels. */
-  get partners(): readonly NodeId[] {
-    const hosted = this.#definitions?.all.filter(({ hosts }) => hosts.includes(this.#self)) ?? []
-    return hosted.flatMap(({ hosts, gateways }) => [...hosts, ...gateways])
-  }
-
-  /** The reachable gateways. */
-  get gateways(): readonly GatewayOffer[] {
-    return gatewaysIn((service) => this.#offersOf(service))
-  }
-
-  /** Returns the reachable nodes' offers for a service. */
-  #offersOf(service: string): readonly KnownOffer[] {
-    return this.#deps.directory.offersOf(service).filter(({ isReached }) => isReached)
-  }
-
-  get #authorities(): readonly NodeId[] {
-    const { authorities = [] } = this.#deps.membership.status().network ?? {}
-    return authorities.filter((node) => isReachable(this.#deps, node))
-  }
-
-  /** Fetches an image. Asking a node may cost a new link, so the likely ones are first. */
-  ensureImage(image: VmDefinition['image']): ReturnType<ImageManager['ensure']> {
-    const users = (this.#definitions?.all ?? []).filter((vm) => vm.image.digest === image.digest)
-    const peers = new Set(this.#deps.fabric.peers.map(({ peer }) => peer))
-    const likely = [...users.flatMap(({ hosts }) => hosts), ...this.#authorities]
-    const nodes = new Set([...likely.filter((node) => peers.has(node)), ...peers])
-    return this.images.ensure(image, [...nodes], this.#stopped)
-  }
-
-  /** Opens a channel to the VM's host process, for the snapshots of its disk. */
-  openSnapshotChannel(vm: string, signal: AbortSignal): Promise<BulkChannel> {
-    return this.#near.open(hostSocketName(vm), snapshotsPurpose(vm), { signal })
-  }
-
-  /** Opens a channel to the VM's host process, for one viewer of its screen. */
-  openScreenChannel(vm: string, signal: AbortSignal): Promise<BulkChannel> {
-    return this.#near.open(hostSocketName(vm), screenPurpose(vm), { signal })
-  }
-
-  #startRepair(definitions: VmStore): void {
+  #startRepair(definitions: VmStore): HostRepair {
     const { clock, logger } = this.#deps
-    this.#repair = this.#ends.use(
+    return this.#ends.use(
       new HostRepair({
         clock,
         logger,
@@ -380,84 +314,6 @@ export class VmManager implements AsyncDisposable {
         change: (name, change) => definitions.change(name, change, this.#stopped),
       }),
     )
-  }
-
-  /** When the next pass is due if nothing changes. */
-  get #dueAt(): MonotonicMs {
-    const { clock, mesh } = this.#deps
-    const isWaiting = this.#awaitsDisk || this.own.firstPlan?.isPending === true
-    // In a partial mesh, a member without a link comes and goes without an event.
-    if (isWaiting || this.#hosts?.isSettled !== true || mesh?.isPartial() === true) return 0
-    return Math.min(nextCheckAt(clock.now()), this.#repair?.dueAt ?? Infinity)
-  }
-
-  #reconcile(): void {
-    const [definitions, hosts] = [this.#definitions, this.#hosts]
-    if (definitions?.isWhole !== true || hosts === undefined) return
-    const { all } = definitions
-    // The active host keeps the guest until it hands it over or fails, even if it is no longer
-    // listed.
-    const hosted = all.filter(
-      (one) => one.hosts.includes(this.#self) || hosts.get(one.name)?.state.role === 'active',
-    )
-    this.health.reconcile(hosted)
-    void this.#tuning.reconcile(hosted, hosts)
-    this.#deps.hosting.files = this.health.reports
-    let surroundingsOf: ((definition: VmDefinition) => Surroundings) | undefined
-    const free = all.filter((one) => !this.idleDisks.isOpen(one) && !this.health.isDiskOpen(one))
-    this.#awaitsDisk = free.length < all.length
-    for (const definition of free) {
-      if (hosted.includes(definition) && !definition.isStopped) {
-        surroundingsOf ??= this.#surveyNetwork()
-        hosts.want(definition, surroundingsOf(definition))
-      } else if (hosts.isHosting(definition.name)) {
-        hosts.unwant(
-          definition.name,
-          definition.isStopped ? 'guest' : 'host',
-          definition.isStopForced,
-        )
-      }
-    }
-    this.#hasDisks ||= hosts.vms.length > 0
-    this.#sweepDisks(all, hosts)
-    for (const vm of hosts.vms) if (definitions.get(vm) === undefined) hosts.unwant(vm, 'guest')
-    this.own.reconcile(all, this.gateways)
-    this.#repair?.reconcile(all)
-  }
-
-  #sweepDisks(all: readonly VmDefinition[], hosts: LocalHosts): void {
-    const { clock, logger, paths } = this.#deps
-    if (clock.now() < this.#sweepAt) return
-    this.#sweepAt = clock.now() + SWEEP_MS
-    const ours = all.filter((one) => one.hosts.includes(this.#self) || hosts.isHosting(one.name))
-    const wanted = new Set(ours.flatMap(wantedDiskNamesOf))
-    sweepDisks(diskFolderOf(paths.dataFolder), wanted, clock.unixMs()).then(
-      (count) => void (this.#hasDisks = count > 0),
-      (error: unknown) => logger.log('warn', 'old disks not removed', { error: String(error) }),
-    )
-  }
-
-  /** Collects what the surroundings of all VMs have in common, which is the costly part. */
-  #surveyNetwork(): (definition: VmDefinition) => Surroundings {
-    const { links, mesh, membership, directory } = this.#deps
-    const { authorities = [] } = membership.status().network ?? {}
-    const voters = this.#voters
-    if (voters.length > 0) this.#knownVoters = voters
-    const keepers = chooseLeaseServers({
-      known: this.#knownVoters,
-      announced: mesh?.voters() ?? [],
-      authorities: this.#authorities,
-    })
-    const common = { ...links.hosts, members: [...links.standings], keepers: [...keepers] }
-    const isConnected = (node: NodeId) => node !== this.#self && isReachable(this.#deps, node)
-    return ({ hosts, gateways }) => ({
-      ...common,
-      portRange: links.portRange,
-      peers: hosts.filter((node) => node !== this.#self),
-      connected: [...new Set([...hosts, ...gateways, ...keepers])].filter(isConnected),
-      gateways: [...gateways],
-      areHostsAsked: this.#versions.areNew([...authorities, ...hosts], directory),
-    })
   }
 
   /** Returns true if the guest has shut down, and applies its restart policy to the definition. */

@@ -1,5 +1,6 @@
 import type { RenewalHook } from '@mycelium/component'
-import type { VmManager, VmManagerDeps } from '../manager/vm-manager.ts'
+import type { VmManagerDeps } from '../manager/context.ts'
+import type { VmManager } from '../manager/vm-manager.ts'
 import { RenewalRpc } from './peer-rpc.ts'
 
 /** Returns the part of VMs in an upgrade. Every node answers, and the managing node acts. */

@@ -6,7 +6,8 @@ import { hasRoom, planVmHosts } from '../../core/plan-vm-hosts.ts'
 import type { VmDefinition } from '../definition.ts'
 import { standbysWithFiles } from '../describe.ts'
 import { standbysWanted } from '../placement/drained-hosts.ts'
-import type { VmManager, VmManagerDeps } from '../manager/vm-manager.ts'
+import type { VmManagerDeps } from '../manager/context.ts'
+import type { VmManager } from '../manager/vm-manager.ts'
 import type { HostReport, RenewalRpc } from './peer-rpc.ts'
 
 /** How often a move may fail before the guest stays where it is. */

@@ -1,6 +1,7 @@
 /** Sets up the snapshots of VMs in a daemon. */
 import { isReachable } from '@mycelium/component'
-import type { VmManager, VmManagerDeps } from '../manager/vm-manager.ts'
+import type { VmManagerDeps } from '../manager/context.ts'
+import type { VmManager } from '../manager/vm-manager.ts'
 import type { VmDisks } from '../vms-of-node.ts'
 import { serveCopies } from './peer-rpc.ts'
 import { resumeRollbacks, type RollbackDeps } from './rollback.ts'

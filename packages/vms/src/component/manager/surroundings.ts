@@ -1,0 +1,44 @@
+import { isReachable } from '@mycelium/component'
+import type { NodeId } from '@mycelium/interface'
+import { chooseLeaseServers } from '../../core/lease-servers.ts'
+import { NodeVersions } from '../../core/node-versions.ts'
+import type { VmDefinition } from '../definition.ts'
+import type { Surroundings } from '../channels/host-wire.ts'
+import type { VmManagerDeps } from './context.ts'
+import type { KnownNodes } from './known-nodes.ts'
+
+/** Finds what host processes must know about the other nodes. */
+export class SurroundingsSurvey {
+  readonly #deps: VmManagerDeps
+  readonly #nodes: KnownNodes
+  readonly #versions = new NodeVersions()
+  #knownVoters: readonly NodeId[] = []
+
+  constructor(deps: VmManagerDeps, nodes: KnownNodes) {
+    this.#deps = deps
+    this.#nodes = nodes
+  }
+
+  /** Collects what the surroundings of all VMs have in common, which is the costly part. */
+  take(): (definition: VmDefinition) => Surroundings {
+    const { links, mesh, membership, directory } = this.#deps
+    const { authorities = [] } = membership.status().network ?? {}
+    const voters = this.#nodes.voters
+    if (voters.length > 0) this.#knownVoters = voters
+    const keepers = chooseLeaseServers({
+      known: this.#knownVoters,
+      announced: mesh?.voters() ?? [],
+      authorities: this.#nodes.authorities,
+    })
+    const common = { ...links.hosts, members: [...links.standings], keepers: [...keepers] }
+    const isConnected = (node: NodeId) => node !== membership.node && isReachable(this.#deps, node)
+    return ({ hosts, gateways }) => ({
+      ...common,
+      portRange: links.portRange,
+      peers: hosts.filter((node) => node !== membership.node),
+      connected: [...new Set([...hosts, ...gateways, ...keepers])].filter(isConnected),
+      gateways: [...gateways],
+      areHostsAsked: this.#versions.areNew([...authorities, ...hosts], directory),
+    })
+  }
+}

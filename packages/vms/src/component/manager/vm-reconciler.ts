@@ -1,0 +1,95 @@
+import type { MonotonicMs } from '@mycelium/interface'
+import type { OwnGateway } from '@mycelium/lan'
+import type { VmDefinition } from '../definition.ts'
+import type { VmStore } from '../store.ts'
+import { nextCheckAt, type VmHealth } from '../health/vm-health.ts'
+import type { Surroundings } from '../channels/host-wire.ts'
+import type { LocalHosts } from '../reconciler/local-hosts.ts'
+import type { HostRepair } from '../reconciler/repair.ts'
+import type { IdleDisks } from '../snapshots/idle-disks.ts'
+import { LocalTuning } from '../tuning/local-tuning.ts'
+import type { VmManagerDeps } from './context.ts'
+import { DiskSweeper } from './disk-sweeper.ts'
+import type { KnownNodes } from './known-nodes.ts'
+import { SurroundingsSurvey } from './surroundings.ts'
+
+/** The parts of the manager that a pass reads or drives. */
+export interface ReconciledParts {
+  readonly definitions: VmStore
+  readonly hosts: LocalHosts
+  readonly repair: HostRepair
+  readonly health: VmHealth
+  readonly idleDisks: IdleDisks
+  readonly own: OwnGateway<VmDefinition>
+  readonly nodes: KnownNodes
+}
+
+/** Moves this node's host processes, disks and gateway towards the definitions of the VMs. */
+export class VmReconciler {
+  readonly #deps: VmManagerDeps
+  readonly #parts: ReconciledParts
+  readonly #tuning: LocalTuning
+  readonly #surroundings: SurroundingsSurvey
+  readonly #sweeper: DiskSweeper
+  /** True if the last pass has skipped a VM because its disk was open. */
+  #awaitsDisk = false
+
+  constructor(deps: VmManagerDeps, parts: ReconciledParts) {
+    this.#deps = deps
+    this.#parts = parts
+    this.#tuning = new LocalTuning(deps.clock, deps.hosting.untuned)
+    this.#surroundings = new SurroundingsSurvey(deps, parts.nodes)
+    this.#sweeper = new DiskSweeper(deps)
+  }
+
+  /** True if there may be disks here that still have to be removed. */
+  get hasDisks(): boolean {
+    return this.#sweeper.hasDisks
+  }
+
+  /** When the next pass is due if nothing changes. */
+  get dueAt(): MonotonicMs {
+    const { clock, mesh } = this.#deps
+    const { own, hosts, repair } = this.#parts
+    const isWaiting = this.#awaitsDisk || own.firstPlan?.isPending === true
+    // In a partial mesh, a member without a link comes and goes without an event.
+    if (isWaiting || !hosts.isSettled || mesh?.isPartial() === true) return 0
+    return Math.min(nextCheckAt(clock.now()), repair.dueAt)
+  }
+
+  reconcile(): void {
+    const { hosting, membership } = this.#deps
+    const { definitions, hosts, repair, health, own, nodes } = this.#parts
+    if (!definitions.isWhole) return
+    const { all } = definitions
+    // The active host keeps the guest until it hands it over or fails, even if it is no longer
+    // listed.
+    const hosted = all.filter(
+      (one) => one.hosts.includes(membership.node) || hosts.get(one.name)?.state.role === 'active',
+    )
+    health.reconcile(hosted)
+    void this.#tuning.reconcile(hosted, hosts)
+    hosting.files = health.reports
+    this.#startAndStopHosts(all, hosted)
+    this.#sweeper.reconcile(all, hosts)
+    for (const vm of hosts.vms) if (definitions.get(vm) === undefined) hosts.unwant(vm, 'guest')
+    own.reconcile(all, nodes.gateways)
+    repair.reconcile(all)
+  }
+
+  #startAndStopHosts(all: readonly VmDefinition[], hosted: readonly VmDefinition[]): void {
+    const { hosts, health, idleDisks } = this.#parts
+    let surroundingsOf: ((definition: VmDefinition) => Surroundings) | undefined
+    const free = all.filter((one) => !idleDisks.isOpen(one) && !health.isDiskOpen(one))
+    this.#awaitsDisk = free.length < all.length
+    for (const definition of free) {
+      const { name, isStopped, isStopForced } = definition
+      if (hosted.includes(definition) && !isStopped) {
+        surroundingsOf ??= this.#surroundings.take()
+        hosts.want(definition, surroundingsOf(definition))
+      } else if (hosts.isHosting(name)) {
+        hosts.unwant(name, isStopped ? 'guest' : 'host', isStopForced)
+      }
+    }
+  }
+}
