@@ -36,14 +36,13 @@ import { vmVerify } from './handlers/verify.ts'
 import type { VmManagerDeps, VmManagerInit } from './manager/context.ts'
 import { VmManager } from './manager/vm-manager.ts'
 
-/** Creates the `vms` component: the VM manager, the private ports and the command handlers. */
-export function createVms(
-  context: VmManagerDeps,
-  config: ConfigOf<VmsShape>,
-): Providing<
+type RunningVms = Providing<
   typeof VM_COMMANDS & typeof CONNECT_COMMANDS & typeof SCREEN_COMMANDS,
   VmsOfNode & GatewayOfNode & { readonly vms: VmsView }
-> {
+>
+
+/** Creates the `vms` component: the VM manager, the private ports and the command handlers. */
+export function createVms(context: VmManagerDeps, config: ConfigOf<VmsShape>): RunningVms {
   const init: VmManagerInit = { ...config, resume: (vm) => resume(converter, vm) }
   const vms: VmManager = new VmManager(context, init)
   const converter = createConversions(context, vms)
