@@ -324,7 +324,6 @@ export const VM_COMMANDS = {
 } as const satisfies CommandSpecs
 
 type Commands = typeof IMAGE_COMMANDS & typeof VM_COMMANDS
-export type CommandName = keyof Commands
 export type CommandOptions<Name extends keyof Commands> = OptionsOf<Commands[Name]>
 export type CommandInput<Name extends keyof Commands> = InputOf<Commands[Name]>
 export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>

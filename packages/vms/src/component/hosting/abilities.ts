@@ -13,7 +13,7 @@ const DEFINITIONS = ['1', '2', '3', '4', '5', '6', '7', '8', '9', '10']
 export const READS_DEFINITIONS: ServiceDetails = { definitions: DEFINITIONS }
 
 /** Returns true if a node reads the definitions that new VMs get (version 2). */
-export function knowsNewVms(details: ServiceDetails | undefined): boolean {
+function knowsNewVms(details: ServiceDetails | undefined): boolean {
   return readsVersion(details, 2)
 }
 
