@@ -1,8 +1,10 @@
 import { SharedSecret } from '@mycelium/component/records'
 import { BRIDGES_KEY } from './constants.ts'
-import type { BridgeRecord } from './store.ts'
 
-type Linked = Pick<BridgeRecord, 'name' | 'link'>
+interface Linked {
+  readonly name: string
+  readonly link: object
+}
 
 /** This side's key of a bridge. */
 export const BRIDGE_KEY: SharedSecret<Linked> = new SharedSecret({

@@ -1,9 +1,13 @@
 import { SharedSecret } from '@mycelium/component/records'
 import { CEPH_KEY } from '@mycelium/storage/component'
-import type { ClusterRecord } from './store.ts'
+
+interface Cluster {
+  readonly fsid: string
+  readonly allow: readonly string[]
+}
 
 /** The key of the Ceph user. */
-export const USER_KEY: SharedSecret<ClusterRecord> = new SharedSecret({
+export const USER_KEY: SharedSecret<Cluster> = new SharedSecret({
   records: CEPH_KEY,
   field: 'keys',
   purposeOf: ({ fsid }) => `key of Ceph ${fsid}`,

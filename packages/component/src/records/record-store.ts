@@ -127,7 +127,10 @@ export function openRecord<Value>(
   const record = verifyRecord(crypto, { network, key }, bytes)
   if ('refused' in record) {
     const { refused, ...options } = record
-    throw new NotReadyError(`the record at ${key} is not valid: ${refused}`, options)
+    const message = `the record at ${key} is not valid: ${refused}`
+    // The cause has the released code of the same failure in the library of the shared state.
+    const cause = Object.assign(new Error(message, options), { code: 'ERR_SPORES_RECORD' })
+    throw new NotReadyError(message, { cause })
   }
   try {
     const value = codec.decode(record.content, key)

@@ -1,4 +1,4 @@
-import { ConflictError, UsageError } from '@mycelium/component'
+import { codeOf, ConflictError, UsageError } from '@mycelium/component'
 import {
   jsonCodec,
   type RecordCodec,
@@ -7,7 +7,6 @@ import {
   type StoredRecord,
 } from '@mycelium/component/records'
 import type { AbortOptions } from '@mycelium/interface'
-import { SporesRecordError } from '@mycelium/spores'
 import * as z from 'zod'
 import {
   type LanPlan,
@@ -108,7 +107,7 @@ export class StoredPlan {
       attemptsMax: ATTEMPTS_MAX,
       // The commands of the LAN report an invalid record as `ERR_SPORES_RECORD`.
       onUnreadable: (error) => {
-        throw error.cause instanceof SporesRecordError ? error.cause : error
+        throw codeOf(error.cause) === 'ERR_SPORES_RECORD' ? error.cause : error
       },
     })
   }
