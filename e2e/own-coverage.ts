@@ -3,6 +3,7 @@
  * and `test/` that counts, which is `.` for all of it.
  */
 export const OWN_COVERAGE: Readonly<Record<string, '.' | 'component'>> = {
+  access: '.',
   events: '.',
   management: '.',
   page: '.',
