@@ -797,6 +797,9 @@ importers:
         specifier: ^4.6.7
         version: 4.6.7
     devDependencies:
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
@@ -1657,6 +1660,12 @@ importers:
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       jsqr:
         specifier: ^1.4.0
         version: 1.4.0

@@ -7,4 +7,5 @@ export const OWN_COVERAGE: Readonly<Record<string, '.' | 'component'>> = {
   events: '.',
   management: '.',
   page: '.',
+  vpn: '.',
 }

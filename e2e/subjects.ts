@@ -229,6 +229,7 @@ export const SUBJECTS: readonly Subject[] = [
     name: 'https',
     packages: ['https', 'compose'],
     needs: ['root', 'qemu', 'acme'],
+    tests: systemTests('https'),
     short: { covers: 'one project with certificates from Pebble, and a renewal' },
     long: {
       covers: 'two projects, Chromium, the deaths of both machines, and a rollback',
@@ -315,7 +316,7 @@ export const SUBJECTS: readonly Subject[] = [
   {
     name: 'own-coverage',
     packages: Object.keys(OWN_COVERAGE),
-    needs: [],
+    needs: ['root', 'acme', 'places'],
     reads: Object.keys(OWN_COVERAGE).map((name) => `packages/${name}/test/**`),
     short: {
       covers: "that these packages' own tests run 80 % of their lines",
@@ -531,6 +532,7 @@ export const SUBJECTS: readonly Subject[] = [
     name: 'vpn',
     packages: ['vpn', 'gateway'],
     needs: ['root', 'qemu'],
+    tests: systemTests('vpn'),
     short: { covers: 'a restart, a killed daemon and a killed WireGuard, without a guest' },
     long: { covers: 'a connection to a project through five failures of the holder' },
   },
