@@ -5,6 +5,7 @@
 export const OWN_COVERAGE: Readonly<Record<string, '.' | 'component'>> = {
   access: '.',
   events: '.',
+  https: '.',
   management: '.',
   page: '.',
   vpn: '.',
