@@ -4,6 +4,7 @@
  */
 export const OWN_COVERAGE: Readonly<Record<string, '.' | 'component'>> = {
   access: '.',
+  bridge: 'component',
   events: '.',
   https: '.',
   management: '.',

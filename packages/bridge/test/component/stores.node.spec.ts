@@ -1,0 +1,78 @@
+/** The backup store that one network keeps for the other. */
+import { hash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { rename, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { CommandContext } from '@mycelium/component/cli'
+import { expect, it } from 'vitest'
+import type { Tunnel } from '../../src/backups/tunnel.ts'
+import { joinBridge } from '../../src/component/index.ts'
+import { createFolder, openNetworks, problemsOf } from './bridges-kit.ts'
+
+const STORE = { bridge: 'garden', name: 'backups' }
+const EXPORT = 'bridge export parents backups --size 10M'
+const DATA = 'a snapshot'
+const FILE = `snapshots/${hash('sha256', DATA)}`
+
+type Way = Pick<Tunnel, 'restServer' | 'login'>
+
+/** Sends a request for the one file of these tests, and returns its status. */
+async function statusOf({ restServer, login }: Way, method: string): Promise<number> {
+  const headers = { authorization: `Basic ${btoa(`${login.user}:${login.password}`)}` }
+  const body = method === 'POST' ? DATA : null
+  const response = await fetch(restServer + FILE, { method, headers, body })
+  await response.arrayBuffer()
+  return response.status
+}
+
+it('keeps backups on a light node, and lets them be deleted only for a while', async () => {
+  const { home, away, time, pair } = await openNetworks(['full', 'light'])
+  await pair()
+  await home.say(`${EXPORT} --node ${home.two.id}`)
+  await expect(away.one.call('bridge.tunnel', STORE)).rejects.toThrow('is not imported')
+  const way = (await time.during(away.one.call('bridge.tunnel', { ...STORE, accept: true }))) as Way
+  const send = (method: string) => time.during(statusOf(way, method))
+  expect([await send('POST'), await send('DELETE')]).toEqual([200, 403])
+  expect(await home.say('bridge backups')).toMatch(new RegExp(`refused +${home.two.id}`))
+  await home.say('bridge allow-deletion parents --for 30s')
+  expect([await send('DELETE'), await send('POST')]).toEqual([200, 200])
+  await time.pass(30_000)
+  expect([await send('DELETE'), await send('GET')]).toEqual([403, 200])
+  await time.during(home.two.kill())
+  await time.until(() => expect(problemsOf(home.one)).toContain('takes no backups of parents'))
+  expect(await home.say('bridge backups')).toContain('does not respond')
+})
+
+it('takes a directory only from its own machine, and makes no new one if it is gone', async () => {
+  const { home, time, pair } = await openNetworks(['full', 'light'])
+  const folder = join(await createFolder(), 'store')
+  await pair()
+  await expect(home.say(`${EXPORT} --dir ${folder} --node ${home.two.id}`)).rejects.toThrow(
+    /another machine may not choose.*allowedDirectories/s,
+  )
+  expect(existsSync(folder)).toBe(false)
+  expect(home.two.audit.map(({ event }) => event)).toContain('directory:refused')
+  expect(await home.say(`${EXPORT} --dir ${folder}`)).toContain(folder)
+  await rename(folder, `${folder}.unmounted`)
+  await home.say('bridge export parents backups --size 20M')
+  await time.until(() => expect(problemsOf(home.one)).toContain('takes no backups of parents'))
+  expect(existsSync(folder)).toBe(false)
+})
+
+it('gives the daemon the bridge by which a recovery has read the backups', async () => {
+  const { home, away, time, invite } = await openNetworks()
+  const tokenFile = join(await createFolder(), 'token')
+  await writeFile(tokenFile, await invite(), { mode: 0o600 })
+  await home.say(EXPORT)
+  const { paths } = await away.one.contextWith([])
+  await time.during(away.one.kill())
+  const address = { ...STORE, kind: 'bridge', url: 'bridge:garden/backups' } as const
+  const context = { signal: new AbortController().signal } as CommandContext
+  const joined = await time.during(joinBridge(address, { paths, tokenFile }, context))
+  expect(await time.during(statusOf(joined, 'POST'))).toBe(200)
+  await joined.handOver()
+  await joined[Symbol.asyncDispose]()
+  await away.one.start()
+  const way = (await time.until(() => away.one.call('bridge.tunnel', STORE))) as Way
+  await time.until(async () => expect(await statusOf(way, 'GET')).toBe(200))
+})
