@@ -66,10 +66,12 @@ export async function openNetworks(homeTypes: Types = ['full'], awayTypes: Types
     const at = `--at 127.0.0.1:${port} --at 127.0.0.2:${port}`
     return (await home.say(`bridge invite parents ${at} ${more}`.trim())).trim()
   }
-  const pair = async ({ replace = false } = {}): Promise<void> => {
+  /** Returns the token that it has used. */
+  const pair = async ({ replace = false } = {}): Promise<string> => {
     const token = await invite(replace ? '--replace' : '')
     await time.during(away.one.call('bridge.accept', { name: 'garden', token, replace }))
     await time.until(async () => expect(await away.view()).toMatchObject({ state: 'connected' }))
+    return token
   }
   return { clock, time, home, away, port, localPort, invite, pair }
 }

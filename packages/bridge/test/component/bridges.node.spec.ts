@@ -2,8 +2,16 @@ import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
+import type { TestNode } from '@mycelium/component/testing'
 import { expect, it, onTestFinished } from 'vitest'
+import type { BridgesDeps } from '../../src/component/context.ts'
+import { BridgeStore } from '../../src/component/store.ts'
 import { createFolder, dial, openNetworks, problemsOf } from './bridges-kit.ts'
+
+async function fingerprintAt(node: TestNode): Promise<string | undefined> {
+  const store = new BridgeStore(await node.contextWith<BridgesDeps>(['state']))
+  return (await store.read({}))[0]?.link.fingerprint
+}
 
 it('pairs by a token that works once, and reports when the other side has left', async () => {
   const { home, away, time, invite } = await openNetworks()
@@ -69,7 +77,7 @@ it('names a key that a revoked node knows, until both sides replace it', async (
     ['full', 'full'],
     ['full', 'full'],
   )
-  await pair()
+  const token = await pair()
   await home.say('bridge export parents photos:80')
   await away.say(`bridge import garden photos --listen 127.0.0.1:${localPort}`)
   for (const { network, two } of [home, away]) await network.revoke(two, 'compromised')
@@ -77,7 +85,13 @@ it('names a key that a revoked node knows, until both sides replace it', async (
   expect(await home.say('secrets list')).toContain('bridge-key/parents')
   expect(await away.say('secrets list')).toContain('bridge-key/garden')
   await time.until(() => expect(problemsOf(home.one)).toContain('bridge invite with --replace'))
+  // The same token gives this side the same key.
+  await time.during(away.one.call('bridge.accept', { name: 'garden', token, replace: true }))
+  expect(await away.say('secrets list')).toContain('bridge-key/garden')
+  const keys = () => Promise.all([home.one, away.one].map(fingerprintAt))
+  const before = await keys()
   await pair({ replace: true })
+  expect(new Set([...before, ...(await keys())]).size).toBe(4)
   for (const { say } of [home, away]) expect(await say('secrets list')).not.toContain('bridge-key')
   expect(await time.until(() => dial(localPort).echo('a'))).toBe('a')
 })

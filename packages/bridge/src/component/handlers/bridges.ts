@@ -110,7 +110,10 @@ export function withLink(
       throw new ConflictError(`the bridge ${other} has port ${link.inviter.port}: take another`)
   }
   const bridge = { name, id: randomUUID(), exports: [], imports: [], ...former }
-  const changed = { ...bridge, kind: kind ?? former?.kind ?? 'proxy', link }
+  // A key that stays the same keeps its copies, and the memory of who has had one.
+  const { peer, addresses, fingerprint } = link
+  const kept = former?.link.fingerprint === fingerprint && { ...former.link, peer, addresses }
+  const changed = { ...bridge, kind: kind ?? former?.kind ?? 'proxy', link: kept || link }
   return [...others, changed].sort((one, other) => (one.name < other.name ? -1 : 1))
 }
 
