@@ -40,7 +40,7 @@ function createState(
       ...{ state, leases, directory },
       network: context.membership.status().network!.id,
       askState: async <Result>(ask: () => Promise<Result>) => await ask(),
-      primary: createPrimary(deps, context),
+      primary: { ...createPrimary(deps, context), state },
     } satisfies StateService & { readonly primary: object },
     management: createManagement(deps, context),
   }
