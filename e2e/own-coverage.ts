@@ -4,6 +4,7 @@
  */
 export const OWN_COVERAGE: Readonly<Record<string, '.' | 'component'>> = {
   access: '.',
+  backup: 'component',
   bridge: 'component',
   events: '.',
   https: '.',

@@ -1,0 +1,115 @@
+import { once } from 'node:events'
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { newFolder } from '../folders.ts'
+import { contentOf, openBackups, problemsOf } from './backups-kit.ts'
+
+it('backs up at once and at night, goes on after a failure, and tests the result', async () => {
+  const { one, time, workload, say, setUp, overview } = await openBackups()
+  for (const name of ['broken', 'data']) workload.addVolume(name, contentOf(name))
+  workload.disks.beforeSnapshot = (name) => {
+    if (name === 'broken') throw new Error('its machines are away')
+  }
+  expect(await setUp()).toContain('The first backup begins now')
+  await time.pass(10_000)
+  const [, first] = (await overview()).items
+  expect(first).toEqual({ name: 'volume.data', saved: expect.anything() })
+  expect(problemsOf(one)).toContain('volume.broken was not backed up: its machines are away')
+  expect(await one.status()).toContainEqual(expect.stringContaining('1 of 2 saved'))
+  await time.pass(60_000)
+  const [, second] = (await overview()).items
+  expect(second?.saved?.id).not.toBe(first?.saved?.id)
+  expect(second?.tested).toMatchObject({ id: second?.saved?.id })
+  expect(workload.disks.all.get('data')?.snapshots).toHaveLength(1)
+  workload.disks.beforeSnapshot = () => {}
+  await say('backup run broken')
+  expect((await overview()).problems).toEqual([])
+  await say('backup off -y')
+  expect(workload.disks.all.get('data')?.snapshots).toEqual([])
+  expect(await say('backup')).toContain('Nothing is backed up')
+})
+
+it('stops after a theft until there is a new repository, and still reads the old one', async () => {
+  const opened = await openBackups({ nodes: ['full', 'full'] })
+  const { network, one, two, time, workload, folder, passphraseFile, say, setUp, has } = opened
+  workload.addVolume('data', contentOf('old'))
+  await setUp()
+  await time.pass(10_000)
+  await network.revoke(two, 'compromised')
+  workload.disks.write('data', contentOf('new'))
+  const stored = globSync(join(folder, 'snapshots/*'))
+  await time.pass(70_000)
+  expect(problemsOf(one)).toContain('nothing is backed up, because a compromised node')
+  await setUp()
+  await expect(say('backup run')).rejects.toThrow('a compromised node could read')
+  await expect(say('secrets accept backup-repository')).rejects.toThrow('backup to')
+  expect(globSync(join(folder, 'snapshots/*'))).toEqual(stored)
+  await say(`backup to ${newFolder()} --passphrase-file ${passphraseFile}`)
+  expect(await say('secrets list')).toContain('backup-repository')
+  expect(await say(`backup to ${newFolder()}`)).toContain('Write this passphrase down')
+  const known = await say('secrets list')
+  expect(known).not.toContain('backup-repository')
+  expect(known).toContain(`node-key/${one.id}`)
+  await say('backup run')
+  await say(`restore data --as before --from ${folder} --passphrase-file ${passphraseFile}`)
+  expect(has('before', 'old')).toBe(true)
+})
+
+it('a full node that joined later waits for a run, and goes on when that is cut off', async () => {
+  const { network, one, clock, time, workload, say, setUp, overview } = await openBackups()
+  workload.addVolume('data', contentOf('data'))
+  await setUp()
+  await say('backup pause')
+  const late = await network.add('full')
+  await time.until(() => late.call('backup.passphrase'))
+  const hanging = Promise.withResolvers<void>()
+  workload.disks.beforeSnapshot = async (_, signal) => {
+    hanging.resolve()
+    await once(signal!, 'abort')
+    signal?.throwIfAborted()
+  }
+  const first = say('backup run').catch((error: unknown) => error)
+  await hanging.promise
+  workload.disks.beforeSnapshot = () => {}
+  const second = late.run('backup', 'run')
+  await clock.advance(40_000)
+  expect((await overview(late)).activity).toContain(one.id)
+  one.disconnect()
+  await clock.advance(40_000)
+  expect(await time.during(first)).toBeInstanceOf(Error)
+  expect(await time.during(second)).toMatchObject({ exitCode: 0 })
+  expect((await overview(late)).items[0]?.saved).toBeDefined()
+})
+
+it('finds damage, deletes nothing while it lasts, and repairs it from the disks', async () => {
+  const { workload, folder, run, say, setUp, has } = await openBackups()
+  workload.addVolume('data', contentOf('data'))
+  await setUp()
+  await say('backup run')
+  const packs = globSync(join(folder, 'data/*/*')).map(
+    (path) => [path, readFileSync(path)] as const,
+  )
+  const [path, bytes] = packs.toSorted(([, a], [, b]) => b.length - a.length)[0]!
+  writeFileSync(path, bytes.fill(0, 1_000, 2_000))
+  expect(await run('backup check')).toMatchObject({ exitCode: 1 })
+  await expect(say('backup prune -y')).rejects.toThrow('the backups are damaged')
+  await say('backup check --repair -y')
+  await say('restore data --as copy')
+  expect(has('copy', 'data')).toBe(true)
+})
+
+it('prunes expired backups, and keeps the newest one of a disk that exists', async () => {
+  const { clock, workload, say, setUp } = await openBackups()
+  workload.addVolume('data', contentOf('data'))
+  await setUp()
+  await say('backup pause')
+  await say('backup run')
+  await clock.advance(1_000)
+  await say('backup run')
+  expect(await say('backup prune -y')).toMatch(/Deleted [1-9]/)
+  await expect(say('backup remove data -y')).rejects.toThrow('its newest backup stays')
+  workload.remove('data')
+  await say('backup remove data -y')
+  expect(await say('backup list')).toContain('There are no backups')
+})

@@ -1,0 +1,102 @@
+/** The backups of projects and VMs: their tests, their files, and a recovery. */
+import { once } from 'node:events'
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
+import { join } from 'node:path'
+import type { NodeContext } from '@mycelium/component'
+import type { CommandContext } from '@mycelium/component/cli'
+import { expect, it, onTestFinished } from 'vitest'
+import { recover } from '../../src/component/cli/recover.ts'
+import { MEBIBYTE } from '../backup-kit.ts'
+import { newImage, noTools } from '../ext4/images.ts'
+import { newFolder } from '../folders.ts'
+import { contentOf, openBackups, problemsOf } from './backups-kit.ts'
+import { KERNEL } from './workload.ts'
+
+it('reports a backup whose copy does not work, and removes each copy', async () => {
+  const { clock, workload, run, say, setUp } = await openBackups()
+  workload.addGuest('project', 'shop', contentOf('shop'))
+  workload.addGuest('vm', 'router', contentOf('router'))
+  await setUp()
+  await say('backup pause')
+  await say('backup run')
+  workload.condition = 'unhealthy'
+  workload.readConsole = () => ['Kernel panic']
+  const failed = await run('backup test')
+  expect(failed.exitCode).toBe(1)
+  expect(failed.stdout).toContain('shop failed its restore test: web is unhealthy')
+  expect(failed.stdout).toContain('router failed its restore test: its copy has crashed')
+  workload.condition = 'healthy'
+  workload.readConsole = () => {
+    // The time passes while the test watches the copy.
+    setImmediate(() => void clock.advance(500))
+    return ['Welcome']
+  }
+  expect(await say('backup test')).toMatch(/shop .*1 healthy\nrouter .*it boots/)
+  expect([...workload.guests.keys()]).toEqual(['shop', 'router'])
+})
+
+it.skipIf(noTools)(`restores one file of a project${noTools}`, async () => {
+  const { workload, say, setUp } = await openBackups()
+  const [tree, to] = [newFolder(), join(newFolder(), 'orders')]
+  for (const path of ['srv/project', 'docker/volumes/shop_db/_data'])
+    mkdirSync(join(tree, path), { recursive: true })
+  writeFileSync(join(tree, 'docker/volumes/shop_db/_data/orders'), 'two pears')
+  workload.addGuest('project', 'shop', readFileSync(newImage(['-d', tree], 8 * MEBIBYTE)))
+  await setUp()
+  await say('backup run')
+  expect(await say('backup files shop')).toContain('shop_db/')
+  await say(`restore shop --file db/orders --to ${to}`)
+  expect(readFileSync(to, 'utf8')).toBe('two pears')
+  await expect(say('restore shop')).rejects.toThrow('a restore overwrites nothing')
+})
+
+it('recovers a lost network once its machines are silent, and waits for room', async () => {
+  const former = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
+  onTestFinished(() => void former.close())
+  await once(former, 'listening')
+  const addresses = [`/ip4/127.0.0.1/tcp/${(former.address() as AddressInfo).port}`]
+  const extendContext = ({ members }: NodeContext) => ({
+    members: () => members().map((member) => ({ ...member, addresses })),
+  })
+  const opened = await openBackups({ nodes: ['full', 'light'], extendContext })
+  const { one, two, time, workload, folder, passphraseFile, say, setUp, has } = opened
+  workload.addVolume('data', contentOf('data'))
+  workload.addGuest('project', 'shop', contentOf('shop'))
+  workload.ports.set('shop', ['80:80/tcp'])
+  await setUp()
+  await say('backup run')
+  const [{ paths }, dataDir] = [await one.contextWith([]), newFolder()]
+  await time.during(one.kill())
+  for (const name of ['data', 'shop']) workload.remove(name)
+
+  // The commands without a daemon only note their input, so the node keeps its key and its state.
+  const [restored, printed] = [new Map<string, unknown>(), [] as string[]]
+  const context = {
+    signal: new AbortController().signal,
+    offline: async (name: string, input: object) => (restored.set(name, input), { node: one.id }),
+    typed: (line: string) => line,
+    result: (_: string, __: object, lines: () => string[]) => printed.push(...lines()),
+  } as unknown as CommandContext
+  const attempt = () => recover([folder], { dataDir, passphraseFile }, context)
+  await expect(attempt()).rejects.toThrow('a former node still answers')
+  expect(restored.size).toBe(0)
+  former.close()
+  await attempt()
+  expect(restored.get('identity.restore')).toMatchObject({ backup: btoa('the identity') })
+  expect(restored.get('kv.restore')).toEqual({ backup: btoa('the state') })
+  expect(printed).toContain('  zone: "cellar"')
+
+  cpSync(dataDir, paths.dataFolder, { recursive: true })
+  workload.refusal = new Error('no machine has room')
+  await one.start()
+  await time.until(() => expect(problemsOf(one)).toContain('no machine has room'))
+  await expect(say('backup run')).rejects.toThrow('a recovery is under way')
+  workload.refusal = undefined
+  await time.until(() => expect(problemsOf(one)).toContain('backup resume'))
+  expect([has('data', 'data'), has('shop', 'shop')]).toEqual([true, true])
+  expect(workload.volumes.get('data')).toMatchObject({ copiesWanted: 2 })
+  expect(workload.ports.get('shop')).toEqual(['80:80/tcp'])
+  expect([workload.kernels.at(-1), workload.revoked]).toEqual([KERNEL, [two.id]])
+  expect(await say('backup resume')).not.toContain('warning')
+})
