@@ -244,7 +244,7 @@ it('the docs list every configuration key with its default', () => {
 /** Matches the command groups that the list of commands needing a daemon names as a whole. */
 const GROUPS = new RegExp(
   '^(backup|bench|decisions|endpoint|etcd|house|key|kubernetes|links|namespace|person|' +
-    'alerts|bridge|domain|events|https|overview|page|ssh|vpn|' +
+    'alerts|bridge|ca|domain|events|https|overview|page|secrets|ssh|vpn|' +
     'log|kv|members|node|place|service|snapshot|upgrades|vm|volume|image|lease)[.].*',
 )
 
