@@ -1,6 +1,6 @@
 /** Renders `docs/reference/errors.md` from the error classes and their doc comments. */
 import type { Composition } from '../../packages/node/src/composition.ts'
-import { exitCodeOf } from '../../packages/node/src/failures.ts'
+import { exitCodeOf } from '../../packages/component/src/host/failures.ts'
 import { documented } from './doc-comments.ts'
 import { byText, code, linkTo, page, table, withPageLinks } from './markdown.ts'
 

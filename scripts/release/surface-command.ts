@@ -5,7 +5,7 @@ import { request } from 'node:http'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { BUILT_IN } from '../../packages/node/src/composition.ts'
-import { exitCodeOf } from '../../packages/node/src/failures.ts'
+import { exitCodeOf } from '../../packages/component/src/host/failures.ts'
 import { createProgram } from '../../packages/node/src/program.ts'
 import { must, Place } from '../../packages/node/test/commands-kit.ts'
 import { MUST_BE_GIVEN, sortLines, type SurfaceLine } from './surface.ts'
@@ -184,7 +184,9 @@ function* linesOfNames(): Iterable<SurfaceLine> {
   const codes = [...sources.matchAll(declared)].map(([, code]) => code)
   const told = BUILT_IN.words.flatMap(({ exitCodes = {} }) => Object.keys(exitCodes))
   for (const code of new Set([...codes, ...told])) {
-    yield { text: `${code} ends with ${exitCodeOf(Object.assign(new Error(), { code }))}` }
+    yield {
+      text: `${code} ends with ${exitCodeOf(Object.assign(new Error(), { code }), BUILT_IN)}`,
+    }
   }
   for (const [name] of sources.matchAll(/\bmycelium\.[\w.-]+\/\d+\b/g)) {
     yield { text: `-o json: ${name}` }

@@ -17,3 +17,16 @@ export { type Dispatcher, execute, type ExecuteOptions, screen } from './host/ex
 export { METRICS_TYPE, renderMetrics } from './host/metrics.ts'
 export { secretsComponent } from './secrets/component.ts'
 export { RefusalAudit, type RefusalAuditDeps } from './host/refusal-audit.ts'
+export { exitCodeOf, messageWithRemedy } from './host/failures.ts'
+export { COMPONENT_PATH } from './host/admin/routes.ts'
+export {
+  type AdminDeps,
+  type AdminServer,
+  BODY_BYTES_MAX,
+  callerCommands,
+  type RemoteDeps,
+  serveRemote,
+  startAdminServer,
+} from './host/admin/server.ts'
+export { CONVERSATIONS_MAX } from './host/admin/stream-limit.ts'
+export { openApiDocument } from './host/admin/openapi.ts'

@@ -29,11 +29,11 @@ import {
   untilEnd,
 } from '@mycelium/component/cli'
 import { withNodeNames } from '@mycelium/component/core'
+import { exitCodeOf } from '@mycelium/component/host'
 import type { Command } from 'commander'
-import { offline } from './run-command.ts'
-import { BUILT_IN } from './composition.ts'
+import { BUILT_IN, type Composition } from './composition.ts'
 import { typedForm } from './core/typed-form.ts'
-import { exitCodeOf, oneLine } from './failures.ts'
+import { oneLine } from './failures.ts'
 import {
   createProgram,
   isBuiltInCommand,
@@ -44,9 +44,9 @@ import {
 import { compositionOf } from './read-config.ts'
 import { withoutTokens } from './redact.ts'
 import { ownLaunch } from './releases/programs.ts'
+import { offline } from './run-command.ts'
 import { version } from './version.ts'
 import { WaitingNote } from './waiting-note.ts'
-import type { Composition } from './composition.ts'
 
 export { launch } from './releases/launcher.ts'
 

@@ -2,7 +2,5 @@
 export const NODE_MAJOR_MIN = 22
 export const NODE_MINOR_MIN = 18
 
-/** The route of the admin socket that describes a component of the network, before its name. */
-export const COMPONENT_PATH = '/v1/components/'
 /** How long a daemon without a majority looks for a component that it has not heard of. */
 export const COMPONENT_LOOKUP_MS_MAX = 3_000

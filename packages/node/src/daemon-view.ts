@@ -9,15 +9,15 @@ import {
   NotReadyError,
 } from '@mycelium/component'
 import type { Health, Metric, NodeNames } from '@mycelium/component/core'
-import type { ComponentHost, EventFeed } from '@mycelium/component/host'
+import { type ComponentHost, type EventFeed, messageWithRemedy } from '@mycelium/component/host'
 import type { Fabric, PeerView } from '@mycelium/fabric'
 import type { Membership } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
 import type { BootstrapRunner } from './bootstrap-runner.ts'
+import { BUILT_IN } from './composition.ts'
 import type { EffectiveConfig } from './config.ts'
 import { differenceOf, isOff } from './core/warnings.ts'
 import type { DiskWatch } from './disk-watch.ts'
-import { messageWithRemedy } from './failures.ts'
 import type { FaultExchange } from './fault-exchange.ts'
 import type { JoinCodes } from './join-codes.ts'
 import type { NodeParts } from './node-parts.ts'
@@ -102,7 +102,11 @@ export class DaemonView {
         message: `${state.phase}: ${hold ?? state.message}`,
       },
       ...running.components.checks(),
-      { name: 'audit', ok: !failure, message: failure ? messageWithRemedy(failure) : 'written' },
+      {
+        name: 'audit',
+        ok: !failure,
+        message: failure ? messageWithRemedy(failure, BUILT_IN) : 'written',
+      },
     ]
   }
 

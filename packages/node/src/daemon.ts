@@ -16,12 +16,17 @@ import {
 } from '@mycelium/component'
 import { type Health, portUsesOf } from '@mycelium/component/core'
 import {
+  type AdminServer,
+  callerCommands,
   checkedCommand,
   ComponentHost,
   DirectoryGuard,
   EventFeed,
   execute,
+  type RemoteDeps,
   screen,
+  serveRemote,
+  startAdminServer,
 } from '@mycelium/component/host'
 import {
   createFabric,
@@ -34,13 +39,6 @@ import {
 import { recoveryOf } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import {
-  type AdminServer,
-  callerCommands,
-  type RemoteDeps,
-  serveRemote,
-  startAdminServer,
-} from './admin/server.ts'
 import { BootstrapRunner } from './bootstrap-runner.ts'
 import { createDaemonClock } from './daemon-clock.ts'
 import { DaemonConfiguration, type DaemonConfigurationDeps } from './daemon-configuration.ts'

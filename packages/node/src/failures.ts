@@ -1,46 +1,11 @@
-/** Maps errors to exit codes and messages. */
-import {
-  codeOf,
-  EXIT_CONFLICT,
-  EXIT_FAILED,
-  EXIT_NOT_READY,
-  RemoteError,
-  withRemedy,
-} from '@mycelium/component'
-import type { JoinError } from '@mycelium/identity'
-import { BUILT_IN } from './composition.ts'
+import { messageWithRemedy } from '@mycelium/component/host'
+import { BUILT_IN, type Composition } from './composition.ts'
 import { withoutTokens } from './redact.ts'
-import type { Composition } from './composition.ts'
 
-/** Returns the exit code for an error other than a request to end the program. */
-export function exitCodeOf(error: unknown, { words }: Composition = BUILT_IN): number {
-  if (error instanceof RemoteError && error.exitCode !== undefined) return error.exitCode
-  // Another process is listening on the node's address.
-  if (error instanceof Error && 'isInUse' in error && error.isInUse === true) return EXIT_CONFLICT
-  if (isUnreached(error)) return EXIT_NOT_READY
-  const known = words.flatMap(({ exitCodes = {} }) => Object.entries(exitCodes))
-  return known.find(([code]) => code === codeOf(error))?.[1] ?? EXIT_FAILED
-}
-
-/** Returns an error's message, followed by a fix if a component knows one. */
-export function messageWithRemedy(error: unknown, { words }: Composition = BUILT_IN): string {
-  return withRemedy(error, (one) => words.map(({ remedyOf }) => remedyOf?.(one)).find(Boolean))
-}
-
-/** Like {@link messageWithRemedy}, but on one line and with tokens redacted. */
+/** Returns an error's message and its fix, on one line and with tokens redacted. */
 export function oneLine(error: unknown, composition: Composition = BUILT_IN): string {
   return withoutTokens(messageWithRemedy(error, composition))
     .replace(/^error: /, '')
     .replaceAll(/\s*\n\s*/g, ' ')
     .trim()
-}
-
-/**
- * True if a join failed because the token's nodes were unreachable or because of clock skew, rather
- * than being denied.
- */
-function isUnreached(error: unknown): boolean {
-  if (codeOf(error) !== 'ERR_IDENTITY_JOIN') return false
-  const { reason } = error as JoinError
-  return reason === undefined || reason === 'certificate-not-yet-valid'
 }

@@ -9,7 +9,7 @@ import {
   type Streams,
   untilEnd,
 } from '@mycelium/component/cli'
-import { COMPONENT_NAME } from '@mycelium/component/host'
+import { COMPONENT_NAME, messageWithRemedy } from '@mycelium/component/host'
 import { Command, CommanderError, Option } from 'commander'
 import { addAudit } from './commands/audit.ts'
 import { addCompletion } from './commands/completion.ts'
@@ -21,7 +21,7 @@ import { addStatus } from './commands/status.ts'
 import { addSupportBundle } from './commands/support-bundle.ts'
 import { addToken } from './commands/token.ts'
 import { upOf } from './commands/up.ts'
-import { BUILT_IN, NODE } from './composition.ts'
+import { BUILT_IN, type Composition, NODE } from './composition.ts'
 import {
   lastValueOf,
   nodeOptionsIn,
@@ -29,10 +29,9 @@ import {
   type OrderedWords,
   withOptionsEnded,
 } from './core/option-order.ts'
-import { messageWithRemedy, oneLine } from './failures.ts'
+import { oneLine } from './failures.ts'
 import { arrangeHelp, HELP } from './help.ts'
 import { version } from './version.ts'
-import type { Composition } from './composition.ts'
 
 /** Creates the program with all its commands. `act` wraps the action of each. */
 export function createProgram(
@@ -70,7 +69,9 @@ export function createProgram(
     try {
       add(program, act)
     } catch (cause) {
-      throw new UsageError(`the component ${name}: ${messageWithRemedy(cause)}`, { cause })
+      throw new UsageError(`the component ${name}: ${messageWithRemedy(cause, BUILT_IN)}`, {
+        cause,
+      })
     }
   }
   addContextOption(program)

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { BUILT_IN } from '../src/composition.ts'
-import { openApiDocument } from '../src/openapi.ts'
+import { openApiDocument } from '@mycelium/component/host'
 
 interface Operation {
   readonly operationId: string

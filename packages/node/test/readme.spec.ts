@@ -17,12 +17,11 @@ import {
 } from '@mycelium/spores/component'
 import { CONSOLE_BYTES_MAX, CONSOLE_LINES_MAX, FIRST_VM } from '@mycelium/vms/testing'
 import { expect, it } from 'vitest'
-import { BODY_BYTES_MAX } from '../src/admin/server.ts'
+import { BODY_BYTES_MAX, exitCodeOf } from '@mycelium/component/host'
 import { TTL_SECONDS_MAX } from '../src/commands/token.ts'
 import { BUILT_IN } from '../src/composition.ts'
 import { resolveConfig } from '../src/config.ts'
 import { FAILURES_MAX, RETRY_MS_MAX } from '../src/core/bootstrap.ts'
-import { exitCodeOf } from '../src/failures.ts'
 import { WAITING_LOG_BYTES_MAX } from '../src/line-sink.ts'
 import { LOG_LINES_KEPT } from '../src/logger.ts'
 import { createProgram, parse } from '../src/program.ts'
@@ -84,7 +83,7 @@ it('the docs give the correct exit codes for shared state errors', () => {
   expect(rows.length).toBeGreaterThan(5)
   for (const [code, exitCode] of rows) {
     const error = Object.assign(new Error('what'), { code })
-    expect([code, `${exitCodeOf(error)}`]).toEqual([code, exitCode])
+    expect([code, `${exitCodeOf(error, BUILT_IN)}`]).toEqual([code, exitCode])
   }
 })
 

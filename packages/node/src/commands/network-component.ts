@@ -11,8 +11,9 @@ import {
   pathsOf,
   untilEnd,
 } from '@mycelium/component/cli'
+import { COMPONENT_PATH } from '@mycelium/component/host'
 import { Composition, NODE } from '../composition.ts'
-import { COMPONENT_LOOKUP_MS_MAX, COMPONENT_PATH } from '../constants.ts'
+import { COMPONENT_LOOKUP_MS_MAX } from '../constants.ts'
 
 /** The time that a daemon gets to fetch and start a component, before it runs the command. */
 const LOAD_MS_MAX = 120_000

@@ -22,12 +22,13 @@ import {
   prompt,
   serveUntilEnd,
 } from '@mycelium/component/cli'
+import { exitCodeOf } from '@mycelium/component/host'
 import { messageOf } from '@mycelium/interface/errors'
+import { BUILT_IN } from '../composition.ts'
 import { writeNodeDefaults } from '../config-files.ts'
 import type { ConfigSource } from '../config.ts'
 import { answerOf, creates, isForeground, obstacleOf, type Situation } from '../core/setup-plan.ts'
 import { setupLines, undoLine, upLines } from '../core/up-lines.ts'
-import { exitCodeOf } from '../failures.ts'
 import { offerPorts } from '../firewall.ts'
 import { compositionOf, configOf } from '../read-config.ts'
 import { runCommand } from '../run-command.ts'
@@ -271,7 +272,10 @@ async function untilReady(
     } catch (error) {
       signal.throwIfAborted()
       await check?.()
-      if (isLast || (exitCodeOf(error) !== EXIT_NOT_READY && codeOf(error) !== 'ECONNRESET')) {
+      if (
+        isLast ||
+        (exitCodeOf(error, BUILT_IN) !== EXIT_NOT_READY && codeOf(error) !== 'ECONNRESET')
+      ) {
         throw error
       }
     }

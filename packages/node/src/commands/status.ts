@@ -20,13 +20,12 @@ import {
   renderDuration,
   renderTable,
 } from '@mycelium/component/cli'
-import { runCommand } from '../run-command.ts'
-import { nodeTypeLabel } from './node-type-option.ts'
-import { BUILT_IN } from '../composition.ts'
-import { exitCodeOf } from '../failures.ts'
+import { exitCodeOf } from '@mycelium/component/host'
+import { BUILT_IN, type Composition } from '../composition.ts'
 import { unreachedLines } from '../core/unreached.ts'
 import { compositionOf } from '../read-config.ts'
-import type { Composition } from '../composition.ts'
+import { runCommand } from '../run-command.ts'
+import { nodeTypeLabel } from './node-type-option.ts'
 
 /** How often `--wait` polls. */
 const POLL_INTERVAL_MS = 200
@@ -102,7 +101,7 @@ async function untilReady(options: StatusOptions, context: CommandContext): Prom
         isSaid = true
         context.note(`no node listens on ${pathsOf(options).socket} yet; waiting`)
       }
-      if (performance.now() >= endMs || exitCodeOf(error) !== EXIT_NOT_READY) throw error
+      if (performance.now() >= endMs || exitCodeOf(error, BUILT_IN) !== EXIT_NOT_READY) throw error
     }
     await setTimeout(POLL_INTERVAL_MS, undefined, { signal: context.signal })
   }

@@ -3,9 +3,13 @@ import { request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { AlreadyRunningError, ask, askCommand, NotReadyError } from '@mycelium/component'
-import type { NodeCommand } from '@mycelium/component/host'
+import {
+  type AdminDeps,
+  BODY_BYTES_MAX,
+  type NodeCommand,
+  startAdminServer,
+} from '@mycelium/component/host'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { type AdminDeps, BODY_BYTES_MAX, startAdminServer } from '../../src/admin/server.ts'
 import { BUILT_IN } from '../../src/composition.ts'
 
 let folder: string

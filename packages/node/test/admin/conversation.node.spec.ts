@@ -8,8 +8,7 @@ import { join } from 'node:path'
 import { askCommand, ConflictError, type HandlerOptions, onLearnedNames } from '@mycelium/component'
 import { converse, type ConverseOptions, FRAME_BYTES_MAX } from '@mycelium/component/conversation'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { startAdminServer } from '../../src/admin/server.ts'
-import { CONVERSATIONS_MAX } from '../../src/admin/stream-limit.ts'
+import { CONVERSATIONS_MAX, startAdminServer } from '@mycelium/component/host'
 import { BUILT_IN } from '../../src/composition.ts'
 
 /** More names than fit into the 16 KiB of headers that Node accepts by default. */

@@ -5,7 +5,7 @@ import type { AddressInfo, Socket } from 'node:net'
 import { ForbiddenError, NAMES_HEADER, type RemoteCaller } from '@mycelium/component'
 import { FramedSocket } from '@mycelium/component/conversation'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { serveRemote } from '../../src/admin/server.ts'
+import { serveRemote } from '@mycelium/component/host'
 import { BUILT_IN } from '../../src/composition.ts'
 
 /** A key is named `PERSON/KEY`. The person `guest` has no role that lets it read. */

@@ -3,32 +3,24 @@ import { chmod, chown, unlink } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { dirname } from 'node:path'
-import {
-  AlreadyRunningError,
-  type Authenticate,
-  type CallAs,
-  type Check,
-  isAnswering,
-  PortError,
-  type RemoteCaller,
-  UsageError,
-} from '@mycelium/component'
-import type { Metric, NodeNames } from '@mycelium/component/core'
-import {
-  checkedCommand,
-  type ExecuteOptions,
-  METRICS_TYPE,
-  type NodeCommand,
-  renderMetrics,
-} from '@mycelium/component/host'
 import { makeFolders } from '@mycelium/disk'
 import type { AbortOptions } from '@mycelium/interface'
-import { COMPONENT_PATH } from '../constants.ts'
-import type { Composition } from '../composition.ts'
-import type { NetworkComponents } from '../network-components.ts'
+import { isAnswering } from '../../client/answering.ts'
+import type { ComponentOutline } from '../../component-loader.ts'
+import type { Metric } from '../../core/metric.ts'
+import type { NodeNames } from '../../core/node-names.ts'
+import { AlreadyRunningError, UsageError } from '../../errors.ts'
+import { PortError } from '../../port-error.ts'
+import type { Authenticate, CallAs, RemoteCaller } from '../../remote-caller.ts'
+import type { Check } from '../../running-component.ts'
+import { checkedCommand, type NodeCommand } from '../checked-command.ts'
+import type { ExecuteOptions } from '../execute.ts'
+import { METRICS_TYPE, renderMetrics } from '../metrics.ts'
+import type { Composition } from './composition.ts'
 import type { ConversationInit } from './conversation.ts'
 import { failure, type FailureResponse, remoteFailure } from './failure.ts'
 import { namesHeaderFor } from './names-header.ts'
+import { COMPONENT_PATH } from './routes.ts'
 import { StreamLimit } from './stream-limit.ts'
 
 /** The maximum size of a request body. The largest body is an identity backup. */
@@ -43,7 +35,11 @@ const SOCKET_MODE = 0o660
 export interface AdminDeps {
   readonly composition: Composition
   /** The components from the network. Its composition replaces the one above. */
-  readonly network?: Pick<NetworkComponents, 'composition' | 'outlineOf' | 'supplyFor'>
+  readonly network?: {
+    readonly composition: Composition
+    outlineOf(name: string, options: AbortOptions): Promise<ComponentOutline | undefined>
+    supplyFor(command: string, options: AbortOptions): Promise<void>
+  }
   /** Executes a command. `signal` aborts when the client disconnects. */
   execute(command: NodeCommand, options: ExecuteOptions): Promise<unknown>
   checks(): readonly Check[]
@@ -381,7 +377,7 @@ async function answerTo(
       return { status: 200, type: METRICS_TYPE, text: renderMetrics(serving.metrics()) }
     case '/openapi.json':
       if (serving.isLocal) {
-        const { openApiDocument } = await import('../openapi.ts')
+        const { openApiDocument } = await import('./openapi.ts')
         return json(200, openApiDocument(serving.version, compositionOf(serving)))
       }
   }

@@ -1,8 +1,10 @@
-import { type CommandSpec, NODE_COMMANDS, nodeId } from '@mycelium/component'
-import { METRICS_TYPE } from '@mycelium/component/host'
 import * as z from 'zod'
+import type { CommandSpec } from '../../command-spec.ts'
+import { nodeId } from '../../command-values.ts'
+import { NODE_COMMANDS } from '../../node-commands.ts'
+import { METRICS_TYPE } from '../metrics.ts'
 import type { Composition } from './composition.ts'
-import { COMPONENT_PATH } from './constants.ts'
+import { COMPONENT_PATH } from './routes.ts'
 
 /** Generates the OpenAPI 3.1 document of the admin interface, with one operation per command. */
 export function openApiDocument(version: string, { commands, components }: Composition): object {

@@ -1,7 +1,7 @@
 /** Serves streamed commands: framed, two-way exchanges over an HTTP CONNECT request. */
 import type { Socket } from 'node:net'
-import type { HandlerOptions } from '@mycelium/component'
-import { FramedSocket } from '@mycelium/component/conversation'
+import type { HandlerOptions } from '../../command-spec.ts'
+import { FramedSocket } from '../../framed-socket.ts'
 
 /** The heartbeat interval. It is well below the client's idle timeout. */
 const HEARTBEAT_MS = 3_000

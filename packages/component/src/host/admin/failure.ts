@@ -1,14 +1,10 @@
 /** Turns errors into the responses of the HTTP interface. */
-import {
-  codeOf,
-  EXIT_CODE_STATUSES,
-  type Failure,
-  firstOf,
-  ForbiddenError,
-} from '@mycelium/component'
 import { messageOf } from '@mycelium/interface/errors'
-import type { Composition } from '../composition.ts'
+import { EXIT_CODE_STATUSES, type Failure } from '../../client/remote-error.ts'
+import { codeOf, ForbiddenError } from '../../errors.ts'
+import { firstOf } from '../../remedy.ts'
 import { exitCodeOf, messageWithRemedy } from '../failures.ts'
+import type { Composition } from './composition.ts'
 
 /** The maximum number of errors reported for one failure. A chain of causes can be cyclic. */
 const CAUSES_MAX = 8

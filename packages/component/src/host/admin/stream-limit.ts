@@ -1,6 +1,7 @@
 /** Limits the streams of one server, in all and for each person. */
 import type { Socket } from 'node:net'
-import { NotReadyError, type RemoteCaller } from '@mycelium/component'
+import { NotReadyError } from '../../errors.ts'
+import type { RemoteCaller } from '../../remote-caller.ts'
 
 /**
  * The maximum number of streams: half of the connections, so that they cannot block other commands.

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
-import { NAMES_HEADER, NAMES_IN_HEADER_MAX } from '@mycelium/component'
-import type { NodeNames } from '@mycelium/component/core'
+import { NAMES_HEADER, NAMES_IN_HEADER_MAX } from '../../client/learned-names.ts'
+import type { NodeNames } from '../../core/node-names.ts'
 
 /** Returns the response header with the names of the nodes, if the request asks for it. */
 export function namesHeaderFor(
