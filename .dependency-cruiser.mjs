@@ -105,6 +105,7 @@ export default {
           '^packages/interface/src/(?:errors|ipv4|mirror|net|serial|streams|system|tar)[.]ts$',
           '^packages/identity/src/x509[.]ts$',
           '^packages/storage/src/engine[.]ts$',
+          '^packages/management/src/(?:health|releases)[.]ts$',
           '^packages/component/src/(?:conversation|host|peers|records|signed|ssh-key|yaml)[.]ts$',
           '^packages/[^/]+/src/component/index[.]ts$',
         ],
@@ -125,7 +126,11 @@ export default {
       { path: '^packages/node/src/(?!(?:components|daemon-clock|trial/after-try)[.]ts$)' },
       {
         path: '^packages/',
-        pathNot: folders(['node', 'component', 'interface', 'disk', 'identity', 'fabric']),
+        pathNot: [
+          folders(['node', 'component', 'interface', 'disk', 'identity', 'fabric']),
+          // These run before the components do.
+          '^packages/management/src/(?:health|releases)[.]ts$',
+        ],
       },
     ),
     rule(

@@ -988,6 +988,12 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../disk
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../fabric
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity

@@ -9,9 +9,13 @@ import { EXIT_CONFLICT, EXIT_USAGE, type Release, type ReleaseTry } from '@mycel
 import { pathsOf } from '@mycelium/component/cli'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { Daemon } from '../../packages/node/src/daemon.ts'
-import { DaemonReleases } from '../../packages/node/src/releases/daemon-releases.ts'
-import { readReleaseLedger, writeReleaseLedger } from '../../packages/node/src/releases/ledger.ts'
-import { readFormats } from '../../packages/node/src/releases/stored-formats.ts'
+import { createReleases } from '../../packages/node/src/daemon-releases.ts'
+import { PACKAGE_URL } from '../../packages/node/src/version.ts'
+import {
+  readReleaseLedger,
+  writeReleaseLedger,
+} from '../../packages/management/src/releases/ledger.ts'
+import { readFormats } from '../../packages/management/src/releases/stored-formats.ts'
 import {
   must,
   mycelium,
@@ -58,10 +62,7 @@ async function start(name: string, release?: Release, passedTry?: string): Promi
   const logger = { log: () => {} }
   const launch = { installed: INSTALLED, release, passedTry }
   const restart = (order: ReleaseTry): void => void supervise(order)
-  const releases = new DaemonReleases(
-    { logger, restart },
-    { paths: pathsAt(name), version, launch },
-  )
+  const releases = createReleases({ logger, restart }, { paths: pathsAt(name), version }, launch)
   const peers = [...daemons.values()].flatMap(({ status }) => status.listening)
   daemons.set(
     name,
@@ -90,7 +91,7 @@ async function pack(
   { program = TOY, arch = process.arch, formats = {} } = {},
 ): Promise<string> {
   rmSync(place.path('toy'), { recursive: true, force: true })
-  const storedFormats = { ...(await readFormats()), ...formats }
+  const storedFormats = { ...(await readFormats(PACKAGE_URL)), ...formats }
   place.put('toy/package.json', JSON.stringify({ version: '0.0.1', storedFormats }))
   place.put('toy/dist/bin.js', program)
   place.put('toy/dist/cli.js', 'the code')

@@ -59,3 +59,10 @@ export {
 export { renderDuration, renderTable } from './cli/table.ts'
 export { printsVerbatim, printVerbatim } from './cli/verbatim.ts'
 export { yesOption } from './cli/yes-option.ts'
+export {
+  type ConfigFlags,
+  type ConfigSource,
+  type LocalConfig,
+  type LocalNode,
+  localNodeOf,
+} from './cli/local-node.ts'

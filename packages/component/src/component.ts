@@ -1,5 +1,6 @@
 import type { AbortOptions } from '@mycelium/interface'
 import type * as z from 'zod'
+import type { Advice } from './advice.ts'
 import type { AddCommand } from './cli/context.ts'
 import type { CommandSpecs, Handlers } from './command-spec.ts'
 import type { EventWords } from './core/event-words.ts'
@@ -191,12 +192,6 @@ export interface StatusPart {
   lines(status: object): readonly (readonly [label: string, text: string])[]
   /** Returns what it adds to the closing lines of a node's first start, if anything. */
   advice?(status: object): Advice | undefined
-}
-
-/** A statement about the network, and the commands that follow from it. */
-export interface Advice {
-  readonly line: string
-  readonly steps: readonly (readonly [command: string, what: string])[]
 }
 
 /** A feature that is off until the creator of a network agrees to it. */

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export type { Advice } from './advice.ts'
 export {
   type Call,
   CallClient,
@@ -83,7 +84,6 @@ export { isFullNode, requireFullNode } from './full-node.ts'
 export { diskFault, type DiskFaultKind, isDiskFault } from './disk-faults.ts'
 export { examine, type Examined } from './complaint.ts'
 export {
-  type Advice,
   type Component,
   type CreateComponent,
   defineComponent,

@@ -43,7 +43,7 @@ import {
 } from './program.ts'
 import { compositionOf } from './read-config.ts'
 import { withoutTokens } from './redact.ts'
-import { ownLaunch } from './releases/programs.ts'
+import { ownLaunch } from './launch.ts'
 import { offline } from './run-command.ts'
 import { version } from './version.ts'
 import { WaitingNote } from './waiting-note.ts'
@@ -178,6 +178,7 @@ function servicesOf(): Omit<CommandContext, keyof Output> {
   return {
     signal: untilEnd(),
     offline,
+    localNode: async () => (await import('./local-node.ts')).LOCAL_NODE,
     program: () => {
       const { node, script } = ownLaunch().installed
       return { version: version(), installed: [node, ...process.execArgv, script] }

@@ -1,8 +1,8 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Paths, UsageError, writeStateFile } from '@mycelium/component'
+import type { ConfigSource } from '@mycelium/component/cli'
 import { decodeText } from '@mycelium/component/core'
-import type { ConfigSource } from './config.ts'
 
 /** The maximum number of files in `config.d`. */
 const FILES_MAX = 64

@@ -8,20 +8,14 @@ import {
   type SettingValues,
   UsageError,
 } from '@mycelium/component'
+import type { ConfigSource } from '@mycelium/component/cli'
 import { folded, numberOf, portDefaultsFor, switchOf, unquoted } from '@mycelium/component/core'
 import type * as z from 'zod'
-import { BUILT_IN } from './composition.ts'
+import { BUILT_IN, type Composition } from './composition.ts'
 import { NODE_SETTINGS, type NodeShape } from './settings.ts'
-import type { Composition } from './composition.ts'
 
 /** The settings of the node itself, and those of its components. */
 export type NodeConfig = ConfigOf<NodeShape> & ConfigOf<SettingsShape>
-
-/** Configuration values and their origin: a file path, an environment variable or a flag. */
-export interface ConfigSource {
-  readonly name: string
-  readonly values: unknown
-}
 
 /** The merged configuration, with the origin of each value. */
 export interface EffectiveConfig {

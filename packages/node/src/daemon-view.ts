@@ -13,15 +13,18 @@ import { type ComponentHost, type EventFeed, messageWithRemedy } from '@mycelium
 import type { Fabric, PeerView } from '@mycelium/fabric'
 import type { Membership } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
+import {
+  differenceOf,
+  type DiskWatch,
+  type FaultExchange,
+  isOff,
+  type WarningWatch,
+} from '@mycelium/management/health'
 import type { BootstrapRunner } from './bootstrap-runner.ts'
 import { BUILT_IN } from './composition.ts'
 import type { EffectiveConfig } from './config.ts'
-import { differenceOf, isOff } from './core/warnings.ts'
-import type { DiskWatch } from './disk-watch.ts'
-import type { FaultExchange } from './fault-exchange.ts'
 import type { JoinCodes } from './join-codes.ts'
 import type { NodeParts } from './node-parts.ts'
-import type { WarningWatch } from './warning-watch.ts'
 
 /** The parts of a running node. */
 export interface Running {

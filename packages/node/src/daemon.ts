@@ -39,23 +39,21 @@ import {
 import { recoveryOf } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { DiskWatch, FaultExchange, faultPeersOf, WarningWatch } from '@mycelium/management/health'
 import { BootstrapRunner } from './bootstrap-runner.ts'
 import { createDaemonClock } from './daemon-clock.ts'
 import { DaemonConfiguration, type DaemonConfigurationDeps } from './daemon-configuration.ts'
+import { createReleases } from './daemon-releases.ts'
 import { DaemonView, type Running, type ViewedNode } from './daemon-view.ts'
 import { discover } from './discover.ts'
-import { DiskWatch } from './disk-watch.ts'
 import { createDispatcher } from './dispatcher.ts'
-import { FaultExchange, faultPeersOf } from './fault-exchange.ts'
 import type { Executor } from './handlers.ts'
 import { JoinCodes } from './join-codes.ts'
 import { configuredPeers, createMeshControl, fabricOfComponents } from './mesh-access.ts'
 import { NetworkComponents } from './network-components.ts'
 import { keepFormerKey, type NodeParts, offlineContextOf, openNodeParts } from './node-parts.ts'
 import type { LoadedConfig } from './read-config.ts'
-import { DaemonReleases } from './releases/daemon-releases.ts'
 import { scoresBy } from './trust-scores.ts'
-import { WarningWatch } from './warning-watch.ts'
 
 export interface DaemonDeps extends DaemonConfigurationDeps {
   /** @default the machine's clock, which includes time spent in suspend */
@@ -284,7 +282,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     // The fabric creates each named transport only once, but a component may start many times.
     const transports = new Map<string, FabricTransport>()
     const { membership } = parts
-    const releases = this.#deps.releases ?? new DaemonReleases(deps, this.init)
+    const releases = this.#deps.releases ?? createReleases(deps, this.init)
     const mesh = createMeshControl({ fabric, membership, effective, components: () => host })
     const directories = new DirectoryGuard(
       { ...parts, ...deps },

@@ -1,7 +1,7 @@
 import type { Fabric } from '@mycelium/fabric'
 import { decodeToken, JoinError, TokenExpiredError } from '@mycelium/identity'
 import type { AbortOptions } from '@mycelium/interface'
-import { clockWarning, sentenceOf } from './core/warnings.ts'
+import { clockWarning, sentenceOf } from '@mycelium/management/health'
 
 /**
  * Returns the error of a failed join. If clock skew may be the cause, it returns an error of the

@@ -9,10 +9,11 @@ import {
   UsageError,
   writeStateFile,
 } from '@mycelium/component'
+import type { ConfigSource } from '@mycelium/component/cli'
 import { folded, type TryLedger } from '@mycelium/component/core'
 import * as z from 'zod'
 import type { Composition } from './composition.ts'
-import { type ConfigSource, resolveConfig } from './config.ts'
+import { resolveConfig } from './config.ts'
 
 export type SettingsLedger = TryLedger<NetworkSettings>
 

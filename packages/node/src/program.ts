@@ -16,7 +16,6 @@ import { addCompletion } from './commands/completion.ts'
 import { addConfig, addTrial } from './commands/config.ts'
 import { addInstall } from './commands/install.ts'
 import { addMembership } from './commands/membership.ts'
-import { addRelease } from './commands/release.ts'
 import { addStatus } from './commands/status.ts'
 import { addSupportBundle } from './commands/support-bundle.ts'
 import { addToken } from './commands/token.ts'
@@ -62,8 +61,7 @@ export function createProgram(
     })
   for (const add of [addMembership, addToken, upOf(composition), addStatus, addAudit, addConfig])
     add(program, act)
-  for (const add of [addSupportBundle, addInstall, addRelease, addCompletion, addTrial])
-    add(program, act)
+  for (const add of [addSupportBundle, addInstall, addCompletion, addTrial]) add(program, act)
   for (const { name, cli, commands } of composition.components.filter((one) => one !== NODE)) {
     const add = cli ?? declaredCommands(commands)
     try {

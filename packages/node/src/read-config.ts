@@ -1,12 +1,16 @@
 /** Loads a node's configuration and the third-party components that it names. */
 import type { Paths, SettingValues } from '@mycelium/component'
-import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import {
+  type CommandContext,
+  type ConfigSource,
+  type NodeOptions,
+  pathsOf,
+} from '@mycelium/component/cli'
 import { COMPONENTS } from './components.ts'
 import { BUILT_IN, Composition } from './composition.ts'
 import { ignoredFiles, readConfigFolder, readNodeDefaults } from './config-files.ts'
 import {
   configIn,
-  type ConfigSource,
   type EffectiveConfig,
   environmentSources,
   ignoredVariables,

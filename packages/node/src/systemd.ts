@@ -1,10 +1,9 @@
 /** Installs and controls the node's systemd unit. */
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, realpathSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { mkdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import {
   NotReadyError,
@@ -22,16 +21,12 @@ import {
   renderWritable,
 } from './core/systemd-unit.ts'
 import { configOf } from './read-config.ts'
-import { IS_LAUNCHED, ownLaunch } from './releases/programs.ts'
+import { serviceCommand } from './launch.ts'
 
 const UNIT = 'mycelium.service'
 export const UNIT_PATH: string = `/etc/systemd/system/${UNIT}`
 const REBOOT_UNIT_PATH = `/etc/systemd/system/${REBOOT_UNIT}`
-const { installed } = ownLaunch()
-/** The installed program. It launches the slots of later releases, so a unit names none of them. */
-export const PROGRAM: readonly string[] = IS_LAUNCHED
-  ? [installed.node, realpathSync(installed.script)]
-  : [process.execPath, fileURLToPath(new URL('bin.js', import.meta.url))]
+export const PROGRAM: readonly string[] = serviceCommand()
 
 /** Returns the text of the installed unit, if there is one. */
 export async function readUnit(): Promise<string | undefined> {

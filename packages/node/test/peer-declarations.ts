@@ -1,6 +1,6 @@
 import type { PeerDeclaration } from '@mycelium/component/peers'
 import { COMPONENTS } from '../src/components.ts'
-import { FAULT_REPORTS } from '../src/fault-exchange.ts'
+import { FAULT_REPORTS } from '@mycelium/management/health'
 
 export interface OwnedDeclaration {
   /** The name of the component that serves it, or `node`. */

@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import type { Offline } from '../client/client.ts'
+import type { LocalNode } from './local-node.ts'
 
 /** The values of `--output`. */
 export type OutputFormat = 'table' | 'json' | 'yaml'
@@ -28,6 +29,8 @@ export interface CommandContext {
    * one verifies the release which an upgrade has brought, and hands over to it.
    */
   program?(): { readonly version: string; readonly installed: readonly string[] }
+  /** Loads this program's configuration and daemon. See `localNodeOf`. */
+  localNode?(): Promise<LocalNode>
   /** Prints a line of the result to standard output. */
   print(line: string): void
   /**

@@ -4,6 +4,7 @@ import { machinesComponent } from './machines/component.ts'
 import { networkComponentsComponent } from './network-components/component.ts'
 import { nodeKeyComponent } from './node-key/component.ts'
 import { placementComponent } from './placement/component.ts'
+import { releasesComponent } from './releases/component.ts'
 import { settingsComponent } from './settings/component.ts'
 import { upgradesComponent } from './upgrades/component.ts'
 
@@ -19,6 +20,7 @@ export const managementComponents: readonly Component[] = [
   networkComponentsComponent,
   nodeKeyComponent,
   placementComponent,
+  releasesComponent,
   settingsComponent,
   upgradesComponent,
 ]

@@ -1,6 +1,7 @@
 import type { DevPart, Paths } from '@mycelium/component'
 import {
   type CommandContext,
+  type ConfigSource,
   createDevFolder,
   findDevNetworks,
   isFound,
@@ -8,10 +9,9 @@ import {
   pathsOf,
 } from '@mycelium/component/cli'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { runCommand } from '../run-command.ts'
-import type { ConfigSource } from '../config.ts'
 import { devLines } from '../core/up-lines.ts'
 import { configOf } from '../read-config.ts'
+import { runCommand } from '../run-command.ts'
 
 /** The resources of `up --dev`, other than its daemon. */
 export interface DevNetwork extends AsyncDisposable {

@@ -21,7 +21,7 @@ export type OnReady = (daemon: Daemon) => Promise<void>
  */
 export async function runNode(
   init: DaemonInit & { readonly args: readonly string[] },
-  { signal }: CommandContext,
+  { signal }: Pick<CommandContext, 'signal'>,
   onStarted: (daemon: Daemon) => Promise<OnReady | undefined>,
 ): Promise<void> {
   const { createDaemonLogger } = await import('../daemon-logger.ts')
@@ -35,8 +35,8 @@ export async function runNode(
   const restarts = init.isTemporary ? {} : { restart: (order: Order) => asked.resolve(order) }
   const aborted = untilAborted(signal)
   const { startDaemon } = await import('../daemon.ts')
-  const { DaemonReleases } = await import('../releases/daemon-releases.ts')
-  const releases = new DaemonReleases({ logger, ...restarts }, init)
+  const { createReleases } = await import('../daemon-releases.ts')
+  const releases = createReleases({ logger, ...restarts }, init)
   const deps = { logger, releases, ...restarts }
   const start = releases.isInTry
     ? (await import('../trial/after-try.ts')).startAfterTry

@@ -17,6 +17,7 @@ import {
 } from '@mycelium/component'
 import {
   type CommandContext,
+  type ConfigSource,
   confirm,
   hasMember,
   prompt,
@@ -26,7 +27,6 @@ import { exitCodeOf } from '@mycelium/component/host'
 import { messageOf } from '@mycelium/interface/errors'
 import { BUILT_IN } from '../composition.ts'
 import { writeNodeDefaults } from '../config-files.ts'
-import type { ConfigSource } from '../config.ts'
 import { answerOf, creates, isForeground, obstacleOf, type Situation } from '../core/setup-plan.ts'
 import { setupLines, undoLine, upLines } from '../core/up-lines.ts'
 import { offerPorts } from '../firewall.ts'

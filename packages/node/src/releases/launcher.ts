@@ -2,12 +2,10 @@
 import type { Paths } from '@mycelium/component'
 import { pathsOf } from '@mycelium/component/cli'
 import { compareVersions } from '@mycelium/component/core'
-import { messageOf } from '@mycelium/interface/errors'
+import { readReleaseLedger } from '@mycelium/management/releases'
 import { nodeOptionsIn } from '../core/option-order.ts'
-import { commandIn } from '../program.ts'
+import { IS_LAUNCHED } from '../launch.ts'
 import { version } from '../version.ts'
-import { readReleaseLedger } from './ledger.ts'
-import { IS_LAUNCHED, replaceProcess } from './programs.ts'
 
 /**
  * Replaces this process with the node's good release, if that is newer than this program. Otherwise
@@ -17,14 +15,8 @@ export async function launch(args: readonly string[]): Promise<void> {
   const paths = IS_LAUNCHED || args[0] === 'internal' ? undefined : pathsIn(args)
   const release = paths && readReleaseLedger(paths).good
   if (!paths || !release || compareVersions(release.version, version()) <= 0) return
-  const { verifiedProgram } = await import('./verified-program.ts')
-  // With --systemd, `up` installs the unit and runs no daemon itself.
-  const isDaemon = commandIn(args) === 'up' && !args.includes('--systemd')
-  const program = await verifiedProgram(paths, release, { isDaemon }).catch((error: unknown) => {
-    const why = messageOf(error)
-    process.stderr.write(`warning: ${version()} runs instead of ${release.version}: ${why}\n`)
-  })
-  if (program) replaceProcess(program, args, { release })
+  const { handOver } = await import('./hand-over.ts')
+  await handOver(paths, release, args)
 }
 
 /** Returns the paths that the arguments select. The command itself reports invalid ones. */

@@ -5,8 +5,9 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { NetworkSettings, ReleaseTry } from '@mycelium/component'
 import { type Health, regressionOf } from '@mycelium/component/core'
+import { environmentOf, type Program } from '@mycelium/management/releases'
 import type { DaemonInit } from '../daemon.ts'
-import { environmentOf, type Program } from '../releases/programs.ts'
+import { ownLaunch } from '../launch.ts'
 import { STOP_MS_MAX, type TrialOrder, type TrialReport } from './messages.ts'
 
 /** A child process that has sent nothing for this long counts as hung. */
@@ -34,7 +35,7 @@ export async function runChild(
   const args = [program.script, 'internal', 'try', '--config-dir', paths.configFolder]
   const child = spawn(program.node, [...process.execArgv, ...args], {
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
-    env: environmentOf({ release }),
+    env: environmentOf({ installed: ownLaunch().installed, release }),
   })
   const verdict = Promise.withResolvers<string | undefined>()
   const exited = exitOf(child)

@@ -1,9 +1,9 @@
 /** Tries a release while no daemon runs. */
 import { type ReleaseTry, socketIn } from '@mycelium/component'
+import type { DaemonReleases } from '@mycelium/management/releases'
 import type { Daemon, DaemonDeps, DaemonInit } from '../daemon.ts'
 import { oneLine } from '../failures.ts'
-import type { DaemonReleases } from '../releases/daemon-releases.ts'
-import { replaceProcess } from '../releases/programs.ts'
+import { replaceProcess } from '../launch.ts'
 import { runChild, type Supervision } from './parent.ts'
 import { startAgain } from './start-again.ts'
 

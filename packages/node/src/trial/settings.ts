@@ -5,7 +5,7 @@ import type { Daemon, DaemonDeps, DaemonInit } from '../daemon.ts'
 import { oneLine } from '../failures.ts'
 import { writeLedger } from '../network-settings.ts'
 import { type LoadedConfig, withLedger } from '../read-config.ts'
-import { ownLaunch } from '../releases/programs.ts'
+import { ownLaunch } from '../launch.ts'
 import { runChild, type Supervision } from './parent.ts'
 import { startAgain } from './start-again.ts'
 

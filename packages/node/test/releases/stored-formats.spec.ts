@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { root } from '@mycelium/test-support/system'
 import { expect, it, onTestFinished } from 'vitest'
-import { readFormats } from '../../src/releases/stored-formats.ts'
+import { readFormats } from '@mycelium/management/releases'
+import { PACKAGE_URL } from '../../src/version.ts'
 
 const PACKAGES = join(root, 'packages')
 
@@ -87,7 +88,7 @@ function kindsIn([path, start]: readonly [string, string]): number {
 }
 
 it('declares the newest version of each stored format', async () => {
-  expect(await readFormats()).toEqual(
+  expect(await readFormats(PACKAGE_URL)).toEqual(
     Object.fromEntries([
       ...Object.entries(NUMBERED).map(([name, path]) => [name, newestIn(path)]),
       ...Object.entries(COUNTED).map(([name, place]) => [name, kindsIn(place)]),
@@ -107,5 +108,7 @@ it('reads the formats of a program that is installed as a link', async () => {
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const script = join(folder, 'mycelium')
   symlinkSync(join(PACKAGES, 'node/src/bin.ts'), script)
-  expect(await readFormats({ node: process.execPath, script })).toEqual(await readFormats())
+  expect(await readFormats({ node: process.execPath, script })).toEqual(
+    await readFormats(PACKAGE_URL),
+  )
 })

@@ -1,7 +1,7 @@
 import { EXIT_OK } from '@mycelium/component'
 import { type AddCommand, addPlaceOptions, type CommandContext } from '@mycelium/component/cli'
 import type { Command } from 'commander'
-import type * as Actions from '../releases/actions.ts'
+import type * as Actions from './cli-actions.ts'
 
 /** Adds `mycelium release key|trust|pack|sign`. None of them needs a daemon. */
 export const addRelease: AddCommand = (program, act) => {
@@ -10,7 +10,7 @@ export const addRelease: AddCommand = (program, act) => {
     const command = group.command(verb).description(description)
     return command.action(
       act(async (options: never, context: CommandContext) => {
-        const actions = await import('../releases/actions.ts')
+        const actions = await import('./cli-actions.ts')
         await actions[verb](command.args[0] ?? '', options, context)
         return EXIT_OK
       }),

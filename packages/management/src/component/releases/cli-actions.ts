@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { UsageError } from '@mycelium/component'
 import {
   type CommandContext,
+  localNodeOf,
   type NodeOptions,
   pathsOf,
   writeNewFile,
@@ -23,10 +24,7 @@ import {
   writeArchive,
 } from '@mycelium/component/signed'
 import { replaceFile } from '@mycelium/disk'
-import { configIn } from '../config.ts'
-import { PACKAGE_URL } from '../version.ts'
-import { ARCHITECTURES, stageRelease } from './stage.ts'
-import { trustedKeysOf } from './trusted-keys.ts'
+import { ARCHITECTURES, stageRelease } from '../../releases/stage.ts'
 
 interface PackOptions {
   readonly key: string
@@ -48,19 +46,18 @@ export async function trust(
   context: CommandContext,
 ): Promise<void> {
   const paths = pathsOf(options)
-  const parse = (name: string, releaseKeys: readonly string[]): readonly string[] =>
-    configIn([{ name, values: { releaseKeys } }], ['releaseKeys']).releaseKeys
-  const [added = ''] = parse('the key', [unquoted(text.trim())])
+  const node = await localNodeOf(context)
+  const [added = ''] = node.parseReleaseKeys('the key', [unquoted(text.trim())])
   const file = join(paths.configFolder, 'config.d/release-keys.yaml')
-  const before = (await trustedKeysOf(paths)).keys
+  const before = (await node.trustedKeysOf(paths)).keys
   if (!before.includes(added)) {
-    const lines = parse(file, [...before, added]).map((one) => `  - ${one}\n`)
+    const lines = node.parseReleaseKeys(file, [...before, added]).map((one) => `  - ${one}\n`)
     await mkdir(dirname(file), { recursive: true })
     await replaceFile(file, Buffer.from(`releaseKeys:\n${lines.join('')}`))
     // The daemon may run as another user.
     await chmod(file, 0o644)
   }
-  const { keys } = await trustedKeysOf(paths)
+  const { keys } = await node.trustedKeysOf(paths)
   if (!keys.includes(added)) {
     const fix = 'add the key where mycelium config show says that releaseKeys is set'
     throw new UsageError(`another source overrides ${file}. To do: ${fix}`)
@@ -72,10 +69,11 @@ export async function trust(
 
 export async function pack(
   path: string,
-  { key: keyPath, as, from = fileURLToPath(PACKAGE_URL), node = [] }: PackOptions,
+  { key: keyPath, as, from: build, node = [] }: PackOptions,
   context: CommandContext,
 ): Promise<void> {
   const privateKey = await readKey(keyPath)
+  const from = build ?? fileURLToPath((await localNodeOf(context)).packageUrl)
   const head = await inScratch(async (folder) => {
     const version = await stageRelease(folder, { from, version: as, nodes: node })
     const unsigned = await describeFolder(folder, { kind: 'release', name: 'mycelium', version })

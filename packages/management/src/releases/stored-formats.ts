@@ -1,7 +1,6 @@
 import { readFile, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as z from 'zod'
-import { PACKAGE_URL } from '../version.ts'
 import type { Program } from './programs.ts'
 
 const declaration = z.object({ storedFormats: z.record(z.string(), z.int().min(1)).optional() })
@@ -9,12 +8,15 @@ const declaration = z.object({ storedFormats: z.record(z.string(), z.int().min(1
 /**
  * Reads the formats that a program declares in its package.json, which is signed in a release.
  *
- * @param program - by default this one
+ * @param program - a program, or the directory of its package
  */
-export async function readFormats(program?: Program): Promise<Record<string, number> | undefined> {
+export async function readFormats(
+  program: Program | URL,
+): Promise<Record<string, number> | undefined> {
   // An installed program is usually started through a link.
-  const path = program
-    ? join(await realpath(program.script), '../../package.json')
-    : new URL('package.json', PACKAGE_URL)
+  const path =
+    program instanceof URL
+      ? new URL('package.json', program)
+      : join(await realpath(program.script), '../../package.json')
   return declaration.parse(JSON.parse(await readFile(path, 'utf8'))).storedFormats
 }

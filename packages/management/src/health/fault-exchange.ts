@@ -7,7 +7,6 @@ import type { History } from '@mycelium/component/core'
 import { type PeerDeps, PeerMessage, type TransportDeps } from '@mycelium/component/peers'
 import type { Clock, Logger, MessageTransport, MonotonicMs, NodeId } from '@mycelium/interface'
 import * as z from 'zod'
-import type { NodeParts } from './node-parts.ts'
 
 const COLLECT_EVERY_MS = 1_000
 /** Messages may be lost, so faults are sent again. A member without faults sends nothing. */
@@ -49,7 +48,13 @@ export interface FaultExchangeDeps extends PeerDeps, TransportDeps {
 
 /** Opens the transport of the reports, which a fabric does only once. */
 export function faultPeersOf(
-  { membership, audit, refusals }: NodeParts,
+  {
+    membership,
+    audit,
+    refusals,
+  }: Pick<PeerDeps, 'membership' | 'audit'> & {
+    readonly refusals: { readonly append: NonNullable<PeerDeps['auditRefusal']> }
+  },
   fabric: TransportDeps,
 ): PeerDeps & TransportDeps {
   const transport = FAULT_REPORTS.transportOf(fabric)

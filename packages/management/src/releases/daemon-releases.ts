@@ -12,11 +12,11 @@ import type { Logger } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import { readReleaseLedger, slotsIn, writeReleaseLedger } from './ledger.ts'
-import { type Launch, ownLaunch, type Program, programIn } from './programs.ts'
-import { trustedKeysOf } from './trusted-keys.ts'
+import { type Launch, type OwnProgram, type Program, programIn } from './programs.ts'
 
 export interface DaemonReleasesDeps {
   readonly logger: Logger
+  readonly program: OwnProgram
   /** Stops the daemon and runs a try that is already spent. Without it, every try fails. */
   readonly restart?: (order: ReleaseTry) => void
 }
@@ -24,8 +24,6 @@ export interface DaemonReleasesDeps {
 export interface DaemonReleasesInit {
   readonly paths: Paths
   readonly version: string
-  /** @default how this process was started */
-  readonly launch?: Launch
 }
 
 /** The releases of one process, which may run several daemons in a row. */
@@ -43,7 +41,7 @@ export class DaemonReleases implements Releases {
   constructor(deps: DaemonReleasesDeps, init: DaemonReleasesInit) {
     this.#deps = deps
     this.#init = init
-    this.#launch = init.launch ?? ownLaunch()
+    this.#launch = deps.program.launch
     this.running = this.#launch.release
     this.isInTry = this.#launch.passedTry !== undefined
     this.folder = slotsIn(init.paths)
@@ -56,21 +54,23 @@ export class DaemonReleases implements Releases {
   }
 
   async trusted(): Promise<TrustedKeys> {
-    return await trustedKeysOf(this.#init.paths)
+    return await this.#deps.program.trustedKeysOf(this.#init.paths)
   }
 
   programOf(release: Release | undefined): Program {
-    return release ? programIn(join(this.folder, release.id)) : this.#launch.installed
+    const { installed } = this.#launch
+    return release ? programIn(join(this.folder, release.id), installed) : installed
   }
 
   async check(release: Release): Promise<void> {
     const { checkSlot } = await import('./check-slot.ts')
-    await checkSlot(this.#init.paths, release)
+    await checkSlot(this.#deps.program, this.#init.paths, release)
   }
 
   async formatsOf(release: Release | undefined): ReturnType<Releases['formatsOf']> {
     const { readFormats } = await import('./stored-formats.ts')
-    return await readFormats((release ?? this.running) && this.programOf(release))
+    const isOwn = (release ?? this.running) === undefined
+    return await readFormats(isOwn ? this.#deps.program.packageUrl : this.programOf(release))
   }
 
   async raiseFloor(floor: string): Promise<void> {

@@ -5,7 +5,7 @@ import {
   clockStepWarning,
   clockWarning,
   differenceOf,
-} from '../../src/core/warnings.ts'
+} from '../../../src/core/health/warnings.ts'
 
 function said(...aheadsMs: number[]): string | undefined {
   const clocks = aheadsMs.map((aheadMs, index) => ({ peer: `n${index}`, aheadMs }))

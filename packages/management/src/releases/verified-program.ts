@@ -13,8 +13,7 @@ import {
   verifyFolder,
 } from '@mycelium/component/signed'
 import { slotsIn } from './ledger.ts'
-import { type Program, programIn } from './programs.ts'
-import { trustedKeysOf } from './trusted-keys.ts'
+import { type OwnProgram, type Program, programIn } from './programs.ts'
 
 /** How long the copy of another release is kept. A command may still run from it. */
 const COPY_KEPT_MS = 7 * 86_400_000
@@ -27,6 +26,7 @@ const COPY_KEPT_MS = 7 * 86_400_000
  * of the daemon, which can write to the slot. They run a private copy with checked signatures.
  */
 export async function verifiedProgram(
+  own: Omit<OwnProgram, 'packageUrl'>,
   paths: Paths,
   release: Release,
   { isDaemon }: { readonly isDaemon: boolean },
@@ -34,21 +34,21 @@ export async function verifiedProgram(
   const slot = join(slotsIn(paths), release.id)
   if (isDaemon) {
     checkHead(await verifyFolder(slot), release)
-    return programIn(slot)
+    return programIn(slot, own.launch.installed)
   }
   const cache = process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache')
   const copy = join(cache, 'mycelium-releases', `${release.version}-${release.id}`)
   if (!existsSync(copy)) {
     await using archive = await readArchive((await openFolder(slot)).bytes)
     checkHead(archive.head, release)
-    checkSignatures(archive.head, await trustedKeysOf(paths))
+    checkSignatures(archive.head, await own.trustedKeysOf(paths))
     // Another command may have made the copy meanwhile.
     await unpack(archive, copy).catch((error: unknown) => {
       if (!existsSync(copy)) throw error
     })
     await removeOldCopies(dirname(copy))
   }
-  return programIn(copy)
+  return programIn(copy, own.launch.installed)
 }
 
 function checkHead({ id, manifest }: ArchiveHead, release: Release): void {

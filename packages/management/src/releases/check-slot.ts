@@ -6,16 +6,15 @@ import { promisify } from 'node:util'
 import { ConflictError, type Paths, type Release } from '@mycelium/component'
 import { checkSignatures, verifyFolder } from '@mycelium/component/signed'
 import { slotsIn } from './ledger.ts'
-import { environmentOf, programIn } from './programs.ts'
-import { trustedKeysOf } from './trusted-keys.ts'
+import { environmentOf, type OwnProgram, programIn } from './programs.ts'
 
 const RUN_MS_MAX = 120_000
 
 /** Rejects with the reason why the release cannot run here. */
-export async function checkSlot(paths: Paths, release: Release): Promise<void> {
+export async function checkSlot(own: OwnProgram, paths: Paths, release: Release): Promise<void> {
   const folder = join(slotsIn(paths), release.id)
   const head = await verifyFolder(folder)
-  checkSignatures(head, await trustedKeysOf(paths))
+  checkSignatures(head, await own.trustedKeysOf(paths))
   const { kind, version, files } = head.manifest
   if (head.id !== release.id || kind !== 'release' || version !== release.version)
     throw new ConflictError(`its slot has another archive than the release ${release.version}`)
@@ -31,9 +30,10 @@ export async function checkSlot(paths: Paths, release: Release): Promise<void> {
     const fix = 'mount the data directory without noexec'
     throw new ConflictError(`programs cannot run from ${folder}. To do: ${fix}`, { cause })
   })
-  const { node, script } = programIn(folder)
+  const { installed } = own.launch
+  const { node, script } = programIn(folder, installed)
   const run = async (...args: readonly string[]): Promise<string> => {
-    const options = { env: environmentOf({ release }), timeout: RUN_MS_MAX } as const
+    const options = { env: environmentOf({ installed, release }), timeout: RUN_MS_MAX } as const
     try {
       return (
         await promisify(execFile)(node, [script, ...args], { ...options, killSignal: 'SIGKILL' })

@@ -2,13 +2,13 @@ import type { Finding } from '@mycelium/component'
 import type { Fabric, TwinsFound } from '@mycelium/fabric'
 import { type Membership, recoveryOf } from '@mycelium/identity'
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
-import { Lockout } from './core/lockout.ts'
+import { Lockout } from '../core/health/lockout.ts'
 import {
   certificateWarning,
   clockStepWarning,
   clockWarning,
   twinsWarning,
-} from './core/warnings.ts'
+} from '../core/health/warnings.ts'
 
 /**
  * How long a duplicate identity is reported. The duplicate disconnects for good, so other nodes

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Lockout } from '../../src/core/lockout.ts'
+import { Lockout } from '../../../src/core/health/lockout.ts'
 
 const OWN = { nodeType: 'rhizomorph', roles: ['edge'], isPastRenewal: false }
 

@@ -9,7 +9,7 @@ import {
   FAULTS_MAX,
   REPEAT_EVERY_MS,
   REPORT_LIFE_MS,
-} from '../src/fault-exchange.ts'
+} from '../../src/health/fault-exchange.ts'
 
 const [A, B] = ['a', 'b'] as [NodeId, NodeId]
 const HUNG = diskFault('hung')

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import type { DiskFaultKind, Finding } from '@mycelium/component'
 import { SHARED_FINDINGS } from '@mycelium/component/core'
 import { diskRefusalOf } from '@mycelium/disk'
-import { FINDINGS } from './core/findings.ts'
+import { FINDINGS } from '../core/health/findings.ts'
 
 /** The disk is timed in ticks, so that a pause of this process does not count against it. */
 const TICK_MS = 1_000

@@ -1,0 +1,9 @@
+/**
+ * The watches with which a daemon checks its own machine. They run before its components start.
+ *
+ * @packageDocumentation
+ */
+export { clockWarning, differenceOf, isOff, sentenceOf } from './core/health/warnings.ts'
+export { DiskWatch } from './health/disk-watch.ts'
+export { FAULT_REPORTS, FaultExchange, faultPeersOf } from './health/fault-exchange.ts'
+export { WarningWatch } from './health/warning-watch.ts'
