@@ -14,7 +14,7 @@ const layers = [
   ['etcd', 'cni', 'csi', 'ceph'],
   ['endophyte'],
   // Parts of the node.
-  ['access', 'lan', 'management', 'traces'],
+  ['access', 'lan', 'management', 'setup', 'traces'],
   ['events', 'ssh', 'vms'],
   ['names'],
   // Libraries whose components need those parts.
@@ -105,6 +105,7 @@ export default {
           '^packages/interface/src/(?:errors|ipv4|mirror|net|serial|streams|system|tar)[.]ts$',
           '^packages/identity/src/x509[.]ts$',
           '^packages/storage/src/engine[.]ts$',
+          '^packages/setup/src/firewall[.]ts$',
           '^packages/management/src/(?:health|releases)[.]ts$',
           '^packages/component/src/(?:conversation|host|peers|records|signed|ssh-key|yaml)[.]ts$',
           '^packages/[^/]+/src/component/index[.]ts$',
@@ -115,7 +116,7 @@ export default {
       'library-without-node',
       'A library works without its optional peers: only src/component/ knows of a node.',
       {
-        path: '^packages/(?!(?:access|component|vms|drills|events|lan|management|names|node|page|ssh)/)[^/]+/src/(?!component/)',
+        path: '^packages/(?!(?:access|component|vms|drills|events|lan|management|names|node|page|setup|ssh)/)[^/]+/src/(?!component/)',
       },
       { path: ['^packages/component/', '^packages/[^/]+/src/component/'] },
     ),
@@ -129,6 +130,7 @@ export default {
         pathNot: [
           folders(['node', 'component', 'interface', 'disk', 'identity', 'fabric']),
           // These run before the components do.
+          folders(['setup']),
           '^packages/management/src/(?:health|releases)[.]ts$',
         ],
       },

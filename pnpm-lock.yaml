@@ -1146,6 +1146,9 @@ importers:
       '@mycelium/rhizomorph':
         specifier: workspace:^
         version: link:../rhizomorph
+      '@mycelium/setup':
+        specifier: workspace:^
+        version: link:../setup
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
@@ -1377,6 +1380,18 @@ importers:
       zod:
         specifier: 4.6.7
         version: 4.6.7
+
+  packages/setup:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
 
   packages/simulator:
     dependencies:

@@ -39,6 +39,7 @@ const libraries = [
   'access',
   'kubernetes',
   'management',
+  'setup',
   'drills',
   'events',
   'traces',

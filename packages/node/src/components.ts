@@ -19,6 +19,7 @@ import { networksComponent } from '@mycelium/names/component'
 import { pageComponents } from '@mycelium/page/component'
 import { processesComponent } from '@mycelium/processes/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
+import { setupComponent } from '@mycelium/setup/component'
 import {
   gossipComponent,
   namesComponent,
@@ -64,6 +65,7 @@ export const COMPONENTS: readonly Component[] = [
   ...backupComponentsWith(joinBridge),
   kubernetesComponent,
   ...managementComponents,
+  setupComponent,
   drillsComponent,
   ...eventsComponents,
   tracesComponent,

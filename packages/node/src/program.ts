@@ -14,7 +14,6 @@ import { Command, CommanderError, Option } from 'commander'
 import { addAudit } from './commands/audit.ts'
 import { addCompletion } from './commands/completion.ts'
 import { addConfig, addTrial } from './commands/config.ts'
-import { addInstall } from './commands/install.ts'
 import { addMembership } from './commands/membership.ts'
 import { addStatus } from './commands/status.ts'
 import { addSupportBundle } from './commands/support-bundle.ts'
@@ -61,7 +60,7 @@ export function createProgram(
     })
   for (const add of [addMembership, addToken, upOf(composition), addStatus, addAudit, addConfig])
     add(program, act)
-  for (const add of [addSupportBundle, addInstall, addCompletion, addTrial]) add(program, act)
+  for (const add of [addSupportBundle, addCompletion, addTrial]) add(program, act)
   for (const { name, cli, commands } of composition.components.filter((one) => one !== NODE)) {
     const add = cli ?? declaredCommands(commands)
     try {

@@ -9,7 +9,7 @@ import {
   pathsOf,
 } from '@mycelium/component/cli'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { devLines } from '../core/up-lines.ts'
+import { devLines } from '@mycelium/setup/core'
 import { configOf } from '../read-config.ts'
 import { runCommand } from '../run-command.ts'
 

@@ -26,12 +26,12 @@ import {
   resolveNodeName,
   summarizeSecrets,
 } from '@mycelium/component/core'
+import { addMachineAnswers } from '@mycelium/setup/component'
 import { Option } from 'commander'
-import { runCommand } from '../run-command.ts'
 import { warnOfIgnored } from '../read-config.ts'
+import { runCommand } from '../run-command.ts'
 import { nodeTypeLabel, nodeTypeOption } from './node-type-option.ts'
 import { addRejoin } from './rejoin.ts'
-import { addMachineAnswers } from './up.ts'
 
 interface InitOptions extends NodeOptions {
   readonly name: string
@@ -115,7 +115,7 @@ const addJoin: AddCommand = (program, act) => {
             '--token-file FILE, or --token-file - for standard input',
         )
       }
-      const { joinAndStart, joinOnly } = await import('./setup.ts')
+      const { joinAndStart, joinOnly } = await import('@mycelium/setup')
       const init = { ...options, paths: pathsOf(options) }
       if (join.args.length === 0)
         return await joinOnly(init, () => joinNetwork(options, context), context)

@@ -10,12 +10,13 @@ import {
   serveUntilEnd,
 } from '@mycelium/component/cli'
 import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
-import { type Command, Option } from 'commander'
+import type { UpInit } from '@mycelium/setup'
+import { addAnswers, addMachineAnswers, addSetupOption } from '@mycelium/setup/component'
+import { Option } from 'commander'
 import type { Composition } from '../composition.ts'
 import type { Daemon } from '../daemon.ts'
 import { checkConfig, configOf } from '../read-config.ts'
 import { version } from '../version.ts'
-import type { UpInit } from './setup.ts'
 
 /** How long `up` waits for the node to be ready before it reports that it is not yet. */
 const READY_MS_MAX = 5_000
@@ -64,21 +65,6 @@ export function upOf({ settings, components }: Composition): AddCommand {
   }
 }
 
-/** Adds the answers to the offers that change the machine, which `join` has too. */
-export function addMachineAnswers(command: Command): void {
-  addAnswers(command, 'systemd', 'run the node as a systemd service, and return once it is ready')
-  addAnswers(command, 'open-ports', "open the node's ports if ufw or firewalld is active")
-}
-
-function addAnswers(command: Command, name: string, description: string): void {
-  addSetupOption(command, `--${name}`, description)
-  addSetupOption(command, `--no-${name}`, `decline --${name} without being asked`)
-}
-
-function addSetupOption(command: Command, flags: string, description: string): void {
-  command.addOption(new Option(flags, description).conflicts('dev'))
-}
-
 /** Returns the arguments that give an option this value. */
 function argsOf({ long = '', required }: Option, value: unknown): string[] {
   return required ? [value].flat().map((one) => `${long}=${String(one)}`) : [long]
@@ -115,18 +101,18 @@ async function up(
   const isAsked = systemd === true || given.offers.some(([, answer]) => answer === true)
   const isMember = await hasMember(paths.dataFolder)
   if (dev === undefined && (isAsked || !isMember)) {
-    const { setUp } = await import('./setup.ts')
+    const { setUp } = await import('@mycelium/setup')
     const exitCode = await setUp({ ...given, paths, systemd, openPorts, name, create }, context)
     if (exitCode !== undefined) return exitCode
   } else if (process.env['SYSTEMD_EXEC_PID'] !== String(process.pid)) {
-    const { offerPorts } = await import('../firewall.ts')
+    const { offerPorts } = await import('@mycelium/setup/firewall')
     await offerPorts(effective.config, openPorts ?? false, context)
   }
   const kind = dev && { isDev: true, isTemporary: options.dataDir === undefined }
   const { signal, isLive, progress, hint, typed } = context
   const init = { paths, effective, version: version(), args: given.flags.args, ...kind }
   const { runNode } = await import('./run-node.ts')
-  const { upLines } = await import('../core/up-lines.ts')
+  const { upLines } = await import('@mycelium/setup/core')
   const report = async ({ status }: Pick<Daemon, 'status'>): Promise<void> => {
     const lines = dev && status.isReady ? await dev.lines() : upLines(status, typed)
     const names = namesOfNodes(status.members)

@@ -3,10 +3,9 @@ import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { NotReadyError } from '@mycelium/component'
-import { type CommandContext, confirm } from '@mycelium/component/cli'
+import { type CommandContext, confirm, type LocalConfig } from '@mycelium/component/cli'
 import { firewallPortsOf, formatPorts, portUsesOf } from '@mycelium/component/core'
 import { messageOf } from '@mycelium/interface/errors'
-import type { NodeConfig } from './config.ts'
 import {
   closedPorts,
   type Firewall,
@@ -26,7 +25,7 @@ type Asker = Pick<CommandContext, 'signal' | 'note'>
  * `ERR_NODE_NOT_READY` only if the answer is `true` and a command fails.
  */
 export async function offerPorts(
-  config: NodeConfig,
+  config: LocalConfig,
   answer: boolean | 'ask',
   context: Asker,
 ): Promise<void> {

@@ -1,5 +1,5 @@
 import { type AddCommand, addPlaceOptions } from '@mycelium/component/cli'
-import type { InstallOptions } from './install-action.ts'
+import type { InstallOptions } from './cli-actions.ts'
 
 /** Adds `mycelium install --systemd`. */
 export const addInstall: AddCommand = (program, act) => {
@@ -14,7 +14,7 @@ export const addInstall: AddCommand = (program, act) => {
       .option('--no-kubernetes', 'put that sandbox back, and restart the unit'),
   ).action(
     act(async (options: InstallOptions, context) => {
-      const { install } = await import('./install-action.ts')
+      const { install } = await import('./cli-actions.ts')
       return await install(options, context)
     }),
   )

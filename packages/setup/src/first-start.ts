@@ -6,41 +6,39 @@ import { readFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import {
+  clientOf,
   codeOf,
   EXIT_NOT_READY,
   EXIT_OK,
+  NODE_COMMANDS,
   type NodeStatus,
   NotReadyError,
-  type SetupOffer,
   type Paths,
+  type SetupOffer,
   UsageError,
 } from '@mycelium/component'
 import {
   type CommandContext,
-  type ConfigSource,
+  type ConfigFlags,
   confirm,
   hasMember,
+  localNodeOf,
   prompt,
   serveUntilEnd,
 } from '@mycelium/component/cli'
-import { exitCodeOf } from '@mycelium/component/host'
 import { messageOf } from '@mycelium/interface/errors'
-import { BUILT_IN } from '../composition.ts'
-import { writeNodeDefaults } from '../config-files.ts'
-import { answerOf, creates, isForeground, obstacleOf, type Situation } from '../core/setup-plan.ts'
-import { setupLines, undoLine, upLines } from '../core/up-lines.ts'
-import { offerPorts } from '../firewall.ts'
-import { compositionOf, configOf } from '../read-config.ts'
-import { runCommand } from '../run-command.ts'
-import { examineMachine, unitState } from '../systemd.ts'
-import { version } from '../version.ts'
-import { type OnReady, runNode } from './run-node.ts'
+import { answerOf, creates, isForeground, obstacleOf, type Situation } from './core/setup-plan.ts'
+import { setupLines, undoLine, upLines } from './core/up-lines.ts'
+import { offerPorts } from './firewall.ts'
 import { startService } from './start-service.ts'
+import { examineMachine, unitState } from './systemd.ts'
 
 const NETWORK_NAME_DEFAULT = 'garden'
 /** How long a node gets to become ready. A slow machine needs many seconds to start one. */
 const READY_MS_MAX = 120_000
 const POLL_INTERVAL_MS = 250
+
+const runCommand = clientOf(NODE_COMMANDS)
 
 /** What the command line says about the first start. */
 export interface SetupInit {
@@ -49,8 +47,7 @@ export interface SetupInit {
   readonly systemd?: boolean | undefined
   /** The answer to the offer to open ports in the firewall. */
   readonly openPorts?: boolean | undefined
-  /** The flags that set configuration keys: parsed, and as the unit repeats them. */
-  readonly flags?: { readonly sources: readonly ConfigSource[]; readonly args: readonly string[] }
+  readonly flags?: ConfigFlags
 }
 
 export interface UpInit extends SetupInit {
@@ -90,8 +87,8 @@ export async function setUp(init: UpInit, context: CommandContext): Promise<numb
   const isService = await offerService(init, situation, context)
   await offerFirewall(init, situation, context)
   if (isNew) {
-    await runCommand('init', { name }, { paths, signal: context.signal })
-    await writeNodeDefaults(paths, { mdns: true })
+    await runCommand('init', { name }, { paths, signal: context.signal, offline: context.offline })
+    await switchOnMdns(paths, context)
   }
   return await startWithOffers(
     { ...init, origin: isNew ? 'created' : 'member', isService, accepted },
@@ -139,7 +136,7 @@ export async function joinAndStart(
     if (situation.isMember) await explainUndo(paths, context)
     throw error
   })
-  await writeNodeDefaults(paths, { mdns: true })
+  await switchOnMdns(paths, context)
   if (isService || situation.isAttended) {
     return await start({ ...init, origin: 'joined', isService, accepted: [] }, context)
   }
@@ -160,12 +157,17 @@ export async function joinOnly(
   return exitCode
 }
 
+async function switchOnMdns(paths: Paths, context: CommandContext): Promise<void> {
+  await (await localNodeOf(context)).writeDefaults(paths, { mdns: true })
+}
+
 /** Tells the user who typed `up` instead of `join` how to go on. */
-async function explainUndo(paths: Paths, { signal, note }: CommandContext): Promise<void> {
-  const nodes = await runCommand('nodes', {}, { paths, signal }).catch(() => undefined)
+async function explainUndo(paths: Paths, context: CommandContext): Promise<void> {
+  const { signal, offline, note } = context
+  const nodes = await runCommand('nodes', {}, { paths, signal, offline }).catch(() => undefined)
   if (nodes !== undefined && nodes.members.length > 1) return
   if (nodes === undefined) note('If this machine is in the right network, start it: mycelium up')
-  const { hasSystemd, hasOtherUnit } = await examineMachine(paths)
+  const { hasSystemd, hasOtherUnit } = await examineMachine(await localNodeOf(context), paths)
   const isService = hasSystemd && !hasOtherUnit && (await unitState()).isActive
   note(undoLine({ dataFolder: paths.dataFolder, isService }))
 }
@@ -197,7 +199,7 @@ async function offerService(
 ): Promise<boolean> {
   const answer = answerOf(systemd, situation)
   if (answer === false) return false
-  const obstacle = obstacleOf(await examineMachine(paths))
+  const obstacle = obstacleOf(await examineMachine(await localNodeOf(context), paths))
   if (obstacle === undefined) {
     const question = 'Run the node as a systemd service that starts at boot?'
     return answer === true || (await confirm(question, context))
@@ -214,7 +216,7 @@ async function offerFirewall(
   situation: Situation,
   context: CommandContext,
 ): Promise<void> {
-  const { config } = await configOf(paths, flags?.sources)
+  const config = await (await localNodeOf(context)).configOf(paths, flags)
   await offerPorts(config, answerOf(openPorts, situation), context)
 }
 
@@ -232,13 +234,12 @@ async function start(init: Start, context: CommandContext): Promise<number> {
   }
   // From here on, `join` ends in the same ways as `up`.
   serveUntilEnd({ isDetached: true })
-  const effective = await configOf(paths, flags?.sources)
-  const args = flags?.args ?? []
-  const reportLate: OnReady = ({ status }) => {
+  const node = await localNodeOf(context)
+  const reportLate = ({ status }: { readonly status: NodeStatus }): Promise<void> => {
     for (const line of upLines(status, context.typed)) context.hint(line)
     return Promise.resolve()
   }
-  await runNode({ paths, effective, version: version(), args }, context, async () => {
+  await node.run({ paths, flags, signal: context.signal }, async () => {
     try {
       const exitCode = await report(init, await untilReady(init, context), context)
       return exitCode === EXIT_OK ? undefined : reportLate
@@ -259,23 +260,22 @@ async function start(init: Start, context: CommandContext): Promise<number> {
  */
 async function untilReady(
   { paths, origin }: Start,
-  { signal }: CommandContext,
+  context: CommandContext,
   check?: () => Promise<void>,
 ): Promise<NodeStatus> {
+  const { signal, offline } = context
+  const node = await localNodeOf(context)
   const endMs = performance.now() + READY_MS_MAX
   for (;;) {
     const isLast = performance.now() >= endMs
     try {
-      const status = await runCommand('status', {}, { paths, signal })
+      const status = await runCommand('status', {}, { paths, signal, offline })
       const isAlone = status.members.every(({ isSelf, state }) => isSelf || state === 'away')
       if (isLast || (status.isReady && !(origin === 'joined' && isAlone))) return status
     } catch (error) {
       signal.throwIfAborted()
       await check?.()
-      if (
-        isLast ||
-        (exitCodeOf(error, BUILT_IN) !== EXIT_NOT_READY && codeOf(error) !== 'ECONNRESET')
-      ) {
+      if (isLast || (node.exitCodeOf(error) !== EXIT_NOT_READY && codeOf(error) !== 'ECONNRESET')) {
         throw error
       }
     }
@@ -289,10 +289,11 @@ async function report(init: Start, status: NodeStatus, context: CommandContext):
   const call = { paths, signal: context.signal }
   const facts: string[] = []
   for (const offer of init.accepted) facts.push(await offer.accept(call))
-  const { components } = await compositionOf(paths)
-  const advice = components.flatMap((component) => component.status?.advice?.(status) ?? [])
+  const advice = await (await localNodeOf(context)).adviceOf(paths, status)
   const isAlone = status.isReady && status.members.length === 1 && status.members[0]?.isAuthority
-  const created = isAlone ? await runCommand('code.create', {}, call) : undefined
+  const created = isAlone
+    ? await runCommand('code.create', {}, { ...call, offline: context.offline })
+    : undefined
   if (created?.isDiscoverable === false) {
     facts.push('This node listens only on loopback, so join needs --at with its address.')
   }

@@ -12,6 +12,7 @@ import {
   rebootRequestIn,
   systemPaths,
 } from '@mycelium/component'
+import type { LocalNode } from '@mycelium/component/cli'
 import type { Machine } from './core/setup-plan.ts'
 import {
   isUnitOf,
@@ -20,13 +21,10 @@ import {
   renderUnit,
   renderWritable,
 } from './core/systemd-unit.ts'
-import { configOf } from './read-config.ts'
-import { serviceCommand } from './launch.ts'
 
 const UNIT = 'mycelium.service'
 export const UNIT_PATH: string = `/etc/systemd/system/${UNIT}`
 const REBOOT_UNIT_PATH = `/etc/systemd/system/${REBOOT_UNIT}`
-export const PROGRAM: readonly string[] = serviceCommand()
 
 /** Returns the text of the installed unit, if there is one. */
 export async function readUnit(): Promise<string | undefined> {
@@ -34,12 +32,12 @@ export async function readUnit(): Promise<string | undefined> {
 }
 
 /** Collects what decides whether the node can be installed as a service. */
-export async function examineMachine({ dataFolder }: Paths): Promise<Machine> {
+export async function examineMachine(node: LocalNode, { dataFolder }: Paths): Promise<Machine> {
   const unit = await readUnit()
   return {
     hasSystemd: existsSync('/run/systemd/system'), // the test of sd_booted(3)
     isRoot: process.geteuid?.() === 0,
-    program: PROGRAM,
+    program: node.serviceCommand(),
     dataFolder,
     hasOtherUnit: unit !== undefined && !isUnitOf(unit, dataFolder),
   }
@@ -51,30 +49,27 @@ export async function examineMachine({ dataFolder }: Paths): Promise<Machine> {
  *
  * @param args - further arguments of `up`
  */
-export async function unitOf(paths: Paths, args: readonly string[] = []): Promise<string> {
+export async function unitOf(
+  node: LocalNode,
+  paths: Paths,
+  args: readonly string[] = [],
+): Promise<string> {
   const { dataFolder, configFolder, socket } = paths
   const system = systemPaths()
+  const program = node.serviceCommand()
   const command = [
-    ...PROGRAM,
+    ...program,
     'up',
     ...(socket === system.socket ? [] : ['--data-dir', dataFolder]),
     ...(configFolder === system.configFolder ? [] : ['--config-dir', configFolder]),
     ...args,
   ]
-  const named = [...PROGRAM, dataFolder, configFolder, ...(await configuredPaths(paths))]
+  // If the configuration cannot be read, the daemon reports the error when it starts.
+  const configured = await node.configuredPaths(paths).catch(() => [])
+  const named = [...program, dataFolder, configFolder, ...configured]
   const real = await Promise.all(named.map((path) => realpath(path).catch(() => path)))
   const { uid } = await stat(dataFolder).catch(() => ({ uid: 0 }))
   return renderUnit({ command, dataFolder, needs: [...named, ...real], uid })
-}
-
-/**
- * Returns the paths named in the configuration. If that cannot be read there are none, and the
- * daemon reports the error when it starts.
- */
-async function configuredPaths(paths: Paths): Promise<readonly string[]> {
-  const effective = await configOf(paths).catch(() => undefined)
-  if (effective === undefined) return []
-  return effective.composition.settings.flatMap((one) => one.pathsIn?.(effective.config) ?? [])
 }
 
 /** Returns the drop-in that makes a directory writable. Each directory has its own file. */

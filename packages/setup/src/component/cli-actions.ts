@@ -12,11 +12,16 @@ import {
   systemPaths,
   UsageError,
 } from '@mycelium/component'
-import { type CommandContext, hasMember, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import {
+  type CommandContext,
+  hasMember,
+  localNodeOf,
+  type NodeOptions,
+  pathsOf,
+} from '@mycelium/component/cli'
 import { isTemporaryPath, isUnitOf, KUBERNETES_DROP_IN, optionsIn } from '../core/systemd-unit.ts'
 import {
   dropInOf,
-  PROGRAM,
   readUnit,
   reloadUnit,
   UNIT_PATH,
@@ -40,8 +45,9 @@ export async function install(options: InstallOptions, context: CommandContext):
   if (options.kubernetes !== undefined) return await setSandbox(options, context)
   if (options.writable !== undefined) return await allow(options.writable, options, context)
   const paths = await pathsOfService(options)
-  const unit = await unitOf(paths)
-  for (const warning of await warningsFor(paths, PROGRAM)) context.note(warning)
+  const node = await localNodeOf(context)
+  const unit = await unitOf(node, paths)
+  for (const warning of await warningsFor(paths, node.serviceCommand())) context.note(warning)
   if (options.print === true) {
     for (const line of unit.trimEnd().split('\n')) context.print(line)
     return EXIT_OK

@@ -7,12 +7,10 @@ import {
   type Paths,
   systemPaths,
 } from '@mycelium/component'
-import type { CommandContext } from '@mycelium/component/cli'
+import { type CommandContext, localNodeOf } from '@mycelium/component/cli'
 import { shellWord } from '@mycelium/component/core'
 import { messageOf } from '@mycelium/interface/errors'
-import { environmentSources } from '../config.ts'
-import { optionsIn } from '../core/systemd-unit.ts'
-import { compositionOf } from '../read-config.ts'
+import { optionsIn } from './core/systemd-unit.ts'
 import {
   lastUnitError,
   readUnit,
@@ -23,7 +21,7 @@ import {
   unitState,
   writeCompanionFiles,
   writeUnitFile,
-} from '../systemd.ts'
+} from './systemd.ts'
 
 export interface ServiceInit {
   readonly paths: Paths
@@ -84,14 +82,16 @@ export async function startService(
 async function nextUnit(
   { paths, args }: ServiceInit,
   earlier: string | undefined,
-  { note }: CommandContext,
+  context: CommandContext,
 ): Promise<string> {
+  const { note } = context
+  const node = await localNodeOf(context)
   const kept = optionsIn(earlier ?? '', args)
   if (kept.args.length > 0) note(`The unit keeps its options ${kept.args.join(' ')}`)
   const isDefault = paths.configFolder === systemPaths().configFolder
   const configFolder = (isDefault ? kept.configFolder : undefined) ?? paths.configFolder
-  for (const { name } of environmentSources(process.env, await compositionOf(paths))) {
+  for (const name of await node.configuredVariables(paths)) {
     note(`warning: the service does not get ${name}: set it in ${configFolder}`)
   }
-  return await unitOf({ ...paths, configFolder }, [...kept.args, ...args])
+  return await unitOf(node, { ...paths, configFolder }, [...kept.args, ...args])
 }

@@ -1,0 +1,2 @@
+/** The lines with which `up` reports a start. They need no I/O. */
+export { devLines, upLines } from './core/up-lines.ts'

@@ -1,0 +1,6 @@
+/**
+ * The first start of a node, which `up` and `join` share.
+ *
+ * @packageDocumentation
+ */
+export { joinAndStart, joinOnly, setUp, type UpInit } from './first-start.ts'
