@@ -15,7 +15,7 @@ const layers = [
   ['endophyte'],
   // Parts of the node.
   ['access', 'lan', 'management', 'setup', 'traces'],
-  ['events', 'ssh', 'vms'],
+  ['events', 'membership', 'ssh', 'vms'],
   ['names'],
   // Libraries whose components need those parts.
   ['compose', 'kubernetes'],
@@ -116,7 +116,7 @@ export default {
       'library-without-node',
       'A library works without its optional peers: only src/component/ knows of a node.',
       {
-        path: '^packages/(?!(?:access|component|vms|drills|events|lan|management|names|node|page|setup|ssh)/)[^/]+/src/(?!component/)',
+        path: '^packages/(?!(?:access|component|vms|drills|events|lan|management|membership|names|node|page|setup|ssh)/)[^/]+/src/(?!component/)',
       },
       { path: ['^packages/component/', '^packages/[^/]+/src/component/'] },
     ),
@@ -130,7 +130,7 @@ export default {
         pathNot: [
           folders(['node', 'component', 'interface', 'disk', 'identity', 'fabric']),
           // These run before the components do.
-          folders(['setup']),
+          folders(['membership', 'setup']),
           '^packages/management/src/(?:health|releases)[.]ts$',
         ],
       },

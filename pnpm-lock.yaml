@@ -1017,6 +1017,39 @@ importers:
         specifier: workspace:^
         version: link:../../test-support
 
+  packages/membership:
+    dependencies:
+      '@libp2p/crypto':
+        specifier: ^5.1.23
+        version: 5.1.23
+      '@multiformats/multiaddr':
+        specifier: ^13.0.3
+        version: 13.0.3
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../disk
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/management':
+        specifier: workspace:^
+        version: link:../management
+      '@mycelium/setup':
+        specifier: workspace:^
+        version: link:../setup
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+
   packages/names:
     dependencies:
       '@mycelium/component':
@@ -1131,6 +1164,9 @@ importers:
       '@mycelium/management':
         specifier: workspace:^
         version: link:../management
+      '@mycelium/membership':
+        specifier: workspace:^
+        version: link:../membership
       '@mycelium/names':
         specifier: workspace:^
         version: link:../names

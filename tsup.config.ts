@@ -40,6 +40,7 @@ const libraries = [
   'kubernetes',
   'management',
   'setup',
+  'membership',
   'drills',
   'events',
   'traces',

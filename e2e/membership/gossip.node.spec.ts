@@ -6,7 +6,7 @@ import { createSigner, decodeCanonical, encodeCanonical, nodeIdOf } from '@mycel
 import type { NodeId } from '@mycelium/interface'
 import { expect, it, vi } from 'vitest'
 import { fabricOfComponents } from '../../packages/node/src/mesh-access.ts'
-import { openNodeParts } from '../../packages/node/src/node-parts.ts'
+import { openNodeParts } from '../../packages/membership/src/node-parts.ts'
 import { configOf } from '../../packages/node/src/read-config.ts'
 import { must, mycelium, Place } from '../../packages/node/test/commands-kit.ts'
 
@@ -23,7 +23,10 @@ it('a daemon trades addresses with an older release, and counts bad records', as
   // The older node is a bare fabric that speaks the protocol of release 0.1.0.
   const paths = pathsOf({ dataDir: place.path('old') })
   const effective = await configOf(paths, [])
-  await using parts = await openNodeParts({ logger: { log: () => {} } }, { paths, effective })
+  await using parts = await openNodeParts(
+    { logger: { log: () => {} } },
+    { paths, config: effective.config },
+  )
   const { membership } = parts
   await using old = createFabric(
     {},

@@ -1,5 +1,5 @@
-import { multiaddr } from '@multiformats/multiaddr'
 import { UsageError } from '@mycelium/component'
+import { checkAddress } from '@mycelium/membership'
 import type { EffectiveConfig } from './config.ts'
 
 const KEYS = ['listen', 'announce', 'peers'] as const
@@ -22,22 +22,5 @@ export function checkConfigAddresses({ config, sources }: EffectiveConfig): void
         throw new UsageError(`${where}: ${address} does not end with /p2p/<id of the member>`)
       }
     }
-  }
-}
-
-/**
- * Validates one multiaddr.
- * @throws {UsageError} with a message that starts with `where`
- */
-export function checkAddress(address: string, where: string): void {
-  try {
-    multiaddr(address)
-  } catch (cause) {
-    throw new UsageError(
-      `${where}: ${address} is not a multiaddr such as /ip4/192.0.2.1/tcp/7752`,
-      {
-        cause,
-      },
-    )
   }
 }

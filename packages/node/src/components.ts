@@ -15,6 +15,7 @@ import { eventsComponents } from '@mycelium/events/component'
 import { httpsComponent } from '@mycelium/https/component'
 import { kubernetesComponent } from '@mycelium/kubernetes/component'
 import { managementComponents } from '@mycelium/management/component'
+import { membershipComponent } from '@mycelium/membership/component'
 import { networksComponent } from '@mycelium/names/component'
 import { pageComponents } from '@mycelium/page/component'
 import { processesComponent } from '@mycelium/processes/component'
@@ -40,6 +41,7 @@ import { vpnComponent } from '@mycelium/vpn/component'
  * The built-in components, each after its dependencies. No other file in this package names one.
  */
 export const COMPONENTS: readonly Component[] = [
+  membershipComponent,
   gossipComponent,
   linksComponent,
   stateComponent,

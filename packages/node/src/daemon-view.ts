@@ -20,11 +20,10 @@ import {
   isOff,
   type WarningWatch,
 } from '@mycelium/management/health'
+import type { JoinCodes, NodeParts } from '@mycelium/membership'
 import type { BootstrapRunner } from './bootstrap-runner.ts'
 import { BUILT_IN } from './composition.ts'
 import type { EffectiveConfig } from './config.ts'
-import type { JoinCodes } from './join-codes.ts'
-import type { NodeParts } from './node-parts.ts'
 
 /** The parts of a running node. */
 export interface Running {

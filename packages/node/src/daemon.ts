@@ -40,6 +40,13 @@ import { recoveryOf } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { DiskWatch, FaultExchange, faultPeersOf, WarningWatch } from '@mycelium/management/health'
+import {
+  JoinCodes,
+  keepFormerKey,
+  type NodeParts,
+  offlineContextOf,
+  openNodeParts,
+} from '@mycelium/membership'
 import { BootstrapRunner } from './bootstrap-runner.ts'
 import { createDaemonClock } from './daemon-clock.ts'
 import { DaemonConfiguration, type DaemonConfigurationDeps } from './daemon-configuration.ts'
@@ -48,10 +55,9 @@ import { DaemonView, type Running, type ViewedNode } from './daemon-view.ts'
 import { discover } from './discover.ts'
 import { createDispatcher } from './dispatcher.ts'
 import type { Executor } from './handlers.ts'
-import { JoinCodes } from './join-codes.ts'
 import { configuredPeers, createMeshControl, fabricOfComponents } from './mesh-access.ts'
 import { NetworkComponents } from './network-components.ts'
-import { keepFormerKey, type NodeParts, offlineContextOf, openNodeParts } from './node-parts.ts'
+import { removeLedger } from './network-settings.ts'
 import type { LoadedConfig } from './read-config.ts'
 import { scoresBy } from './trust-scores.ts'
 
@@ -189,6 +195,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       effective: () => this.configuration.effective,
       names: () => this.view.names(),
       composition: () => this.network.composition,
+      forgetSettings: () => removeLedger(parts.paths),
       refresh: async () => void (await Promise.all([components.refresh(), disk.refresh()])),
       checkMembers: async () => void (await fabric.checkPeers?.()),
       irreplaceable: () => components.irreplaceable(),
@@ -220,19 +227,18 @@ class RunningNode implements AsyncDisposable, ViewedNode {
 
   async start(): Promise<void> {
     const { paths, effective } = this.init
+    const { config } = effective
     const { clock } = this
     const { logger } = this.#deps
     const trust = scoresBy(() => this.running?.components.judge)
-    const parts = this.#ends.use(
-      await openNodeParts({ logger, clock, trust }, { paths, effective }),
-    )
+    const parts = this.#ends.use(await openNodeParts({ logger, clock, trust }, { paths, config }))
     const { membership } = parts
     if (membership.status().network === undefined) {
       throw new NotReadyError('this node is a member of no network', {
         fix: 'mycelium up --create to create one, or mycelium join CODE',
       })
     }
-    const codes = this.#ends.use(new JoinCodes({ clock, logger, parts }))
+    const codes = this.#ends.use(new JoinCodes({ clock, logger, parts, listen: config.listen }))
     const fabric = this.#ends.use(this.#makeFabric(parts, codes))
     const history = new EventFeed(logger, membership.node)
     const components = this.#ends.use(this.#makeComponents(parts, fabric, history))

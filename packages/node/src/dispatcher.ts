@@ -9,7 +9,7 @@ export function createDispatcher(executor: Executor): Dispatcher {
   return {
     audit: parts.audit,
     refusals: parts.refusals,
-    command: (name) => (executor.composition?.() ?? parts.effective.composition).command(name),
+    command: (name) => executor.composition().command(name),
     // Only the rules of built-in commands have been reviewed.
     ruleOf: (name) => BUILT_IN.commands.get(name)?.spec.access,
     // SAFETY: the handler and the input belong to the same command name.

@@ -11,13 +11,10 @@ import {
 } from '@mycelium/component/cli'
 import { COMPONENT_NAME, messageWithRemedy } from '@mycelium/component/host'
 import { Command, CommanderError, Option } from 'commander'
-import { addAudit } from './commands/audit.ts'
 import { addCompletion } from './commands/completion.ts'
 import { addConfig, addTrial } from './commands/config.ts'
-import { addMembership } from './commands/membership.ts'
 import { addStatus } from './commands/status.ts'
 import { addSupportBundle } from './commands/support-bundle.ts'
-import { addToken } from './commands/token.ts'
 import { upOf } from './commands/up.ts'
 import { BUILT_IN, type Composition, NODE } from './composition.ts'
 import {
@@ -58,8 +55,7 @@ export function createProgram(
       writeErr: () => {},
       outputError: () => {},
     })
-  for (const add of [addMembership, addToken, upOf(composition), addStatus, addAudit, addConfig])
-    add(program, act)
+  for (const add of [upOf(composition), addStatus, addConfig]) add(program, act)
   for (const add of [addSupportBundle, addCompletion, addTrial]) add(program, act)
   for (const { name, cli, commands } of composition.components.filter((one) => one !== NODE)) {
     const add = cli ?? declaredCommands(commands)

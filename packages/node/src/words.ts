@@ -1,13 +1,5 @@
-/** The exit codes, fixes and terminal sentences for the node's own errors and events. */
-import { basename, dirname, join } from 'node:path'
-import {
-  codeOf,
-  EXIT_CONFLICT,
-  EXIT_NOT_READY,
-  EXIT_USAGE,
-  NEEDS_FULL_NODE,
-  type Words,
-} from '@mycelium/component'
+/** The exit codes and terminal sentences for the node's own errors and events. */
+import { EXIT_CONFLICT, EXIT_NOT_READY, EXIT_USAGE, type Words } from '@mycelium/component'
 
 export const NODE_WORDS: Words = {
   exitCodes: {
@@ -40,19 +32,6 @@ export const NODE_WORDS: Words = {
     EROFS: EXIT_NOT_READY,
     EADDRNOTAVAIL: EXIT_NOT_READY,
     EADDRINUSE: EXIT_CONFLICT,
-  },
-  remedyOf: (error) => {
-    const { path } = error
-    switch (codeOf(error)) {
-      case 'ERR_IDENTITY_DAMAGED':
-        return path && remedyOfIdentity(path)
-      case 'ERR_IDENTITY_AUDIT_DAMAGED':
-        return path && remedyOfAudit(dirname(path))
-      case 'ERR_IDENTITY_NOT_AUTHORITY':
-        return NEEDS_FULL_NODE
-      default:
-        return undefined
-    }
   },
   untold: ['fabric started', 'fabric stopped', 'node started', 'connection cut'],
   sentences: {
@@ -89,19 +68,4 @@ export const NODE_WORDS: Words = {
 /** Returns the IP address of a multiaddr such as `/ip4/192.168.1.20`. */
 function hostOf(address = ''): string {
   return address.replace(/^\/ip[46]\//, '')
-}
-
-function remedyOfIdentity(path: string): string {
-  const folder = dirname(path)
-  const restore =
-    `move ${folder} and ${join(dirname(folder), 'audit')} away while the node is stopped, then ` +
-    'mycelium identity restore FILE'
-  return basename(path) === 'network-key'
-    ? `${restore}; without a backup, remove this file, which is only needed to rotate this key`
-    : `${restore}; without a backup, run mycelium join with a new token to join as a new node`
-}
-
-/** Returns the fix for a damaged audit log. */
-export function remedyOfAudit(folder: string): string {
-  return `move ${folder} away while the node is stopped, and a new log begins`
 }

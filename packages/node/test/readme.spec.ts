@@ -18,7 +18,7 @@ import {
 import { CONSOLE_BYTES_MAX, CONSOLE_LINES_MAX, FIRST_VM } from '@mycelium/vms/testing'
 import { expect, it } from 'vitest'
 import { BODY_BYTES_MAX, exitCodeOf } from '@mycelium/component/host'
-import { TTL_SECONDS_MAX } from '../src/commands/token.ts'
+import { TTL_SECONDS_MAX } from '@mycelium/membership/component'
 import { BUILT_IN } from '../src/composition.ts'
 import { resolveConfig } from '../src/config.ts'
 import { FAILURES_MAX, RETRY_MS_MAX } from '../src/core/bootstrap.ts'

@@ -21,11 +21,11 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import { exitCodeOf } from '@mycelium/component/host'
+import { nodeTypeLabel } from '@mycelium/membership/component'
 import { BUILT_IN, type Composition } from '../composition.ts'
 import { unreachedLines } from '../core/unreached.ts'
 import { compositionOf } from '../read-config.ts'
 import { runCommand } from '../run-command.ts'
-import { nodeTypeLabel } from './node-type-option.ts'
 
 /** How often `--wait` polls. */
 const POLL_INTERVAL_MS = 200

@@ -10,7 +10,7 @@ import {
   createAuditLog,
   verifyAudit,
 } from '@mycelium/identity'
-import { remedyOfAudit } from './words.ts'
+import { remedyOfAudit } from './component/words.ts'
 
 const ASIDE = '.aside-'
 

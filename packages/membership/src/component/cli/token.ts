@@ -1,29 +1,11 @@
-import { EXIT_OK, type NodeTypeName, NODE_COMMANDS } from '@mycelium/component'
-import {
-  type AddCommand,
-  addNodeOptions,
-  type CommandContext,
-  duration,
-  type NodeOptions,
-  pathsOf,
-  plainCommands,
-} from '@mycelium/component/cli'
-import { runCommand } from '../run-command.ts'
+import { NODE_COMMANDS } from '@mycelium/component'
+import { type AddCommand, addNodeOptions, duration, plainCommands } from '@mycelium/component/cli'
+import { lazy } from './lazy.ts'
 import { nodeTypeLabel, nodeTypeOption } from './node-type-option.ts'
 
 /** The maximum lifetime of a token: 30 days. */
 export const TTL_SECONDS_MAX = 2_592_000
 const HOUR_SECONDS = 3_600
-
-interface CodeOptions extends NodeOptions {
-  readonly type: NodeTypeName
-  readonly role: string[]
-}
-
-interface CreateOptions extends CodeOptions {
-  readonly ttl: number
-  readonly address: string[]
-}
 
 const collect = (text: string, before: string[]): string[] => [...before, text]
 
@@ -50,7 +32,7 @@ export const addToken: AddCommand = (program, act) => {
         collect,
         [],
       ),
-  ).action(act(create))
+  ).action(lazy(act, 'createToken'))
   const add = plainCommands(token, act, NODE_COMMANDS)
   add('token.list', {
     description: "List this node's join tokens, without their secrets",
@@ -80,30 +62,5 @@ export const addToken: AddCommand = (program, act) => {
       .description('Create and print a short join code for a machine on the LAN')
       .addOption(nodeTypeOption('type of the joining node'))
       .option('--role <role>', ROLE_HELP, collect, []),
-  ).action(act(createCode))
-}
-
-async function createCode(options: CodeOptions, context: CommandContext): Promise<number> {
-  const { signal } = context
-  const input = { nodeType: options.type, roles: options.role }
-  const result = await runCommand('code.create', input, { paths: pathsOf(options), signal })
-  context.result('mycelium.code.create/1', result, () => [result.code])
-  if (result.isDiscoverable) {
-    context.hint(`On the new machine, within an hour: sudo mycelium join ${result.code}`)
-  } else {
-    context.note('This node listens only on loopback, so join needs --at with its address.')
-  }
-  return EXIT_OK
-}
-
-/** Creates a token and prints nothing else on standard output, so that it can be redirected. */
-async function create(options: CreateOptions, context: CommandContext): Promise<number> {
-  const { ttl: ttlSeconds, type: nodeType, role: roles, address: addresses } = options
-  const { signal } = context
-  const { checkAddress } = await import('../addresses.ts')
-  for (const address of addresses) checkAddress(address, '--address')
-  const input = { ttlSeconds, nodeType, roles, addresses }
-  const result = await runCommand('token.create', input, { paths: pathsOf(options), signal })
-  context.result('mycelium.token.create/1', result, () => [result.token])
-  return EXIT_OK
+  ).action(lazy(act, 'createCode'))
 }

@@ -17,6 +17,8 @@ interface Deps {
   readonly clock: Clock
   readonly logger: Logger
   readonly parts: NodeParts
+  /** The node's setting `listen`. */
+  readonly listen: readonly string[]
 }
 
 export class JoinCodes implements AsyncDisposable {
@@ -35,7 +37,7 @@ export class JoinCodes implements AsyncDisposable {
   }
 
   async create(init: CreateCodeInit, node: Fabric): Promise<ResultOf<NodeCommands['code.create']>> {
-    const { listen } = this.#deps.parts.effective.config
+    const { listen } = this.#deps
     const created = this.#issuer.create(init)
     const isFor = (name: string): boolean => this.#issuer.tags().map(mdnsNameOf).includes(name)
     this.#responder ??= startLanDiscovery(this.#deps, { listen, answers: { node, isFor } })

@@ -34,7 +34,6 @@ import {
 import type { Clock, Logger } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { openOrReplaceAudit } from './audit-folder.ts'
-import type { EffectiveConfig } from './config.ts'
 
 /** The length of the seed: the first half of a libp2p private key. The rest is the public key. */
 const SEED_BYTES = 32
@@ -45,7 +44,6 @@ const FORMER_KEY = 'former-node.key'
 /** The parts of a node that need no network: its identity and its audit log. */
 export interface NodeParts extends AsyncDisposable {
   readonly paths: Paths
-  readonly effective: EffectiveConfig
   readonly store: IdentityStore
   readonly membership: Membership
   /** This node's private key, and the signer that uses it. */
@@ -59,7 +57,7 @@ export interface NodeParts extends AsyncDisposable {
 
 export interface NodePartsInit {
   readonly paths: Paths
-  readonly effective: EffectiveConfig
+  readonly config: { readonly keyPassphraseFile: string; readonly auditMebibytes: number }
   /**
    * `repair` moves a damaged audit log aside, while `write` fails on it. `read` takes no lock,
    * writes nothing and audits nothing.
@@ -83,7 +81,7 @@ const NO_AUDIT: NodeParts['audit'] = {
  */
 export async function openNodeParts(
   deps: { readonly logger: Logger; readonly clock?: Clock; readonly trust?: TrustSource },
-  { paths, effective, access = 'repair' }: NodePartsInit,
+  { paths, config, access = 'repair' }: NodePartsInit,
 ): Promise<NodeParts> {
   const { logger, clock = createSystemClock() } = deps
   const auditFolder = join(paths.dataFolder, 'audit')
@@ -99,14 +97,11 @@ export async function openNodeParts(
   const store = opened.use(await createFileStore({ folder, isReadOnly, onDropped }))
   await checkComplete(store, folder)
   const membershipDeps = { ...deps, store, clock, random, audit: early }
-  const { membership, passphrase } = await unlock(
-    membershipDeps,
-    effective.config.keyPassphraseFile,
-  )
+  const { membership, passphrase } = await unlock(membershipDeps, config.keyPassphraseFile)
   opened.use(membership)
   const seed = membership.nodePrivateKey().subarray(0, SEED_BYTES)
   const signer = createSigner(seed)
-  const bytesMax = effective.config.auditMebibytes * 2 ** 20
+  const bytesMax = config.auditMebibytes * 2 ** 20
   const former = join(paths.dataFolder, FORMER_KEY)
   const formerSigner = await formerSignerIn(former, passphrase, onDropped)
   const auditDeps = { clock, random, signer, logger, ...(formerSigner && { formerSigner }) }
@@ -121,7 +116,6 @@ export async function openNodeParts(
   const ends = opened.move()
   return {
     paths,
-    effective,
     store,
     membership,
     seed,

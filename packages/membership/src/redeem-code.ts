@@ -1,7 +1,13 @@
 /** The joiner's side of a join code: it finds the issuer and gets a token from it. */
 import { EventEmitter, on } from 'node:events'
 import { isIPv6 } from 'node:net'
-import { NotReadyError, type Paths, UsageError } from '@mycelium/component'
+import { NotReadyError, UsageError } from '@mycelium/component'
+import {
+  type CommandContext,
+  localNodeOf,
+  type NodeOptions,
+  pathsOf,
+} from '@mycelium/component/cli'
 import { DEFAULT_PORTS } from '@mycelium/component/core'
 import { dialProtocol, isLoopbackOnly, type LanAnswer, startLanDiscovery } from '@mycelium/fabric'
 import {
@@ -16,9 +22,8 @@ import {
   redeemJoinCode,
 } from '@mycelium/identity'
 import { messageOf } from '@mycelium/interface/errors'
+import { runCommand } from './component/cli/run-command.ts'
 import { mdnsNameOf } from './join-codes.ts'
-import { configOf } from './read-config.ts'
-import { runCommand } from './run-command.ts'
 
 /** How long the LAN is searched. It covers four queries, for Wi-Fi that loses multicast. */
 const SEARCH_MS = 8_000
@@ -37,21 +42,20 @@ type Endpoint = Pick<LanAnswer, 'host' | 'port'>
 
 /**
  * Returns the token for a typed code. The code stays valid until that token is used.
- *
- * @param at - the issuer as `HOST` or `HOST:PORT`. Without it, the issuer is found by mDNS.
+ * The option `at` names the issuer as `HOST` or `HOST:PORT`. Without it, mDNS finds the issuer.
  */
 export async function tokenForCode(
   text: string,
-  at: string | undefined,
-  init: { readonly paths: Paths; readonly signal: AbortSignal },
+  { at, ...options }: NodeOptions & { readonly at?: string },
+  context: CommandContext,
 ): Promise<string> {
-  const { paths, signal } = init
+  const { signal } = context
   const code = parseJoinCode(text)
   const endpoint = at === undefined ? undefined : parseEndpoint(at)
-  const { network } = await runCommand('identity.show', {}, init)
+  const { network } = await runCommand('identity.show', {}, options, context)
   if (network !== undefined) throw new MemberAlreadyError(network as NetworkId)
   if (endpoint) return await redeemAt(code, endpoint, signal)
-  const { listen } = (await configOf(paths)).config
+  const { listen } = await (await localNodeOf(context)).configOf(pathsOf(options))
   if (isLoopbackOnly(listen)) {
     throw new UsageError('this node listens only on loopback, so it does not use mDNS: give --at')
   }
