@@ -124,7 +124,7 @@ export default {
       'node-names-no-subsystem',
       'The node knows subsystems by the list in components.ts alone.',
       // The clock that includes suspended time, and waitpid(2), are in the addon of `ram`.
-      { path: '^packages/node/src/(?!(?:components|daemon-clock|trial/after-try)[.]ts$)' },
+      { path: '^packages/node/src/(?!(?:components|daemon/clock|daemon/trial/after-try)[.]ts$)' },
       {
         path: '^packages/',
         pathNot: [

@@ -21,7 +21,7 @@ import { missingSandbox, useBundleAsProgram } from '@mycelium/test-support/own-p
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { BODY_BYTES_MAX } from '../../packages/component/src/host/admin/server.ts'
 import { BUILT_IN } from '../../packages/node/src/composition.ts'
-import type { Daemon } from '../../packages/node/src/daemon.ts'
+import type { Daemon } from '../../packages/node/src/daemon/daemon.ts'
 import { must, mycelium, Place } from '../../packages/node/test/commands-kit.ts'
 import { commandsOf, type Level, LEVELS } from './reviewed-access.ts'
 import { loginBySsh } from './ssh-calls.ts'

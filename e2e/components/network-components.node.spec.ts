@@ -5,7 +5,7 @@
 import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { ask, EXIT_CONFLICT, EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import type { Daemon } from '../../packages/node/src/daemon.ts'
+import type { Daemon } from '../../packages/node/src/daemon/daemon.ts'
 import { must, mycelium, untilNamed } from '../../packages/node/test/commands-kit.ts'
 import { bundleComponent } from './component-bundle.ts'
 import { eventually, Garden } from '../support/decisions-kit.ts'

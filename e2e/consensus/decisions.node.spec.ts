@@ -4,7 +4,7 @@
 import { cpSync, existsSync, globSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { IS_LONG_FORM, ONLY_LONG } from '@mycelium/test-support/long-form'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import type { Daemon } from '../../packages/node/src/daemon.ts'
+import type { Daemon } from '../../packages/node/src/daemon/daemon.ts'
 import { eventually, Garden } from '../support/decisions-kit.ts'
 
 let garden: Garden

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { FullStatus } from '@mycelium/drills/testing'
 import type { Clock } from '@mycelium/interface'
 import { expect, it, vi } from 'vitest'
-import { createLogger } from '../../packages/node/src/logger.ts'
+import { createLogger } from '../../packages/node/src/daemon/logger.ts'
 import { startWebReceiver } from './receivers.ts'
 import { must, Place } from '../../packages/node/test/commands-kit.ts'
 

@@ -9,8 +9,8 @@ import { fileURLToPath } from 'node:url'
 import { EXIT_NOT_READY, EXIT_SIGNAL_BASE } from '@mycelium/component'
 import type { CommandResult } from '@mycelium/drills/testing'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import type { NodeConfig } from '../../packages/node/src/config.ts'
-import type { Daemon } from '../../packages/node/src/daemon.ts'
+import type { NodeConfig } from '../../packages/node/src/config/config.ts'
+import type { Daemon } from '../../packages/node/src/daemon/daemon.ts'
 import { must, mycelium, Place, untilNamed } from '../../packages/node/test/commands-kit.ts'
 
 const bin = fileURLToPath(new URL('../../packages/node/src/bin.ts', import.meta.url))

@@ -13,7 +13,7 @@ import { pathsOf } from '@mycelium/component/cli'
 import { STATE_COMMANDS } from '@mycelium/spores/component'
 import { VOLUME_COMMANDS } from '@mycelium/storage/component'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import type { Daemon } from '../../packages/node/src/daemon.ts'
+import type { Daemon } from '../../packages/node/src/daemon/daemon.ts'
 import {
   must,
   mycelium,

@@ -5,9 +5,9 @@ import { createFabric, lazyTls } from '@mycelium/fabric'
 import { createSigner, decodeCanonical, encodeCanonical, nodeIdOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { expect, it, vi } from 'vitest'
-import { fabricOfComponents } from '../../packages/node/src/mesh-access.ts'
+import { fabricOfComponents } from '../../packages/node/src/daemon/mesh-access.ts'
 import { openNodeParts } from '../../packages/membership/src/node-parts.ts'
-import { configOf } from '../../packages/node/src/read-config.ts'
+import { configOf } from '../../packages/node/src/config/read-config.ts'
 import { must, mycelium, Place } from '../../packages/node/test/commands-kit.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 50 }

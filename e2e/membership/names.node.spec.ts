@@ -2,8 +2,8 @@
 import { hostname } from 'node:os'
 import { askCommand, type MemberStatus } from '@mycelium/component'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import type { Daemon } from '../../packages/node/src/daemon.ts'
-import { createLogger } from '../../packages/node/src/logger.ts'
+import type { Daemon } from '../../packages/node/src/daemon/daemon.ts'
+import { createLogger } from '../../packages/node/src/daemon/logger.ts'
 import { must, mycelium, Place, untilNamed } from '../../packages/node/test/commands-kit.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 50 }

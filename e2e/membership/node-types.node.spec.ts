@@ -4,7 +4,7 @@ import { pathsOf } from '@mycelium/component/cli'
 import { STATE_COMMANDS } from '@mycelium/spores/component'
 import { VOLUME_COMMANDS } from '@mycelium/storage/component'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import type { Daemon } from '../../packages/node/src/daemon.ts'
+import type { Daemon } from '../../packages/node/src/daemon/daemon.ts'
 import { must, mycelium, type Outcome, Place } from '../../packages/node/test/commands-kit.ts'
 
 const PATIENCE = { timeout: 90_000, interval: 500 }

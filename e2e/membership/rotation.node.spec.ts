@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Paths, resolvePaths } from '@mycelium/component'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { runCommand } from '../../packages/node/src/run-command.ts'
+import { runCommand } from '../../packages/node/src/cli/run-command.ts'
 
 let folder: string
 let paths: Paths

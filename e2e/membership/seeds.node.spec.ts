@@ -4,8 +4,8 @@ import type { Clock } from '@mycelium/interface'
 import { createSystemClock } from '@mycelium/interface/system'
 import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import type { Daemon } from '../../packages/node/src/daemon.ts'
-import { createLogger } from '../../packages/node/src/logger.ts'
+import type { Daemon } from '../../packages/node/src/daemon/daemon.ts'
+import { createLogger } from '../../packages/node/src/daemon/logger.ts'
 import { must, mycelium, Place } from '../../packages/node/test/commands-kit.ts'
 
 /** Three times the minute within which moved nodes must connect. */

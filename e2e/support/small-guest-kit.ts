@@ -7,7 +7,7 @@ import {
   prepareGuestImage,
 } from '@mycelium/images'
 import type { VM_COMMANDS } from '@mycelium/vms'
-import type { Daemon } from '../../packages/node/src/daemon.ts'
+import type { Daemon } from '../../packages/node/src/daemon/daemon.ts'
 import { must, type Place, untilNamed } from '../../packages/node/test/commands-kit.ts'
 
 export const PATIENCE = { timeout: 150_000, interval: 100 }

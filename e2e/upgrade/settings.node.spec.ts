@@ -2,8 +2,8 @@
 import { EXIT_CONFLICT, EXIT_USAGE } from '@mycelium/component'
 import { pathsOf } from '@mycelium/component/cli'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import type { Daemon } from '../../packages/node/src/daemon.ts'
-import { configOf } from '../../packages/node/src/read-config.ts'
+import type { Daemon } from '../../packages/node/src/daemon/daemon.ts'
+import { configOf } from '../../packages/node/src/config/read-config.ts'
 import {
   must,
   mycelium,

@@ -8,8 +8,8 @@ import { chmodSync, existsSync, readFileSync, rmSync } from 'node:fs'
 import { EXIT_CONFLICT, EXIT_USAGE, type Release, type ReleaseTry } from '@mycelium/component'
 import { pathsOf } from '@mycelium/component/cli'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { Daemon } from '../../packages/node/src/daemon.ts'
-import { createReleases } from '../../packages/node/src/daemon-releases.ts'
+import type { Daemon } from '../../packages/node/src/daemon/daemon.ts'
+import { createReleases } from '../../packages/node/src/daemon/releases.ts'
 import { PACKAGE_URL } from '../../packages/node/src/version.ts'
 import {
   readReleaseLedger,

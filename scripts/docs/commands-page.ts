@@ -1,6 +1,6 @@
 /** Renders `docs/reference/commands.md` from the definitions that `--help` shows. */
-import { examplesOf } from '../../packages/node/src/help.ts'
-import type { createProgram } from '../../packages/node/src/program.ts'
+import { examplesOf } from '../../packages/node/src/cli/help.ts'
+import type { createProgram } from '../../packages/node/src/cli/program.ts'
 import {
   type Block,
   code,

@@ -1,7 +1,7 @@
 /** Renders `docs/reference/settings.md` from the schemas of the settings and their doc comments. */
 import type { Composition } from '../../packages/node/src/composition.ts'
-import { variableOf } from '../../packages/node/src/config.ts'
-import { sharingOf } from '../../packages/node/src/network-settings.ts'
+import { variableOf } from '../../packages/node/src/config/config.ts'
+import { sharingOf } from '../../packages/node/src/config/network-settings.ts'
 import { documented } from './doc-comments.ts'
 import { type Block, byText, code, linkTo, oneOf, page, withPageLinks } from './markdown.ts'
 

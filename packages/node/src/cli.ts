@@ -31,24 +31,24 @@ import {
 import { withNodeNames } from '@mycelium/component/core'
 import { exitCodeOf } from '@mycelium/component/host'
 import type { Command } from 'commander'
-import { BUILT_IN, type Composition } from './composition.ts'
-import { typedForm } from './core/typed-form.ts'
-import { oneLine } from './failures.ts'
 import {
   createProgram,
   isBuiltInCommand,
   thirdPartyConfigOptions,
   parse,
   unknownCommandIn,
-} from './program.ts'
-import { compositionOf } from './read-config.ts'
-import { withoutTokens } from './redact.ts'
+} from './cli/program.ts'
+import { offline } from './cli/run-command.ts'
+import { WaitingNote } from './cli/waiting-note.ts'
+import { BUILT_IN, type Composition } from './composition.ts'
+import { compositionOf } from './config/read-config.ts'
+import { typedForm } from './core/typed-form.ts'
+import { oneLine } from './failures.ts'
 import { ownLaunch } from './launch.ts'
-import { offline } from './run-command.ts'
+import { withoutTokens } from './redact.ts'
 import { version } from './version.ts'
-import { WaitingNote } from './waiting-note.ts'
 
-export { launch } from './releases/launcher.ts'
+export { launch } from './cli/launcher.ts'
 
 /** The exit codes that a shell reports for these signals. Closed output counts as SIGPIPE. */
 const EXIT_CODES_ENDED: Readonly<Record<EndCause, number>> = {
@@ -123,7 +123,7 @@ export async function run(
     if (composition !== BUILT_IN) program = createProgram(streams, act, composition)
     const unknown = unknownCommandIn(program, args)
     if (unknown !== undefined) {
-      const { withNetworkComponent } = await import('./commands/network-component.ts')
+      const { withNetworkComponent } = await import('./cli/commands/network-component.ts')
       composition = await withNetworkComponent(composition, unknown)
       if (composition !== BUILT_IN) program = createProgram(streams, act, composition)
     }
@@ -178,7 +178,7 @@ function servicesOf(): Omit<CommandContext, keyof Output> {
   return {
     signal: untilEnd(),
     offline,
-    localNode: async () => (await import('./local-node.ts')).LOCAL_NODE,
+    localNode: async () => (await import('./cli/local-node.ts')).LOCAL_NODE,
     program: () => {
       const { node, script } = ownLaunch().installed
       return { version: version(), installed: [node, ...process.execArgv, script] }

@@ -9,7 +9,7 @@ import {
 } from '@mycelium/component'
 import { checkNames, type OwnedCommand } from '@mycelium/component/host'
 import { COMPONENTS } from './components.ts'
-import { NODE_SETTINGS } from './settings.ts'
+import { NODE_SETTINGS } from './config/settings.ts'
 import { NODE_WORDS } from './words.ts'
 
 /**

@@ -7,10 +7,10 @@ import { setTimeout } from 'node:timers/promises'
 import '@libp2p/tls'
 import { pathsOf } from '@mycelium/component/cli'
 import { run } from '../src/cli.ts'
-import type { NodeConfig } from '../src/config.ts'
-import { type Daemon, type DaemonDeps, type DaemonInit, startDaemon } from '../src/daemon.ts'
-import { createLogger } from '../src/logger.ts'
-import { configOf } from '../src/read-config.ts'
+import type { NodeConfig } from '../src/config/config.ts'
+import { type Daemon, type DaemonDeps, type DaemonInit, startDaemon } from '../src/daemon/daemon.ts'
+import { createLogger } from '../src/daemon/logger.ts'
+import { configOf } from '../src/config/read-config.ts'
 
 const NAMED_MS_MAX = 60_000
 

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import type { Clock } from '@mycelium/interface'
 import { createVirtualClock } from '@mycelium/simulator'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { createDaemonClock, RECHECK_MS, rechecking } from '../src/daemon-clock.ts'
+import { createDaemonClock, RECHECK_MS, rechecking } from '../src/daemon/clock.ts'
 import { must } from './commands-kit.ts'
 
 const bin = fileURLToPath(new URL('../src/bin.ts', import.meta.url))

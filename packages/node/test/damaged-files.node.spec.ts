@@ -4,7 +4,7 @@
 import { execFileSync } from 'node:child_process'
 import { globSync, rmSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest'
-import type { Daemon } from '../src/daemon.ts'
+import type { Daemon } from '../src/daemon/daemon.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 
 let place: Place

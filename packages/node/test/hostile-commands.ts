@@ -1,6 +1,6 @@
 /** The command lines with which hostile-output.node.spec.ts runs the declared commands. */
 import type { Command } from 'commander'
-import { createProgram } from '../src/program.ts'
+import { createProgram } from '../src/cli/program.ts'
 import type { Place } from './commands-kit.ts'
 
 /** The commands and groups that are not run against the fake daemon, by reason. */

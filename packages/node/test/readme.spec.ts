@@ -20,12 +20,12 @@ import { expect, it } from 'vitest'
 import { BODY_BYTES_MAX, exitCodeOf } from '@mycelium/component/host'
 import { TTL_SECONDS_MAX } from '@mycelium/membership/component'
 import { BUILT_IN } from '../src/composition.ts'
-import { resolveConfig } from '../src/config.ts'
+import { resolveConfig } from '../src/config/config.ts'
 import { FAILURES_MAX, RETRY_MS_MAX } from '../src/core/bootstrap.ts'
-import { WAITING_LOG_BYTES_MAX } from '../src/line-sink.ts'
-import { LOG_LINES_KEPT } from '../src/logger.ts'
-import { createProgram, parse } from '../src/program.ts'
-import { AUDIT_ENTRIES_MAX } from '../src/support-bundle.ts'
+import { WAITING_LOG_BYTES_MAX } from '../src/daemon/line-sink.ts'
+import { LOG_LINES_KEPT } from '../src/daemon/logger.ts'
+import { createProgram, parse } from '../src/cli/program.ts'
+import { AUDIT_ENTRIES_MAX } from '../src/cli/support-bundle.ts'
 
 const count = (number: number): string => number.toLocaleString('en-US')
 const root = join(import.meta.dirname, '../../..')

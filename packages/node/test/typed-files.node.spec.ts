@@ -4,7 +4,7 @@
 import { pathsOf, withPassphrase } from '@mycelium/component/cli'
 import { createFileStore, createMembership } from '@mycelium/identity'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
-import { configOf } from '../src/read-config.ts'
+import { configOf } from '../src/config/read-config.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 
 const windows = (text: string): string => `\ufeff${text.replaceAll('\n', '\r\n')}`

@@ -7,7 +7,7 @@ import { pathsOf } from '@mycelium/component/cli'
 import type { AbortOptions, Clock } from '@mycelium/interface'
 import { VOLUME_COMMANDS, type VolumeView } from '@mycelium/storage/component'
 import { expect, vi } from 'vitest'
-import type { Daemon } from '../src/daemon.ts'
+import type { Daemon } from '../src/daemon/daemon.ts'
 import { must, mycelium, type Outcome, type Place, untilNamed } from './commands-kit.ts'
 
 /** The timeout for one wait. Waits take seconds, and several times longer on a busy machine. */

@@ -8,8 +8,8 @@ import type { NodeId } from '@mycelium/interface'
 import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { BUNDLE } from './bundle.ts'
-import type { Daemon } from '../src/daemon.ts'
-import { discover } from '../src/discover.ts'
+import type { Daemon } from '../src/daemon/daemon.ts'
+import { discover } from '../src/daemon/discover.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 
 const PATIENCE = { timeout: 90_000, interval: 100 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { calledAs, typedForm } from '../../src/core/typed-form.ts'
-import { createProgram } from '../../src/program.ts'
+import { createProgram } from '../../src/cli/program.ts'
 
 describe('the invocation shown to the user', () => {
   const checkout = { npm_package_name: 'mycelium-workspace' }
