@@ -41,7 +41,6 @@ import {
 import { offline } from './cli/run-command.ts'
 import { WaitingNote } from './cli/waiting-note.ts'
 import { BUILT_IN, type Composition } from './composition.ts'
-import { compositionOf } from './config/read-config.ts'
 import { typedForm } from './core/typed-form.ts'
 import { oneLine } from './failures.ts'
 import { ownLaunch } from './launch.ts'
@@ -119,7 +118,10 @@ export async function run(
   let unloaded: unknown
   try {
     const foreign = thirdPartyConfigOptions(program, args)
-    if (foreign !== undefined) composition = await compositionOf(pathsOf(foreign))
+    if (foreign !== undefined) {
+      const { compositionOf } = await import('./config/read-config.ts')
+      composition = await compositionOf(pathsOf(foreign))
+    }
     if (composition !== BUILT_IN) program = createProgram(streams, act, composition)
     const unknown = unknownCommandIn(program, args)
     if (unknown !== undefined) {

@@ -1,6 +1,6 @@
 /** The components that add this package to a node. They need the optional peer dependencies. */
 export { KEY_BYTES_MAX } from './cli/key-text.ts'
-export { BACKUP_BYTES_MAX, VALUE_BYTES_MAX } from './cli/kv.ts'
+export { BACKUP_BYTES_MAX, VALUE_BYTES_MAX } from './cli/kv-limits.ts'
 export { primaryStatus, STATE_COMMANDS, type StateStatus } from './commands.ts'
 export { stateComponent } from './component.ts'
 export { LEASE_MESSAGE_BYTES_MAX } from './constants.ts'

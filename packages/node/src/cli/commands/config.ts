@@ -13,9 +13,7 @@ import {
   serveUntilEnd,
 } from '@mycelium/component/cli'
 import { Option } from 'commander'
-import { valuesOf } from '../../config/config.ts'
 import { LOG_LEVELS } from '../../config/log-levels.ts'
-import { checkConfig, configOf, warnOfIgnored } from '../../config/read-config.ts'
 import { runCommand } from '../run-command.ts'
 
 interface ShowOptions extends NodeOptions {
@@ -45,6 +43,8 @@ export const addConfig: AddCommand = (program, act) => {
     act(async ({ effective, ...options }: ShowOptions, context) => {
       const { signal, result } = context
       const paths = pathsOf(effective ? await findNode(options, context) : options)
+      const { valuesOf } = await import('../../config/config.ts')
+      const { configOf, warnOfIgnored } = await import('../../config/read-config.ts')
       await warnOfIgnored(options, context)
       const values = effective
         ? (await runCommand('config.show', {}, { paths, signal })).values
@@ -68,6 +68,7 @@ export const addConfig: AddCommand = (program, act) => {
     config.command('validate').description('Check the configuration and print any errors'),
   ).action(
     act(async (options: NodeOptions, { result, note }) => {
+      const { checkConfig, configOf, warnOfIgnored } = await import('../../config/read-config.ts')
       await warnOfIgnored(options, { note })
       const { configFolder } = pathsOf(options)
       const effective = await configOf(pathsOf(options))

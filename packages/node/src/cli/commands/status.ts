@@ -23,7 +23,6 @@ import {
 import { exitCodeOf } from '@mycelium/component/host'
 import { nodeTypeLabel } from '@mycelium/membership/component'
 import { BUILT_IN, type Composition } from '../../composition.ts'
-import { compositionOf } from '../../config/read-config.ts'
 import { unreachedLines } from '../../core/unreached.ts'
 import { runCommand } from '../run-command.ts'
 
@@ -119,6 +118,7 @@ async function partsOf(status: NodeStatus, options: NodeOptions): Promise<readon
   const ours = partsIn(BUILT_IN)
   const shapes = [NODE_COMMANDS.status.output.shape, ...ours.map(({ fields }) => fields)]
   if (Object.keys(status).every((field) => shapes.some((shape) => field in shape))) return ours
+  const { compositionOf } = await import('../../config/read-config.ts')
   return await compositionOf(pathsOf(options)).then(partsIn, () => ours)
 }
 
