@@ -52,7 +52,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'stock',
-    packages: ['node', 'compose', 'lan', 'vms', 'gateway', 'fabric'],
+    packages: ['node', 'compose', 'lan', 'vms', 'gateway', 'fabric', 'membership', 'setup'],
     needs: ['root', 'qemu', 'registry', 'mmdebstrap'],
     isAlways: true,
     reads: ['scripts/package/**'],
@@ -64,7 +64,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'first-command',
-    packages: ['node', 'drills', 'images'],
+    packages: ['node', 'drills', 'images', 'setup'],
     needs: ['root', 'qemu'],
     isAlways: true,
     reads: ['scripts/*.sh', 'scripts/build/**'],
@@ -220,7 +220,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'health',
-    packages: ['events', 'traces', 'drills', 'node'],
+    packages: ['events', 'traces', 'drills', 'node', 'management'],
     needs: ['root'],
     short: { covers: '`drill health`, the history, alerts and traces' },
     long: { covers: 'more trials of the drill' },
@@ -289,7 +289,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'membership',
-    packages: ['identity', 'fabric', 'spores', 'node'],
+    packages: ['identity', 'fabric', 'spores', 'node', 'membership'],
     needs: ['root'],
     tests: systemTests('identity'),
     short: { covers: 'joins, names, node types, key rotation and revocation' },
@@ -307,7 +307,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'node',
-    packages: ['node'],
+    packages: ['node', 'component', 'management', 'membership', 'setup'],
     needs: ['root', 'qemu'],
     tests: systemTests('node', 'component', 'interface'),
     short: { covers: "the daemon's start, its commands and their errors" },
@@ -443,7 +443,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'systemd',
-    packages: ['node', 'management'],
+    packages: ['node', 'management', 'setup'],
     needs: ['root', 'qemu', 'mmdebstrap'],
     short: {
       covers: '`up`, `join` and `witness add` under systemd on stock Debian 12',
@@ -485,7 +485,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'tutorial',
-    packages: ['page', 'compose', 'node'],
+    packages: ['page', 'compose', 'node', 'membership', 'setup'],
     needs: ['root', 'qemu', 'registry', 'browser'],
     short: { covers: 'the tutorials in bare namespaces, and every screen of the web page' },
     long: { covers: "the page's main actions, and a project from a pasted file" },
