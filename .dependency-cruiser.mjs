@@ -156,7 +156,8 @@ export default {
     rule(
       'only-node-hosts',
       'Only the node runs components. Their tests use @mycelium/component/testing.',
-      { path: '^packages/(?!(?:component|node)/)' },
+      // The node opens the audit log with this file, and the log of refusals belongs to it.
+      { path: '^packages/(?!(?:component|node)/|membership/src/node-parts[.]ts$)' },
       { path: '^packages/component/src/host[.]ts$' },
     ),
     rule(

@@ -4,7 +4,7 @@ import { addMembership } from './cli/membership.ts'
 import { addToken } from './cli/token.ts'
 import { MEMBERSHIP_WORDS } from './words.ts'
 
-/** The command line of membership. The node executes its commands, because they need no component. */
+/** The command line of membership. The node executes its commands, which need no component. */
 export const membershipComponent: Component = defineComponent({
   name: 'membership',
   cli: (program, act) => {
