@@ -10,6 +10,7 @@ import { createFolder, dial, openNetworks, problemsOf } from './bridges-kit.ts'
 
 async function fingerprintAt(node: TestNode): Promise<string | undefined> {
   const store = new BridgeStore(await node.contextWith<BridgesDeps>(['state']))
+  await using _following = store.follow(() => {})
   return (await store.read({}))[0]?.link.fingerprint
 }
 
@@ -88,7 +89,7 @@ it('names a key that a revoked node knows, until both sides replace it', async (
   // The same token gives this side the same key.
   await time.during(away.one.call('bridge.accept', { name: 'garden', token, replace: true }))
   expect(await away.say('secrets list')).toContain('bridge-key/garden')
-  const keys = () => Promise.all([home.one, away.one].map(fingerprintAt))
+  const keys = () => time.during(Promise.all([home.one, away.one].map(fingerprintAt)))
   const before = await keys()
   await pair({ replace: true })
   expect(new Set([...before, ...(await keys())]).size).toBe(4)
