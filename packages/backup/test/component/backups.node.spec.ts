@@ -72,13 +72,19 @@ it('a full node that joined later waits for a run, and goes on when that is cut 
   const first = say('backup run').catch((error: unknown) => error)
   await hanging.promise
   workload.disks.beforeSnapshot = () => {}
-  const second = late.run('backup', 'run')
+  const said = Promise.withResolvers<object>()
+  const conversation = {
+    send: async (message: object) => said.resolve(message),
+    receive: async () => undefined,
+  }
+  const second = late.call('backup.run', {}, { conversation })
+  expect(await said.promise).toMatchObject({ line: 'waiting for the backup run that is under way' })
   await clock.advance(40_000)
   expect((await overview(late)).activity).toContain(one.id)
   one.disconnect()
   await clock.advance(40_000)
   expect(await time.during(first)).toBeInstanceOf(Error)
-  expect(await time.during(second)).toMatchObject({ exitCode: 0 })
+  await time.during(second)
   expect((await overview(late)).items[0]?.saved).toBeDefined()
 })
 
