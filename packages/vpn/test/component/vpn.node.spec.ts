@@ -126,7 +126,7 @@ it('warns of a VPN without a holder, but not during a takeover', async () => {
   expect(await say('vpn')).toContain('The VPN does not work now: no full node can hold it')
 })
 
-it('passes the sightings of full nodes to one that has restarted, and takes no others', async () => {
+it('passes sightings to a restarted node, and takes them only from full nodes', async () => {
   const { network, one, two, contexts, clock, time, say, addPerson, addDevice } = await openVpn()
   const light = await network.add('light')
   await say(ENABLE)

@@ -1,4 +1,4 @@
-/** Runs the real WireGuard. The LAN is a TAP interface without an address, with one device on it. */
+/** Runs the real WireGuard. The LAN is a TAP interface without an address, with one device. */
 import { readFileSync } from 'node:fs'
 import type { StateService } from '@mycelium/component'
 import { framesIn, openTap } from '@mycelium/gateway'
