@@ -54,6 +54,9 @@ it('stops after a theft until there is a new repository, and still reads the old
   await say('backup run')
   await say(`restore data --as before --from ${folder} --passphrase-file ${passphraseFile}`)
   expect(has('before', 'old')).toBe(true)
+  await expect(say(`backup to ${folder} --passphrase-file ${passphraseFile}`)).rejects.toThrow(
+    'a compromised node may have the key',
+  )
 })
 
 it('a full node that joined later waits for a run, and goes on when that is cut off', async () => {

@@ -6,7 +6,7 @@ import { MEMBERSHIP_WORDS } from './words.ts'
 
 /** The command line of membership. The node executes its commands, which need no component. */
 export const membershipComponent: Component = defineComponent({
-  name: 'membership',
+  name: 'node-membership',
   cli: (program, act) => {
     for (const add of [addMembership, addToken, addAudit]) add(program, act)
   },

@@ -11,6 +11,7 @@ const PACKAGES = join(root, 'packages')
 
 /** The file that numbers each format. */
 const NUMBERED = {
+  'access-accounts': 'access/src/component/accounts-schema.ts',
   'access-record': 'access/src/component/store.ts',
   'audit-log': 'identity/src/core/audit-codec.ts',
   'backup-manifest': 'backup/src/component/manifest.ts',
@@ -25,7 +26,7 @@ const NUMBERED = {
   'key-file': 'identity/src/key-file.ts',
   'lan-plan': 'lan/src/component/lan/store.ts',
   'lease-log': 'lease/src/lease-log.ts',
-  'namespace-record': 'vms/src/component/namespaces.ts',
+  'namespace-record': 'component/src/records/namespaces.ts',
   'networks-record': 'names/src/component/store.ts',
   'page-record': 'page/src/component/store.ts',
   'pod-network': 'cni/src/saved-state.ts',

@@ -2,6 +2,7 @@
 import { randomBytes, randomInt } from 'node:crypto'
 import { stat } from 'node:fs/promises'
 import { codeOf, ConflictError, UsageError } from '@mycelium/component'
+import { publicKeyOf } from '@mycelium/identity'
 import type { AbortOptions } from '@mycelium/interface'
 import { type Access, openAccess, sealAccess } from '../access.ts'
 import { addressOf } from '../address.ts'
@@ -46,6 +47,7 @@ export async function setTarget(
   const isNew = await openOrCreate(context, opened, {
     ...job,
     isGenerated,
+    isCurrent: known !== undefined,
     mayCreate: !known || !!given,
   })
   await assumeIdentity(context, before, job)
@@ -129,12 +131,13 @@ async function openOrCreate(
   {
     signal,
     isGenerated,
+    isCurrent,
     mayCreate,
-  }: Job & { readonly isGenerated: boolean; readonly mayCreate: boolean },
+  }: Job & Readonly<Record<'isGenerated' | 'isCurrent' | 'mayCreate', boolean>>,
 ): Promise<boolean> {
   try {
     await using worker = await RepositoryWorker.open(context, opened, signal)
-    await checkOwner(context, worker, opened.url)
+    await checkReuse(context, worker, { url: opened.url, isCurrent })
     return false
   } catch (error) {
     if (codeOf(error) === 'ERR_BACKUP_PASSPHRASE' && isGenerated)
@@ -150,20 +153,31 @@ async function openOrCreate(
   return true
 }
 
-/** Refuses the repository of another network, since each would expire the other's backups. */
-async function checkOwner(
-  { network }: Context,
+/**
+ * Refuses the repository of another network, since each would expire the other's backups. It also
+ * refuses a former repository of this one whose key a compromised node may have had.
+ */
+async function checkReuse(
+  { network, membership }: Context,
   worker: RepositoryWorker,
-  url: string,
+  { url, isCurrent }: { readonly url: string; readonly isCurrent: boolean },
 ): Promise<void> {
   const last = (await worker.ask('list', {})).backups.findLast(({ name }) => name === NETWORK_KEY)
-  const owner =
-    last && parseManifest('network', (await worker.ask('describe', last)).manifest).network
-  if (owner === undefined || owner.id === network) return
-  throw new ConflictError(
-    `${url} has the backups of another network, ${owner.name}. To do: choose another directory. ` +
-      'To restore from this one: mycelium restore NAME --from URL',
-  )
+  if (last === undefined) return
+  const { manifest } = await worker.ask('describe', last)
+  const { network: owner, members } = parseManifest('network', manifest)
+  const isCompromised = ({ node }: { readonly node: string }): boolean =>
+    membership.state?.isNodeCompromised?.(publicKeyOf(node)) === true
+  const refusal = (why: string): Error =>
+    new ConflictError(
+      `${why}. To do: choose another directory. ` +
+        'To restore from this one: mycelium restore NAME --from URL',
+    )
+  if (owner.id !== network)
+    throw refusal(`${url} has the backups of another network, ${owner.name}`)
+  // The record of the current target says exactly who knows its key.
+  if (!isCurrent && members.some(isCompromised))
+    throw refusal(`a compromised node may have the key of ${url}`)
 }
 
 async function warningsOf(
