@@ -2,13 +2,14 @@ import { NotReadyError } from './errors.ts'
 import type { NodeContext } from './node-context.ts'
 import { NEEDS_FULL_NODE } from './remedy.ts'
 
-type Deps = Pick<NodeContext, 'membership' | 'isSelfRevoked'>
-
 /**
  * Returns true if this node is a full node, which may change the network's configuration. A node
  * that knows of its own revocation is none.
  */
-export function isFullNode({ membership, isSelfRevoked }: Deps): boolean {
+export function isFullNode({
+  membership,
+  isSelfRevoked,
+}: Pick<NodeContext, 'membership' | 'isSelfRevoked'>): boolean {
   return membership.status().network?.isAuthority === true && isSelfRevoked?.() !== true
 }
 
@@ -16,7 +17,10 @@ export function isFullNode({ membership, isSelfRevoked }: Deps): boolean {
  * @param what - the words that follow "only full nodes", such as `manage certificates`
  * @throws {NotReadyError} `ERR_NODE_NOT_READY`: this is not a full node
  */
-export function requireFullNode(deps: Deps, what: string): void {
+export function requireFullNode(
+  deps: Pick<NodeContext, 'membership' | 'isSelfRevoked'>,
+  what: string,
+): void {
   if (!isFullNode(deps))
     throw new NotReadyError(`only full nodes ${what}`, { fix: NEEDS_FULL_NODE })
 }

@@ -36,6 +36,6 @@ export type Caller<Specs extends CommandSpecs> = <Name extends keyof Specs & str
 export function callerOf<Specs extends CommandSpecs>({
   call,
 }: Pick<NodeContext, 'call'>): Caller<Specs> {
-  // SAFETY: a node checks each input against its specification, and a handler's result has its type.
+  // SAFETY: a node checks each input, and a handler's result follows its specification.
   return call as Caller<Specs>
 }

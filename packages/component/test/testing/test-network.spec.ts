@@ -157,7 +157,7 @@ it('keeps a revoked node running, but without its links', async () => {
   await expect(network.revoke(one)).rejects.toThrow('no other full node')
 })
 
-it('a revoked node is no full node, and stops the components that records have started', async () => {
+it('a revoked node is no full node, and stops what records have started', async () => {
   const { clock, network, one, two } = await open()
   await one.call('bell.install')
   await clock.advance(1_000)

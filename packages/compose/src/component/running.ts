@@ -33,10 +33,10 @@ type Work<Given, Answer> = (context: Context, input: Given, call: Call) => Promi
 
 const loadText = () => import('./handlers/text.ts')
 
+type Service = ProjectsOfNode & CertificatesOfProjects
+
 /** Creates the running component, with its command handlers and its reconciler. */
-export function createProjects(
-  deps: ProjectsDeps,
-): Providing<Commands, ProjectsOfNode & CertificatesOfProjects> {
+export function createProjects(deps: ProjectsDeps): Providing<Commands, Service> {
   const context = contextOf(deps)
   const reconciler = new Reconciler(context)
   const stopped = new AbortController()

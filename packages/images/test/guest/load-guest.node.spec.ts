@@ -258,7 +258,7 @@ test('removes stale temporary files, keeps recent ones, and limits cached images
   expect(names.filter((name) => name.startsWith('guest-image-'))).toHaveLength(FOLDERS_MAX)
 })
 
-test('keeps a build that an unpacked archive has backdated while the cache is opened again', async () => {
+test('opening the cache keeps a build that an unpacked archive has backdated', async () => {
   const cache = await openGuestCache(cacheFolder)
   const built = await cache.getOrBuild('package-1', async (empty) => {
     await writeFile(join(empty, 'file'), 'content')

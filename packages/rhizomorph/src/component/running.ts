@@ -4,7 +4,7 @@ import { linksHandlers } from './handlers.ts'
 import { LinksPart } from './link-manager.ts'
 import type { LinksConfig } from './settings.ts'
 
-/** What `NODE_LINKS_SERVICE` provides: channels, and what a child process needs for its own links. */
+/** Channels, and what a child process needs for its own links. */
 export interface NodeLinks extends Links {
   readonly links: Pick<LinksPart, 'ask' | 'hosts' | 'portRange' | 'standings' | 'watchMachine'>
 }

@@ -21,7 +21,7 @@ export const WITNESS_LOGIN: SharedSecret<WithLogins> = new SharedSecret({
   contents: {
     'witness-login': {
       title: 'the login of a witness',
-      fix: 'make a new one at its server, give it to mycelium witness add NAME, and end the old one',
+      fix: 'give a new one to mycelium witness add NAME, and end the old one at its server',
     },
   },
 })
