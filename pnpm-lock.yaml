@@ -1714,9 +1714,6 @@ importers:
         specifier: ^4.6.7
         version: 4.6.7
     devDependencies:
-      '@mycelium/identity':
-        specifier: workspace:^
-        version: link:../identity
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator

@@ -76,4 +76,5 @@ export const SMOKE: readonly string[] = packageTests(
   'tasks/test/tasks.node',
   'vms/test/component/host/lease-release.node',
   'volume/test/open-file-volume.node',
+  'vpn/test/component/vpn.node',
 )

@@ -32,7 +32,7 @@ const GUESTS = [
 ].map(({ address, ...definition }) => ({ definition, address, names: [], ports: [] }))
 
 /** What the stand-ins of all nodes share. */
-export class Site {
+class Site {
   /** The range of addresses on the LAN. */
   range: string | undefined = 'dhcp'
   /** The nodes that are gateways. A full node among them runs WireGuard, which needs root. */
