@@ -9,7 +9,7 @@ const WAIT_MS_MAX = 900_000
 export class VirtualTime {
   readonly #clock: { now(): number; advance(ms: number): Promise<void> }
   /** The child processes that earlier tests of this process have left behind. */
-  readonly #foreignCount = countResources(/Process/)
+  #foreignCount = countResources(/Process/)
 
   constructor(clock: { now(): number; advance(ms: number): Promise<void> }) {
     this.#clock = clock
@@ -43,9 +43,15 @@ export class VirtualTime {
   }
 
   async #step(): Promise<void> {
-    while (countResources(/Req|Connect/) > 0 || countResources(/Process/) > this.#foreignCount)
-      await setTimeout(1)
+    while (this.#isWaiting()) await setTimeout(1)
     await this.#clock.advance(STEP_MS)
+  }
+
+  #isWaiting(): boolean {
+    const processCount = countResources(/Process/)
+    // A foreign process that has ended must not hide a later one of this test.
+    this.#foreignCount = Math.min(this.#foreignCount, processCount)
+    return countResources(/Req|Connect/) > 0 || processCount > this.#foreignCount
   }
 }
 

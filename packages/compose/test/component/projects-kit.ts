@@ -199,6 +199,7 @@ export class ProjectsKit {
     const { membership, primary } = shared
     const seed = membership.nodePrivateKey().subarray(0, 32)
     const status = (): object => ({ network: { ...membership.status().network, ...this.network } })
+    const addEventListener = membership.addEventListener.bind(membership)
     const peers = (): object[] => this.peers
     const leases: Pick<Primary['leases'], 'acquire'> = {
       acquire: async (...args) => (this.#lock = await primary.leases.acquire(...args)),
@@ -206,7 +207,7 @@ export class ProjectsKit {
     const deps = {
       ...{ clock: this.clock, logger, seed, signer: createSigner(seed) },
       ...{ state: primary.state, leases, network: membership.status().network?.id },
-      membership: { node: membership.node, state: membership.state, status },
+      membership: { node: membership.node, state: membership.state, status, addEventListener },
       fabric: Object.defineProperty({ nodeId: membership.node }, 'peers', { get: peers }),
       directory: {
         offersOf: (wanted: string) => this.offers.filter((one) => one.service === wanted),
