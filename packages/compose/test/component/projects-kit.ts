@@ -14,6 +14,7 @@ import {
   type OptionsOf,
   UsageError,
 } from '@mycelium/component'
+import { secretsComponent } from '@mycelium/component/host'
 import { createMembership, createSigner, type Membership, nodeIdOf } from '@mycelium/identity'
 import { createMemoryStore } from '@mycelium/identity/testing'
 import type { Clock, FencingLease, NodeId } from '@mycelium/interface'
@@ -161,6 +162,16 @@ export class ProjectsKit {
   /** Ends the lease of the running command, as if it had not been renewed in time. */
   async loseLock(): Promise<void> {
     await this.#lock?.release()
+  }
+
+  /** Makes `OTHER` a full node, and starts the component that seals this secret for it. */
+  async addFullNode(secret: unknown): Promise<void> {
+    this.network = { authorities: [this.self, OTHER] }
+    const createSecrets = await secretsComponent.load()
+    const declaredSecrets = () => Promise.resolve([secret])
+    const secrets = await createSecrets({ ...this.deps, declaredSecrets } as never)
+    onTestFinished(() => secrets[Symbol.asyncDispose]?.())
+    await secrets.start?.({ signal: this.#ended.signal })
   }
 
   changeVm(change: Partial<Vm>): void {

@@ -1,12 +1,11 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
-import { secretsComponent } from '@mycelium/component/host'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { PROJECTS_PREFIX, type ProjectView } from '../../../src/component/commands.ts'
 import type { Vm } from '../../../src/component/context.ts'
 import { sourceOf } from '../../engine/engine-kit.ts'
 import { PROJECT_KEY } from '../../../src/component/secret.ts'
-import { deployed, name, OTHER, ProjectsKit, SHOP, useSharedState } from '../projects-kit.ts'
+import { deployed, name, ProjectsKit, SHOP, useSharedState } from '../projects-kit.ts'
 
 useSharedState()
 
@@ -228,11 +227,7 @@ describe('in the background', () => {
     await start(kit)
     const onlyHere = (): unknown => kit.component.irreplaceable?.()
     await kit.until(async () => expect(await onlyHere()).toEqual(['the key of the project shop']))
-    kit.network = { authorities: [kit.self, OTHER] }
-    const createSecrets = await secretsComponent.load()
-    const declaredSecrets = () => Promise.resolve([PROJECT_KEY])
-    await using secrets = await createSecrets({ ...kit.deps, declaredSecrets } as never)
-    await secrets.start?.({ signal: new AbortController().signal })
+    await kit.addFullNode(PROJECT_KEY)
     await kit.until(async () => expect(await onlyHere()).toEqual([]))
   })
 

@@ -6,6 +6,7 @@ import {
   SHARES_PREFIX,
 } from '../../../src/component/shares/commands.ts'
 import { createShares } from '../../../src/component/shares/running.ts'
+import { SHARE_PASSWORD } from '../../../src/component/shares/secret.ts'
 import { ShareStore } from '../../../src/component/shares/store.ts'
 import type { ProjectSource } from '../../../src/core/project-source.ts'
 import { SHARES_FOLDER } from '../../../src/core/shares/share-mount.ts'
@@ -88,12 +89,11 @@ it.each([
 })
 
 it('the password is stored sealed, and is sealed for a new full node', async () => {
-  const { kit, component, run } = withShares()
+  const { kit, run } = withShares()
   await run('share.add', PAPERS)
   const stored = await kit.state.get(`${SHARES_PREFIX}papers`)
   expect(Buffer.from(stored!.value).toString()).toMatch(/^(?!.*secret).*ann/s)
-  kit.network = { authorities: [kit.self, OTHER] }
-  await component.start?.({ signal: new AbortController().signal })
+  await kit.addFullNode(SHARE_PASSWORD)
   await kit.until(async () => {
     const [share] = await new ShareStore(kit.deps).list({})
     expect(Object.keys(share?.keys ?? {})).toEqual([kit.self, OTHER])
