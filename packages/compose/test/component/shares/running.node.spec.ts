@@ -33,7 +33,7 @@ function withShares() {
     const handler = component.handlers[name] as (...args: unknown[]) => Promise<never>
     return await handler(SHARE_COMMANDS[name].input.parse(input), {})
   }
-  return { kit, component, run }
+  return { kit, run }
 }
 
 const using = ({ name, revision }: { name: string; revision: string }): ProjectSource => ({
