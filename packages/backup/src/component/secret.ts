@@ -50,8 +50,8 @@ export const IDENTITY_SECRET: SharedSecret<SavedIdentity> = new SharedSecret({
     'node-key': {
       title: 'the key of a node, which is in the backups',
       fix:
-        'first give the backups a new repository or turn them off, and then run mycelium node ' +
-        'replace-key on NAME, or revoke it if it is gone. Replace other secrets after that',
+        'once the backups have a new repository or are off, run mycelium node replace-key on ' +
+        'NAME, or revoke it if it is gone. Replace other secrets after that',
       isIn: ({ node }, { state }) => state?.isNodeRevoked(publicKeyOf(node)) !== true,
       mustBeReplaced: true,
     },

@@ -41,7 +41,7 @@ it('stops after a theft until there is a new repository, and still reads the old
   const stored = globSync(join(folder, 'snapshots/*'))
   await time.pass(70_000)
   expect(problemsOf(one)).toContain('nothing is backed up, because a compromised node')
-  await setUp()
+  expect(await setUp()).toContain('warning: nothing is backed up')
   await expect(say('backup run')).rejects.toThrow('a compromised node could read')
   await expect(say('secrets accept backup-repository')).rejects.toThrow('backup to')
   expect(globSync(join(folder, 'snapshots/*'))).toEqual(stored)

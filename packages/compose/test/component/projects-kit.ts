@@ -167,9 +167,9 @@ export class ProjectsKit {
   /** Makes `OTHER` a full node, and starts the component that seals this secret for it. */
   async addFullNode(secret: unknown): Promise<void> {
     this.network = { authorities: [this.self, OTHER] }
-    const createSecrets = await secretsComponent.load()
+    const createSecrets = await secretsComponent.load!()
     const declaredSecrets = () => Promise.resolve([secret])
-    const secrets = await createSecrets({ ...this.deps, declaredSecrets } as never)
+    const secrets = await createSecrets({ ...this.deps, declaredSecrets } as never, {})
     onTestFinished(() => secrets[Symbol.asyncDispose]?.())
     await secrets.start?.({ signal: this.#ended.signal })
   }

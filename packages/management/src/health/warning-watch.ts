@@ -39,7 +39,9 @@ export class WarningWatch {
     deps.membership.addEventListener('member:refused', ({ detail: { reason, isByPeer } }) => {
       if (isByPeer) this.#lockout.refused(reason, deps.clock.now())
     })
-    deps.membership.addEventListener('certificate:renewed', () => this.#lockout.renewed())
+    deps.membership.addEventListener('certificate:renewed', () =>
+      this.#lockout.renewed(deps.clock.now()),
+    )
   }
 
   /** Set if the other members will not admit this node again without a new token. */

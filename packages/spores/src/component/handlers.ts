@@ -19,16 +19,16 @@ import type { STATE_COMMANDS } from './commands.ts'
 export function stateHandlers(part: StateManager): Handlers<typeof STATE_COMMANDS> {
   const { primary } = part
   return {
-    'kv.get': (input) => askState(primary, () => kvGet(part, input)),
-    'kv.txn': (input) => askState(primary, () => kvTxn(part, input)),
-    'kv.watch': (input) => askState(primary, () => kvWatch(part, input)),
-    'kv.backup': () => askState(primary, () => kvBackup(part)),
-    'members.list': () => askState(primary, () => membersList(part)),
+    'kv.get': (input) => askState(part, () => kvGet(part, input)),
+    'kv.txn': (input) => askState(part, () => kvTxn(part, input)),
+    'kv.watch': (input) => askState(part, () => kvWatch(part, input)),
+    'kv.backup': () => askState(part, () => kvBackup(part)),
+    'members.list': () => askState(part, () => membersList(part)),
     'members.change': async ({ change: type, node }) => {
-      await askState(primary, () => primary.changeMembers({ type, node: node as NodeId }))
+      await askState(part, () => primary.changeMembers({ type, node: node as NodeId }))
       return {}
     },
-    'lease.list': () => askState(primary, () => leaseList(part)),
+    'lease.list': () => askState(part, () => leaseList(part)),
   }
 }
 

@@ -72,7 +72,7 @@ export function createState(
       leaseDoor: leaseListener,
       keptPlaces: part.keptPlaces,
       listLeases: () => leaseList(part),
-      askState: (ask) => askState(primary, ask),
+      askState: (ask) => askState(part, ask),
     },
     ...drainHooksOf(context, primary),
     placer: {

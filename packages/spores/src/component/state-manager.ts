@@ -31,6 +31,8 @@ export class StateManager implements AsyncDisposable {
   readonly network: NetworkId
   readonly leaseListener: LeaseListener
   readonly keptPlaces: KeptPlaces
+  /** Returns true if this node knows of its own revocation. */
+  readonly isRevoked = (): boolean => this.#deps.isSelfRevoked?.() === true
   readonly #deps: NodeContext
   readonly #ends = new AsyncDisposableStack()
   readonly #stopped = new AbortController()

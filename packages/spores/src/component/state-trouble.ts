@@ -11,13 +11,13 @@ import { remedyOfState } from './words.ts'
  * it.
  */
 export async function askState<Result>(
-  primary: Primary,
+  { primary, isRevoked }: { readonly primary: Primary; readonly isRevoked: () => boolean },
   ask: () => Promise<Result>,
 ): Promise<Result> {
   try {
     return await ask()
   } catch (error) {
-    throw explained(error, primary.status())
+    throw explained(error, { ...primary.status(), isRevoked: isRevoked() })
   }
 }
 
@@ -28,9 +28,20 @@ export function describeFailure(error: Error): string {
   )
 }
 
-type Standing = Pick<PrimaryStatus, 'phase' | 'leader' | 'message' | 'error' | 'pair'>
+type Standing = Pick<PrimaryStatus, 'phase' | 'leader' | 'message' | 'error' | 'pair'> & {
+  readonly isRevoked?: boolean
+}
 
-function troubleOf({ phase, leader, message, error, pair }: Standing): string | undefined {
+function troubleOf({
+  phase,
+  leader,
+  message,
+  error,
+  pair,
+  isRevoked,
+}: Standing): string | undefined {
+  if (isRevoked === true)
+    return 'this node has been removed from the network. To do: stop its daemon, and ask a member'
   if (error !== undefined) return describeFailure(error)
   // A node that is no replica knows only that nothing responds.
   if (phase !== 'member' || leader !== undefined) return undefined

@@ -31,6 +31,14 @@ describe('the error message when the shared state is unavailable', () => {
     expect(told.message).toMatch(/To do: bring back the other machine or the witness$/)
   })
 
+  it('suggests no restore on a node that has been revoked', () => {
+    const standing = { ...noMajority, isRevoked: true }
+    const told = explained(new KeyValueUnavailableError('late'), standing) as Error
+    expect(told.message).toMatch(
+      /removed from the network\. To do: stop its daemon, and ask a member$/,
+    )
+  })
+
   it('is unchanged if there is a leader, if this node is a client, or for other errors', () => {
     const error = new KeyValueUnavailableError('too much waits')
     expect(explained(error, { ...noMajority, leader })).toBe(error)

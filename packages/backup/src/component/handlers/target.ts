@@ -11,11 +11,12 @@ import type { Input, Result } from '../commands.ts'
 import { NETWORK_KEY } from '../constants.ts'
 import type { Context, Job } from '../context.ts'
 import { readOverview } from '../describe.ts'
+import { FINDINGS } from '../findings.ts'
 import { assumeIdentity, closeFormerRepositories } from '../identities.ts'
 import { hasDisk, parseManifest } from '../manifest.ts'
 import { withRunLock } from '../run/run.ts'
 import { removeBackupSnapshots } from '../run/save.ts'
-import { REPOSITORY, TARGET_SECRET } from '../secret.ts'
+import { isExposed, REPOSITORY, TARGET_SECRET } from '../secret.ts'
 import type { Target } from '../store.ts'
 import { listSubjects } from '../subjects.ts'
 import { chooseTarget } from '../target-directory.ts'
@@ -81,6 +82,11 @@ export async function setTarget(
   }, job)
   await closeFormerRepositories(context, job)
   const notes = await warningsOf(context, address, opened)
+  const target = await store.findTarget(job)
+  if (target && isExposed(context, target)) {
+    const { message, fix } = FINDINGS['backup-exposed']()
+    notes.push(`${message}. To do: ${fix}`)
+  }
   return { overview: await readOverview(context, job), notes, ...(isGenerated && { passphrase }) }
 }
 

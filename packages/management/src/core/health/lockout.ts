@@ -28,10 +28,12 @@ export class Lockout {
   #refused: { readonly since: MonotonicMs; readonly last: MonotonicMs } | undefined
   /** When a peer last found this node's certificate invalid. */
   #invalidAt = -Infinity
+  #renewedAt = -Infinity
 
   /** Reports that this node has a new certificate. */
-  renewed(): void {
+  renewed(now: MonotonicMs): void {
     this.#invalidAt = -Infinity
+    this.#renewedAt = now
   }
 
   /** Reports that a member is connected. */
@@ -42,7 +44,9 @@ export class Lockout {
 
   /** Reports that a peer refused this node. */
   refused(reason: string, now: MonotonicMs): void {
-    if (reason === 'certificate-invalid') this.#invalidAt = now
+    // A refusal of the former certificate can arrive after the renewal.
+    if (reason === 'certificate-invalid' && now - this.#renewedAt >= REFUSED_MS_MIN)
+      this.#invalidAt = now
     if (reason !== 'wrong-network' && reason !== 'stale-key-chain') return
     this.#refused = { since: this.#refusedSince(now) ?? now, last: now }
   }

@@ -27,6 +27,16 @@ it('reports an invalid certificate at once, until it is replaced', () => {
     message: expect.stringContaining('a compromised node'),
     fix: expect.stringMatching(/rejoin.*create --type light --role edge/),
   })
-  lockout.renewed()
+  lockout.renewed(1_000)
   expect(lockout.warning(OWN, 1_000)).toBeUndefined()
+})
+
+it('ignores a late refusal of the former certificate, but not one of the new', () => {
+  const lockout = new Lockout()
+  lockout.connected(0)
+  lockout.renewed(1_000)
+  lockout.refused('certificate-invalid', 1_200)
+  expect(lockout.warning(OWN, 1_200)).toBeUndefined()
+  lockout.refused('certificate-invalid', 31_000)
+  expect(lockout.warning(OWN, 31_000)?.message).toContain('a compromised node')
 })
