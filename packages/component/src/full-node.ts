@@ -6,11 +6,8 @@ import { NEEDS_FULL_NODE } from './remedy.ts'
  * Returns true if this node is a full node, which may change the network's configuration. A node
  * that knows of its own revocation is none.
  */
-export function isFullNode({
-  membership,
-  isSelfRevoked,
-}: Pick<NodeContext, 'membership' | 'isSelfRevoked'>): boolean {
-  return membership.status().network?.isAuthority === true && isSelfRevoked?.() !== true
+export function isFullNode(deps: Pick<NodeContext, 'membership' | 'isSelfRevoked'>): boolean {
+  return deps.membership.status().network?.isAuthority === true && deps.isSelfRevoked?.() !== true
 }
 
 /**

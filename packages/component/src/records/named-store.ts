@@ -1,4 +1,4 @@
-import type { AbortOptions } from '@mycelium/interface'
+import type { AbortOptions, Defaulted } from '@mycelium/interface'
 import type { ZodType } from 'zod'
 import {
   jsonCodec,
@@ -13,7 +13,7 @@ export class NamedStore<Value> {
   readonly #prefix: string
 
   constructor(
-    deps: SignedRecordStoreDeps,
+    deps: Defaulted<SignedRecordStoreDeps>,
     prefix: string,
     schema: ZodType<Value>,
     init: Omit<SignedRecordStoreInit<Value>, 'codec'> = {},

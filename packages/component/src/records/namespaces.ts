@@ -1,4 +1,5 @@
 /** The records of namespaces, which hold the quotas of VMs and their access to the LAN. */
+import type { Defaulted } from '@mycelium/interface'
 import * as z from 'zod'
 import { UsageError } from '../errors.ts'
 import { jsonCodec, SignedRecordStore, type SignedRecordStoreDeps } from './record-store.ts'
@@ -20,7 +21,9 @@ const schema = z.lazy(() => {
 export type NamespaceRecord = z.output<typeof schema>
 
 /** Returns the store of the records below `NAMESPACES_PREFIX`. */
-export function namespaceStore(deps: SignedRecordStoreDeps): SignedRecordStore<NamespaceRecord> {
+export function namespaceStore(
+  deps: Defaulted<SignedRecordStoreDeps>,
+): SignedRecordStore<NamespaceRecord> {
   return new SignedRecordStore(deps, { codec: jsonCodec(schema) })
 }
 

@@ -1,4 +1,4 @@
-import type { AbortOptions } from '@mycelium/interface'
+import type { AbortOptions, Defaulted } from '@mycelium/interface'
 import * as z from 'zod'
 import {
   jsonCodec,
@@ -21,7 +21,7 @@ export class SecretStore {
   readonly secret: SharedSecret
   readonly #records: SignedRecordStore<object>
 
-  constructor(deps: SignedRecordStoreDeps, secret: SharedSecret) {
+  constructor(deps: Defaulted<SignedRecordStoreDeps>, secret: SharedSecret) {
     this.secret = secret
     this.#records = new SignedRecordStore(deps, { codec })
   }

@@ -5,7 +5,15 @@
 import { type Fault, isDiskFault } from '@mycelium/component'
 import type { History } from '@mycelium/component/core'
 import { type PeerDeps, PeerMessage, type TransportDeps } from '@mycelium/component/peers'
-import type { Clock, Logger, MessageTransport, MonotonicMs, NodeId } from '@mycelium/interface'
+import type {
+  Clock,
+  Defaulted,
+  Logger,
+  MessageTransport,
+  MonotonicMs,
+  NodeId,
+} from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
 import * as z from 'zod'
 
 const COLLECT_EVERY_MS = 1_000
@@ -82,8 +90,8 @@ export class FaultExchange implements Disposable {
   #repeatAt: MonotonicMs = Infinity
   #cancel = (): void => {}
 
-  constructor(deps: FaultExchangeDeps) {
-    this.#deps = deps
+  constructor(given: Defaulted<FaultExchangeDeps>) {
+    const deps = (this.#deps = withClock(given))
     const { clock, logger } = deps
     const transport = (this.#transport = FAULT_REPORTS.transportOf(deps))
     const options = { signal: this.#stopped.signal }

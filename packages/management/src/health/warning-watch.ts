@@ -1,7 +1,8 @@
 import type { Finding } from '@mycelium/component'
 import type { Fabric, TwinsFound } from '@mycelium/fabric'
 import { type Membership, recoveryOf } from '@mycelium/identity'
-import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
+import type { Clock, Defaulted, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
 import { Lockout } from '../core/health/lockout.ts'
 import {
   certificateWarning,
@@ -33,8 +34,8 @@ export class WarningWatch {
   readonly #lockout = new Lockout()
   #logged: ReadonlySet<string> = new Set()
 
-  constructor(deps: WarningWatchDeps) {
-    this.#deps = deps
+  constructor(given: Defaulted<WarningWatchDeps>) {
+    const deps = (this.#deps = withClock(given))
     deps.fabric.addEventListener('twins', ({ detail }) => this.#found(detail))
     deps.membership.addEventListener('member:refused', ({ detail: { reason, isByPeer } }) => {
       if (isByPeer) this.#lockout.refused(reason, deps.clock.now())

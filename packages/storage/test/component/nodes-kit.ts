@@ -164,6 +164,7 @@ export class TestNode {
         },
       },
       membership: {
+        node: this.id,
         status: () => ({
           network: { authorities: all.filter((one) => one.isFull).map(({ id }) => id) },
         }),

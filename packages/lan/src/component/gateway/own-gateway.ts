@@ -1,10 +1,11 @@
 import { hash } from 'node:crypto'
 import { NotReadyError } from '@mycelium/component'
 import { hasPasst } from '@mycelium/gateway'
-import type { NodeId } from '@mycelium/interface'
+import type { Defaulted, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { MirrorDeps } from '@mycelium/interface/mirror'
 import { Serial } from '@mycelium/interface/serial'
+import { withClock } from '@mycelium/interface/system'
 import {
   firstOf,
   formatIpv4Interface,
@@ -43,9 +44,12 @@ export class OwnGateway<Vm extends NetworkedVm = NetworkedVm> implements AsyncDi
   gateway: ServiceGateway<Vm> | undefined
   firstPlan: FirstPlan | undefined
 
-  constructor(deps: OwnGatewayDeps, { gatewayOffload }: { readonly gatewayOffload: boolean }) {
+  constructor(
+    deps: Defaulted<OwnGatewayDeps>,
+    { gatewayOffload }: { readonly gatewayOffload: boolean },
+  ) {
     this.#segmentationOffload = gatewayOffload
-    this.#deps = deps
+    this.#deps = withClock(deps)
   }
 
   /**

@@ -21,8 +21,9 @@ import {
   withTunnel,
   withVirtualIps,
 } from '@mycelium/gateway'
-import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
+import type { BulkChannelProvider, Clock, Defaulted, Logger, NodeId } from '@mycelium/interface'
 import { formatIpv4 } from '@mycelium/interface/ipv4'
+import { withClock } from '@mycelium/interface/system'
 import { GATEWAY_SERVICE } from '../../constants.ts'
 import {
   formatIpv4Interface,
@@ -119,9 +120,10 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
    * @throws {ConflictError} another interface of this machine is in that subnet
    */
   constructor(
-    deps: ServiceGatewayDeps,
+    given: Defaulted<ServiceGatewayDeps>,
     { self, address, isAutomatic, segmentationOffload }: ServiceGatewayInit,
   ) {
+    const deps = withClock(given)
     this.#self = self
     this.#logger = deps.logger
     this.#offerDetails = deps.offerDetails
