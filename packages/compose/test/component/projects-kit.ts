@@ -14,7 +14,7 @@ import {
   type OptionsOf,
   UsageError,
 } from '@mycelium/component'
-import { secretsComponent } from '@mycelium/component/host'
+import { SecretStore, type SharedSecret } from '@mycelium/component/records'
 import { createMembership, createSigner, type Membership, nodeIdOf } from '@mycelium/identity'
 import { createMemoryStore } from '@mycelium/identity/testing'
 import type { Clock, FencingLease, NodeId } from '@mycelium/interface'
@@ -164,14 +164,13 @@ export class ProjectsKit {
     await this.#lock?.release()
   }
 
-  /** Makes `OTHER` a full node, and starts the component that seals this secret for it. */
-  async addFullNode(secret: unknown): Promise<void> {
+  /** Makes `OTHER` a full node, and seals a secret for it by its declaration, as a daemon does. */
+  async addFullNode(secret: SharedSecret): Promise<void> {
     this.network = { authorities: [this.self, OTHER] }
-    const createSecrets = await secretsComponent.load!()
-    const declaredSecrets = () => Promise.resolve([secret])
-    const secrets = await createSecrets({ ...this.deps, declaredSecrets } as never, {})
-    onTestFinished(() => secrets[Symbol.asyncDispose]?.())
-    await secrets.start?.({ signal: this.#ended.signal })
+    const { deps } = this
+    const store = new SecretStore(deps, secret)
+    const sealed = (entry: object) => secret.share(deps, entry, secret.dueHoldersOf(deps, entry))
+    for (const { key } of await store.list({})) await store.change(key, sealed, {})
   }
 
   changeVm(change: Partial<Vm>): void {
