@@ -6,18 +6,24 @@ import type { PrimaryStatus } from '../primary-status.ts'
 import type { Primary } from '../primary.ts'
 import { remedyOfState } from './words.ts'
 
+const REVOKED =
+  'this node has been removed from the network. To do: stop its daemon, and ask a member'
+
 /**
  * Runs a request to the state. If it fails for lack of a quorum, the error says so and how to fix
  * it.
  */
 export async function askState<Result>(
-  { primary, isRevoked }: { readonly primary: Primary; readonly isRevoked: () => boolean },
+  {
+    primary,
+    isRevoked,
+  }: { readonly primary: Pick<Primary, 'status'>; readonly isRevoked: () => boolean },
   ask: () => Promise<Result>,
 ): Promise<Result> {
   try {
     return await ask()
   } catch (error) {
-    throw explained(error, { ...primary.status(), isRevoked: isRevoked() })
+    throw isRevoked() ? withReason(error, REVOKED) : explained(error, primary.status())
   }
 }
 
@@ -28,20 +34,9 @@ export function describeFailure(error: Error): string {
   )
 }
 
-type Standing = Pick<PrimaryStatus, 'phase' | 'leader' | 'message' | 'error' | 'pair'> & {
-  readonly isRevoked?: boolean
-}
+type Standing = Pick<PrimaryStatus, 'phase' | 'leader' | 'message' | 'error' | 'pair'>
 
-function troubleOf({
-  phase,
-  leader,
-  message,
-  error,
-  pair,
-  isRevoked,
-}: Standing): string | undefined {
-  if (isRevoked === true)
-    return 'this node has been removed from the network. To do: stop its daemon, and ask a member'
+function troubleOf({ phase, leader, message, error, pair }: Standing): string | undefined {
   if (error !== undefined) return describeFailure(error)
   // A node that is no replica knows only that nothing responds.
   if (phase !== 'member' || leader !== undefined) return undefined
@@ -56,7 +51,10 @@ function troubleOf({
 /** Returns the error with the cause of an outage and advice added, if the status shows one. */
 export function explained(error: unknown, standing: Standing): unknown {
   const why = troubleOf(standing)
-  if (why === undefined) return error
+  return why === undefined ? error : withReason(error, why)
+}
+
+function withReason(error: unknown, why: string): unknown {
   if (error instanceof KeyValueUnavailableError) {
     return new KeyValueUnavailableError(why, { cause: error })
   }

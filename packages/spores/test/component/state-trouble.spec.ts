@@ -5,7 +5,7 @@ import {
   type NodeId,
 } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'
-import { explained } from '../../src/component/state-trouble.ts'
+import { askState, explained } from '../../src/component/state-trouble.ts'
 
 const noMajority = { phase: 'member', message: 'no leader: 2 of 3 needed' } as const
 const leader = '12D3KooWCw3DKrJ24qA1mK5CzNvu9eRiGyddxiS338uTArUcM9Fs' as NodeId
@@ -31,12 +31,11 @@ describe('the error message when the shared state is unavailable', () => {
     expect(told.message).toMatch(/To do: bring back the other machine or the witness$/)
   })
 
-  it('suggests no restore on a node that has been revoked', () => {
-    const standing = { ...noMajority, isRevoked: true }
-    const told = explained(new KeyValueUnavailableError('late'), standing) as Error
-    expect(told.message).toMatch(
-      /removed from the network\. To do: stop its daemon, and ask a member$/,
-    )
+  it('suggests no restore on a node that has been revoked', async () => {
+    const node = { primary: { status: () => noMajority as never }, isRevoked: () => true }
+    await expect(
+      askState(node, () => Promise.reject(new KeyValueUnavailableError('late'))),
+    ).rejects.toThrow(/removed from the network\. To do: stop its daemon, and ask a member$/)
   })
 
   it('is unchanged if there is a leader, if this node is a client, or for other errors', () => {
