@@ -80,14 +80,18 @@ export const component: Component = defineComponent({
         'safe.new-code': async ({ digits }, options) => {
           requireFullNode(context, 'change the code')
           // A real safe would be programmed under this lock, by one node at a time.
-          await using lock = await acquireLock(context, 'safe/code', options)
+          const lock = await acquireLock(context, 'safe/code', options)
           const code = Array.from(context.random.bytes(digits), (byte) => byte % 10).join('')
           const safe = { digits, copies: {} }
-          await store.replace(
-            'main',
-            (previous) => CODE.seal(context, safe, Buffer.from(code), { previous }),
-            { signal: lock.signal },
-          )
+          try {
+            await store.replace(
+              'main',
+              (previous) => CODE.seal(context, safe, Buffer.from(code), { previous }),
+              { signal: lock.signal },
+            )
+          } finally {
+            await lock[Symbol.asyncDispose]()
+          }
           return { code }
         },
         'safe.try': async ({ node, code }, options) => ({
