@@ -3,6 +3,8 @@
 
 #include <napi.h>
 
+#include "ram/pending_releases.h"
+
 namespace mycelium {
 
 struct TrackerMade;
@@ -15,6 +17,8 @@ struct AddonData {
   // The argument of the NativeTracker constructor. It is set only while openTracker calls that, so
   // scripts cannot construct one.
   TrackerMade* tracker_made = nullptr;
+  // The closed trackers and sources, which may still watch their memory.
+  PendingReleases releases;
 };
 
 }  // namespace mycelium

@@ -195,9 +195,8 @@ Napi::Value SourceObject::ShadowPages(const Napi::CallbackInfo& info) {
 void SourceObject::Close(const Napi::CallbackInfo& info) {
   if (state_->core == nullptr) return;
   // Release it on the thread pool, because unmapping gigabytes takes tens of milliseconds.
-  RunOnPool(
-      info.Env(), {}, [core = std::exchange(state_->core, nullptr)] { return true; },
-      [](Napi::Env env, bool) { return env.Undefined(); });
+  const Napi::Env env = info.Env();
+  env.GetInstanceData<AddonData>()->releases.Add(env, std::exchange(state_->core, nullptr));
 }
 
 void InitSource(Napi::Env env, Napi::Object exports) {

@@ -90,7 +90,10 @@ Napi::Value OpenTracker(const Napi::CallbackInfo& info) {
   options.log_socket = (*sockets)[1].get();
   return RunOnPool(
       env, {},
-      [memory = std::move(memory), options, sockets = std::move(sockets)] {
+      [memory = std::move(memory), options, sockets = std::move(sockets),
+       releases = env.GetInstanceData<AddonData>()->releases.futures()] {
+        // The kernel refuses a second tracker until a closed one is destroyed.
+        for (const auto& release : releases) release.wait();
         return TrackerMade{MakeTracker(memory, options), memory};
       },
       [](Napi::Env env, TrackerMade made) -> Napi::Value {
@@ -165,11 +168,9 @@ Napi::Value TrackerObject::Scan(const Napi::CallbackInfo& info) {
 void TrackerObject::Close(const Napi::CallbackInfo& info) {
   if (made_.report.tracker == nullptr) return;
   // Release it on the thread pool, because it may join a thread or free a copy of the memory.
-  RunOnPool(
-      info.Env(), {},
-      [tracker = std::exchange(made_.report.tracker, nullptr),
-       memory = std::exchange(made_.memory, nullptr)] { return true; },
-      [](Napi::Env env, bool) { return env.Undefined(); });
+  info.Env().GetInstanceData<AddonData>()->releases.Add(
+      info.Env(), std::pair(std::exchange(made_.report.tracker, nullptr),
+                            std::exchange(made_.memory, nullptr)));
 }
 
 void InitTracker(Napi::Env env, Napi::Object exports) {
