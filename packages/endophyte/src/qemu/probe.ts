@@ -6,6 +6,7 @@ import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import { hostArchitecture } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
+import { unlessAborted } from '@mycelium/interface/system'
 import type { QemuAccelerator, QemuArchitecture } from '../core/qemu-command.ts'
 import {
   formatVersion,
@@ -141,7 +142,8 @@ export async function queryQemu<Answer>(
     const [, , , socket] = process.sockets
     if (!socket) throw new TypeError('spawner gave no socket for QMP')
     await using qmp = await connectQmp({ socket }, { signal })
-    return await use(qmp)
+    // Ctrl-C also reaches QEMU, and 7.2 can hang in its exit while a command is pending.
+    return await unlessAborted(use(qmp), signal)
   } catch (cause) {
     options.signal?.throwIfAborted()
     const reason = `${binary} does not answer`

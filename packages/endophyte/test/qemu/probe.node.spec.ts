@@ -2,7 +2,8 @@ import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { probeQemu } from '../../src/qemu/probe.ts'
+import { probeQemu, queryQemu } from '../../src/qemu/probe.ts'
+import { createProbeSpawner, type QemuProcess, type QemuSpawner } from '../../src/qemu/spawner.ts'
 
 /** Runs `use` with a directory in which qemu-system-x86_64 is a shell script. */
 async function withFakeQemu<Value>(
@@ -97,4 +98,20 @@ test('reports a QEMU that lacks required features', async () => {
 test('an abort rejects with its reason', async () => {
   const reason = new Error('enough')
   await expect(probeQemu({ signal: AbortSignal.abort(reason) })).rejects.toBe(reason)
+})
+
+test('an abort ends a query that QEMU never answers, and that QEMU', async () => {
+  const { binary } = await probeQemu()
+  const [given, reason] = [new AbortController(), new Error('enough')]
+  let started: QemuProcess | undefined
+  const spawner: QemuSpawner = {
+    spawn: async (...args) => (started = await createProbeSpawner().spawn(...args)),
+  }
+  const asked = queryQemu(binary, 'tcg', { spawner, signal: given.signal }, (qmp) => {
+    if (started) process.kill(started.pid, 'SIGSTOP')
+    queueMicrotask(() => given.abort(reason))
+    return qmp.execute('query-machines')
+  })
+  await expect(asked).rejects.toBe(reason)
+  expect(await started?.exited).toEqual({ signal: 'SIGKILL' })
 })
