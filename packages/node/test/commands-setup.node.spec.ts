@@ -136,6 +136,15 @@ it('a script answers with flags, and gets the code as JSON', async () => {
   expect(await must('lan', '-o', 'json', ...at())).toContain('dhcp')
 })
 
+it('-y gives the default answers without a terminal, except where a flag answers', async () => {
+  await using terminal = openTerminal(`exec ${up('-y --no-page')} </dev/null`)
+  await terminal.until(/garden is up: 1 machine/)
+  expect(terminal.shown).toMatch(/^The node will not run as a service, because /m)
+  expect(terminal.shown).not.toContain('[Y/n]')
+  expect(await must('lan', '-o', 'json', ...at())).toContain('dhcp')
+  expect(await must('page', ...at())).toContain('is off')
+})
+
 it('refuses an impossible --systemd before it creates anything', async () => {
   await using terminal = openTerminal(`exec ${up('--create --no-dhcp --no-page --systemd')}`)
   expect(await terminal.exited).toBe(EXIT_NOT_READY)

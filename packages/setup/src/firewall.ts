@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { NotReadyError } from '@mycelium/component'
-import { type CommandContext, confirm, type LocalConfig } from '@mycelium/component/cli'
+import { type CommandContext, type LocalConfig } from '@mycelium/component/cli'
 import { firewallPortsOf, formatPorts, portUsesOf } from '@mycelium/component/core'
 import { messageOf } from '@mycelium/interface/errors'
 import {
@@ -14,6 +14,8 @@ import {
   parseFirewalldPorts,
   parseUfwStatus,
 } from './core/firewall.ts'
+import type { Answer } from './core/setup-plan.ts'
+import { isAccepted } from './is-accepted.ts'
 
 /** The timeout of one command. Both programs are written in Python, and start slowly on a Pi. */
 const COMMAND_MS_MAX = 30_000
@@ -26,7 +28,7 @@ type Asker = Pick<CommandContext, 'signal' | 'note'>
  */
 export async function offerPorts(
   config: LocalConfig,
-  answer: boolean | 'ask',
+  answer: Answer,
   context: Asker,
 ): Promise<void> {
   const { signal, note } = context
@@ -38,7 +40,7 @@ export async function offerPorts(
   const list = closed.map((ports) => formatPorts(ports)).join(', ')
   const isRoot = process.geteuid?.() === 0
   const question = `The firewall ${firewall.name} is active. Open the node's ports (${list})?`
-  if (answer === 'ask' ? isRoot && (await confirm(question, context)) : answer) {
+  if (answer === true || (isRoot && (await isAccepted(answer, question, context)))) {
     try {
       for (const command of commands) await run(command, signal)
       return note(`Opened ${list} in ${firewall.name}.`)

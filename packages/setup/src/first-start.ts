@@ -20,7 +20,6 @@ import {
 import {
   type CommandContext,
   type ConfigFlags,
-  confirm,
   hasMember,
   localNodeOf,
   prompt,
@@ -30,6 +29,7 @@ import { messageOf } from '@mycelium/interface/errors'
 import { answerOf, creates, isForeground, obstacleOf, type Situation } from './core/setup-plan.ts'
 import { setupLines, undoLine, upLines } from './core/up-lines.ts'
 import { offerPorts } from './firewall.ts'
+import { isAccepted } from './is-accepted.ts'
 import { startService } from './start-service.ts'
 import { examineMachine, unitState } from './systemd.ts'
 
@@ -47,6 +47,8 @@ export interface SetupInit {
   readonly systemd?: boolean | undefined
   /** The answer to the offer to open ports in the firewall. */
   readonly openPorts?: boolean | undefined
+  /** If true, each question gets its default answer. */
+  readonly yes?: boolean | undefined
   readonly flags?: ConfigFlags
 }
 
@@ -70,10 +72,10 @@ interface Start extends SetupInit {
  */
 export async function setUp(init: UpInit, context: CommandContext): Promise<number | undefined> {
   const { paths } = init
-  const situation = await situationOf(paths, context)
+  const situation = await situationOf(init, context)
   const isNew = creates(situation, init.create)
   if (!isNew && !situation.isMember) return undefined
-  const mustAsk = isNew && !init.create
+  const mustAsk = isNew && !init.create && !init.yes
   if (mustAsk) {
     context.note(`This machine is in no network yet: ${paths.dataFolder} has no member.`)
     context.note('To add it to an existing one, press Ctrl-C and run: mycelium join CODE')
@@ -81,8 +83,7 @@ export async function setUp(init: UpInit, context: CommandContext): Promise<numb
   const name = init.name ?? (mustAsk ? await askName(context) : NETWORK_NAME_DEFAULT)
   const accepted: SetupOffer[] = []
   for (const [offer, flag] of init.offers) {
-    const answer = answerOf(flag, situation)
-    if (answer === 'ask' ? await confirm(offer.question, context) : answer) accepted.push(offer)
+    if (await isAccepted(answerOf(flag, situation), offer.question, context)) accepted.push(offer)
   }
   const isService = await offerService(init, situation, context)
   await offerFirewall(init, situation, context)
@@ -128,7 +129,7 @@ export async function joinAndStart(
   context: CommandContext,
 ): Promise<number> {
   const { paths } = init
-  const situation = await situationOf(paths, context)
+  const situation = await situationOf(init, context)
   const isService = await offerService(init, situation, context)
   // The search for the code's issuer needs mDNS already.
   await offerFirewall(init, situation, context)
@@ -150,7 +151,7 @@ export async function joinOnly(
   join: () => Promise<number>,
   context: CommandContext,
 ): Promise<number> {
-  const situation = await situationOf(init.paths, context)
+  const situation = await situationOf(init, context)
   const exitCode = await join()
   // A token needs no open port, and one that is pasted must not be taken for an answer.
   await offerFirewall(init, situation, context)
@@ -172,15 +173,16 @@ async function explainUndo(paths: Paths, context: CommandContext): Promise<void>
   note(undoLine({ dataFolder: paths.dataFolder, isService }))
 }
 
-async function situationOf(paths: Paths, { isLive }: CommandContext): Promise<Situation> {
+async function situationOf(init: SetupInit, { isLive }: CommandContext): Promise<Situation> {
   // `up &` has a terminal too. Without job control it even stays in the foreground process group,
   // but then the shell redirects its input.
   // `isTTY` is not used, because it is undefined for a pipe although its type is boolean.
   const hasTerminal = isLive && isatty(0) && isatty(2)
   return {
-    isMember: await hasMember(paths.dataFolder),
+    isMember: await hasMember(init.paths.dataFolder),
     isAttended: hasTerminal && isForeground(readFileSync('/proc/self/stat', 'utf8')),
     isUnit: process.env['SYSTEMD_EXEC_PID'] === String(process.pid),
+    isAgreed: init.yes === true,
   }
 }
 
@@ -202,7 +204,7 @@ async function offerService(
   const obstacle = obstacleOf(await examineMachine(await localNodeOf(context), paths))
   if (obstacle === undefined) {
     const question = 'Run the node as a systemd service that starts at boot?'
-    return answer === true || (await confirm(question, context))
+    return await isAccepted(answer, question, context)
   }
   if (answer === true) throw new NotReadyError(`--systemd: ${obstacle}`)
   if (situation.isAttended) context.note(`The node will run in this terminal, because ${obstacle}.`)

@@ -7,14 +7,20 @@ export interface Situation {
   readonly isAttended: boolean
   /** True if systemd started this very process. */
   readonly isUnit: boolean
+  /** True with `--yes`, which stands for Enter at each question. */
+  readonly isAgreed?: boolean
 }
+
+/** The answer to an offer. `agreed` accepts it if it is possible, whereas `true` demands it. */
+export type Answer = boolean | 'ask' | 'agreed'
 
 /**
  * Returns whether `up` creates a network. A unit never does: if it started before its data disk is
  * mounted, it would create a second, empty one.
  */
-export function creates({ isMember, isAttended, isUnit }: Situation, hasFlag: boolean): boolean {
-  return !isMember && !isUnit && (hasFlag || isAttended)
+export function creates(situation: Situation, hasFlag: boolean): boolean {
+  const { isMember, isAttended, isUnit, isAgreed = false } = situation
+  return !isMember && !isUnit && (hasFlag || isAgreed || isAttended)
 }
 
 /**
@@ -23,8 +29,9 @@ export function creates({ isMember, isAttended, isUnit }: Situation, hasFlag: bo
  *
  * @param flag - the answer on the command line
  */
-export function answerOf(flag: boolean | undefined, situation: Situation): boolean | 'ask' {
-  return flag ?? (situation.isAttended && !situation.isMember && 'ask')
+export function answerOf(flag: boolean | undefined, situation: Situation): Answer {
+  const { isMember, isAttended, isAgreed } = situation
+  return flag ?? (!isMember && (isAgreed ? 'agreed' : isAttended && 'ask'))
 }
 
 /**

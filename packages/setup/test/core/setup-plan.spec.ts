@@ -19,6 +19,8 @@ it('an offer is answered by its flag, asked of the owner of a new node, or decli
   expect([answerOf(true, script), answerOf(false, person)]).toEqual([true, false])
   expect(answerOf(undefined, person)).toBe('ask')
   expect(answerOf(undefined, script)).toBe(false)
+  expect(answerOf(undefined, { ...script, isAgreed: true })).toBe('agreed')
+  expect(answerOf(undefined, { ...script, isAgreed: true, isMember: true })).toBe(false)
   expect(answerOf(undefined, { ...person, isMember: true })).toBe(false)
 })
 

@@ -37,6 +37,7 @@ interface JoinOptions extends NodeOptions {
   readonly at?: string
   readonly systemd?: boolean
   readonly openPorts?: boolean
+  readonly yes?: boolean
 }
 
 interface RevokeOptions extends NodeOptions {

@@ -24,6 +24,7 @@ export interface UpOptions extends NodeOptions {
   readonly name?: string
   readonly systemd?: boolean
   readonly openPorts?: boolean
+  readonly yes?: boolean
   /** The flags that set a configuration key or answer an offer. */
   readonly [flag: string]: unknown
 }
@@ -43,12 +44,13 @@ export async function up(
   const effective = await configOf(paths, [...(dev ? [dev.source] : []), ...flags])
   await checkConfig(effective)
   await dev?.found(paths)
-  const { systemd, openPorts, name, create = false } = options
+  const { systemd, openPorts, yes, name, create = false } = options
   const isAsked = systemd === true || given.offers.some(([, answer]) => answer === true)
   const isMember = await hasMember(paths.dataFolder)
   if (dev === undefined && (isAsked || !isMember)) {
     const { setUp } = await import('@mycelium/setup')
-    const exitCode = await setUp({ ...given, paths, systemd, openPorts, name, create }, context)
+    const answers = { systemd, openPorts, yes, name, create }
+    const exitCode = await setUp({ ...given, ...answers, paths }, context)
     if (exitCode !== undefined) return exitCode
   } else if (process.env['SYSTEMD_EXEC_PID'] !== String(process.pid)) {
     const { offerPorts } = await import('@mycelium/setup/firewall')
