@@ -41,6 +41,7 @@ export {
   type PlainArgument,
   type PlainCommand,
   plainCommands,
+  type PlainLines,
   type PlainOption,
   type PlainTable,
 } from './cli/plain-commands.ts'

@@ -26,6 +26,13 @@ export interface PlainTable<Result> {
   readonly none?: string
 }
 
+/** Returns the lines that people get for a result. */
+export type PlainLines<Spec extends CommandSpec> = (
+  result: ResultOf<Spec>,
+  typed: CommandContext['typed'],
+  input: OptionsOf<Spec>,
+) => readonly string[]
+
 /**
  * The command line of a plain command. People get its `sentence`, `table` and `lines`, in this
  * order. A command that the sentence or `none` suggests is shown as this user has to type it.
@@ -51,23 +58,21 @@ export interface PlainCommand<Spec extends CommandSpec, Given = OptionsOf<Spec>>
   readonly value?: (result: ResultOf<Spec>, input: OptionsOf<Spec>) => object
   readonly sentence?: (result: ResultOf<Spec>, input: OptionsOf<Spec>) => string
   readonly table?: PlainTable<ResultOf<Spec>>
-  readonly lines?: (
-    result: ResultOf<Spec>,
-    typed: CommandContext['typed'],
-    input: OptionsOf<Spec>,
-  ) => readonly string[]
+  readonly lines?: PlainLines<Spec>
+  /** Imports `lines` when the command runs, so that other commands do not load a long function. */
+  readonly loadLines?: () => Promise<PlainLines<Spec>>
   /** Returns whether the command exits with 1 after it has printed the result. */
   readonly isFailure?: (result: ResultOf<Spec>) => boolean
 }
 
-/** Adds the command line of the command `name`. */
+/** Adds the command line of the command `name`, and returns it. It may get further options. */
 export type AddPlainCommand<Specs extends CommandSpecs> = <
   Name extends keyof Specs & string,
   Given = OptionsOf<Specs[Name]>,
 >(
   name: Name,
   plain: PlainCommand<Specs[Name], Given>,
-) => void
+) => Command
 
 type AnyCommand = PlainCommand<CommandSpec>
 
@@ -83,6 +88,7 @@ export function plainCommands<Specs extends CommandSpecs>(
     if (alias !== undefined) command.alias(alias)
     // SAFETY: its functions get the input and the result of their own command.
     definePlainCommand(command, act, { specs, name }, plain as unknown as AnyCommand)
+    return command
   }
 }
 
@@ -107,6 +113,7 @@ export function definePlainCommand(
       const { dataDir: _data, configDir: _config, loginContext: _login, ...flags } = options
       const given = { ...argumentsOf(command, positional), ...flags }
       const input = plain.input?.(given) ?? given
+      const lines = plain.lines ?? (await plain.loadLines?.())
       const answer = await clientOf(specs)(name, input, {
         paths: pathsOf(options),
         signal,
@@ -116,7 +123,7 @@ export function definePlainCommand(
       result(resultSchema, value, () => [
         ...(plain.sentence ? [typed(plain.sentence(answer, input))] : []),
         ...(plain.table ? tableOf(plain.table, answer, typed) : []),
-        ...(plain.lines?.(answer, typed, input) ?? []),
+        ...(lines?.(answer, typed, input) ?? []),
       ])
       return plain.isFailure?.(answer) ? EXIT_FAILED : EXIT_OK
     }),

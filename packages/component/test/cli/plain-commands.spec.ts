@@ -43,8 +43,10 @@ async function repeat(...words: string[]): Promise<object> {
     options: [['--times <count>', 'how often', integer(0), 2]],
     sentence: (_, { times }) => `${times} times by mycelium`,
     table: { head: ['NAME'], rows: ({ names }) => names.map((one) => [one]), none: 'mycelium toy' },
+    loadLines: () =>
+      Promise.resolve((_, typed, { times }) => (times === 1 ? [typed('mycelium')] : [])),
     isFailure: ({ names }) => names.length === 0,
-  })
+  }).option('--loudly')
   await toy.parseAsync(['repeat', ...words, '--data-dir', '/nonexistent'], { from: 'user' })
   return seen
 }
@@ -56,6 +58,13 @@ it('sends the arguments and its own options, and prints a sentence and a table',
     value: { names: ['ann', 'ann'] },
     lines: ['2 times by myc', 'NAME', 'ann', 'ann'],
     exitCode: 0,
+  })
+})
+
+it('prints loaded lines last, and sends an option that was added afterwards', async () => {
+  expect(await repeat('ann', '--times', '1', '--loudly')).toMatchObject({
+    input: { loudly: true },
+    lines: ['1 times by myc', 'NAME', 'ann', 'myc'],
   })
 })
 
