@@ -7,49 +7,108 @@ import {
   duration,
   integer,
   mebibytes,
+  plainCommands,
   repeated,
   yesOption,
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { KEY_SECONDS_MAX } from '../constants.ts'
 import type { ACTIONS } from './cli-actions.ts'
+import type { Named } from './client.ts'
 import { ACCESS_COMMANDS, type Commands } from './commands.ts'
+
+type Limit = number | 'none'
+
+interface Limits extends Named {
+  readonly memory?: Limit
+  readonly disk?: Limit
+  readonly projects?: Limit
+  readonly lan?: boolean
+}
 
 /** Adds the commands for logins, people, keys, namespaces and the CA. */
 export const addAccess: AddCommand = (program, act) => {
-  const add = (group: Command, name: Exclude<keyof Commands, 'access.login'>): Command => {
+  const add = (group: Command, name: keyof Commands & keyof typeof ACTIONS): Command => {
     const [noun, verb = ''] = name.split('.')
-    const isDefault = verb === 'list' || verb === 'show'
-    const command = isDefault ? addDefaultCommand(group, verb) : group.command(verb)
-    if (!isDefault && noun !== 'ca' && group !== program)
-      command.argument('<name>', `name of the ${noun}`)
+    const command = verb === 'show' ? addDefaultCommand(group, verb) : group.command(verb)
+    if (noun === 'person' || noun === 'key') command.argument('<name>', `name of the ${noun}`)
     return withAction(addNodeOptions(command.description(ACCESS_COMMANDS[name].summary)), act, name)
   }
+  const addPlain = (group: Command) => plainCommands(group, act, ACCESS_COMMANDS)
   addContexts(program, act)
   add(program, 'access.logout')
-  add(program, 'access.whoami')
+  addPlain(program)('access.whoami', {
+    lines: ({ name, grants }) => [`${name}: ${grants.join(', ') || 'no grants'}`],
+  })
   const person = program.command('person').description('Manage the people who may log in')
-  add(person, 'person.list')
+  addPlain(person)('person.list', {
+    isDefault: true,
+    table: {
+      head: ['PERSON', 'GRANTS'],
+      rows: ({ people }) => people.map(({ name, grants }) => [name, grants.join(', ')]),
+    },
+  })
   withGrants(add(person, 'person.add'))
   add(person, 'person.invite')
-  withGrants(add(person, 'person.set'))
-  add(person, 'person.remove')
+  const input = ({ name, grant }: Named & { grant: string[] }) => ({ name, grants: grant })
+  withGrants(addPlain(person)('person.set', { ...changing('person', 'changed'), input }))
+  addPlain(person)('person.remove', changing('person', 'removed'))
   const key = program.command('key').description('Manage API keys and logins')
-  add(key, 'key.list')
+  addPlain(key)('key.list', {
+    isDefault: true,
+    table: {
+      head: ['KEY', 'KIND', 'EXPIRES', 'GRANTS'],
+      rows: ({ keys }) =>
+        keys.map(({ name, kind, expiresAtMs, grants }) => {
+          const expiry = expiresAtMs === undefined ? 'never' : new Date(expiresAtMs).toISOString()
+          return [name, kind, expiry, grants.join(', ')]
+        }),
+    },
+  })
   withGrants(add(key, 'key.create')).option(
     '--ttl <time>',
     'lifetime of the key (default: 90d)',
     duration(KEY_SECONDS_MAX),
   )
-  add(key, 'key.remove')
-  const namespace = program.command('namespace').description('Manage namespaces and their quotas')
-  add(namespace, 'namespace.list')
-  withLimits(add(namespace, 'namespace.create'))
-  withLimits(add(namespace, 'namespace.set')).option('--no-lan', 'keep its guests from the LAN')
-  add(namespace, 'namespace.remove')
+  addPlain(key)('key.remove', changing('key', 'revoked'))
+  addNamespaces(program, act)
   const ca = program.command('ca').description("Show or replace the network's CA")
   add(ca, 'ca.show').option('--pem', 'print only its certificate')
   add(ca, 'ca.replace').addOption(yesOption())
+}
+
+function addNamespaces(program: Command, act: Act): void {
+  const group = program.command('namespace').description('Manage namespaces and their quotas')
+  const add = plainCommands(group, act, ACCESS_COMMANDS)
+  add('namespace.list', {
+    isDefault: true,
+    table: {
+      head: ['NAMESPACE', 'PROJECTS', 'MEMORY', 'DISK', 'LAN'],
+      rows: ({ namespaces }) =>
+        namespaces.map(({ name, usage, quota, reachesLan }) => {
+          const used = (key: keyof typeof usage): string =>
+            quota[key] === undefined ? `${usage[key]}` : `${usage[key]} of ${quota[key]}`
+          const sizes = [`${used('memoryMebibytes')} MiB`, `${used('diskMebibytes')} MiB`]
+          return [name, used('projects'), ...sizes, reachesLan ? 'yes' : 'no']
+        }),
+    },
+  })
+  const input = ({ name, memory, disk, projects, lan }: Limits) => {
+    return { name, memoryMebibytes: memory, diskMebibytes: disk, projects, reachesLan: lan }
+  }
+  withLimits(add('namespace.create', { ...changing('namespace', 'created'), input }))
+  const set = add('namespace.set', { ...changing('namespace', 'changed'), input })
+  withLimits(set).option('--no-lan', 'keep its guests from the LAN')
+  add('namespace.remove', changing('namespace', 'removed'))
+}
+
+/** Returns the argument and the output of a command that changes one named thing. */
+function changing(noun: string, outcome: string) {
+  return {
+    arguments: { name: ['<name>', `name of the ${noun}`] },
+    value: (_: unknown, { name }: Named) => ({ name }),
+    sentence: (_: unknown, { name }: Named) => `The ${noun} ${name} is ${outcome}.`,
+  } as const
 }
 
 function addContexts(program: Command, act: Act): void {
