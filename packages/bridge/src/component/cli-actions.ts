@@ -1,4 +1,4 @@
-/** Implements the commands that cli.ts declares. */
+/** Implements the commands of cli.ts that are not plain. */
 import { clientOf } from '@mycelium/component'
 import {
   type CommandContext,
@@ -6,14 +6,14 @@ import {
   pathsOf,
   readPassword,
 } from '@mycelium/component/cli'
-import { STORE_ACTIONS } from './backups/cli-actions.ts'
 import { BACKUPS } from './backups/commands.ts'
+import { storeLines } from './backups/describe.ts'
 import { BRIDGE_COMMANDS, type BridgeView } from './commands.ts'
-import { bridgeLines, healthOf, listeningLine, usersOf } from './describe.ts'
+import { bridgeLines, healthOf, listeningLine } from './describe.ts'
 
 interface Options extends NodeOptions {
   readonly bridge: string
-  /** The second argument: a target, or the name of an export. */
+  /** The target of an export. */
   readonly subject: string
   readonly at?: string[]
   readonly port?: number
@@ -25,9 +25,7 @@ interface Options extends NodeOptions {
   readonly mbit?: number
   readonly streams?: number
   readonly grant?: string[]
-  readonly for?: string[]
-  readonly listen?: string
-  readonly node?: string | string[]
+  readonly node?: string
   readonly size?: number
   readonly dir?: string
 }
@@ -62,54 +60,18 @@ const accept: Action = async (options, context) => {
   return [view, bridgeLines(view).map((line) => context.typed(line))]
 }
 
-const OWN_ACTIONS = {
+export const ACTIONS = {
   invite,
   accept,
-  list: async (options, context) => {
-    const result = await run('bridge.list', {}, via(options, context))
-    const none = 'There is no bridge. To create one: mycelium bridge invite NAME --at HOST:PORT'
-    const lines = result.bridges.flatMap((view) => ['', ...bridgeLines(view)]).slice(1)
-    return [result, (lines.length > 0 ? lines : [none]).map((line) => context.typed(line))]
-  },
   export: async (options, context) => {
     const { bridge, subject: target, as, mbit, streams, grant: grants } = options
-    const store = {
-      sizeMebibytes: options.size,
-      node: options.node?.toString(),
-      folder: options.dir,
-    }
+    const store = { sizeMebibytes: options.size, node: options.node, folder: options.dir }
     const input = { bridge, target, as, mbit, streams, grants, ...store }
     const view = await run('bridge.export', input, via(options, context))
     const line = `${view.target} is exported to ${bridge} as ${view.name}: ${healthOf(view)}.`
+    if (target !== BACKUPS) return [view, [line]]
     // The directory and its usage tell whether this is the former store or a new one.
-    const [, stores = []] = target === BACKUPS ? await STORE_ACTIONS.backups(options, context) : []
-    return [view, [line, ...stores]]
+    const stores = await run('bridge.backups', {}, via(options, context))
+    return [view, [line, ...storeLines(stores, context.typed)]]
   },
-  unexport: async (options, context) => {
-    const { bridge, subject: name } = options
-    const result = await run('bridge.unexport', { bridge, name }, via(options, context))
-    return [result, [`The export ${name} is withdrawn from ${bridge}.`]]
-  },
-  import: async (options, context) => {
-    const { bridge, subject: name, for: projects, port, listen, node = [] } = options
-    const input = { bridge, name, projects, port, listen, nodes: [node].flat() }
-    const view = await run('bridge.import', input, via(options, context))
-    return [view, [`${name} of ${bridge} is open ${usersOf(bridge, view)}.`]]
-  },
-  unimport: async (options, context) => {
-    const { bridge, subject: name } = options
-    const result = await run('bridge.unimport', { bridge, name }, via(options, context))
-    return [result, [`${name} of ${bridge} is no longer imported.`]]
-  },
-  set: async (options, context) => {
-    const { bridge: name, kind, at } = options
-    const result = await run('bridge.set', { name, kind, at }, via(options, context))
-    return [result, [`The bridge ${name} is changed.`]]
-  },
-  remove: async (options, context) => [
-    await run('bridge.remove', { name: options.bridge }, via(options, context)),
-    [`The bridge ${options.bridge} is removed. The other network should remove its side too.`],
-  ],
 } satisfies Record<string, Action>
-
-export const ACTIONS = { ...OWN_ACTIONS, ...STORE_ACTIONS }

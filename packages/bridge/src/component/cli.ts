@@ -1,33 +1,40 @@
-import { EXIT_OK } from '@mycelium/component'
+import { EXIT_OK, type OptionsOf } from '@mycelium/component'
 import {
   type AddCommand,
-  addDefaultCommand,
   addNodeOptions,
+  type AddPlainCommand,
   duration,
   integer,
   mebibytes,
+  plainCommands,
   repeated,
 } from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
 import { STREAMS_MAX } from '../constants.ts'
 import { DELETION_SECONDS_MAX, SIZE_MEBIBYTES_MAX } from './backups/commands.ts'
 import type { ACTIONS } from './cli-actions.ts'
-import { BRIDGE_COMMANDS } from './commands.ts'
+import { BRIDGE_COMMANDS, type Commands } from './commands.ts'
 import { KINDS, TOKEN_SECONDS_MAX } from './constants.ts'
 
+type ImportOptions = OptionsOf<Commands['bridge.import']> & { for?: string[]; node?: string[] }
+type DeletionOptions = OptionsOf<Commands['bridge.allow-deletion']> & { for?: number; end?: true }
+
+const BRIDGE = ['<bridge>', 'your name for the other network'] as const
 const AT = [
   '--at <host:port>',
   'address at which the inviting side is dialed (repeatable)',
 ] as const
 const REPLACE = ['--replace', 'give an existing bridge new keys; exports and imports stay'] as const
 
+const kind = (suffix = ' (default: proxy)'): Option =>
+  new Option('--kind <kind>', `what the other side may do here${suffix}`).choices(KINDS)
+const port = integer(1, 65_535)
+
 /** Adds `mycelium bridge`. */
 export const addBridge: AddCommand = (program, act) => {
   const group = program.command('bridge').description('Share services with another network')
   const add = (verb: keyof typeof ACTIONS): Command => {
-    const command = verb === 'list' ? addDefaultCommand(group, verb) : group.command(verb)
-    if (verb !== 'list' && verb !== 'backups')
-      command.argument('<bridge>', 'your name for the other network')
+    const command = group.command(verb).argument(...BRIDGE)
     return addNodeOptions(command.description(BRIDGE_COMMANDS[`bridge.${verb}`].summary)).action(
       act(async (options: object, context) => {
         const { ACTIONS } = await import('./cli-actions.ts')
@@ -42,10 +49,11 @@ export const addBridge: AddCommand = (program, act) => {
       }),
     )
   }
-  const kind = (suffix = ' (default: proxy)'): Option =>
-    new Option('--kind <kind>', `what the other side may do here${suffix}`).choices(KINDS)
-  const port = integer(1, 65_535)
-  add('list')
+  const addPlain = plainCommands(group, act, BRIDGE_COMMANDS)
+  addPlain('bridge.list', {
+    isDefault: true,
+    loadLines: async () => (await import('./describe.ts')).listLines,
+  })
   add('invite')
     .option(...AT, repeated)
     .option('--port <port>', 'port at which full nodes listen (default: that of --at)', port)
@@ -65,21 +73,60 @@ export const addBridge: AddCommand = (program, act) => {
     .option('--size <size>', 'most space for backups, as 50G', mebibytes(1, SIZE_MEBIBYTES_MAX))
     .option('--node <node>', 'node that keeps the backups (default: this one)')
     .option('--dir <path>', 'their directory there (default: in its data directory)')
-  add('unexport').argument('<export>', 'name of the export')
-  add('import')
-    .argument('<export>', 'name under which the other side exports it')
+  addPlain('bridge.unexport', {
+    arguments: { bridge: BRIDGE, name: ['<export>', 'name of the export'] },
+    sentence: (_, { bridge, name }) => `The export ${name} is withdrawn from ${bridge}.`,
+  })
+  addImports(addPlain)
+  addPlain('bridge.set', {
+    arguments: { name: BRIDGE },
+    sentence: (_, { name }) => `The bridge ${name} is changed.`,
+  })
+    .addOption(kind(''))
+    .option(...AT, repeated)
+  addPlain('bridge.remove', {
+    arguments: { name: BRIDGE },
+    sentence: (_, { name }) =>
+      `The bridge ${name} is removed. The other network should remove its side too.`,
+  })
+  addStores(addPlain)
+}
+
+function addImports(add: AddPlainCommand<Commands>): void {
+  add('bridge.import', {
+    arguments: { bridge: BRIDGE, name: ['<export>', 'name under which the other side exports it'] },
+    input: ({ for: projects, node: nodes = [], ...rest }: ImportOptions) => ({
+      ...rest,
+      projects,
+      nodes,
+    }),
+    loadLines: async () => (await import('./describe.ts')).importLines,
+  })
     .option('--for <project>', 'open EXPORT.BRIDGE.internal to a project (repeatable)', repeated)
     .option('--port <port>', 'port at that name (default: that of the export)', port)
     .option('--listen <address:port>', 'open it at this local address')
     .option('--node <node>', 'listen on this node instead of this one (repeatable)', repeated)
-  add('unimport').argument('<export>', 'name of the import')
-  add('set')
-    .addOption(kind(''))
-    .option(...AT, repeated)
-  add('remove')
-  add('backups')
-  add('allow-deletion')
-    .argument('[export]', 'name of the backup store (default: backups)')
+  add('bridge.unimport', {
+    arguments: { bridge: BRIDGE, name: ['<export>', 'name of the import'] },
+    sentence: (_, { bridge, name }) => `${name} of ${bridge} is no longer imported.`,
+  })
+}
+
+function addStores(add: AddPlainCommand<Commands>): void {
+  add('bridge.backups', {
+    loadLines: async () => (await import('./backups/describe.ts')).storeLines,
+  })
+  add('bridge.allow-deletion', {
+    arguments: {
+      bridge: BRIDGE,
+      name: ['[export]', 'name of the backup store (default: backups)'],
+    },
+    input: ({ for: seconds, end, ...store }: DeletionOptions) => ({
+      ...store,
+      seconds: end ? 0 : seconds,
+    }),
+    loadLines: async () => (await import('./backups/describe.ts')).deletionLines,
+  })
     .option('--for <time>', 'how long it may delete (default: 2h)', duration(DELETION_SECONDS_MAX))
     .addOption(new Option('--end', 'make the store append-only again now').conflicts('for'))
 }

@@ -1,13 +1,23 @@
 /** Describes bridges for a terminal. */
-import { renderTable } from '@mycelium/component/cli'
+import { type PlainLines, renderTable } from '@mycelium/component/cli'
 import { BACKUPS } from './backups/commands.ts'
-import type { BridgeView } from './commands.ts'
+import type { BridgeView, Commands } from './commands.ts'
 import { COMMANDS } from './constants.ts'
 
 type ExportView = BridgeView['exports'][number]
 type ImportView = BridgeView['imports'][number]
 
 const nameOf = ({ node, name }: ImportView['nodes'][number]): string => name ?? node
+
+export const listLines: PlainLines<Commands['bridge.list']> = ({ bridges }, typed) => {
+  const none = 'There is no bridge. To create one: mycelium bridge invite NAME --at HOST:PORT'
+  const lines = bridges.flatMap((view) => ['', ...bridgeLines(view)]).slice(1)
+  return (lines.length > 0 ? lines : [none]).map((line) => typed(line))
+}
+
+export const importLines: PlainLines<Commands['bridge.import']> = (view, _, { bridge, name }) => [
+  `${name} of ${bridge} is open ${usersOf(bridge, view)}.`,
+]
 
 export function bridgeLines(view: BridgeView): string[] {
   const { name, kind, state, problem, holder, streams } = view
@@ -42,7 +52,7 @@ export function healthOf({ isHealthy, problem }: ExportView): string {
 }
 
 /** Says who may use an import, in words that follow "is open". */
-export function usersOf(bridge: string, view: ImportView, type?: string): string {
+function usersOf(bridge: string, view: ImportView, type?: string): string {
   const { name, projects, internal, listen, nodes } = view
   if (name === COMMANDS) return `at --context bridge:${bridge}`
   const users = [
