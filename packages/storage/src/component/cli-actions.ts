@@ -1,23 +1,23 @@
 /** The actions and the output of `mycelium volume`. */
 import { resolve } from 'node:path'
-import { type Paths, EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
+import { EXIT_OK, NotReadyError, type Paths, UsageError } from '@mycelium/component'
 import {
   type Action,
   type CommandContext,
   type NodeOptions,
   pathsOf,
+  type PlainLines,
   renderDuration,
   renderTable,
   rulesIn,
 } from '@mycelium/component/cli'
 import { describeRules, type PlacementRules } from '@mycelium/component/core'
 import type { DataClass } from '../core/placement.ts'
-import { type EngineName, execute, type VolumeView } from './commands.ts'
-import { countInSync } from './metrics.ts'
+import { type EngineName, execute, type VOLUME_COMMANDS, type VolumeView } from './commands.ts'
 import { parseSize, renderBehind, renderSize } from './sizes.ts'
 import type { VolumeChange } from './volumes.ts'
 
-/** The arguments and options of all `volume` subcommands. */
+/** The arguments and options of the `volume` subcommands that are not plain. */
 export interface VolumeArguments extends NodeOptions, Omit<VolumeChange, 'rules'>, PlacementRules {
   readonly name: string
   readonly folder: string | undefined
@@ -30,7 +30,6 @@ export interface VolumeArguments extends NodeOptions, Omit<VolumeChange, 'rules'
   readonly socket?: boolean
   readonly wait?: boolean
   readonly force?: boolean
-  readonly from?: string
 }
 
 /** What `volume mount` reports about how it prepared the file system. */
@@ -88,25 +87,6 @@ export const ACTIONS = {
       `Use it: mycelium volume mount ${name} DIRECTORY`,
     ])
   },
-  async list(typed, context) {
-    const { volumes } = await execute('volume.list', {}, at(typed, context))
-    const rows = volumes.map((view) => [
-      view.name,
-      renderSize(view.sizeBytes),
-      view.state,
-      view.engine ?? `${countInSync(view)}/${view.copiesWanted}`,
-      view.usedOn ?? '-',
-    ])
-    const lines =
-      rows.length === 0
-        ? ['There are no volumes. Make one: mycelium volume create NAME --size 10G']
-        : renderTable(['NAME', 'SIZE', 'STATE', 'REPLICAS', 'USED ON'], rows)
-    return say(context, 'list', { volumes }, lines)
-  },
-  async show(typed, context) {
-    const view = await execute('volume.show', { name: typed.name }, at(typed, context))
-    return say(context, 'show', view, linesOf(view))
-  },
   async change(typed, context) {
     const { name, copies, on, allow, engine } = typed
     const rules = rulesIn(typed)
@@ -132,38 +112,6 @@ export const ACTIONS = {
       'They hold for new replicas. To apply them now: mycelium rebalance',
     ]
     return say(context, 'change', view, [...(isChanged ? [follows] : []), ...(rules ? ruled : [])])
-  },
-  async resize(typed, context) {
-    const { name, size = '' } = typed
-    const view = await execute(
-      'volume.resize',
-      { name, sizeBytes: parseSize(size) },
-      at(typed, context),
-    )
-    const when =
-      view.belongsTo === undefined ? 'its next mount' : `the next start of ${view.belongsTo}`
-    return say(context, 'resize', view, [
-      `volume ${name} has ${renderSize(view.sizeBytes)}, to be used from ${when} on`,
-    ])
-  },
-  async scrub(typed, context) {
-    const result = await execute('volume.scrub', { name: typed.name }, at(typed, context))
-    say(context, 'scrub', result, [`volume ${typed.name} is scrubbed: ${findingsOf(result)}`])
-    return result.lostBytes > 0 ? EXIT_FAILED : EXIT_OK
-  },
-  async 'accept-loss'(typed, context) {
-    const { name, from } = typed
-    const result = await execute('volume.accept-loss', { name, from }, at(typed, context))
-    return say(context, 'accept-loss', { name, ...result }, [
-      `volume ${name} continues from the replica on ${result.node}`,
-      `It was ${renderBehind(result.lost)}, and those writes are lost.`,
-      'Check its file system before you rely on it.',
-    ])
-  },
-  async delete(typed, context) {
-    const { name } = typed
-    await execute('volume.delete', { name }, at(typed, context))
-    return say(context, 'delete', { name }, [`volume ${name} is deleted`])
   },
   async mount(typed, context) {
     const { name, folder, device, socket, wait = false } = typed
@@ -191,6 +139,15 @@ export const ACTIONS = {
     ])
   },
 } satisfies Record<string, Action<VolumeArguments>>
+
+type LinesOf<Name extends keyof typeof VOLUME_COMMANDS> = PlainLines<(typeof VOLUME_COMMANDS)[Name]>
+
+export const showLines: LinesOf<'volume.show'> = (view, typed) =>
+  linesOf(view).map((line) => typed(line))
+
+export const scrubLines: LinesOf<'volume.scrub'> = (result, _, { name }) => [
+  `volume ${name} is scrubbed: ${findingsOf(result)}`,
+]
 
 function findingsOf({
   repairedBytes,

@@ -2,30 +2,29 @@ import { EXIT_OK, nodeNameOrId } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
+  type AddPlainCommand,
   addRuleOptions,
   checkArgument,
   integer,
   internalOf,
+  plainCommands,
   serveUntilEnd,
 } from '@mycelium/component/cli'
 import { COPIES_MAX, VOLUME_BYTES_MAX } from '../constants.ts'
 import type { ACTIONS, VolumeArguments } from './cli-actions.ts'
-import { DATA_CLASSES, ENGINES } from './commands.ts'
+import { DATA_CLASSES, ENGINES, VOLUME_COMMANDS } from './commands.ts'
+import { countInSync } from './metrics.ts'
 import type { RelayInit } from './mount/kernel.ts'
+import { parseSize, renderBehind, renderSize } from './sizes.ts'
 
 type Command = Parameters<AddCommand>[0]
 
+const NAME = ['<name>', 'volume name'] as const
 const SIZE = 'volume size, such as 500M, 10G or 1.5T; only written data uses space'
 
 const DESCRIPTIONS: Readonly<Record<keyof typeof ACTIONS, string>> = {
   create: 'Create a volume with replicas on several nodes',
-  list: "List the network's volumes",
-  show: 'Show a volume and its replicas',
-  resize: 'Grow a volume',
   change: "Change a volume's engine, its replicas and which nodes may use it",
-  scrub: 'Read all replicas of a volume and repair damaged data',
-  'accept-loss': 'Continue from a stale replica after the last in-sync one is lost',
-  delete: 'Delete a volume and all its data',
   mount: 'Mount a volume, or expose it as a block device or an NBD socket',
   unmount: 'Unmount a volume so that another node can use it',
 }
@@ -38,7 +37,7 @@ export const addVolume: AddCommand = (program, act) => {
   const volume = program.command('volume').description('Manage replicated volumes')
   const add = (verb: keyof typeof ACTIONS): Command => {
     const command = addNodeOptions(volume.command(verb).description(DESCRIPTIONS[verb]))
-    return (verb === 'list' ? command : command.argument('<name>', 'volume name')).action(
+    return command.argument(...NAME).action(
       act(async (options: Omit<VolumeArguments, 'name'>, context) => {
         const [name = '', folder] = command.args
         const actions = await import('./cli-actions.ts')
@@ -64,19 +63,28 @@ export const addVolume: AddCommand = (program, act) => {
     )
     .option('--encrypt', 'encrypt the volume, so that replicas hold only ciphertext')
     .addOption(engine('where the data is stored (default: the setting volumeEngine)'))
-  add('list')
-  add('show')
-  add('resize').requiredOption('--size <size>', SIZE)
+  const addPlain = plainCommands(volume, act, VOLUME_COMMANDS)
+  addViews(addPlain)
+  addPlain('volume.resize', {
+    arguments: { name: NAME },
+    input: ({ name, size }: { name: string; size: string }) => ({
+      name,
+      sizeBytes: parseSize(size),
+    }),
+    sentence: ({ belongsTo, sizeBytes }, { name }) => {
+      const when = belongsTo === undefined ? 'its next mount' : `the next start of ${belongsTo}`
+      return `volume ${name} has ${renderSize(sizeBytes)}, to be used from ${when} on`
+    },
+  }).requiredOption('--size <size>', SIZE)
   addPlacementOptions(add('change')).addOption(
     engine('move the data to this engine; repeat it to resume'),
   )
-  add('scrub')
-  add('accept-loss').option(
-    '--from <node>',
-    'node whose replica to use (default: the most recent replica)',
-    (node) => checkArgument(node, nodeNameOrId),
-  )
-  add('delete')
+  addRepairs(addPlain)
+  addPlain('volume.delete', {
+    arguments: { name: NAME },
+    value: (_, input) => input,
+    sentence: (_, { name }) => `volume ${name} is deleted`,
+  })
   add('mount')
     .argument('[directory]', 'empty directory to mount on; a new volume is formatted first')
     .option('--device', 'expose the volume as a block device')
@@ -85,6 +93,48 @@ export const addVolume: AddCommand = (program, act) => {
   add('unmount').option('--force', 'unmount even while writes are blocked; pending writes are lost')
   addRelay(program, act)
   addRelayProgram(volume, act)
+}
+
+function addViews(add: AddPlainCommand<typeof VOLUME_COMMANDS>): void {
+  add('volume.list', {
+    table: {
+      head: ['NAME', 'SIZE', 'STATE', 'REPLICAS', 'USED ON'],
+      rows: ({ volumes }) =>
+        volumes.map((view) => [
+          view.name,
+          renderSize(view.sizeBytes),
+          view.state,
+          view.engine ?? `${countInSync(view)}/${view.copiesWanted}`,
+          view.usedOn ?? '-',
+        ]),
+      none: 'There are no volumes. Make one: mycelium volume create NAME --size 10G',
+    },
+  })
+  add('volume.show', {
+    arguments: { name: NAME },
+    loadLines: async () => (await import('./cli-actions.ts')).showLines,
+  })
+}
+
+function addRepairs(add: AddPlainCommand<typeof VOLUME_COMMANDS>): void {
+  add('volume.scrub', {
+    arguments: { name: NAME },
+    loadLines: async () => (await import('./cli-actions.ts')).scrubLines,
+    isFailure: ({ lostBytes }) => lostBytes > 0,
+  })
+  add('volume.accept-loss', {
+    arguments: { name: NAME },
+    value: (result, { name }) => ({ name, ...result }),
+    lines: ({ node, lost }, _, { name }) => [
+      `volume ${name} continues from the replica on ${node}`,
+      `It was ${renderBehind(lost)}, and those writes are lost.`,
+      'Check its file system before you rely on it.',
+    ],
+  }).option(
+    '--from <node>',
+    'node whose replica to use (default: the most recent replica)',
+    (node) => checkArgument(node, nodeNameOrId),
+  )
 }
 
 /** It is not below `internal`, since the installed program runs those commands itself. */
