@@ -1,10 +1,11 @@
-/** Implements the commands that cli.ts declares. */
+/** The actions and the output of `mycelium vpn`. */
 import { clientOf } from '@mycelium/component'
 import {
   asRaw,
   type CommandContext,
   type NodeOptions,
   pathsOf,
+  type PlainLines,
   renderDuration,
   renderTable,
   writeNewFile,
@@ -21,7 +22,6 @@ interface Options extends NodeOptions {
   readonly endpoint: string
   readonly subnet?: string
   readonly file?: string
-  readonly removeDevices?: boolean
 }
 
 /** Returns its result for programs, and its lines for people. */
@@ -39,17 +39,15 @@ function serverLines({ endpoint, address, holder, lack }: ServerView): string[] 
   ]
 }
 
-const list: Action = async (options, context) => {
-  const result = await run('vpn.list', {}, at(options, context))
-  if (!result.server)
-    return [result, [context.typed('The VPN is disabled. To enable it: mycelium vpn enable')]]
+export const listLines: PlainLines<(typeof VPN_COMMANDS)['vpn.list']> = (result, typed) => {
+  if (!result.server) return [typed('The VPN is disabled. To enable it: mycelium vpn enable')]
   const rows = result.devices.map(({ person, device, address, handshakeAtMs, endpoint = '-' }) => {
     const age = handshakeAtMs && renderDuration(Math.max(0, Date.now() - handshakeAtMs))
     return [person, device, address, age ? `${age} ago` : '-', endpoint]
   })
   const table = renderTable(['PERSON', 'DEVICE', 'ADDRESS', 'HANDSHAKE', 'FROM'], rows)
-  const none = context.typed('There is no device. To add one: mycelium vpn add PERSON DEVICE')
-  return [result, [...serverLines(result.server), '', ...(rows.length > 0 ? table : [none])]]
+  const none = typed('There is no device. To add one: mycelium vpn add PERSON DEVICE')
+  return [...serverLines(result.server), '', ...(rows.length > 0 ? table : [none])]
 }
 
 /** The private key never leaves this process, except in its output. */
@@ -70,21 +68,11 @@ const add: Action = async (options, context) => {
 }
 
 export const ACTIONS = {
-  list,
   add,
   enable: async (options, context) => {
     const { endpoint, subnet } = options
     context.hint('Waiting for a gateway, which may have to download WireGuard.')
     const server = await run('vpn.enable', { endpoint, subnet }, at(options, context))
     return [server, serverLines(server)]
-  },
-  disable: async (options, context) => [
-    await run('vpn.disable', { removeDevices: options.removeDevices }, at(options, context)),
-    ['The VPN is disabled. Remove the port forwarding from your router.'],
-  ],
-  remove: async (options, context) => {
-    const { person, device } = options
-    const result = await run('vpn.remove', { person, device }, at(options, context))
-    return [result, [`The device ${device} of ${person} is removed.`]]
   },
 } satisfies Record<string, Action>

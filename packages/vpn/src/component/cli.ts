@@ -1,15 +1,18 @@
 import { EXIT_OK } from '@mycelium/component'
-import { type AddCommand, addDefaultCommand, addNodeOptions } from '@mycelium/component/cli'
+import { type AddCommand, addNodeOptions, plainCommands } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { SUBNET_DEFAULT } from '../constants.ts'
 import type { ACTIONS } from './cli-actions.ts'
 import { VPN_COMMANDS } from './commands.ts'
 
+const PERSON = ['<person>', 'name of the person'] as const
+const DEVICE = ['<device>', 'name of the device'] as const
+
 /** Adds `mycelium vpn`. */
 export const addVpn: AddCommand = (program, act) => {
   const group = program.command('vpn').description('Reach projects from outside with WireGuard')
   const add = (verb: keyof typeof ACTIONS): Command => {
-    const command = verb === 'list' ? addDefaultCommand(group, verb) : group.command(verb)
+    const command = group.command(verb)
     return addNodeOptions(command.description(VPN_COMMANDS[`vpn.${verb}`].summary)).action(
       act(async (options: object, context) => {
         const { ACTIONS } = await import('./cli-actions.ts')
@@ -21,13 +24,23 @@ export const addVpn: AddCommand = (program, act) => {
       }),
     )
   }
-  const ofDevice = (command: Command): Command =>
-    command.argument('<person>', 'name of the person').argument('<device>', 'name of the device')
-  add('list')
+  const addPlain = plainCommands(group, act, VPN_COMMANDS)
+  addPlain('vpn.list', {
+    isDefault: true,
+    loadLines: async () => (await import('./cli-actions.ts')).listLines,
+  })
   add('enable')
     .requiredOption('--endpoint <host[:port]>', 'public name or address of your router')
     .option('--subnet <cidr>', `private /24 for the devices (default: ${SUBNET_DEFAULT})`)
-  add('disable').option('--remove-devices', 'also if there are devices, which must be added again')
-  ofDevice(add('add')).option('--file <path>', 'write a new file instead of showing a QR code')
-  ofDevice(add('remove'))
+  addPlain('vpn.disable', {
+    sentence: () => 'The VPN is disabled. Remove the port forwarding from your router.',
+  }).option('--remove-devices', 'also if there are devices, which must be added again')
+  add('add')
+    .argument(...PERSON)
+    .argument(...DEVICE)
+    .option('--file <path>', 'write a new file instead of showing a QR code')
+  addPlain('vpn.remove', {
+    arguments: { person: PERSON, device: DEVICE },
+    sentence: (_, { person, device }) => `The device ${device} of ${person} is removed.`,
+  })
 }
