@@ -1,18 +1,15 @@
-/** Implements the commands that cli.ts declares. */
+/** Implements the commands of cli.ts that are not plain. */
 import { once } from 'node:events'
-import { clientOf, EXIT_FAILED, EXIT_OK } from '@mycelium/component'
+import { EXIT_FAILED, EXIT_OK } from '@mycelium/component'
 import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import { type Caller, converse } from '@mycelium/component/conversation'
 import { STDOUT } from '../constants.ts'
-import { renderList, renderPlace } from './cli-render.ts'
-import { PROCESS_COMMANDS, type ProcessView } from './commands.ts'
+import { renderPlace } from './cli-render.ts'
+import type { ProcessView } from './commands.ts'
 
 interface Options extends NodeOptions {
   readonly follow?: boolean
   readonly close?: boolean
-  readonly from: string
-  readonly to?: string
-  readonly cpuSeconds: number
 }
 
 type Action = (
@@ -21,28 +18,11 @@ type Action = (
   context: CommandContext,
 ) => Promise<number>
 
-const execute = clientOf(PROCESS_COMMANDS)
-const at = (options: Options, { signal }: CommandContext) => ({ paths: pathsOf(options), signal })
-
-function done(
-  context: CommandContext,
-  verb: string,
-  value: object,
-  lines: readonly string[],
-): number {
-  context.result(`mycelium.process.${verb}/1`, value, () => lines)
-  return EXIT_OK
-}
-
 export const ACTIONS = {
-  list: async (_, options, context) => {
-    const result = await execute('process.list', {}, at(options, context))
-    return done(context, 'list', result, renderList(result.processes))
-  },
   run: async ([file, ...args], options, context) => {
     const { runProcess } = await import('./cli-run.ts')
     const view = await runProcess({ ...options, file, args }, context)
-    done(context, 'run', view, [renderPlace(view)])
+    context.result('mycelium.process.run/1', view, () => [renderPlace(view)])
     return view.exit?.code ? EXIT_FAILED : EXIT_OK
   },
   attach: async ([name], options, context) => {
@@ -70,28 +50,6 @@ export const ACTIONS = {
       context,
     )
     return EXIT_OK
-  },
-  pipe: async ([name, to = ''], options, context) => {
-    await execute('process.pipe', { name, to, closes: options.close }, at(options, context))
-    return done(context, 'pipe', { name, to }, [`The output of ${name} goes to ${to}.`])
-  },
-  move: async ([name], options, context) => {
-    const { from, to } = options
-    const view = await execute('process.move', { name, from, to }, at(options, context))
-    return done(context, 'move', view, [renderPlace(view)])
-  },
-  change: async ([name], options, context) => {
-    const input = { name, cpuSeconds: options.cpuSeconds }
-    await execute('process.change', input, at(options, context))
-    return done(context, 'change', input, [
-      `${name} may compute for ${input.cpuSeconds} s at a time.`,
-    ])
-  },
-  kill: async ([name], options, context) => {
-    await execute('process.kill', { name }, at(options, context))
-    return done(context, 'kill', { name }, [
-      `${name} was killed, and its memory and files are deleted.`,
-    ])
   },
 } satisfies Record<string, Action>
 

@@ -22,7 +22,7 @@ export function renderPlace({ name, replicas, listen, state, message }: ProcessV
   return `${name} runs on ${where}${address}. ${health}.`
 }
 
-export function renderList(views: readonly ProcessView[]): readonly string[] {
+export function renderList({ processes: views }: { processes: ProcessView[] }): readonly string[] {
   if (views.length === 0) return ['There is no process.']
   const rows = views.map((view) => [
     view.name,

@@ -1,9 +1,10 @@
 import {
   type AddCommand,
-  addDefaultCommand,
   addNodeOptions,
+  type AddPlainCommand,
   integer,
   mebibytes,
+  plainCommands,
   printVerbatim,
   repeated,
 } from '@mycelium/component/cli'
@@ -13,10 +14,13 @@ import type { ACTIONS } from './cli-actions.ts'
 import { PROCESS_COMMANDS } from './commands.ts'
 
 const MEMORY_MIB_MAX = MEMORY_BYTES_MAX / 2 ** 20
+const NAME = ['<name>', 'name of the process'] as const
 const MODULE_HELP = 'a .wasm file for WASI preview 1'
 const CPU_FLAGS = '--cpu-seconds <seconds>'
 const CPU_HELP = 'CPU time that it may use without waiting for input'
 const CLOSE_HELP = "end the reader's input when the output ends"
+
+const seconds = integer(1, COMPUTE_MS_MAX / 1_000)
 
 /** Adds `mycelium process`. */
 export const addProcess: AddCommand = (program, act) => {
@@ -24,7 +28,7 @@ export const addProcess: AddCommand = (program, act) => {
     .command('process')
     .description('Run WASI programs on three nodes in lock-step')
   const add = (verb: keyof typeof ACTIONS): Command => {
-    const command = verb === 'list' ? addDefaultCommand(group, verb) : group.command(verb)
+    const command = group.command(verb)
     return addNodeOptions(command.description(PROCESS_COMMANDS[`process.${verb}`].summary)).action(
       act(async (options: object, context) => {
         const { ACTIONS } = await import('./cli-actions.ts')
@@ -33,10 +37,11 @@ export const addProcess: AddCommand = (program, act) => {
       }),
     )
   }
-  const named = (verb: keyof typeof ACTIONS): Command =>
-    add(verb).argument('<name>', 'name of the process')
-  const seconds = integer(1, COMPUTE_MS_MAX / 1_000)
-  add('list')
+  const addPlain = plainCommands(group, act, PROCESS_COMMANDS)
+  addPlain('process.list', {
+    isDefault: true,
+    loadLines: async () => (await import('./cli-render.ts')).renderList,
+  })
   add('run')
     .argument('<module>', MODULE_HELP)
     .argument('[args...]', "the program's arguments; put -- before them")
@@ -65,14 +70,43 @@ export const addProcess: AddCommand = (program, act) => {
         return await prepareFile({ file, target }, context)
       })(...rest),
     )
-  printVerbatim(named('attach'))
+  printVerbatim(add('attach').argument(...NAME))
     .option('-f, --follow', 'stay attached after the end of the input')
     .option('--close', "pass the end of the input on, and wait for the process's exit")
-  printVerbatim(named('logs')).option('-f, --follow', 'go on until the process exits')
-  named('pipe').argument('<reader>', 'the process that reads').option('--close', CLOSE_HELP)
-  named('move')
+  printVerbatim(add('logs').argument(...NAME)).option(
+    '-f, --follow',
+    'go on until the process exits',
+  )
+  addChanges(addPlain)
+}
+
+function addChanges(add: AddPlainCommand<typeof PROCESS_COMMANDS>): void {
+  add('process.pipe', {
+    arguments: { name: NAME, to: ['<reader>', 'the process that reads'] },
+    input: ({ close, ...ends }: { name: string; to: string; close?: true }) => ({
+      ...ends,
+      closes: close,
+    }),
+    value: (_, { name, to }) => ({ name, to }),
+    sentence: (_, { name, to }) => `The output of ${name} goes to ${to}.`,
+  }).option('--close', CLOSE_HELP)
+  add('process.move', {
+    arguments: { name: NAME },
+    loadLines: async () => {
+      const { renderPlace } = await import('./cli-render.ts')
+      return (view) => [renderPlace(view)]
+    },
+  })
     .requiredOption('--from <node>', 'the node that gives its replica up')
     .option('--to <node>', 'the node that gets it (default: the one with the fewest)')
-  named('change').requiredOption(CPU_FLAGS, CPU_HELP, seconds)
-  named('kill')
+  add('process.change', {
+    arguments: { name: NAME },
+    value: (_, input) => input,
+    sentence: (_, { name, cpuSeconds }) => `${name} may compute for ${cpuSeconds} s at a time.`,
+  }).requiredOption(CPU_FLAGS, CPU_HELP, seconds)
+  add('process.kill', {
+    arguments: { name: NAME },
+    value: (_, input) => input,
+    sentence: (_, { name }) => `${name} was killed, and its memory and files are deleted.`,
+  })
 }
