@@ -1,11 +1,5 @@
-import { clientOf, EXIT_OK, type SetupOffer } from '@mycelium/component'
-import {
-  type AddCommand,
-  addDefaultCommand,
-  addNodeOptions,
-  type NodeOptions,
-  pathsOf,
-} from '@mycelium/component/cli'
+import { clientOf, type SetupOffer } from '@mycelium/component'
+import { type AddCommand, plainCommands } from '@mycelium/component/cli'
 import { PAGE_COMMANDS } from './commands.ts'
 
 const call = clientOf(PAGE_COMMANDS)
@@ -13,22 +7,17 @@ const call = clientOf(PAGE_COMMANDS)
 /** Adds `mycelium page`. */
 export const addPage: AddCommand = (program, act) => {
   const group = program.command('page').description('Show or manage the web page')
+  const add = plainCommands(group, act, PAGE_COMMANDS)
   for (const verb of ['show', 'on', 'invite', 'off'] as const) {
-    const name = `page.${verb}` as const
-    const command = verb === 'show' ? addDefaultCommand(group, verb) : group.command(verb)
-    if (verb === 'invite') command.argument('<name>', 'name of the person')
-    addNodeOptions(command.description(PAGE_COMMANDS[name].summary)).action(
-      act(async (options: NodeOptions, context) => {
+    add(`page.${verb}`, {
+      isDefault: verb === 'show',
+      arguments: verb === 'invite' ? { name: ['<name>', 'name of the person'] } : {},
+      schema: 'mycelium.page/1',
+      loadLines: async () => {
         const { pageLines } = await import('./describe.ts')
-        const [person] = command.args
-        const init = { paths: pathsOf(options), signal: context.signal }
-        const view = await call(name, person === undefined ? {} : { name: person }, init)
-        context.result('mycelium.page/1', view, () =>
-          pageLines(view).map((one) => context.typed(one)),
-        )
-        return EXIT_OK
-      }),
-    )
+        return (view, typed) => pageLines(view).map((line) => typed(line))
+      },
+    })
   }
 }
 
