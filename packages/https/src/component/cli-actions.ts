@@ -1,4 +1,4 @@
-import { clientOf, EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
+import { clientOf, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
 import {
   type CommandContext,
   type NodeOptions,
@@ -10,7 +10,6 @@ import { decodeText } from '@mycelium/component/core'
 import { parseCredentials } from '../core/credentials.ts'
 import {
   type CertificateViews,
-  type Commands,
   type DomainView,
   FILE_BYTES_MAX,
   HTTPS_COMMANDS,
@@ -36,9 +35,7 @@ const initOf = (options: Options, { signal }: CommandContext) => ({
 const read = async (file: string, what: string): Promise<string> =>
   decodeText(await readBounded({ file, what, bytesMax: FILE_BYTES_MAX }))
 
-export const ACTIONS: Readonly<Record<keyof Commands | 'ca', Action>> = {
-  'domain.show': async (_, options, context) =>
-    showDomain(await ask('domain.show', {}, initOf(options, context)), context),
+export const ACTIONS: Readonly<Record<'domain.set' | 'ca', Action>> = {
   'domain.set': async (domain, options, context) => {
     const { dns: provider = '', envFile = '', acmeServer: server, acmeCa, dnsWait } = options
     const credentials = parseCredentials(await read(envFile, 'the credentials'))
@@ -46,25 +43,9 @@ export const ACTIONS: Readonly<Record<keyof Commands | 'ca', Action>> = {
       throw new UsageError(`${envFile}:${credentials}: must be NAME=VALUE, such as CF_Token=...`)
     const serverCa = acmeCa === undefined ? undefined : await read(acmeCa, 'the certificate')
     const input = { domain, provider, credentials, server, serverCa, dnsWaitSeconds: dnsWait }
-    return showDomain(await ask('domain.set', input, initOf(options, context)), context)
-  },
-  'domain.remove': async (_, options, context) => {
-    const result = await ask('domain.remove', {}, initOf(options, context))
-    const users = result.stillUsedBy.join(', ')
-    context.result('mycelium.domain.remove/1', result, () => [
-      'The network has no domain.',
-      ...(users ? [`Deploy these again before their certificates expire: ${users}`] : []),
-    ])
+    const view = await ask('domain.set', input, initOf(options, context))
+    context.result('mycelium.domain/1', view, () => domainLines(view, context.typed))
     return EXIT_OK
-  },
-  'https.list': async (_, options, context) => {
-    showCertificates((await ask('https.list', {}, initOf(options, context))).certificates, context)
-    return EXIT_OK
-  },
-  'https.renew': async (name, options, context) => {
-    const { certificates } = await ask('https.renew', { name }, initOf(options, context))
-    showCertificates(certificates, context)
-    return certificates.some(({ problem }) => problem) ? EXIT_FAILED : EXIT_OK
   },
   ca: async (_, options, context) => {
     const { authority } = await ask('https.list', {}, initOf(options, context))
@@ -77,7 +58,7 @@ export const ACTIONS: Readonly<Record<keyof Commands | 'ca', Action>> = {
   },
 }
 
-function showDomain(view: DomainView, context: CommandContext): number {
+export function domainLines(view: DomainView, typed: CommandContext['typed']): string[] {
   const { domain, provider, server, address } = view
   const lines = domain
     ? [
@@ -88,11 +69,13 @@ function showDomain(view: DomainView, context: CommandContext): number {
         TO_DEPLOY,
       ]
     : ['There is no domain. To set one: mycelium domain set example.org --dns cf --env-file FILE']
-  context.result('mycelium.domain/1', view, () => lines.map((line) => context.typed(line)))
-  return EXIT_OK
+  return lines.map((line) => typed(line))
 }
 
-function showCertificates(certificates: CertificateViews, context: CommandContext): void {
+export function certificateLines(
+  { certificates }: { readonly certificates: CertificateViews },
+  typed: CommandContext['typed'],
+): string[] {
   const rows = certificates.map(({ project, names, server, validUntil }) => [
     project,
     validUntil === undefined ? 'none' : new Date(validUntil).toISOString().slice(0, 10),
@@ -102,9 +85,6 @@ function showCertificates(certificates: CertificateViews, context: CommandContex
   const problems = certificates.flatMap(({ names, problem }) =>
     problem ? `${names[0]}: ${problem}` : [],
   )
-  context.result('mycelium.https.list/1', { certificates }, () =>
-    rows.length === 0
-      ? [context.typed(`There are no certificates. ${TO_DEPLOY}`)]
-      : [...renderTable(['PROJECT', 'EXPIRES', 'ISSUER', 'NAMES'], rows), ...problems],
-  )
+  if (rows.length === 0) return [typed(`There are no certificates. ${TO_DEPLOY}`)]
+  return [...renderTable(['PROJECT', 'EXPIRES', 'ISSUER', 'NAMES'], rows), ...problems]
 }

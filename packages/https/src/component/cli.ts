@@ -1,9 +1,4 @@
-import {
-  type AddCommand,
-  addDefaultCommand,
-  addNodeOptions,
-  integer,
-} from '@mycelium/component/cli'
+import { type AddCommand, addNodeOptions, integer, plainCommands } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import type { ACTIONS, Options } from './cli-actions.ts'
 import { DNS_WAIT_SECONDS_MAX, HTTPS_COMMANDS } from './commands.ts'
@@ -19,7 +14,12 @@ export const addHttps: AddCommand = (program, act) => {
     )
   }
   const domain = program.command('domain').description('Give projects HTTPS names in your domain')
-  define('domain.show', addDefaultCommand(domain, 'show'))
+  const addToDomain = plainCommands(domain, act, HTTPS_COMMANDS)
+  addToDomain('domain.show', {
+    isDefault: true,
+    schema: 'mycelium.domain/1',
+    loadLines: async () => (await import('./cli-actions.ts')).domainLines,
+  })
   const setting = domain
     .command('set')
     .argument('<domain>', 'a domain that you own, such as example.org or home.example.org')
@@ -33,9 +33,23 @@ export const addHttps: AddCommand = (program, act) => {
       integer(1, DNS_WAIT_SECONDS_MAX),
     )
   define('domain.set', setting)
-  define('domain.remove', domain.command('remove').alias('rm'))
+  addToDomain('domain.remove', {
+    alias: 'rm',
+    sentence: () => 'The network has no domain.',
+    lines: ({ stillUsedBy: users }) =>
+      users.length > 0
+        ? [`Deploy these again before their certificates expire: ${users.join(', ')}`]
+        : [],
+  })
   const https = program.command('https').description('List and renew the certificates of projects')
-  define('https.list', addDefaultCommand(https, 'list'))
-  define('https.renew', https.command('renew').argument('<project>', 'project name'))
+  const add = plainCommands(https, act, HTTPS_COMMANDS)
+  const loadLines = async () => (await import('./cli-actions.ts')).certificateLines
+  add('https.list', { isDefault: true, value: ({ certificates }) => ({ certificates }), loadLines })
+  add('https.renew', {
+    arguments: { name: ['<project>', 'project name'] },
+    schema: 'mycelium.https.list/1',
+    loadLines,
+    isFailure: ({ certificates }) => certificates.some(({ problem }) => problem),
+  })
   define('ca', https.command('ca').description("Print the certificate of the network's CA"))
 }
