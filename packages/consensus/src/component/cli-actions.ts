@@ -173,27 +173,6 @@ export const showTrust: Action = async (options, context, { args }) => {
   return EXIT_OK
 }
 
-export const listEvidence: Action = async (options, context) => {
-  const result = await execute('evidence.list', {}, initOf(options, context))
-  const rows = result.evidence.map(({ id, height, type, against }) => [
-    shortOf(id),
-    String(height),
-    type,
-    against.join(', '),
-  ])
-  context.result('mycelium.evidence.list/1', result, () =>
-    rows.length === 0
-      ? ['there is no evidence against any node']
-      : [
-          ...renderTable(['ID', 'HEIGHT', 'TYPE', 'AGAINST'], rows),
-          '',
-          context.typed('show it to others: mycelium evidence export ID FILE'),
-          context.typed('exclude a node: mycelium propose exclude NODE'),
-        ],
-  )
-  return EXIT_OK
-}
-
 export const exportEvidence: Action = async (options, context, { args: [id = '', file = '-'] }) => {
   const { log, text } = await execute('evidence.export', { id }, initOf(options, context))
   const schema = 'mycelium.evidence.export/1'

@@ -6,14 +6,19 @@ import {
   addNodeOptions,
   type CommandContext,
   integer,
+  plainCommands,
   printVerbatim,
   yesOption,
 } from '@mycelium/component/cli'
 import type * as actions from './cli-actions.ts'
-import { MEMBERSHIP, POLICY_NAMES, ROTATED, UPGRADES } from './terms.ts'
+import { CONSENSUS_COMMANDS } from './commands.ts'
+import { MEMBERSHIP, POLICY_NAMES, ROTATED, shortOf, UPGRADES } from './terms.ts'
 
 type Command = Parameters<AddCommand>[0]
 type Run = (options: never, context: CommandContext, command: Command) => Promise<number>
+
+const SHOW = 'show it to others: mycelium evidence export ID FILE'
+const EXCLUDE = 'exclude a node: mycelium propose exclude NODE'
 
 /** Adds `propose`, `approve`, `reject`, `decisions`, `trust` and `evidence`. */
 export const addConsensus: AddCommand = (program, act) => {
@@ -51,16 +56,33 @@ export const addConsensus: AddCommand = (program, act) => {
       .description("Show a node's trust history, with certificates")
       .argument('<node>', 'node name or ID, as shown by mycelium nodes'),
   )
+  addEvidence(program, act)
+}
+
+function addEvidence(program: Command, act: Act): void {
   const evidence = program
     .command('evidence')
     .description('List, export and check evidence of Byzantine faults')
-  onNode(
-    'listEvidence',
-    addDefaultCommand(evidence, 'list').description('List the evidence in the decision log'),
-  )
-  onNode(
+  const add = plainCommands(evidence, act, CONSENSUS_COMMANDS)
+  add('evidence.list', {
+    isDefault: true,
+    table: {
+      head: ['ID', 'HEIGHT', 'TYPE', 'AGAINST'],
+      rows: (result) =>
+        result.evidence.map((one) => [
+          shortOf(one.id),
+          `${one.height}`,
+          one.type,
+          one.against.join(', '),
+        ]),
+      none: 'there is no evidence against any node',
+    },
+    lines: (result, typed) => (result.evidence.length > 0 ? ['', typed(SHOW), typed(EXCLUDE)] : []),
+  })
+  bind(
+    act,
     'exportEvidence',
-    printVerbatim(evidence.command('export'))
+    addNodeOptions(printVerbatim(evidence.command('export')))
       .description('Export evidence as text that anyone can verify')
       .argument('<id>', 'evidence ID, as shown by mycelium evidence list')
       .argument('[file]', 'new file to write; omit it or give - for standard output'),
