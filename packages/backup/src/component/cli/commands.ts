@@ -5,6 +5,7 @@ import {
   addNodeOptions,
   integer,
   internalOf,
+  plainCommands,
   serveUntilEnd,
   yesOption,
 } from '@mycelium/component/cli'
@@ -32,7 +33,7 @@ export function addBackupCommands(program: Command, act: Act, joinBridge?: Bridg
         return await ACTIONS[action](command.args, options, context, joinBridge)
       }),
     )
-  addSnapshots(program, define)
+  addSnapshots(program, act, define)
   addBackup(program, define)
   addRestore(program, define)
   addWorker(program, act)
@@ -40,7 +41,7 @@ export function addBackupCommands(program: Command, act: Act, joinBridge?: Bridg
 
 const summaryOf = (name: keyof typeof BACKUP_COMMANDS): string => BACKUP_COMMANDS[name].summary
 
-function addSnapshots(program: Command, define: Define): void {
+function addSnapshots(program: Command, act: Act, define: Define): void {
   const snapshot = program.command('snapshot').description('Take, list and remove snapshots')
   define(snapshot.command('take', { isDefault: true }), 'take', summaryOf('snapshot.take'))
     .argument('[name]', 'project, VM or volume; without one, all snapshots are listed')
@@ -49,9 +50,13 @@ function addSnapshots(program: Command, define: Define): void {
     '[name]',
     NAME[1],
   )
-  define(snapshot.command('remove').alias('rm'), 'removeSnapshot', summaryOf('snapshot.remove'))
-    .argument(...NAME)
-    .argument('<snapshot>', 'name of the snapshot')
+  const add = plainCommands(snapshot, act, BACKUP_COMMANDS)
+  add('snapshot.remove', {
+    alias: 'rm',
+    arguments: { name: NAME, snapshot: ['<snapshot>', 'name of the snapshot'] },
+    value: (_, input) => input,
+    sentence: (_, input) => `The snapshot ${input.snapshot} of ${input.name} is removed.`,
+  })
   define(program.command('clone'), 'clone', summaryOf('snapshot.clone'))
     .argument(...NAME)
     .argument('<new-name>', 'name of the copy')

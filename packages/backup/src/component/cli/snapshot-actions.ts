@@ -37,14 +37,6 @@ const take: Action = async ([name, snapshot], options, context) => {
   return EXIT_OK
 }
 
-const removeSnapshot: Action = async ([name = '', snapshot = ''], options, context) => {
-  await call('snapshot.remove', { name, snapshot }, options, context)
-  context.result('mycelium.snapshot.remove/1', { name, snapshot }, () => [
-    `The snapshot ${snapshot} of ${name} is removed.`,
-  ])
-  return EXIT_OK
-}
-
 const clone: Action = async ([name = '', as = ''], options, context) => {
   const result = await call(
     'snapshot.clone',
@@ -113,4 +105,4 @@ export function createdLines(
   )
 }
 
-export const SNAPSHOT_ACTIONS = { take, snapshots, removeSnapshot, clone, rollback } as const
+export const SNAPSHOT_ACTIONS = { take, snapshots, clone, rollback } as const
