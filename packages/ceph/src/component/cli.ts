@@ -1,6 +1,11 @@
 import { nodeNameOrId } from '@mycelium/component'
-import { type AddCommand, addNodeOptions, checkArgument } from '@mycelium/component/cli'
-import type { ACTIONS, CephOptions } from './cli-actions.ts'
+import {
+  type AddCommand,
+  addNodeOptions,
+  checkArgument,
+  plainCommands,
+} from '@mycelium/component/cli'
+import type { CephOptions } from './cli-actions.ts'
 import { CEPH_COMMANDS } from './commands.ts'
 
 const listOf = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean)
@@ -11,13 +16,7 @@ const monitorsOf = (text: string): string[] =>
 /** Adds `mycelium ceph`. */
 export const addCeph: AddCommand = (program, act) => {
   const ceph = program.command('ceph').description('Store volumes in an existing Ceph cluster')
-  const add = (verb: keyof typeof ACTIONS) =>
-    addNodeOptions(ceph.command(verb).description(CEPH_COMMANDS[`ceph.${verb}`].summary)).action(
-      act(async (options: CephOptions, context) =>
-        (await import('./cli-actions.ts')).ACTIONS[verb](options, context),
-      ),
-    )
-  add('add')
+  addNodeOptions(ceph.command('add').description(CEPH_COMMANDS['ceph.add'].summary))
     .requiredOption(
       '--monitors <hosts>',
       'comma-separated monitors, as HOST or HOST:PORT',
@@ -31,6 +30,17 @@ export const addCeph: AddCommand = (program, act) => {
       'comma-separated list of all nodes that get the key besides full nodes',
       (text) => listOf(text).map((node) => checkArgument(node, nodeNameOrId)),
     )
-  add('show')
-  add('remove').option('--force', 'remove it although it has volumes, whose images stay in Ceph')
+    .action(
+      act(async (options: CephOptions, context) =>
+        (await import('./cli-actions.ts')).addCluster(options, context),
+      ),
+    )
+  const add = plainCommands(ceph, act, CEPH_COMMANDS)
+  add('ceph.show', { loadLines: async () => (await import('./cli-actions.ts')).clusterLines })
+  add('ceph.remove', {
+    lines: () => [
+      'Ceph is removed from this network. Its key stays valid until you run ceph auth rm.',
+      'Its images stay in the pool. If the setting volumeEngine is ceph, unset it.',
+    ],
+  }).option('--force', 'remove it although it has volumes, whose images stay in Ceph')
 }
