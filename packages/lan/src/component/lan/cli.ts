@@ -1,28 +1,21 @@
-import {
-  clientOf,
-  EXIT_CONFLICT,
-  EXIT_OK,
-  type OptionsOf,
-  type ResultOf,
-} from '@mycelium/component'
+import { clientOf, EXIT_CONFLICT, EXIT_OK, type ResultOf } from '@mycelium/component'
 import {
   type AddCommand,
-  addDefaultCommand,
   addNodeOptions,
   type CommandContext,
   confirm,
   type NodeOptions,
   pathsOf,
+  plainCommands,
+  repeated,
   yesOption,
 } from '@mycelium/component/cli'
-import type { Command } from 'commander'
+import { Option } from 'commander'
 import { LAN_COMMANDS, type Published } from './commands.ts'
 
-type Commands = Omit<typeof LAN_COMMANDS, 'house.route' | 'house.reserve-shared'>
+type Commands = typeof LAN_COMMANDS
 
 interface Options extends NodeOptions {
-  readonly publish?: string[]
-  readonly shared?: boolean
   readonly yes?: boolean
 }
 
@@ -38,14 +31,8 @@ const PUBLIC_RANGE = [
   "gateways' firewalls. Each has its own MAC address, for which a hoster may block the server.",
   'To publish ports on a rented server, run: mycelium lan range own',
 ]
+const VM = ['<vm>', 'VM name'] as const
 const PUBLISH = 'Give a VM one of them: mycelium lan publish VM -p 80:80'
-
-const DESCRIPTIONS: Readonly<Record<keyof Commands, string>> = {
-  'house.list': 'List the LAN address range and the published VMs',
-  'house.range': 'Reserve a range of LAN addresses for VMs, or use DHCP',
-  'house.publish': 'Publish exactly these ports of a VM on the LAN',
-  'house.unpublish': "Close a VM's published ports and release its virtual IP",
-}
 
 /** Adds `mycelium lan`, which was released as `house`. */
 export const addLan: AddCommand = (program, act) => {
@@ -53,69 +40,61 @@ export const addLan: AddCommand = (program, act) => {
     .command('lan')
     .alias('house')
     .description('Publish VMs on the LAN under virtual IP addresses')
-  const add = <Name extends keyof Commands>(
-    name: Name,
-    command: Command,
-    inputOf: (argument: string, options: Options) => OptionsOf<Commands[Name]>,
-    lines: (result: ResultOf<Commands[Name]>) => readonly string[],
-  ): void => {
-    addNodeOptions(command.description(DESCRIPTIONS[name])).action(
-      act(async (options: Options, context) => {
-        const [argument = ''] = command.args
-        if (name === 'house.range' && !(await mayUse(argument, options, context)))
-          return EXIT_CONFLICT
-        const input = inputOf(argument, options)
-        const init = { paths: pathsOf(options), signal: context.signal }
-        const result = await clientOf(LAN_COMMANDS)(name, input, init)
-        context.result(`mycelium.${name}/1`, result, () =>
-          lines(result).map((line) => context.typed(line)),
-        )
-        return EXIT_OK
-      }),
-    )
-  }
-  add(
-    'house.list',
-    addDefaultCommand(lan, 'list'),
-    () => ({}),
-    ({ range, vms, network, shared, routes, vpnAddress, vpnNote }) => [
-      ...(range === undefined ? FIRST_STEP : [rangeLine(range)]),
-      ...(range !== undefined && vms.length === 0 && !shared ? [PUBLISH] : vms.flatMap(linesOf)),
-      ...sharedLines({ shared, routes }),
-      ...(network ? networkLines(network) : []),
-      ...(vpnAddress ? [`The VPN has ${vpnAddress}`] : []),
-      ...(vpnNote ? [`  ${vpnNote}`] : []),
+  const add = plainCommands(lan, act, LAN_COMMANDS)
+  add('house.list', {
+    isDefault: true,
+    lines: ({ range, vms, network, shared, routes, vpnAddress, vpnNote }, typed) =>
+      [
+        ...(range === undefined ? FIRST_STEP : [rangeLine(range)]),
+        ...(range !== undefined && vms.length === 0 && !shared ? [PUBLISH] : vms.flatMap(linesOf)),
+        ...sharedLines({ shared, routes }),
+        ...(network ? networkLines(network) : []),
+        ...(vpnAddress ? [`The VPN has ${vpnAddress}`] : []),
+        ...(vpnNote ? [`  ${vpnNote}`] : []),
+      ].map((line) => typed(line)),
+  })
+  addRange(lan, act)
+  add('house.publish', {
+    arguments: { vm: VM },
+    options: [
+      new Option(
+        '-p, --publish <ports>',
+        'ports as in Docker (repeatable): 80, 8080:80, 53:53/udp, 127.0.0.1:5432:5432',
+      )
+        .argParser(repeated)
+        .makeOptionMandatory(),
+      ['--shared', 'use the virtual IP that VMs share instead of a dedicated one'],
     ],
-  )
-  add(
-    'house.range',
-    lan
-      .command('range')
-      .argument('<addresses>', 'address range, such as 192.168.1.240-249, or dhcp, own or none')
-      .addOption(yesOption('use a range of public addresses without asking')),
-    (range) => ({ range }),
-    rangeLines,
-  )
-  const publish = lan
-    .command('publish')
-    .argument('<vm>', 'VM name')
-    .requiredOption(
-      '-p, --publish <ports>',
-      'ports as in Docker (repeatable): 80, 8080:80, 53:53/udp, 127.0.0.1:5432:5432',
-      (text: string, before: string[] = []) => [...before, text],
-    )
-    .option('--shared', 'use the virtual IP that VMs share instead of a dedicated one')
-  add(
-    'house.publish',
-    publish,
-    (vm, { publish: ports = [], shared: isShared }) => ({ vm, ports, isShared }),
-    linesOf,
-  )
-  add(
-    'house.unpublish',
-    lan.command('unpublish').argument('<vm>', 'VM name'),
-    (vm) => ({ vm }),
-    ({ vm }) => [`${vm} has no published ports any more.`],
+    input: ({ vm, publish, shared }: { vm: string; publish: string[]; shared?: true }) => ({
+      vm,
+      ports: publish,
+      isShared: shared,
+    }),
+    lines: (published, typed) => linesOf(published).map((line) => typed(line)),
+  })
+  add('house.unpublish', {
+    arguments: { vm: VM },
+    sentence: ({ vm }) => `${vm} has no published ports any more.`,
+  })
+}
+
+const addRange: AddCommand = (lan, act) => {
+  const command = lan
+    .command('range')
+    .description('Reserve a range of LAN addresses for VMs, or use DHCP')
+    .argument('<addresses>', 'address range, such as 192.168.1.240-249, or dhcp, own or none')
+    .addOption(yesOption('use a range of public addresses without asking'))
+  addNodeOptions(command).action(
+    act(async (options: Options, context) => {
+      const [range = ''] = command.args
+      if (!(await mayUse(range, options, context))) return EXIT_CONFLICT
+      const init = { paths: pathsOf(options), signal: context.signal }
+      const result = await clientOf(LAN_COMMANDS)('house.range', { range }, init)
+      context.result('mycelium.house.range/1', result, () =>
+        rangeLines(result).map((line) => context.typed(line)),
+      )
+      return EXIT_OK
+    }),
   )
 }
 
