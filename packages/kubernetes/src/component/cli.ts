@@ -1,23 +1,17 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import {
-  clientOf,
-  EXIT_OK,
-  KUBERNETES_DROP_IN_PATH,
-  type OptionsOf,
-  type ResultOf,
-} from '@mycelium/component'
+import { clientOf, EXIT_OK, KUBERNETES_DROP_IN_PATH, type OptionsOf } from '@mycelium/component'
 import {
   type AddCommand,
-  addDefaultCommand,
   addNodeOptions,
   integer,
   internalOf,
   type NodeOptions,
   pathsOf,
+  plainCommands,
+  printVerbatim,
   renderTable,
   serveUntilEnd,
-  printVerbatim,
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { type Commands, KUBERNETES_COMMANDS, type Status } from './commands.ts'
@@ -29,7 +23,6 @@ interface Options extends NodeOptions {
   readonly expose?: boolean
   readonly binaries?: string
   readonly erase?: boolean
-  readonly server?: string
 }
 
 const STATES = {
@@ -40,36 +33,30 @@ const STATES = {
   fenced: 'This machine is fenced: it runs no pods until it regains its lease.',
 }
 
-const DESCRIPTIONS: Readonly<Record<keyof Commands, string>> = {
-  'kubernetes.enable': "Add this machine to the network's Kubernetes cluster",
-  'kubernetes.admit': 'Allow a node that is not a full node to join as an agent within a day',
-  'kubernetes.status': 'Show Kubernetes status here and which other machines run it',
-  'kubernetes.disable': "Stop this machine's pods and remove it from the cluster",
-  'kubernetes.kubeconfig': 'Print a kubeconfig for a cluster administrator',
-}
+/** The commands that also change the sandbox of the node's unit. */
+type Switch = 'kubernetes.enable' | 'kubernetes.disable'
 
 /** Adds `mycelium kubernetes`, and the internal command of the supervisor process. */
 export const addKubernetes: AddCommand = (program, act) => {
   const group = program
     .command('kubernetes')
     .description("Run a Kubernetes cluster on the network's machines")
-  const add = <Name extends keyof Commands>(
+  const addSwitch = <Name extends Switch>(
     name: Name,
     command: Command,
-    inputOf: (options: Options, words: readonly string[]) => OptionsOf<Commands[Name]>,
-    lines: (result: ResultOf<Commands[Name]>, typed: (text: string) => string) => readonly string[],
+    inputOf: (options: Options) => OptionsOf<Commands[Name]>,
   ): void => {
-    addNodeOptions(command.description(DESCRIPTIONS[name])).action(
+    addNodeOptions(command.description(KUBERNETES_COMMANDS[name].summary)).action(
       act(async (options: Options, context) => {
         const init = { paths: pathsOf(options), signal: context.signal }
-        const ask = () => clientOf(KUBERNETES_COMMANDS)(name, inputOf(options, command.args), init)
+        const ask = () => clientOf(KUBERNETES_COMMANDS)(name, inputOf(options), init)
         const result = await askWithUnit(name, ask, { ...context, ...init })
-        context.result(`mycelium.${name}/1`, result, () => lines(result, context.typed))
+        context.result(`mycelium.${name}/1`, result, () => linesOf(result, context.typed))
         return EXIT_OK
       }),
     )
   }
-  add(
+  addSwitch(
     'kubernetes.enable',
     group
       .command('enable')
@@ -86,38 +73,32 @@ export const addKubernetes: AddCommand = (program, act) => {
       isExposed: expose,
       binaries: binaries === undefined ? undefined : resolve(binaries),
     }),
-    linesOf,
   )
-  add(
-    'kubernetes.admit',
-    group.command('admit').argument('<node>', 'node name or ID, as shown by mycelium nodes'),
-    (_, [node = '']) => ({ node }),
-    linesOf,
-  )
-  add('kubernetes.status', addDefaultCommand(group, 'status'), () => ({}), linesOf)
-  add(
+  const add = plainCommands(group, act, KUBERNETES_COMMANDS)
+  add('kubernetes.admit', {
+    arguments: { node: ['<node>', 'node name or ID, as shown by mycelium nodes'] },
+    lines: linesOf,
+  })
+  add('kubernetes.status', { isDefault: true, lines: linesOf })
+  addSwitch(
     'kubernetes.disable',
     group
       .command('disable')
       .option('--erase', 'on the last machine, also delete all cluster objects'),
     ({ erase }) => ({ isErasing: erase }),
-    linesOf,
   )
-  add(
-    'kubernetes.kubeconfig',
-    printVerbatim(group.command('kubeconfig')).option(
-      '--server <url>',
-      'URL at which kubectl reaches this machine',
-    ),
-    ({ server }) => ({ server }),
-    ({ kubeconfig }) => kubeconfig.trimEnd().split('\n'),
+  printVerbatim(
+    add('kubernetes.kubeconfig', {
+      options: [['--server <url>', 'URL at which kubectl reaches this machine']],
+      lines: ({ kubeconfig }) => kubeconfig.trimEnd().split('\n'),
+    }),
   )
   addSupervisor(program, act)
 }
 
-/** Sends a command. `enable` and `disable` also change the sandbox of the node's unit. */
+/** Sends a command, and changes the sandbox of the node's unit. */
 async function askWithUnit<Result>(
-  name: keyof Commands,
+  name: Switch,
   ask: () => Promise<Result>,
   context: Omit<SandboxDeps, 'isRoot' | 'isLifted'>,
 ): Promise<Result> {
@@ -129,7 +110,7 @@ async function askWithUnit<Result>(
   }
   if (name === 'kubernetes.enable') return await enableOutsideSandbox(ask, deps)
   const result = await ask()
-  if (name === 'kubernetes.disable') await restoreSandbox(deps)
+  await restoreSandbox(deps)
   return result
 }
 
