@@ -1,5 +1,5 @@
-import { clientOf, codeOf, type Component, EXIT_FAILED, EXIT_OK } from '@mycelium/component'
-import { type AddCommand, addNodeOptions, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { clientOf, codeOf, type Component } from '@mycelium/component'
+import { type AddCommand, plainCommands } from '@mycelium/component/cli'
 import { OVERVIEW_COMMANDS } from './commands.ts'
 
 /** How long `status` waits for the verdict. */
@@ -9,17 +9,16 @@ const call = clientOf(OVERVIEW_COMMANDS)
 
 /** Adds `mycelium overview`. */
 export const addOverview: AddCommand = (program, act) => {
-  addNodeOptions(
-    program.command('overview').description(OVERVIEW_COMMANDS['overview.show'].summary),
-  ).action(
-    act(async (options: NodeOptions, context) => {
+  const add = plainCommands(program, act, OVERVIEW_COMMANDS)
+  add('overview.show', {
+    word: 'overview',
+    schema: 'mycelium.overview/1',
+    loadLines: async () => {
       const { renderOverview } = await import('./describe.ts')
-      const init = { paths: pathsOf(options), signal: context.signal }
-      const overview = await call('overview.show', {}, init)
-      context.result('mycelium.overview/1', overview, () => renderOverview(overview, context))
-      return overview.level === 'well' ? EXIT_OK : EXIT_FAILED
-    }),
-  )
+      return (overview, typed) => renderOverview(overview, { typed })
+    },
+    isFailure: ({ level }) => level !== 'well',
+  })
 }
 
 /** Returns the first rows of `status`. */
