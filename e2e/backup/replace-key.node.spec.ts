@@ -1,16 +1,16 @@
-import { cpSync, mkdirSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import type { NodeStatus } from '@mycelium/component'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { BUNDLE } from '../../packages/node/test/bundle.ts'
 import { must, mycelium, Place } from '../../packages/node/test/commands-kit.ts'
-import { Machine, PATIENCE, TEST_MS_MAX } from '../../packages/node/test/volumes-kit.ts'
+import { Machine, PATIENCE, qemuIo, TEST_MS_MAX } from '../../packages/node/test/volumes-kit.ts'
 
 vi.setConfig({ testTimeout: TEST_MS_MAX })
 
 const run = (machine: Machine, words: string) => must(...words.split(' '), ...machine.at)
 const refusal = async (machine: Machine, words: string): Promise<string> =>
   (await mycelium(...words.split(' '), ...machine.at)).stderr
-const eventually = (check: () => Promise<unknown>) => vi.waitFor(check, PATIENCE)
+const eventually = <Result>(check: () => Promise<Result>) => vi.waitFor(check, PATIENCE)
 
 async function knownOn(machine: Machine): Promise<string[]> {
   const { secrets } = JSON.parse(await run(machine, 'secrets -o json')) as {
@@ -81,8 +81,8 @@ it('after a theft, names the key in the backups until it is replaced', async () 
   await ann.untilHealthyOn('data', [ann, cat])
   await eventually(() => run(cat, 'backup run'))
   expect(await knownOn(ann)).toEqual([`node-key/${former}`])
-  expect(await refusal(ann, 'node replace-key')).toContain('drain ann --for-good')
-  await run(ann, 'drain ann --for-good --accept replica')
+  expect(await refusal(ann, 'node replace-key')).toContain('drain ann, and then')
+  expect(await run(ann, 'drain ann --for-good --accept replica')).toContain('node replace-key')
   await eventually(() => run(ann, 'node replace-key'))
   expect(await refusal(ann, 'node replace-key')).toContain('has a new key already')
   await ann.stop()
@@ -99,6 +99,70 @@ it('after a theft, names the key in the backups until it is replaced', async () 
   await eventually(async () => expect((await statusOf(cat)).warnings ?? []).toEqual([]))
 })
 
+const imageOf = (machine: Machine, volume: string): string => `${machine.copiesOf(volume)[0]}/image`
+
+it('keeps its replicas, and gets only what was written meanwhile', async () => {
+  await using place = new Place()
+  const [ann, bob] = [new Machine(place, 'ann'), new Machine(place, 'bob')]
+  // A replica that is dropped for being slow would be compared where it was last written.
+  ann.settings = bob.settings = { volumeSlowMs: 10_000 }
+  await ann.found()
+  await bob.join(ann)
+  const volumes = ['unused', 'closed', 'open']
+  for (const name of volumes) {
+    await ann.ask('volume.create', { name, sizeBytes: 2 ** 24, encrypt: name === 'open' })
+    await ann.untilHealthyOn(name, [ann, bob])
+    await ann.use(name, 'write -P 7 0 1M')
+  }
+  await run(ann, 'snapshot take unused before')
+  const { uri } = await eventually(() => bob.ask('volume.attach', { name: 'open', ttlMs: 60_000 }))
+  await eventually(() => run(ann, 'drain ann'))
+  await eventually(() => run(ann, 'node replace-key'))
+  const former = ann.node
+  const note = place.path('ann/components/node-key/replacement.json')
+  const noted = readFileSync(note)
+  await ann.stop()
+  // A copy, or a comparison of whole replicas, would repair this damage.
+  for (const name of volumes) writeFileSync(imageOf(ann, name), 'spoiled', { flag: 'r+' })
+  await eventually(() => bob.use('closed', 'write -P 8 8M 4k'))
+  await qemuIo(uri, 'write -P 8 8M 4k')
+
+  // The first start ends before the replicas are inherited, because their directory is unusable.
+  const obstacle = place.path('ann/components/volumes/lock')
+  mkdirSync(obstacle)
+  const interrupted = await place.start('ann', { vms: false, nodeName: 'ann' })
+  await eventually(async () =>
+    expect(JSON.stringify((await statusOf(ann)).warnings)).toContain('is not revoked yet'),
+  )
+  expect((await statusOf(bob)).members.map(({ node }) => node)).toContain(former)
+  await interrupted[Symbol.asyncDispose]()
+  rmSync(obstacle, { recursive: true })
+  await ann.start()
+  await untilFullNodesAre(bob, [ann, bob])
+  // A power failure before the last step makes the next start repeat all of them.
+  await ann.stop()
+  writeFileSync(note, noted)
+  await ann.start()
+
+  expect(ann.node).not.toBe(former)
+  await eventually(async () => expect(existsSync(note)).toBe(false))
+  for (const name of volumes) await ann.untilHealthyOn(name, [ann, bob])
+  await bob.ask('volume.detach', { name: 'open' })
+  const beginnings = volumes.map((name) =>
+    readFileSync(imageOf(ann, name)).toString('latin1', 0, 7),
+  )
+  expect(beginnings).toEqual(['spoiled', 'spoiled', 'spoiled'])
+  for (const name of ['closed', 'open']) {
+    // The replicas differ in the spoiled chunk, and nowhere else.
+    const { repairedBytes } = await bob.ask('volume.scrub', { name })
+    expect({ name, repairedBytes }).toEqual({ name, repairedBytes: 2 ** 16 })
+  }
+  await eventually(() => ann.use('open', 'read -P 7 0 1M', 'read -P 8 8M 4k'))
+  expect(await run(bob, 'snapshot list unused -o json')).toContain(ann.node)
+  // The drain has ended with the former id, so another machine can have its turn.
+  await eventually(() => run(ann, 'drain bob --plan'))
+})
+
 it('revokes a new key that a power failure has lost, and votes with the next', async () => {
   await using place = new Place()
   const [ann, bob] = [new Machine(place, 'ann'), new Machine(place, 'bob')]
@@ -107,7 +171,7 @@ it('revokes a new key that a power failure has lost, and votes with the next', a
   mkdirSync(place.path('witness'))
   await run(ann, `witness add ${place.path('witness')}`)
   await untilVotersAre(ann, [ann, bob])
-  await eventually(() => run(bob, 'drain bob --for-good'))
+  await eventually(() => run(bob, 'drain bob'))
   const files = ['node-key', 'certificate'].map((name) => place.path(`bob/identity/${name}`))
   for (const [at, file] of files.entries()) cpSync(file, place.path(`kept-${at}`))
   await eventually(() => run(bob, 'node replace-key'))

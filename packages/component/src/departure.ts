@@ -24,6 +24,8 @@ export interface Departure {
   readonly accepted: readonly string[]
   /** The ids of the duties that the drain has moved off the machine. */
   readonly moved: readonly string[]
+  /** True if the machine returns under a new id, and so keeps only what components `inherit`. */
+  readonly getsNewId?: boolean
 }
 
 /** Something that the network has only as long as enough machines hold it. */

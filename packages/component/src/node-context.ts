@@ -133,6 +133,8 @@ export interface Workload extends DrainHooks, RenewalHook {
   work(): readonly string[]
   /** Returns the `irreplaceable` of all components. */
   irreplaceable?(): Promise<readonly string[]>
+  /** Calls the `inherit` of all components, and returns what they wait for. */
+  inherit?(former: NodeId, options: AbortOptions): Promise<readonly string[]>
   /** Returns the `fullNodeWork` of all running components. */
   fullNodeWork(): readonly string[]
   /** Returns the `placer` of each component that runs or has records. */

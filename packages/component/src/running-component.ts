@@ -64,6 +64,12 @@ export interface RunningComponent<Specs extends CommandSpecs = CommandSpecs>
    * `revoke` and `leave` report it, but never refuse because of it.
    */
   lostWith?(node: NodeId, options: AbortOptions): Promise<readonly string[]>
+  /**
+   * Takes the next steps that give this node what its files held under its `former` id. It is
+   * called on the components that start with the node, before that id is revoked.
+   * @returns what it still waits for; it is called until that is nothing, and after each restart
+   */
+  inherit?(former: NodeId, options: AbortOptions): Promise<readonly string[]>
   /** Lists what it runs or stores for the network on this node, such as `the VM web`. */
   work?(): readonly string[]
   /** Lists what stops or is lost if this full node becomes a light node, worded like `work`. */

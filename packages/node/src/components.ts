@@ -14,7 +14,7 @@ import { etcdComponent } from '@mycelium/etcd/component'
 import { eventsComponents } from '@mycelium/events/component'
 import { httpsComponent } from '@mycelium/https/component'
 import { kubernetesComponent } from '@mycelium/kubernetes/component'
-import { managementComponents } from '@mycelium/management/component'
+import { managementComponents, nodeKeyComponent } from '@mycelium/management/component'
 import { membershipComponent } from '@mycelium/membership/component'
 import { networksComponent } from '@mycelium/names/component'
 import { pageComponents } from '@mycelium/page/component'
@@ -55,6 +55,7 @@ export const COMPONENTS: readonly Component[] = [
   endpointsComponent,
   tasksComponent,
   processesComponent,
+  nodeKeyComponent,
   volumesComponent,
   cephComponent,
   etcdComponent,

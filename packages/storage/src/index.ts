@@ -18,7 +18,14 @@ export type {
   StorageCandidate,
   StorageTrust,
 } from './core/placement.ts'
-export type { Behind, CopyRecord, CopyState, VolumeRecord, VolumeSpec } from './core/record.ts'
+export type {
+  Behind,
+  CopyRecord,
+  CopyState,
+  Renamed,
+  VolumeRecord,
+  VolumeSpec,
+} from './core/record.ts'
 export type { CopyRecord as ReplicaRecord, CopyState as ReplicaState } from './core/record.ts'
 export type { DataPathChoice, LanesInit } from './data-path.ts'
 export { createEmbeddedEngine } from './embedded-engine.ts'
@@ -44,7 +51,7 @@ export {
 } from './errors.ts'
 export type { EmbeddedEngineEvents } from './owner-driver.ts'
 export { RegionMarks } from './region-marks.ts'
-export type { ReplicatedVolume } from './replicated-volume.ts'
+export type { MoveOptions, ReplicatedVolume } from './replicated-volume.ts'
 export type {
   ReplicaOptions,
   ReplicaSnapshots,

@@ -15,11 +15,19 @@ import { BLOCK_BYTES, PIECE_BYTES, ZEROES_BYTES } from './constants.ts'
 import { partsOf } from './core/messages.ts'
 import type { Outcome, ScrubResult } from './core/owner-state.ts'
 import type { Operation } from './core/owner.ts'
-import { checkNodes, checkSize, type VolumeRecord } from './core/record.ts'
+import { checkNodes, checkSize, type Renamed, type VolumeRecord } from './core/record.ts'
 import { StorageBusyError, StorageSnapshotError } from './errors.ts'
 import { checkSnapshotId } from './snapshots/engine-snapshots.ts'
 import type { ReplicaOptions, SnapshotDisk, VolumeSnapshot } from './snapshots/types.ts'
 import { writeBack } from './snapshots/write-back.ts'
+
+export interface MoveOptions extends AbortOptions {
+  /**
+   * A new node that has the very files of a present one, not a copy of them. It catches up as that
+   * one would, without a comparison of the whole volume.
+   */
+  readonly renamed?: Renamed | undefined
+}
 
 /**
  * An open volume of a snapshot engine. An aborted change may still be applied, fully or partly,
@@ -36,7 +44,7 @@ export interface ReplicatedVolume extends BlockVolume {
    * no other is dropped before that. The request is recorded, so an abort ends only the wait and
    * the next owner continues the move. Rejects with `ERR_STORAGE_BUSY` if a later call replaces it.
    */
-  moveTo(nodes: readonly NodeId[], options?: AbortOptions): Promise<void>
+  moveTo(nodes: readonly NodeId[], options?: MoveOptions): Promise<void>
   /**
    * Takes a snapshot on the replicas that are in sync, and resolves with those that have it. It
    * holds every write that has finished before the call, and none that starts after its end.
@@ -204,11 +212,14 @@ export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolum
     return { repairedBytes: outcome.repairedBytes, lostBytes: outcome.lostBytes }
   }
 
-  async moveTo(nodes: readonly NodeId[], options?: AbortOptions): Promise<void> {
+  async moveTo(nodes: readonly NodeId[], options?: MoveOptions): Promise<void> {
     const { driver } = this.#init
     if (this.writer === undefined) throw new VolumeReadOnlyError(this.id)
     checkNodes(nodes, driver.record.copiesMin)
-    const outcome = await driver.run({ type: 'move', nodes: [...nodes] }, options?.signal)
+    const outcome = await driver.run(
+      { type: 'move', nodes: [...nodes], renamed: options?.renamed },
+      options?.signal,
+    )
     if (outcome.type !== 'done') throw new StorageBusyError(`volume ${this.id}, by another move,`)
   }
 

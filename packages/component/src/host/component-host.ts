@@ -55,6 +55,8 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     takesWork: () => (this.promotions?.takesWork() ?? true) && !isDrained(this.maintenance?.own),
     drainOf: (node) => this.maintenance?.drainOf(node),
     irreplaceable: () => this.irreplaceable(),
+    inherit: (former, options) =>
+      this.#askRunning('inherit', (one) => one.inherit?.(former, options)),
     beforeLeaving: (departure, options) =>
       this.#askAll(options, async (one) => await one.beforeLeaving?.(departure, options)),
     drain: async (departure, options) => {
@@ -300,18 +302,12 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     await Promise.allSettled(on.map(async ({ running }) => await running?.refresh?.()))
   }
 
-  async irreplaceable(): Promise<readonly string[]> {
-    const asked = this.#slots
-      .filter(({ running }) => running?.irreplaceable !== undefined)
-      .map((slot) => this.#use(slot, async (one) => (await one.irreplaceable?.()) ?? []))
-    return (await Promise.all(asked)).flat()
+  irreplaceable(): Promise<readonly string[]> {
+    return this.#askRunning('irreplaceable', (one) => one.irreplaceable?.())
   }
 
-  async lostWith(node: NodeId, options: AbortOptions): Promise<readonly string[]> {
-    const asked = this.#slots
-      .filter(({ running }) => running?.lostWith !== undefined)
-      .map((slot) => this.#use(slot, async (one) => (await one.lostWith?.(node, options)) ?? []))
-    return (await Promise.all(asked)).flat()
+  lostWith(node: NodeId, options: AbortOptions): Promise<readonly string[]> {
+    return this.#askRunning('lostWith', (one) => one.lostWith?.(node, options))
   }
 
   async declaredSecrets(hasRecords?: (prefix: string) => boolean): Promise<SharedSecret[]> {
@@ -373,6 +369,19 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
       return isDue ? ((await this.#use(slot, ask)) ?? []) : []
     })
     await Promise.allSettled(asked)
+    return (await Promise.all(asked)).flat()
+  }
+
+  /** Asks the components that have the hook, and that run or are about to start. */
+  async #askRunning(
+    hook: keyof RunningComponent,
+    ask: (running: RunningComponent) => Promise<readonly string[]> | undefined,
+  ): Promise<readonly string[]> {
+    // A component that has ended must not be taken for one with nothing to say.
+    if (this.#isStopped) throw new NotReadyError('the node is stopping')
+    const asked = this.#slots
+      .filter(({ running }) => running?.[hook] !== undefined)
+      .map((slot) => this.#use(slot, async (one) => (await ask(one)) ?? []))
     return (await Promise.all(asked)).flat()
   }
 

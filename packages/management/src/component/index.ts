@@ -2,7 +2,6 @@
 import type { Component } from '@mycelium/component'
 import { machinesComponent } from './machines/component.ts'
 import { networkComponentsComponent } from './network-components/component.ts'
-import { nodeKeyComponent } from './node-key/component.ts'
 import { placementComponent } from './placement/component.ts'
 import { releasesComponent } from './releases/component.ts'
 import { settingsComponent } from './settings/component.ts'
@@ -11,6 +10,7 @@ import { upgradesComponent } from './upgrades/component.ts'
 export { MACHINE_COMMANDS } from './machines/commands.ts'
 export type { Turns, TurnsOfNode } from './machines/turns.ts'
 export { MANAGER_LEASES, ManagerLease } from './manager-lease.ts'
+export { nodeKeyComponent } from './node-key/component.ts'
 export { PLACEMENT_COMMANDS } from './placement/commands.ts'
 export { UPGRADE_COMMANDS } from './upgrades/commands.ts'
 
@@ -18,7 +18,6 @@ export { UPGRADE_COMMANDS } from './upgrades/commands.ts'
 export const managementComponents: readonly Component[] = [
   machinesComponent,
   networkComponentsComponent,
-  nodeKeyComponent,
   placementComponent,
   releasesComponent,
   settingsComponent,

@@ -51,6 +51,8 @@ export class Members {
   /** Decoding an id is slow, and `isRemoved` runs for every replica several times a second. */
   readonly #publicKeys = new Map<string, Uint8Array>()
   #listed: { readonly at: number; readonly byNode: ReadonlyMap<string, MemberStatus> } | undefined
+  /** The id under which this node had its replicas before its key was replaced. */
+  former: NodeId | undefined
 
   constructor(deps: MembersDeps, config: VolumesConfig) {
     this.#deps = deps
@@ -214,7 +216,8 @@ export class Members {
       freeBytes: bavail * bsize,
       load,
       zone: this.#config.zone,
-      takesCopies: this.#takesCopies,
+      // A replica that is planned as a new one would be compared in full.
+      takesCopies: this.#takesCopies && (this.former === undefined || this.isRemoved(this.former)),
     }
   }
 

@@ -2,6 +2,7 @@ import { ConflictError } from '@mycelium/component'
 import type { Logger, NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
 import type { WaitReason } from '../core/owner-state.ts'
+import type { Renamed } from '../core/record.ts'
 import type { NodeEngine } from './node-engine.ts'
 import { StorageBusyError, StorageSnapshotError } from '../errors.ts'
 import type { ReplicatedVolume } from '../replicated-volume.ts'
@@ -11,7 +12,7 @@ import { LeasedVolume, type LeasedVolumeInit } from './leased-volume.ts'
 import { flushMounts } from './mount/flush-mounts.ts'
 
 /** The lease TTL for maintenance, which is how long a user waits if the maintaining node fails. */
-const MAINTENANCE_TTL_MS = 4_000
+export const MAINTENANCE_TTL_MS = 4_000
 /** The time allowed for closing. Maintenance has nothing to flush, and a user may be waiting. */
 const CLOSE_MS = { maintenance: 200, use: 5_000 }
 
@@ -165,7 +166,10 @@ async function execute(
         throw error
       }
     case 'move':
-      await volume.moveTo(job.nodes as readonly NodeId[], { signal })
+      await volume.moveTo(job.nodes as readonly NodeId[], {
+        renamed: job.renamed as Renamed | undefined,
+        signal,
+      })
       return {}
     case 'resize':
       if (job.sizeBytes > volume.sizeBytes) await volume.resize(job.sizeBytes, { signal })

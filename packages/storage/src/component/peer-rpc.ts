@@ -27,7 +27,12 @@ const REFUSAL_LENGTH_MAX = 512
 const ANSWER_MS = 3_000
 
 const errand = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('move'), nodes: z.array(nodeId).max(COPIES_MAX).readonly() }),
+  z.object({
+    type: z.literal('move'),
+    nodes: z.array(nodeId).max(COPIES_MAX).readonly(),
+    /** An older release ignores it, and compares the whole replica by checksums. */
+    renamed: z.object({ from: nodeId, to: nodeId }).optional(),
+  }),
   z.object({ type: z.literal('resize'), sizeBytes: z.int() }),
   z.object({ type: z.literal('scrub') }),
   z.object({ type: z.literal('snapshot'), id: snapshotId }),

@@ -235,6 +235,8 @@ export function createVolumes(
       lazy.isWanted ? await lazy.use(({ handlers }) => handlers.irreplaceable({})) : [],
     lostWith: async (node, options) =>
       lazy.isWanted ? await lazy.use(({ handlers }) => handlers.lostWith(node, options)) : [],
+    inherit: async (...given) =>
+      lazy.isWanted ? await lazy.use((manager) => manager.inherit(...given)) : [],
     ...drainHooksOf(lazy),
     renew: async (_, options) =>
       (await lazy.hasVolumes(options))

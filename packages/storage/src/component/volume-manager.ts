@@ -31,6 +31,7 @@ import { Handlers } from './handlers.ts'
 import { DiskProbe } from './disk-probe.ts'
 import { type DiskTrouble, replicaFaults } from './faults.ts'
 import { GuardedChannels } from './guarded-channels.ts'
+import { inheritReplicas } from './inherit.ts'
 import type { LaneFindings } from './lane-findings.ts'
 import { LeaseHolderClient } from './lease-holder-client.ts'
 import { OpenVolumes } from './open-volumes.ts'
@@ -222,6 +223,11 @@ export class VolumeManager implements AsyncDisposable {
 
   async waitsOf(departure: Departure, options: AbortOptions): Promise<string[]> {
     return replicaWaits(await this.handlers.list(options), departure)
+  }
+
+  async inherit(former: NodeId, { signal = this.#stop.signal }: AbortOptions): Promise<string[]> {
+    this.#deps.members.former = former
+    return await inheritReplicas(this.#deps, former, signal)
   }
 
   async renewal({ signal = this.#stop.signal }: AbortOptions): Promise<Renewal> {

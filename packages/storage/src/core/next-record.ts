@@ -12,7 +12,7 @@ const isProven = (peer: Peer | undefined, round = 1): boolean =>
 /** Returns what the lease record should say now. */
 export function nextRecord(state: OwnerState): VolumeRecord {
   const { record, wanted, peers } = state
-  const { sizeBytes, continuity, nodes } = wanted
+  const { sizeBytes, continuity, nodes, renamed } = wanted
   const mayLeave = nodes.every(
     (node) => isInSync(copyOn(record, node)) && isProven(peers.get(node)),
   )
@@ -22,7 +22,9 @@ export function nextRecord(state: OwnerState): VolumeRecord {
     .filter(({ isLeaving, disk }) => !isLeaving || !(mayLeave || disk === ''))
   for (const node of nodes) {
     if (copyOn(record, node)) continue
-    copies.push({ node, disk: '', boot: '', state: 'stale', isLeaving: false })
+    // The marks cover all that a recorded disk lacks, whichever node has it.
+    const { disk = '', boot = '' } = (renamed?.to === node && copyOn(record, renamed.from)) || {}
+    copies.push({ node, disk, boot, state: 'stale', isLeaving: false })
   }
   return { ...record, sizeBytes, continuity, copies }
 }

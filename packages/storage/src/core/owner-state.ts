@@ -3,7 +3,7 @@ import type { FencingEpoch, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Backlog } from './backlog.ts'
 import { type Range, regionsOf, type Reply } from './messages.ts'
 import type { Procedure } from './procedures.ts'
-import { copyOn, isInSync, type VolumeRecord } from './record.ts'
+import { copyOn, isInSync, type Renamed, type VolumeRecord } from './record.ts'
 import type { Session, SessionEffect } from './session.ts'
 import { WriteLog } from './write-log.ts'
 
@@ -111,7 +111,12 @@ export class OwnerState {
   /** The record that is being written, and may be in the lease already. */
   proposed: VolumeRecord | undefined
   /** The desired content of the record. */
-  readonly wanted: { sizeBytes: number; continuity: number; nodes: readonly NodeId[] }
+  readonly wanted: {
+    sizeBytes: number
+    continuity: number
+    nodes: readonly NodeId[]
+    renamed?: Renamed | undefined
+  }
   /** The volume's size, including all growth that was sent to replicas. */
   sizeBytes: number
   /** The flush round. Incrementing it makes every current replica flush. */

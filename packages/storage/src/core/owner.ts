@@ -30,7 +30,7 @@ import {
   type WaitReason,
 } from './owner-state.ts'
 import { type Procedure, Procedures } from './procedures.ts'
-import { copyOn, isInSync, type VolumeRecord } from './record.ts'
+import { copyOn, isInSync, type Renamed, type VolumeRecord } from './record.ts'
 import { anyEnded, askAll, type Session } from './session.ts'
 import { endLaggards, maintainReplica } from './replica-lifecycle.ts'
 import { endContinuity, takeSnapshot } from './snapshot.ts'
@@ -48,7 +48,11 @@ export type Operation =
   | { readonly type: 'snapshot'; readonly snapshot: string }
   /** Delegates to the fast path. The `lend` effect comes with the answer or not at all. */
   | { readonly type: 'lend'; readonly loan: number }
-  | { readonly type: 'move'; readonly nodes: readonly NodeId[] }
+  | {
+      readonly type: 'move'
+      readonly nodes: readonly NodeId[]
+      readonly renamed?: Renamed | undefined
+    }
 
 export type OwnerInput =
   | { readonly type: 'begin'; readonly id: number; readonly operation: Operation }
@@ -290,7 +294,7 @@ export class Owner {
       case 'scrub':
         return this.#scrub()
       case 'move':
-        return this.#move(operation.nodes)
+        return this.#move(operation.nodes, operation.renamed)
       case 'close':
         return this.#close()
     }
@@ -382,11 +386,12 @@ export class Owner {
    * Moves the replicas. Returns `broken` if a later move replaces it, or earlier ones fill the
    * record.
    */
-  *#move(nodes: readonly NodeId[]): Procedure<Reply> {
+  *#move(nodes: readonly NodeId[], renamed: Renamed | undefined): Procedure<Reply> {
     const state = this.#state
     const present = (state.proposed ?? state.record).copies.map(({ node }) => node)
     if (new Set([...present, ...nodes]).size > 2 * COPIES_MAX) return faultOf('broken')
     state.wanted.nodes = nodes
+    state.wanted.renamed = renamed
     const isThere = (): boolean =>
       state.proposed === undefined &&
       state.record.copies.length === nodes.length &&

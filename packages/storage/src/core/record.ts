@@ -32,6 +32,12 @@ export interface CopyRecord {
   readonly behind?: Behind
 }
 
+/** A node that has got a new id, and still has the files of its replica. */
+export interface Renamed {
+  readonly from: NodeId
+  readonly to: NodeId
+}
+
 /** The parameters of a new volume. */
 export interface VolumeSpec {
   /** The size, a multiple of 4,096. Only written data uses space. */

@@ -5,7 +5,10 @@ import { addReplaceKey } from './cli.ts'
 import { NODE_KEY_COMMANDS } from './commands.ts'
 import { NODE_KEY, REPLACEMENT_FILE } from './constants.ts'
 
-/** The component that gives a full node a new key, and revokes the old one at the next start. */
+/**
+ * The component that gives a full node a new key, and revokes the old one at the next start. List
+ * it before those that `inherit`, so that they learn of the former id before they offer anything.
+ */
 export const nodeKeyComponent: Component = defineComponent({
   name: NODE_KEY,
   needs: [STATE_SERVICE],

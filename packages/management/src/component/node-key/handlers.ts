@@ -1,15 +1,22 @@
 /** Begins the replacement of this node's key, if the network can do without its present id. */
-import { callerOf, isReachable, NotReadyError, requireFullNode } from '@mycelium/component'
+import {
+  callerOf,
+  isReachable,
+  type Loss,
+  NotReadyError,
+  requireFullNode,
+} from '@mycelium/component'
 import { SecretStore } from '@mycelium/component/records'
 import { recoveryOf } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { whatIsLost } from '../../core/losses.ts'
 import type { MACHINE_COMMANDS } from '../machines/commands.ts'
 import { RESTART } from './constants.ts'
 import type { Context } from './context.ts'
 import { readReplacement, writeReplacement } from './store.ts'
 
-/** The losses that a drain lets its user accept, but that the new id could not make good. */
-const LASTING_LOSSES: readonly string[] = ['data', 'majority']
+/** Returns true for a loss that a drain's user may accept, but a new id could not make good. */
+const isLasting = ({ name }: Loss): boolean => name === 'data' || name === 'majority'
 
 export async function replaceKey(context: Context, options: AbortOptions): Promise<NodeId> {
   const { membership } = context
@@ -44,23 +51,25 @@ export async function replaceKey(context: Context, options: AbortOptions): Promi
 async function checkDrained(context: Context, options: AbortOptions): Promise<void> {
   const { node } = context.membership
   const call = callerOf<typeof MACHINE_COMMANDS>(context)
-  const { machines } = await call(
-    'machines.drain',
-    { node, isForGood: true, isPlan: true },
-    options,
-  )
-  const losses = machines.flatMap((one) => one.losses)
-  const lasting = losses.find(({ name }) => LASTING_LOSSES.includes(name))
+  const planOf = async (isForGood: boolean) =>
+    (await call('machines.drain', { node, isForGood, isPlan: true }, options)).machines
+  const lasting = (await planOf(true)).flatMap(({ losses }) => losses).find(isLasting)
   if (lasting) {
-    throw new NotReadyError(`under a new id this node starts empty, and then ${lasting.message}`, {
-      fix: lasting.fix ?? 'give another machine a copy first',
-    })
+    const why = `the network must be able to do without this node, but then ${lasting.message}`
+    throw new NotReadyError(why, { fix: lasting.fix ?? 'give another machine a copy first' })
   }
   const { drains } = await call('machines.show', {}, options)
-  const own = drains.find((one) => one.node === node)
-  const isDrained = own?.isForGood && own.phase === 'drained'
-  if (!isDrained || machines.some(({ steps }) => steps.length > 0)) {
-    throw new NotReadyError('under a new id this node starts empty, so its work must move first', {
+  const own = drains.find((one) => one.node === node && one.purpose === 'drain')
+  if (own?.phase !== 'drained' || (await planOf(false)).some(({ steps }) => steps.length > 0)) {
+    throw new NotReadyError('this node restarts under a new id, so its work must move first', {
+      fix: `mycelium drain ${node}, and then repeat this`,
+    })
+  }
+  const leaving = { node, state: 'maintenance', scope: 'network', accepted: [], moved: [] } as const
+  const duties = await context.workload?.beforeLeaving?.({ ...leaving, getsNewId: true }, options)
+  const [wait] = whatIsLost([node], duties?.filter(({ loss }) => isLasting(loss)) ?? []).waits
+  if (wait !== undefined) {
+    throw new NotReadyError(`a new id does not keep everything, so this must wait for ${wait}`, {
       fix: `mycelium drain ${node} --for-good, and then repeat this`,
     })
   }

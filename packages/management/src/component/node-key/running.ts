@@ -1,10 +1,12 @@
-import { ReconcileLoop, type RunningComponent } from '@mycelium/component'
+import { type Finding, ReconcileLoop, type RunningComponent } from '@mycelium/component'
 import { recoveryOf } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
 import type { NODE_KEY_COMMANDS } from './commands.ts'
 import type { Context } from './context.ts'
 import { FINDINGS } from './findings.ts'
 import { replaceKey } from './handlers.ts'
+import { inheritFrom } from './inherit.ts'
 import { completeReplacement } from './reconciler.ts'
 import { readReplacement } from './store.ts'
 
@@ -20,12 +22,19 @@ export function createNodeKey(context: Context): RunningComponent<typeof NODE_KE
   // A replacement that the command is still making looks like an interrupted one.
   const serial = new Serial()
   let isComplete = false
+  let waiting: readonly Finding[] = []
   let running: Promise<void> | undefined
   const reconcile = async (): Promise<void> => {
     isComplete = false
     if (recovery.hasNextKey()) return
     const replacement = await readReplacement(context)
-    if (replacement) await completeReplacement(context, replacement, { signal })
+    if (replacement) {
+      const former = replacement.former as NodeId
+      const wait = await inheritFrom(context, former, signal)
+      waiting = wait === undefined ? [] : [FINDINGS['key-not-revoked']({ former, wait })]
+      if (wait !== undefined) throw new Error(`the new id waits for ${wait}`)
+      await completeReplacement(context, replacement, { signal })
+    }
     isComplete = true
   }
   return {
@@ -38,7 +47,7 @@ export function createNodeKey(context: Context): RunningComponent<typeof NODE_KE
       }),
     },
     isBusy: () => !isComplete,
-    findings: () => (recovery.hasNextKey() ? [FINDINGS['key-not-replaced']()] : []),
+    findings: () => (recovery.hasNextKey() ? [FINDINGS['key-not-replaced']()] : waiting),
     [Symbol.asyncDispose]: async () => {
       stopped.abort(new Error('the node stops'))
       await running

@@ -8,10 +8,12 @@ export const RESTART = 'restart'
 export const guestIdOf = (name: string): string => `vm/${name}`
 export const volumeIdOf = (name: string): string => `vm-volume/${name}`
 
-export function dutiesOf(survey: VmSurvey, { node, state }: Departure): readonly Duty[] {
+export function dutiesOf(survey: VmSurvey, { node, state, getsNewId }: Departure): readonly Duty[] {
   const { vm, active } = survey
   const isHost = vm.hosts.includes(node) || active === node
-  const forGood = isHost && state === 'for-good' ? forGoodDuties(survey, node) : []
+  // A new id does not inherit a host's disk, and only a running VM has moved its own elsewhere.
+  const isDiskLeft = getsNewId === true && vm.isStopped && vm.disk !== undefined
+  const forGood = isHost && (state === 'for-good' || isDiskLeft) ? forGoodDuties(survey, node) : []
   if (vm.isStopped) return forGood
   return [
     ...(isHost ? [...guestDuties(survey, node), ...standbyDuties(survey)] : []),

@@ -16,6 +16,7 @@ interface Case {
   readonly gateways?: string
   readonly replicas?: string
   readonly state?: DrainState
+  readonly getsNewId?: true
 }
 
 /** Returns each duty that `a` leaves short as `LOSS HOLDERS/NEEDED CANDIDATES`. */
@@ -33,9 +34,9 @@ function shortWithoutA({ inSync = 'ab', others = 'b', ...given }: Case): string[
     volume: copies.length > 0 ? { copies, copiesWanted: copies.length } : undefined,
   }
   const [node = '' as NodeId] = nodes('a')
-  const { state = 'maintenance' } = given
+  const { state = 'maintenance', getsNewId = false } = given
   const rest = (ids: readonly string[]): string => [...new Set(ids)].join('').replace(node, '')
-  return dutiesOf(survey, { node, state, scope: 'network', accepted: [], moved: [] })
+  return dutiesOf(survey, { node, state, getsNewId, scope: 'network', accepted: [], moved: [] })
     .filter(({ holders, needed }) => rest(holders).length < needed)
     .map((one) =>
       `${one.loss.name} ${rest(one.holders)}/${one.needed} ${rest(one.candidates)}`.trim(),
@@ -58,6 +59,8 @@ it.each<[string, Case, string[]]>([
   ['the only gateway', { vm: { hosts: nodes('bc') }, inSync: 'bc', gateways: 'a' }, ['gateway /1']],
   ['a stopped VM', { vm: { isStopped: true, ...DISK } }, []],
   ['its disk', { vm: { isStopped: true, ...DISK }, state: 'for-good' }, ['data /1 b']],
+  ['its disk under a new id', { vm: { isStopped: true, ...DISK }, getsNewId: true }, ['data /1 b']],
+  ['a moved disk under a new id', { vm: DISK, others: 'bc', inSync: 'bca', getsNewId: true }, []],
   [
     'a disk that cannot be read',
     { vm: { isStopped: true, ...DISK }, inSync: '', state: 'for-good' },
