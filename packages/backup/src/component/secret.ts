@@ -51,7 +51,7 @@ export const IDENTITY_SECRET: SharedSecret<SavedIdentity> = new SharedSecret({
       title: 'the key of a node, which is in the backups',
       fix:
         'once the backups have a new repository or are off, run mycelium node replace-key on ' +
-        'NAME, or revoke it if it is gone. Replace other secrets after that',
+        'NAME, or revoke it if it is gone. Until then, a thief can connect as that node',
       isIn: ({ node }, { state }) => state?.isNodeRevoked(publicKeyOf(node)) !== true,
       mustBeReplaced: true,
     },

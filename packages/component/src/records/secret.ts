@@ -14,6 +14,8 @@ import {
 
 /** The most former holders that an entry remembers for one content, so that its record fits. */
 const FORMER_HOLDERS_MAX = 64
+/** The most replaced ids that an entry remembers. Each matters until all know it as revoked. */
+const REPLACED_HOLDERS_MAX = 4
 
 /** Something in a secret that is replaced by itself, such as a login. */
 export interface SecretContent<Entry = never> {
@@ -169,14 +171,17 @@ export class SharedSecret<Entry extends object = object> {
   }
 
   /**
-   * Returns the entry in which this node takes the place of its own former id. That id is revoked,
-   * but its machine has not left, so it is no reason to replace the secret.
+   * Returns the entry in which this node takes the place of its own former id. That id is or will
+   * be revoked, but its machine has not left, so it is no reason to replace the secret. It gets no
+   * copy again, even from a holder that still counts it as a full node.
    */
   inherit(deps: SecretDeps, entry: Entry, former: string): Entry {
     const knowersOf = (name: string): string[] => this.knowersOf(entry, name)
     if (!Object.keys(this.spec.contents).flatMap(knowersOf).includes(former)) return entry
     const { [former]: _, ...copies } = this.#copiesOf(entry)
-    return this.#with(deps, entry, copies, (name) => [
+    const replacedHolders = [...this.#replacedOf(entry), former].slice(-REPLACED_HOLDERS_MAX)
+    const noted = this.#withFields(entry, { ...this.#fieldsOf(entry), replacedHolders })
+    return this.#with(deps, noted, copies, (name) => [
       ...new Set(knowersOf(name).map((node) => (node === former ? deps.membership.node : node))),
     ])
   }
@@ -199,7 +204,8 @@ export class SharedSecret<Entry extends object = object> {
   ): string[] {
     const { authorities = [] } = membership.status().network ?? {}
     const users = this.spec.usersOf?.(entry, authorities) ?? authorities
-    return keyHolders(copies, users, (node) => isRevoked(membership, node))
+    const wanted = users.filter((node) => !this.#replacedOf(entry).includes(node))
+    return keyHolders(copies, wanted, (node) => isRevoked(membership, node))
   }
 
   #fieldsOf(entry: Entry): Readonly<Record<string, unknown>> {
@@ -214,13 +220,18 @@ export class SharedSecret<Entry extends object = object> {
     return (this.#fieldsOf(entry)[this.spec.field] ?? {}) as SealedCopies
   }
 
+  #replacedOf(entry: Entry): readonly string[] {
+    // SAFETY: only `inherit` writes this field.
+    return (this.#fieldsOf(entry)['replacedHolders'] ?? []) as readonly string[]
+  }
+
   #with<Own extends Entry>(
     { membership }: SecretDeps,
     entry: Own,
     copies: SealedCopies,
     knowersOf: (name: string, content: SecretContent<Entry>) => readonly string[],
   ): Own {
-    const { field, within, contents } = this.spec
+    const { field, contents } = this.spec
     const rank = (node: string): number => Number(isCompromised(membership, node))
     const former = Object.entries(contents).flatMap(([name, content]) => {
       const nodes = knowersOf(name, content).filter((node) => !(node in copies))
@@ -229,7 +240,11 @@ export class SharedSecret<Entry extends object = object> {
     })
     const { formerHolders: _, ...rest } = this.#fieldsOf(entry)
     const remembered = former.length > 0 && { formerHolders: Object.fromEntries(former) }
-    const fields = { ...rest, [field]: copies, ...remembered }
+    return this.#withFields(entry, { ...rest, [field]: copies, ...remembered })
+  }
+
+  #withFields<Own extends Entry>(entry: Own, fields: object): Own {
+    const { within } = this.spec
     // SAFETY: the entry keeps its fields, and the copies keep their type.
     return (within === undefined ? fields : { ...entry, [within]: fields }) as Own
   }

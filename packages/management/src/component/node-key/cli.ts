@@ -10,10 +10,8 @@ export const addReplaceKey: AddCommand = (program, act) => {
     lines: () => [
       '1. On each node that is not full, or it may need a token: mycelium identity rotate',
       `2. Restart this node, which also ends its drain: ${RESTART}`,
-      '3. Wait until mycelium overview shows its name again. Until then, it reports the secrets',
-      '   of the old key as stolen, and backups pause.',
-      '4. If the old key was stolen, replace again what you have replaced since, except the',
-      "   backups' repository. mycelium secrets does not list those secrets again.",
+      '3. Wait until mycelium overview shows its name again.',
+      'If a thief has connected with the old key, replace all secrets after that, even new ones.',
     ],
   })
 }

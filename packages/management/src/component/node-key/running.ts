@@ -3,15 +3,13 @@ import { recoveryOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
 import type { NODE_KEY_COMMANDS } from './commands.ts'
+import { RETRY_MS } from './constants.ts'
 import type { Context } from './context.ts'
 import { FINDINGS } from './findings.ts'
 import { replaceKey } from './handlers.ts'
 import { inheritFrom } from './inherit.ts'
 import { completeReplacement } from './reconciler.ts'
 import { readReplacement } from './store.ts'
-
-/** The pause after a failed step. A node that has just started may not reach a majority yet. */
-const RETRY_MS = 2_000
 
 export function createNodeKey(context: Context): RunningComponent<typeof NODE_KEY_COMMANDS> {
   const recovery = recoveryOf(context.membership)
