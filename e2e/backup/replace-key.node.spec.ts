@@ -70,6 +70,7 @@ it('after a theft, names the key in the backups until it is replaced', async () 
     `node-key/${former}`,
     'volume-key/data',
   ])
+  expect(await run(ann, 'secrets')).toMatch(/^node-key\/ann +bob \(revoked\)$/m)
   expect(await refusal(ann, 'secrets accept node-key')).toContain('cannot be accepted')
   await run(ann, `backup to ${second}`)
   await run(ann, 'backup run')

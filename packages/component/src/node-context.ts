@@ -60,6 +60,8 @@ export interface NodeContext extends OfflineContext {
   readonly members: () => readonly MemberStatus[]
   /** Returns the labels of the members. It is much cheaper than `members`. */
   readonly labels?: () => NodeLabels
+  /** Reads a node's name, or the last one of a revoked node, from the shared state. */
+  readonly lastNameOf?: (node: string, options: AbortOptions) => Promise<string | undefined>
   /** Returns whether a member, including this one, reports a fault of its data disk. */
   readonly hasDiskFault?: (node: NodeId) => boolean
   /** Returns the warnings of `status`, which include the faults of all connected members. */

@@ -156,6 +156,8 @@ export interface Naming {
   names(): NodeNames
   /** Returns the labels that this node knows, in the same way. */
   labels?(): NodeLabels
+  /** Reads a node's name, or the last one of a revoked node, from the shared state. */
+  lastNameOf?(node: string, options: AbortOptions): Promise<string | undefined>
   /** Resolves when this node has a name, or after a short time without one. */
   untilNamed(): Promise<void>
 }

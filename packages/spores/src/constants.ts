@@ -63,7 +63,7 @@ export const SERVICES_PREFIX = 'services/'
 /** The network's settings. */
 export const CONFIG_PREFIX = 'config/'
 
-/** The names of nodes: `config/machines/by-id/<node>` and `config/machines/by-name/<name>`. */
+/** The names of nodes, below it in `by-id/<node>`, `by-name/<name>` and `former/<node>`. */
 export const MACHINES_PREFIX = 'config/machines/'
 
 /** The records of what should run where. */

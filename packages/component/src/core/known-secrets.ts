@@ -1,4 +1,5 @@
 /** The secrets that revoked nodes know, as people are told of them. */
+import type { NodeNames } from './node-names.ts'
 
 /** A summary names this many entries, and counts the rest. */
 const NAMES_MAX = 3
@@ -15,6 +16,11 @@ export interface KnownSecret {
   readonly nodes: string[]
   /** True if one of the nodes was revoked as compromised. */
   readonly isCompromised: boolean
+}
+
+/** Returns the id of a secret as people see it. If its entry is a node, that has its name. */
+export function printedIdOf({ id, content, name = '' }: KnownSecret, names: NodeNames): string {
+  return names.has(name) ? `${content}/${names.get(name)}` : id
 }
 
 /** Returns one item for each content, however many entries have it. */

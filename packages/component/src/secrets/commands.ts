@@ -2,7 +2,10 @@ import * as z from 'zod'
 import type { CommandSpecs } from '../command-spec.ts'
 import { knownSecrets, nothing } from '../command-values.ts'
 
-const list = z.lazy(() => z.object({ secrets: knownSecrets }))
+/** `names` has the names of the nodes that the secrets mention, by id, if any is known. */
+const list = z.lazy(() =>
+  z.object({ secrets: knownSecrets, names: z.record(z.string(), z.string()).optional() }),
+)
 
 export const SECRET_COMMANDS = {
   'secrets.list': {

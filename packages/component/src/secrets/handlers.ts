@@ -1,6 +1,7 @@
 import type { AbortOptions } from '@mycelium/interface'
-import type { InputOf } from '../command-spec.ts'
-import type { KnownSecret } from '../core/known-secrets.ts'
+import type { InputOf, ResultOf } from '../command-spec.ts'
+import { type KnownSecret, printedIdOf } from '../core/known-secrets.ts'
+import { nodeIdsIn, type NodeNames } from '../core/node-names.ts'
 import { ConflictError, UsageError } from '../errors.ts'
 import { requireFullNode } from '../full-node.ts'
 import type { SECRET_COMMANDS } from './commands.ts'
@@ -18,6 +19,30 @@ export async function listKnown(context: Context, options: AbortOptions): Promis
   return (await find(context, options)).map(({ secret }) => secret)
 }
 
+/** Returns the result of a command, which has the names of the nodes beside the secrets. */
+export async function withNames(
+  context: Context,
+  secrets: KnownSecret[],
+  options: AbortOptions,
+): Promise<ResultOf<(typeof SECRET_COMMANDS)['secrets.list']>> {
+  const names = await readNames(context, secrets, options)
+  return { secrets, ...(names.size > 0 && { names: Object.fromEntries(names) }) }
+}
+
+async function readNames(
+  context: Context,
+  secrets: readonly KnownSecret[],
+  options: AbortOptions,
+): Promise<NodeNames> {
+  const names = new Map<string, string>()
+  const mentioned = secrets.flatMap(({ nodes, name = '' }) => [...nodes, ...nodeIdsIn(name)])
+  for (const node of new Set(mentioned)) {
+    const name = await context.lastNameOf?.(node, options)
+    if (name !== undefined) names.set(node, name)
+  }
+  return names
+}
+
 /** Accepts the chosen secrets, or none if one is refused, and returns them. */
 export async function accept(
   context: Context,
@@ -27,8 +52,10 @@ export async function accept(
   requireFullNode(context, 'accept secrets')
   if (all === ids.length > 0) throw new UsageError('give either the secrets to accept, or --all')
   const found = await find(context, options)
+  const known = found.map(({ secret }) => secret)
+  const names = await readNames(context, known, options)
   const isNamed = ({ secret }: Found, id: string): boolean =>
-    id === secret.id || id === secret.content
+    [secret.id, printedIdOf(secret, names), secret.content].includes(id)
   const unknown = ids.find((id) => !found.some((one) => isNamed(one, id)))
   if (unknown !== undefined)
     throw new UsageError(`no revoked node knows a secret ${unknown}: see mycelium secrets`)

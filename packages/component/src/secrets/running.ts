@@ -6,7 +6,7 @@ import type { RunningComponent } from '../running-component.ts'
 import type { SECRET_COMMANDS } from './commands.ts'
 import type { Context } from './context.ts'
 import { FINDINGS } from './findings.ts'
-import { accept, listKnown } from './handlers.ts'
+import { accept, listKnown, withNames } from './handlers.ts'
 import { Reconciler } from './reconciler.ts'
 
 /** How long `revoke` waits for a majority, before it uses this node's copy of the records. */
@@ -29,12 +29,10 @@ export function createSecrets(context: Context): RunningComponent<typeof SECRET_
   return {
     start: () => reconciler.start(),
     handlers: {
-      'secrets.list': async (_, options) => ({
-        secrets: await askState(() => listKnown(context, options)),
-      }),
-      'secrets.accept': async (input, options) => ({
-        secrets: await askState(() => accept(context, input, options)),
-      }),
+      'secrets.list': (_, options) =>
+        askState(async () => withNames(context, await listKnown(context, options), options)),
+      'secrets.accept': (input, options) =>
+        askState(async () => withNames(context, await accept(context, input, options), options)),
     },
     secretsKnownTo: async (node, options) =>
       (await readOrCached(options)).filter(({ nodes }) => nodes.includes(node)),

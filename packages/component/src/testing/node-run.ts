@@ -192,6 +192,7 @@ export class NodeRun implements AsyncDisposable {
       transport: (protocol, init) => this.connection.transport(name, protocol, init),
       callAs: this.#callAs,
       members: () => this.#members(),
+      lastNameOf: async (...args) => await this.#host.naming?.lastNameOf?.(...args),
       isSelfRevoked: isRevoked,
       warnings: () => [
         ...this.#host.faults().map((fault) => ({ ...fault, node })),

@@ -46,10 +46,25 @@ const safes = defineComponent({
   loadSecret: async () => [SECRET, ALARM],
 })
 
+/** Stands in for the names of the nodes, by id. */
+const lastNames = new Map<string, string>()
+const naming = defineComponent({
+  name: 'names',
+  starts: 'always',
+  load: async () => () => ({
+    handlers: {},
+    naming: {
+      names: () => new Map(),
+      lastNameOf: async (node: string) => lastNames.get(node),
+      untilNamed: async () => {},
+    },
+  }),
+})
+
 async function createNetwork(...nodes: TestNodeType[]) {
   const clock = createVirtualClock()
   const deps = { clock, random: createSeededRandom(1) }
-  const network = await createTestNetwork(deps, { components: [safes], nodes })
+  const network = await createTestNetwork(deps, { components: [naming, safes], nodes })
   onTestFinished(() => network[Symbol.asyncDispose]())
   const settle = () => clock.advance(6_000)
   const on = async (node: TestNode) => {
@@ -222,5 +237,22 @@ it('counts a former id as the node that has inherited from it', async () => {
   await new NamedStore(context, PREFIX, schema).replace('desk', inherited, {})
   expect(await knownOn(ann)).toEqual([])
   await revoke(heir)
+  expect(await knownOn(ann)).toEqual(['safe-code/desk'])
+})
+
+it('prints the names of nodes, and accepts a secret as it is printed', async () => {
+  const { network, ann, bob, own, revoke } = await createNetwork('full', 'full', 'full')
+  const unnamed = network.nodes[2]!
+  lastNames.set(ann.id, 'ann').set(bob.id, 'bob')
+  onTestFinished(() => lastNames.clear())
+  for (const name of [ann.id, 'desk']) await own.set(name, '1')
+  for (const node of [bob, unnamed]) await revoke(node)
+  const { stdout } = await ann.run('secrets', 'list')
+  expect(stdout).toMatch(/^safe-code\/ann +.*bob \(revoked\)/m)
+  expect(stdout).toContain(unnamed.id)
+  expect(stdout).not.toContain(bob.id)
+  expect(await knownOn(ann)).toContain(`safe-code/${ann.id}`)
+  const accepted = await ann.run('secrets', 'accept', 'safe-code/ann')
+  expect(accepted.stdout).toBe('safe-code/ann is accepted.\n')
   expect(await knownOn(ann)).toEqual(['safe-code/desk'])
 })

@@ -314,6 +314,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       },
       members: () => this.view.members(),
       labels: () => host.naming?.labels?.() ?? new Map(),
+      lastNameOf: async (...args) => await host.naming?.lastNameOf?.(...args),
       hasDiskFault: (node) => this.running?.faults.hasDiskFault(node) ?? false,
       call: async (name, input, options) => {
         await this.network.supplyFor(name, options)

@@ -35,6 +35,7 @@ export async function createNames(
     naming: {
       names: () => reconciler.names,
       labels: () => reconciler.labels,
+      lastNameOf: (node, options) => store.lastNameOf(node, options),
       untilNamed: () => reconciler.until((names) => names.has(membership.node), NAMED_MS_MAX),
     },
     handlers: handlersOf(context, { store, reconciler, isRevoked }),

@@ -20,6 +20,8 @@ import { freeName } from '../../core/node-name-choice.ts'
 
 const BY_ID = `${MACHINES_PREFIX}by-id/`
 const BY_NAME = `${MACHINES_PREFIX}by-name/`
+/** The names that nodes had when they were revoked or left, by id. */
+const FORMER = `${MACHINES_PREFIX}former/`
 /** How often a change is tried while other nodes get in its way. */
 const ATTEMPTS_MAX = 32
 
@@ -103,12 +105,21 @@ export class NameStore {
     return former
   }
 
-  /** Deletes a node's records, which frees its name. */
+  /** Returns the name of a node, or the one that it had when it was released. */
+  async lastNameOf(node: string, options: AbortOptions): Promise<string | undefined> {
+    const { value } = await this.#read(BY_ID + node, options)
+    return (value ?? (await this.#read(FORMER + node, options)).value)?.name
+  }
+
+  /** Frees a node's name, and keeps it only for {@link lastNameOf}. */
   async release(node: string, options: AbortOptions): Promise<void> {
     await this.#attempt(async () => {
       const own = await this.#read(BY_ID + node, options)
       if (own.value === undefined) return true
-      return await this.#transact([own], [own.key, BY_NAME + own.value.name].map(deletion), options)
+      const { name } = own.value
+      const kept = this.#records.signedPut(FORMER + node, CODEC.encode({ node, name }))
+      const freed = [own.key, BY_NAME + name].map(deletion)
+      return await this.#transact([own], [...freed, kept], options)
     })
   }
 

@@ -63,3 +63,14 @@ it('a new node takes the name of a revoked one whose records are still there', a
   await store.claim(BOB, 'pi', {})
   expect(await names()).toEqual({ [BOB]: 'pi' })
 })
+
+it('remembers the name of a revoked node after another node has taken it', async () => {
+  const { store, revoked, names } = createKit()
+  await store.claim(ANN, 'pi', {})
+  revoked.add(ANN)
+  expect(await store.lastNameOf(ANN, {})).toBe('pi')
+  expect(await store.lastNameOf(BOB, {})).toBeUndefined()
+  await store.claim(BOB, 'pi', {})
+  expect(await names()).toEqual({ [BOB]: 'pi' })
+  expect(await store.lastNameOf(ANN, {})).toBe('pi')
+})
