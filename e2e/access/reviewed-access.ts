@@ -30,7 +30,7 @@ const REVIEWED = {
   'network=operate': `
     backup.run placement.move process.logs process.move vm.failover vm.migrate`,
   'network=admin': `
-    secrets.accept
+    ca.renewals secrets.accept
     bridge.accept bridge.commands bridge.export bridge.import bridge.invite bridge.remove
     bridge.allow-deletion bridge.set bridge.unexport bridge.unimport
     process.attach process.change process.kill process.pipe

@@ -1,4 +1,4 @@
-/** The key of the record of all people and keys. It exists only while there is one of them. */
+/** The key of the record of all people and keys. It exists only while it is not blank. */
 export const ACCOUNTS_KEY = 'config/access/accounts'
 /** The key of the record of the network's CA. */
 export const CA_KEY = 'config/access/ca'

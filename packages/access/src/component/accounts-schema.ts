@@ -35,4 +35,15 @@ export const accountsSchema: z.ZodType<Accounts> = z.looseObject({
       expiresAtMs: z.int().optional(),
     }),
   ),
+  renewals: z
+    .array(
+      z.looseObject({
+        kind: z.enum(['login', 'password', 'api']),
+        name: z.string(),
+        person: z.string().optional(),
+        grants: grants.optional(),
+        expiresAtMs: z.int().optional(),
+      }),
+    )
+    .optional(),
 })

@@ -1,5 +1,5 @@
 /** Implements the commands of cli.ts that are not plain. */
-import { replaceCa, showCa } from './cli-ca.ts'
+import { listRenewals, replaceCa, showCa } from './cli-ca.ts'
 import { list, login, logout, remove, use } from './cli-contexts.ts'
 import { type Action, type Named, runCommand } from './client.ts'
 
@@ -34,4 +34,5 @@ export const ACTIONS = {
   'key.create': issuing('key.create'),
   'ca.show': showCa,
   'ca.replace': replaceCa,
+  'ca.renewals': listRenewals,
 } as const

@@ -1,11 +1,12 @@
 /** Implements the commands for the network's CA. */
-import { UsageError } from '@mycelium/component'
+import { type ResultOf, UsageError } from '@mycelium/component'
 import { confirm } from '@mycelium/component/cli'
 import { type Action, runCommand } from './client.ts'
+import type { Commands } from './commands.ts'
 
 const CONSEQUENCES = [
   "Replacing the network's CA has these effects:",
-  '  All logins, invitations, codes, API keys and passwords end.',
+  '  All logins, invitations, codes, API keys and passwords end. mycelium ca renewals lists them.',
   '  People, their roles, SSH keys, passkeys and VPN devices stay.',
   '  The SSH host key changes, and SSH sessions end.',
   '  The web page and the .local names of projects get new certificates.',
@@ -37,16 +38,28 @@ export const replaceCa: Action<{ readonly yes?: boolean }> = async (options, con
     `On each device that has installed "${former.name}", remove it.`,
     'Install the new CA in its place: mycelium ca --pem > ca.crt',
     'If you use SSH, replace the line in known_hosts: mycelium ssh',
-    ...ca.people.flatMap(({ name, hadPassword }) => [
-      `For the command line of ${name}: mycelium person invite ${name}`,
+    ...renewalSteps(ca),
+  ]
+  const done = `The CA is now "${ca.name}", with the SHA-256 ${ca.fingerprint}. To do:`
+  return [ca, [done, ...steps.map((step) => `  ${context.typed(step)}`)]]
+}
+
+export const listRenewals: Action<object> = async (options, context) => {
+  const renewals = await runCommand('ca.renewals', {}, options, context)
+  const steps = renewalSteps(renewals).map((step) => context.typed(step))
+  return [renewals, steps.length > 0 ? steps : ['Nothing is left to renew.']]
+}
+
+function renewalSteps({ people, keys }: ResultOf<Commands['ca.renewals']>): string[] {
+  return [
+    ...people.flatMap(({ name, hadLogin, hadPassword }) => [
+      ...(hadLogin ? [`For the command line of ${name}: mycelium person invite ${name}`] : []),
       ...(hadPassword ? [`For the password of ${name}: mycelium page invite ${name}`] : []),
     ]),
-    ...ca.keys.map(({ name, grants }) => {
+    ...keys.map(({ name, grants }) => {
       const [own, person] = name.split('/').reverse()
       const create = [`mycelium key create ${own}`, ...grants].join(' --grant ')
       return `For the key ${name}${person ? `, as ${person}` : ''}: ${create}`
     }),
   ]
-  const done = `The CA is now "${ca.name}", with the SHA-256 ${ca.fingerprint}. To do:`
-  return [ca, [done, ...steps.map((step) => `  ${context.typed(step)}`)]]
 }

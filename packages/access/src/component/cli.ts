@@ -75,6 +75,7 @@ export const addAccess: AddCommand = (program, act) => {
   const ca = program.command('ca').description("Show or replace the network's CA")
   add(ca, 'ca.show').option('--pem', 'print only its certificate')
   add(ca, 'ca.replace').addOption(yesOption())
+  add(ca, 'ca.renewals')
 }
 
 function addNamespaces(program: Command, act: Act): void {

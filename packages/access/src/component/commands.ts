@@ -43,6 +43,12 @@ const authority = z.lazy(() =>
   }),
 )
 
+/** `people` need new invitations or codes, and `keys` are the revoked API keys. */
+const renewals = z.lazy(() => {
+  const person = z.object({ name: z.string(), hadLogin: z.boolean(), hadPassword: z.boolean() })
+  return z.object({ people: z.array(person), keys: z.array(holder) })
+})
+
 /** An absent field keeps its value, and `none` removes a limit. */
 const namespaceChange = z.lazy(() => {
   const limit = z.union([wholeNumber(0, 2 ** 32 - 1), z.literal('none')]).optional()
@@ -148,11 +154,13 @@ export const ACCESS_COMMANDS = {
     ...CHANGE,
     summary: "Replace the network's CA, and end all logins, API keys and passwords",
     input: nothing,
-    /** `people` need new invitations, and `keys` are the revoked API keys. */
-    output: z.lazy(() => {
-      const person = z.object({ name: z.string(), hadPassword: z.boolean() })
-      return authority.unwrap().extend({ people: z.array(person), keys: z.array(holder) })
-    }),
+    output: z.lazy(() => authority.unwrap().extend(renewals.unwrap().shape)),
+  },
+  'ca.renewals': {
+    ...READ,
+    summary: 'List the logins, API keys and passwords that a new CA has left to renew',
+    access: ADMIN.access,
+    output: renewals,
   },
   'access.login': {
     ...CHANGE,

@@ -1,6 +1,6 @@
 import { NamespacedRecords } from '@mycelium/component/records'
 import { ACCOUNTS_KEY } from '../constants.ts'
-import { type Accounts, isEmpty, validKeys } from '../core/accounts.ts'
+import { type Accounts, unlessBlank, validKeys } from '../core/accounts.ts'
 import { namespacesOfGrants } from '../core/grants.ts'
 import { accountsSchema } from './accounts-schema.ts'
 
@@ -27,8 +27,5 @@ export const NAMESPACED_ACCOUNTS: NamespacedRecords = new NamespacedRecords<Acco
       })),
     ),
   ],
-  without: (accounts, _, now) => {
-    const rest = { ...accounts, keys: validKeys(accounts, now) }
-    return isEmpty(rest) ? undefined : rest
-  },
+  without: (accounts, _, now) => unlessBlank({ ...accounts, keys: validKeys(accounts, now) }),
 })

@@ -18,8 +18,9 @@ import {
   KEYS_OF_PERSON_MAX,
   PEOPLE_MAX,
 } from '../constants.ts'
-import { type Accounts, isEmpty, validKeys, withoutSharedSecrets } from '../core/accounts.ts'
+import { type Accounts, unlessBlank, validKeys } from '../core/accounts.ts'
 import { isBrowser } from '../core/browser-keys.ts'
+import { withDueRenewals, withoutSharedSecrets } from '../core/renewals.ts'
 import { accountsSchema } from './accounts-schema.ts'
 import { NAMESPACED_ACCOUNTS } from './namespaced.ts'
 
@@ -99,33 +100,36 @@ export class AccessStore {
 
   /** Changes people and keys atomically, and drops invalid keys. `change` may throw to refuse. */
   async change(change: (now: Accounts) => Partial<Accounts>, options: AbortOptions): Promise<void> {
-    const pruned = (all: Accounts) => ({ ...all, keys: validKeys(all, this.#clock.unixMs()) })
     const decide = (stored: Accounts = NO_ACCOUNTS) => {
-      const now = pruned(stored)
-      const after = pruned({ ...now, ...change(now) })
+      const now = this.#pruned(stored)
+      const after = this.#pruned({ ...now, ...change(now) })
       checkLimits(after)
-      return { value: isEmpty(after) ? undefined : after }
+      return { value: unlessBlank(after) }
     }
     await this.#accounts.update(ACCOUNTS_KEY, decide, options)
   }
 
   /**
    * Stores a new CA, and ends the credentials that depend on the former one, in one transaction.
-   * @returns the people and keys from before
+   * @returns the accounts afterwards, which list what must be renewed
    */
   async replaceCa(value: CaRecord, options: AbortOptions): Promise<Accounts> {
-    let before: Accounts = NO_ACCOUNTS
+    let after: Accounts = NO_ACCOUNTS
     const change = (stored: Accounts = NO_ACCOUNTS): Accounts | undefined => {
-      before = { ...stored, keys: validKeys(stored, this.#clock.unixMs()) }
-      const after = withoutSharedSecrets(before)
-      return isEmpty(after) ? undefined : after
+      after = this.#pruned(withoutSharedSecrets(this.#pruned(stored)))
+      return unlessBlank(after)
     }
     const decide = async () => ({
       value,
       ...(await this.#accounts.prepare(ACCOUNTS_KEY, change, options)),
     })
     await this.ca.update(CA_KEY, decide, options)
-    return before
+    return after
+  }
+
+  #pruned(all: Accounts): Accounts {
+    const now = this.#clock.unixMs()
+    return withDueRenewals({ ...all, keys: validKeys(all, now) }, now)
   }
 }
 

@@ -46,9 +46,17 @@ export interface Key {
   readonly expiresAtMs?: number | undefined
 }
 
+/** A credential that a new CA has ended. */
+export interface Renewal extends Pick<Key, 'person' | 'grants' | 'expiresAtMs'> {
+  readonly kind: 'login' | 'password' | 'api'
+  /** The name of the API key, or else of the person. */
+  readonly name: string
+}
+
 export interface Accounts {
   readonly people: readonly Person[]
   readonly keys: readonly Key[]
+  readonly renewals?: readonly Renewal[] | undefined
 }
 
 /** Leaves out expired keys, and the code that creates the first person once there is one. */
@@ -81,14 +89,9 @@ export function callerNameOf({ kind, name, person = name }: Key): string {
 
 export const isEmpty = ({ people, keys }: Accounts): boolean => people.length + keys.length === 0
 
+/** Returns the accounts, or undefined if they need no record. */
+export const unlessBlank = (accounts: Accounts): Accounts | undefined =>
+  isEmpty(accounts) && !accounts.renewals ? undefined : accounts
+
 /** No secret has such a hash, because those are hexadecimal. */
 export const isSshKey = ({ hash }: Key): boolean => hash.startsWith('SHA256:')
-
-/**
- * Leaves out the keys and passwords that their holders send to a server. Whoever has had the key of
- * the CA may have collected them. SSH keys, passkeys and devices never leave their holders.
- */
-export function withoutSharedSecrets(accounts: Accounts): Accounts {
-  const people = accounts.people.map((person) => ({ ...person, password: undefined }))
-  return { ...accounts, people, keys: accounts.keys.filter(isSshKey) }
-}

@@ -107,3 +107,23 @@ it('replaces the CA only when told to, and says how everybody gets in again', as
     fix: expect.stringContaining('ask for a new invitation') as string,
   })
 })
+
+it('lists what a new CA has ended until it is renewed, even after another CA', async () => {
+  const { local, login } = await open()
+  await local('key create ci --grant default=read')
+  await local('ca replace -y')
+  await login('home', 'person add ann --grant default=admin')
+  await local('person add bob --grant default=read')
+  expect(await local('ca replace -y')).toContain('key create ci')
+  expect((await local('ca renewals')).split('\n')).toEqual([
+    'For the command line of ann: mycelium person invite ann',
+    'For the command line of bob: mycelium person invite bob',
+    'For the key ci: mycelium key create ci --grant default=read',
+  ])
+  await login('again', 'person invite ann')
+  await local('person remove bob')
+  expect(await local('ca renewals')).toMatch(/^For the key ci: .*$/)
+  await local('key create ci --grant default=read')
+  await local('key remove ci')
+  expect(await local('ca renewals')).toBe('Nothing is left to renew.')
+})

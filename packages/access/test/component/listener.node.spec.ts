@@ -110,7 +110,9 @@ it('a replacement reaches every listener, and ends what a former node could know
     await expect(callWith(two, secret, 'access.whoami')).rejects.toMatchObject(FORBIDDEN)
   const { people, keys } = await access.accounts.read({})
   expect([people, keys.map(({ hash }) => hash)]).toEqual([[ANN], ['SHA256:a']])
+  expect(await two.call('ca.renewals')).toMatchObject({ people: [{ hadPassword: true }] })
   await logins.byCode({ ...ann, code: (await logins.createCode('ann', {}))! }, client)
+  expect(await two.call('ca.renewals')).toMatchObject({ people: [{ hadPassword: false }] })
 })
 
 it('with a node of an earlier release, the CA has the form that it can use', async () => {

@@ -1,6 +1,8 @@
 import { X509Certificate } from 'node:crypto'
 import { checkReleases, UsageError } from '@mycelium/component'
 import { CA_KEY } from '../../constants.ts'
+import type { Accounts, Renewal } from '../../core/accounts.ts'
+import { withDueRenewals } from '../../core/renewals.ts'
 import type { HandlersOf } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { createCa } from '../network-ca.ts'
@@ -19,15 +21,27 @@ export function caHandlers(context: Context): HandlersOf<'ca'> {
       // A node of an earlier release could not read the new CA, and would close its ports.
       checkReleases(context)
       const ca = createCa(context)
-      const { people, keys } = await store.replaceCa(ca, options)
-      return {
-        ...viewOf(ca),
-        people: people.map(({ name, password }) => ({ name, hadPassword: password !== undefined })),
-        keys: keys
-          .filter(({ kind }) => kind === 'api')
-          .map(({ name, grants = [] }) => ({ name, grants: [...grants] })),
-      }
+      return { ...viewOf(ca), ...renewalsOf(await store.replaceCa(ca, options)) }
     },
+    'ca.renewals': async (_, options) =>
+      renewalsOf(withDueRenewals(await store.read(options), context.clock.unixMs())),
+  }
+}
+
+function renewalsOf({ people, renewals = [] }: Accounts) {
+  const had = (kind: Renewal['kind'], name: string): boolean =>
+    renewals.some((one) => one.kind === kind && one.name === name)
+  return {
+    people: people
+      .map(({ name }) => ({
+        name,
+        hadLogin: had('login', name),
+        hadPassword: had('password', name),
+      }))
+      .filter(({ hadLogin, hadPassword }) => hadLogin || hadPassword),
+    keys: renewals
+      .filter(({ kind }) => kind === 'api')
+      .map(({ name, grants = [] }) => ({ name, grants: [...grants] })),
   }
 }
 
