@@ -78,6 +78,13 @@ export const FINDINGS = defineFindings({
     message: 'the backups are damaged: {damage}',
     fix: 'mycelium backup check --repair',
   },
+  /** A full node refuses the directory. It looks again every five minutes. */
+  'backup-directory': {
+    scope: 'machine',
+    severity: 'warning',
+    message: 'it cannot take over the backups: {why}',
+    fix: 'on that machine, mount the directory, or add it to allowedDirectories',
+  },
   'backup-maintenance': {
     scope: 'network',
     severity: 'warning',

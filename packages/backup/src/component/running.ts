@@ -1,6 +1,7 @@
 import {
   type ActorOptions,
   callerOf,
+  type Finding,
   type HandlerOptions,
   isReachable,
   NotReadyError,
@@ -20,6 +21,7 @@ import {
   readOverview,
   readRecords,
 } from './describe.ts'
+import { DirectoryCheck } from './directory-check.ts'
 import { listBackups, readDisk, restore } from './handlers/restores.ts'
 import { checkNow, pruneNow, removeBackups, runNow, testNow } from './handlers/runs.ts'
 import { clone, list, remove, rollBack, take } from './handlers/snapshots.ts'
@@ -41,6 +43,7 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
     imagesOfBackups: new Map(),
   }
   const ends = new AsyncDisposableStack()
+  const directory = new DirectoryCheck(context)
   /** What `status` has just read. At other times, the cached records stand in, which may lag. */
   let fresh: { readonly records: BackupRecords; readonly until: number } | undefined
   const records = (): BackupRecords => {
@@ -54,11 +57,16 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
     if (store.cached.target === undefined) return
     fresh = { records: await readRecords(context, stopping), until: deps.clock.now() + FRESH_MS }
   }
+  const sharedFindings = (isPoll: boolean): Finding[] => {
+    // Every member shows the faults of all, so only one reports those.
+    if (isFirstFullNode(context)) return findingsOf(context, records())
+    if (isPoll) return []
+    return findingsOf(context, records()).filter(({ kind }) => kind.scope === 'network')
+  }
   return {
     start: () => {
       for (const following of store.follow()) ends.use(following)
-      const reconciling = reconcile(context)
-      ends.defer(() => reconciling)
+      for (const running of [reconcile(context), directory.run()]) ends.defer(() => running)
     },
     handlers: handlersOf(context),
     refresh,
@@ -71,12 +79,7 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
       const backups = `${saved} of ${items.length - 1} saved to ${target.url}`
       return { fields: { backups } }
     },
-    findings: ({ isPoll }) => {
-      // Every member shows the faults of all, so only one reports those.
-      if (isFirstFullNode(context)) return findingsOf(context, records())
-      if (isPoll) return []
-      return findingsOf(context, records()).filter(({ kind }) => kind.scope === 'network')
-    },
+    findings: ({ isPoll }) => [...sharedFindings(isPoll), ...directory.findings],
     metrics: () => (store.cached.target ? backupMetrics(overview()) : []),
     [Symbol.asyncDispose]: async () => {
       stopping.abort(new NotReadyError('the node is stopping'))

@@ -16,15 +16,20 @@ export async function chooseTarget(
     await directoriesOf(context).choose({ path: address.folder, purpose: PURPOSE }, options)
 }
 
+interface NamedTarget<Opened> {
+  readonly url: string
+  readonly open: () => Promise<Opened>
+}
+
 /**
- * Opens the repository that the shared state names, unless this node refuses its directory. The
- * marker is a repository that the passphrase opens, because many directories have a file `config`.
+ * Rejects if this node refuses the directory that the shared state names. The marker is a
+ * repository that the passphrase opens, because many directories have a file `config`.
  */
-export async function openTarget<Opened extends AsyncDisposable>(
+export async function checkTarget(
   context: Pick<NodeContext, 'directories'>,
-  { url, open }: { readonly url: string; readonly open: () => Promise<Opened> },
+  { url, open }: NamedTarget<AsyncDisposable>,
   options: AbortOptions,
-): Promise<Opened> {
+): Promise<void> {
   const address = addressOf(url)
   const hasMarker = async (): Promise<boolean> => {
     await (await open())[Symbol.asyncDispose]()
@@ -35,5 +40,14 @@ export async function openTarget<Opened extends AsyncDisposable>(
       { path: address.folder, purpose: PURPOSE, hasMarker },
       options,
     )
-  return await open()
+}
+
+/** Opens the repository that the shared state names, unless this node refuses its directory. */
+export async function openTarget<Opened extends AsyncDisposable>(
+  context: Pick<NodeContext, 'directories'>,
+  target: NamedTarget<Opened>,
+  options: AbortOptions,
+): Promise<Opened> {
+  await checkTarget(context, target, options)
+  return await target.open()
 }

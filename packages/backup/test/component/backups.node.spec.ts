@@ -1,6 +1,7 @@
 import { once } from 'node:events'
-import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { globSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { TestNode } from '@mycelium/component/testing'
 import { expect, it } from 'vitest'
 import { newFolder } from '../folders.ts'
 import { contentOf, openBackups, problemsOf } from './backups-kit.ts'
@@ -121,4 +122,27 @@ it('prunes expired backups, and keeps the newest one of a disk that exists', asy
   workload.remove('data')
   await say('backup remove data -y')
   expect(await say('backup list')).toContain('There are no backups')
+})
+
+it('a full node that refuses the directory says so until the repository is there', async () => {
+  const { network, one, time, folder, say, setUp } = await openBackups()
+  await setUp()
+  await say('backup pause')
+  const away = join(newFolder(), 'away')
+  renameSync(folder, away)
+  const late = await network.add('full')
+  await time.pass(20_000)
+  const refusalsOf = (node: TestNode) =>
+    node.problems().filter(({ name }) => name === 'backup-directory')
+  const why = `another machine may not choose ${folder} for backups`
+  expect(refusalsOf(late)).toMatchObject([
+    {
+      message: `it cannot take over the backups: ${why}`,
+      fix: expect.stringContaining('allowedDirectories'),
+    },
+  ])
+  expect(refusalsOf(one)).toEqual([])
+  renameSync(away, folder)
+  await time.pass(310_000)
+  expect(refusalsOf(late)).toEqual([])
 })
