@@ -62,7 +62,9 @@ it('after a theft, names the key in the backups until it is replaced', async () 
   await ann.untilHealthyOn('data', [ann, bob])
   await ann.use('data', 'write -P 7 0 4k')
   await bob.stop()
-  expect(await run(ann, 'revoke bob --reason compromised')).toContain('replace-key on ann')
+  const revoked = await run(ann, 'revoke bob --reason compromised')
+  expect(revoked).toContain('replace-key on ann')
+  expect(revoked).toContain('all kv values')
   const former = ann.node
   expect(await knownOn(ann)).toEqual([
     'backup-repository',

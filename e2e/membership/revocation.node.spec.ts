@@ -31,6 +31,7 @@ const PLANTED: Readonly<Record<string, object>> = {
   'backup-login': { url: 's3:bucket', revision: '1' },
   'ceph-key': { fsid: '1', allow: [] },
   'dns-login': {},
+  'kubernetes-agent': {},
   'kubernetes-keys': {},
   'project-key': { name: 'photos', id: '1' },
   'vpn-key': {},
@@ -138,11 +139,12 @@ it('a revoked full node has no secret unnamed, no port and no request left', asy
   await eventually(() => expect(portsOfBob().length).toBeGreaterThanOrEqual(6))
 
   for (const secret of SECRETS) {
-    const entry = PLANTED[Object.keys(secret.spec.contents).find((one) => one in PLANTED) ?? '']
+    const content = Object.keys(secret.spec.contents).find((one) => one in PLANTED) ?? ''
+    const entry = PLANTED[content]
     if (entry === undefined) continue
     const holders = [ann.status.node, thief]
     const sealed = secret.seal({} as never, entry, Buffer.from('{}'), { holders })
-    const key = `${secret.spec.records}planted`
+    const key = `${secret.spec.records}planted-${content}`
     await askCommand(ann.socket, 'probe.put', { key, json: JSON.stringify(sealed) })
   }
   const { secrets } = JSON.parse(await run(`revoke ${thief} --reason compromised -o json`)) as {

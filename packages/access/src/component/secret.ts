@@ -10,8 +10,10 @@ export const CA_SECRET: SharedSecret<CaRecord> = new SharedSecret({
   owner: "the network's CA",
   contents: {
     'network-ca': {
-      title: "the key of the network's CA, which also secures the page, logins and SSH",
-      fix: 'mycelium ca replace',
+      title:
+        "the key of the network's CA, which also secures the page, logins, SSH and " +
+        'the hashes of passwords',
+      fix: 'mycelium ca replace. Nobody should use an old password again, here or elsewhere',
     },
   },
 })

@@ -94,6 +94,7 @@ it('a replacement reaches every listener, and ends what a former node could know
   await clock.advance(3_000)
   const invitation = await issue(one.call('person.invite', { name: 'ann' }))
   expect(JSON.stringify(one.problems())).toContain('mycelium ca replace')
+  expect(JSON.stringify(one.problems())).toContain('the hashes of passwords')
 
   const ca = (await one.call('ca.replace')) as { certificate: string }
   expect(ca).toMatchObject({ people: [{ name: 'ann', hadPassword: true }], keys: [{ name: 'ci' }] })

@@ -17,6 +17,9 @@ export const kubernetesComponent: Component = defineComponent({
   cli: addKubernetes,
   loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
   secretRecords: ['config/kubernetes'],
-  loadSecret: async () => (await import('./secret.ts')).CLUSTER_SECRET,
+  loadSecret: async () => {
+    const { CLUSTER_SECRET, AGENT_SECRET } = await import('./secret.ts')
+    return [CLUSTER_SECRET, AGENT_SECRET]
+  },
   load: async () => (await import('./running.ts')).createKubernetes,
 })

@@ -89,6 +89,10 @@ export async function join(
   return await joinAndStart(init, redeem, context)
 }
 
+/** No finding names these, because nothing tells whether they are secret. */
+const UNSEALED_VALUES =
+  'It could read all kv values and the user data of VMs. Change any password or key in them.'
+
 export async function revoke(
   options: RevokeOptions,
   context: CommandContext,
@@ -106,6 +110,7 @@ export async function revoke(
       : `${node} is revoked, but this node did not know that member: check the id`,
     ...renderLosses(losses, context),
     ...renderSecrets(losses.secrets ?? []).map((line) => context.typed(line)),
+    ...(options.reason === 'compromised' ? [UNSEALED_VALUES] : []),
   ])
   return EXIT_OK
 }
