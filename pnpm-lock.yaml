@@ -1492,9 +1492,6 @@ importers:
       '@mycelium/lan':
         specifier: workspace:^
         version: link:../lan
-      commander:
-        specifier: ^15.1.0
-        version: 15.1.0
       zod:
         specifier: ^4.6.7
         version: 4.6.7
