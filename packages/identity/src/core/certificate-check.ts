@@ -35,7 +35,8 @@ export function verifyCertificate(
     const signers = verifyEnvelope(crypto, 'certificate', opened) ?? []
     const counted = signers.filter((key) => mayCertify(key, certificate.notBefore))
     if (counted.length < state.genesis.quorum.authorityThreshold) {
-      return { refused: 'certificate-invalid' }
+      // A compromised authority may have signed its own certificate. It must learn the true reason.
+      return { refused: state.isNodeRevoked(subject) ? 'revoked' : 'certificate-invalid' }
     }
     const refused = refusalOf(state, certificate, now)
     return refused === undefined ? { certificate } : { refused }

@@ -101,4 +101,12 @@ describe('certificates', () => {
     state.add(revoked({ kind: 'node-revoked', node: b.publicKey, reason: 'compromised' }), NOW + 20)
     expect(check(state, ofB)).toBe('certificate-invalid')
   })
+
+  it('that a compromised node has signed for itself are refused as revoked', () => {
+    const state = stateOf(paper, { facts: [added(g1, 1, b)] })
+    const own = sealedCertificate({ ...certificate, subject: b.publicKey }, [b])
+    expect(state.checkCertificate(own, b.publicKey, NOW)).toHaveProperty('certificate')
+    state.add(revoked({ kind: 'node-revoked', node: b.publicKey, reason: 'compromised' }), NOW + 20)
+    expect(state.checkCertificate(own, b.publicKey, NOW + 20)).toEqual({ refused: 'revoked' })
+  })
 })
