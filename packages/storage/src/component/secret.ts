@@ -15,7 +15,7 @@ export const VOLUME_KEY: SharedSecret<VolumeDefinition> = new SharedSecret({
       title: 'the key of a volume',
       fix:
         'if that machine can still get at a replica or at Ceph, continue with a clone, which has ' +
-        'a new key: mycelium clone NAME NEW-NAME',
+        'a new key: mycelium clone NAME COPY',
     },
   },
 })
