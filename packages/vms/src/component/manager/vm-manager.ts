@@ -38,6 +38,7 @@ import { VmLeases } from '../leases/vm-leases.ts'
 import { serveDisk } from '../volume/serve-disk.ts'
 import { VmVolumes } from '../volume/vm-volumes.ts'
 import type { VmManagerDeps, VmManagerInit } from './context.ts'
+import { endRevokedHosts } from './end-revoked-hosts.ts'
 import { KnownNodes, OFFER_MS_MAX } from './known-nodes.ts'
 import { VmReconciler } from './vm-reconciler.ts'
 import { watchNetwork } from './watch-network.ts'
@@ -181,7 +182,7 @@ export class VmManager implements AsyncDisposable {
   }
 
   async start(): Promise<void> {
-    const { logger, primary } = this.#deps
+    const { clock, logger, primary } = this.#deps
     const changed = (): void => this.loops.forEach((loop) => loop.changed())
     const definitions = new VmStore(this.#deps, changed)
     this.#definitions = this.#ends.use(definitions)
@@ -189,6 +190,11 @@ export class VmManager implements AsyncDisposable {
     this.#ends.use(this.#near)
     const hosts = this.#createHosts(definitions, changed)
     this.#hosts = this.#ends.use(hosts)
+    this.#ends.defer(async () => {
+      if (this.#deps.isSelfRevoked?.() !== true) return
+      const hasLeader = (): boolean => primary.status().leader !== undefined
+      await endRevokedHosts({ clock, hosts: () => hosts.all, hasLeader })
+    })
     this.#ends.use(this.health).start()
     const repair = this.#startRepair(definitions)
     const { health, idleDisks, own } = this
@@ -212,7 +218,7 @@ export class VmManager implements AsyncDisposable {
     void this.#loop.run(() => reconciler.reconcile())
   }
 
-  /** Stops the manager. Host processes keep running. */
+  /** Stops the manager. Host processes keep running, unless this node is revoked. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopped.abort(new Error('the node stops'))
     const { hasWork } = this

@@ -139,6 +139,11 @@ export class LocalHosts implements AsyncDisposable {
     return [...this.#attached].map(([vm, { state }]) => [vm, state])
   }
 
+  /** The attached host processes. */
+  get all(): readonly LocalHost[] {
+    return [...this.#attached.values()]
+  }
+
   /** True if every wanted host process is set up and has its role, and no other is attached. */
   get isSettled(): boolean {
     const isSteady = ({ definition, host, setUpAt }: Wanted): boolean =>
