@@ -1,4 +1,5 @@
 /** Describes the status of projects, as data and as text. */
+import { publicKeyOf } from '@mycelium/identity'
 import { pause, within } from '@mycelium/interface/system'
 import {
   conditionOf,
@@ -35,6 +36,7 @@ export const SURVIVES = {
 } as const
 
 const NO_STANDBY = 'It is protected again when that machine can run it, or when another one joins.'
+const REMOVED = 'was removed from the network'
 
 type Options = Pick<Call, 'signal' | 'actor'>
 
@@ -79,7 +81,7 @@ export async function describe(
       ...outOfMemoryNotes({ services, vm }),
       ...failureNote(context, record),
       ...notesOf(record, vm, conditions),
-      ...(vm && standbyTroubleOf(context, vm) ? [NO_STANDBY] : []),
+      ...(vm ? standbyNotes(context, vm) : []),
       ...(vm?.noWayOut ? [vm.noWayOut] : []),
       ...(vm?.updateDue ? [vm.updateDue] : []),
       ...new Set([...(site?.notes ?? []), ...(published?.notes ?? [])]),
@@ -157,7 +159,7 @@ function awaitedOf(
 
 /** If a running guest has no in-sync standby, returns its standbys and what blocks each. */
 function emptyStandbysOf(
-  { fabric }: Context,
+  { fabric, membership }: Context,
   { state, node: active, hosts, backups: standbyCount, protectedBy, unable = [] }: Vm,
 ): { readonly node: string; readonly obstacle: string | undefined }[] {
   if (state !== 'running' || standbyCount === 0 || protectedBy.length > 0) return []
@@ -166,6 +168,7 @@ function emptyStandbysOf(
   return hosts
     .filter((node) => node !== active)
     .map((node) => {
+      if (membership.state?.isNodeRevoked(publicKeyOf(node))) return { node, obstacle: REMOVED }
       const why = unable.find((one) => one.node === node)?.why
       return {
         node,
@@ -178,7 +181,16 @@ function emptyStandbysOf(
 function standbyTroubleOf(context: Context, vm: Vm): string | undefined {
   const standbys = emptyStandbysOf(context, vm)
   if (standbys.length === 0 || standbys.some(({ obstacle }) => !obstacle)) return undefined
-  return standbys.map(({ node, obstacle }) => `its standby ${node} ${obstacle}`).join('; ')
+  // A removed node has no name.
+  return standbys
+    .map(({ node, obstacle }) => `its standby ${obstacle === REMOVED ? '' : `${node} `}${obstacle}`)
+    .join('; ')
+}
+
+function standbyNotes(context: Context, vm: Vm): string[] {
+  if (standbyTroubleOf(context, vm) === undefined) return []
+  const areRemoved = emptyStandbysOf(context, vm).every(({ obstacle }) => obstacle === REMOVED)
+  return [areRemoved ? 'It is protected again when another machine can run it.' : NO_STANDBY]
 }
 
 async function askEngine(

@@ -205,6 +205,13 @@ export class ProjectsKit {
     return await command
   }
 
+  /** Returns the id of a node that has been revoked. */
+  async revokedNode(): Promise<NodeId> {
+    const node = nodeIdOf(createSigner(randomBytes(32)).publicKey)
+    await shared.membership.revoke({ node }, 'removed')
+    return node
+  }
+
   #deps(): ProjectsDeps {
     const { membership, primary } = shared
     const seed = membership.nodePrivateKey().subarray(0, 32)

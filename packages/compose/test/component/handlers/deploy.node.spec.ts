@@ -362,7 +362,7 @@ describe('the end of a deploy', () => {
     expect((await kit.finish(done)).project.message).toContain('survives a host failure')
   })
 
-  // No time passes in the next two tests, so a command that waited would never end.
+  // No time passes in the next three tests, so a command that waited would never end.
   it('does not wait for a standby whose machine is off', async () => {
     const kit = await deployed()
     kit.changeVm(UNPROTECTED)
@@ -370,6 +370,15 @@ describe('the end of a deploy', () => {
     expect((await kit.deploy()).project).toMatchObject({
       message: `on this machine; not protected: its standby ${OTHER} is unreachable`,
       notes: [expect.stringContaining('protected again when')],
+    })
+  })
+
+  it('does not expect a revoked standby to return', async () => {
+    const kit = await deployed()
+    kit.changeVm({ ...UNPROTECTED, hosts: [kit.self, await kit.revokedNode()] })
+    expect((await kit.deploy()).project).toMatchObject({
+      message: 'on this machine; not protected: its standby was removed from the network',
+      notes: ['It is protected again when another machine can run it.'],
     })
   })
 
