@@ -99,7 +99,8 @@ export class Manager {
     if (!(await this.#commit(record, step.record, options))) return
     const after = drainIn(step.record, node)
     const state = after ? describeDrain(after) : 'in service'
-    if (after?.phase !== drain.phase) logger.log('info', 'a drain has advanced', { node, state })
+    if (after?.phase !== drain.phase && !this.#isRevoked(node))
+      logger.log('info', 'a drain has advanced', { node, state })
     this.#failures.delete(node)
     try {
       if (step.action === 'reboot') {
