@@ -175,15 +175,21 @@ async function assertNoteKept(network: Network): Promise<void> {
   assert.ok((await network.run('2', ['cp', `${SHOP}/volume/data:/note`, '-'])).includes(NOTE))
 }
 
-/** Packs this build as a later release, and upgrades to it. Returns the release's id. */
-async function upgrade({ network, nodes }: Guest): Promise<string> {
+/**
+ * Packs this build as a later release, and upgrades to it. Returns the release's id.
+ * @param isReleased - whether the release runs, which cannot read a CA with an intermediate
+ */
+async function upgrade({ network, nodes }: Guest, isReleased: boolean): Promise<string> {
   const [key, file] = [join(DIRECTORY, 'release.key'), join(DIRECTORY, 'release.tar')]
   const run = (...words: readonly string[]): string =>
     execFileSync(process.execPath, [CURRENT_PROGRAM, 'release', ...words], { encoding: 'utf8' })
   const publicKey = run('key', key)
   for (const node of nodes) await network.run(node, ['release', 'trust', publicKey])
   const packed = run('pack', file, '--key', key, '--as', NEXT_VERSION, '-o', 'json')
-  await network.run('1', ['upgrade', file, '--hold-seconds', '5'])
+  const words = ['upgrade', file, '--hold-seconds', '5']
+  const refusal = /cannot read \(access-accounts 1, access-record 2\).*--accept undo/
+  if (isReleased) await assert.rejects(network.run('1', words), refusal)
+  await network.run('1', [...words, ...(isReleased ? ['--accept', 'undo'] : [])])
   return (JSON.parse(packed) as { readonly id: string }).id
 }
 
@@ -234,7 +240,7 @@ function upgradeUnderClient(context: TestContext, isUpdatedFirst: boolean): Prom
     }
     context.diagnostic(`before: the client waited at most ${await client.assertServed()} ms`)
     assert.ok(runningScripts().includes(released))
-    const id = await upgrade(guest)
+    const id = await upgrade(guest, !isUpdatedFirst)
     await protectedHosts(guest)
     context.diagnostic(`upgrade: the client waited at most ${await client.assertServed()} ms`)
     const slots = guest.nodes.map((node) => join(DIRECTORY, node, 'releases', id, 'dist/bin.js'))
