@@ -16,7 +16,7 @@ export class CephDeniedError extends KnownError<typeof CephDeniedError> {
   constructor({ user, pool }: Readonly<Record<'user' | 'pool', string>>, what: 'key' | 'rights') {
     super(
       what === 'key'
-        ? `Ceph rejects the key of client.${user}. To do: give mycelium ceph add the user's name ` +
+        ? `Ceph rejects the key of client.${user}. To do: give "ceph add" the user's name ` +
             `and the output of ceph auth get client.${user}`
         : `client.${user} lacks a right in Ceph. To do: ceph auth caps client.${user} ` +
             `mon 'profile rbd' osd 'profile rbd pool=${pool}'`,

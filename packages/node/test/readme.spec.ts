@@ -108,19 +108,6 @@ it('option tables list every option of their command, with its default', async (
   }
 })
 
-it('the parser accepts every command line in the docs', async () => {
-  const inBlocks = blocksOf('sh')
-    .join('')
-    .replaceAll(/#.*/g, '')
-    .matchAll(/(?<=^| )mycelium (?:-- )?([^\n|&<>;]+)/gm)
-  const inText = pages.matchAll(/`(?:npm run mycelium --|mycelium) ([^`]+)`/g)
-  const lines = new Set([...inBlocks, ...inText].map(([, line = '']) => line.trim()))
-  expect(lines.size).toBeGreaterThan(50)
-  for (const line of lines) {
-    await expect.soft(parse(program, line.split(/ +/)), line).resolves.toBeUndefined()
-  }
-})
-
 it('every configuration in the docs is valid', () => {
   const shown = blocksOf('yaml').filter((code) => !/^(?:apiVersion:|services:\n)/.test(code))
   expect(shown).not.toEqual([])

@@ -58,7 +58,7 @@ function renewalSteps({ people, keys }: ResultOf<Commands['ca.renewals']>): stri
     ]),
     ...keys.map(({ name, grants }) => {
       const [own, person] = name.split('/').reverse()
-      const create = [`mycelium key create ${own}`, ...grants].join(' --grant ')
+      const create = `mycelium key create ${own} --grant ${grants.join(' --grant ')}`
       return `For the key ${name}${person ? `, as ${person}` : ''}: ${create}`
     }),
   ]

@@ -9,7 +9,7 @@ export const REPOSITORY = 'backup-repository'
 
 export const NEW_REPOSITORY_FIX =
   'note the output of mycelium backup passphrase, which opens the old backups, and then run ' +
-  'mycelium backup to with an empty directory or bucket'
+  'mycelium backup to URL with an empty directory or bucket'
 
 const loginIn = (bytes: Buffer): unknown => (JSON.parse(String(bytes)) as { login?: unknown }).login
 
@@ -30,7 +30,7 @@ export const TARGET_SECRET: SharedSecret<Target> = new SharedSecret({
     },
     'backup-login': {
       title: "the login at the backups' server",
-      fix: 'make a new one at that server, give it to mycelium backup to, and end the old one',
+      fix: 'make a new one at that server, give it to mycelium backup to URL, and end the old one',
       isIn: ({ url }) => !/^(?:file|bridge):/.test(url),
       isSame: (one, other) =>
         loginIn(one) !== undefined && isDeepStrictEqual(loginIn(one), loginIn(other)),

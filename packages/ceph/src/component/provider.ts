@@ -142,7 +142,7 @@ export class NodeProvider implements CephProvider, AsyncDisposable {
     if (!this.isHolder) {
       const allow = [...record.allow, self].join()
       throw new NotReadyError('this node may not use Ceph', {
-        fix: `on a full node, repeat mycelium ceph add with --allow ${allow}`,
+        fix: `on a full node, mycelium ceph add --monitors HOSTS --pool POOL --allow ${allow}`,
       })
     }
     const cluster = clusterOf(record, context)

@@ -17,7 +17,7 @@ export const USER_KEY: SharedSecret<Cluster> = new SharedSecret({
     'ceph-key': {
       title: 'the key of the Ceph user',
       fix:
-        'give another user to mycelium ceph add, restart the daemons that have volumes open, and ' +
+        'give another user to "ceph add", restart the daemons that have volumes open, and ' +
         'delete the former user',
     },
   },

@@ -44,7 +44,7 @@ export function checkSignatures(head: ArchiveHead, { keys, needed }: TrustedKeys
   if (valid > 0) {
     throw new ConflictError(
       `it has ${valid} of the ${needed} signatures that this machine needs. ` +
-        'To do: add one with mycelium release sign',
+        'To do: add one with mycelium release sign --key KEY FILE',
     )
   }
   if (keys.some((key) => Object.hasOwn(head.signatures, key)))
@@ -76,6 +76,6 @@ function privateKeyIn(text: string): KeyObject {
     // The message below fits every cause, and OpenSSL's own names none.
   }
   throw new UsageError(
-    'the key is not an unencrypted Ed25519 private key. To do: make one with mycelium release key',
+    'the key is not an unencrypted Ed25519 private key. To do: mycelium release key FILE',
   )
 }

@@ -95,6 +95,6 @@ export function lacksRoom(
   return [
     `the volumes (${sizeText(volumesDisk.usedBytes)} in ${volumesDisk.usedInodes} files) do not ` +
       `fit on a disk of ${wanted} MiB beside the images and the project's files: ` +
-      `add --disk ${sizeFor(SUGGESTED_FILL)}, or remove files with mycelium data rm`,
+      `add --disk ${sizeFor(SUGGESTED_FILL)}, or remove files with mycelium data rm PATH`,
   ]
 }

@@ -100,7 +100,7 @@ export function occupiedError(directory: HostDirectory): ProjectRefusedError {
     [directory],
     (path) =>
       `${path} already has data in the guest, which --import never replaces. ` +
-      'To do: deploy without --import, and add files with mycelium cp',
+      'To do: deploy without --import, and add files with mycelium cp FROM TO',
   )
 }
 

@@ -64,7 +64,7 @@ export async function removeVolume(api: EngineApi, wanted: string): Promise<stri
   if (services.size > 0) {
     throw new DataRefusedError(
       `the volume ${name} is in use by ${[...services].join(', ')}. To do: remove it from the ` +
-        `Compose file and deploy again, or empty it with mycelium data rm --recursive`,
+        `Compose file and deploy again, or empty it with mycelium data rm --recursive PATH`,
     )
   }
   // A command that was killed before it started its container has left that behind.

@@ -75,7 +75,7 @@ export function checkEvidenceFile(file: Uint8Array, expected?: string): Verdict 
 function bytesIn(text: string): Uint8Array {
   const [, rest, more] = text.split(BEGIN, 3)
   if (rest === undefined)
-    throw new UsageError('the file has no evidence: mycelium evidence export makes one')
+    throw new UsageError('the file has no evidence: mycelium evidence export ID FILE makes one')
   if (more !== undefined)
     throw new UsageError('the file has several pieces of evidence: check each alone')
   if (!rest.includes(END)) throw new UsageError('the evidence is cut off: its last line is missing')

@@ -105,7 +105,7 @@ export function objectionTo(motion: Motion, view: NetworkView): string | undefin
       if (!view.known.includes(node)) return `${node} is not a member: see mycelium nodes`
       if (view.deciders.includes(node) && view.deciders.length <= 2) {
         const first = mandate ? `propose policy ${MEMBERSHIP} authority, then ` : ''
-        return `fewer than two would be left to decide: ${first}use mycelium revoke`
+        return `fewer than two would be left to decide: ${first}use mycelium revoke NODE`
       }
       return mayCut(view, node, motion.lastNumber)
         ? undefined

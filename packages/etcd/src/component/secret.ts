@@ -14,7 +14,7 @@ export const AUTHORITY_SECRET: SharedSecret = new SharedSecret({
       title: 'the CA of the etcd API',
       fix:
         'mycelium etcd reset --yes, restart the nodes that serve the API, ' +
-        'and give each client new files from mycelium etcd admit',
+        'and give each client new files from mycelium etcd admit NAME DIRECTORY',
     },
   },
 })

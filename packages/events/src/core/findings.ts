@@ -99,7 +99,7 @@ export const VERDICT_FINDINGS = defineFindings({
     scope: 'network',
     severity: 'warning',
     message: 'the network stops if {names} fails',
-    fix: 'fix the faults, if any; it takes three full nodes, or two and mycelium witness add',
+    fix: 'fix the faults, if any; it takes three full nodes, or two and mycelium witness add URL',
   },
   'votes-missing': {
     code: 'no-spare-vote',

@@ -91,7 +91,7 @@ export async function renew(
     throw new UsageError(`${name} is not a running project with certificates: see mycelium https`)
   const site = await sites.untilChecked(name, signal)
   if (site) return certificatesOf(site)
-  throw new NotReadyError(`the renewal for ${name} goes on`, { fix: 'see mycelium https later' })
+  throw new NotReadyError(`the renewal for ${name} goes on`, { fix: 'later, see mycelium https' })
 }
 
 function domainOf(text: string): string {

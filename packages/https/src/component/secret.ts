@@ -20,7 +20,9 @@ export const DOMAIN_SECRET: SharedSecret<DomainRecord> = new SharedSecret({
   contents: {
     'dns-login': {
       title: "the login at the domain's DNS provider",
-      fix: 'revoke it at the provider, and give a new one to mycelium domain set',
+      fix:
+        'revoke it at the provider, and give a new one to ' +
+        'mycelium domain set DOMAIN --dns PROVIDER --env-file FILE',
       isSame: (one, other) =>
         isDeepStrictEqual(parseSecrets(one).credentials, parseSecrets(other).credentials),
     },

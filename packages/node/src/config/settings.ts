@@ -10,7 +10,7 @@ const RELEASE_KEYS_MAX = 16
 const releaseKey = z
   .string()
   .toLowerCase()
-  .regex(/^ed25519-[0-9a-f]{64}$/, 'must be a public key, as mycelium release key prints it')
+  .regex(/^ed25519-[0-9a-f]{64}$/, 'must be a public key, as mycelium release key FILE prints it')
 const directory = z.string().max(4_096).startsWith('/', 'must be an absolute path')
 const RUNS_CODE = { localBecause: 'one authority could run any code on every machine' }
 

@@ -3,7 +3,7 @@ import type { Fabric } from '@mycelium/fabric'
 const ADVICE =
   'if their addresses changed, start all nodes with --mdns, or this one with --peer ADDRESS, ' +
   'using an address from the "listen" line of their status; with a witness (mycelium witness ' +
-  'add), members find each other by themselves'
+  'add URL), members find each other by themselves'
 
 /** Resolves when a member is connected, or at once if no other member is known. */
 export async function discover(fabric: Fabric, signal: AbortSignal): Promise<string> {

@@ -133,7 +133,9 @@ export function dutiesOf(
       loss: {
         name: 'address',
         message: `the process ${name} is not reached at ${formatTarget(address)} of that machine`,
-        fix: `run mycelium endpoint open ${name} on another node, and send the clients there`,
+        fix:
+          `run mycelium endpoint open ${name} --listen HOST:PORT on another node, ` +
+          'and send the clients there',
         isBrief: !isForGood,
       },
     })

@@ -44,7 +44,7 @@ export const FINDINGS = defineFindings({
     scope: 'network',
     severity: 'warning',
     message: '{what} is not in effect: {reason}',
-    fix: 'register it again with mycelium service register',
+    fix: 'register it again with mycelium service register SERVICE',
   },
   'services-not-gossiped': {
     scope: 'network',

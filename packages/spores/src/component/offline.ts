@@ -76,8 +76,9 @@ async function stateOf(
   if (!isUnused(own)) {
     throw new UsageError(
       `the backup is of another network: ${head.network}, and this one is in use. To do: in an ` +
-        'empty data directory, mycelium identity restore with the identity of one of its full ' +
-        'nodes, or mycelium init if its keys and values are enough; then kv restore there',
+        'empty data directory, mycelium identity restore FILE with the identity of one of its ' +
+        'full nodes, or mycelium init --name NAME if its keys and values are enough; ' +
+        'then kv restore there',
     )
   }
   const { state: merged, ...counts } = importKeys({ own, backup: state })

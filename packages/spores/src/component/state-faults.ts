@@ -11,7 +11,7 @@ import { describeFailure } from './state-trouble.ts'
 /** The fraction of its quota at which the shared state counts as nearly full. */
 const NEARLY_FULL = 0.9
 
-const REPLACE_WITNESS = 'or add another with mycelium witness add, and remove this one'
+const REPLACE_WITNESS = 'or add another with mycelium witness add URL, and remove this one'
 
 const WITNESS_FIXES: Partial<Readonly<Record<PairLimit, string>>> = {
   'place-away': `make the witness reachable from that machine, ${REPLACE_WITNESS}`,

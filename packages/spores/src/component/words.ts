@@ -9,7 +9,7 @@ import {
   type Words,
 } from '@mycelium/component'
 
-export const FREE_STATE = 'delete keys that you no longer need, with mycelium kv del'
+export const FREE_STATE = 'delete keys that you no longer need, with mycelium kv del KEY'
 
 export const remedyOfState: RemedyOf = (error) => {
   switch (codeOf(error)) {

@@ -13,7 +13,7 @@ export function describeQuorum(
   phase: 'member' | 'waiting' | 'removed',
   isFaulty: (node: NodeId) => boolean = () => false,
 ): string {
-  if (phase === 'removed') return 'was removed: mycelium members add lets it rejoin'
+  if (phase === 'removed') return 'was removed: mycelium members add NODE lets it rejoin'
   if (phase === 'waiting') return 'waiting to be added as a replica'
   const all = members.filter(({ role }) => role !== 'learner')
   const voters = all.length

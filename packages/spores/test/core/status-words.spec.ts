@@ -31,6 +31,6 @@ it.each([
 it('describes the status of nodes that are not members', () => {
   expect(describeQuorum(view('lvv'), 'waiting')).toBe('waiting to be added as a replica')
   expect(describeQuorum(view('lvv'), 'removed')).toBe(
-    'was removed: mycelium members add lets it rejoin',
+    'was removed: mycelium members add NODE lets it rejoin',
   )
 })

@@ -22,7 +22,9 @@ export type Route =
 
 export const NO_COPY: Route = {
   kind: 'refusal',
-  message: 'SFTP and scp are not supported. To do: use mycelium cp, docker cp, or tar over ssh',
+  message:
+    'SFTP and scp are not supported. ' +
+    'To do: use mycelium cp FROM TO, docker cp, or tar over ssh',
 }
 const USAGE =
   'the user name must be PROJECT.SERVICE for a shell or a command, or PROJECT for docker -H'

@@ -21,7 +21,8 @@ import { VOLUMES_SHAPE } from './settings.ts'
 const REMEDIES: Readonly<Record<string, string>> = {
   ERR_STORAGE_NOT_FOUND: 'see mycelium volume list',
   ERR_STORAGE_EXISTS: 'choose another name',
-  ERR_STORAGE_NO_ENGINE: 'mycelium ceph add, or use the engine embedded',
+  ERR_STORAGE_NO_ENGINE:
+    'mycelium ceph add --monitors HOSTS --pool POOL, or use the engine embedded',
   ERR_STORAGE_PLACEMENT:
     'ask for a smaller size, fewer replicas or a lower class, or add a machine',
 }

@@ -188,7 +188,7 @@ async function begin(
     if (kept === undefined) return withVersion({ ...now, move })
     throw new ConflictError(
       `snapshots cannot move to another engine, and volume ${now.name} has ${kept.name}. ` +
-        'To do: clone it if you need it, and delete it with mycelium snapshot rm',
+        'To do: clone it if you need it, and delete it with mycelium snapshot rm NAME SNAPSHOT',
     )
   }
   await definitions.change(volume, withMove, { signal })

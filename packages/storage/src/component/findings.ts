@@ -46,7 +46,7 @@ export const FINDINGS = defineFindings({
     scope: 'machine',
     severity: 'warning',
     message: 'the replica of {volumes} is missing, and no other replica in sync is reachable',
-    fix: 'mount the disk that has it at {folder}, or see mycelium volume show',
+    fix: 'mount the disk that has it at {folder}, or see mycelium volume show VOLUME',
   },
   'replica-missing': {
     scope: 'machine',

@@ -52,7 +52,7 @@ export const FINDINGS = defineFindings({
     severity: 'warning',
     subject: 'image',
     message: 'the image {image} of VM {vm} is missing, and no reachable node has it',
-    fix: 'start a node that has it, or import the same file again: mycelium image import',
+    fix: 'start a node that has it, or import the same file: mycelium image import {image} FILE',
   },
   /** It shows for five minutes. */
   'image-repaired': {

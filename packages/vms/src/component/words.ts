@@ -18,7 +18,7 @@ export function remedyOfVms(error: Parameters<RemedyOf>[0], vmDisk?: string): st
     case 'ERR_IMAGES_DAMAGED':
       return error.path?.endsWith('.json')
         ? 'remove this file, which removes all images'
-        : 'remove the image with mycelium image remove, and import it again'
+        : 'remove the image with mycelium image remove NAME, and import it again'
     case 'ERR_ENDOPHYTE_DISK':
     case 'ERR_VOLUME_FORMAT':
       return vmDisk && `if another node runs the VM, move ${vmDisk} away, and it is copied again`

@@ -40,7 +40,8 @@ function serverLines({ endpoint, address, holder, lack }: ServerView): string[] 
 }
 
 export const listLines: PlainLines<(typeof VPN_COMMANDS)['vpn.list']> = (result, typed) => {
-  if (!result.server) return [typed('The VPN is disabled. To enable it: mycelium vpn enable')]
+  if (!result.server)
+    return [typed('The VPN is disabled. To enable it: mycelium vpn enable --endpoint HOST')]
   const rows = result.devices.map(({ person, device, address, handshakeAtMs, endpoint = '-' }) => {
     const age = handshakeAtMs && renderDuration(Math.max(0, Date.now() - handshakeAtMs))
     return [person, device, address, age ? `${age} ago` : '-', endpoint]

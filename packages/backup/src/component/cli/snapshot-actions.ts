@@ -76,10 +76,10 @@ const rollback: Action = async ([name = ''], options, context) => {
     options,
     context,
   )
-  const undo = result.undo ? `--to ${result.undo.name}` : '--keep-data'
+  const flags = result.undo ? `--to ${result.undo.name}` : '--keep-data'
   context.result('mycelium.snapshot.rollback/1', result, () =>
     [
-      `${name} is rolled back. To undo that: mycelium rollback ${name} ${undo}`,
+      `${name} is rolled back. To undo that: mycelium rollback ${name} ${flags}`,
       ...(result.isHealthy === false ? [`Not all of its services run: mycelium ps ${name}`] : []),
     ].map((line) => context.typed(line)),
   )

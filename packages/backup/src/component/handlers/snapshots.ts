@@ -133,7 +133,7 @@ function defaultTarget(subject: Subject, all: readonly SnapshotView[]): Snapshot
       : 'that a user took'
   throw new UsageError(
     `${name} has no snapshot ${lack}. To do: choose one with --to from ` +
-      `mycelium snapshot list ${name}, or a backup with mycelium restore`,
+      `mycelium snapshot list ${name}, or a backup with mycelium restore ${name}`,
   )
 }
 

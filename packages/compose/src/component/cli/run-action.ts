@@ -23,9 +23,9 @@ export async function runImage(
   if (misplaced) throw new UsageError(`${misplaced} must come before the image`)
   if (/^(?:-[pevmo]|--name|--data-dir)$/.test(first))
     warn(`${first} comes after the image, so it is passed to the container`)
-  if (options.rm) warn('--rm: a project stays until mycelium rm removes it')
+  if (options.rm) warn('--rm: a project stays until mycelium rm PROJECT removes it')
   if (options['interactive'] && !options['detach'])
-    warn('it runs in the background: mycelium exec gives a terminal')
+    warn('it runs in the background: mycelium exec PROJECT SERVICE sh gives a terminal')
   const isArchive = isArchiveName(given) || /^\.{0,2}\//.test(given)
   const image = isArchive ? await imageIn(given, context) : given
   const origin = image.startsWith('sha256:') ? given : image

@@ -21,6 +21,8 @@ import {
   ROUTES_MAX,
 } from './site.ts'
 
+const SET_DOMAIN = 'mycelium domain set DOMAIN --dns PROVIDER --env-file FILE'
+
 /** The container ports on which services usually speak TLS. */
 const TLS_PORTS = [HTTPS_PORT, 8_443, 9_443]
 
@@ -59,7 +61,7 @@ export function planSite(model: ComposeModel, init: SiteInit): HttpsSite | undef
     return undefined
   }
   if (choice.isPublic && !domain)
-    refuse('--public needs a domain. To do: mycelium domain set DOMAIN, or give --no-public')
+    refuse(`--public needs a domain. To do: ${SET_DOMAIN}, or give --no-public`)
   const isPassedThrough = publisherOf(model, HTTPS_PORT) !== undefined
   const routes = withNames(wanted, model, init)
   for (const problem of problemsOf(model, routes)) refuse(problem)
@@ -87,9 +89,7 @@ function routeOfOption(text: string, model: ComposeModel, init: SiteInit): Wante
   if (!services.includes(service))
     return refused(`it must name one of the services: ${services.join(', ')}`)
   if (route.host === '' || isInDomain(route.host, domain)) return [{ ...route, service }]
-  return refused(
-    domain ? `the name is not in ${domain}` : 'a name needs a domain: mycelium domain set DOMAIN',
-  )
+  return refused(domain ? `the name is not in ${domain}` : `a name needs a domain: ${SET_DOMAIN}`)
 }
 
 function routesOfFile(model: ComposeModel, init: SiteInit, at?: RemarksAt): WantedRoute[] {
@@ -125,8 +125,7 @@ function withOwnHosts(
     const word = (/[a-z\d][\w-]*/.exec(host)?.[0] ?? service).toLowerCase().replaceAll('_', '-')
     const name = isMainFree && renamed.size === 0 ? '' : `${word}-${main}`
     const remarks = at?.(['services', service])
-    if (name && !domain)
-      remarks?.refuse('a second name needs a domain. To do: mycelium domain set DOMAIN')
+    if (name && !domain) remarks?.refuse(`a second name needs a domain. To do: ${SET_DOMAIN}`)
     else if (host && !isOfStore) remarks?.warn(`${host} is served as ${name || main}`)
     renamed.set(host, name)
   }

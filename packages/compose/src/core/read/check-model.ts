@@ -16,7 +16,7 @@ const FOREIGN = 'belongs to another project, and each project has an engine of i
 const TOO_NEW = "the guest's Compose would not run it. To do: move it into the entrypoint"
 const DRIVER_REMEDIES = {
   volume:
-    'remove driver and driver_opts, and copy the data in with mycelium cp; ' +
+    'remove driver and driver_opts, and copy the data in with mycelium cp FROM TO; ' +
     'or use a volume of type nfs or cifs',
   network: 'remove driver, driver_opts and ipam, and list the ports that the LAN needs under ports',
   secret: 'give a file instead',
@@ -81,7 +81,7 @@ export function checkModel(
       if (external && kind === 'volume') {
         at(['volumes', name, 'external']).warn(
           `the volume ${name} is external, and a new guest has none of its data. Its services ` +
-            'then stay stopped, so that you can copy the data in with mycelium cp',
+            'then stay stopped, so that you can copy the data in with mycelium cp FROM TO',
         )
       } else if (external && kind === 'network') {
         checkExternalNetwork(model, name, at)
@@ -131,7 +131,7 @@ function checkKeys(service: ComposeService, at: RemarksAt): void {
   if (driver && !LOG_DRIVERS.includes(driver))
     refuse(
       'logging.driver',
-      `the guest has no ${driver}. To do: remove logging, and use mycelium logs`,
+      `the guest has no ${driver}. To do: remove logging, and use mycelium logs PROJECT`,
     )
   if (replicasOf(service) > 1) {
     at('scale' in service ? ['scale'] : ['deploy', 'replicas']).warn(

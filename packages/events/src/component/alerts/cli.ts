@@ -33,7 +33,7 @@ export const addAlert: AddCommand = (program, act) => {
       head: ['NAME', 'KIND', 'HOST', 'OPEN ALERTS'],
       rows: ({ receivers }) =>
         receivers.map((one) => [one.name, one.kind, one.host, one.open.join(' ')]),
-      none: 'Nobody is told of trouble. To add a receiver: mycelium alert add',
+      none: 'Nobody is told of trouble. To add a receiver: mycelium alert add KIND URL',
     },
     lines: ({ receivers, sender = 'No node' }) =>
       receivers.length > 0 ? ['', `${sender} sends now.`] : [],

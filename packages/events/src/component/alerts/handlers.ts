@@ -44,7 +44,7 @@ export function handlersOf(context: AlertsContext, stopped: AbortSignal): Handle
 function noReceiver(name: string | undefined): UsageError {
   return new UsageError(
     name === undefined
-      ? 'there is no receiver: mycelium alert add adds one'
+      ? 'there is no receiver: mycelium alert add KIND URL adds one'
       : `there is no receiver named ${name}: mycelium alert list shows the names`,
   )
 }

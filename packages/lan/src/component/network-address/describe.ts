@@ -21,7 +21,7 @@ interface Found {
   readonly lease: Pick<LeaseView, 'holder' | 'record'> | undefined
 }
 
-const RESERVE = 'To do: reserve more addresses with mycelium lan range'
+const RESERVE = 'To do: reserve more addresses with mycelium lan range ADDRESSES'
 
 export function statusIn({ slot = '', lease }: Omit<Found, 'plan'>): VirtualIpStatus | undefined {
   return lease && statusCodec.decode(lease.record, leaseNameOf(slot))

@@ -39,14 +39,14 @@ export const addComponents: AddCommand = (program, act) => {
       .description('Pack a component into a signed file')
       .argument('<source>', `bundled module, or a directory with ${ENTRY_FILE}`)
       .argument('<out>', 'file to write')
-      .requiredOption('--key <file>', 'private key from mycelium release key')
+      .requiredOption('--key <file>', 'private key from "release key"')
       .requiredOption('--as <version>', 'version, such as 1.0.0'),
   )
   bind(
     'add',
     group
       .command('add')
-      .argument('<file>', 'file from mycelium component pack')
+      .argument('<file>', 'file from "component pack"')
       .option(
         '--hold-seconds <seconds>',
         'time that it must run on each node that tries it',

@@ -24,7 +24,7 @@ export async function countCrash(folder: string, { name, token }: Addition): Pro
   if (count >= CRASHES_MAX) {
     throw new ConflictError(
       `the daemon crashed ${CRASHES_MAX} times in a row soon after loading it. ` +
-        'To do: run mycelium component add again, with a corrected file or the same one',
+        'To do: run mycelium component add FILE again, with a corrected file or the same one',
     )
   }
   await writeStateFile(path, `${token} ${count + 1}`)

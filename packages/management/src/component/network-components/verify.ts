@@ -65,7 +65,7 @@ async function wholeCopy(context: Context, addition: Addition): Promise<ArchiveH
   }
   await fetchCopy(context, addition).catch((cause: unknown) => {
     const why = withRemedy(cause)
-    const fix = why.includes('. To do: ') ? {} : { fix: 'run mycelium component add with its file' }
+    const fix = why.includes('. To do: ') ? {} : { fix: 'run mycelium component add FILE again' }
     throw new NotReadyError(`${problem}: ${why}`, { cause, ...fix })
   })
   return await verify()

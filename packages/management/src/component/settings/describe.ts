@@ -48,7 +48,7 @@ function summaryOf(
   if (stop) {
     const back =
       finished === target
-        ? 'give that node another value with mycelium config set --on, or in its config.yaml'
+        ? 'change the value there: mycelium config set KEY VALUE --on NODE, or in its config.yaml'
         : 'correct the value or the machine and repeat the command, ' +
           `or run mycelium config rollback ${finished}`
     const message = `${revision} is stopped, because it failed on ${stop.node}: ${stop.reason}`

@@ -21,7 +21,7 @@ export const addUpgrade: AddCommand = (program, act) => {
       }),
     )
   }
-  addRollOptions(add('apply').argument('<file>', 'a file of mycelium release pack'))
+  addRollOptions(add('apply').argument('<file>', 'a file of "release pack"'))
   add('status')
   add('pause')
   addRollOptions(add('resume'))

@@ -298,7 +298,7 @@ function printIdentity(identity: Identity, context: CommandContext): number {
 function renderIdentity(identity: Identity): readonly string[] {
   const { node, network, networkName, nodeType, roles = [], certificateUntil } = identity
   if (network === undefined)
-    return [`node     ${node}`, 'network  none; run mycelium init or mycelium join']
+    return [`node     ${node}`, 'network  none; run mycelium init --name NAME or mycelium join']
   const until =
     certificateUntil === undefined ? '' : new Date(certificateUntil * 1_000).toISOString()
   return [

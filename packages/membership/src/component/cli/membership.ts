@@ -116,6 +116,6 @@ const addBackup: AddCommand = (identity, act) => {
         '--passphrase-file <file>',
         'read the passphrase from this file; - for standard input',
       )
-      .argument('<file>', 'file written by mycelium identity backup'),
+      .argument('<file>', 'file written by "identity backup"'),
   ).action(lazy(act, 'restore'))
 }

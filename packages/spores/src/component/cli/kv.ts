@@ -65,7 +65,7 @@ const addBackup: AddCommand = (kv, act) => {
   const restore = kv
     .command('restore')
     .description('Restore the shared state on this node after permanent quorum loss')
-    .argument('[file]', 'file written by mycelium kv backup')
+    .argument('[file]', 'file written by "kv backup"')
     .addOption(
       new Option('--from-disk', "restore from this node's own replica instead of a backup"),
     )
@@ -80,7 +80,7 @@ const addCompare: AddCommand = (kv, act) => {
   const compare = kv
     .command('compare')
     .description('Show which replicas had a newer state than a restore would keep')
-    .argument('[file]', "file written by mycelium kv backup; by default, this node's own replica")
+    .argument('[file]', `file written by "kv backup"; by default, this node's own replica`)
   addPlaceOptions(compare).action(act(lazy('compareState', compare)))
 }
 

@@ -37,6 +37,6 @@ function describePromotion(node: string, { isPromoted, reason, work }: Promotion
   return [
     ...lines,
     `still there: ${work.join(', ')}`,
-    'replicas move once another node has room for them; move a VM with mycelium vm migrate',
+    'replicas move once another node has room for them; move a VM with mycelium vm migrate VM',
   ]
 }

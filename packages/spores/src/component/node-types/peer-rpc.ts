@@ -95,7 +95,7 @@ export class PeerRpc implements Disposable {
         })
       : new NotReadyError(`${node} is offline or unreachable`, {
           cause,
-          fix: 'start it and repeat this command; if it is lost, use mycelium revoke',
+          fix: 'start it and repeat this command; if it is lost, use mycelium revoke NODE',
         })
   }
 }

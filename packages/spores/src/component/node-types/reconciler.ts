@@ -90,7 +90,7 @@ export class PromotionReconciler implements AsyncDisposable {
       const advice =
         membership.status().network?.certificate.nodeType === 'hypha'
           ? `a client node. To do: on a full node, mycelium node type ${node} light`
-          : 'a full node. To do: to choose voters, use mycelium members promote or demote'
+          : 'a full node. To do: to choose voters, use mycelium members promote NODE or demote'
       throw new ConflictError(`only light nodes are promoted and demoted, and ${node} is ${advice}`)
     }
     await this.#step(type)

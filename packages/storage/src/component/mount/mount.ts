@@ -227,7 +227,8 @@ async function mountFolder(
 ): Promise<Mounted> {
   if (volume.isBlank === true && volume.sizeBytes < FILE_SYSTEM_BYTES_MIN) {
     throw new UsageError(
-      `a file system needs ${renderSize(FILE_SYSTEM_BYTES_MIN)}: see mycelium volume resize`,
+      `a file system needs ${renderSize(FILE_SYSTEM_BYTES_MIN)}: ` +
+        `mycelium volume resize ${name} --size SIZE`,
     )
   }
   await makeFolder(folder).catch((cause: unknown) => {
