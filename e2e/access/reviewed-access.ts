@@ -20,7 +20,7 @@ const REVIEWED = {
     project.engine vm.connect vm.screen
     project.copy project.deploy project.exec project.failover project.files project.passwords
     project.plan project.remove project.remove-files project.remove-volume snapshot.remove
-    https.renew project.https
+    https.renew project.https project.deploy-log project.file
     project.deploy-text project.plan-text snapshot.rollback vm.delete vm.protect vm.rules`,
   'network=read': `
     alerts.list bridge.list backup.show domain.show events.list load.show overview.show

@@ -252,6 +252,8 @@ const TYPED: Readonly<Record<string, string>> = {
   'placement.plan': 'rebalance',
   'project.copy': 'cp',
   'project.engine': 'ssh',
+  'project.deploy-log': 'data',
+  'project.file': 'data',
   'project.files': 'data',
   'project.passwords': 'data',
   'project.remove-files': 'data',

@@ -11,7 +11,7 @@ import * as z from 'zod'
 import { CONDITIONS, PROJECT_STATES } from '../core/project-health.ts'
 import { chosenNameOf } from '../core/https/site.ts'
 import { httpsSetting, httpsSite, httpsWish } from './https/schemas.ts'
-import { DATA_COMMANDS } from './data-commands.ts'
+import { DATA_COMMANDS, originalFile } from './data-commands.ts'
 import { KEPT_OPTION } from '../core/shares/share-mount.ts'
 import { shareName } from './shares/commands.ts'
 import { RESTART_REASONS } from '../core/restarts.ts'
@@ -86,6 +86,7 @@ const source = z.lazy(() => {
       .max(SHARES_MAX)
       .optional(),
     sharePaths: z.record(z.string(), shareName).optional(),
+    originals: z.array(originalFile).optional(),
   })
 })
 

@@ -14,6 +14,10 @@ const path = z.lazy(() => z.string().min(1).max(PATH_LENGTH_MAX))
 /** A path in the service or the volume `owner`. */
 const place = z.lazy(() => z.object({ name, kind: z.enum(['service', 'volume']), owner, path }))
 const nothing = z.lazy(() => z.object({}))
+/** An `OriginalFile`. Its path stays within the directory to which it is written. */
+export const originalFile = z.lazy(() =>
+  z.object({ path: z.string().regex(/^(?!\/|(?:.*\/)?\.\.(?:\/|$)).+$/), text: z.string() }),
+)
 
 const DATA = {
   where: 'daemon',
@@ -84,5 +88,27 @@ export const DATA_COMMANDS = {
     access: { role: 'admin', on: { field: 'name' } },
     input: z.lazy(() => z.object({ name })),
     output: z.lazy(() => z.object({ passwords: z.record(z.string(), z.string()) })),
+  },
+  'project.file': {
+    ...DATA,
+    summary: 'Show the Compose files and env files of the deployed version',
+    access: { role: 'admin', on: { field: 'name' } },
+    input: z.lazy(() => z.object({ name })),
+    output: z.lazy(() =>
+      z.object({
+        /** The main file comes first. There are none after a deploy by an earlier release. */
+        files: z.array(originalFile),
+        /** The other entries of the project directory that the deploy has uploaded. */
+        uploaded: z.array(z.string()),
+      }),
+    ),
+  },
+  'project.deploy-log': {
+    ...DATA,
+    summary: "Show the output of a project's last deploy",
+    access: { role: 'admin', on: { field: 'name' } },
+    input: z.lazy(() => z.object({ name })),
+    /** `endedAt` is in ms since 1970. It is absent, and there are no lines, if none is kept. */
+    output: z.lazy(() => z.object({ lines: z.array(z.string()), endedAt: z.number().optional() })),
   },
 } as const satisfies CommandSpecs

@@ -11,7 +11,16 @@ import { checkFullNode } from './project-ca.ts'
 import { type Call, callOf, SHARED_STATE } from './call.ts'
 import type { Commands } from './commands.ts'
 import type { Context, ProjectsDeps } from './context.ts'
-import { copy, files, passwords, removeFiles, removeVolume, volumes } from './handlers/data.ts'
+import {
+  copy,
+  deployedFile,
+  deployLog,
+  files,
+  passwords,
+  removeFiles,
+  removeVolume,
+  volumes,
+} from './handlers/data.ts'
 import { deployResuming } from './handlers/resume-deploy.ts'
 import { summarize } from './describe.ts'
 import { engine } from './handlers/engine.ts'
@@ -78,6 +87,8 @@ export function createProjects(deps: ProjectsDeps): Providing<Commands, Service>
       'project.volumes': streamed(volumes),
       'project.remove-volume': streamed(removeVolume),
       'project.passwords': streamed(passwords),
+      'project.file': streamed(deployedFile),
+      'project.deploy-log': streamed(deployLog),
       'project.deploy': streamed(deployResuming),
       'project.plan-text': streamed(async (...given) => (await loadText()).planText(...given)),
       'project.deploy-text': streamed(async (...given) => (await loadText()).deployText(...given)),

@@ -9,7 +9,7 @@ export const HOST_VARIABLE = 'MYCELIUM_HOST'
 
 /**
  * Everything that an engine needs to run a project, except file contents, as plain JSON. `model`,
- * `environment`, `givenPasswords`, `logins` and `registries` contain secrets.
+ * `environment`, `givenPasswords`, `logins`, `registries` and `originals` contain secrets.
  */
 export interface ProjectSource {
   readonly name: string
@@ -65,6 +65,15 @@ export interface ProjectSource {
   readonly sharePaths?: Readonly<Record<string, string>>
   /** How the guest mounts `shares`. The daemon adds this, which contains secrets. @default none */
   readonly mounts?: readonly ShareMount[]
+  /** The texts that it was read from, which the guest keeps for its owner. @default none */
+  readonly originals?: readonly OriginalFile[]
+}
+
+/** A Compose file or an env file, as it was written. The first of a project is its main file. */
+export interface OriginalFile {
+  /** The path relative to the project directory. */
+  readonly path: string
+  readonly text: string
 }
 
 /** A Compose model, as `docker compose config --format json` prints it. */

@@ -30,7 +30,7 @@ import { makePassword } from './passwords.ts'
 import { loadProxyImage } from './proxy.ts'
 import { configureRegistries } from './registries.ts'
 import { bringUp, digestOf, isApplied, mergeInto, serviceLines, sidesOf } from './rollout.ts'
-import { pruneVersions, saveVersion, versionsOf } from './versions.ts'
+import { currentSource, pruneVersions, saveVersion, versionsOf } from './versions.ts'
 
 /** The outcome of an apply, in human-readable lines. */
 export interface ProjectChanges {
@@ -100,7 +100,8 @@ export async function apply(api: EngineApi, applying: Applying): Promise<Project
     !versionsOf(seen)?.unfinished &&
     digest(passwords) === digest(seen.passwords) &&
     Object.keys(archives).every((hash) => hash in seen.archives) &&
-    digest(mergeRegistries(seen.registries, source.registries)) === digest(seen.registries)
+    digest(mergeRegistries(seen.registries, source.registries)) === digest(seen.registries) &&
+    digest([source.originals]) === digest([(await currentSource(api, seen))?.originals])
   if (isKnown && !isEdited(sidesOf(source, seen)) && (await isApplied(api, source, seen))) {
     const deferred = await findDeferred(api, source, seen)
     return { changes: [], conflicts: [...host.kept, ...kept, ...deferred.notes] }

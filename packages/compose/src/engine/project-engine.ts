@@ -7,18 +7,22 @@ import { apply, preview, type ProjectChanges } from './apply.ts'
 import { awaitHealthy } from './await-healthy.ts'
 import { copyIn, type CopyInRequest, copyOut, type CopyOutRequest } from './copy.ts'
 import { type FileListing, listFiles, removeFiles } from './data-files.ts'
-import { type ConnectEngine, EngineApi, EngineConnections } from './engine-api.ts'
+import { type ConnectEngine, EngineApi, EngineConnections, parseAnswer } from './engine-api.ts'
 import { exec, type ExecRequest, type Execution } from './exec.ts'
 import { fingerprintOf, type ProjectFingerprint } from './fingerprint.ts'
+import { failing } from './images.ts'
+import { withJob } from './job.ts'
 import { switchServices } from './lifecycle.ts'
 import { type LogLine, logs, type LogsRequest } from './logs.ts'
 import { type BridgeChange, prepareBridge } from './networks.ts'
-import { readNotes } from './notes.ts'
+import { readNotes, readOwn } from './notes.ts'
 import { type OneOffRequest, withOneOff } from './one-off.ts'
+import { type DeployedFiles, deployedFilesOf } from './originals.ts'
 import { loadProxyImage, type ProxyCertificates, proxyCertificates } from './proxy.ts'
 import { previewRevert, revert } from './revert.ts'
 import { syncDisks } from './sync.ts'
 import { update, wouldUpdate } from './update.ts'
+import { currentSource } from './versions.ts'
 import { listVolumes, type ProjectVolume, removeVolume } from './volumes.ts'
 import { servicesWithRestarts, watchServices } from './service-watch.ts'
 import { measureUsage } from './usage.ts'
@@ -35,6 +39,9 @@ export interface EngineOptions {
 export interface ProgressOptions extends EngineOptions {
   readonly onProgress?: ((line: string) => void) | undefined
 }
+
+/** What a caller keeps on the guest's disk, where only root can read it. */
+type Document = 'order' | 'deploy-log'
 
 /**
  * Manages the single project of a guest's Docker engine. Only one of `apply`, `update`, `revert`,
@@ -92,6 +99,12 @@ export interface ProjectEngine {
   removeVolume(name: string, options?: EngineOptions): Promise<string>
   /** Returns the generated and the given passwords that the guest has recorded, by variable. */
   passwords(options?: EngineOptions): Promise<Readonly<Record<string, string>>>
+  /** Returns the texts of the last version that was applied completely. */
+  deployedFiles(options?: EngineOptions): Promise<DeployedFiles>
+  /** Replaces a JSON document atomically and durably. Like `apply`, it aborts an earlier writer. */
+  saveDocument(name: Document, value: object, options?: EngineOptions): Promise<void>
+  /** Returns undefined if there is no such document. */
+  readDocument(name: Document, options?: EngineOptions): Promise<unknown>
   /** Returns the certificates of the proxy that a source with `https` has. */
   certificates(options?: EngineOptions): ProxyCertificates
   /** Loads the newest image of that proxy. The next `update` replaces its container. */
@@ -158,6 +171,16 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     volumes: (options) => listVolumes(api(options)),
     removeVolume: (name, options) => removeVolume(api(options), name),
     passwords: async (options) => (await readNotes(api(options))).passwords,
+    deployedFiles: async (options) =>
+      deployedFilesOf(await currentSource(api(options), await readNotes(api(options)))),
+    saveDocument: (name, value, options) =>
+      withJob(api(options), 'writes', (job) => job.save({ [name]: JSON.stringify(value) })).catch(
+        failing('the project cannot be applied'),
+      ),
+    readDocument: async (name, options) => {
+      const text = await readOwn(api(options), name)
+      return text === undefined ? undefined : parseAnswer(text)
+    },
     certificates: (options) => proxyCertificates(api(options)),
     renewProxy: (options) =>
       loadProxyImage(api(options), { onProgress: progress(options), renew: true }),

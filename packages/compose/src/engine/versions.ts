@@ -11,6 +11,7 @@ import { findImage } from './images.ts'
 import type { Job } from './job.ts'
 import { pruneKeptFiles } from './kept-files.ts'
 import { type Notes, readOwn } from './notes.ts'
+import { writeOriginals } from './originals.ts'
 
 const FILE_PREFIX = 'version-'
 /** The digits of a key. Its file must have a short name to be read. */
@@ -38,6 +39,16 @@ export async function readVersion(api: EngineApi, version: Version): Promise<Sto
   const text = await readOwn(api, fileOf(version))
   if (text === undefined) throw new NoEarlierVersionError('its record was removed from the guest')
   return parseAnswer(text) as StoredVersion
+}
+
+/** Returns the source of the last version that was applied completely, if the guest keeps it. */
+export async function currentSource(
+  api: EngineApi,
+  notes: Notes,
+): Promise<ProjectSource | undefined> {
+  const { current } = versionsOf(notes) ?? {}
+  const text = current && (await readOwn(api, fileOf(current)))
+  return text === undefined ? undefined : (parseAnswer(text) as StoredVersion).source
 }
 
 export async function findImageIds(api: EngineApi, names: readonly string[]): Promise<ImageIds> {
@@ -72,6 +83,7 @@ export async function saveVersion(
   const { passwords, givenNames = [], archives, builds } = notes
   const stored: StoredVersion = { source, passwords, givenNames, archives, builds }
   const versions = place(version)
+  await writeOriginals(job, source)
   await job.save({
     [fileOf(version)]: JSON.stringify(stored),
     notes: JSON.stringify({ ...notes, versions, versionsSeal: sealOf(notes) }),

@@ -39,6 +39,7 @@ import { findShares } from './find-shares.ts'
 import { findSite, remarkOnUpdateOrder } from './find-site.ts'
 import { findGivenPasswords } from './given-passwords.ts'
 import { heedSignal } from './heed-signal.ts'
+import { originalsOf } from './originals.ts'
 import { collectPasted, notPastedMessage, PASTED_FOLDER, type StageInit } from './pasted.ts'
 import { placePaths } from './place-paths.ts'
 import { reasonOf } from './project-folder.ts'
@@ -134,8 +135,9 @@ async function readIn(folder: string, init: StageInit, isFolder: boolean): Promi
   const outsidePasswords = template.outsidePasswords.filter((one) => used.has(one))
   const secrets = { passwords, outsidePasswords, ...given }
   const source = { name, environment, ...secrets, ports, files, hostDirectories, ...images }
+  const originals = originalsOf(stage, { ...init, name, files: merged, text })
   return {
-    source: { ...source, ...shares, ...(site && { https: site }) },
+    source: { ...source, ...shares, originals, ...(site && { https: site }) },
     findings: inReadingOrder(findings),
     open: contents.open,
   }

@@ -68,6 +68,11 @@ export class Stage {
     return this.#init.pasted
   }
 
+  /** The Compose files and env files that have been read, by their local paths. */
+  get texts(): ReadonlyMap<string, string> {
+    return this.#texts
+  }
+
   /** True if the path exists for the project. */
   has(path: string): boolean {
     return this.pasted ? this.#texts.has(path) : isThere(path)

@@ -13,6 +13,9 @@ import { type Action, choiceOf, type Options, SILENCE_MS_MAX, sourceOf } from '.
 /** Where a project's guest keeps its volumes and its directory, on its data disk. */
 const VOLUMES = '/docker/volumes'
 const PROJECT = '/srv/project'
+/** Where it keeps the deployed Compose files, and the name for that, which no volume can have. */
+const ORIGINALS = '/srv/mycelium/originals'
+const COMPOSE = '.compose'
 
 interface Opened {
   readonly backup: BackupInfo
@@ -65,22 +68,30 @@ async function volumesOf(tree: FileTree, context: CommandContext): Promise<FileE
 }
 
 async function topLevelOf(tree: FileTree, context: CommandContext): Promise<FileEntry[]> {
-  const project = (await tree.list(posix.dirname(PROJECT), context)).filter(
-    ({ name }) => name === posix.basename(PROJECT),
-  )
-  return [...project.map((one) => ({ ...one, name: '.' })), ...(await volumesOf(tree, context))]
+  const entryOf = async (path: string, name: string): Promise<FileEntry[]> =>
+    (await tree.list(posix.dirname(path), context))
+      .filter((one) => one.name === posix.basename(path))
+      .map((one) => ({ ...one, name }))
+  const hasOwn = (await entryOf(posix.dirname(ORIGINALS), '')).length > 0
+  return [
+    ...(await entryOf(PROJECT, '.')),
+    ...(hasOwn ? await entryOf(ORIGINALS, COMPOSE) : []),
+    ...(await volumesOf(tree, context)),
+  ]
 }
 
 /** Maps `VOLUME/PATH` or `./PATH` to a path on the disk. A volume's project prefix is optional. */
 async function locate(tree: FileTree, path: string, context: CommandContext): Promise<string> {
   const [first = '', ...rest] = path.split('/')
   if (first === '.') return posix.join(PROJECT, posix.join('/', ...rest))
+  if (first === COMPOSE) return posix.join(ORIGINALS, posix.join('/', ...rest))
   const names = (await volumesOf(tree, context)).map(({ name }) => name)
   const volume =
     names.find((one) => one === first) ?? names.find((one) => one.replace(/^[^_]*_/, '') === first)
   if (volume !== undefined) return posix.join(VOLUMES, volume, '_data', posix.join('/', ...rest))
   throw new UsageError(
-    `the path must begin with ./ for the project directory, or with a volume: ` +
+    `the path must begin with ./ for the project directory, ${COMPOSE} for its Compose files, ` +
+      'or with a volume: ' +
       (names.join(', ') || 'there is none'),
   )
 }

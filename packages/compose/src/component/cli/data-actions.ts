@@ -1,11 +1,14 @@
 /** Implements the commands that data-commands.ts declares. */
-import { EXIT_OK, UsageError } from '@mycelium/component'
+import { existsSync } from 'node:fs'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { ConflictError, EXIT_OK, UsageError } from '@mycelium/component'
 import { asRaw, type CommandContext, type NodeOptions } from '@mycelium/component/cli'
 import { parseDataPath } from '../../core/copy-plan.ts'
 import { PATH_FORMS } from '../../core/path-forms.ts'
 import { envLine } from '../../core/read/variables.ts'
 import { callProject } from '../client.ts'
-import type { Input } from '../commands.ts'
+import { type Input, PROJECT_COMMANDS } from '../commands.ts'
 import { copyFromProject, copyToProject } from './copy.ts'
 import { fileLines, renderBytes, volumeLines } from './data-lines.ts'
 import { initOf } from './project-actions.ts'
@@ -93,6 +96,41 @@ const passwords: Action = async ([name = ''], options, context) => {
   return EXIT_OK
 }
 
+const compose: Action = async ([name = '', folder], options, context) => {
+  const answer = await callProject('project.file', { name }, initOf(options, context))
+  // The paths come from a guest, by way of a node that may be another person's.
+  const result = PROJECT_COMMANDS['project.file'].output.parse(answer)
+  const { files, uploaded } = result
+  if (files[0] === undefined)
+    throw new UsageError(`${name} has no Compose file on its disk, until a deploy has succeeded`)
+  const { text } = files[0]
+  if (folder === undefined) {
+    context.result('mycelium.project.file/1', result, () => asRaw(text.trimEnd().split('\n')))
+    return EXIT_OK
+  }
+  const taken = files.map(({ path }) => join(folder, path)).find(existsSync)
+  if (taken) throw new ConflictError(`${taken} exists. To do: name another directory`)
+  for (const { path, text } of files) {
+    await mkdir(dirname(join(folder, path)), { recursive: true })
+    await writeFile(join(folder, path), text, { flag: 'wx', mode: 0o600 })
+  }
+  context.result('mycelium.project.file/1', result, () => [
+    `Wrote ${files.map(({ path }) => path).join(', ')} to ${folder}.`,
+    ...(uploaded.length > 0
+      ? [`Before you deploy them, add these from a backup or with cp: ${uploaded.join(', ')}`]
+      : []),
+  ])
+  return EXIT_OK
+}
+
+const deployLog: Action = async ([name = ''], options, context) => {
+  const result = await callProject('project.deploy-log', { name }, initOf(options, context))
+  context.result('mycelium.project.deploy-log/1', result, () =>
+    result.lines.length > 0 ? result.lines : [`No output of a deploy of ${name} is kept.`],
+  )
+  return EXIT_OK
+}
+
 /** The actions, by command name. */
 export const DATA_ACTIONS = {
   cp,
@@ -101,4 +139,6 @@ export const DATA_ACTIONS = {
   volumes,
   'delete-volume': deleteVolume,
   passwords,
+  compose,
+  'deploy-log': deployLog,
 } as const

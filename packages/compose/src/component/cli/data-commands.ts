@@ -42,4 +42,11 @@ export const addDataCommands: AddCommand = (program, act) => {
   add(data, 'passwords')
     .description("Print a project's passwords in the format of .env")
     .argument(...PROJECT)
+  add(data, 'compose')
+    .description("Print a project's deployed Compose file")
+    .argument(...PROJECT)
+    .argument('[directory]', 'write it there instead, with its env files')
+  add(data, 'deploy-log')
+    .description("Print the output of a project's last deploy")
+    .argument(...PROJECT)
 }

@@ -1,7 +1,7 @@
 /** Handles the commands for a project's files, volumes and passwords. None opens a local file. */
 import type { ProjectEngine } from '../../engine/project-engine.ts'
 import type { Call } from '../call.ts'
-import type { Input, Result } from '../commands.ts'
+import { type Input, PROJECT_COMMANDS, type Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { withReadyEngine } from '../engine-access.ts'
 import { guestOf } from '../guest.ts'
@@ -96,4 +96,26 @@ export async function passwords(
   call: Call,
 ): Promise<Result<'project.passwords'>> {
   return { passwords: await withData(context, name, call, (engine) => engine.passwords(call)) }
+}
+
+/** Unlike the commands above, this and {@link deployLog} boot no stopped guest. */
+export async function deployedFile(
+  context: Context,
+  { name }: Input<'project.file'>,
+  call: Call,
+): Promise<Result<'project.file'>> {
+  const record = await context.records.get(name, call)
+  return await withReadyEngine(context, record, call, (engine) => engine.deployedFiles(call))
+}
+
+export async function deployLog(
+  context: Context,
+  { name }: Input<'project.deploy-log'>,
+  call: Call,
+): Promise<Result<'project.deploy-log'>> {
+  const record = await context.records.get(name, call)
+  const found = await withReadyEngine(context, record, call, (engine) =>
+    engine.readDocument('deploy-log', call),
+  )
+  return PROJECT_COMMANDS['project.deploy-log'].output.safeParse(found).data ?? { lines: [] }
 }
