@@ -154,7 +154,9 @@ it('a node without a majority says so itself, and still has the history', async 
   await cat.stop()
   const from = web.at(HOOK).length
   await untilTold('no-majority', from, 'begun')
-  expect((await type('overview')).stdout).toMatch(/^bob reaches no working majority/)
+  expect((await type('overview')).stdout).toMatch(
+    /^ann is unreachable\. bob reaches no working majority/,
+  )
   const { stdout, stderr } = await type('events data')
   expect([stdout, stderr]).toEqual([
     expect.stringContaining('created'),

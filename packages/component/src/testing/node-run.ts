@@ -224,6 +224,7 @@ export class NodeRun implements AsyncDisposable {
       isSelf: node === self,
       isAuthority: network?.authorities.includes(node) ?? false,
       state: reached.includes(node) ? 'connected' : 'away',
+      drain: this.#host.maintenance?.describe(node),
       message: '',
     }))
   }

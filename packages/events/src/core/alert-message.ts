@@ -44,7 +44,7 @@ export function alertMessage(
     ...findings.map(({ message, fix }) => `${message}\nTo do: ${fix}`),
     ...(more > 0 ? [`mycelium overview lists ${more} more.`] : []),
   ].join('\n\n')
-  const severity = findings[0]?.severity === 'critical' ? 'critical' : 'warning'
+  const severity = step.findings.some((one) => one.severity === 'critical') ? 'critical' : 'warning'
   return { ...buildAlert({ ...common, title: `${network}: ${title}`, text }), severity, findings }
 }
 

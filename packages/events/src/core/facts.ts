@@ -14,7 +14,7 @@ export interface MachineFacts {
 /** What can be found out only with a majority of the voters. */
 export interface Survey {
   readonly services: readonly ServiceReport[]
-  /** What the failure of each working machine would cost, by node id, the gravest first. */
+  /** What the failure of each reachable machine would cost, by node id, the gravest first. */
   readonly shortfalls: ReadonlyMap<string, readonly Shortfall[]>
 }
 

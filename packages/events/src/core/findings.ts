@@ -54,7 +54,23 @@ export const VERDICT_FINDINGS = defineFindings({
     severity: 'warning',
     subject: 'node',
     message: '{name} is {drain}',
+    fix: 'when it is to work again: mycelium resume {name}',
+  },
+  reboot: {
+    code: 'drain',
+    scope: 'network',
+    severity: 'warning',
+    subject: 'node',
+    message: '{name} is {drain}',
     fix: 'wait for its reboot, or end the drain: mycelium resume {name}',
+  },
+  resuming: {
+    code: 'drain',
+    scope: 'network',
+    severity: 'warning',
+    subject: 'node',
+    message: '{name} is resuming',
+    fix: 'wait until its work is back, or stop waiting: mycelium resume {name} --force',
   },
   certificate: {
     scope: 'network',
@@ -110,15 +126,21 @@ export const VERDICT_FINDINGS = defineFindings({
   },
 })
 
-/** Returns the findings, the gravest first. Among equals, causes come before their effects. */
+/**
+ * Returns the findings. Dead machines come first, since they cause most of the rest. Then comes the
+ * gravest, and among equals, causes come before their effects.
+ */
 export function findingsOf(facts: NetworkFacts): Finding[] {
   if (facts.survey === 'revoked') return surveyFindings(facts)
   const all = [
-    ...facts.machines.flatMap(machineFindings),
+    ...facts.machines.filter((one) => !isDead(one)).flatMap(machineFindings),
     ...facts.warnings.map((warning) => warningFinding(warning, facts.observer)),
     ...surveyFindings(facts),
   ]
-  return SEVERITIES.flatMap((severity) => all.filter((one) => one.severity === severity))
+  return [
+    ...facts.machines.filter(isDead).map(deathFinding),
+    ...SEVERITIES.flatMap((severity) => all.filter((one) => one.severity === severity)),
+  ]
 }
 
 /** Returns the finding of a node that cannot use the shared state. */
@@ -137,13 +159,22 @@ function inVerdict({ name, subject, message, fix, kind }: Reported): Finding {
   }
 }
 
+/** Returns true if a machine is unreachable, and no drain has said that it may be switched off. */
+function isDead({ isReachable, drain = '' }: MachineFacts): boolean {
+  return !isReachable && !/^(?:drained|rebooting)/.test(drain)
+}
+
+function deathFinding({ name, node }: MachineFacts): Finding {
+  return inVerdict(VERDICT_FINDINGS.unreachable({ name, node }))
+}
+
 function machineFindings(machine: MachineFacts): Finding[] {
   const { name, node, isReachable, drain, hasExpiredCertificate } = machine
   if (drain !== undefined) {
-    const drained = VERDICT_FINDINGS[isReachable ? 'drain' : 'off']({ name, node, drain })
+    const kind = drain === 'resuming' ? drain : drain.includes('reboot') ? 'reboot' : 'drain'
+    const drained = VERDICT_FINDINGS[isReachable ? kind : 'off']({ name, node, drain })
     return [{ ...inVerdict(drained), isExpected: true }]
   }
-  if (!isReachable) return [inVerdict(VERDICT_FINDINGS.unreachable({ name, node }))]
   return hasExpiredCertificate ? [inVerdict(VERDICT_FINDINGS.certificate({ name, node }))] : []
 }
 

@@ -7,7 +7,7 @@ export interface MachineOverview {
   readonly node: string
   readonly name: string
   readonly state: 'up' | 'unreachable' | 'maintenance'
-  /** Whether everything would go on without it. Absent if it is not up, or if that is unknown. */
+  /** Whether everything would go on without it. Absent if it is off, or if that is unknown. */
   readonly mayFail?: boolean | undefined
   /** What its failure would cost. Each is a clause that follows "Without it,". */
   readonly consequences: readonly string[]
@@ -24,7 +24,7 @@ export interface Overview {
   readonly isComplete: boolean
   readonly services: readonly ServiceReport[]
   readonly machines: readonly MachineOverview[]
-  /** The gravest first. */
+  /** Dead machines first, and then the gravest. */
   readonly findings: readonly Finding[]
 }
 
@@ -34,9 +34,9 @@ export function overviewOf(facts: NetworkFacts): Overview {
     typeof facts.survey === 'string' || 'failure' in facts.survey ? undefined : facts.survey
   const findings = findingsOf(facts)
   const machines = facts.machines.map((one) => machineOverviewOf(one, survey))
-  const { severity = 'advice' } = findings[0] ?? {}
+  const has = (level: Finding['severity']) => findings.some(({ severity }) => severity === level)
   return {
-    level: severity === 'advice' ? 'well' : severity,
+    level: (['critical', 'warning'] as const).find(has) ?? 'well',
     verdict: [...stateSentences(findings), toleranceSentence(machines)]
       .join(' ')
       .replace(/^All is well\. No /, 'All is well, but no '),
@@ -51,7 +51,7 @@ export function overviewOf(facts: NetworkFacts): Overview {
 function machineOverviewOf(machine: MachineFacts, survey: Survey | undefined): MachineOverview {
   const { node, name, isReachable, drain } = machine
   const state = drain !== undefined ? 'maintenance' : isReachable ? 'up' : 'unreachable'
-  const shortfalls = state === 'up' ? survey?.shortfalls.get(node) : undefined
+  const shortfalls = isReachable ? survey?.shortfalls.get(node) : undefined
   return {
     node,
     name,
@@ -62,15 +62,18 @@ function machineOverviewOf(machine: MachineFacts, survey: Survey | undefined): M
 }
 
 function stateSentences(findings: readonly Finding[]): string[] {
-  const [first, ...more] = findings.filter(({ severity }) => severity !== 'advice')
-  if (first === undefined) return ['All is well.']
-  if (more.length === 0) return [first.message]
-  const rest = more.length === 1 ? 'is 1 more problem' : `are ${more.length} more problems`
-  return [first.message, `There ${rest}.`]
+  const problems = findings.filter(({ severity }) => severity !== 'advice')
+  if (problems.length === 0) return ['All is well.']
+  // A dead machine must not hide that something does not work.
+  const outage = problems.find(({ severity }) => severity === 'critical')
+  const told = problems.filter((one, at) => at === 0 || one === outage).map((one) => one.message)
+  const more = problems.length - told.length
+  if (more === 0) return told
+  return [...told, more === 1 ? 'There is 1 more problem.' : `There are ${more} more problems.`]
 }
 
 function toleranceSentence(machines: readonly MachineOverview[]): string {
-  const up = machines.filter(({ state }) => state === 'up')
+  const up = machines.filter(({ state, mayFail }) => state === 'up' || mayFail === false)
   if (up.some(({ mayFail }) => mayFail === undefined))
     return 'It is not known which machine may fail.'
   const machine = up.length < machines.length ? 'further machine' : 'machine'

@@ -10,14 +10,16 @@ it('says that all is well, and which machine may not fail', async () => {
   expect(stdout).toMatch(new RegExp(`${two.id} +up +no +photos stops`))
 })
 
-it('fails with the gravest finding first, and gives each its remedy', async () => {
+it('fails with a dead machine first and then the gravest finding, and gives each its remedy', async () => {
   const { one, three, service, run } = await openEvents()
   service.state = 'down'
   await three.kill()
   const { exitCode, stdout } = await run(one, 'overview')
   expect(exitCode).toBe(1)
-  expect(stdout).toMatch(/^The project photos is down: it has crashed\. There is 1 more problem/)
-  expect(stdout).toMatch(/-> start it\nwarning +\w+ is unreachable\.\n +-> check its power/)
+  expect(stdout).toMatch(/^\w+ is unreachable\. The project photos is down: it has crashed\. /)
+  expect(stdout).toMatch(
+    /warning +\w+ is unreachable\.\n +-> check its power.*\ncritical.*\n +-> start it/,
+  )
 })
 
 it('never calls a network well that it could not check', async () => {

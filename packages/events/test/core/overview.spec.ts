@@ -54,7 +54,7 @@ it.each([
   ],
   [
     'critical',
-    'The VM web is down: why. There are 2 more problems. No further machine may fail.',
+    'cat is unreachable. The VM web is down: why. There is 1 more problem. No further machine may fail.',
     factsOf({ ...NEEDED, cat: { isReachable: false } }, web('down')),
   ],
   [
@@ -103,10 +103,34 @@ it('expects less protection during maintenance, but no outage and no second loss
   const off = { cat: { isReachable: false, drain: 'rebooting' }, dan: { isReachable: false } }
   const { findings } = overviewOf(factsOf({ ...NEEDED, ...off }, web('unprotected'), web('down')))
   expect(findings.map(({ key, isExpected = false }) => [key, isExpected])).toEqual([
+    ['unreachable/dan', false],
     ['VM/web#down', false],
     ['unreachable/cat', true],
-    ['unreachable/dan', false],
     ['VM/web#unprotected', true],
     ['no-spare-vote', true],
   ])
+})
+
+it('puts a dead machine before a drain, and says that the draining machine may not fail', () => {
+  const pair = { ann: { drain: 'draining', costs: STOPPED }, bob: { isReachable: false } }
+  const { verdict, machines } = overviewOf(factsOf(pair))
+  expect(verdict).toBe('bob is unreachable. There is 1 more problem. No further machine may fail.')
+  expect(machines[0]).toMatchObject({ state: 'maintenance', mayFail: false })
+})
+
+it('does not expect that a machine goes off before its drain has ended', () => {
+  const { findings } = overviewOf(factsOf({ cat: { drain: 'draining', isReachable: false } }))
+  expect(findings.map((one) => [one.message, one.isExpected])).toEqual([
+    ['cat is unreachable.', undefined],
+  ])
+})
+
+it.each([
+  ['draining', 'when it is to work again: mycelium resume cat'],
+  ['drained', 'when it is to work again: mycelium resume cat'],
+  ['draining for a reboot', 'wait for its reboot, or end the drain: mycelium resume cat'],
+  ['resuming', 'wait until its work is back, or stop waiting: mycelium resume cat --force'],
+])('advises for a machine that is %s: %s', (drain, fix) => {
+  const { findings } = overviewOf(factsOf({ ...THREE, cat: { drain } }))
+  expect(findings).toMatchObject([{ key: 'drain/cat', fix }])
 })

@@ -135,7 +135,7 @@ function stepOut(
   if (machine === undefined && drain.phase === 'drained') return { record }
   const refused = purpose === 'shutdown' ? [] : unaccepted(verdict.losses, accepted)
   const waits = [
-    ...refused.map(describeRefusal),
+    ...describeRefusal(refused),
     ...(machine === undefined && purpose === 'reboot' ? [`${node} to be reachable`] : []),
     ...(machine?.isClosed === false ? [`${node} to learn of its drain`] : []),
     ...verdict.waits,
@@ -180,7 +180,7 @@ export function stepReboot(
   if (machine && machine.bootId !== bootId) return rest
   const waits = [
     ...[...new Set([...absent, ...(machine ? [] : [node])])].map((one) => `${one} to be reachable`),
-    ...unaccepted(verdict.losses, accepted).map(describeRefusal),
+    ...describeRefusal(unaccepted(verdict.losses, accepted)),
   ]
   if (waits.length > 0) return { ...record, rebootWaits: bounded(waits) }
   const wish = { node, purpose: 'reboot', isForGood: false, accepted, before: bootId } as const
@@ -212,8 +212,13 @@ export function mayReboot(record: TurnRecord, node: string, bootId: string): boo
   return purpose === 'reboot' && phase === 'drained' && before === bootId
 }
 
-function describeRefusal({ name, message }: NamedLoss): string {
-  return `--accept ${name} or a remedy, because otherwise ${message}`
+/** Returns one wait for all losses, since they mostly have one cause. */
+function describeRefusal(losses: readonly NamedLoss[]): string[] {
+  const [first, ...rest] = losses
+  if (first === undefined) return []
+  const names = [...new Set(losses.map(({ name }) => name))].join()
+  const more = rest.length > 0 ? ` (--plan shows ${rest.length} more)` : ''
+  return [`--accept ${names} or a remedy, because otherwise ${first.message}${more}`]
 }
 
 function describeFailure(why: string): string {

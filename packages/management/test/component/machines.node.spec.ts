@@ -144,3 +144,30 @@ it('a system that shuts down drains itself first, and resumes when it is back', 
   await time.during(three.start())
   await time.until(() => expect(guest.node).toBe(three.id))
 })
+
+it('names a machine that has died first, and what ends the wait', async () => {
+  const { one, two, three, guest, time } = await openManagement()
+  Object.assign(guest, { node: one.id, standbys: [two.id], isStuck: true })
+  await one.call('machines.drain', { node: one.id })
+  await time.during(two.kill())
+  const waits = [expect.stringMatching(/^--accept majority,restart .*\(--plan shows 1 more\)$/)]
+  await time.until(async () =>
+    expect(await three.call('machines.show')).toMatchObject({ drains: [{ waits }] }),
+  )
+  expect(await time.during(three.call('placement.capacity'))).toMatchObject({
+    leaving: [{ node: one.id, isSurvived: false }],
+  })
+  const linesOf = async (line: string) =>
+    (await time.during(three.run(...line.split(' ')))).stdout.split('\n')
+  expect((await linesOf(`drain ${one.id} --plan`))[0]).toBe(`${two.id} is unreachable.`)
+  guest.resumeWaits = ['web to be in sync']
+  const wayOut = `mycelium resume ${one.id} --force`
+  await expect(linesOf(`resume ${one.id} --timeout 0`)).rejects.toThrow(`To end it: ${wayOut}`)
+  const resuming = three.run('resume', one.id)
+  await time.pass(2_000)
+  guest.resumeWaits = []
+  const { stdout } = await time.during(resuming)
+  expect(stdout).toMatch(
+    new RegExp(`^${two.id} is unreachable\\. .*${wayOut}\n[^]*back in service`),
+  )
+})

@@ -22,6 +22,8 @@ export interface Guest {
   isStuck: boolean
   /** What the renewal of its processes waits for. */
   renewalWaits: string[]
+  /** What the resume of a machine waits for. */
+  resumeWaits?: string[]
 }
 
 export function createWorkload(guest: Guest): Component {
@@ -36,7 +38,7 @@ export function createWorkload(guest: Guest): Component {
       },
       resume: async ({ node, moved }) => {
         if (moved.includes('vm/web')) guest.node = node
-        return []
+        return guest.resumeWaits ?? []
       },
       renew: async () => ({ waits: guest.renewalWaits, left: [] }),
       placer: placerOf(context, guest),

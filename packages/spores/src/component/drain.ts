@@ -69,6 +69,14 @@ export function voteWaits(
   { node }: Departure,
 ): string[] {
   const own = members.filter((member) => member.node === node)
-  const isBehind = !own.every(isCurrent) || (own.length > 0 && PASSING.includes(pair?.limit?.why))
+  const isPassing = PASSING.includes(pair?.limit?.why) && !lacksOther(pair, node)
+  const isBehind = !own.every(isCurrent) || (own.length > 0 && isPassing)
   return isBehind ? [`the shared state to be in sync on ${node}`] : []
+}
+
+/** Returns true if the other machine of the pair is unreachable, which no wait would mend. */
+function lacksOther(pair: PairStanding | undefined, node: string): boolean {
+  const { why, node: subject, unreachable } = pair?.limit ?? {}
+  if (why === 'silent') return subject !== node
+  return subject === node && (why === 'alone' || unreachable !== undefined)
 }

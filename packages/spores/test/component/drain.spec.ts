@@ -1,6 +1,6 @@
 import type { Departure } from '@mycelium/component'
 import { expect, it } from 'vitest'
-import { voteDuties } from '../../src/component/drain.ts'
+import { voteDuties, voteWaits } from '../../src/component/drain.ts'
 import type { MembersView } from '../../src/core/model.ts'
 
 /** Returns what three voters, none of which lags, need when `b` goes. */
@@ -15,4 +15,16 @@ it('a voter with a full disk has no vote, and gets none by waiting', () => {
   expect(votes({ full: 'c' })).toMatchObject([
     { needed: 2, holders: ['a', 'b'], candidates: ['a', 'b'], loss },
   ])
+})
+
+it.each([
+  [{ why: 'alone', node: 'a' }, 0],
+  [{ why: 'silent', node: 'b' }, 0],
+  [{ why: 'forming', node: 'a', unreachable: 'b' }, 0],
+  [{ why: 'alone', node: 'b' }, 1],
+  [{ why: 'catching-up', node: 'a' }, 1],
+])('the resume of a waits for its own vote, and never for a dead machine: %o', (limit, count) => {
+  const view = { members: [{ node: 'a', role: 'voter' }] } as unknown as MembersView
+  const pair = { mayDie: [], limit } as never
+  expect(voteWaits(view, { pair }, { node: 'a' } as Departure)).toHaveLength(count)
 })

@@ -44,12 +44,14 @@ export async function gatherFacts(context: Context, stopped: AbortSignal): Promi
 }
 
 async function surveyOf(context: Context, named: Namer, signal: AbortSignal): Promise<Survey> {
-  const [services = [], { machines }] = await Promise.all([
+  const [services = [], { machines, leaving = [] }] = await Promise.all([
     context.workload?.survey?.({ signal }),
     callerOf<typeof PLACEMENT_COMMANDS>(context)('placement.capacity', {}, { signal }),
   ])
   return {
     services: services.map(named).sort((one, other) => (one.name < other.name ? -1 : 1)),
-    shortfalls: new Map(machines.map(({ node, shortfalls }) => [node, shortfalls.map(named)])),
+    shortfalls: new Map(
+      [...machines, ...leaving].map(({ node, shortfalls }) => [node, shortfalls.map(named)]),
+    ),
   }
 }

@@ -6,6 +6,7 @@ import {
   ConflictError,
   EXIT_CONFLICT,
   EXIT_OK,
+  NODE_COMMANDS,
   NotReadyError,
   UsageError,
 } from '@mycelium/component'
@@ -36,6 +37,14 @@ type Action = (
 ) => Promise<number>
 type Begin = (input: { readonly accept: string[]; readonly isPlan: boolean }) => Promise<Plan>
 
+/** The work that a command follows. */
+interface Followed {
+  /** What the error says at the time limit. */
+  readonly unfinished: string
+  /** The command that ends the wait, if there is one. */
+  readonly wayOut?: string
+}
+
 const call = clientOf(MACHINE_COMMANDS)
 const via = (options: Options, { signal }: CommandContext) => ({ paths: pathsOf(options), signal })
 
@@ -45,12 +54,18 @@ export const drain: Action = async (node = '', options, context) => {
   const begun = await beginIfAgreed('drain', begin, options, context)
   if (typeof begun === 'number') return begun
   const [id = node] = begun.machines.map((one) => one.node)
-  const overview = await follow(`${id} must not be switched off yet`, options, context, (now) => {
-    const own = now.drains.find((one) => one.node === id)
-    if (own?.purpose === 'drain' && own.phase !== 'resuming')
-      return own.phase === 'drained' ? undefined : own.waits.map(waiting)
-    throw new ConflictError(`${id} was resumed meanwhile, and must not be switched off`)
-  })
+  const unfinished = `${id} must not be switched off yet`
+  const overview = await follow(
+    { unfinished, wayOut: `mycelium resume ${id}` },
+    options,
+    context,
+    (now) => {
+      const own = now.drains.find((one) => one.node === id)
+      if (own?.purpose === 'drain' && own.phase !== 'resuming')
+        return own.phase === 'drained' ? undefined : own.waits.map(waiting)
+      throw new ConflictError(`${id} was resumed meanwhile, and must not be switched off`)
+    },
+  )
   context.result('mycelium.drain/1', overview, () => [
     `${id} may be switched off.`,
     ...(overview.turn?.node === id
@@ -66,7 +81,8 @@ export const drain: Action = async (node = '', options, context) => {
 export const resume: Action = async (given = '', options, context) => {
   const input = { node: given, force: options.force }
   const { node } = await call('machines.resume', input, via(options, context))
-  const overview = await follow(`${node} is not back yet`, options, context, (now) => {
+  const work = { unfinished: `${node} is not back yet`, wayOut: `mycelium resume ${node} --force` }
+  const overview = await follow(work, options, context, (now) => {
     const own = now.drains.find((one) => one.node === node)
     if (own && own.phase !== 'resuming') throw new ConflictError(`${node} is being drained again`)
     return own?.waits.map(waiting)
@@ -97,7 +113,8 @@ export const reboot: Action = async (node, options, context) => {
     ])
     return EXIT_OK
   }
-  const overview = await follow('the reboots are not finished', options, context, rebootLines)
+  const unfinished = 'the reboots are not finished'
+  const overview = await follow({ unfinished }, options, context, rebootLines)
   context.result('mycelium.reboot/1', overview, () => ['No reboot is left to do.'])
   return EXIT_OK
 }
@@ -117,6 +134,20 @@ function windowOf(text: string): NonNullable<Overview['window']> {
 
 const waiting = (cause: string): string => `waiting for ${cause}`
 
+/** Returns a line for each machine that has failed, which is the likely cause of a loss or wait. */
+async function deadMachineLines(
+  options: Options,
+  context: CommandContext,
+  wayOut?: string,
+): Promise<string[]> {
+  const { members } = await clientOf(NODE_COMMANDS)('nodes', {}, via(options, context))
+  const advice = wayOut ? ` If this waits for it, start it, or stop waiting: ${wayOut}` : ''
+  return members
+    .filter(({ nodeType = 'hypha', isAuthority }) => isAuthority || nodeType !== 'hypha')
+    .filter(({ state, isSilent, drain }) => (state === 'away' || isSilent) && drain === undefined)
+    .map(({ node }) => `${node} is unreachable.${advice}`)
+}
+
 /** Shows the plan, and begins if its losses are accepted. Returns an exit code if it does not. */
 async function beginIfAgreed(
   verb: string,
@@ -125,6 +156,7 @@ async function beginIfAgreed(
   context: CommandContext,
 ): Promise<Plan | number> {
   const accept = [...(options.accept ?? [])]
+  for (const line of await deadMachineLines(options, context)) context.progress(line)
   const plan = await begin({ accept, isPlan: true })
   if (options.plan) {
     context.result(`mycelium.${verb}-plan/1`, plan, () =>
@@ -150,12 +182,9 @@ async function beginIfAgreed(
   return await begin({ accept, isPlan: false })
 }
 
-/**
- * Prints each new line of `pending` until that returns undefined. The work does not depend on it.
- * @param unfinished - what the error says at the time limit
- */
+/** Prints each new line of `pending` until it returns undefined. The work does not depend on it. */
 async function follow(
-  unfinished: string,
+  { unfinished, wayOut }: Followed,
   options: Options,
   context: CommandContext,
   pending: (now: Overview) => readonly string[] | undefined,
@@ -167,13 +196,14 @@ async function follow(
         throw error
       return undefined
     })
-    const lines = now ? pending(now) : [waiting('a majority of the voters')]
-    if (lines === undefined && now) return now
-    for (const line of lines ?? []) if (!shown.includes(line)) context.progress(context.typed(line))
-    shown = lines ?? []
+    const waits = now ? pending(now) : [waiting('a majority of the voters')]
+    if (waits === undefined && now) return now
+    const lines = [...(await deadMachineLines(options, context, wayOut)), ...(waits ?? [])]
+    for (const line of lines) if (!shown.includes(line)) context.progress(context.typed(line))
+    shown = lines
     if (performance.now() >= endMs) {
-      throw new NotReadyError([unfinished, ...shown].join('; '), {
-        fix: 'the work goes on; mycelium status shows how far it is',
+      throw new NotReadyError([unfinished, ...(waits ?? [])].join('; '), {
+        fix: `the work goes on; mycelium status shows how far it is${wayOut ? `. To end it: ${wayOut}` : ''}`,
       })
     }
     await setTimeout(POLL_INTERVAL_MS, undefined, { signal: context.signal })

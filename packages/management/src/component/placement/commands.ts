@@ -45,6 +45,8 @@ export const PLACEMENT_COMMANDS = {
         unreachable: z.array(nodeId),
         /** The drained members, which also count as lost. */
         drained: z.array(nodeId),
+        /** Those of them that are still on, with what their failure would cost now. */
+        leaving: z.array(z.object({ node: nodeId, ...outcome() })).optional(),
         /** All of this, as sentences. */
         lines: z.array(z.string()),
       }),

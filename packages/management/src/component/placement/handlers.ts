@@ -41,24 +41,29 @@ export async function capacity(
   const drained = [...nodesThat(true), ...nodesThat(false)].filter(isOut)
   const unreachable = nodesThat(true).filter((node) => !isOut(node))
   // A forecast may still count a machine that has only just stopped answering.
-  const scenarios = assessCapacity(
-    nodesThat(false).filter((node) => !isOut(node)),
-    forecasts,
-    [...drained, ...unreachable],
-  )
+  const scenariosOf = (areOut: boolean) =>
+    assessCapacity(
+      nodesThat(false).filter((node) => isOut(node) === areOut),
+      forecasts,
+      [...drained, ...unreachable],
+    )
+  const scenarios = scenariosOf(false)
   const outcomeOf = (one: Scenario) => ({
     isSurvived: isSurvived(one),
     shortfalls: [...one.shortfalls],
   })
-  return {
-    machines: scenarios.flatMap((one) =>
+  const machinesIn = (all: readonly Scenario[]) =>
+    all.flatMap((one) =>
       one.zone === undefined ? { node: one.nodes.join(), ...outcomeOf(one) } : [],
-    ),
+    )
+  return {
+    machines: machinesIn(scenarios),
     zones: scenarios.flatMap((one) =>
       one.zone === undefined ? [] : { zone: one.zone, nodes: [...one.nodes], ...outcomeOf(one) },
     ),
     unreachable,
     drained,
+    ...(drained.length > 0 && { leaving: machinesIn(scenariosOf(true)) }),
     lines: [
       ...describeCapacity(scenarios),
       ...unreachable.map((node) => `${node} is unreachable, and counts as lost already.`),
