@@ -28,7 +28,7 @@ const REVIEWED = {
     component.list image.list links.list machines.show members.list nodes placement.capacity
     placement.plan secrets.list settings.rollout status upgrades.status volume.list volume.show`,
   'network=operate': `
-    backup.run placement.move process.logs process.move vm.failover vm.migrate`,
+    backup.run house.accept placement.move process.logs process.move vm.failover vm.migrate`,
   'network=admin': `
     ca.renewals secrets.accept
     bridge.accept bridge.commands bridge.export bridge.import bridge.invite bridge.remove

@@ -16,8 +16,10 @@ export class FindingChanges {
 
   /** @param observer - the name of the node that gives the warnings */
   step(warnings: readonly StatusWarning[], observer: string): NewEvent[] {
-    // Each machine records its own faults.
-    const ofNetwork = warnings.filter(({ node, isAdvice }) => node === undefined && !isAdvice)
+    // Each machine records its own faults, and a changed address has an event of its own.
+    const ofNetwork = warnings.filter(
+      ({ name, node, isAdvice }) => node === undefined && !isAdvice && name !== 'address-changed',
+    )
     const present = new Map<string, Seen>()
     for (const warning of ofNetwork) {
       const { key, message } = warningFinding(warning, observer)

@@ -54,6 +54,10 @@ export const addLan: AddCommand = (program, act) => {
       ].map((line) => typed(line)),
   })
   addRange(lan, act)
+  add('house.accept', {
+    sentence: ({ addresses }) =>
+      addresses.length > 0 ? `Accepted ${addresses.join(', ')}.` : 'No address has changed.',
+  })
   add('house.publish', {
     arguments: { vm: VM },
     options: [

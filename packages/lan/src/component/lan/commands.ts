@@ -101,6 +101,15 @@ export const LAN_COMMANDS = {
     input: z.lazy(() => z.object({ range: z.string().max(64) })),
     output: z.lazy(() => z.object({ range: z.string().optional(), isHere: z.boolean() })),
   },
+  'house.accept': {
+    summary: 'Accept the addresses that have changed',
+    access: { role: 'operate', on: 'network' },
+    authority: 'operate',
+    where: 'daemon',
+    isAudited: true,
+    input: nothing,
+    output: z.lazy(() => z.object({ addresses: z.array(z.string()) })),
+  },
   'house.publish': {
     summary: 'Publish exactly these ports of a VM on the LAN',
     authority: 'admin',

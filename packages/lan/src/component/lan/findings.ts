@@ -9,4 +9,12 @@ export const FINDINGS = defineFindings({
     message: 'it gets no answer from the virtual IP {addresses}',
     fix: SILENCE_REMEDY,
   },
+  /** It stays until it is accepted, or the old address returns. */
+  'address-changed': {
+    scope: 'network',
+    severity: 'warning',
+    subject: 'change',
+    message: '{noun} has changed from {before} to {address}',
+    fix: 'update the DNS records, forwarded ports and clients that use it, then: mycelium lan accept',
+  },
 })

@@ -44,6 +44,7 @@ import { checkPrivate } from '../gateway/check-private.ts'
 import type { NetworkedVm } from '../../core/networked-vm.ts'
 import { describeAddress } from '../network-address/describe.ts'
 import { ALLOCATION_KEY, allocationStore, VPN_ADDRESS } from '../network-address/store.ts'
+import type { AddressChanges } from './address-changes.ts'
 import type { LAN_COMMANDS } from './commands.ts'
 import { describePublication, describeShared, type Found, silenceNote } from './describe.ts'
 import { Holders, type HoldersDeps } from './holders.ts'
@@ -61,6 +62,7 @@ type Result<Name extends keyof Commands> = Promise<ResultOf<Commands[Name]>>
 
 interface LanHandlersDeps extends HoldersDeps {
   readonly stored: StoredPlan
+  readonly changes: AddressChanges
   /** Aborts when the node stops. */
   readonly stopped: AbortSignal
 }
@@ -91,6 +93,7 @@ export function lanHandlers(deps: LanHandlersDeps): Handlers<Commands> {
   return {
     'house.list': (_, options) => ask(options, () => lan.list(options)),
     'house.range': (input, options) => ask(options, () => lan.setRange(input, options)),
+    'house.accept': (_, options) => deps.askState(() => deps.changes.accept(options)),
     'house.publish': (input, options) => ask(options, () => lan.publish(input, options)),
     'house.unpublish': (input, options) => ask(options, () => lan.unpublish(input, options)),
     'house.route': (input, options) => ask(options, () => lan.route(input, options)),
@@ -308,6 +311,7 @@ class LanCommands {
   ): Result<'house.unpublish'> {
     const unknown = { problem: `${vm} is not published: mycelium lan lists what is` }
     await this.#change((plan) => (publicationOf(plan, vm) ? without(plan, vm) : unknown), options)
+    await this.#deps.changes.forget(vm, options)
     return { vm }
   }
 

@@ -1,6 +1,7 @@
 import { NotReadyError, type RunningComponent } from '@mycelium/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { ALLOCATION_KEY, allocationStore } from '../network-address/store.ts'
+import { AddressChanges } from './address-changes.ts'
 import { AddressChecker } from './address-checker.ts'
 import type { LAN_COMMANDS } from './commands.ts'
 import { addressDuties } from './duties.ts'
@@ -13,16 +14,19 @@ export function createLan(deps: LanDeps): RunningComponent<typeof LAN_COMMANDS> 
   const stored = new StoredPlan(deps)
   const ends = new AsyncDisposableStack()
   const stop = new AbortController()
+  const changes = ends.use(new AddressChanges(deps))
   let publisher: Publisher | undefined
   let checker: AddressChecker | undefined
   const handlers = lanHandlers({
     ...deps,
     stored,
+    changes,
     stopped: stop.signal,
     publisher: () => publisher,
   })
   return {
     start: () => {
+      changes.start()
       checker = startChecker(deps, stored, ends)
       const forget = deps.vms.own.whenOpen((gateway) => {
         const started = ends.use(new Publisher(deps, gateway))
@@ -38,7 +42,10 @@ export function createLan(deps: LanDeps): RunningComponent<typeof LAN_COMMANDS> 
       departure.scope === 'network'
         ? addressDuties(await handlers['house.list']({}, options), departure)
         : [],
-    findings: () => [publisher, checker].flatMap((one) => one?.faults ?? []),
+    findings: () => [
+      ...[publisher, checker].flatMap((one) => one?.faults ?? []),
+      ...changes.findings,
+    ],
     offers: () => [publisher, checker].flatMap((one) => one?.offers ?? []),
     [Symbol.asyncDispose]: async () => {
       stop.abort(new NotReadyError('the node stops'))
