@@ -28,7 +28,10 @@ export interface FindingKind {
    * @default 0
    */
   readonly delayMs?: number
-  /** The codes of its possible causes. It does not show while this node shows one of them. */
+  /**
+   * The codes of its possible causes. It does not show while this node shows one of them. A kind of
+   * the verdict does show, and is covered by the alert of its cause.
+   */
   readonly dependsOn?: readonly string[]
   /**
    * The code in `status` and in alerts, if several kinds share one.

@@ -22,6 +22,10 @@ export interface ServiceReport {
   readonly node?: string | undefined
   /** What it survives, or why it is in this state. It may end with ". To do: " and a remedy. */
   readonly message: string
+  /** What will make it fail unless its owner acts. It is a warning, and may end like `message`. */
+  readonly risk?: string | undefined
+  /** The codes of the findings that can cause this state, whose alert then covers it. */
+  readonly dependsOn?: readonly string[] | undefined
   /** The command that tells more. */
   readonly details: string
 }

@@ -1,7 +1,6 @@
 /** Adds the use of disk and memory to a project's status, and explains a lack of memory. */
 import { within } from '@mycelium/interface/system'
-import { silentShareNotes } from '../core/shares/silent-shares.ts'
-import { hasFullDisk, type ProjectUsage, sizeText, usageWarnings } from '../core/usage.ts'
+import { type ProjectUsage, type Shortages, shortagesOf, sizeText, usageWarnings } from '../core/usage.ts'
 import type { Call } from './call.ts'
 import type { ProjectView } from './commands.ts'
 import type { Context } from './context.ts'
@@ -9,7 +8,7 @@ import { withEngine } from './engine-access.ts'
 import type { ProjectRecord } from './store.ts'
 
 /** The timeout for a measurement, which may have to start a container in an emulated guest. */
-const MEASURE_MS_MAX = 30_000
+export const MEASURE_MS_MAX = 30_000
 
 export async function measure(
   context: Context,
@@ -27,32 +26,23 @@ export async function addUsage(
   record: ProjectRecord,
   view: ProjectView,
   { signal }: Pick<Call, 'signal'>,
-): Promise<ProjectView> {
-  if (view.services.every(({ containerId }) => containerId === undefined)) return view
+): Promise<{ readonly view: ProjectView; readonly shortages?: Shortages }> {
+  if (view.services.every(({ containerId }) => containerId === undefined)) return { view }
   try {
     const { containerMemoryBytes, silentShares, ...usage } = await measure(context, record, signal)
-    const isUp = view.state === 'running' || view.state === 'starting'
-    const isHindered = hasFullDisk(usage) || Object.keys(silentShares).length > 0
-    return {
-      ...view,
-      state: isUp && isHindered ? 'degraded' : view.state,
-      usage,
-      services: view.services.map((one) => {
-        const memoryBytes = containerMemoryBytes[one.containerId ?? '']
-        return memoryBytes === undefined ? one : { ...one, memoryBytes }
-      }),
-      notes: [
-        ...silentShareNotes(silentShares, view.services),
-        ...usageWarnings(view.name, usage),
-        ...view.notes,
-      ],
-    }
+    const services = view.services.map((one) => {
+      const memoryBytes = containerMemoryBytes[one.containerId ?? '']
+      return memoryBytes === undefined ? one : { ...one, memoryBytes }
+    })
+    const notes = [...usageWarnings(view.name, usage), ...view.notes]
+    const shortages = shortagesOf({ ...usage, silentShares }, services)
+    return { view: { ...view, usage, services, notes }, shortages }
   } catch (error) {
     signal.throwIfAborted()
     const note =
       `Its use of disk and memory is unknown: ${(error as Error).message}. The guest may be ` +
       `overloaded, or its disk full. Try again, or see: mycelium data volumes ${view.name}`
-    return { ...view, notes: [note, ...view.notes] }
+    return { view: { ...view, notes: [note, ...view.notes] } }
   }
 }
 

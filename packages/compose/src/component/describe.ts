@@ -11,6 +11,7 @@ import {
 } from '../core/project-health.ts'
 import { keepsRestarting, mergeRestarts, QUIET_MS } from '../core/restarts.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
+import { stateWith, troublesOf } from '../core/troubles.ts'
 import type { Call } from './call.ts'
 import type { ProjectView } from './commands.ts'
 import type { Context, Lan, Vm } from './context.ts'
@@ -20,6 +21,7 @@ import { findGuest, halfRemoved, isolatedNote } from './guest.ts'
 import { offeredHealth, offeredRestarts } from './health-offers.ts'
 import { describeSite } from './https/sites.ts'
 import type { ProjectRecord } from './store.ts'
+import { offeredFacts } from './troubles.ts'
 
 /** The timeout of a summary, which matches how long `status` waits for a component. */
 const SUMMARY_MS_MAX = 2_000
@@ -284,7 +286,8 @@ export async function summarize(context: Context, signal: AbortSignal): Promise<
     const late = pause(SUMMARY_MS_MAX, signal, context.clock).then(() => 'unknown')
     const known = findGuest(context, record, { signal }).then(
       (vm) => {
-        const state = stateOf(record, vm, offeredHealth(context.directory, name))
+        const facts = offeredFacts(context, record)
+        const state = stateWith(stateOf(record, vm, facts.conditions), troublesOf(facts))
         return vm?.state === 'running' && !vm.isProtected ? `${state}, not protected` : state
       },
       () => 'unknown',

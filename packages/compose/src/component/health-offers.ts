@@ -1,11 +1,19 @@
 /** Publishes a project's health in the service directory, where every node can read it. */
 import type { Directory, Offer } from '@mycelium/component'
-import { CONDITIONS, type Conditions, conditionsOf } from '../core/project-health.ts'
+import type { Unanswered } from '../core/client-view.ts'
+import { conditionOf, CONDITIONS, type Conditions, conditionsOf } from '../core/project-health.ts'
 import { RESTART_REASONS, type Restarts } from '../core/restarts.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
+import type { Shortages } from '../core/usage.ts'
 
 /** The maximum length of a list in the service directory. */
-const NAMES_MAX = 64
+export const LIST_MAX = 64
+/** The maximum length of a text in such a list. */
+const TEXT_CHARS_MAX = 512
+const SIGNS_PREFIX = 'mycelium-signs.'
+const UNANSWERED_PREFIX = 'mycelium-silent.'
+
+type Details = NonNullable<Offer['details']>
 
 /**
  * Returns a service announcement whose details list the project's services by condition, and their
@@ -14,12 +22,12 @@ const NAMES_MAX = 64
 export function healthOffer(project: string, containers: readonly ServiceStatus[]): Offer {
   const details: Record<string, string[]> = {}
   for (const [name, condition] of Object.entries(conditionsOf(containers))) {
-    details[condition] = [...(details[condition] ?? []), name].slice(0, NAMES_MAX)
+    details[condition] = [...(details[condition] ?? []), name].slice(0, LIST_MAX)
   }
   const restarted = containers.flatMap(({ name, restarts: one }) =>
     one ? [name, one.count, one.totalCount, one.reason, one.exitCode].join(' ').trim() : [],
   )
-  if (restarted.length > 0) details['restarts'] = restarted.slice(0, NAMES_MAX)
+  if (restarted.length > 0) details['restarts'] = restarted.slice(0, LIST_MAX)
   return { service: serviceOf(project), details }
 }
 
@@ -47,8 +55,65 @@ export function offeredRestarts(directory: Directory, project: string): Map<stri
   return new Map(all.sort(([, a], [, b]) => a.count - b.count))
 }
 
+/** What the watcher of a project publishes besides the conditions of its services. */
+interface Signs {
+  readonly shortages: Shortages
+  /** The services whose container was created, and has not been started. */
+  readonly unstarted: readonly string[]
+  /** When a container was last started, by the guest's clock. */
+  readonly startedAt: string | undefined
+}
+
+export function signsOffer(
+  project: string,
+  containers: readonly ServiceStatus[],
+  shortages: Shortages | undefined,
+): Offer {
+  const unstarted = containers
+    .filter((one) => one.state === 'created' && conditionOf(one) === 'starting' && !one.waitsFor)
+    .map(({ name }) => name)
+  const startedAt = containers.map((one) => one.startedAt).sort()
+  const details = { ...shortages, unstarted, startedAt: startedAt.slice(-1) }
+  return { service: `${SIGNS_PREFIX}${project}`, details: bounded(details) }
+}
+
+export function offeredSigns(directory: Directory, project: string): Signs | undefined {
+  const [details] = reachedDetails(directory, `${SIGNS_PREFIX}${project}`)
+  if (details === undefined) return undefined
+  const { fullDisks = [], fillingDisks = [], silentShares = [], unstarted = [] } = details
+  const shortages = { fullDisks, fillingDisks, silentShares }
+  return { shortages, unstarted, startedAt: details['startedAt']?.[0] }
+}
+
+/** Returns the announcement of what a prober misses, unless it misses nothing. */
+export function unansweredOffer(project: string, unanswered: Unanswered): Offer | undefined {
+  const details = bounded({ ...unanswered })
+  if (Object.values(details).flat().length === 0) return undefined
+  return { service: `${UNANSWERED_PREFIX}${project}`, details }
+}
+
+/** Returns what any reachable prober misses. */
+export function offeredUnanswered(directory: Directory, project: string): Unanswered {
+  const all = reachedDetails(directory, `${UNANSWERED_PREFIX}${project}`)
+  const merged = (key: keyof Unanswered): string[] => [
+    ...new Set(all.flatMap((details) => details[key] ?? [])),
+  ]
+  return { silent: merged('silent'), unheld: merged('unheld'), late: merged('late') }
+}
+
+/** The directory drops all details of an announcement if one of them is too long. */
+function bounded(details: Details): Details {
+  const cut = (texts: readonly string[]): string[] =>
+    [...new Set(texts)].slice(0, LIST_MAX).map((text) => text.slice(0, TEXT_CHARS_MAX))
+  return Object.fromEntries(Object.entries(details).map(([key, texts]) => [key, cut(texts)]))
+}
+
+function reachedDetails(directory: Directory, service: string): Details[] {
+  return directory.offersOf(service).flatMap((one) => (one.isReached && one.details) || [])
+}
+
 function detailsOf(directory: Directory, project: string): Offer['details'] {
-  return directory.offersOf(serviceOf(project)).find((one) => one.isReached)?.details
+  return reachedDetails(directory, serviceOf(project))[0]
 }
 
 function serviceOf(project: string): string {

@@ -1,19 +1,33 @@
 import { isFullNode, type Offer, ReconcileLoop } from '@mycelium/component'
+import { pause, within } from '@mycelium/interface/system'
+import type { ServiceStatus } from '../core/service-status.ts'
+import { TroubleChanges } from '../core/trouble-changes.ts'
+import { troublesOf } from '../core/troubles.ts'
+import { type ProjectRoom, shortagesOf } from '../core/usage.ts'
+import type { ProjectEngine } from '../engine/project-engine.ts'
 import type { Context } from './context.ts'
+import { MEASURE_MS_MAX } from './describe-usage.ts'
 import { withEngine } from './engine-access.ts'
 import { findGuest } from './guest.ts'
-import { healthOffer } from './health-offers.ts'
+import { healthOffer, signsOffer } from './health-offers.ts'
 import type { ProjectRecord } from './store.ts'
+import { offeredFacts } from './troubles.ts'
 
 /** The service that each full node running this component announces. */
 const SERVICE = 'mycelium-projects'
 /** The interval for acting on changes, and for retrying an engine. */
 const POLL_INTERVAL_MS = 2_000
+/** The time between two measurements of a guest's disks and shares. */
+const MEASURE_INTERVAL_MS = 20_000
+/** A share counts as silent if it is so again after this time, which outlasts a takeover. */
+const CONFIRM_MS = 5_000
 
 interface Watch {
+  readonly name: string
   readonly end: AbortController
   done?: Promise<void>
-  health?: Offer
+  containers?: readonly ServiceStatus[]
+  room?: ProjectRoom
 }
 
 /** The background loop of a full node, which publishes the health of projects. */
@@ -21,6 +35,8 @@ export class Reconciler {
   readonly #context: Context
   /** The running health watches, by project id. */
   readonly #watches = new Map<string, Watch>()
+  /** The troubles that the history has been told of, by project id. */
+  #changes = new Map<string, TroubleChanges>()
 
   constructor(context: Context) {
     this.#context = context
@@ -28,7 +44,11 @@ export class Reconciler {
 
   get offers(): readonly Offer[] {
     if (!isFullNode(this.#context)) return []
-    const health = [...this.#watches.values()].flatMap((watch) => watch.health ?? [])
+    const health = [...this.#watches.values()].flatMap(({ name, containers, room }) => {
+      if (containers === undefined) return []
+      const shortages = room && shortagesOf(room, containers)
+      return [healthOffer(name, containers), signsOffer(name, containers, shortages)]
+    })
     return [{ service: SERVICE }, ...health]
   }
 
@@ -38,7 +58,9 @@ export class Reconciler {
     const init = { name: 'projects', intervalMs: POLL_INTERVAL_MS, signal }
     await new ReconcileLoop(this.#context, init).run(async () => {
       const own = records.all.filter(({ keys }) => membership.node in keys)
-      await this.#watchOnly(own.filter((record) => this.#isWatcher(record)))
+      const watched = own.filter((record) => this.#isWatcher(record))
+      await this.#watchOnly(watched)
+      this.#recordChanges(watched)
     })
     await this.#watchOnly([])
   }
@@ -62,7 +84,7 @@ export class Reconciler {
       await done
     }
     for (const record of records.filter(({ id }) => !this.#watches.has(id))) {
-      const watch: Watch = { end: new AbortController() }
+      const watch: Watch = { name: record.name, end: new AbortController() }
       this.#watches.set(record.id, watch)
       watch.done = this.#watch(record, watch)
         .catch(this.#noteOf(record))
@@ -75,9 +97,69 @@ export class Reconciler {
     const { signal } = watch.end
     if ((await findGuest(context, record, { signal }))?.state !== 'running') return
     await withEngine(context, record, async (engine) => {
-      for await (const containers of engine.watch({ signal }))
-        watch.health = healthOffer(record.name, containers)
+      let measuring: Promise<void> | undefined
+      try {
+        for await (const containers of engine.watch({ signal })) {
+          // Without its disks, the health would hide a full one for a moment.
+          if (!measuring) await this.#measure(engine, record, watch)
+          measuring ??= this.#keepMeasuring(engine, record, watch)
+          watch.containers = containers
+        }
+      } finally {
+        watch.end.abort()
+        await measuring
+      }
     })
+  }
+
+  /** Runs until the watch ends. Never rejects. */
+  async #keepMeasuring(engine: ProjectEngine, record: ProjectRecord, watch: Watch): Promise<void> {
+    const { signal } = watch.end
+    for (;;) {
+      await pause(MEASURE_INTERVAL_MS, signal, this.#context.clock)
+      if (signal.aborted) return
+      await this.#measure(engine, record, watch)
+    }
+  }
+
+  /** If it fails, the last measurement stays. Never rejects. */
+  async #measure(engine: ProjectEngine, record: ProjectRecord, watch: Watch): Promise<void> {
+    const { signal } = watch.end
+    const measure = () => within(MEASURE_MS_MAX, signal, (signal) => engine.room({ signal }))
+    try {
+      const room = await measure()
+      const known = watch.room?.silentShares ?? {}
+      const isNews = Object.keys(room.silentShares).some((share) => !(share in known))
+      if (isNews) await pause(CONFIRM_MS, signal, this.#context.clock)
+      watch.room = isNews ? await measure() : room
+    } catch (error) {
+      this.#noteOf(record)(error)
+    }
+  }
+
+  /** Tells the history when troubles begin and end. */
+  #recordChanges(records: readonly ProjectRecord[]): void {
+    const { clock, history } = this.#context
+    const before = this.#changes
+    this.#changes = new Map()
+    for (const record of records) {
+      const { id, name } = record
+      const changes = before.get(id) ?? new TroubleChanges()
+      this.#changes.set(id, changes)
+      const facts = offeredFacts(this.#context, record)
+      // An engine that does not answer proves no trouble to be over.
+      if (facts.conditions === undefined) continue
+      for (const { hasBegun, message } of changes.step(troublesOf(facts), clock.now())) {
+        history?.record({
+          type: hasBegun ? 'project.trouble-begun' : 'project.trouble-ended',
+          subject: name,
+          message: hasBegun
+            ? `The project ${name} has a problem: ${message}.`
+            : `A problem of the project ${name} is over. It was: ${message}.`,
+          isTrouble: hasBegun,
+        })
+      }
+    }
   }
 
   #noteOf({ name: project }: ProjectRecord): (error: unknown) => void {

@@ -2,44 +2,77 @@
 import type { ServiceReport, ServiceState } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
 import { serviceStateOf } from '@mycelium/vms/core'
-import { isTroubled } from '../core/project-health.ts'
-import type { Context } from './context.ts'
+import type { Trouble } from '../core/troubles.ts'
+import type { Context, Lan, Vm } from './context.ts'
 import { stateOf, SURVIVES } from './describe.ts'
 import { findGuest } from './guest.ts'
 import { offeredHealth } from './health-offers.ts'
+import { siteOf } from './https/sites.ts'
 import type { ProjectRecord } from './store.ts'
+import { findTroubles } from './troubles.ts'
+
+/** The troubles that the failure of a machine can cause. */
+const OF_MACHINES: readonly Trouble['kind'][] = ['unstarted', 'unheld', 'silent']
+const AFTER_MACHINE = { dependsOn: ['unreachable'] }
+
+type Status = Pick<ServiceReport, 'state' | 'message' | 'dependsOn'>
 
 export async function surveyProjects(
   context: Context,
   options: AbortOptions,
 ): Promise<ServiceReport[]> {
   const records = await context.records.list(options)
-  return await Promise.all(records.map((record) => surveyProject(context, record, options)))
+  const lan = records.some(siteOf) ? await context.call('house.list', {}, options) : undefined
+  return await Promise.all(records.map((record) => surveyProject(context, record, lan, options)))
 }
 
 async function surveyProject(
   context: Context,
   record: ProjectRecord,
+  lan: Lan | undefined,
   options: AbortOptions,
 ): Promise<ServiceReport> {
   const { name } = record
   const vm = await findGuest(context, record, options)
-  const conditions = offeredHealth(context.directory, name)
-  const report = (state: ServiceState, message: string): ServiceReport => {
-    return { kind: 'project', name, state, node: vm?.node, message, details: `mycelium ps ${name}` }
+  const troubles = await findTroubles(context, { record, vm, lan }, options)
+  const status = statusOf(context, record, vm, troubles)
+  const risks = troubles.filter(({ state }) => state === 'running')
+  return {
+    ...{ kind: 'project', name, node: vm?.node, details: `mycelium ps ${name}` },
+    ...status,
+    ...(risks.length > 0 && status.state !== 'stopped' && { risk: messageOf(risks) }),
   }
+}
+
+function statusOf(
+  { directory }: Context,
+  record: ProjectRecord,
+  vm: Vm | undefined,
+  troubles: readonly Trouble[],
+): Status {
+  const conditions = offeredHealth(directory, record.name)
+  const report = (state: ServiceState, message: string): Status => ({ state, message })
   const state = stateOf(record, vm, conditions)
   const ofGuest = vm && serviceStateOf(vm)
-  if (vm && ofGuest === 'down') return report('down', vm.message)
-  const troubled = Object.entries(conditions ?? {}).filter(([, one]) => isTroubled(one))
-  if (vm?.state === 'running' && troubled.length > 0)
-    return report('degraded', troubled.map(([service, one]) => `${service} (${one})`).join(', '))
+  if (vm && ofGuest === 'down') return { ...report('down', vm.message), ...AFTER_MACHINE }
+  if (state === 'stopped') return report(state, 'its data is kept')
+  const failures = troubles.filter((one) => one.state === 'degraded')
+  if (failures.length > 0) {
+    const isOfMachine = failures.every(({ kind }) => OF_MACHINES.includes(kind))
+    return { ...report('degraded', messageOf(failures)), ...(isOfMachine && AFTER_MACHINE) }
+  }
   if (vm === undefined || state === 'unfinished')
     return report('starting', 'its last change is not finished')
-  if (state === 'stopped') return report(state, 'its data is kept')
   if (state === 'starting')
     return report(state, conditions ? 'its services are not ready' : 'its engine does not answer')
+  const late = troubles.filter((one) => one.state === 'starting')
+  if (late.length > 0) return report('starting', messageOf(late))
   if (ofGuest === 'unprotected') return report(ofGuest, vm.message)
   const survives = `survives a host failure ${SURVIVES[vm.survive ?? 'memory']}`
   return report('running', vm.isProtected ? survives : vm.message)
+}
+
+/** Names all troubles, and the remedy of the first, which may be the cause of the others. */
+function messageOf(troubles: readonly Trouble[]): string {
+  return `${troubles.map(({ message }) => message).join('; ')}. To do: ${troubles[0]?.fix}`
 }

@@ -1,5 +1,6 @@
 /** Reads a guest's use of disk and memory from the output of a probe, and describes it. */
 import { EngineRefusedError } from '../errors.ts'
+import { silentShareMessages } from './shares/silent-shares.ts'
 
 /** The share of a disk or of the memory from which the owner is warned. */
 const WARNING_PERCENT_MIN = 80
@@ -30,6 +31,16 @@ export interface ProjectUsage {
   readonly containerMemoryBytes: Readonly<Record<string, number>>
   /** The problem of each share whose server does not answer the guest, by the share's name. */
   readonly silentShares: Readonly<Record<string, string>>
+}
+
+/** The part of the usage that is cheap enough to measure in the background. */
+export type ProjectRoom = Pick<ProjectUsage, 'disk' | 'volumesDisk' | 'silentShares'>
+
+/** What a guest lacks, as clauses such as `its disk is 85 % full`. */
+export interface Shortages {
+  readonly fullDisks: readonly string[]
+  readonly fillingDisks: readonly string[]
+  readonly silentShares: readonly string[]
 }
 
 /** The probe's mounts. The guest's `reserve.c` writes a file for each disk into the last one. */
@@ -111,26 +122,40 @@ export function usageText({ disk, volumesDisk, imagesBytes, memory }: GuestUsage
   ].join('; ')
 }
 
-/** True if one of the guest's disks has no room left for its services. */
-export function hasFullDisk({ disk, volumesDisk = disk }: GuestUsage): boolean {
-  return [disk, volumesDisk].some(
-    (one) =>
-      one.totalBytes - one.usedBytes < FREE_BYTES_MIN ||
-      one.totalInodes - one.usedInodes < FREE_INODES_MIN,
-  )
+/** Returns the disks that are full or nearly so, and the shares that do not answer. */
+export function shortagesOf(
+  { disk, volumesDisk, silentShares }: ProjectRoom,
+  services: Parameters<typeof silentShareMessages>[1],
+): Shortages {
+  const disks = [
+    { subject: 'its disk', ...disk },
+    ...(volumesDisk ? [{ subject: 'the disk of its volumes', ...volumesDisk }] : []),
+  ]
+  const messageOf = (one: (typeof disks)[number]): string => {
+    const [bytes, inodes] = [percentOf(one), inodesPercentOf(one)]
+    const state =
+      bytes >= inodes ? `is ${bytes} % full` : `has ${inodes} % of the files that it can hold`
+    return `${one.subject} ${state}`
+  }
+  return {
+    fullDisks: disks.filter(isFull).map(messageOf),
+    fillingDisks: disks.filter((one) => isFilling(one) && !isFull(one)).map(messageOf),
+    silentShares: silentShareMessages(silentShares, services),
+  }
 }
 
-/** Returns a warning with a remedy for each disk that is nearly full, and for the memory. */
+/** Returns further advice for a disk that is nearly full, and a warning for the memory. */
 export function usageWarnings(
   project: string,
-  { disk, volumesDisk, memory }: GuestUsage,
+  { disk, volumesDisk = disk, memory }: GuestUsage,
 ): string[] {
-  const warnings = [
-    ...diskWarnings(disk, { project, subject: 'Its disk' }),
-    ...(volumesDisk
-      ? diskWarnings(volumesDisk, { project, subject: 'The disk of its volumes' })
-      : []),
-  ]
+  const warnings: string[] = []
+  if ([disk, volumesDisk].some(isFilling)) {
+    warnings.push(
+      'The commands cp and data rm move files out. ' +
+        `To see what takes the space: mycelium data volumes ${project}`,
+    )
+  }
   if (warnings.length > 0 && disk.reserveBytes === 0) {
     warnings.push(
       'Its guest keeps no reserve for repairing a full disk. ' +
@@ -142,17 +167,15 @@ export function usageWarnings(
   return warnings
 }
 
-function diskWarnings(
-  disk: DiskUsage,
-  { project, subject }: { project: string; subject: string },
-): string[] {
-  const bytes = percentOf(disk)
-  const inodes = percentOf({ usedBytes: disk.usedInodes, totalBytes: disk.totalInodes })
-  if (Math.max(bytes, inodes) < WARNING_PERCENT_MIN) return []
-  const state =
-    bytes >= inodes ? `is ${bytes} % full` : `has ${inodes} % of the files that it can hold`
-  return [
-    `${subject} ${state}. Deploy it with a larger --disk, or move files out with the ` +
-      `commands cp and data rm. To see what takes the space: mycelium data volumes ${project}`,
-  ]
+function inodesPercentOf({ usedInodes, totalInodes }: DiskUsage): number {
+  return percentOf({ usedBytes: usedInodes, totalBytes: totalInodes })
+}
+
+function isFilling(disk: DiskUsage): boolean {
+  return Math.max(percentOf(disk), inodesPercentOf(disk)) >= WARNING_PERCENT_MIN
+}
+
+/** True if a disk has no room left for the services. */
+function isFull({ usedBytes, totalBytes, usedInodes, totalInodes }: DiskUsage): boolean {
+  return totalBytes - usedBytes < FREE_BYTES_MIN || totalInodes - usedInodes < FREE_INODES_MIN
 }

@@ -1,6 +1,6 @@
 /**
- * Runs short commands in the probe, a container that sees the guest's disks. It ends when nobody
- * asks, so that an idle guest does no work for it.
+ * Runs short commands in the probe, a container that sees the guest's disks. It does no work
+ * between two requests, and ends when nobody asks.
  */
 import { randomUUID } from 'node:crypto'
 import { FrameReader, LineReader } from '../core/engine-output.ts'

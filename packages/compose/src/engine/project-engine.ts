@@ -1,7 +1,7 @@
 import type { DataPath } from '../core/copy-plan.ts'
 import type { OpenContent, ProjectSource } from '../core/project-source.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
-import type { ProjectUsage } from '../core/usage.ts'
+import type { ProjectRoom, ProjectUsage } from '../core/usage.ts'
 import { EngineUnreachableError } from '../errors.ts'
 import { apply, preview, type ProjectChanges } from './apply.ts'
 import { awaitHealthy } from './await-healthy.ts'
@@ -25,7 +25,7 @@ import { update, wouldUpdate } from './update.ts'
 import { currentSource } from './versions.ts'
 import { listVolumes, type ProjectVolume, removeVolume } from './volumes.ts'
 import { servicesWithRestarts, watchServices } from './service-watch.ts'
-import { measureUsage } from './usage.ts'
+import { measureRoom, measureUsage } from './usage.ts'
 
 export interface ProjectEngineDeps {
   readonly connect: ConnectEngine
@@ -68,6 +68,8 @@ export interface ProjectEngine {
   services(options?: EngineOptions): Promise<ServiceStatus[]>
   /** Measures the use of disk and memory. It starts a small container, which ends by itself. */
   usage(options?: EngineOptions): Promise<ProjectUsage>
+  /** Measures only the disks and checks the shares, which costs less than `usage`. */
+  room(options?: EngineOptions): Promise<ProjectRoom>
   /**
    * Yields at once and after each change. A slow reader gets the newest. It ends only by throwing.
    */
@@ -160,6 +162,7 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     prepareBridge: (source, options) => prepareBridge(api(options), source),
     services: (options) => servicesWithRestarts(api(options)),
     usage: (options) => measureUsage(api(options)),
+    room: (options) => measureRoom(api(options)),
     watch: (options) => watchServices(api(options)),
     logs: (request = {}) => logs(api(request), request),
     exec: (request) => exec(api(request), request),

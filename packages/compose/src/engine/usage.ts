@@ -1,6 +1,6 @@
 /** Measures a guest's use of disk and memory. The engine reports neither, so the probe does. */
 import { SHARES_PROBE, silentSharesIn } from '../core/shares/silent-shares.ts'
-import { parseProbe, PROBE_SCRIPT, type ProjectUsage } from '../core/usage.ts'
+import { parseProbe, PROBE_SCRIPT, type ProjectRoom, type ProjectUsage } from '../core/usage.ts'
 import { type EngineApi, unless } from './engine-api.ts'
 import { runInProbe } from './probe.ts'
 
@@ -11,16 +11,20 @@ interface Stats {
   }
 }
 
-export async function measureUsage(api: EngineApi): Promise<ProjectUsage> {
+export async function measureRoom(api: EngineApi): Promise<ProjectRoom & Pick<ProjectUsage, 'memory'>> {
   const lines = await runInProbe(api, `${PROBE_SCRIPT}; ${SHARES_PROBE}`)
+  return { ...parseProbe(lines), silentShares: silentSharesIn(lines) }
+}
+
+export async function measureUsage(api: EngineApi): Promise<ProjectUsage> {
+  const room = await measureRoom(api)
   const { LayersSize } = await api.json<{ LayersSize: number }>('GET /system/df', {
     query: { type: 'image' },
   })
   return {
-    ...parseProbe(lines),
+    ...room,
     imagesBytes: LayersSize,
     containerMemoryBytes: await containerMemory(api),
-    silentShares: silentSharesIn(lines),
   }
 }
 

@@ -91,6 +91,10 @@ export class ProjectsKit {
   lacks: string[] = []
   peers = [{ peer: OTHER }]
   offers: KnownOffer[] = []
+  /** If true, the directory also has what the component itself offers. */
+  seesOwnOffers = false
+  /** The messages of the events that the component has recorded. */
+  readonly history: string[] = []
   /** Overrides what the membership says of this node and its network. */
   network: { isAuthority?: boolean; authorities?: NodeId[] } = {}
   /** Runs before a command of the layer below, which it may delay or fail. */
@@ -212,13 +216,20 @@ export class ProjectsKit {
     return node
   }
 
+  #offers(): KnownOffer[] {
+    const own = this.seesOwnOffers ? (this.component.offers?.() ?? []) : []
+    const origin = { node: this.self, endpoints: [], isReached: true }
+    return [...this.offers, ...own.map((one) => ({ ...one, ...origin }))]
+  }
+
   #deps(): ProjectsDeps {
     const { membership, primary } = shared
     const seed = membership.nodePrivateKey().subarray(0, 32)
     const status = (): object => ({ network: { ...membership.status().network, ...this.network } })
     const addEventListener = membership.addEventListener.bind(membership)
     const peers = (): object[] => this.peers
-    const leases: Pick<Primary['leases'], 'acquire'> = {
+    const leases: Pick<Primary['leases'], 'acquire' | 'read'> = {
+      read: (...args) => primary.leases.read(...args),
       acquire: async (...args) => (this.#lock = await primary.leases.acquire(...args)),
     }
     const deps = {
@@ -227,8 +238,9 @@ export class ProjectsKit {
       membership: { node: membership.node, state: membership.state, status, addEventListener },
       fabric: Object.defineProperty({ nodeId: membership.node }, 'peers', { get: peers }),
       directory: {
-        offersOf: (wanted: string) => this.offers.filter((one) => one.service === wanted),
+        offersOf: (wanted: string) => this.#offers().filter((one) => one.service === wanted),
       },
+      history: { record: ({ message }: { message: string }) => this.history.push(message) },
       vmDisks: this.vmDisks,
       members: () => [{ node: this.self, labels: ['ssd'] }],
       askState: (ask: () => unknown) => ask(),

@@ -1,9 +1,12 @@
 /** Decides when a receiver is told that trouble has begun, and that it is over. */
+import { DistinctKeys } from './distinct-keys.ts'
 import type { Finding } from './facts.ts'
 import type { Overview } from './overview.ts'
 
 /** An expected finding must last this many delays before it causes an alert. */
 export const EXPECTED_DELAYS = 15
+/** A critical finding that begins later than this after its possible cause is news of its own. */
+export const CONSEQUENCE_MS_MAX = 180_000
 
 /** An alert that a receiver has got, and whose end it has not been told yet. */
 export interface Incident {
@@ -18,7 +21,10 @@ export interface Incident {
 export type AlertStep = { readonly open: readonly Incident[] } & (
   | { readonly type: 'begun'; readonly incident: Incident; readonly findings: readonly Finding[] }
   | { readonly type: 'ended'; readonly incident: Incident }
-  /** Some findings of an incident have ended. Nothing is sent, but their return is news again. */
+  /**
+   * Nothing is sent. Some findings of an incident have ended, so that their return is news again,
+   * or it has gained consequences.
+   */
   | { readonly type: 'narrowed' }
 )
 
@@ -35,6 +41,7 @@ interface Age {
 export class FindingAges {
   readonly #delayMs: number
   readonly #ages = new Map<string, Age>()
+  readonly #keys = new DistinctKeys()
   #present: readonly Finding[] = []
   #now = -Infinity
   /** Since when every overview has been complete. Only those prove that a finding is absent. */
@@ -51,8 +58,8 @@ export class FindingAges {
 
   /** @param now - the time of a monotonic clock, in ms */
   observe({ findings, isComplete }: Pick<Overview, 'findings' | 'isComplete'>, now: number): void {
-    this.#present = findings.filter(({ severity }) => severity !== 'advice')
-    for (const key of new Set(this.#present.map((one) => one.key))) {
+    this.#present = this.#keys.assign(findings.filter(({ severity }) => severity !== 'advice'))
+    for (const { key } of this.#present) {
       const age = this.#ages.get(key)
       this.#ages.set(key, { presentMs: age ? age.presentMs + now - this.#now : 0, seenAt: now })
     }
@@ -66,6 +73,17 @@ export class FindingAges {
     return presentMs >= this.#delayMs * (isExpected ? EXPECTED_DELAYS : 1)
   }
 
+  /** True if the alert of the finding with that key also covers `finding`. */
+  isConsequence(finding: Finding, key: string): boolean {
+    const { dependsOn = [], severity } = finding
+    const isCause = dependsOn.includes(key.replace(/\/.*/, '')) && !this.hasEnded(key)
+    // A service passes through lesser states while it recovers.
+    const isRecovery = dependsOn.length > 0 && withoutState(key) === withoutState(finding.key)
+    if (severity !== 'critical') return isCause || isRecovery
+    const msOf = (key: string): number => this.#ages.get(key)?.presentMs ?? 0
+    return isCause && msOf(key) - msOf(finding.key) <= CONSEQUENCE_MS_MAX
+  }
+
   hasEnded(key: string): boolean {
     const { seenAt = -Infinity } = this.#ages.get(key) ?? {}
     return this.#now - Math.max(seenAt, this.#completeSince) >= this.#delayMs / 2
@@ -74,14 +92,22 @@ export class FindingAges {
 
 /**
  * Returns the next step for a receiver that has these open incidents, if there is one. An alert
- * also covers the younger findings of its moment, because they mostly have the same cause.
+ * also covers the younger findings of its moment, because they mostly have the same cause. It
+ * covers later ones if they depend on one of its own.
  */
 export function nextAlert(open: readonly Incident[], ages: FindingAges): AlertStep | undefined {
   const told = new Set(open.flatMap(({ keys }) => keys))
   const findings = ages.present.filter(({ key }) => !told.has(key))
+  for (const finding of findings) {
+    const cause = open.find(({ keys }) => keys.some((key) => ages.isConsequence(finding, key)))
+    if (cause === undefined) continue
+    const widened = { ...cause, keys: [...cause.keys, finding.key] }
+    const next = open.map((one) => (one === cause ? widened : one))
+    return nextAlert(next, ages) ?? { type: 'narrowed', open: next }
+  }
   const due = findings.find((one) => ages.isDue(one))
   if (due !== undefined) {
-    const keys = [...new Set(findings.map(({ key }) => key))]
+    const keys = findings.map(({ key }) => key)
     let id = due.key
     while (open.some((one) => one.id === id)) id += '+'
     const more = findings.length > 1 ? ` (and ${findings.length - 1} more)` : ''

@@ -47,4 +47,6 @@ export interface Finding {
   readonly fix: string
   /** True if it usually ends by itself, as during a start or a drain. Its alert waits longer. */
   readonly isExpected?: boolean | undefined
+  /** The codes of its possible causes. The open alert of such a cause covers it too. */
+  readonly dependsOn?: readonly string[] | undefined
 }

@@ -1,5 +1,6 @@
 /** Turns the beginning and the end of the findings about the network into events. */
 import type { NewEvent, StatusWarning } from '@mycelium/component/core'
+import { DistinctKeys } from './distinct-keys.ts'
 import { warningFinding } from './findings.ts'
 
 interface Seen {
@@ -10,6 +11,7 @@ interface Seen {
 
 /** A change counts once two steps in a row have seen it, so that a short one makes no event. */
 export class FindingChanges {
+  readonly #keys = new DistinctKeys()
   #last = new Map<string, Seen>()
   /** The findings that have begun and not ended, by their keys. */
   readonly #open = new Map<string, Seen>()
@@ -20,11 +22,8 @@ export class FindingChanges {
     const ofNetwork = warnings.filter(
       ({ name, node, isAdvice }) => node === undefined && !isAdvice && name !== 'address-changed',
     )
-    const present = new Map<string, Seen>()
-    for (const warning of ofNetwork) {
-      const { key, message } = warningFinding(warning, observer)
-      present.set(key, { name: warning.name, message })
-    }
+    const found = ofNetwork.map((one) => ({ ...warningFinding(one, observer), name: one.name }))
+    const present = new Map<string, Seen>(this.#keys.assign(found).map((one) => [one.key, one]))
     const events: NewEvent[] = []
     for (const [key, { name, message }] of this.#open) {
       if (present.has(key) || this.#last.has(key)) continue

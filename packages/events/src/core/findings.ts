@@ -12,6 +12,8 @@ export const NO_MAJORITY = 'no-majority'
 
 const SEVERITIES: readonly Finding['severity'][] = ['critical', 'warning', 'advice']
 const BAD_STATES = ['down', 'degraded', 'unprotected', 'starting'] as const
+/** The warnings of `status` that an unreachable machine causes. */
+const OF_UNREACHABLE = ['connection-fails', 'decisions']
 
 /** The kinds that only the verdict has. That of a service is named after its state. */
 export const VERDICT_FINDINGS = defineFindings({
@@ -95,13 +97,22 @@ export const VERDICT_FINDINGS = defineFindings({
   unprotected: {
     scope: 'network',
     severity: 'warning',
+    dependsOn: ['unreachable'],
     message: 'the {kind} {name} lacks protection: {why}',
     fix: 'see {details}',
   },
   starting: {
     scope: 'network',
     severity: 'warning',
+    dependsOn: ['unreachable'],
     message: 'the {kind} {name} is not ready: {why}',
+    fix: 'see {details}',
+  },
+  /** A project's disk is 80 % full. */
+  'at-risk': {
+    scope: 'network',
+    severity: 'warning',
+    message: 'the {kind} {name} is at risk: {why}',
     fix: 'see {details}',
   },
   'one-machine': {
@@ -121,6 +132,7 @@ export const VERDICT_FINDINGS = defineFindings({
     code: 'no-spare-vote',
     scope: 'network',
     severity: 'warning',
+    dependsOn: ['unreachable'],
     message: 'the network stops if {names} fails',
     fix: 'bring the missing machines back',
   },
@@ -156,6 +168,7 @@ function inVerdict({ name, subject, message, fix, kind }: Reported): Finding {
     severity: kind.severity,
     message: sentence(isWord ? capitalized(message) : message),
     fix,
+    ...(kind.dependsOn && { dependsOn: kind.dependsOn }),
   }
 }
 
@@ -190,6 +203,7 @@ export function warningFinding(warning: StatusWarning, observer: string): Findin
     // Any other first word may be a name, whose case must stay.
     message: sentence(message.replace(/^(?:the|a|no|nothing|two|another) /, capitalized)),
     fix,
+    ...(OF_UNREACHABLE.includes(name) && { dependsOn: ['unreachable'] }),
   }
 }
 
@@ -205,17 +219,18 @@ function surveyFindings({ survey, observer, machines }: NetworkFacts): Finding[]
   )
 }
 
-function serviceFindings({ kind, name, state, message, details }: ServiceReport): Finding[] {
-  const bad = BAD_STATES.find((one) => one === state)
-  if (bad === undefined) return []
-  const why = message.replace(`${state}: `, '')
-  return [
-    {
-      ...inVerdict(VERDICT_FINDINGS[bad]({ kind, name, why, details })),
-      key: `${kind}/${name}#${state}`,
-      ...(state === 'starting' && { isExpected: true }),
-    },
-  ]
+function serviceFindings(report: ServiceReport): Finding[] {
+  const { kind, name, state, message, risk, dependsOn, details } = report
+  const findingOf = (code: (typeof BAD_STATES)[number] | 'at-risk', why: string): Finding => ({
+    ...inVerdict(VERDICT_FINDINGS[code]({ kind, name, why, details })),
+    key: `${kind}/${name}#${code}`,
+  })
+  const ofState = BAD_STATES.filter((one) => one === state).map((bad) => ({
+    ...findingOf(bad, message.replace(`${state}: `, '')),
+    ...(state === 'starting' && { isExpected: true }),
+    ...(dependsOn && { dependsOn }),
+  }))
+  return [...ofState, ...(risk === undefined ? [] : [findingOf('at-risk', risk)])]
 }
 
 /** Reports the machines whose failure would stop the whole network. */

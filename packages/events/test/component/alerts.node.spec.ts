@@ -80,6 +80,22 @@ it('the successor of a dead sender neither repeats nor forgets an open alert', a
   expect(titles()).toEqual([DOWN, `test: ${sender.id} is unreachable.`, RESOLVED])
 })
 
+it('a dead machine and its later effect make one alert and one all-clear', async () => {
+  const { service, time, titles, findSender } = await openAlerts()
+  const [, other] = await findSender()
+  await time.during(other.kill())
+  await time.pass(3 * DELAY_MS)
+  service.state = 'unprotected'
+  await time.pass(3 * DELAY_MS)
+  await time.during(other.start())
+  await time.pass(2 * DELAY_MS)
+  const title = `${other.id} is unreachable.`
+  expect(titles()).toEqual([`test: ${title}`])
+  service.state = 'running'
+  await time.pass(2 * DELAY_MS)
+  expect(titles()).toEqual([`test: ${title}`, `Resolved in test: ${title}`])
+})
+
 it('a sender that is cut off tells only that, and another takes over', async () => {
   const { service, time, titles, findSender } = await openAlerts()
   const [sender] = await findSender()

@@ -54,6 +54,49 @@ it('waits longer for what is expected, but not forever', () => {
   expect(play('e '.repeat(100).trim())).toEqual([`${EXPECTED_DELAYS * DELAY} begun e`])
 })
 
+/** Plays periods of ten checks with these findings, and returns the messages. */
+function playPeriods(...periods: Finding[][]): string[] {
+  const ages = new FindingAges(DELAY * 10_000)
+  let open: readonly Incident[] = []
+  const checks = periods.flatMap((findings) => Array.from({ length: 10 }, () => findings))
+  return checks.flatMap((findings, index) => {
+    ages.observe({ findings, isComplete: true }, index * 10_000)
+    const step = nextAlert(open, ages)
+    open = step?.open ?? open
+    return step && step.type !== 'narrowed' ? `${step.type} ${step.incident.title}` : []
+  })
+}
+
+const DEAD = findingOf('unreachable/ann')
+const effect = (key: string, severity: Finding['severity'] = 'warning'): Finding => {
+  return { ...findingOf(key), severity, dependsOn: ['unreachable'] }
+}
+
+it('covers the late effects of a dead machine by its alert, until all have ended', () => {
+  const [votes, volume] = [effect('no-spare-vote'), effect('volume/data#unprotected')]
+  const [silent, syncing] = [effect('project/a#degraded', 'critical'), effect('project/a#starting')]
+  expect(
+    playPeriods([DEAD], [silent, DEAD, votes], [silent, DEAD, votes, volume], [syncing], []),
+  ).toEqual(['begun unreachable/ann', 'ended unreachable/ann'])
+})
+
+it('tells of a failure that begins long after a machine has died, or has another cause', () => {
+  const silent = effect('project/a#degraded', 'critical')
+  expect(playPeriods([DEAD], [DEAD], [silent, DEAD])).toHaveLength(2)
+  expect(playPeriods([DEAD], [DEAD, findingOf('state-full')])).toHaveLength(2)
+})
+
+it('gives each of two findings without a subject its own alert', () => {
+  const said = (message: string): Finding => ({ ...findingOf('placement'), message })
+  const [web, db] = [said('web'), said('db')]
+  expect(playPeriods([web], [db, web], [db], [said('db, still')], [])).toEqual([
+    'begun web',
+    'begun db',
+    'ended web',
+    'ended db',
+  ])
+})
+
 it('bounds a message, and keeps its title on one line', () => {
   const findings = Array.from({ length: 12 }, (_, index) => findingOf(`${index}`))
   const incident = { id: 'a', title: `one\r\nBcc: two ${'x'.repeat(10_000)}`, keys: [] }

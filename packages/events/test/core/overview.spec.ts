@@ -91,6 +91,14 @@ it("takes the remedy from a service's message, or else names the command that te
   expect(fixOf('it is lost')?.fix).toBe('see mycelium vm show web')
 })
 
+it('warns of a risk to a service that runs', () => {
+  const risk = 'its disk is 80 % full. To do: enlarge it'
+  expect(overviewOf(factsOf(THREE, { ...web('running'), risk }))).toMatchObject({
+    level: 'warning',
+    findings: [{ message: 'The VM web is at risk: its disk is 80 % full.', fix: 'enlarge it' }],
+  })
+})
+
 it('counts warnings, but not advice', () => {
   const warning = { name: 'state-full', message: 'the state is full', fix: 'free it' }
   const verdictWith = (more: object) =>

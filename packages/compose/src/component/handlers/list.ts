@@ -1,9 +1,11 @@
 import { PROCESS_TABLE_PREFIX } from '@mycelium/processes/component'
+import { noteOf, stateWith } from '../../core/troubles.ts'
 import type { Call } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { addUsage } from '../describe-usage.ts'
 import { describe } from '../describe.ts'
+import { findTroubles } from '../troubles.ts'
 
 /** Describes one project, or all of them. */
 export async function list(
@@ -18,8 +20,15 @@ export async function list(
   // Asking the component of processes would start it in a network that has none.
   const { items } = await state.range({ prefix: PROCESS_TABLE_PREFIX }, { limit: 1, signal })
   const projects = all.map(async (record) => {
-    const view = await describe(context, record, lan, { signal, actor })
-    return withUsage ? await addUsage(context, record, view, { signal }) : view
+    const plain = await describe(context, record, lan, { signal, actor })
+    const { view, shortages } = withUsage
+      ? await addUsage(context, record, plain, { signal })
+      : { view: plain, shortages: undefined }
+    // The view already shows the services, as the engine has just listed them.
+    const fresh = { conditions: undefined, ...(shortages && { shortages }) }
+    const troubles = await findTroubles(context, { record, vm: view.vm, lan, fresh }, { signal })
+    const notes = [...new Set([...troubles.map(noteOf), ...view.notes])]
+    return { ...view, state: stateWith(view.state, troubles), notes }
   })
   return { projects: await Promise.all(projects), ...(items.length > 0 && { hasProcesses: true }) }
 }

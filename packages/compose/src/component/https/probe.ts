@@ -1,4 +1,6 @@
 import { request } from 'node:https'
+import { connect, type ConnectionOptions } from 'node:tls'
+import { HTTPS_PORT } from '../../core/https/site.ts'
 
 const ANSWER_MS_MAX = 10_000
 /** The statuses by which a proxy says that it does not reach the service. */
@@ -6,11 +8,11 @@ const GATEWAY_ERRORS = [502, 503, 504]
 
 /** Returns true if the service behind a URL answers at this address, with any certificate. */
 export function answersAt(address: string, url: string): Promise<boolean> {
-  const { hostname: host, pathname: path } = new URL(url)
-  const target = { host: address, servername: host, path, headers: { host }, method: 'HEAD' }
+  const { host, pathname: path } = new URL(url)
+  const target = { ...endpointOf(address, url), path, headers: { host }, method: 'HEAD' }
   const signal = AbortSignal.timeout(ANSWER_MS_MAX)
   return new Promise((resolve) => {
-    request({ ...target, agent: false, rejectUnauthorized: false, signal }, (response) => {
+    request({ ...target, agent: false, signal }, (response) => {
       resolve(!GATEWAY_ERRORS.includes(response.statusCode ?? 0))
       response.destroy()
     })
@@ -18,4 +20,23 @@ export function answersAt(address: string, url: string): Promise<boolean> {
       .on('close', () => resolve(false))
       .end()
   })
+}
+
+/** Returns true if this address completes a TLS handshake for a URL's name. */
+export function shakesHandsAt(address: string, url: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect(endpointOf(address, url), () => {
+      resolve(true)
+      socket.end()
+    })
+    socket.setTimeout(ANSWER_MS_MAX, () => socket.destroy())
+    socket.on('error', () => {}).on('close', () => resolve(false))
+    socket.resume()
+  })
+}
+
+/** Any certificate will do, because nothing secret is sent and only the answer counts. */
+function endpointOf(address: string, url: string): ConnectionOptions {
+  const { hostname: servername, port } = new URL(url)
+  return { host: address, port: Number(port) || HTTPS_PORT, servername, rejectUnauthorized: false }
 }

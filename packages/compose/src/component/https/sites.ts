@@ -8,6 +8,7 @@ import { HTTPS_PORT, isInDomain, namesOf, urlOf } from '../../core/https/site.ts
 import { isForLan } from '../../core/lan-ports.ts'
 import type { ProjectPort } from '../../core/project-source.ts'
 import { valueAt } from '../../core/read/outline.ts'
+import { noteOf, troublesOf } from '../../core/troubles.ts'
 import type { Call } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context, Lan } from '../context.ts'
@@ -19,6 +20,11 @@ type Site = Deployment['source']['https']
 /** Returns the project's own site. A clone still has that of its original in its record. */
 export function siteOf({ name, https }: Pick<ProjectRecord, 'name' | 'https'>): Site {
   return https?.project === name ? https : undefined
+}
+
+/** True if the shared address leads any name to the project. */
+export function hasRoute({ name }: Pick<ProjectRecord, 'name'>, { routes = [] }: Lan): boolean {
+  return routes.some(({ vm }) => vm === name)
 }
 
 export async function findSetting(
@@ -147,8 +153,8 @@ export async function describeSite(
 ): Promise<Record<'urls' | 'notes', string[]>> {
   const site = siteOf(record)
   if (site === undefined) return { urls: [], notes: [] }
-  if (!lan.routes?.some(({ vm }) => vm === record.name))
-    return { urls: [], notes: ['Its HTTPS names are not published: deploy it again.'] }
+  if (!hasRoute(record, lan))
+    return { urls: [], notes: troublesOf({ name: record.name, isUnpublished: true }).map(noteOf) }
   const stored = await sites.find(record.name, options)
   const notes = (stored?.checked?.certificates ?? []).flatMap(({ names, problem }) =>
     problem ? `There is no new certificate for ${names[0]}: ${problem}` : [],

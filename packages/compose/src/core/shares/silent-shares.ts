@@ -16,15 +16,12 @@ export function silentSharesIn(lines: readonly string[]): Record<string, string>
   return Object.fromEntries([...problemsIn(own)].map(([key, one]) => [shareNameOf(key), one]))
 }
 
-/** Returns a note for each silent share. One that a service waits for has a note already. */
-export function silentShareNotes(
+/** Describes each silent share. One that a service waits for is reported with that service. */
+export function silentShareMessages(
   silentShares: Readonly<Record<string, string>>,
   services: readonly { readonly waitsFor?: { readonly share: string } | undefined }[],
 ): string[] {
   return Object.entries(silentShares)
     .filter(([name]) => !services.some(({ waitsFor }) => waitsFor?.share === name))
-    .map(
-      ([name, problem]) =>
-        `The share ${name} is unreachable: ${problem}. Reads and writes wait until it is back.`,
-    )
+    .map(([name, problem]) => `the share ${name} is unreachable: ${problem}`)
 }

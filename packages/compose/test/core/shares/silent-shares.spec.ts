@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { silentShareNotes, silentSharesIn } from '../../../src/core/shares/silent-shares.ts'
+import { silentShareMessages, silentSharesIn } from '../../../src/core/shares/silent-shares.ts'
 
 const problem = '192.0.2.5 does not answer on port 445'
 const silent = silentSharesIn([
@@ -9,11 +9,11 @@ const silent = silentSharesIn([
 ])
 
 it('names a silent share once, however often it is mounted', () => {
-  expect(silentShareNotes(silent, [{}])).toEqual([
-    `The share papers is unreachable: ${problem}. Reads and writes wait until it is back.`,
+  expect(silentShareMessages(silent, [{}])).toEqual([
+    `the share papers is unreachable: ${problem}`,
   ])
 })
 
 it('leaves out a share that a service waits for', () => {
-  expect(silentShareNotes(silent, [{ waitsFor: { share: 'papers' } }])).toEqual([])
+  expect(silentShareMessages(silent, [{ waitsFor: { share: 'papers' } }])).toEqual([])
 })

@@ -24,6 +24,8 @@ export const OVERVIEW_COMMANDS = {
           state: z.enum(['running', 'unprotected', 'degraded', 'down', 'starting', 'stopped']),
           node: z.string().optional(),
           message: z.string(),
+          risk: z.string().optional(),
+          dependsOn: z.array(z.string()).readonly().optional(),
           details: z.string(),
         }),
         machines: listOf({
@@ -39,6 +41,7 @@ export const OVERVIEW_COMMANDS = {
           message: z.string(),
           fix: z.string(),
           isExpected: z.boolean().optional(),
+          dependsOn: z.array(z.string()).readonly().optional(),
         }),
       }),
     ),

@@ -20,7 +20,10 @@ export async function changeVm(
   if ((memory ?? cpus ?? disk ?? diskBus ?? nic) === undefined)
     throw new UsageError('give at least one of --memory, --cpus, --disk, --disk-bus and --nic')
   const init = { paths: pathsOf(options), signal }
-  checkUnowned((await execute('vm.show', { name }, init)).vm)
+  const { vm } = await execute('vm.show', { name }, init)
+  // A project's next deploy keeps a larger disk, and its owner may lack the Compose file.
+  const isGrowth = (memory ?? cpus ?? diskBus ?? nic) === undefined
+  if (!(isGrowth && vm.belongsTo?.startsWith('project '))) checkUnowned(vm)
   const devices = { ...(diskBus && { diskBus }), ...(nic && { networkModel: nic }) }
   const input = { name, memoryMebibytes: memory, cpus, diskMebibytes: disk, ...devices }
   return await execute('vm.change', input, init)

@@ -1,0 +1,175 @@
+/** Probes the ports and HTTPS names of projects as a client would. See ADR 128. */
+import { BlockList, isIPv4 } from 'node:net'
+import { networkInterfaces } from 'node:os'
+import { isDeepStrictEqual } from 'node:util'
+import { isFullNode, type Offer, ReconcileLoop } from '@mycelium/component'
+import { takesConnections } from '@mycelium/vms'
+import {
+  idleServices,
+  isOwnProxy,
+  mustAnswer,
+  portTargets,
+  Silences,
+  siteTargets,
+  type Target,
+} from '../core/client-view.ts'
+import type { Conditions } from '../core/project-health.ts'
+import type { Context, Lan, Vm } from './context.ts'
+import { stateOf } from './describe.ts'
+import { findGuest } from './guest.ts'
+import { LIST_MAX, offeredHealth, offeredSigns, unansweredOffer } from './health-offers.ts'
+import { answersAt, shakesHandsAt } from './https/probe.ts'
+import { hasRoute, siteOf } from './https/sites.ts'
+import type { ProjectRecord } from './store.ts'
+
+/** The service by which a node says that it probes, and which subnets it is on. */
+const SERVICE = 'mycelium-probes'
+/** The time between two rounds while a project answers, and after a failure. */
+export const PROBE_INTERVAL_MS = 20_000
+const RETRY_MS = 5_000
+const CONNECT_MS_MAX = 5_000
+
+interface Probed {
+  readonly silences: Silences
+  dueAt: number
+  /** It changes when the guest changes its host, or a container starts. */
+  generation?: string
+  offer?: Offer | undefined
+}
+
+/** The background loop of a full node that probes projects, and publishes what does not answer. */
+export class Prober {
+  readonly #context: Context
+  /** The state of each project, by its id. */
+  readonly #probed = new Map<string, Probed>()
+  #subnets: readonly string[] = ownSubnets()
+
+  constructor(context: Context) {
+    this.#context = context
+  }
+
+  get offers(): readonly Offer[] {
+    if (!isFullNode(this.#context)) return []
+    const found = [...this.#probed.values()].flatMap(({ offer }) => offer ?? [])
+    return [{ service: SERVICE, details: { subnets: this.#subnets } }, ...found]
+  }
+
+  /** Runs until `signal` aborts. Never rejects. */
+  async run(signal: AbortSignal): Promise<void> {
+    const init = { name: 'probes', intervalMs: RETRY_MS, failureLevel: 'debug', signal } as const
+    await new ReconcileLoop(this.#context, init).run(() => this.#pass(signal))
+  }
+
+  async #pass(signal: AbortSignal): Promise<void> {
+    const { records, clock, call } = this.#context
+    const all = isFullNode(this.#context) ? records.all.filter(({ stage }) => stage !== 'new') : []
+    for (const id of this.#probed.keys())
+      if (!all.some((one) => one.id === id)) this.#probed.delete(id)
+    const due = all.filter((record) => clock.now() >= this.#probedOf(record).dueAt)
+    if (due.length === 0) return
+    this.#subnets = ownSubnets()
+    const lan = await call('house.list', {}, { signal })
+    const rounds = due.map((record) => this.#round(record, lan, signal))
+    for (const one of await Promise.allSettled(rounds))
+      if (one.status === 'rejected') throw one.reason
+  }
+
+  #probedOf({ id }: ProjectRecord): Probed {
+    const probed = this.#probed.get(id) ?? { silences: new Silences(), dueAt: -Infinity }
+    this.#probed.set(id, probed)
+    return probed
+  }
+
+  async #round(record: ProjectRecord, lan: Lan, signal: AbortSignal): Promise<void> {
+    const { clock, directory } = this.#context
+    const probed = this.#probedOf(record)
+    const startedAt = clock.now()
+    const vm = await findGuest(this.#context, record, { signal })
+    const conditions = offeredHealth(directory, record.name)
+    const state = stateOf(record, vm, conditions)
+    const isOff = !vm || vm.isIsolated || (vm.state === 'stopped' && !vm.startsAgain)
+    const targets = isOff || state === 'stopped' ? [] : targetsOf(record, lan, conditions)
+    // A node that has seen a failure follows it to its end, so that a handover leaves no gap.
+    const own = this.#isProber(vm, targets) || !probed.silences.isEmpty ? targets : []
+    const answers = await Promise.all(own.map(probe))
+    const idle = idleServices(conditions)
+    const failed = own.filter(
+      (one, index) => !answers[index] && mustAnswer(one, record.answered ?? {}, idle),
+    )
+    const generation = `${vm?.epoch} ${offeredSigns(directory, record.name)?.startedAt}`
+    const isSettled = state === 'running' || state === 'degraded'
+    const isChanging = !isSettled || !!record.pending || generation !== probed.generation
+    const unanswered = probed.silences.note({ startedAt, endedAt: clock.now(), failed, isChanging })
+    probed.generation = generation
+    probed.offer = unansweredOffer(record.name, unanswered)
+    probed.dueAt = startedAt + (failed.length > 0 ? 0 : PROBE_INTERVAL_MS)
+    // A change may have closed ports that it opens again.
+    if (own.length === 0 || !isSettled || record.pending) return
+    const answered = own.flatMap((one, index) => {
+      const idleThen = answers[index] ? idle : record.answered?.[one.label]
+      return idleThen && !isOwnProxy(one) ? [[one.label, idleThen] as const] : []
+    })
+    await this.#remember(record, Object.fromEntries(answered), signal)
+  }
+
+  /** Stores what has answered, so that the next prober expects the same. */
+  async #remember(
+    record: ProjectRecord,
+    answered: ProjectRecord['answered'],
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (isDeepStrictEqual(answered, record.answered ?? {})) return
+    await this.#context.records.change(record, () => ({ answered }), { signal })
+  }
+
+  /**
+   * True if this node has the lowest id of those on the targets' subnet. The guest's own host
+   * counts only if there is no other.
+   */
+  #isProber(vm: Vm | undefined, targets: readonly Target[]): boolean {
+    const { directory, membership } = this.#context
+    const others = directory
+      .offersOf(SERVICE)
+      .filter(({ node, isReached }) => isReached && node !== membership.node)
+      .map(({ node, details }) => ({ node, subnets: details?.['subnets'] ?? [] }))
+    const able = [{ node: membership.node, subnets: this.#subnets }, ...others]
+      .filter(({ subnets }) => targets.every(({ address }) => !address || isIn(subnets, address)))
+      .map(({ node }) => node)
+      .sort()
+    return (able.find((node) => node !== vm?.node) ?? able[0]) === membership.node
+  }
+}
+
+function targetsOf(record: ProjectRecord, lan: Lan, conditions: Conditions | undefined): Target[] {
+  const published = lan.vms.find(({ vm }) => vm === record.name)
+  const site = hasRoute(record, lan) ? siteOf(record) : undefined
+  const shared = lan.shared?.holder && lan.shared.address
+  return [
+    ...(published ? portTargets(published) : []),
+    ...(site ? siteTargets(site, shared, conditions) : []),
+  ]
+}
+
+async function probe(target: Target): Promise<boolean> {
+  const { address } = target
+  if (address === undefined) return false
+  if (target.type === 'port')
+    return await takesConnections(`${address}:${target.port}`, target.isRelayed, CONNECT_MS_MAX)
+  return await (target.type === 'request' ? answersAt : shakesHandsAt)(address, target.url)
+}
+
+function ownSubnets(): string[] {
+  return Object.values(networkInterfaces())
+    .flatMap((addresses = []) => addresses)
+    .flatMap(({ family, cidr }) => (family === 'IPv4' && cidr ? cidr : []))
+    .slice(0, LIST_MAX)
+}
+
+function isIn(subnets: readonly string[], address: string): boolean {
+  const list = new BlockList()
+  for (const subnet of subnets) {
+    const [host = '', prefix] = subnet.split('/')
+    if (isIPv4(host) && Number(prefix) <= 32) list.addSubnet(host, Number(prefix))
+  }
+  return list.check(address)
+}

@@ -1,0 +1,50 @@
+/** Gathers the facts from which the troubles of a project follow. */
+import type { AbortOptions } from '@mycelium/interface'
+import { type ProjectFacts, type Trouble, troublesOf } from '../core/troubles.ts'
+import type { Context, Lan, Vm } from './context.ts'
+import { offeredHealth, offeredSigns, offeredUnanswered } from './health-offers.ts'
+import { hasRoute, siteOf } from './https/sites.ts'
+import { isBeingChanged } from './project-lock.ts'
+import type { ProjectRecord } from './store.ts'
+
+/** Returns what the watcher and the prober of a project have published. It asks nobody. */
+export function offeredFacts({ directory }: Context, record: ProjectRecord): ProjectFacts {
+  const { name, previous, pending } = record
+  return {
+    name,
+    hasEarlierVersion: (pending ?? previous) !== undefined,
+    conditions: offeredHealth(directory, name),
+    shortages: offeredSigns(directory, name)?.shortages,
+    unanswered: offeredUnanswered(directory, name),
+  }
+}
+
+interface Known {
+  readonly record: ProjectRecord
+  readonly vm: Vm | undefined
+  /** It is needed only for a project with HTTPS. */
+  readonly lan: Lan | undefined
+  /** What the guest has just said, in place of what was published. */
+  readonly fresh?: Pick<ProjectFacts, 'conditions' | 'shortages'>
+}
+
+/** Returns the troubles of a project. It has none unless its guest runs. */
+export async function findTroubles(
+  context: Context,
+  { record, vm, lan, fresh }: Known,
+  options: AbortOptions,
+): Promise<Trouble[]> {
+  if (vm?.state !== 'running') return []
+  const isUnfinished = record.stage === 'deploying' || record.pending !== undefined
+  const { unstarted = [] } = (isUnfinished && offeredSigns(context.directory, record.name)) || {}
+  const isUnpublished = lan !== undefined && siteOf(record) !== undefined && !hasRoute(record, lan)
+  // A command passes through both of these states.
+  const isLeft =
+    (unstarted.length > 0 || isUnpublished) && !(await isBeingChanged(context, record.name, options))
+  return troublesOf({
+    ...offeredFacts(context, record),
+    ...fresh,
+    ...(isLeft && { unstarted, isUnpublished }),
+    diskMebibytes: vm.diskMebibytes,
+  })
+}

@@ -1,0 +1,127 @@
+/** Decides what is probed of a project, and when its silence counts. See ADR 128. */
+import { PROXY_SERVICE } from './https/proxy-backends.ts'
+import { type HttpsSite, urlOf } from './https/site.ts'
+import type { Conditions } from './project-health.ts'
+
+/** A silence counts once it has lasted this long, which is longer than a takeover. */
+export const SILENT_MS_MIN = 20_000
+/** A silence during a boot or a change is a failure only after this time. */
+export const PATIENCE_MS = 120_000
+/** The most ports of one project that are probed. */
+const PORTS_MAX = 32
+
+/** Something that clients use. */
+export type Target = {
+  /** Its name in messages and records, such as `port 5432`. */
+  readonly label: string
+  /** It is absent while no machine holds the address. */
+  readonly address: string | undefined
+} & (
+  | { readonly type: 'port'; readonly port: number; readonly isRelayed: boolean }
+  /** A request shows that the service answers too, whereas a handshake ends at the proxy. */
+  | { readonly type: 'request' | 'handshake'; readonly url: string; readonly isPassedThrough: boolean }
+)
+
+/** The labels of the targets whose silence counts. */
+export interface Unanswered {
+  readonly silent: readonly string[]
+  /** No machine holds their address. */
+  readonly unheld: readonly string[]
+  /** A boot or a change still explains their silence. */
+  readonly late: readonly string[]
+}
+
+/** For each target that has ever answered, the services that were stopped or done at that time. */
+export type Answered = Readonly<Record<string, readonly string[]>>
+
+interface Published {
+  readonly address?: string | undefined
+  readonly host?: string | undefined
+  readonly ports: readonly string[]
+}
+
+/** Returns the TCP ports at a project's LAN address. Those with another address are left out. */
+export function portTargets({ address, host, ports }: Published): Target[] {
+  const numbers = ports.flatMap((text) => {
+    const [, first, last = first] = /^(\d+)(?:-(\d+))?:[\d-]+\/tcp$/.exec(text) ?? []
+    const length = first ? Number(last) - Number(first) + 1 : 0
+    return Array.from({ length }, (_, index) => Number(first) + index)
+  })
+  // Only a virtual IP stays valid when another gateway takes over.
+  const isRelayed = host !== address
+  return numbers
+    .slice(0, PORTS_MAX)
+    .map((port) => ({ type: 'port', label: `port ${port}`, address, port, isRelayed }))
+}
+
+/** Returns one request for each route, and a handshake for each further name. */
+export function siteTargets(
+  { routes, isPassedThrough }: HttpsSite,
+  address: string | undefined,
+  conditions: Conditions = {},
+): Target[] {
+  if (conditions[PROXY_SERVICE] === 'stopped') return []
+  const served = routes.filter(({ service }) => conditions[service] !== 'stopped')
+  const further = new Set(served.flatMap(({ names }) => names.slice(1)))
+  const targetOf = (type: 'request' | 'handshake', url: string): Target => {
+    return { type, label: url, address, url, isPassedThrough }
+  }
+  return [
+    ...served.map((route) => targetOf('request', urlOf(route))),
+    ...[...further].map((name) => targetOf('handshake', `https://${name}`)),
+  ]
+}
+
+/** Returns the services that do not run, and are not meant to. */
+export function idleServices(conditions: Conditions = {}): string[] {
+  const isIdle = (name: string): boolean => ['stopped', 'done'].includes(conditions[name] ?? '')
+  return Object.keys(conditions).filter(isIdle).sort()
+}
+
+/** True for a name at which Mycelium's own proxy ends TLS. */
+export function isOwnProxy(target: Target): boolean {
+  return target.type !== 'port' && !target.isPassedThrough
+}
+
+/**
+ * True if a target's silence is a failure. Nothing need listen behind a published port, so it must
+ * have answered before, and no further service may have stopped since then.
+ */
+export function mustAnswer(target: Target, answered: Answered, idle: readonly string[]): boolean {
+  if (target.address === undefined || isOwnProxy(target)) return true
+  const idleThen = answered[target.label]
+  return idleThen !== undefined && idle.every((service) => idleThen.includes(service))
+}
+
+/** One round of probes. Its times are those of a monotonic clock. */
+export interface Round {
+  readonly startedAt: number
+  readonly endedAt: number
+  readonly failed: readonly Target[]
+  /** True if the project is booting or being changed, or was since the last round. */
+  readonly isChanging: boolean
+}
+
+/** Tracks for how long the targets of one project have been silent. */
+export class Silences {
+  #all = new Map<string, { readonly since: number; readonly isExcused: boolean }>()
+
+  get isEmpty(): boolean {
+    return this.#all.size === 0
+  }
+
+  note({ startedAt, endedAt, failed, isChanging }: Round): Unanswered {
+    const before = this.#all
+    this.#all = new Map()
+    const found: Record<keyof Unanswered, string[]> = { silent: [], unheld: [], late: [] }
+    for (const { label, address } of failed) {
+      const { since = startedAt, isExcused: wasExcused = false } = before.get(label) ?? {}
+      const isExcused = wasExcused || isChanging
+      this.#all.set(label, { since, isExcused })
+      if (endedAt - since < SILENT_MS_MIN) continue
+      if (isExcused && endedAt - since < PATIENCE_MS) found.late.push(label)
+      else found[address === undefined ? 'unheld' : 'silent'].push(label)
+    }
+    return found
+  }
+}

@@ -1,0 +1,123 @@
+/** Lists what is wrong with a project whose guest runs. `ps`, the verdict and the history use it. */
+import type { Unanswered } from './client-view.ts'
+import { largerDiskMebibytes } from './disk-changes.ts'
+import { type Conditions, isTroubled, type ProjectState } from './project-health.ts'
+import type { Shortages } from './usage.ts'
+
+/** The most ports and names that a message lists. */
+const LISTED_MAX = 3
+
+/** The kinds, with the state that each gives a project. Causes come before their effects. */
+const STATES = {
+  'disk-full': 'degraded',
+  share: 'degraded',
+  unstarted: 'degraded',
+  services: 'degraded',
+  unpublished: 'degraded',
+  unheld: 'degraded',
+  silent: 'degraded',
+  late: 'starting',
+  'disk-filling': 'running',
+} as const satisfies Record<string, ProjectState>
+
+export interface Trouble {
+  readonly kind: keyof typeof STATES
+  readonly state: (typeof STATES)[keyof typeof STATES]
+  /** What is wrong, without a capital letter or a full stop. */
+  readonly message: string
+  readonly fix: string
+}
+
+/** What is known of a project. Whatever is absent causes no trouble. */
+export interface ProjectFacts {
+  readonly name: string
+  readonly diskMebibytes?: number | undefined
+  /** True if `rollback --keep-data` has a version to return to. */
+  readonly hasEarlierVersion?: boolean | undefined
+  readonly conditions?: Conditions | undefined
+  readonly shortages?: Shortages | undefined
+  readonly unanswered?: Unanswered | undefined
+  /** The services that an unfinished change has not started, if no command works on it. */
+  readonly unstarted?: readonly string[] | undefined
+  /** True if it has HTTPS names that do not lead to it. */
+  readonly isUnpublished?: boolean | undefined
+}
+
+/** Returns the troubles. The remedy of the first is the one to try first. */
+export function troublesOf(facts: ProjectFacts): Trouble[] {
+  const { name, diskMebibytes, shortages, unanswered, unstarted } = facts
+  const grow =
+    `mycelium vm change ${name} --disk ${largerDiskMebibytes(diskMebibytes)} ` +
+    '(this enlarges the disk, and restarts all services)'
+  const finish = facts.hasEarlierVersion ? rollbackOf(facts) : 'deploy it again'
+  const share = 'bring its server back; reads and writes wait until then'
+  return [
+    ...each('disk-full', shortages?.fullDisks, grow),
+    ...each('share', shortages?.silentShares, share),
+    ...each(
+      'unstarted',
+      unstarted?.map((service) => `${service} is down, because a change was interrupted`),
+      finish,
+    ),
+    ...serviceTroubles(facts),
+    ...each(
+      'unpublished',
+      facts.isUnpublished ? ['its HTTPS names are not published'] : [],
+      'deploy it again',
+    ),
+    ...each(
+      'unheld',
+      listed('no machine holds the address of', unanswered?.unheld),
+      'start or reconnect its gateways; mycelium lan says what they lack',
+    ),
+    ...each('silent', listed('clients get no answer from', unanswered?.silent), restartOf(facts)),
+    ...each(
+      'late',
+      listed('clients get no answer yet from', unanswered?.late),
+      `wait, or see mycelium logs ${name}`,
+    ),
+    ...each('disk-filling', shortages?.fillingDisks, grow),
+  ]
+}
+
+/** Returns the state of a project with these troubles, given the state of its services. */
+export function stateWith(state: ProjectState, troubles: readonly Trouble[]): ProjectState {
+  const isUp = state === 'running' || state === 'starting'
+  return isUp && troubles.some((one) => one.state === 'degraded') ? 'degraded' : state
+}
+
+/** Returns the line of `ps` for a trouble. */
+export function noteOf({ message, fix }: Trouble): string {
+  return `${message.charAt(0).toUpperCase()}${message.slice(1)}. To do: ${fix}`
+}
+
+function each(kind: Trouble['kind'], messages: readonly string[] = [], fix = ''): Trouble[] {
+  return messages.map((message) => ({ kind, state: STATES[kind], message, fix }))
+}
+
+function listed(start: string, labels: readonly string[] = []): string[] {
+  const more = labels.length > LISTED_MAX ? ` and ${labels.length - LISTED_MAX} more` : ''
+  return labels.length > 0 ? [`${start} ${labels.slice(0, LISTED_MAX).join(', ')}${more}`] : []
+}
+
+function serviceTroubles(facts: ProjectFacts): Trouble[] {
+  const troubled = Object.entries(facts.conditions ?? {}).filter(([, one]) => isTroubled(one))
+  if (troubled.length === 0) return []
+  const message = troubled.map(([service, one]) => `${service} (${one})`).join(', ')
+  const broken = troubled.flatMap(([service, one]) => (one === 'waiting' ? [] : service))
+  const fix =
+    broken.length > 0
+      ? restartOf(facts, broken)
+      : `bring back the share that it waits for; see mycelium ps ${facts.name}`
+  return each('services', [message], fix)
+}
+
+function restartOf(facts: ProjectFacts, services: readonly string[] = []): string {
+  const words = [facts.name, ...services].join(' ')
+  const undo = facts.hasEarlierVersion ? `; if its last change broke it: ${rollbackOf(facts)}` : ''
+  return `see mycelium logs ${words}; to try again: mycelium restart ${words}${undo}`
+}
+
+function rollbackOf({ name }: ProjectFacts): string {
+  return `mycelium rollback ${name} --keep-data`
+}

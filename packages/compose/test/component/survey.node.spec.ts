@@ -1,0 +1,202 @@
+/** Tests that the verdict, `ps` and the history agree on what is wrong with a project. */
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
+import { acquireLock } from '@mycelium/component'
+import type { ServiceReport } from '@mycelium/component/core'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { PROBE_INTERVAL_MS } from '../../src/component/prober.ts'
+import { type ProjectRecord, ProjectStore } from '../../src/component/store.ts'
+import { PATIENCE_MS } from '../../src/core/client-view.ts'
+import { deployed, name, OTHER, type ProjectsKit, SHOP, useSharedState } from './projects-kit.ts'
+
+useSharedState()
+
+const GROW = 'To do: mycelium vm change shop --disk 6144 '
+const SITE = {
+  ...{ project: name, isPassedThrough: false },
+  choice: { routes: ['web:80'], isPublic: false, keepsPorts: false },
+  routes: [{ names: ['shop.local'], path: '', service: 'web', port: 80, isTls: false }],
+}
+
+const probeLines = (freeMebibytes: number, freeInodes = 900): string[] => [
+  `/disk 1048576 1000 ${freeMebibytes} ${freeMebibytes} 1000 ${freeInodes}`,
+  ...['device/disk 1', 'device/volumes 1', 'MemTotal: 1048576 kB', 'MemAvailable: 524288 kB'],
+]
+
+async function start(prepare: (kit: ProjectsKit) => unknown = () => {}): Promise<ProjectsKit> {
+  const kit = await deployed(SHOP, { diskMebibytes: 4_096 })
+  kit.engine.probeLines = probeLines(900)
+  kit.seesOwnOffers = true
+  await prepare(kit)
+  await kit.component.start?.({ signal: new AbortController().signal })
+  await untilReported(kit, { state: 'running' })
+  return kit
+}
+
+const reportOf = async (kit: ProjectsKit) => (await kit.component.survey!({}))[0]!
+const untilReported = (kit: ProjectsKit, report: Partial<Record<keyof ServiceReport, unknown>>) =>
+  kit.until(async () => expect(await reportOf(kit)).toMatchObject(report))
+const recordOf = (kit: ProjectsKit) => new ProjectStore(kit.deps).get(name, {})
+const saying = (text: string): unknown => expect.stringContaining(text)
+
+async function changeRecord(kit: ProjectsKit, fields: Partial<ProjectRecord>): Promise<void> {
+  await new ProjectStore(kit.deps).change(await recordOf(kit), () => fields, {})
+}
+
+/** Lets time pass, in which the project must never be anything but running. */
+async function expectQuiet(kit: ProjectsKit, ms = 2 * PATIENCE_MS): Promise<void> {
+  const end = kit.clock.now() + ms
+  const states = new Set<string>()
+  await kit.until(async () => {
+    states.add((await reportOf(kit)).state)
+    expect(kit.clock.now()).toBeGreaterThan(end)
+  })
+  expect([...states]).toEqual(['running'])
+}
+
+it('a disk is a risk at 80 % and a failure when it is full, also in the history', async () => {
+  const kit = await start()
+  kit.engine.probeLines = probeLines(200)
+  await untilReported(kit, { state: 'running', risk: saying(`its disk is 80 % full. ${GROW}`) })
+  await kit.until(() => expect(kit.history).toHaveLength(1))
+  kit.engine.probeLines = probeLines(0)
+  kit.engine.change('db', { Status: 'restarting' })
+  const message = saying(`its disk is 100 % full; db (restarting). ${GROW}`)
+  await untilReported(kit, { state: 'degraded', message })
+  kit.engine.change('db', { Status: 'running' })
+  await untilReported(kit, { state: 'degraded', message: saying(`100 % full. ${GROW}`) })
+  expect(await kit.view()).toMatchObject({ state: 'degraded', notes: [saying(GROW)] })
+  const full = 'its disk is 100 % full.'
+  await kit.until(() => expect(kit.history).toContain(`The project shop has a problem: ${full}`))
+  kit.engine.probeLines = probeLines(900)
+  await kit.until(() => expect(kit.history.join()).toContain(`is over. It was: ${full}`))
+  expect(await reportOf(kit)).toEqual(expect.not.objectContaining({ risk: saying('') }))
+  expect((await kit.view()).state).toBe('running')
+})
+
+it.each([
+  ['used-up inodes', probeLines(900, 0), 'ts disk has 100 % of the files that it can hold'],
+  [
+    'a NAS that has gone',
+    [...probeLines(900), 'share:films.r1 192.0.2.5 does not answer on port 445'],
+    'he share films is unreachable: 192.0.2.5 does not answer on port 445',
+  ],
+])('%s: the verdict and ps both say degraded', async (_, lines, text) => {
+  const kit = await start()
+  kit.engine.probeLines = lines
+  await untilReported(kit, { state: 'degraded', message: saying(text) })
+  expect(await kit.view()).toMatchObject({ state: 'degraded', notes: [saying(text)] })
+})
+
+it('HTTPS names that are not published are a failure', async () => {
+  const kit = await start()
+  await changeRecord(kit, { https: SITE })
+  const text = 'ts HTTPS names are not published'
+  expect(await reportOf(kit)).toMatchObject({ state: 'degraded', message: saying(text) })
+  expect(await kit.view()).toMatchObject({ state: 'degraded', notes: [saying(text)] })
+})
+
+it('a service that an interrupted change has left down is named', async () => {
+  const kit = await start()
+  const lock = await acquireLock(kit.deps, `project/${name}`)
+  await changeRecord(kit, { stage: 'deploying', pending: {} })
+  kit.engine.change('web', { Status: 'created' })
+  await kit.until(async () => {
+    expect(JSON.stringify(kit.component.offers?.())).toContain('"unstarted":["web"]')
+  })
+  expect((await reportOf(kit)).state).toBe('starting')
+  await lock[Symbol.asyncDispose]()
+  expect(await reportOf(kit)).toMatchObject({
+    state: 'degraded',
+    message: 'web is down, because a change was interrupted. To do: mycelium rollback shop --keep-data',
+  })
+})
+
+describe('probes', () => {
+  /** Publishes the port of a local server, which stands for the project's. */
+  async function publish(kit: ProjectsKit) {
+    const server = createServer((socket) => {
+      service.connections++
+      socket.on('error', () => {}).resume()
+    })
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => void server.close())
+    const { port } = server.address() as AddressInfo
+    const at = { address: '127.0.0.1', host: '127.0.0.1', ports: [`${port}:5432/tcp`] }
+    kit.lan.vms = [{ vm: name, ...at, names: [], urls: [], standbys: [], notes: [] }]
+    const service = {
+      ...{ label: `port ${port}`, connections: 0 },
+      close: () => void server.close(),
+      open: () => once(server.listen(port, '127.0.0.1'), 'listening'),
+    }
+    return service
+  }
+
+  async function startAnswering() {
+    const kit = await start()
+    const service = await publish(kit)
+    await kit.until(async () => expect((await recordOf(kit)).answered).toHaveProperty([service.label]))
+    return { kit, service }
+  }
+
+  it('a port that stops answering is a failure until it answers again', async () => {
+    const { kit, service } = await startAnswering()
+    service.close()
+    const message = saying(`clients get no answer from ${service.label}. To do: `)
+    await untilReported(kit, { state: 'degraded', message, dependsOn: ['unreachable'] })
+    expect((await kit.view()).state).toBe('degraded')
+    await service.open()
+    await untilReported(kit, { state: 'running' })
+  })
+
+  it('a port that answers gets one connection in each interval', async () => {
+    const { kit, service } = await startAnswering()
+    const [from, before] = [kit.clock.now(), service.connections]
+    await expectQuiet(kit, 5 * PROBE_INTERVAL_MS)
+    const rounds = (kit.clock.now() - from) / PROBE_INTERVAL_MS
+    expect(service.connections - before).toBeLessThanOrEqual(rounds + 2)
+  })
+
+  it('a new prober expects what has answered an earlier one', async () => {
+    const kit = await start()
+    const service = await publish(kit)
+    service.close()
+    await expectQuiet(kit)
+    await kit.until(async () => {
+      // A round that began before the change may have written its own memory.
+      await changeRecord(kit, { answered: { [service.label]: [] } })
+      expect((await reportOf(kit)).state).toBe('degraded')
+    })
+  })
+
+  it('the port of a service that has exited by itself need not answer', async () => {
+    const { kit, service } = await startAnswering()
+    kit.engine.change('db', { Status: 'exited', ExitCode: 0 })
+    await kit.until(() => expect(JSON.stringify(kit.component.offers?.())).toContain('"done"'))
+    service.close()
+    await expectQuiet(kit)
+  })
+
+  it('an address that nobody holds is a failure, even if it has never answered', async () => {
+    const kit = await start(async (kit) => {
+      kit.lan.routes = [{ vm: name, names: ['shop.local'], isPublic: false }]
+      kit.lan.shared = { notes: [] }
+      await changeRecord(kit, { https: SITE })
+    })
+    const message = saying('no machine holds the address of https://shop.local')
+    await untilReported(kit, { state: 'degraded', message })
+  })
+
+  it("the guest's host leaves the probes to another machine on that subnet", async () => {
+    const probes = (subnet: string) => ({
+      ...{ service: 'mycelium-probes', details: { subnets: [subnet] } },
+      ...{ node: OTHER, endpoints: [], isReached: true },
+    })
+    const kit = await start((kit) => (kit.offers = [probes('127.0.0.2/8')]))
+    const service = await publish(kit)
+    await expectQuiet(kit, 3 * PROBE_INTERVAL_MS)
+    expect(service.connections).toBe(0)
+    kit.offers = [probes('192.0.2.1/24')]
+    await kit.until(() => expect(service.connections).toBeGreaterThan(0))
+  })
+})
