@@ -1,6 +1,12 @@
 /** Adds the use of disk and memory to a project's status, and explains a lack of memory. */
 import { within } from '@mycelium/interface/system'
-import { type ProjectUsage, type Shortages, shortagesOf, sizeText, usageWarnings } from '../core/usage.ts'
+import {
+  type ProjectUsage,
+  type Shortages,
+  shortagesOf,
+  sizeText,
+  usageWarnings,
+} from '../core/usage.ts'
 import type { Call } from './call.ts'
 import type { ProjectView } from './commands.ts'
 import type { Context } from './context.ts'

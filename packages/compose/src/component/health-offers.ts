@@ -109,7 +109,9 @@ function bounded(details: Details): Details {
 }
 
 function reachedDetails(directory: Directory, service: string): Details[] {
-  return directory.offersOf(service).flatMap((one) => (one.isReached && one.details) || [])
+  return directory
+    .offersOf(service)
+    .flatMap((one) => (one.isReached && one.details ? [one.details] : []))
 }
 
 function detailsOf(directory: Directory, project: string): Offer['details'] {

@@ -40,7 +40,8 @@ export async function findTroubles(
   const isUnpublished = lan !== undefined && siteOf(record) !== undefined && !hasRoute(record, lan)
   // A command passes through both of these states.
   const isLeft =
-    (unstarted.length > 0 || isUnpublished) && !(await isBeingChanged(context, record.name, options))
+    (unstarted.length > 0 || isUnpublished) &&
+    !(await isBeingChanged(context, record.name, options))
   return troublesOf({
     ...offeredFacts(context, record),
     ...fresh,

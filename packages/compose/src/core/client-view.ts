@@ -19,7 +19,11 @@ export type Target = {
 } & (
   | { readonly type: 'port'; readonly port: number; readonly isRelayed: boolean }
   /** A request shows that the service answers too, whereas a handshake ends at the proxy. */
-  | { readonly type: 'request' | 'handshake'; readonly url: string; readonly isPassedThrough: boolean }
+  | {
+      readonly type: 'request' | 'handshake'
+      readonly url: string
+      readonly isPassedThrough: boolean
+    }
 )
 
 /** The labels of the targets whose silence counts. */

@@ -19,7 +19,8 @@ export class TroubleChanges {
   step(troubles: readonly Trouble[], now: number): TroubleChange[] {
     const present = new Map<Trouble['kind'], string>()
     for (const { kind, state, message } of troubles)
-      if (state !== 'starting') present.set(kind, [present.get(kind) ?? [], message].flat().join('; '))
+      if (state !== 'starting')
+        present.set(kind, [present.get(kind) ?? [], message].flat().join('; '))
     // A disk that has become full has not stopped being nearly full.
     const filling = present.has('disk-full') ? this.#open.get('disk-filling') : undefined
     if (filling !== undefined) present.set('disk-filling', filling)

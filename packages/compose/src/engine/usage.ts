@@ -11,7 +11,9 @@ interface Stats {
   }
 }
 
-export async function measureRoom(api: EngineApi): Promise<ProjectRoom & Pick<ProjectUsage, 'memory'>> {
+export async function measureRoom(
+  api: EngineApi,
+): Promise<ProjectRoom & Pick<ProjectUsage, 'memory'>> {
   const lines = await runInProbe(api, `${PROBE_SCRIPT}; ${SHARES_PROBE}`)
   return { ...parseProbe(lines), silentShares: silentSharesIn(lines) }
 }

@@ -23,11 +23,10 @@ const probeLines = (freeMebibytes: number, freeInodes = 900): string[] => [
   ...['device/disk 1', 'device/volumes 1', 'MemTotal: 1048576 kB', 'MemAvailable: 524288 kB'],
 ]
 
-async function start(prepare: (kit: ProjectsKit) => unknown = () => {}): Promise<ProjectsKit> {
+async function start(): Promise<ProjectsKit> {
   const kit = await deployed(SHOP, { diskMebibytes: 4_096 })
   kit.engine.probeLines = probeLines(900)
   kit.seesOwnOffers = true
-  await prepare(kit)
   await kit.component.start?.({ signal: new AbortController().signal })
   await untilReported(kit, { state: 'running' })
   return kit
@@ -108,7 +107,8 @@ it('a service that an interrupted change has left down is named', async () => {
   await lock[Symbol.asyncDispose]()
   expect(await reportOf(kit)).toMatchObject({
     state: 'degraded',
-    message: 'web is down, because a change was interrupted. To do: mycelium rollback shop --keep-data',
+    message:
+      'web is down, because a change was interrupted. To do: mycelium rollback shop --keep-data',
   })
 })
 
@@ -135,7 +135,9 @@ describe('probes', () => {
   async function startAnswering() {
     const kit = await start()
     const service = await publish(kit)
-    await kit.until(async () => expect((await recordOf(kit)).answered).toHaveProperty([service.label]))
+    await kit.until(async () =>
+      expect((await recordOf(kit)).answered).toHaveProperty([service.label]),
+    )
     return { kit, service }
   }
 
@@ -178,11 +180,10 @@ describe('probes', () => {
   })
 
   it('an address that nobody holds is a failure, even if it has never answered', async () => {
-    const kit = await start(async (kit) => {
-      kit.lan.routes = [{ vm: name, names: ['shop.local'], isPublic: false }]
-      kit.lan.shared = { notes: [] }
-      await changeRecord(kit, { https: SITE })
-    })
+    const kit = await start()
+    kit.lan.routes = [{ vm: name, names: ['shop.local'], isPublic: false }]
+    kit.lan.shared = { notes: [] }
+    await changeRecord(kit, { https: SITE })
     const message = saying('no machine holds the address of https://shop.local')
     await untilReported(kit, { state: 'degraded', message })
   })
@@ -192,7 +193,8 @@ describe('probes', () => {
       ...{ service: 'mycelium-probes', details: { subnets: [subnet] } },
       ...{ node: OTHER, endpoints: [], isReached: true },
     })
-    const kit = await start((kit) => (kit.offers = [probes('127.0.0.2/8')]))
+    const kit = await start()
+    kit.offers = [probes('127.0.0.2/8')]
     const service = await publish(kit)
     await expectQuiet(kit, 3 * PROBE_INTERVAL_MS)
     expect(service.connections).toBe(0)

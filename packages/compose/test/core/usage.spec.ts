@@ -1,6 +1,12 @@
 import { expect, it } from 'vitest'
 import { noteOf, troublesOf } from '../../src/core/troubles.ts'
-import { type DiskUsage, parseProbe, shortagesOf, usageText, usageWarnings } from '../../src/core/usage.ts'
+import {
+  type DiskUsage,
+  parseProbe,
+  shortagesOf,
+  usageText,
+  usageWarnings,
+} from '../../src/core/usage.ts'
 
 const MIB = 2 ** 20
 const PROBE = [
@@ -50,7 +56,9 @@ it('warns from 80 %, with a remedy', () => {
       memory: { usedBytes, totalBytes: 100 },
     }).join('\n')
   expect(warnings({ reserveBytes: 0 })).toBe('')
-  expect(warnings({ usedBytes: 800 * MIB })).toMatch(/^Its disk is 80 % full.*--disk.*\n.*volumes shop$/)
+  expect(warnings({ usedBytes: 800 * MIB })).toMatch(
+    /^Its disk is 80 % full.*--disk.*\n.*volumes shop$/,
+  )
   expect(warnings({ usedInodes: 800 })).toMatch(/^Its disk has 80 % of the files/)
   expect(warnings({ usedBytes: 800 * MIB, reserveBytes: 0 })).toMatch(/update shop --only system$/)
   expect(warnings({}, 80)).toMatch(/^Its memory is 80 % full.*--memory/)

@@ -202,7 +202,8 @@ describe('the failover drill', () => {
 describe('in the background', () => {
   const start = (kit: ProjectsKit): unknown =>
     kit.component.start?.({ signal: new AbortController().signal })
-  const healthOf = (kit: ProjectsKit): unknown => kit.component.offers?.()[1]?.details
+  const healthOf = (kit: ProjectsKit): unknown =>
+    kit.component.offers?.().find(({ service }) => service === `mycelium-project.${name}`)?.details
 
   it('health is published, and shown when the engine is unreachable', async () => {
     const kit = await deployed()

@@ -9,9 +9,7 @@ const silent = silentSharesIn([
 ])
 
 it('names a silent share once, however often it is mounted', () => {
-  expect(silentShareMessages(silent, [{}])).toEqual([
-    `the share papers is unreachable: ${problem}`,
-  ])
+  expect(silentShareMessages(silent, [{}])).toEqual([`the share papers is unreachable: ${problem}`])
 })
 
 it('leaves out a share that a service waits for', () => {

@@ -52,7 +52,11 @@ function isOnItsWay(
  * @param isProxied - true behind passt, which accepts every connection. A clean close then shows
  * that there is a server, and a reset shows that there is none.
  */
-export async function takesConnections(endpoint: string, isProxied: boolean, timeoutMs: number = TRY_MS_MAX): Promise<boolean> {
+export async function takesConnections(
+  endpoint: string,
+  isProxied: boolean,
+  timeoutMs: number = TRY_MS_MAX,
+): Promise<boolean> {
   const [host = '', port] = endpoint.split(':')
   return await new Promise((resolve) => {
     const socket = connect({ host, port: Number(port), allowHalfOpen: true })
