@@ -78,7 +78,9 @@ export class FindingAges {
     const { dependsOn = [], severity } = finding
     const isCause = dependsOn.includes(key.replace(/\/.*/, '')) && !this.hasEnded(key)
     // A service passes through lesser states while it recovers.
-    const isRecovery = dependsOn.length > 0 && withoutState(key) === withoutState(finding.key)
+    const isSuccessor =
+      withoutState(key) === withoutState(finding.key) && this.#ages.get(key)?.seenAt !== this.#now
+    const isRecovery = dependsOn.length > 0 && isSuccessor
     if (severity !== 'critical') return isCause || isRecovery
     const msOf = (key: string): number => this.#ages.get(key)?.presentMs ?? 0
     return isCause && msOf(key) - msOf(finding.key) <= CONSEQUENCE_MS_MAX

@@ -84,6 +84,8 @@ it('tells of a failure that begins long after a machine has died, or has another
   const silent = effect('project/a#degraded', 'critical')
   expect(playPeriods([DEAD], [DEAD], [silent, DEAD])).toHaveLength(2)
   expect(playPeriods([DEAD], [DEAD, findingOf('state-full')])).toHaveLength(2)
+  const risk = findingOf('project/a#at-risk')
+  expect(playPeriods([risk], [risk, effect('project/a#unprotected')])).toHaveLength(2)
 })
 
 it('gives each of two findings without a subject its own alert', () => {
