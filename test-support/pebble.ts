@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { freePorts } from './member-process.ts'
+import type { Zone } from './nsd.ts'
 import { scratch, type Stack, startServer } from './server-process.ts'
 
 /** A suffix for the name of a skipped test, or an empty string if it can run. */
@@ -27,14 +28,20 @@ export interface Pebble {
   readonly root: string
 }
 
-/**
- * @param host - the local address at which clients reach it
- * @param onRecord - is awaited before the provider answers a request for a TXT record
- */
+export interface PebbleInit {
+  /** It is awaited before the provider adds a TXT record. */
+  readonly onRecord?: (name: string) => unknown
+  /** It is awaited before the provider removes one. If it throws, the provider refuses. */
+  readonly onRemoval?: () => unknown
+  /** The zone that the provider edits and Pebble asks. @default one that has only TXT records */
+  readonly zone?: Zone
+}
+
+/** @param host - the local address at which clients reach it */
 export async function startPebble(
   stack: Stack,
   host: string,
-  onRecord?: (name: string) => unknown,
+  { onRecord, onRemoval, zone }: PebbleInit = {},
 ): Promise<Pebble> {
   const folder = scratch(stack)
   const [acme, admin, dns = '', records = ''] = (await freePorts(4)).map(
@@ -54,16 +61,18 @@ export async function startPebble(
   let root = ''
   const asking = ['-sf', '--noproxy', '*', '--cacert', certificate, `https://${admin}/roots/0`]
   await startServer(stack, {
-    ...{ folder, command: ['pebble', '-config', 'pebble.json', '-dnsserver', dns] },
+    ...{ folder, command: ['pebble', '-config', 'pebble.json', '-dnsserver', zone?.server ?? dns] },
     env: { PEBBLE_VA_NOSLEEP: '1', PEBBLE_WFE_NONCEREJECT: '0', PEBBLE_AUTHZREUSE: '0' },
     probe: async () => (root = (await promisify(execFile)('curl', asking)).stdout),
   })
   const answer = async (path: string, login: string, body: string): Promise<string> => {
     if (login !== `Basic ${btoa(Object.values(LOGIN).join(':'))}`) return 'wrong password'
     const { fqdn, value } = JSON.parse(body) as Record<'fqdn' | 'value', string>
-    if (path === '/present') await onRecord?.(fqdn)
-    const action = path === '/present' ? 'set-txt' : 'clear-txt'
-    await fetch(`http://${records}/${action}`, {
+    const isAdded = path === '/present'
+    await (isAdded ? onRecord?.(fqdn) : onRemoval?.())
+    const line = `${fqdn} TXT "${value}"`
+    await zone?.set(isAdded ? [...zone.records, line] : zone.records.filter((one) => one !== line))
+    await fetch(`http://${records}/${isAdded ? 'set-txt' : 'clear-txt'}`, {
       method: 'POST',
       body: JSON.stringify({ host: fqdn, value }),
     })

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { prepareAcmeScripts } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
-import { EXIT_MISSING, reasonOf, RUN_SCRIPT } from './core/acme-run.ts'
+import { EXIT_MISSING, leftRecordsIn, reasonOf, RUN_SCRIPT } from './core/acme-run.ts'
 import { checkCredentials, type Credentials, variablesOf } from './core/credentials.ts'
 import { AcmeError } from './errors.ts'
 
@@ -29,6 +29,17 @@ export interface AcmeAccount {
   readonly credentials: Readonly<Record<string, string>>
   /** How long DNS records take to appear. @default acme.sh asks public resolvers until they do */
   readonly dnsWaitSeconds?: number | undefined
+  /**
+   * The name that gets all TXT records. `_acme-challenge.NAME` must lead to it by a CNAME.
+   *
+   * @default each record is at `_acme-challenge.NAME`
+   */
+  readonly dnsAlias?: string | undefined
+}
+
+export interface OrderOptions extends AbortOptions {
+  /** Receives the name of each TXT record that could not be removed, also after a success. */
+  readonly onLeftRecord?: (name: string) => void
 }
 
 export function createAccountKey(): string {
@@ -46,7 +57,10 @@ export async function openProvider(
     (file) => /^dns_(\w+)\.sh$/.exec(file)?.[1] ?? [],
   )
   if (!names.includes(provider))
-    throw new AcmeError(`there is no DNS provider ${provider}. acme.sh has: ${names.join(' ')}`)
+    throw new AcmeError(
+      `there is no DNS provider ${provider}. With a DNS alias (--dns-alias), a zone at another ` +
+        `provider can hold the proofs. acme.sh has: ${names.join(' ')}`,
+    )
   const path = `dnsapi/dns_${provider}.sh`
   const script = await readFile(join(folder, path), 'utf8')
   const credentials = checkCredentials(given, variablesOf(script))
@@ -64,7 +78,7 @@ export async function openProvider(
 export async function orderCertificate(
   account: AcmeAccount,
   request: string,
-  options: AbortOptions = {},
+  options: OrderOptions = {},
 ): Promise<string> {
   const { files, credentials } = await openProvider(account, options)
   options.signal?.throwIfAborted()
@@ -83,6 +97,7 @@ export async function orderCertificate(
     text(child.stderr),
     once(child, 'exit'),
   ])
+  for (const name of leftRecordsIn(errors)) options.onLeftRecord?.(name)
   if (child.exitCode === 0) return output
   if (child.exitCode === EXIT_MISSING)
     throw new AcmeError(`acme.sh lacks a program. To do: sudo apt-get install ${output.trim()}`)
@@ -90,7 +105,8 @@ export async function orderCertificate(
   throw new AcmeError(`acme.sh has failed: ${reason}`)
 }
 
-function commandOf({ server, serverCa, provider, dnsWaitSeconds }: AcmeAccount): string[] {
+function commandOf(account: AcmeAccount): string[] {
+  const { server, serverCa, provider, dnsWaitSeconds, dnsAlias } = account
   const asOther = [`--reuid=${ACME_ID}`, `--regid=${ACME_ID}`, '--clear-groups']
   return [
     ...(process.geteuid?.() === 0 ? asOther : []),
@@ -99,5 +115,7 @@ function commandOf({ server, serverCa, provider, dnsWaitSeconds }: AcmeAccount):
     ...['--dns', `dns_${provider}`],
     ...(serverCa ? ['--ca-bundle', 'server.pem'] : []),
     ...(dnsWaitSeconds ? ['--dnssleep', `${dnsWaitSeconds}`] : []),
+    // acme.sh applies the last alias to all further names.
+    ...(dnsAlias ? ['--domain-alias', dnsAlias] : []),
   ]
 }

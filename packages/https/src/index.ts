@@ -3,6 +3,6 @@
  *
  * @packageDocumentation
  */
-export { type AcmeAccount, createAccountKey, orderCertificate } from './acme.ts'
+export { type AcmeAccount, createAccountKey, orderCertificate, type OrderOptions } from './acme.ts'
 export { renewalTimeOf, type Validity } from './core/schedule.ts'
 export { AcmeError } from './errors.ts'

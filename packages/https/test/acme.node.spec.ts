@@ -1,15 +1,20 @@
 /** Runs the real acme.sh against Pebble. */
 import { execFileSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { NO_PEBBLE, startPebble } from '@mycelium/test-support/pebble'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { openProvider } from '../src/acme.ts'
 import { type AcmeAccount, createAccountKey, orderCertificate } from '../src/index.ts'
 
 const NAMES = 'DNS:shop.example.test, DNS:api.example.test'
 const stack = new AsyncDisposableStack()
 const onRecord = vi.fn()
+const onRemoval = vi.fn()
 let account: AcmeAccount
 let request: string
 
@@ -30,7 +35,7 @@ function processes(): string[] {
 describe.skipIf(NO_PEBBLE)(`an order${NO_PEBBLE}`, { timeout: 300_000 }, () => {
   beforeAll(async () => {
     vi.stubEnv('no_proxy', '127.0.0.1')
-    const pebble = await startPebble(stack, '127.0.0.1', onRecord)
+    const pebble = await startPebble(stack, '127.0.0.1', { onRecord, onRemoval })
     account = { ...pebble.account, accountKey: createAccountKey() }
     const words = 'req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout /dev/null'
     const names = ['-subj', '/CN=shop.example.test', '-addext', `subjectAltName=${NAMES}`]
@@ -71,9 +76,47 @@ describe.skipIf(NO_PEBBLE)(`an order${NO_PEBBLE}`, { timeout: 300_000 }, () => {
     await vi.waitUntil(() => processes().length === 0, 50_000)
     expect([folder, existsSync(folder)]).toEqual([expect.stringContaining('/dev/shm/'), false])
   })
+
+  it('removes the records that it has added when it is aborted', async () => {
+    const aborting = new AbortController()
+    onRemoval.mockClear()
+    onRecord.mockImplementationOnce(() => {})
+    onRecord.mockImplementationOnce(() => {
+      aborting.abort()
+      return new Promise(() => {})
+    })
+    await expect(orderCertificate(account, request, aborting)).rejects.toThrow('aborted')
+    await vi.waitUntil(() => processes().length === 0, 50_000)
+    expect(onRemoval).toHaveBeenCalledOnce()
+  })
+
+  it("explains the answer of Let's Encrypt at its rate limit", async () => {
+    const detail = 'too many certificates (5) already issued for this exact set of identifiers'
+    const problem = { type: 'urn:ietf:params:acme:error:rateLimited', detail, status: 429 }
+    await using ca = createServer(({ url, headers }, response) => {
+      const at = (path: string): string => `http://${headers.host}/${path}`
+      const links = { newNonce: at('nonce'), newAccount: at('account'), newOrder: at('order') }
+      const [status, body] =
+        url === '/order' ? [429, problem] : url === '/account' ? [201, {}] : [200, links]
+      response.writeHead(status, { 'Replay-Nonce': 'nonce', Location: at('account/1') })
+      response.end(JSON.stringify(body, undefined, 2))
+    })
+    await once(ca.listen(0, '127.0.0.1'), 'listening')
+    const server = `http://127.0.0.1:${(ca.address() as AddressInfo).port}/directory`
+    await expect(orderCertificate({ ...account, server }, request)).rejects.toThrow(
+      `rate limit is reached, so wait, and use its staging server for experiments: ${detail}`,
+    )
+  })
+})
+
+it("accepts Gandi's token, which its script does not describe", { timeout: 300_000 }, async () => {
+  const credentials = { GANDI_LIVEDNS_TOKEN: 'x' }
+  const opened = await openProvider({ provider: 'gandi_livedns', credentials }, {})
+  expect(opened.credentials).toEqual(credentials)
 })
 
 it.for([
+  ['hetznercloud', { HETZNER_TOKEN: 'x' }, 'With a DNS alias (--dns-alias)'],
   ['../acme', { CF_Token: 'x' }, 'there is no DNS provider'],
   ['cf', { BASH_ENV: 'x' }, 'BASH_ENV is unknown. This provider takes: CF_Key, CF_Email, CF_Token'],
   ['cf', { cf_token: "it's" }, 'CF_Token cannot contain'],

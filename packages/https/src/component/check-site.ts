@@ -5,6 +5,7 @@ import type { ProxyCertificates } from '@mycelium/compose'
 import { isLocalName, type SiteRecord } from '@mycelium/compose/component'
 import { checkRequest } from '@mycelium/identity/x509'
 import { dueTimeOf } from '../core/schedule.ts'
+import { checkNames } from './check-names.ts'
 import type { Context } from './context.ts'
 import { issuerOf, subjectOf, type Wanted } from './issuers.ts'
 
@@ -27,6 +28,8 @@ export async function checkSite(
     const earlier = checked?.certificates.find((one) => one.names.join() === names.join())
     const found: Found = { ...earlier, kind, names, problem: undefined }
     const check = { wanted: { project, kind, names }, found, isForced, signal }
+    // During and soon after an order, a lookup could make the LAN's resolver cache an empty answer.
+    if (kind === 'domain') Object.assign(found, await checkNames(context, check))
     try {
       await context.withCertificates(project, signal, (proxy) => checkOne(context, proxy, check))
     } catch (error) {
@@ -57,7 +60,9 @@ async function checkOne(context: Context, proxy: ProxyCertificates, check: Check
     const expected = { subject: subjectOf(wanted), hosts: names }
     const checked = checkRequest(await proxy.request(kind, names), expected)
     if (!checked) throw new Error(`its guest asks for more or other than the names of ${project}`)
-    await proxy.install(kind, await issuer.sign(checked))
+    const noteLeftRecord = (name: string): void =>
+      void (found.leftRecords = [...new Set(found.leftRecords).add(name)])
+    await proxy.install(kind, await issuer.sign(checked, noteLeftRecord))
     if (!(await observe(proxy, found))?.publicKey.equals(checked.publicKey))
       throw new Error('its proxy does not serve the new certificate')
     context.logger.log('info', 'certificate is issued', { project, names: names.join() })

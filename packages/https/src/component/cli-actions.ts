@@ -8,6 +8,7 @@ import {
 } from '@mycelium/component/cli'
 import { decodeText } from '@mycelium/component/core'
 import { parseCredentials } from '../core/credentials.ts'
+import { providerWarnings } from '../core/providers.ts'
 import {
   type CertificateViews,
   type DomainView,
@@ -21,6 +22,7 @@ export interface Options extends NodeOptions {
   readonly acmeServer?: string
   readonly acmeCa?: string
   readonly dnsWait?: number
+  readonly dnsAlias?: string
 }
 
 type Action = (argument: string, options: Options, context: CommandContext) => Promise<number>
@@ -42,7 +44,8 @@ export const ACTIONS: Readonly<Record<'domain.set' | 'ca', Action>> = {
     if (typeof credentials === 'number')
       throw new UsageError(`${envFile}:${credentials}: must be NAME=VALUE, such as CF_Token=...`)
     const serverCa = acmeCa === undefined ? undefined : await read(acmeCa, 'the certificate')
-    const input = { domain, provider, credentials, server, serverCa, dnsWaitSeconds: dnsWait }
+    const dns = { provider, credentials, dnsWaitSeconds: dnsWait, dnsAlias: options.dnsAlias }
+    const input = { domain, server, serverCa, ...dns }
     const view = await ask('domain.set', input, initOf(options, context))
     context.result('mycelium.domain/1', view, () => domainLines(view, context.typed))
     return EXIT_OK
@@ -59,17 +62,29 @@ export const ACTIONS: Readonly<Record<'domain.set' | 'ca', Action>> = {
 }
 
 export function domainLines(view: DomainView, typed: CommandContext['typed']): string[] {
-  const { domain, provider, server, address } = view
+  const { domain, provider = '', server, address } = view
   const lines = domain
     ? [
         `Projects get names in ${domain}, with certificates from ${server} (DNS: ${provider}).`,
-        address
-          ? `It needs one DNS record: *.${domain} A ${address}`
-          : 'No gateway holds its address now: see mycelium lan',
+        ...(address ? recordLines(view) : ['No gateway holds its address now: see mycelium lan']),
+        ...providerWarnings(provider),
         TO_DEPLOY,
       ]
     : ['There is no domain. To set one: mycelium domain set example.org --dns cf --env-file FILE']
   return lines.map((line) => typed(line))
+}
+
+function recordLines({ domain, dnsAlias, address }: DomainView): string[] {
+  return dnsAlias
+    ? [
+        `It needs two DNS records: *.${domain} CNAME ${dnsAlias}, and ${dnsAlias} A ${address}`,
+        `A name with a record of its own also needs: _acme-challenge.NAME CNAME ${dnsAlias}`,
+      ]
+    : [
+        `Give each name a DNS record before its deploy: PROJECT.${domain} A ${address}`,
+        `The wildcard *.${domain} A ${address} is not enough, because each order hides it from ` +
+          'that name. To use a wildcard, add --dns-alias.',
+      ]
 }
 
 export function certificateLines(

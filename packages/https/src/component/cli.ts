@@ -25,6 +25,7 @@ export const addHttps: AddCommand = (program, act) => {
     .argument('<domain>', 'a domain that you own, such as example.org or home.example.org')
     .requiredOption('--dns <provider>', "its DNS provider, by acme.sh's name, such as cf")
     .requiredOption('--env-file <file>', "read the provider's credentials from this file")
+    .option('--dns-alias <name>', 'put the proofs at this name, to which a CNAME leads')
     .option('--acme-server <url>', "directory of the CA (default: Let's Encrypt)")
     .option('--acme-ca <file>', 'trust this certificate for a private ACME server')
     .option(

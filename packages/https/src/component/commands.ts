@@ -13,6 +13,7 @@ const domain = z.lazy(() =>
     domain: z.string().optional(),
     provider: z.string().optional(),
     server: z.string().optional(),
+    dnsAlias: z.string().optional(),
     /** The address on the LAN at which the domain's names must point. */
     address: z.string().optional(),
   }),
@@ -37,7 +38,7 @@ const CHANGE = { authority: 'admin', where: 'daemon', isAudited: true } as const
 /** The commands of a node for HTTPS. */
 export const HTTPS_COMMANDS = {
   'domain.show': {
-    summary: "Show the network's domain, and the DNS record that it needs",
+    summary: "Show the network's domain, and the DNS records that it needs",
     access: { role: 'read', on: 'network' },
     authority: 'read',
     where: 'daemon',
@@ -63,6 +64,7 @@ export const HTTPS_COMMANDS = {
           .default('https://acme-v02.api.letsencrypt.org/directory'),
         serverCa: z.string().max(FILE_BYTES_MAX).optional(),
         dnsWaitSeconds: z.int().min(1).max(DNS_WAIT_SECONDS_MAX).optional(),
+        dnsAlias: z.string().max(253).optional(),
       }),
     ),
     output: domain,

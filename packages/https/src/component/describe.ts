@@ -17,9 +17,18 @@ export function certificatesOf({ project, names, checked }: SiteRecord): Certifi
 }
 
 export function findingsOf({ sites, clock }: Context): Finding[] {
-  return sites.all.flatMap((site) =>
-    troubleOf(site, clock.unixMs()).map((trouble) =>
-      FINDINGS['https-certificate']({ project: site.project, trouble }),
+  const certificates = sites.all.flatMap(({ checked }) => checked?.certificates ?? [])
+  // With an alias, all projects share one record.
+  const records = new Set(certificates.flatMap(({ leftRecords = [] }) => leftRecords))
+  return [
+    ...sites.all.flatMap((site) =>
+      troubleOf(site, clock.unixMs()).map((trouble) =>
+        FINDINGS['https-certificate']({ project: site.project, trouble }),
+      ),
     ),
-  )
+    ...certificates
+      .flatMap(({ unresolved = [] }) => unresolved)
+      .map((name) => FINDINGS['https-name-unresolved']({ name })),
+    ...[...records].map((record) => FINDINGS['https-record-left']({ record })),
+  ]
 }

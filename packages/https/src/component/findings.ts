@@ -9,4 +9,23 @@ export const FINDINGS = defineFindings({
     message: '{trouble}',
     fix: 'correct the cause, then: mycelium https renew {project}',
   },
+  /** The name servers of a full node know the domain, but have no address for one of its names. */
+  'https-name-unresolved': {
+    scope: 'network',
+    severity: 'warning',
+    subject: 'name',
+    message: '{name} does not resolve',
+    fix: [
+      'add its DNS record, which mycelium domain shows;',
+      'if it has one, exempt the domain from the DNS rebinding protection of the router',
+    ],
+  },
+  /** An order has left its TXT record, which hides a wildcard record from the name above it. */
+  'https-record-left': {
+    scope: 'network',
+    severity: 'advice',
+    subject: 'record',
+    message: 'the order of a certificate has left the TXT record {record}',
+    fix: 'remove it at the DNS provider, because it can keep a name from resolving',
+  },
 })

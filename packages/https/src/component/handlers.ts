@@ -27,8 +27,8 @@ export async function showDomain(
   const record = await domains.find('', options)
   if (record === undefined) return {}
   const { shared } = await callerOf<typeof LAN_COMMANDS>({ call })('house.list', {}, options)
-  const { domain, provider, server } = record
-  return { domain, provider, server, address: shared?.address }
+  const { domain, provider, server, dnsAlias } = record
+  return { domain, provider, server, dnsAlias, address: shared?.address }
 }
 
 export async function setDomain(
@@ -40,6 +40,7 @@ export async function setDomain(
   const { domains, sites } = context
   const { server, serverCa, dnsWaitSeconds } = input
   const domain = domainOf(input.domain)
+  const dnsAlias = input.dnsAlias === undefined ? undefined : aliasOf(input.dnsAlias)
   if (serverCa !== undefined) checkCertificate(serverCa)
   const provider = input.provider
     .toLowerCase()
@@ -47,7 +48,8 @@ export async function setDomain(
     .replace(/^cloudflare$/, 'cf')
   const { credentials } = await openProvider({ ...input, provider }, options)
   await context.call('house.reserve-shared', { isReserved: true }, options)
-  const fields = { version: 1, domain, provider, server, serverCa, dnsWaitSeconds } as const
+  const dns = { provider, dnsWaitSeconds, dnsAlias }
+  const fields = { version: 1, domain, server, serverCa, ...dns } as const
   await domains.replace(
     '',
     (previous) => {
@@ -101,6 +103,12 @@ function domainOf(text: string): string {
   if (isLocalName(domain))
     throw new UsageError('names in .local and .internal need no domain: deploy with --https')
   return domain
+}
+
+function aliasOf(text: string): string {
+  const alias = domainToASCII(text.trim().replace(/\.$/, ''))
+  if (DNS_NAME.test(alias) && !isLocalName(alias)) return alias
+  throw new UsageError('--dns-alias must be a public name, such as home.example.net')
 }
 
 function checkCertificate(text: string): X509Certificate {

@@ -19,7 +19,10 @@ export interface Issuer {
   readonly server?: string
   /** @param server - the directory from which the project's last certificate came, if known */
   hasIssued(certificate: X509Certificate, server: string | undefined): boolean
-  sign(checked: { readonly publicKey: KeyObject; readonly request: string }): Promise<string>
+  sign(
+    checked: { readonly publicKey: KeyObject; readonly request: string },
+    onLeftRecord: (name: string) => void,
+  ): Promise<string>
 }
 
 export interface Wanted {
@@ -69,9 +72,9 @@ async function acmeServer(context: Context, wanted: Wanted, signal: AbortSignal)
   return {
     server,
     hasIssued: (_, earlier = server) => earlier === server,
-    sign: ({ request }) => {
+    sign: ({ request }, onLeftRecord) => {
       const secrets = parseSecrets(DOMAIN_SECRET.open(context, record))
-      return orderCertificate({ ...record, ...secrets }, request, { signal })
+      return orderCertificate({ ...record, ...secrets }, request, { signal, onLeftRecord })
     },
   }
 }

@@ -11,6 +11,7 @@ const schema = z.looseObject({
   server: z.string(),
   serverCa: z.string().optional(),
   dnsWaitSeconds: z.int().optional(),
+  dnsAlias: z.string().optional(),
   /** The `Secrets` as JSON, encrypted for each full node, in base64. */
   copies: z.record(nodeId, z.string()),
 })

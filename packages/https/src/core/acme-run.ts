@@ -3,12 +3,14 @@
 /** The exit code if a program is missing. Its name is then the output. */
 export const EXIT_MISSING = 69
 const REASON_LENGTH_MAX = 400
+const RATE_LIMIT =
+  "the CA's rate limit is reached, so wait, and use its staging server for experiments: "
 
 /**
  * A script for Bash, whose arguments are those of acme.sh. It reads pairs of a file name and a text
  * from its input, keeps the files in memory, and prints the certificate chain. acme.sh would pass
  * tokens to curl and sed as arguments, which all users of a machine see, so two functions move them
- * into pipes.
+ * into pipes. acme.sh has no signal handler, so it is given one that removes its TXT records.
  */
 export const RUN_SCRIPT: string = String.raw`set -e; umask 077
 for tool in curl openssl; do
@@ -39,10 +41,16 @@ sed() {
   case $#:$1 in 1:s*=*) command sed -f <(printf '%s\n' "$1") ;; *) command sed "$@" ;; esac
 }
 export -f curl sed
-HOME=$folder TMPDIR=$folder bash ./acme.sh --home "$folder" --config-home "$folder" \
+HOME=$folder TMPDIR=$folder bash -c 'trap "_clearupdns; exit 1" TERM; . "$0"' ./acme.sh \
+  --home "$folder" --config-home "$folder" \
   --cert-home "$folder/out" --log /dev/null "$@" > /dev/null &
 wait $!
 cat out/*/fullchain.cer`
+
+/** Returns the names of the TXT records that acme.sh could not remove. Its exit code ignores them. */
+export function leftRecordsIn(errors: string): string[] {
+  return [...new Set(errors.match(/(?<=Error removing txt for domain: ?)[\w.-]+/g))]
+}
 
 /** Returns the cause of a failure in one line, without the secrets. */
 export function reasonOf(errors: string, secrets: readonly string[]): string {
@@ -57,5 +65,6 @@ export function reasonOf(errors: string, secrets: readonly string[]): string {
     .toSorted((one, other) => other.length - one.length)
     .reduce((said, secret) => said.replaceAll(secret, '***'), [...new Set(lines)].join('; '))
   const detail = /"detail": ?"((?:[^"\\]|\\.)*)"/.exec(text)?.[1]
-  return (detail ?? text).replaceAll(/\p{Cc}/gu, ' ').slice(0, REASON_LENGTH_MAX)
+  const limit = text.includes('urn:ietf:params:acme:error:rateLimited') ? RATE_LIMIT : ''
+  return (limit + (detail ?? text)).replaceAll(/\p{Cc}/gu, ' ').slice(0, REASON_LENGTH_MAX)
 }

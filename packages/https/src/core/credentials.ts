@@ -16,16 +16,17 @@ export function parseCredentials(text: string): Credentials | number {
 }
 
 /**
- * Returns the variables that a provider's script describes at its top, or reads as a saved setting.
- * Some descriptions are wrong, so a name that occurs nowhere else does not count.
+ * Returns the variables that a provider's script describes at its top, or reads or saves as a
+ * setting. Some descriptions are wrong, so a name that occurs nowhere else does not count.
  */
 export function variablesOf(script: string): string[] {
   const info = /^dns_\w+_info='([^']*)'/m.exec(script)?.[1] ?? ''
   const lists = info.match(/^Options.*\n(?: .*\n)*/gm) ?? []
   const described = lists.join('').match(/(?<=^ +)\w+/gm) ?? []
-  const saved = script.match(/(?<=\$\{)\w+(?=:-"?\$\(_read(?:account|domain)conf)/g) ?? []
+  const read = script.match(/(?<=\$\{)\w+(?=:-"?\$\(_read(?:account|domain)conf)/g) ?? []
+  const saved = script.match(/(?<=_saveaccountconf\w* +"?)(\w+)(?="? +"\$\{?\1\b)/g) ?? []
   const code = script.replace(info, '')
-  return [...new Set([...described, ...saved])].filter((name) => code.includes(name))
+  return [...new Set([...described, ...read, ...saved])].filter((name) => code.includes(name))
 }
 
 /**

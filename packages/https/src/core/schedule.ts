@@ -3,6 +3,8 @@
 export const CHECK_INTERVAL_MS = 3_600_000
 /** Let's Encrypt allows five failed validations an hour for a name. These delays cause four. */
 const RETRY_DELAYS_MS = [60_000, 300_000, 1_800_000]
+/** The time between the checks of a name that does not resolve, so that its finding ends soon. */
+const UNRESOLVED_INTERVAL_MS = 300_000
 
 export interface Validity {
   readonly validFrom: number
@@ -19,6 +21,8 @@ export interface CertificateState {
   readonly validFrom?: number | undefined
   readonly validUntil?: number | undefined
   readonly problem?: string | undefined
+  readonly unresolved?: string[] | undefined
+  readonly leftRecords?: string[] | undefined
 }
 
 export interface SiteState {
@@ -47,5 +51,7 @@ export function isCheckDue(
   // A check in the future was made by a wrong clock.
   if (Math.abs(now - at) >= CHECK_INTERVAL_MS) return true
   if (failures > 0) return now >= at + (RETRY_DELAYS_MS[failures - 1] ?? CHECK_INTERVAL_MS)
+  const isUnresolved = certificates.some(({ unresolved = [] }) => unresolved.length > 0)
+  if (isUnresolved && now >= at + UNRESOLVED_INTERVAL_MS) return true
   return certificates.map(dueTimeOf).some((due) => due > at && due <= now)
 }

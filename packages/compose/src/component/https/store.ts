@@ -24,6 +24,10 @@ const certificate = z.looseObject({
   server: z.string().optional(),
   /** Why it could not be issued or renewed. */
   problem: z.string().optional(),
+  /** Its names for which the DNS has no address. */
+  unresolved: z.array(z.string()).optional(),
+  /** The names of the TXT records that its orders have not removed. */
+  leftRecords: z.array(z.string()).optional(),
 })
 
 const schema = z.looseObject({
