@@ -8,6 +8,7 @@ import { buildCertificate, checkRequest } from '@mycelium/identity/x509'
 import { SPLICED_PORTS } from '@mycelium/interface'
 import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { withProxy } from '../../src/core/https/proxy-service.ts'
 import { createProjectEngine, type ProjectEngine, type ProjectSource } from '../../src/index.ts'
 import { type NativeEngine, nativeEngineLack, startNativeEngine } from '../../src/testing.ts'
 import { busyboxArchive, execute, open, sourceOf } from './engine-kit.ts'
@@ -15,6 +16,8 @@ import { busyboxArchive, execute, open, sourceOf } from './engine-kit.ts'
 const lack = nativeEngineLack()
 const notLong = IS_LONG_FORM ? '' : ' (only in the long form)'
 const NAME = 'shop.example.test'
+/** The engine has a network namespace of its own, in which this port is free. */
+const ECHO_PORT = 81
 const { publicKey, privateKey: issuerKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
 let native: NativeEngine
 let engine: ProjectEngine
@@ -45,10 +48,18 @@ function shop(command: string[]): ProjectSource {
     routes: [
       { ...route, path: '', service: 'web' },
       { ...route, path: '/api', service: 'api' },
+      { ...route, path: '/echo', service: 'api', port: ECHO_PORT },
     ],
   }
   const model = { services: {}, networks: { default: { name: 'shop_default' } } }
   return sourceOf({ web, api }, { model, https })
+}
+
+/** Returns the project as a release without the `tune` settings has deployed it. */
+function withOlderProxy(): ProjectSource {
+  const { https: _, model, ...source } = withProxy(shop(serving('one')))
+  const older = JSON.stringify(model).replaceAll(/ {2}tune\.\S+ \d+\\n/g, '')
+  return { ...source, model: JSON.parse(older) as ProjectSource['model'] }
 }
 
 async function curl(url: string, ...options: string[]): Promise<string> {
@@ -82,12 +93,17 @@ describe.skipIf(lack)(`the proxy of a project${lack}`, { timeout: 300_000 }, () 
       caFile,
       buildCertificate({ ...names, publicKey, issuerKey, usage: 'authority' }),
     )
-    await engine.apply({ ...shop(serving('one')), archives: [await busyboxArchive()] }, { open })
+    await engine.apply({ ...withOlderProxy(), archives: [await busyboxArchive()] }, { open })
   }, 600_000)
 
   afterAll(async () => {
     engine.close()
     await native.stop()
+  })
+
+  it('gets the present configuration from a deploy of the same project', async () => {
+    const { changes } = await engine.apply(shop(serving('one')), { open })
+    expect(changes).toEqual(['service mycelium-https: replaced'])
   })
 
   it('serves a certificate only for its own key, which only root reads', async () => {
@@ -113,6 +129,16 @@ describe.skipIf(lack)(`the proxy of a project${lack}`, { timeout: 300_000 }, () 
     expect(seen).toContain('HTTP_X_FORWARDED_PROTO=https')
     expect(seen).not.toContain('forged')
     expect((await engine.preview(shop(serving('one')))).changes).toEqual([])
+  })
+
+  it('offers a window of 1 MiB, and passes 64 kB of headers both ways', async () => {
+    const program = join(import.meta.dirname, '../programs/large-headers.ts')
+    const { stdout } = await promisify(execFile)('nsenter', [
+      ...[`--target=${native.pid}`, '--net', process.execPath, program],
+      ...[NAME, `${SPLICED_PORTS.https}`, `${ECHO_PORT}`],
+    ])
+    const echoed = [64_000, 64_000, 64_000, 64_000]
+    expect(JSON.parse(stdout)).toEqual({ initialWindowSize: 2 ** 20, echoed })
   })
 
   it('starts a new version first, and lets the old one finish its requests', async () => {

@@ -13,7 +13,7 @@ import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
 import { isUnreachable, withEngineRetries } from '../engine-access.ts'
 import { explainingFailure } from '../guest.ts'
-import { closeSite, publishSite } from '../https/sites.ts'
+import { closeSite, prepareProxy, publishSite } from '../https/sites.ts'
 import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
 import { ProjectNetworks } from '../private-networks/membership.ts'
 import { shapeOf } from '../similar-projects.ts'
@@ -43,6 +43,7 @@ export async function deploy(
 ): Promise<Result<'project.deploy'>> {
   const found = await survey(context, input, call)
   if (found.lacks.length > 0) throw new NotReadyError(found.lacks.join('; '))
+  await prepareProxy(found.record, input.source.https, call)
   const record = await context.records.create(found.record, call)
   const run: Run = { context, input, call, found, record }
   await prepare(run)

@@ -1,9 +1,10 @@
 /** Plans, publishes and describes the site of a project. */
 import { isDeepStrictEqual } from 'node:util'
-import { type ActorOptions, codeOf } from '@mycelium/component'
+import { type ActorOptions, codeOf, NotReadyError } from '@mycelium/component'
+import { GuestImageError, prepareProxyArchive } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import { localNamesOf } from '@mycelium/vms/core'
-import { PROXY_SERVICE } from '../../core/https/proxy-backends.ts'
+import { PROXY_IMAGE, PROXY_SERVICE } from '../../core/https/proxy-backends.ts'
 import { HTTPS_PORT, isInDomain, namesOf, urlOf } from '../../core/https/site.ts'
 import { isForLan } from '../../core/lan-ports.ts'
 import type { ProjectPort } from '../../core/project-source.ts'
@@ -80,6 +81,21 @@ export async function surveySite(
   if (lan.range === undefined)
     lacks.push('HTTPS needs an address on the LAN. To do: mycelium lan range dhcp')
   return { lacks, changes }
+}
+
+/**
+ * Builds the image of a project's first proxy, so that a machine without Debian's server fails
+ * before the deploy has changed anything. The guest of an interrupted deploy may have the image.
+ */
+export async function prepareProxy(record: ProjectRecord, wanted: Site, call: Call): Promise<void> {
+  const mayHaveIt = siteOf(record)?.isPassedThrough === false || record.stage === 'deploying'
+  if (wanted?.isPassedThrough !== false || mayHaveIt) return
+  const { signal, onProgress } = call
+  await prepareProxyArchive(PROXY_IMAGE, { signal, onProgress }).catch((cause: unknown) => {
+    if (!(cause instanceof GuestImageError)) throw cause
+    const why = `HTTPS needs a proxy from Debian's packages, so nothing was deployed: ${cause.reason}`
+    throw new NotReadyError(why, { fix: `${cause.fix}, or deploy with --no-https`, cause })
+  })
 }
 
 function isRouted(project: string, site: Site, { routes = [] }: Lan): boolean {

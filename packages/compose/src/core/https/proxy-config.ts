@@ -6,6 +6,13 @@ import { ADMIN_PORT, CERTIFICATE_KINDS, PINS, servedFile } from './proxy-scripts
 import type { HttpsRoute } from './site.ts'
 
 const CONNECTIONS_MAX = 8_192
+/** HAProxy 3.0 does not adapt its window, whose default allows 64 KiB of upload per round trip. */
+const HTTP2_WINDOW_BYTES = 2 ** 20
+/**
+ * All headers of a message must fit into one buffer. This is 64 KiB for the cookies of a single
+ * sign-on, and room for HAProxy's own headers and index. An idle connection holds no buffer.
+ */
+const BUFFER_BYTES = 68 * 1_024
 
 /**
  * A browser reuses a connection for all names in its certificate, even one that has since moved to
@@ -19,6 +26,8 @@ const COMMON = `global
   maxconn ${CONNECTIONS_MAX}
   stats socket ipv4@127.0.0.1:${ADMIN_PORT} level admin
   httpclient.ssl.verify none
+  tune.bufsize ${BUFFER_BYTES}
+  tune.h2.fe.initial-window-size ${HTTP2_WINDOW_BYTES}
 defaults
   mode http
   timeout connect 10s

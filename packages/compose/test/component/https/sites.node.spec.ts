@@ -1,7 +1,10 @@
 /** Tests the names of a project through failed deploys and rollbacks. */
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { type Actor, ConflictError } from '@mycelium/component'
 import { NamedStore } from '@mycelium/component/records'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import * as z from 'zod'
 import { type CertificatesOfProjects, DOMAIN_KEY } from '../../../src/component/index.ts'
 import { ProjectStore } from '../../../src/component/store.ts'
@@ -52,6 +55,18 @@ it('a rollback completes if its name now belongs to another project', async () =
   await kit.disks.rollBack(name, 'deploy-1', {})
   expect((await kit.view()).notes.join()).toContain('names are not published')
 })
+
+it('a first deploy with a proxy changes nothing if the proxy cannot be downloaded', async () => {
+  const cache = await mkdtemp(join(tmpdir(), 'mycelium-cache-'))
+  onTestFinished(() => rm(cache, { recursive: true, force: true }))
+  onTestFinished(() => void vi.unstubAllEnvs())
+  vi.stubEnv('XDG_CACHE_HOME', cache)
+  vi.stubEnv('DEBIAN_MIRROR', `file:${cache}/missing`)
+  const kit = await start()
+  const source = shop('web:1', { ...siteOf(false), isPassedThrough: false })
+  await expect(kit.deploy(source)).rejects.toThrow("HTTPS needs a proxy from Debian's packages")
+  expect(await new ProjectStore(kit.deps).find(name, {})).toBeUndefined()
+}, 120_000)
 
 it('a project stays new until a deploy succeeds', async () => {
   const kit = await start()
