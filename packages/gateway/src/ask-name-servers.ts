@@ -2,22 +2,58 @@
 import { createSocket } from 'node:dgram'
 import { readFile } from 'node:fs/promises'
 import { connect, isIPv6 } from 'node:net'
-import { isAnswerTo, isTruncated } from './core/dns-message.ts'
-import { nameServersIn } from './core/name-servers.ts'
+import {
+  asksForShortName,
+  DNS_PORT,
+  hasRecords,
+  inDomain,
+  isAnswerTo,
+  isSuccess,
+  isTruncated,
+  withAddressesOf,
+} from './core/dns-message.ts'
+import { nameServersIn, searchDomainsIn } from './core/name-servers.ts'
 
 /** The timeout for one server. A guest's C library waits 5 s in total. */
 const ANSWER_MS_MAX = 2_000
-const DNS_PORT = 53
 
 export interface NameServer {
   readonly address: string
   readonly port: number
 }
 
-/** Returns the name servers that this machine's programs use. */
-export async function ownNameServers(path = '/etc/resolv.conf'): Promise<readonly NameServer[]> {
+export interface ResolverSettings {
+  readonly servers: readonly NameServer[]
+  readonly searchDomains: readonly string[]
+}
+
+/** Returns the settings that this machine's programs use. */
+export async function ownResolverSettings(path = '/etc/resolv.conf'): Promise<ResolverSettings> {
   const text = await readFile(path, 'utf8').catch(() => '') // as in the C library
-  return nameServersIn(text).map((address) => ({ address, port: DNS_PORT }))
+  const servers = nameServersIn(text).map((address) => ({ address, port: DNS_PORT }))
+  return { servers, searchDomains: searchDomainsIn(text) }
+}
+
+/**
+ * Resolves a query as this machine's C library would. A guest knows no search domain, so they are
+ * tried here for a name without dots.
+ *
+ * @returns undefined if no server responds
+ */
+export async function resolveQuery(
+  question: Uint8Array,
+  { servers, searchDomains }: ResolverSettings,
+): Promise<Uint8Array | undefined> {
+  let empty: Uint8Array | undefined
+  for (const domain of asksForShortName(question) ? searchDomains : []) {
+    const answer = await askNameServers(inDomain(question, domain), servers)
+    if (answer === undefined) return undefined
+    if (hasRecords(answer)) return withAddressesOf(question, answer)
+    if (isSuccess(answer)) empty ??= withAddressesOf(question, answer)
+  }
+  const answer = await askNameServers(question, servers)
+  // musl gives up a name if the query for one of its two address types fails.
+  return answer && hasRecords(answer) ? answer : (empty ?? answer)
 }
 
 /**

@@ -1,12 +1,16 @@
-import { ipv4Bytes } from '@mycelium/interface/ipv4'
-import { askNameServers, ownNameServers } from './ask-name-servers.ts'
-import { truncated, failureOf, isQuestion } from './core/dns-message.ts'
-import { isTo, parseMac } from './core/ethernet.ts'
-import { validFrames, selectFrames } from './core/frame-batch.ts'
+import { formatIpv4, ipv4Bytes } from '@mycelium/interface/ipv4'
+import { ownResolverSettings, resolveQuery } from './ask-name-servers.ts'
+import { DNS_PORT, failureOf, isQuestion, truncated } from './core/dns-message.ts'
+import { DnsStreams } from './core/dns-streams.ts'
+import { ipv4Target, isTo, parseMac } from './core/ethernet.ts'
+import { batchOf, selectFrames, validFrames } from './core/frame-batch.ts'
+import { IP_AT, IP_BYTES_MIN, readPacket, TCP } from './core/packet.ts'
+import { readSegment, type TcpSegment, uint16At } from './core/tcp-segment.ts'
 import { type Datagram, datagramFrame, PAYLOAD_BYTES_MAX, readDatagram } from './core/udp-frame.ts'
 import type { ProxyArpSegment } from './proxy-arp.ts'
 
-const DNS_PORT = 53
+/** The offset of the destination port in a frame without IP options. */
+const PORT_AT = IP_AT + IP_BYTES_MIN + 2
 /** The most pending queries of all guests together. Further ones are dropped; resolvers retry. */
 export const QUESTIONS_MAX = 256
 
@@ -18,7 +22,7 @@ export interface NameServiceInit {
   /**
    * Resolves a DNS query to its response, or to undefined if no server responds.
    *
-   * @default this machine's name servers
+   * @default this machine's name servers, with its search domains
    */
   readonly ask?: (question: Uint8Array) => Promise<Uint8Array | undefined>
   /**
@@ -31,12 +35,12 @@ export interface NameServiceInit {
 }
 
 async function askOwnServers(question: Uint8Array): Promise<Uint8Array | undefined> {
-  return await askNameServers(question, await ownNameServers())
+  return await resolveQuery(question, await ownResolverSettings())
 }
 
 /**
- * Adds a DNS forwarder for guests to a segment. It listens on the gateway's address and on the
- * addresses for which the gateway does proxy ARP.
+ * Adds a DNS forwarder for guests to a segment. It listens by UDP and TCP, on the gateway's address
+ * and on the addresses for which the gateway does proxy ARP.
  *
  * @param segment - the result takes ownership of it
  * @throws {RangeError} an address is malformed
@@ -50,6 +54,7 @@ class DnsSegment implements ProxyArpSegment {
   readonly #mac: Uint8Array
   readonly #own: string
   readonly #ask: (question: Uint8Array, asker: string) => Promise<Uint8Array | undefined>
+  readonly #streams = new DnsStreams()
   #addresses: ReadonlySet<string>
   #deliver: (frames: Uint8Array) => void = () => {}
   #questions = 0
@@ -88,21 +93,41 @@ class DnsSegment implements ProxyArpSegment {
   }
 
   #takes(frame: Uint8Array): boolean {
-    const datagram = isTo(frame, this.#mac) ? readDatagram(frame) : undefined
-    if (datagram?.to.port !== DNS_PORT) return false
-    if (!this.#addresses.has(datagram.to.address.join('.'))) return false
-    const isAsked = isQuestion(datagram.payload) && this.#questions < QUESTIONS_MAX
+    if (uint16At(frame, PORT_AT) !== DNS_PORT || !isTo(frame, this.#mac)) return false
+    const packet = readPacket(frame)
+    if (packet?.to.port !== DNS_PORT || !this.#addresses.has(ipv4Target(frame) ?? '')) return false
     // Copy the frame, because its buffer may be reused before the response arrives.
-    if (isAsked) void this.#answer(readDatagram(new Uint8Array(frame)) ?? datagram)
-    return true
+    const datagram = readDatagram(new Uint8Array(frame))
+    const segment = packet.protocol === TCP ? readSegment(packet) : undefined
+    if (datagram) void this.#answerDatagram(datagram)
+    if (segment) this.#answerSegment(segment)
+    return (datagram ?? segment) !== undefined
   }
 
-  async #answer({ from, to, payload }: Datagram): Promise<void> {
+  async #answerDatagram({ from, to, payload }: Datagram): Promise<void> {
+    const answer = await this.#resolve(payload, from.address.join('.'))
+    if (answer === undefined) return
+    const fitting = answer.length <= PAYLOAD_BYTES_MAX ? answer : truncated(answer)
+    this.#deliver(datagramFrame({ from: to, to: from, payload: fitting }))
+  }
+
+  #answerSegment(segment: TcpSegment): void {
+    const deliver = (frames: readonly Uint8Array[]): void => {
+      if (frames.length > 0) this.#deliver(batchOf(frames))
+    }
+    const asker = formatIpv4(segment.packet.from.address)
+    const { frames, queries = [] } = this.#streams.take(segment)
+    deliver(frames)
+    for (const { stream, query } of queries)
+      void this.#resolve(query, asker).then((one) => deliver(this.#streams.answer(stream, one)))
+  }
+
+  /** Returns undefined for a message that is dropped. */
+  async #resolve(message: Uint8Array, asker: string): Promise<Uint8Array | undefined> {
+    if (!isQuestion(message) || this.#questions >= QUESTIONS_MAX) return undefined
     this.#questions++
     try {
-      const answer = (await this.#ask(payload, from.address.join('.'))) ?? failureOf(payload)
-      const fitting = answer.length <= PAYLOAD_BYTES_MAX ? answer : truncated(answer)
-      this.#deliver(datagramFrame({ from: to, to: from, payload: fitting }))
+      return (await this.#ask(message, asker)) ?? failureOf(message)
     } finally {
       this.#questions--
     }

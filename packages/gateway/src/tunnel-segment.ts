@@ -1,8 +1,9 @@
+import { DNS_PORT } from './core/dns-message.ts'
 import { parseMac } from './core/ethernet.ts'
 import { isOpening } from './core/firewall.ts'
 import { batchOf, framesIn, selectFrames, validFrames } from './core/frame-batch.ts'
 import { answerTo } from './core/icmp.ts'
-import { addressOf, networkOf, type Packet, readPacket, UDP } from './core/packet.ts'
+import { addressOf, networkOf, type Packet, readPacket } from './core/packet.ts'
 import { TcpConnections, TcpPrompts } from './core/tcp-prompts.ts'
 import { TunnelFilter, type TunnelTarget } from './core/tunnel-filter.ts'
 import { type NameServiceInit, withNames } from './name-service.ts'
@@ -165,7 +166,7 @@ class FilteredTunnel implements Tunnel {
 
   /** Answers a DNS query, and refuses a connection so that the client need not time out. */
   #answer(packet: Packet): void {
-    if (packet.protocol === UDP && packet.to.address === this.#nameServer)
+    if (packet.to.address === this.#nameServer && packet.to.port === DNS_PORT)
       return this.#names.send(batchOf([packet.frame]))
     const refusal = isOpening(packet) && answerTo(packet)
     if (refusal) this.#toClients([refusal])

@@ -6,7 +6,7 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { askNameServers, type NameServer, ownNameServers } from '../src/ask-name-servers.ts'
+import { askNameServers, type NameServer, ownResolverSettings } from '../src/ask-name-servers.ts'
 import { datagramFrame, readDatagram } from '../src/core/udp-frame.ts'
 import { withNames, withProxyArp } from '../src/index.ts'
 import { QUESTIONS_MAX } from '../src/name-service.ts'
@@ -73,8 +73,10 @@ test('retries over TCP when a response is truncated', async () => {
 test('reads the name servers of this machine', async () => {
   const path = join(tmpdir(), `resolv-${process.pid}.conf`)
   await writeFile(path, 'nameserver 10.0.0.9\n')
-  expect(await ownNameServers(path)).toEqual([{ address: '10.0.0.9', port: 53 }])
-  expect(await ownNameServers(`${path}.missing`)).toEqual([{ address: '127.0.0.1', port: 53 }])
+  expect((await ownResolverSettings(path)).servers).toEqual([{ address: '10.0.0.9', port: 53 }])
+  expect((await ownResolverSettings(`${path}.missing`)).servers).toEqual([
+    { address: '127.0.0.1', port: 53 },
+  ])
 })
 
 /** Returns a fake guest that sends DNS queries and records the responses. */

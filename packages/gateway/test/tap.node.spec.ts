@@ -1,10 +1,11 @@
 /** Tests TAP interfaces and virtual IPs against the kernel, in network namespaces. */
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { NO_DNSMASQ } from '@mycelium/test-support/dnsmasq'
 import { describe, expect, it } from 'vitest'
 import { openTap } from '../src/index.ts'
 
-const NAMESPACE = ['unshare', '--user', '--map-root-user', '--net']
+const NAMESPACE = ['unshare', '--user', '--map-root-user', '--net', '--mount']
 const NODE = [process.execPath, '--conditions=@mycelium/source', '--input-type=module', '--eval']
 const cwd = fileURLToPath(new URL('..', import.meta.url))
 
@@ -49,6 +50,20 @@ const said =
 const why = status === 0 ? '' : ` (not tried: ${said})`
 
 describe.skipIf(why !== '')(`a TAP interface${why}`, () => {
+  it.skipIf(NO_DNSMASQ)(
+    `resolves short names, and large answers by TCP${NO_DNSMASQ}`,
+    () => {
+      const ran = runProgram('names')
+      expect(ran.stderr).toBe('')
+      expect(JSON.parse(ran.stdout)).toEqual({
+        found: ['192.0.2.7', '192.0.2.7', '192.0.2.8', ''],
+        withoutIpv6: 'ENODATA',
+        areWhole: [true, true],
+      })
+    },
+    90_000,
+  )
+
   it('carries frames both ways, with the requested address and MTU', () => {
     const ran = runProgram('tap')
     expect(ran.stderr).toBe('')

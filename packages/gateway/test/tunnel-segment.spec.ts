@@ -2,6 +2,7 @@ import { expect, it, vi } from 'vitest'
 import { batchOf, framesIn } from '../src/core/frame-batch.ts'
 import { tooLong } from '../src/core/icmp.ts'
 import { ICMP, type Packet, TCP, UDP, viewOf } from '../src/core/packet.ts'
+import { readSegment, segmentFrame } from '../src/core/tcp-segment.ts'
 import { withTunnel } from '../src/tunnel-segment.ts'
 import { end, packet, read } from './packets.ts'
 
@@ -95,6 +96,14 @@ it('answers DNS queries, and knows who asks', async () => {
   client(packet(phone, end('10.76.0.1', 53), udp))
   const { packet: answer } = await vi.waitUntil(() => arrived[0])
   expect([answer.to, Buffer.from(answer.frame).toString('utf8', 42)]).toEqual([phone, '10.76.0.2'])
+})
+
+it('accepts TCP only on the port of its name server', () => {
+  const { client, arrived, tunnel } = open()
+  const ends = { from: phone, to: end('10.76.0.1', 53) }
+  tunnel.send(batchOf([segmentFrame(ends, { ...SYN, sequence: 1 })]))
+  expect(arrived.splice(0).map((one) => readSegment(one.packet)?.flags)).toEqual([0x12])
+  expect(client(packet(phone, end('10.76.0.1', 54), ACK))).toBe('')
 })
 
 it('prompts established connections', () => {

@@ -1,4 +1,5 @@
 /** The packet filter for a guest whose ports are closed by default. */
+import { DNS_PORT } from './dns-message.ts'
 import { answerTo } from './icmp.ts'
 import {
   addressOf,
@@ -19,7 +20,6 @@ import { ACK, SYN } from './tcp-segment.ts'
 
 const ARP = 0x0806
 const RARP = 0x8035
-const DNS_PORT = 53
 /** The ICMP types that answer a packet: echo reply and destination unreachable. */
 export const ICMP_ANSWERS: readonly unknown[] = [0, 3]
 /** How many outbound UDP flows are remembered. A full table takes about 1 MB. */
@@ -152,12 +152,12 @@ export class Firewall {
     if (bodyAt !== IP_AT + IP_BYTES_MIN) return false
     if (!this.#closedSubnets.some((has) => has(to.address))) return true
     const isServer = ({ address, port }: End): boolean => address === to.address && port === to.port
+    const isForNames = to.address === this.#nameServer && to.port === DNS_PORT
     if (protocol === TCP)
-      return part === 'whole' && (!isOpening(packet) || this.#servers.some(isServer))
+      return part === 'whole' && (!isOpening(packet) || isForNames || this.#servers.some(isServer))
     if (part === 'later') return true
     if (protocol === ICMP) return ICMP_ANSWERS.includes(frame[bodyAt])
-    if (to.address === this.#nameServer && to.port === DNS_PORT) return true
-    return this.#heard.get(flowOf(from.port, to)) === true
+    return isForNames || this.#heard.get(flowOf(from.port, to)) === true
   }
 
   /** Records a frame that the guest sent, so that replies to its UDP datagrams are allowed. */

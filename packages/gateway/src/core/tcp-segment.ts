@@ -54,7 +54,7 @@ export function ahead(one: number, other: number): number {
 }
 
 // These two run for every frame, where a DataView would cost an allocation.
-function uint16At(frame: Uint8Array, at: number): number {
+export function uint16At(frame: Uint8Array, at: number): number {
   return ((frame[at] ?? 0) << 8) | (frame[at + 1] ?? 0)
 }
 

@@ -89,6 +89,7 @@ it('a confined guest reaches the Internet and its name server, and only answers 
   for (const protocol of [TCP, UDP, ICMP])
     expect(all.filter((to) => sends(to, protocol))).toEqual([internet])
   expect([sends({ ...local, port: 53 }, UDP), sends(neighbour, TCP, 0x12)]).toEqual([true, true])
+  expect(sends({ ...local, port: 53 }, TCP)).toBe(true)
   firewall.open([{ protocol: 'udp', port: 2_048 }])
   passes(neighbour, guest(2_048), UDP)
   expect(all.filter((to) => sends(to, UDP))).toEqual([internet, neighbour])

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { nameServersIn } from '../../src/core/name-servers.ts'
+import { nameServersIn, searchDomainsIn } from '../../src/core/name-servers.ts'
 
 test('reads the servers of resolv.conf as the C library does', () => {
   const text = [
@@ -8,4 +8,13 @@ test('reads the servers of resolv.conf as the C library does', () => {
   ].join('\n')
   expect(nameServersIn(text)).toEqual(['127.0.0.53', '192.168.1.1', 'fe80::1%eth0'])
   expect(nameServersIn('search lan\n')).toEqual(['127.0.0.1'])
+})
+
+test('ignores what follows the address of a server', () => {
+  expect(nameServersIn('nameserver 192.168.1.1 # router\n')).toEqual(['192.168.1.1'])
+})
+
+test('takes the search domains from the last line that has some', () => {
+  const text = 'domain old\nsearch lan. fritz.box . # at home\n# search other\n'
+  expect([searchDomainsIn(text), searchDomainsIn('search .\n')]).toEqual([['lan', 'fritz.box'], []])
 })
