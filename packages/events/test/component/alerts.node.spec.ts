@@ -1,12 +1,15 @@
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { text } from 'node:stream/consumers'
+import { json, text } from 'node:stream/consumers'
+import { createServer as createTlsServer } from 'node:tls'
 import type { TestNode } from '@mycelium/component/testing'
 import { expect, it, onTestFinished } from 'vitest'
+import { deliver } from '../../src/component/alerts/deliver.ts'
 import type { AlertMessage } from '../../src/core/alert-message.ts'
 import { DELAY_MS, openEvents } from './events-kit.ts'
 
@@ -181,4 +184,57 @@ it('calls a monitor with its token, and only while the network has a majority', 
   requests.length = 0
   await time.pass(3 * DELAY_MS)
   expect(requests).toEqual([])
+})
+
+it("sends Discord's field, and shows a refusal's explanation without the URL", async () => {
+  await using discord = createServer((request, response) => {
+    void json(request).then((body) => {
+      const { content = '' } = body as { content?: string }
+      const isKnown = request.url === '/api/webhooks/1/known-token'
+      const message = isKnown ? 'Cannot send an empty message' : `Unknown Webhook ${request.url}`
+      if (isKnown && content.length > 0 && content.length <= 2_000) response.writeHead(204).end()
+      else
+        response
+          .writeHead(400, { 'content-type': 'application/json' })
+          .end(JSON.stringify({ message }))
+    })
+  })
+  await once(discord.listen(0, '127.0.0.1'), 'listening')
+  const base = `http://127.0.0.1:${(discord.address() as AddressInfo).port}/api/webhooks/1`
+  const { one, run } = await openEvents(['full'])
+  await expect(run(one, `alert add webhook ${base}/other-token`)).rejects.toThrow(
+    '400 (Bad Request): {"message":"Unknown Webhook /api/***/1/***"}',
+  )
+  const target = { kind: 'webhook', url: `${base}/known-token` } as const
+  const long = { text: 'x'.repeat(2_001) } as AlertMessage
+  await expect(deliver(target, long, new AbortController().signal)).resolves.toBeUndefined()
+})
+
+it('explains that Microsoft accepts no password', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'mycelium-alerts-'))
+  onTestFinished(() => rm(folder, { recursive: true, force: true }))
+  const file = join(folder, 'server.pem')
+  const making = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN=mail'
+  const files = ['-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', file, '-out', file]
+  execFileSync('openssl', [...making.split(' '), ...files], { stdio: 'ignore' })
+  const pem = await readFile(file)
+  const refusal = '535 5.7.139 Authentication unsuccessful, basic authentication is disabled.'
+  await using outlook = createTlsServer({ key: pem, cert: pem }, (socket) => {
+    socket.on('error', () => {}).write('220 ready\r\n')
+    socket.on('data', (line) =>
+      socket.write(/^EHLO/.test(String(line)) ? '250-hi\r\n250 AUTH LOGIN\r\n' : `${refusal}\r\n`),
+    )
+  })
+  await once(outlook.listen(0, '127.0.0.1'), 'listening')
+  const url = `smtps://127.0.0.1:${(outlook.address() as AddressInfo).port}`
+  const target = { url, to: ['me@example.org'], login: { user: 'me', password: 'word' } }
+  const source = new URL('../../src/component/alerts/mail-process.ts', import.meta.url)
+  const program = `await (await import('${source.href}')).sendMail({ print: console.log })`
+  const child = spawn(process.execPath, ['--conditions=@mycelium/source', '--eval', program], {
+    env: { NODE_EXTRA_CA_CERTS: file },
+  })
+  child.stdin.end(JSON.stringify({ target, message: { title: 'test', text: 'test' } }))
+  expect(await text(child.stdout)).toMatch(
+    /^Microsoft accepts no password.*another mail.*5\.7\.139/,
+  )
 })

@@ -12,6 +12,11 @@ import type { Target } from './commands.ts'
 
 /** By default, ntfy turns a message of 4,096 bytes into an attachment, or refuses it. */
 const NTFY_BYTES_MAX = 4_000
+/** Discord shows the field `content`, and refuses a message without it or with a longer one. */
+const DISCORD_CHARS_MAX = 2_000
+/** How much of a refusal is read, and how much of that is shown. */
+const REFUSAL_CHARS_MAX = 4_096
+const EXPLANATION_CHARS_MAX = 200
 /** The priorities of ntfy, where 3 is the default and 5 the highest. */
 const NTFY_PRIORITIES = { critical: '5', warning: '4', none: '3' } as const
 
@@ -58,8 +63,11 @@ export function deliver(
   switch (target.kind) {
     case 'heartbeat':
       return sendHeartbeat(target, stopped)
-    case 'webhook':
-      return send(target, { url, type: 'application/json', body: JSON.stringify(message) }, stopped)
+    case 'webhook': {
+      const content = message.text.slice(0, DISCORD_CHARS_MAX).toWellFormed()
+      const body = JSON.stringify({ ...message, content })
+      return send(target, { url, type: 'application/json', body }, stopped)
+    }
     case 'ntfy': {
       // Unlike a header, the query can carry any text.
       url.searchParams.set('title', message.title)
@@ -89,10 +97,11 @@ function inTime(stopped: AbortSignal, work: (signal: AbortSignal) => Promise<voi
 
 /** Sends one request. It follows no redirect, so that credentials go nowhere else. */
 function send(
-  { login, token }: Target,
+  target: Target,
   { url, type, body }: { readonly url: URL; readonly type?: string; readonly body?: string },
   stopped: AbortSignal,
 ): Promise<void> {
+  const { login, token } = target
   const options = {
     method: body === undefined ? 'GET' : 'POST',
     headers: {
@@ -105,15 +114,51 @@ function send(
   }
   return inTime(stopped, async (signal) => {
     const request = (url.protocol === 'https:' ? https : http).request(url, { ...options, signal })
-    const status = await new Promise<number>((resolve, reject) => {
-      request.on('response', ({ statusCode = 0 }) => resolve(statusCode))
+    const responded = new Promise<http.IncomingMessage>((resolve, reject) => {
+      request.on('response', resolve)
       request.on('error', (error) => reject(new Error(`the connection failed (${codeOf(error)})`)))
       request.on('close', () => reject(new Error('it closed the connection')))
       request.end(body)
-    }).finally(() => request.destroy())
-    if (status >= 300)
-      throw new Error(`it responded with ${status} (${http.STATUS_CODES[status] ?? 'unknown'})`)
+    })
+    try {
+      const response = await responded
+      const { statusCode: status = 0 } = response
+      if (status < 300) return
+      const said = await explanationOf(response, target)
+      const name = http.STATUS_CODES[status] ?? 'unknown'
+      throw new Error(`it responded with ${status} (${name})${said && `: ${said}`}`)
+    } finally {
+      request.destroy()
+    }
   })
+}
+
+/** Returns the start of a refusal in JSON or plain text, without the secrets that it repeats. */
+async function explanationOf(response: http.IncomingMessage, target: Target): Promise<string> {
+  if (!/json|text\/plain/i.test(response.headers['content-type'] ?? '')) return ''
+  let said = ''
+  try {
+    for await (const part of response.setEncoding('utf8') as AsyncIterable<string>)
+      if ((said += part).length >= REFUSAL_CHARS_MAX) break
+  } catch {
+    // A response that breaks off may end in a part of a secret.
+    return ''
+  }
+  return secretsOf(target)
+    .reduce((rest, secret) => rest.replaceAll(secret, '***'), said.replaceAll('\\/', '/'))
+    .replaceAll(/[\s\p{C}]+/gu, ' ')
+    .trim()
+    .slice(0, EXPLANATION_CHARS_MAX)
+}
+
+/** Returns the longest first. Any part of the URL may be a secret, except for very short ones. */
+function secretsOf({ url, login, token }: Target): string[] {
+  const { pathname, search, searchParams } = new URL(url)
+  const parts = [...`${pathname}${search}`.split(/[/?&=]/), ...searchParams.values()]
+  const basic = login && Buffer.from(`${login.user}:${login.password}`).toString('base64')
+  return [...parts.filter(({ length }) => length > 3), token, login?.password, basic]
+    .flatMap((secret) => secret || [])
+    .sort((one, other) => other.length - one.length)
 }
 
 /** The mail library runs in a process of its own, because Node never frees loaded code. */

@@ -11,6 +11,11 @@ import type { Target } from './commands.ts'
 /** The ports for mail submission (RFC 8314, section 3.3). */
 const PORTS = { implicitTls: 465, startTls: 587 } as const
 const FAILURE_CHARS_MAX = 300
+/** The replies by which Outlook.com and Microsoft 365 refuse every password. */
+const NO_PASSWORDS = /\b5\.7\.(?:139|30) .*(?:is disabled|not supported)/
+const NO_PASSWORDS_REMEDY =
+  'Microsoft accepts no password for this mailbox, and OAuth is not supported, so send through ' +
+  'another mail provider'
 
 interface Mail {
   readonly target: Target
@@ -24,7 +29,9 @@ export async function sendMail(context: Pick<CommandContext, 'print'>): Promise<
     await submit((await json(process.stdin)) as Mail)
     return EXIT_OK
   } catch (error) {
-    context.print(inOneLine(messageOf(error).trim()).slice(0, FAILURE_CHARS_MAX))
+    const said = messageOf(error).trim()
+    const why = NO_PASSWORDS.test(said) ? `${NO_PASSWORDS_REMEDY}: ${said}` : said
+    context.print(inOneLine(why).slice(0, FAILURE_CHARS_MAX))
     return EXIT_FAILED
   }
 }
