@@ -6,7 +6,7 @@ import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { openPrivateFolder, replaceFile } from '@mycelium/disk'
 import { CONFIG_FILE, KEY_FILE } from './constants.ts'
-import { type CephCluster, checkCluster, configOf } from './core/cluster.ts'
+import { AES256K_KEY, type CephCluster, checkCluster, configOf } from './core/cluster.ts'
 import {
   CephCommandError,
   CephDeniedError,
@@ -146,6 +146,8 @@ export class CephClient {
         what: "QEMU's driver for RBD",
         debianPackage: 'qemu-block-extra',
       })
+    if (output.includes('failed to decode key') && AES256K_KEY.test(cluster.key))
+      return new CephDeniedError(cluster, 'key-type')
     // A client with a wrong key may try other addresses until its time is up, so this comes first.
     if (/handle_auth_bad_method|failed to decode key/.test(output))
       return new CephDeniedError(cluster, 'key')

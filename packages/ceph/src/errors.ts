@@ -13,14 +13,23 @@ export class CephProgramError extends KnownError<typeof CephProgramError> {
 export class CephDeniedError extends KnownError<typeof CephDeniedError> {
   static readonly kind = { name: 'CephDeniedError', code: 'ERR_CEPH_DENIED' } as const
 
-  constructor({ user, pool }: Readonly<Record<'user' | 'pool', string>>, what: 'key' | 'rights') {
-    super(
-      what === 'key'
-        ? `Ceph rejects the key of client.${user}. To do: give "ceph add" the user's name ` +
-            `and the output of ceph auth get client.${user}`
-        : `client.${user} lacks a right in Ceph. To do: ceph auth caps client.${user} ` +
-            `mon 'profile rbd' osd 'profile rbd pool=${pool}'`,
-    )
+  constructor(
+    { user, pool }: Readonly<Record<'user' | 'pool', string>>,
+    what: 'key' | 'key-type' | 'rights',
+  ) {
+    const messages = {
+      key:
+        `Ceph rejects the key of client.${user}. To do: give "ceph add" the user's name ` +
+        `and the output of ceph auth get client.${user}`,
+      'key-type':
+        `the key of client.${user} has the type aes256k, which this machine's Ceph client does ` +
+        'not know. To do: install the client of Ceph 19.2.6, 20.2.4 or newer, or allow the type ' +
+        'aes in the cluster and give "ceph add" such a key',
+      rights:
+        `client.${user} lacks a right in Ceph. To do: ceph auth caps client.${user} ` +
+        `mon 'profile rbd' osd 'profile rbd pool=${pool}'`,
+    }
+    super(messages[what])
   }
 }
 

@@ -18,6 +18,8 @@ export const MONITOR: RegExp =
 export const NAME: RegExp = /^\w[\w.-]{0,127}$/
 /** A key is a header of 12 bytes and a secret of at least 16, in base64. */
 export const KEY: RegExp = /^A[A-Za-z\d+/]{37,126}={0,2}$/
+/** The first two bytes are the key's type. Type 2 came with Ceph 19.2.6 and 20.2.4. */
+export const AES256K_KEY: RegExp = /^Ag[A-D]/
 
 /** @throws {RangeError} a field is malformed */
 export function checkCluster({ monitors, pool, user, key }: CephCluster): void {
