@@ -3,7 +3,7 @@
  */
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
-import type { AbortOptions } from '@mycelium/interface'
+import { type AbortOptions, CONNECTION_ATTEMPT_MS } from '@mycelium/interface'
 import { DOCUMENT_BYTES_MAX } from '../core/oci.ts'
 import type { PullProblem } from '../errors.ts'
 import type { Chunks } from '../import/file-part.ts'
@@ -103,7 +103,10 @@ async function send(url: URL, requestOptions: RequestOptions): Promise<IncomingM
     ...(authorization !== undefined && { authorization }),
     ...(form && { 'content-type': 'application/x-www-form-urlencoded' }),
   }
-  const options = { method: form ? 'POST' : 'GET', headers, signal, timeout: silenceMs }
+  const options = {
+    ...{ method: form ? 'POST' : 'GET', headers, signal, timeout: silenceMs },
+    autoSelectFamilyAttemptTimeout: CONNECTION_ATTEMPT_MS,
+  }
   return await new Promise((resolve, reject) => {
     const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, options)
     let waiting: { destroy(error: Error): void } = request

@@ -1,6 +1,7 @@
 import http from 'node:http'
 import https from 'node:https'
 import {
+  CONNECTION_ATTEMPT_MS,
   PLACE_FILE_BYTES_MAX,
   PlaceDeniedError,
   PlaceFullError,
@@ -55,7 +56,10 @@ export class HttpClient {
     this.#address = address
     this.#protocol = address.base.startsWith('https:') ? https : http
     const options = { keepAlive: true, timeout: IDLE_MS, maxSockets: CONNECTIONS_MAX }
-    this.#agent = new this.#protocol.Agent(options)
+    this.#agent = new this.#protocol.Agent({
+      ...options,
+      autoSelectFamilyAttemptTimeout: CONNECTION_ATTEMPT_MS,
+    })
   }
 
   async fetch(message: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {

@@ -1,0 +1,14 @@
+import { NO_SLOW_PATH, runOnSlowPath } from '@mycelium/test-support/slow-path'
+import { expect, it } from 'vitest'
+
+it.skipIf(NO_SLOW_PATH)(
+  `any connection of the program outlasts a lost SYN${NO_SLOW_PATH}`,
+  () => {
+    const output = runOnSlowPath(`
+    process.argv = [process.execPath, 'mycelium', '--version']
+    await import('${new URL('../src/bin.ts', import.meta.url).href}')
+    console.log((await fetch('http://' + host)).status)`)
+    expect(output).toMatch(/\n404$/)
+  },
+  300_000,
+)
