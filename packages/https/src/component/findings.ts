@@ -16,8 +16,8 @@ export const FINDINGS = defineFindings({
     subject: 'name',
     message: '{name} does not resolve',
     fix: [
-      'add its DNS record, which mycelium domain shows;',
-      'if it has one, exempt the domain from the DNS rebinding protection of the router',
+      "add its DNS record, or exempt the domain from the router's DNS rebinding protection.",
+      'To see the record: mycelium domain',
     ],
   },
   /** An order has left its TXT record, which hides a wildcard record from the name above it. */

@@ -47,7 +47,7 @@ HOME=$folder TMPDIR=$folder bash -c 'trap "_clearupdns; exit 1" TERM; . "$0"' ./
 wait $!
 cat out/*/fullchain.cer`
 
-/** Returns the names of the TXT records that acme.sh could not remove. Its exit code ignores them. */
+/** Returns the TXT records that acme.sh could not remove, which its exit code does not show. */
 export function leftRecordsIn(errors: string): string[] {
   return [...new Set(errors.match(/(?<=Error removing txt for domain: ?)[\w.-]+/g))]
 }

@@ -93,8 +93,9 @@ export async function prepareProxy(record: ProjectRecord, wanted: Site, call: Ca
   const { signal, onProgress } = call
   await prepareProxyArchive(PROXY_IMAGE, { signal, onProgress }).catch((cause: unknown) => {
     if (!(cause instanceof GuestImageError)) throw cause
-    const why = `HTTPS needs a proxy from Debian's packages, so nothing was deployed: ${cause.reason}`
-    throw new NotReadyError(why, { fix: `${cause.fix}, or deploy with --no-https`, cause })
+    const why = "HTTPS needs a proxy from Debian's packages, so nothing was deployed"
+    const fix = `deploy with --no-https, or ${cause.fix}`
+    throw new NotReadyError(`${why}: ${cause.reason}`, { fix, cause })
   })
 }
 

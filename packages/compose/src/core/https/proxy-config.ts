@@ -10,7 +10,8 @@ const CONNECTIONS_MAX = 8_192
 const HTTP2_WINDOW_BYTES = 2 ** 20
 /**
  * All headers of a message must fit into one buffer. This is 64 KiB for the cookies of a single
- * sign-on, and room for HAProxy's own headers and index. An idle connection holds no buffer.
+ * sign-on, and room for HAProxy's own headers and index. An idle connection holds no buffer, and
+ * takes 42 kB. A stalled download takes about 140 kB more.
  */
 const BUFFER_BYTES = 68 * 1_024
 
