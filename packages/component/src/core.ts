@@ -3,6 +3,7 @@ export { commandEvents, type EventWords } from './core/event-words.ts'
 export type { History, NewEvent } from './core/history.ts'
 export type { Metric } from './core/metric.ts'
 export {
+  FORMER,
   namesOfNodes,
   nodeIdsIn,
   type NodeNames,

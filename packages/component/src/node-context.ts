@@ -12,6 +12,7 @@ import type {
 } from '@mycelium/interface'
 import type { ComponentLoader } from './component-loader.ts'
 import type { History } from './core/history.ts'
+import type { NodeNames } from './core/node-names.ts'
 import type { NodeLabels } from './core/placement-rules.ts'
 import type { Placer } from './core/placer.ts'
 import type { PortUse } from './core/ports.ts'
@@ -60,6 +61,8 @@ export interface NodeContext extends OfflineContext {
   readonly members: () => readonly MemberStatus[]
   /** Returns the labels of the members. It is much cheaper than `members`. */
   readonly labels?: () => NodeLabels
+  /** Returns what sentences call the nodes: their names, or such as `the former nuc-2`. */
+  readonly shownNames?: () => NodeNames
   /** Reads a node's name, or the last one of a revoked node, from the shared state. */
   readonly lastNameOf?: (node: string, options: AbortOptions) => Promise<string | undefined>
   /** Returns whether a member, including this one, reports a fault of its data disk. */

@@ -154,6 +154,8 @@ export interface ComponentStatus {
 export interface Naming {
   /** Returns the names that this node knows. It must not block, and needs no quorum. */
   names(): NodeNames
+  /** Returns what sentences call the nodes: their names, or such as `the former nuc-2`. */
+  shownNames?(): NodeNames
   /** Returns the labels that this node knows, in the same way. */
   labels?(): NodeLabels
   /** Reads a node's name, or the last one of a revoked node, from the shared state. */

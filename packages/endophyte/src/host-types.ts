@@ -176,6 +176,8 @@ export interface EndophyteEvents {
     readonly phase: StandbyPhase | 'lost'
     readonly reason?: string
   }
+  /** A standby's copy has advanced. Without `percent`, it is complete or has failed. */
+  copy: { readonly id: NodeId; readonly percent?: number }
   /** The committed in-sync set has changed. If it is empty, the VM is unprotected. */
   'in-sync': { readonly members: readonly NodeId[] }
   /** The pacing of the guest has changed. */

@@ -3,6 +3,7 @@ import { errorOf, messageOf } from '@mycelium/interface/errors'
 import type { HeldLease } from '@mycelium/lease'
 import type { RamPrimary } from '@mycelium/ram'
 import { KEPT_STANDBY_MS_MAX } from './constants.ts'
+import { CopyProgress } from './copy-progress.ts'
 import { LinksCore, type LinksEffect, type LinksInput } from './core/standby-links.ts'
 import type { DiskSource } from './disk/disk-source.ts'
 import { NotInSyncError } from './errors.ts'
@@ -24,7 +25,7 @@ export interface StandbyLinksDeps {
   readonly signal: AbortSignal
   /** Called when a standby has changed its phase. */
   changed(): void
-  emit(name: 'backup', detail: EndophyteEvents['backup']): void
+  emit<Name extends 'backup' | 'copy'>(name: Name, detail: EndophyteEvents[Name]): void
 }
 
 /** A new channel. The promise resolves when it may be used, with true if its standby is kept. */
@@ -185,10 +186,17 @@ export class StandbyLinks {
     const mustStay = this.#deps.commit.mustStay(remote)
     this.#step({ type: 'opened', channel: opened, peer: remote, mustStay })
     const isKept = await opened.promise
-    const memory =
-      this.#disk === undefined ? channel : await this.#join(this.#disk, channel, isKept)
-    if (!this.#dialer.isPeer(remote)) throw new NotInSyncError(`${remote} is no longer a peer`)
-    this.#primary?.attach(memory)
+    const progress = new CopyProgress(this.#deps, channel)
+    try {
+      const disk = this.#disk
+      const memory = disk ? await this.#join(disk, channel, { isKept, progress }) : channel
+      if (!this.#dialer.isPeer(remote)) throw new NotInSyncError(`${remote} is no longer a peer`)
+      this.#primary?.attach(memory)
+    } catch (error) {
+      progress.end()
+      throw error
+    }
+    if (this.#primary && !isKept) void progress.followMemory(this.#primary)
   }
 
   #watchAndConfirm(channel: BulkChannel, number: number): void {
@@ -215,13 +223,19 @@ export class StandbyLinks {
   }
 
   /** Resyncs the standby's disk unless it is kept, and returns the channel for its memory. */
-  async #join(disk: DiskSource, channel: BulkChannel, isKept: boolean): Promise<BulkChannel> {
+  async #join(
+    disk: DiskSource,
+    channel: BulkChannel,
+    { isKept, progress }: { readonly isKept: boolean; readonly progress: CopyProgress },
+  ): Promise<BulkChannel> {
     const { lines, signal } = this.#deps
     const { remote } = channel
     const end = (): void => channel.abort(errorOf(signal.reason))
     signal.addEventListener('abort', end)
     try {
-      return await (isKept ? disk.continue(channel) : disk.join(channel))
+      return await (isKept
+        ? disk.continue(channel)
+        : disk.join(channel, (fraction) => progress.diskCopied(fraction)))
     } catch (error) {
       const text = `${remote} could not resync the guest's disk: ${messageOf(error)}`
       if (!signal.aborted) lines.say(text, `standby ${remote}`)

@@ -457,6 +457,7 @@ const EVENTS: readonly EventName[] = Object.keys({
   fault: 0,
   tracker: 0,
   backup: 0,
+  copy: 0,
   'in-sync': 0,
   pacing: 0,
   epoch: 0,

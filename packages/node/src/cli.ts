@@ -28,7 +28,7 @@ import {
   type Streams,
   untilEnd,
 } from '@mycelium/component/cli'
-import { withNodeNames } from '@mycelium/component/core'
+import { FORMER, withNodeNames } from '@mycelium/component/core'
 import { exitCodeOf } from '@mycelium/component/host'
 import type { Command } from 'commander'
 import {
@@ -152,7 +152,10 @@ export async function run(
 /** Adds the names that the command's node sends to `names`, until the result is disposed of. */
 function learnNames(socket: () => string, names: Map<string, string>): Disposable {
   return onLearnedNames((learned) => {
-    if (learned.socket === socket()) for (const [node, name] of learned.names) names.set(node, name)
+    if (learned.socket !== socket()) return
+    // A node that this command removes keeps its name in the result.
+    for (const [node, name] of learned.names)
+      if (!names.has(node) || !name.startsWith(FORMER)) names.set(node, name)
   })
 }
 

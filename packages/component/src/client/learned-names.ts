@@ -4,8 +4,12 @@
  */
 import { channel } from 'node:diagnostics_channel'
 import type { IncomingMessage, RequestOptions } from 'node:http'
+import { FORMER } from '../core/node-names.ts'
 
-/** A request with this header asks for names. The response lists them as `ID=NAME,ID=NAME`. */
+/**
+ * A request with this header asks for names. The response lists them as `ID=NAME,ID=NAME`, and a
+ * former member as `ID~NAME`, which earlier releases skip.
+ */
 export const NAMES_HEADER = 'mycelium-node-names'
 /** The maximum number of names in one response. Further nodes are shown by id. */
 export const NAMES_IN_HEADER_MAX = 4_096
@@ -29,8 +33,10 @@ export function askingForNames(headers: Readonly<Record<string, string>> = {}): 
 
 /** Passes the names in a response to the listeners. */
 export function publishNames(socket: string, { headers }: IncomingMessage): void {
-  const entries = String(headers[NAMES_HEADER] ?? '').matchAll(/(\w+)=([a-z0-9-]+)/g)
-  const names = [...entries].map(([, node = '', name = '']) => [node, name] as const)
+  const entries = String(headers[NAMES_HEADER] ?? '').matchAll(/(\w+)([=~])([a-z0-9-]+)/g)
+  const names = [...entries].map(
+    ([, node = '', sign, name = '']) => [node, sign === '~' ? FORMER + name : name] as const,
+  )
   if (names.length > 0) channel(CHANNEL).publish({ socket, names } satisfies LearnedNames)
 }
 

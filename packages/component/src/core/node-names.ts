@@ -10,6 +10,12 @@ export const NODE_NAME: RegExp = /^[a-z](?:[a-z0-9-]{0,61}[a-z0-9])?$/
 /** Matches an id that stands by itself, and so is no part of a multiaddr, a path or a token. */
 const ID_IN_TEXT = /(?<![\w/.=-])12D3KooW[1-9A-HJ-NP-Za-km-z]{44}(?![\w-])/g
 
+/** Matches a text that ends within a command, where only an id stands for a former member. */
+const IN_COMMAND = /\bmycelium(?: [^\s,;:]*[^\s,;:.])* $/
+
+/** What precedes the last name of a node that is no longer a member, since another may take it. */
+export const FORMER = 'the former '
+
 /** The names of nodes, by id. */
 export type NodeNames = ReadonlyMap<string, string>
 
@@ -20,7 +26,8 @@ export type NodeNames = ReadonlyMap<string, string>
 export function withNodeNames(text: string, names: NodeNames): string {
   return text.replaceAll(ID_IN_TEXT, (id, at: number) => {
     const name = names.get(id)
-    return name === undefined || text.endsWith(`${name} (`, at) ? id : name
+    if (name === undefined || text.endsWith(`${name.replace(FORMER, '')} (`, at)) return id
+    return name.startsWith(FORMER) && IN_COMMAND.test(text.slice(0, at)) ? id : name
   })
 }
 

@@ -192,6 +192,7 @@ export class NodeRun implements AsyncDisposable {
       transport: (protocol, init) => this.connection.transport(name, protocol, init),
       callAs: this.#callAs,
       members: () => this.#members(),
+      shownNames: () => this.#host.naming?.shownNames?.() ?? new Map(),
       lastNameOf: async (...args) => await this.#host.naming?.lastNameOf?.(...args),
       isSelfRevoked: isRevoked,
       warnings: () => [

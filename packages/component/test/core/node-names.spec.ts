@@ -31,3 +31,17 @@ it('resolves a name, passes on what is no name, and refuses an unknown one', () 
   expect(resolveNodeName(UNNAMED, names)).toBe(UNNAMED)
   expect(() => resolveNodeName('nuc', names)).toThrow('no node is named nuc: ')
 })
+
+it.each([
+  ['ID cannot be reached', 'the former nuc-2 cannot be reached'],
+  [
+    'see mycelium status. Without ID, it stops',
+    'see mycelium status. Without the former nuc-2, it stops',
+  ],
+  ['run mycelium revoke ID --reason compromised', 'run mycelium revoke ID --reason compromised'],
+  ['nuc-2 (ID) was revoked', 'nuc-2 (ID) was revoked'],
+])('names a former member, except in a command: %s', (text, shown) => {
+  const id = `12D3KooW${'a'.repeat(44)}`
+  const named = withNodeNames(text.replace('ID', id), new Map([[id, 'the former nuc-2']]))
+  expect(named).toBe(shown.replace('ID', id))
+})

@@ -183,9 +183,11 @@ function emptyStandbysOf(
 function standbyTroubleOf(context: Context, vm: Vm): string | undefined {
   const standbys = emptyStandbysOf(context, vm)
   if (standbys.length === 0 || standbys.some(({ obstacle }) => !obstacle)) return undefined
-  // A removed node has no name.
   return standbys
-    .map(({ node, obstacle }) => `its standby ${obstacle === REMOVED ? '' : `${node} `}${obstacle}`)
+    .map(
+      ({ node, obstacle }) =>
+        `its standby${obstacle === REMOVED ? `, ${node},` : ` ${node}`} ${obstacle}`,
+    )
     .join('; ')
 }
 

@@ -58,6 +58,7 @@ export const HOST_EVENT_NAMES = Object.keys({
   fault: 0,
   tracker: 0,
   backup: 0,
+  copy: 0,
   'in-sync': 0,
   pacing: 0,
   epoch: 0,

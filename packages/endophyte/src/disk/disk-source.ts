@@ -64,9 +64,10 @@ export class DiskSource {
    * Resyncs a standby's disk while the guest runs. Once this resolves, that disk becomes consistent
    * with the next captured checkpoint, and gets all later ones.
    *
+   * @param onProgress - is called with the fraction of the chunks that have been compared and sent
    * @returns the channel for memory messages
    */
-  async join(channel: BulkChannel): Promise<BulkChannel> {
+  async join(channel: BulkChannel, onProgress?: (fraction: number) => void): Promise<BulkChannel> {
     const disk = this.#disk
     const shared = share(channel)
     const lacking = new DiskMap(disk.sizeBytes, CHUNK_BYTES)
@@ -76,7 +77,7 @@ export class DiskSource {
     const follower: Follower = { channel, last: Promise.resolve() }
     disk.listeners.add(listener)
     try {
-      await this.#compare(shared, follower, await this.#agree(shared, follower))
+      await this.#compare(shared, follower, await this.#agree(shared, follower), onProgress)
       for (let round = 0; round < ROUNDS_MAX && lacking.count > REST_CHUNKS_MAX; round++) {
         await this.#fill(follower, lacking)
       }
@@ -219,8 +220,14 @@ export class DiskSource {
     return regions
   }
 
-  async #compare(shared: SharedChannel, follower: Follower, regions: DiskMap): Promise<void> {
+  async #compare(
+    shared: SharedChannel,
+    follower: Follower,
+    regions: DiskMap,
+    onProgress?: (fraction: number) => void,
+  ): Promise<void> {
     const { sizeBytes } = this.#disk
+    const count = Math.ceil(Math.min(regions.count * REGION_BYTES, sizeBytes) / CHUNK_BYTES)
     // Writes that happen during the comparison are sent afterwards.
     const read = sparseReader(this.#disk)
     let first = 0
@@ -232,6 +239,7 @@ export class DiskSource {
       }
       await this.#sendChunks(follower, chunks, message.sums, read)
       first += chunks.length
+      onProgress?.(first / count)
     }
   }
 

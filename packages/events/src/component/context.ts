@@ -1,4 +1,5 @@
 import type { MemberStatus, NodeContext } from '@mycelium/component'
+import { namesOfNodes, type NodeNames } from '@mycelium/component/core'
 import type { PrimaryState } from '@mycelium/spores/component'
 import type { MachineFacts } from '../core/facts.ts'
 
@@ -20,4 +21,9 @@ export function machinesOf(members: readonly MemberStatus[]): MachineFacts[] {
 /** Returns this node's name, or its id if it has none. */
 export function ownName({ members, membership }: Context): string {
   return members().find(({ isSelf }) => isSelf)?.name ?? membership.node
+}
+
+/** Returns the names that replace node ids in findings and events. */
+export function namesIn({ members, shownNames }: Context): NodeNames {
+  return new Map([...(shownNames?.() ?? []), ...namesOfNodes(members())])
 }

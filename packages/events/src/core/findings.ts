@@ -212,7 +212,14 @@ function surveyFindings({ survey, observer, machines }: NetworkFacts): Finding[]
   if (survey === 'revoked') return [inVerdict(VERDICT_FINDINGS.revoked({ observer }))]
   if ('failure' in survey)
     return [inVerdict(VERDICT_FINDINGS.unchecked({ observer, why: survey.failure }))]
-  const all = [...survey.services.flatMap(serviceFindings), ...riskFindings(survey, machines)]
+  // Only another machine can protect what the last one runs.
+  const alone = { fix: VERDICT_FINDINGS['one-machine']().fix }
+  const ofServices = survey.services
+    .flatMap(serviceFindings)
+    .map((one) =>
+      machines.length === 1 && one.key.endsWith('#unprotected') ? { ...one, ...alone } : one,
+    )
+  const all = [...ofServices, ...riskFindings(survey, machines)]
   const isMaintenance = machines.some(({ drain }) => drain !== undefined)
   return all.map((one) =>
     isMaintenance && one.severity === 'warning' ? { ...one, isExpected: true } : one,

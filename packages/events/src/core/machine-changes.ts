@@ -6,6 +6,8 @@ import type { MachineFacts } from './facts.ts'
 export const AWAY_MS_MIN = 3_000
 /** A leader that is missing for less than this is only being elected. */
 export const LEADERLESS_MS_MIN = 10_000
+/** How long a drained machine whose id was revoked may take to get its name back under a new id. */
+export const NEW_KEY_MS_MAX = 60_000
 
 /** An event, and how long ago it began. */
 export interface Change extends NewEvent {
@@ -17,6 +19,9 @@ interface Watched {
   /** When it was first missed. */
   missedAt?: number
   isReported?: boolean
+  isDrained?: boolean
+  /** When it was first found to be no member, and the members of that moment. */
+  removal?: { readonly at: number; readonly members: readonly string[] }
 }
 
 export class MachineChanges {
@@ -35,7 +40,7 @@ export class MachineChanges {
     return [
       ...this.#ofMajority(now),
       ...machines.flatMap((machine) => this.#ofMachine(machine, now)),
-      ...this.#ofRemoved(new Set(machines.map(({ node }) => node))),
+      ...this.#ofRemoved(machines, now),
     ]
   }
 
@@ -54,10 +59,11 @@ export class MachineChanges {
   #ofMachine({ node: subject, name, isReachable, drain }: MachineFacts, now: number): Change[] {
     const watched = this.#machines.get(subject)
     if (isReachable) {
-      this.#machines.set(subject, { name })
+      this.#machines.set(subject, { name, isDrained: drain !== undefined })
       const message = `${name} is reachable again.`
       return watched?.isReported ? [{ type: 'machine.back', subject, message, agoMs: 0 }] : []
     }
+    if (watched && drain !== undefined) watched.isDrained = true
     if (watched === undefined || watched.isReported) return []
     watched.missedAt ??= now
     // Without a majority, this node may be the one that is cut off.
@@ -70,12 +76,26 @@ export class MachineChanges {
     return [{ type: 'machine.unreachable', subject, message, isTrouble, agoMs }]
   }
 
-  #ofRemoved(members: ReadonlySet<string>): Change[] {
-    const removed = [...this.#machines].filter(([node]) => !members.has(node))
-    return removed.map(([subject, { name }]) => {
+  /** A drained machine that replaces its key joins under a new id, which then takes its name. */
+  #ofRemoved(machines: readonly MachineFacts[], now: number): Change[] {
+    const members = machines.map(({ node }) => node)
+    const removed = [...this.#machines].filter(([node]) => !members.includes(node))
+    return removed.flatMap(([subject, watched]) => {
+      const { name, isDrained } = watched
+      const removal = (watched.removal ??= { at: now, members })
+      const agoMs = now - removal.at
+      const heir = machines.find((one) => one.name === name && removal.members.includes(one.node))
+      if (isDrained && !heir && agoMs < NEW_KEY_MS_MAX) return []
       this.#machines.delete(subject)
+      if (isDrained && heir)
+        return {
+          type: 'machine.new-key',
+          subject: heir.node,
+          message: `${name} has a new key.`,
+          agoMs,
+        }
       const message = `${name} is no longer a machine of the network.`
-      return { type: 'machine.removed', subject, message, agoMs: 0 }
+      return { type: 'machine.removed', subject, message, agoMs }
     })
   }
 }

@@ -1,5 +1,10 @@
 import { expect, it } from 'vitest'
-import { AWAY_MS_MIN, LEADERLESS_MS_MIN, MachineChanges } from '../../src/core/machine-changes.ts'
+import {
+  AWAY_MS_MIN,
+  LEADERLESS_MS_MIN,
+  MachineChanges,
+  NEW_KEY_MS_MAX,
+} from '../../src/core/machine-changes.ts'
 
 /**
  * Plays one look per second. The machine bob is up (`u`), away (`a`), away in a drain (`d`), away
@@ -33,4 +38,17 @@ it.each([
   ],
 ])('tells of %s', (_, looks, told) => {
   expect(play(looks)).toEqual(told)
+})
+
+it.each([
+  ['bob', 'bob has a new key.'],
+  ['cat', 'bob is no longer a machine of the network.'],
+])('tells of a drained machine that is revoked while a member becomes %s', (name, message) => {
+  const changes = new MachineChanges('ann')
+  const next = { name: 'bob-2', node: 'new', isReachable: true }
+  changes.step([{ name: 'bob', node: 'old', isReachable: true, drain: 'drained' }], true, 0)
+  expect(changes.step([next], true, 1_000)).toEqual([])
+  expect(changes.step([{ ...next, name }], true, 1_000 + NEW_KEY_MS_MAX)).toMatchObject([
+    { message, agoMs: NEW_KEY_MS_MAX },
+  ])
 })

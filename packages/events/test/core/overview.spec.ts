@@ -142,3 +142,8 @@ it.each([
   const { findings } = overviewOf(factsOf({ ...THREE, cat: { drain } }))
   expect(findings).toMatchObject([{ key: 'drain/cat', fix }])
 })
+
+it('advises to add a machine if the last one runs something that lacks protection', () => {
+  const { findings } = overviewOf(factsOf({ ann: {} }, web('unprotected')))
+  expect(findings).toMatchObject([{ fix: 'add a machine: mycelium code create' }])
+})

@@ -180,6 +180,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       screen: (name, caller) => void screen(createDispatcher(this.executor), name, caller),
       checks: () => this.view.checks(),
       metrics: () => this.view.metrics(),
+      shownNames: () => this.view.shownNames(),
       names: () => this.view.names(),
     }
   }
@@ -314,6 +315,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       },
       members: () => this.view.members(),
       labels: () => host.naming?.labels?.() ?? new Map(),
+      shownNames: () => this.view.shownNames(),
       lastNameOf: async (...args) => await host.naming?.lastNameOf?.(...args),
       hasDiskFault: (node) => this.running?.faults.hasDiskFault(node) ?? false,
       call: async (name, input, options) => {

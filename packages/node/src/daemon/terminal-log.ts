@@ -1,5 +1,5 @@
 /** Writes the sentences of the daemon's log to a terminal, with names instead of node ids. */
-import { type NodeNames, nodeIdsIn, withNodeNames } from '@mycelium/component/core'
+import { FORMER, type NodeNames, nodeIdsIn, withNodeNames } from '@mycelium/component/core'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 
 /** How long a line waits for the name of a new node. A slow machine needs 20 s to get one. */
@@ -79,7 +79,7 @@ export class TerminalLog {
       // A revoked node loses its name, which another machine may take. A daemon that is stopping
       // knows no names at all.
       const isFormer = names.size > 0 && !names.has(id)
-      if (name !== undefined) shown.set(id, isFormer ? `the former ${name}` : name)
+      if (name !== undefined) shown.set(id, isFormer ? FORMER + name : name)
     }
     const at = this.#deps.clock.now()
     if (sentence === this.#last.sentence && at < this.#last.at + REPEAT_MS) return

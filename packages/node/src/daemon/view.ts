@@ -134,6 +134,11 @@ export class DaemonView {
     return this.#node.running?.components.naming?.names() ?? new Map()
   }
 
+  /** Returns the names for output, which also has those of former members. */
+  shownNames(): NodeNames {
+    return this.#node.running?.components.naming?.shownNames?.() ?? new Map()
+  }
+
   /** Returns the field `name` of a node that has one. */
   #nameOf(node: NodeId): { readonly name?: string } {
     const name = this.names().get(node)

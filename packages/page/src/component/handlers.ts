@@ -81,7 +81,7 @@ async function switchOn(deps: Deps, options: AbortOptions): Promise<void> {
 function viewOf(deps: Deps, isOn: boolean): PageView {
   const { membership, directory, reconciler } = deps
   const { name: network = '', authorities = [] } = membership.status().network ?? {}
-  const names = Object.fromEntries(namesOfNodes(deps.members()))
+  const names = Object.fromEntries(deps.shownNames?.() ?? namesOfNodes(deps.members()))
   const common = { isOn, network, node: membership.node, names }
   if (!isOn) return { ...common, sharedUrls: [], machines: [] }
   const { address, name, lack } = deps.networkAddress.current()

@@ -18,7 +18,7 @@ export function ServiceTable(props: {
     30_000,
   )
   const longestWait = ({ name, kind }: Service): string | undefined => {
-    if (data === undefined || kind === 'volume' || kind === 'process') return undefined
+    if (data === undefined || (kind !== 'project' && kind !== 'VM')) return undefined
     const takeovers = data.events.filter(({ subject }) => subject === name)
     const waits = takeovers.flatMap(({ waitedMs }) => waitedMs ?? [])
     if (waits.length > 0)

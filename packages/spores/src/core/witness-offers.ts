@@ -2,9 +2,6 @@
 import { OFFER_PATIENCE_MS, WITNESS_AWAY_MS_MAX, RECORDS_LOST_MS } from '../constants.ts'
 import type { SeatReport, Trouble } from './pair-standing.ts'
 
-/** How long a new witness voter may lack its first record before that counts as a problem. */
-const FOUNDING_MS = 3_000
-
 /**
  * Returns whether the current witness voter needs replacing, according to both machines' reports.
  */
@@ -52,11 +49,6 @@ export function witnessesToTry(search: {
  */
 export function isAccepted(report: SeatReport | undefined): boolean {
   return report?.newest !== undefined && report.trouble === undefined && report.probes.isShared
-}
-
-/** Returns whether a machine may have read a new voter's record 1 before the other created it. */
-export function awaitsFirstRecord({ trouble, troubleMs }: SeatReport): boolean {
-  return trouble?.why === 'place-empty' && troubleMs < FOUNDING_MS
 }
 
 /**

@@ -5,7 +5,7 @@
 import type { Clock, Logger, Random } from '@mycelium/interface'
 import type { LogStorage, RaftStatus } from '@mycelium/raft'
 import { durableEnd } from '@mycelium/raft/core'
-import { DISK_STUCK_MS } from '../constants.ts'
+import { DISK_STUCK_MS, OFFER_PATIENCE_MS } from '../constants.ts'
 import { Absence } from '../core/absence.ts'
 import { LentVote, NO_ENTRY } from '../core/lent-vote.ts'
 import type { SeatReport, Trouble } from '../core/pair-standing.ts'
@@ -13,7 +13,6 @@ import { WitnessPoller, type Visit } from '../core/witness-poller.ts'
 import { Probes } from '../core/probes.ts'
 import { type WitnessCall, SlowestCall } from '../core/slowest-call.ts'
 import { Stall } from '../core/stall.ts'
-import { awaitsFirstRecord } from '../core/witness-offers.ts'
 import { SporesRecordError } from '../errors.ts'
 import type { ThirdDeps } from '../witness-types.ts'
 import type { Marks } from './marks.ts'
@@ -40,6 +39,9 @@ export function randomName(random: Random): string {
   return Buffer.from(random.bytes(NAME_BYTES)).toString('hex')
 }
 
+/** How long a new voter's first record may stay invisible. The next witness is tried later. */
+const FOUNDING_MS = OFFER_PATIENCE_MS / 2
+
 /** A member's seat at a witness voter. It does not take the vote until that is among the voters. */
 export class Seat {
   readonly pairing: Pairing
@@ -53,6 +55,9 @@ export class Seat {
   readonly #slowest = new SlowestCall()
   readonly #ended = new AbortController()
   #newest: StoredRecord | undefined
+  #isFounder = false
+  /** When it first learned of a record. */
+  #foundedAt: number | undefined
   #isSettled = false
   #isSplit = false
   #logged: Trouble['why'] | undefined = 'forming'
@@ -79,6 +84,7 @@ export class Seat {
   /** Creates the first record of a new witness voter. Call it before the first tick. */
   found(): void {
     const at = this.#unixMs
+    this.#isFounder = true
     this.#folder.found({ number: 1, holder: undefined, life: '', end: NO_ENTRY, at })
   }
 
@@ -185,8 +191,13 @@ export class Seat {
   async #visit(visit: Visit): Promise<void> {
     const { clock } = this.#deps
     const { asked } = this.probes.theirs
-    const { newest, trouble, isReplaced } = await this.#find(visit)
+    // The first record of a new voter may be slow to be created, and then to be visible here.
+    const isLate = clock.now() >= (this.#foundedAt ?? Infinity) + FOUNDING_MS
+    const isEarly = !this.#isFounder && !this.#isSettled && !isLate
+    const { newest, trouble: found, isReplaced } = await this.#find(visit)
     if (this.#ended.signal.aborted) return
+    const trouble: Trouble | undefined =
+      isEarly && found?.why === 'place-empty' ? { why: 'forming' } : found
     if (isReplaced) this.vote.replaced()
     if (newest !== undefined) this.#learn(newest)
     if (visit.type !== 'look') this.probes.did({ answered: asked })
@@ -197,8 +208,7 @@ export class Seat {
 
   #logChange(trouble: Trouble | undefined): void {
     const { logger } = this.#deps
-    const isEarly = this.#newest === undefined && awaitsFirstRecord(this.report())
-    if (trouble?.why === this.#logged || isEarly) return
+    if (trouble?.why === this.#logged) return
     this.#logged = trouble?.why
     const fields = { third: this.pairing.third, ...trouble }
     if (trouble === undefined) logger.log('info', 'the witness works', fields)
@@ -249,6 +259,7 @@ export class Seat {
     const { third } = this.pairing
     const { number, holder } = record
     this.#newest = record
+    this.#foundedAt ??= this.#deps.clock.now()
     if (number > (marks.get(third)?.number ?? 1)) marks.set(third, record)
     logger.log('info', 'the witness vote changed', { third, number, holder: holder ?? 'nobody' })
     if (this.vote.isHolding) this.#deps.taken()

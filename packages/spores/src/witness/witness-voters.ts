@@ -23,7 +23,6 @@ import {
   witnessId,
 } from '../core/witness-names.ts'
 import {
-  awaitsFirstRecord,
   isAccepted,
   isCopied,
   isFailedOffer,
@@ -318,7 +317,7 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
     const [seat] = this.#seats.values()
     if (seat === undefined) return undefined
     const [ours, theirs] = [seat.report(), this.#board.reportOf(seat.pairing)].map((report) =>
-      report && !awaitsFirstRecord(report) ? report.trouble : undefined,
+      report?.trouble?.why === 'forming' ? undefined : report?.trouble,
     )
     const trouble = ours ?? theirs ?? { why: 'forming' }
     return { mayDie: [], limit: { ...trouble, node: nodeOf(ours ? seat.pairing.self : other) } }

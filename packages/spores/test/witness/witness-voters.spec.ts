@@ -24,11 +24,11 @@ describe('two machines get a witness as third voter', () => {
     const garden = planted()
     const { unmountedAt } = garden.places[0]
     const limits = () => garden.machines.map(({ standing }) => standing?.limit?.why)
-    // The second machine sees the record a second late.
+    // The second machine sees the record late.
     unmountedAt.add(garden.machines[1].node)
     for (const machine of garden.machines) machine.start()
     await garden.until('the offer', () => limits().includes('forming'))
-    await garden.run(1_000)
+    await garden.run(4_000)
     expect(limits()).toEqual(['forming', 'forming'])
     unmountedAt.clear()
     expect((await garden.whole()).leader.standing?.place).toBe('nas')

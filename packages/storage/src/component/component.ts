@@ -56,11 +56,18 @@ export const volumesComponent: Component = defineComponent({
     remedyOf: (error) => REMEDIES[codeOf(error)],
     history: {
       ...commandEvents('volume', { 'volume.create': 'created', 'volume.delete': 'deleted' }),
-      'state of a volume': ({ volume = '', state, why, isNews }) => {
+      'state of a volume': ({ volume = '', guest, state, why, isNews }) => {
         if (isNews !== 'true') return undefined
         const isTrouble = state !== 'healthy'
-        const message = `The volume ${volume} is ${state}${isTrouble ? `: ${why}` : ' again'}.`
-        return { type: `volume.${state}`, subject: volume, message, isTrouble }
+        const what = guest ? `disk of ${guest}` : `volume ${volume}`
+        const message = `The ${what} is ${state}${isTrouble ? `: ${why}` : ' again'}.`
+        return {
+          type: `volume.${state}`,
+          subject: guest ?? volume,
+          ...(guest && { occurrence: 'disk' }),
+          message,
+          isTrouble,
+        }
       },
     },
     sentences: {

@@ -13,6 +13,7 @@ import {
 } from '../core/plan-volume.ts'
 import { copyOn, isInSync } from '../core/record.ts'
 import type { VolumeView } from './commands.ts'
+import { guestNameOf } from './guest-name.ts'
 import type { VolumeDefinition } from './definition.ts'
 import { describeVolume } from './describe.ts'
 import type { HandlersDeps } from './deps.ts'
@@ -351,8 +352,14 @@ export class Reconciler {
       state !== this.#toldState &&
       state !== 'incomplete' &&
       copies.some(({ node }) => node === this.#deps.self)
+    const guest = guestNameOf(this.volume)
     if (trouble !== this.#loggedTrouble)
-      this.#log(trouble === '' ? 'info' : 'warn', 'state of a volume', { state, why, isNews })
+      this.#log(trouble === '' ? 'info' : 'warn', 'state of a volume', {
+        state,
+        why,
+        isNews,
+        ...(guest && { guest }),
+      })
     if (state !== 'incomplete') this.#toldState = state
     this.#loggedTrouble = trouble
   }

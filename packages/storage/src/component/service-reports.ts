@@ -1,5 +1,6 @@
 import type { ServiceReport, ServiceState } from '@mycelium/component/core'
 import type { VolumeView } from './commands.ts'
+import { guestNameOf } from './guest-name.ts'
 
 const STATES: Readonly<Record<VolumeView['state'], ServiceState>> = {
   healthy: 'running',
@@ -14,8 +15,10 @@ const STATES: Readonly<Record<VolumeView['state'], ServiceState>> = {
 export function serviceReportsOf(volumes: readonly VolumeView[]): ServiceReport[] {
   return volumes
     .filter(({ belongsTo, state }) => belongsTo === undefined || state !== 'healthy')
-    .map(({ name, state, usedOn: node, message }) => {
+    .map(({ name, belongsTo, state, usedOn: node, message }) => {
+      const guest = guestNameOf({ belongsTo })
+      const what = guest ? { kind: 'disk', name: guest } : { kind: 'volume', name }
       const details = `mycelium volume show ${name}`
-      return { kind: 'volume', name, state: STATES[state], node, message, details }
+      return { ...what, state: STATES[state], node, message, details }
     })
 }

@@ -8,7 +8,7 @@ import { type HostCandidate, whyNotNew } from '../core/plan-vm-hosts.ts'
 import { type GuestSize, memoryFor } from '../core/vm-memory.ts'
 import { isAppliance, type VmDefinition, volumeNameOf } from './definition.ts'
 import { hasOwnCpu, type KnownHost } from './placement/fit-hosts.ts'
-import { describeFiles, lacksFiles } from './health/describe-files.ts'
+import { describeCopies, describeFiles, lacksFiles } from './health/describe-files.ts'
 import { emulationCostOf, hostWarnings } from './placement/host-warnings.ts'
 import { stateOf, type VmState, type VmView } from './leases/vm-view.ts'
 import type { VmManager } from './manager/vm-manager.ts'
@@ -48,10 +48,10 @@ export function describeVm(
   const protectedBy = volume ? standbysWithDisk(standbys, disk) : [...standbys]
   const diskBytes = (volume ?? definition.disk)?.bytes
   const missing = hosts.filter((node) => node !== active && !protectedBy.includes(node))
-  const failures = candidates.flatMap(({ node, failure }) =>
-    failure && state !== 'stopped' && missing.includes(node)
-      ? `; last failure on ${node}: ${failure}`
-      : [],
+  const copies = describeCopies(active, missing, candidates)
+  const failures = failuresOf(
+    state === 'stopped' ? [] : missing.filter((node) => !copies.has(node)),
+    candidates,
   )
   const files = describeFiles(definition, state, candidates).map((text) => `; ${text}`)
   return {
@@ -92,6 +92,7 @@ export function describeVm(
         protectedBy: protectedBy.length,
         hosts: hosts.length,
         away: awayOf(missing, active, candidates),
+        copying: [...copies.values()].join(', '),
         ...{ voterCount, pair, hasOwnLoader: definition.firmware !== undefined },
         // A VM with `always` stops only on request, so its last lines explain nothing.
         lastLines: definition.restart === 'always' ? undefined : now.record?.lastLines,
@@ -99,6 +100,13 @@ export function describeVm(
       })
     ).concat(...files, ...failures),
   }
+}
+
+/** Returns a clause for each of these hosts that has failed to start. */
+function failuresOf(nodes: readonly NodeId[], candidates: readonly KnownHost[]): string[] {
+  return candidates.flatMap(({ node, failure }) =>
+    failure && nodes.includes(node) ? `; last failure on ${node}: ${failure}` : [],
+  )
 }
 
 /** Returns what the VM's hosts cost it now, and what they would cost it with `memory`. */
@@ -236,6 +244,8 @@ function vmStatusMessage(
     readonly hosts: number
     /** The missing standbys, if all of them are unreachable. */
     readonly away: readonly NodeId[]
+    /** The progress of the standbys that are being filled, if any. */
+    readonly copying: string
     readonly voterCount: number
     readonly pair: VmManager['pair']
     readonly hasOwnLoader: boolean
@@ -268,14 +278,14 @@ function vmStatusMessage(
         if (isHeld) return `${waits}: ${wanted}`
         return vm.protectedBy === 0 ? `runs without a standby: ${wanted}` : wanted
       }
-      if (isHeld) return waits
+      if (isHeld) return vm.copying ? `${waits}: ${vm.copying}` : waits
       if (vm.away.length > 0) {
         const away = `${vm.away.join(', ')} cannot be reached`
         return vm.protectedBy === 0 ? `unprotected: ${away}` : `lacks a standby: ${away}`
       }
       return vm.protectedBy === 0
-        ? 'unprotected: its standby is not in sync'
-        : 'one more standby is syncing'
+        ? `unprotected: ${vm.copying || 'its standby is not in sync'}`
+        : vm.copying || 'one more standby is syncing'
     }
   }
 }

@@ -14,6 +14,8 @@ export interface ForecastVm extends SurveyedVm {
   readonly gateways: readonly NodeId[]
   /** True if its hosts become gateways by themselves. */
   readonly opensGateways: boolean
+  /** True if it is the guest of a project, as which users know it. */
+  readonly isProject?: boolean | undefined
 }
 
 export interface Failure {
@@ -29,16 +31,16 @@ export function forecastVms(vms: readonly ForecastVm[], failure: Failure): Short
   const shortfalls = vms.flatMap((vm) => lostGateways(vm, gone))
   const survivors: ForecastVm[] = []
   for (const vm of vms.filter(({ hosts }) => hosts.some((node) => gone.has(node)))) {
-    const { name, active, standbys, hosts, hasDisk } = vm
+    const { active, standbys, hosts, hasDisk } = vm
     if (active === undefined) {
       if (!hasDisk) continue
       if (hosts.some((node) => remains(vm, node, gone))) survivors.push(vm)
-      else shortfalls.push(stopped(`the VM ${name} cannot start: no other machine has its disk`))
+      else shortfalls.push(stopped(`${nounOf(vm)} cannot start: no other machine has its disk`))
       continue
     }
     const next = [active, ...standbys].find((node) => !gone.has(node))
     if (next === undefined) {
-      shortfalls.push(stopped(`the VM ${name} stops: it has no standby in sync elsewhere`))
+      shortfalls.push(stopped(`${nounOf(vm)} stops: it has no standby in sync elsewhere`))
       continue
     }
     layout.set({ ...vm, active: next })
@@ -48,6 +50,8 @@ export function forecastVms(vms: readonly ForecastVm[], failure: Failure): Short
   return [...shortfalls, ...survivors.flatMap((vm) => replaceHosts(vm, layout, failure))]
 }
 
+const nounOf = ({ name, isProject }: ForecastVm): string =>
+  `the ${isProject ? 'project' : 'VM'} ${name}`
 const stopped = (message: string): Shortfall => ({ severity: 'stopped', message })
 
 function remains({ candidates }: ForecastVm, node: NodeId, gone: Failure['gone']): boolean {
@@ -55,10 +59,10 @@ function remains({ candidates }: ForecastVm, node: NodeId, gone: Failure['gone']
 }
 
 function lostGateways(vm: ForecastVm, gone: Failure['gone']): Shortfall[] {
-  const { name, active, gateways, opensGateways } = vm
+  const { active, gateways, opensGateways } = vm
   if (active === undefined || opensGateways || gateways.length === 0) return []
   const isCutOff = gateways.every((node) => gone.has(node))
-  return isCutOff ? [stopped(`the VM ${name} has no gateway, so no client reaches it`)] : []
+  return isCutOff ? [stopped(`${nounOf(vm)} has no gateway, so no client reaches it`)] : []
 }
 
 function lacking(message: string, mebibytes: number): Pick<Shortfall, 'message' | 'missing'> {
@@ -73,7 +77,7 @@ function tightTakeover(vm: ForecastVm, next: NodeId, all: readonly HostCandidate
   const { freeMebibytes = Infinity } = all.find(({ node }) => node === next) ?? {}
   const missing = memoryFor(vm, 'active') - freeMebibytes
   if (missing <= 0) return []
-  return [{ severity: 'weakened', ...lacking(`the VM ${vm.name} overfills ${next}`, missing) }]
+  return [{ severity: 'weakened', ...lacking(`${nounOf(vm)} overfills ${next}`, missing) }]
 }
 
 function replaceHosts(
@@ -93,7 +97,7 @@ function replaceHosts(
   const isMute = count < 1 && vm.holdsOutput && vm.active !== undefined
   const severity = isMute ? 'stopped' : 'weakened'
   const has = count < 1 ? 'no standby' : `${count} of ${vm.backups} standbys`
-  const message = `the VM ${vm.name} has ${has}${isMute ? ', and so holds its output' : ''}`
+  const message = `${nounOf(vm)} has ${has}${isMute ? ', and so holds its output' : ''}`
   if (!mayRepair)
     return [{ severity, message: `${message}: ${repairer} is no full node, and cannot add one` }]
   const others = candidates.filter(({ node }) => !hosts.includes(node))

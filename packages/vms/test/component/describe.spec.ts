@@ -1,6 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { expect, test } from 'vitest'
 import { describeVm, withPowerCut } from '../../src/component/describe.ts'
+import { detailsOfReports, reportIn } from '../../src/component/health/file-reports.ts'
 import type { VmView } from '../../src/component/leases/vm-view.ts'
 import { someVm } from '../some-vm.ts'
 
@@ -164,4 +165,18 @@ test.each([
   const shown = describeVm({ voterCount: 3, gateway: undefined }, vm, now, [], disk)
   expect(shown.protectedBy).toEqual(protectedBy)
   expect(shown.message).toMatch(protectedBy.length > 0 ? /^its disk is protected/ : /^unprotected/)
+})
+
+test('a standby to which data flows shows its progress instead of its last failure', () => {
+  const report = { disk: 'good', lacksImage: false, copies: { [b]: 40 } } as const
+  const files = reportIn(detailsOfReports(new Map([[db.id, report]])), db.id)!
+  const host = { vms: 0, rivals: 0, isGateway: false, cores: 2 }
+  const hosts = [
+    { ...host, node: a, files },
+    { ...host, node: b, failure: 'the link is down' },
+  ]
+  const vm = { ...db, unprotected: 'continue' as const, hosts: [a, b] }
+  const now = runs({ state: 'running', inSync: [] })
+  const { message } = describeVm({ voterCount: 3, gateway: undefined }, vm, now, hosts)
+  expect(message).toBe('unprotected: copying to b: 40 %')
 })

@@ -46,6 +46,8 @@ export interface AdminDeps {
   metrics(): readonly Metric[]
   /** Returns the names of the nodes, which commands take instead of ids. */
   names?(): NodeNames
+  /** Returns the names for output, if those also cover former members. */
+  shownNames?(): NodeNames
 }
 
 export interface AdminInit {
@@ -83,7 +85,7 @@ export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promis
   )
   const limit = new StreamLimit()
   const conversations = takeConversations(server, deps, async (request) => ({
-    headers: namesHeaderFor(request, deps.names?.()),
+    headers: namesHeaderFor(request, deps),
     admit: () => void limit.add(request.socket),
     failureOf: (error) => failure(error, compositionOf(deps)),
   }))
@@ -205,7 +207,7 @@ async function receiveRemote(
         caller.screen(rule)
         check?.(caller)
         // Any key may run the commands about itself, even if it may read nothing.
-        if (rule.on !== 'self') Object.assign(headers, namesHeaderFor(request, deps.names?.()))
+        if (rule.on !== 'self') Object.assign(headers, namesHeaderFor(request, deps))
       },
     })
     return caller
@@ -321,7 +323,7 @@ async function serve(
   response: ServerResponse,
   serving: Serving,
 ): Promise<void> {
-  const headers = () => (serving.isLocal ? namesHeaderFor(request, serving.names?.()) : {})
+  const headers = () => (serving.isLocal ? namesHeaderFor(request, serving) : {})
   const failureOf = (error: unknown) => failure(error, compositionOf(serving))
   await respond(response, { headers, failureOf }, (options) => answerTo(request, serving, options))
 }

@@ -377,7 +377,9 @@ describe('the end of a deploy', () => {
     const kit = await deployed()
     kit.changeVm({ ...UNPROTECTED, hosts: [kit.self, await kit.revokedNode()] })
     expect((await kit.deploy()).project).toMatchObject({
-      message: 'on this machine; not protected: its standby was removed from the network',
+      message: expect.stringMatching(
+        /^on this machine; not protected: its standby, \w+, was removed from the network$/,
+      ) as string,
       notes: ['It is protected again when another machine can run it.'],
     })
   })

@@ -1,7 +1,7 @@
 import type { InputOf, ResultOf } from '@mycelium/component'
-import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
+import { withNodeNames } from '@mycelium/component/core'
 import { mergeEvents } from '../../core/merge-events.ts'
-import type { Context } from '../context.ts'
+import { type Context, namesIn } from '../context.ts'
 import type { HISTORY_COMMANDS } from './commands.ts'
 import type { Outbox } from './outbox.ts'
 import { type HistoryRpc, REPORTS_PER_EVENT } from './peer-rpc.ts'
@@ -14,11 +14,12 @@ type Spec = (typeof HISTORY_COMMANDS)['events.list']
 
 /** Merges the histories of several full nodes, which fills the gaps of those that were off. */
 export async function listEvents(
-  { members, rpc, outbox }: Context & { readonly rpc: HistoryRpc; readonly outbox: Outbox },
+  context: Context & { readonly rpc: HistoryRpc; readonly outbox: Outbox },
   { subject, limit, ...range }: InputOf<Spec>,
   signal: AbortSignal,
 ): Promise<ResultOf<Spec>> {
-  const names = namesOfNodes(members())
+  const { rpc, outbox } = context
+  const names = namesIn(context)
   const ids = [...names].flatMap(([node, name]) => (name === subject?.toLowerCase() ? node : []))
   const subjects = subject === undefined ? [] : [subject, ...ids]
   const read = { ...range, subjects, limit: REPORTS_PER_EVENT * limit }

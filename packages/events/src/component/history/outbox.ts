@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto'
 import { ReconcileLoop } from '@mycelium/component'
-import { namesOfNodes, type NewEvent, withNodeNames } from '@mycelium/component/core'
+import { type NewEvent, withNodeNames } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
 import { EVENTS_PENDING_MAX, MESSAGE_CHARS_MAX } from '../../constants.ts'
 import type { NetworkEvent } from '../../core/merge-events.ts'
-import type { Context } from '../context.ts'
+import { type Context, namesIn } from '../context.ts'
 import { networkEvent } from './commands.ts'
 import type { HistoryRpc } from './peer-rpc.ts'
 
@@ -36,9 +36,9 @@ export class Outbox {
 
   /** Throws if the event is malformed. */
   add(event: NewEvent, agoMs = 0): void {
-    const { clock, members, membership } = this.#context
+    const { clock, membership } = this.#context
     // A node that is removed loses its name, so names are written down now.
-    const message = withNodeNames(event.message, namesOfNodes(members()))
+    const message = withNodeNames(event.message, namesIn(this.#context))
     const stamped = networkEvent.parse({
       ...event,
       id: randomBytes(9).toString('base64url'),

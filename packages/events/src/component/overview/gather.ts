@@ -1,10 +1,10 @@
 /** Collects the facts of the verdict from the node and its components. */
 import { callerOf, withRemedy } from '@mycelium/component'
-import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
+import { withNodeNames } from '@mycelium/component/core'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import type { PLACEMENT_COMMANDS } from '@mycelium/management/component'
 import type { NetworkFacts, Survey } from '../../core/facts.ts'
-import { type Context, machinesOf, ownName } from '../context.ts'
+import { type Context, machinesOf, namesIn, ownName } from '../context.ts'
 
 /** How long the shared state may take to prove that it has a majority. An election fits in it. */
 const MAJORITY_MS_MAX = 2_500
@@ -23,7 +23,7 @@ export async function gatherFacts(context: Context, stopped: AbortSignal): Promi
     // Any read needs a majority, whether or not its key exists.
     bounded(MAJORITY_MS_MAX, (signal) => context.state.get('config/overview', { signal })),
   ])
-  const names = namesOfNodes(context.members())
+  const names = namesIn(context)
   const named: Namer = (said) => ({ ...said, message: withNodeNames(said.message, names) })
   const survey =
     majority.status === 'rejected'

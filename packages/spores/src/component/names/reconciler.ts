@@ -1,6 +1,6 @@
 import { hostname } from 'node:os'
 import { type NodeContext, ReconcileLoop } from '@mycelium/component'
-import type { NodeLabels, NodeNames } from '@mycelium/component/core'
+import { FORMER, type NodeLabels, type NodeNames } from '@mycelium/component/core'
 import type { PeerRequestDeps } from '@mycelium/component/peers'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { Mirror } from '@mycelium/interface/mirror'
@@ -35,6 +35,7 @@ export class NameReconciler implements AsyncDisposable {
   /** The nodes that have left and may still have a name. Only their certificates are revoked. */
   readonly #left = new Set<string>()
   #mirror: Mirror | undefined
+  #formerMirror: Mirror | undefined
   #running: Promise<void> | undefined
   /** True once the shared state has been read. Until then, the names are those from the disk. */
   #isWhole = false
@@ -64,6 +65,16 @@ export class NameReconciler implements AsyncDisposable {
     return this.#names
   }
 
+  /** The {@link names}, followed by what sentences call the nodes that have lost theirs. */
+  get shownNames(): NodeNames {
+    const { store } = this.#deps
+    const shown = new Map(this.names)
+    // A revoked node is among the followed ones until an authority has freed its name.
+    for (const [node, name] of [...store.followed, ...store.followedFormer])
+      if (this.#isWhole && !shown.has(node)) shown.set(node, FORMER + name)
+    return shown
+  }
+
   /** The labels of all nodes that are not revoked. */
   get labels(): NodeLabels {
     const { store, cache, isRevoked } = this.#deps
@@ -85,6 +96,7 @@ export class NameReconciler implements AsyncDisposable {
       for (const check of this.#waiting) check()
     }
     this.#mirror = store.follow(changed)
+    this.#formerMirror = store.followFormer()
     void this.#mirror.whole.then(() => {
       this.#isWhole = true
       changed()
@@ -127,7 +139,7 @@ export class NameReconciler implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopped.abort(new Error('the node stops'))
     for (const check of this.#waiting) check()
-    await this.#mirror?.stop()
+    await Promise.all([this.#mirror?.stop(), this.#formerMirror?.stop()])
     await this.#running
   }
 

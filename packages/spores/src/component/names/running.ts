@@ -34,6 +34,7 @@ export async function createNames(
     start: () => reconciler.start(),
     naming: {
       names: () => reconciler.names,
+      shownNames: () => reconciler.shownNames,
       labels: () => reconciler.labels,
       lastNameOf: (node, options) => store.lastNameOf(node, options),
       untilNamed: () => reconciler.until((names) => names.has(membership.node), NAMED_MS_MAX),

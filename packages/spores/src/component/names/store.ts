@@ -44,11 +44,13 @@ export interface NameStoreDeps extends SignedRecordStoreDeps {
 export class NameStore {
   readonly #deps: NameStoreDeps
   readonly #records: SignedRecordStore<Machine>
+  readonly #former: SignedRecordStore<Machine>
   readonly #crypto = createCrypto()
 
   constructor(deps: NameStoreDeps) {
     this.#deps = deps
     this.#records = new SignedRecordStore(deps, { codec: CODEC })
+    this.#former = new SignedRecordStore(deps, { codec: CODEC })
   }
 
   /** The names that {@link follow} has seen, including those of revoked nodes. */
@@ -65,6 +67,15 @@ export class NameStore {
 
   follow(changed: () => void): Mirror {
     return this.#records.follow({ prefix: BY_ID }, changed)
+  }
+
+  /** The last names that {@link followFormer} has seen. */
+  get followedFormer(): NodeNames {
+    return new Map(this.#former.values.map(({ node, name }) => [node, name]))
+  }
+
+  followFormer(): Mirror {
+    return this.#former.follow({ prefix: FORMER })
   }
 
   /** Gives a node the name that it wants, with a number if that is taken, unless it has a name. */

@@ -37,4 +37,5 @@ it('an authority frees the name of a node that leaves', async () => {
   await membership.revoke({ node: leaver }, 'left')
   await reconciler.until(({ size }) => size === 1, PATIENCE_MS)
   expect([...reconciler.names.values()]).toEqual(['nuc'])
+  await expect.poll(() => reconciler.shownNames.get(leaver)).toBe('the former pi')
 })

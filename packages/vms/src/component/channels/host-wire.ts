@@ -39,6 +39,8 @@ const hostState = z.object({
   boot: vmBoot.optional(),
   /** The number of in-sync standbys. Only the active host reports it. */
   backupCount: z.int().optional(),
+  /** The percentage that has been copied to each standby that is being filled. */
+  copies: z.record(z.string(), z.number()).optional(),
   /** Whether this process has memory from which the guest runs or could resume. */
   hasMemory: z.boolean().exactOptional(),
   /** The migration attempt that failed, and why. */

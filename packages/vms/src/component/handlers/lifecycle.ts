@@ -37,11 +37,15 @@ export async function vmShow(
   const definition = await definitionOf(vms, name)
   const host = vms.hosts.get(name)
   const { state, pid, qemuPid, vcpuThreads = [], takeover } = host ?? {}
+  const vm = await describeNow(vms, definition)
+  // The last words of a standby that is being filled are about an earlier connection.
+  const isFilled = state?.role === 'backup' && vm.message.includes('copying to')
   return {
-    vm: await describeNow(vms, definition),
+    vm,
     ...(state && {
       here: {
         ...state,
+        ...(isFilled && { text: 'waits' }),
         ...(pid && { pid }),
         ...(qemuPid && { qemuPid, vcpuThreads: [...vcpuThreads] }),
       },

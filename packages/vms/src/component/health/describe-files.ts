@@ -53,3 +53,14 @@ export function describeFiles(
     ]
   })
 }
+
+/** Says how far the active host has filled those of the standbys to which data flows now. */
+export function describeCopies(
+  active: NodeId | undefined,
+  standbys: readonly NodeId[],
+  reporting: readonly ReportingHost[],
+): ReadonlyMap<NodeId, string> {
+  const { copies = {} } = reporting.find(({ node }) => node === active)?.files ?? {}
+  const filled = standbys.filter((id) => id in copies && reporting.some(({ node }) => node === id))
+  return new Map(filled.map((node) => [node, `copying to ${node}: ${copies[node]} %`]))
+}

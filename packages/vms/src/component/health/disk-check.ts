@@ -116,10 +116,15 @@ export class DiskCheck {
     const { clock, self, copies, sourcesOf } = this.#deps
     const state = this.#state
     const hasRun = !vm.isNew || view.epoch > BigInt(vm.bootEpoch)
+    // A standby that is not in sync may never have had the disk, and gets it anyway.
+    const isFilledAnew =
+      !vm.isStopped &&
+      vm.hosts.length > 1 &&
+      active !== self &&
+      record?.inSync.includes(self) === false
+    const wasHere = this.#wasHosted && hasRun && !isFilledAnew
     // The remedy depends on the lease.
-    if (state === undefined && (this.#fault.isPresent || (this.#wasHosted && hasRun))) {
-      this.missed(vm)
-    }
+    if (state === undefined && (this.#fault.isPresent || wasHere)) this.missed(vm)
     this.#wasHosted = false
     const isFilled = state !== undefined && state.kind !== 'incomplete'
     const isWhole = isFilled && (!record || holdsAll(state, { epoch: view.epoch, record }, self))

@@ -55,9 +55,13 @@ export class VmHealth implements AsyncDisposable {
   /** The reports for other nodes, by VM id. */
   get reports(): ReadonlyMap<string, FileReport> {
     return new Map(
-      [...this.#checks].map(([id, { disk, image }]) => [
+      [...this.#checks].map(([id, { vm, disk, image }]) => [
         id,
-        { disk: disk?.report ?? 'unchecked', lacksImage: image.isLacking },
+        {
+          disk: disk?.report ?? 'unchecked',
+          lacksImage: image.isLacking,
+          copies: this.#deps.hostState(vm.name)?.copies,
+        },
       ]),
     )
   }

@@ -99,6 +99,13 @@ export class StateReporter {
       this.#tell({ type: 'takeover', takeover: this.#takeover })
       this.#change({ role: 'active', text: `took over at epoch ${epoch}` })
     })
+    host.addEventListener('copy', ({ detail: { id, percent } }) => {
+      const { [id]: _, ...copies } = this.#state.copies ?? {}
+      if (percent !== undefined)
+        return this.#change({ copies: { ...copies, [id]: percent }, text: `copying to ${id}` })
+      // The text of a failure stays.
+      this.#change({ copies, ...(this.#state.text === `copying to ${id}` && { text: 'runs it' }) })
+    })
     host.addEventListener('in-sync', ({ detail }) => {
       this.#change({ backupCount: detail.members.length })
     })
@@ -111,6 +118,9 @@ export class StateReporter {
     }
     host.addEventListener('lease', hasMemory(true))
     host.addEventListener('applied', hasMemory(true))
+    host.addEventListener('applied', () => {
+      if (this.#state.text.startsWith('lost contact')) this.#change({ text: 'waits' })
+    })
     host.addEventListener('refused-takeover', hasMemory(false))
     host.addEventListener('pacing', ({ detail }) => {
       if (detail.state !== (this.#state.pace?.state ?? 'normal')) {

@@ -154,5 +154,6 @@ async function survey({ vms, workload }: PlacerDeps, vm: VmDefinition): Promise<
     holdsOutput: vm.unprotected === 'hold',
     gateways: vm.gateways.filter((node) => vms.gateways.some((one) => one.node === node)),
     opensGateways: vm.opensGateways === true,
+    isProject: vm.belongsTo?.startsWith('project '),
   }
 }

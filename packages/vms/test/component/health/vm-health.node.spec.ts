@@ -175,6 +175,15 @@ describe('the disk of a stopped VM', () => {
     expect(host.faults.includes('copied again')).toBe(was)
   })
 
+  it('is no fault on a standby that has restarted during its first copy', async () => {
+    vm = { ...vm, isStopped: false }
+    active = A
+    record = { state: 'running', inSync: [] }
+    const host = new Host(B, { wasHosted: true })
+    await until(() => host.report !== undefined && host.report !== 'unchecked')
+    expect([host.report, host.faults]).toEqual(['good', ''])
+  })
+
   it('has an outdated replica replaced after a delay, without a fault', async () => {
     record = { state: 'stopped', inSync: [] }
     const source = await new Host(A).put('used', EPOCH)
