@@ -83,7 +83,10 @@ assert(report.acknowledged !== null && report.acknowledged > 0 && report.missing
 const { address } = await lan.waitProtected(SHOP)
 const history = await mycelium(other, 'events', SHOP)
 note(`the client waited ${report.kills[0]?.clientGapMs} ms\n${history}`)
-assert.match(history, /shop was deployed[^]* took over shop, with its memory\. Clients waited \d/)
+assert.match(
+  history,
+  /shop was deployed[^]* took over shop, with its memory\. The silence lasted \d/,
+)
 // The machine that lost power needs a moment until it may fail again.
 for (let tries = 1; ; tries++, await setTimeout(1_000)) {
   const status = await mycelium(one, 'status')

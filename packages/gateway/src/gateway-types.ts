@@ -50,6 +50,8 @@ export interface GatewayDeps {
   readonly booted?: (vm: string) => void
   /** Called when the output of a protected guest flows again after a takeover or a move. */
   readonly resumed?: (vm: string, takeover: GatewayTakeover) => void
+  /** Called with the first frame of a guest that has booted again, and the time since its last. */
+  readonly rebooted?: (vm: string, reboot: GatewayTakeover) => void
 }
 
 /** A change of a guest's host, as a gateway has seen it. */

@@ -101,9 +101,13 @@ export class SegmentGateway implements Gateway {
     const firewall = () => this.#deps.firewallOf?.(init.vm)
     const booted = () => this.#deps.booted?.(init.vm)
     const resumed = (takeover: GatewayTakeover) => this.#deps.resumed?.(init.vm, takeover)
+    const rebooted = (reboot: GatewayTakeover) => this.#deps.rebooted?.(init.vm, reboot)
     const { clock, vlans } = this.#deps
     const isPrivate = (frame: Uint8Array) => vlans?.receiverOf(init.vm, frame) !== undefined
-    const served = new ServedVm({ clock, pass, firewall, isPrivate, booted, resumed }, init)
+    const served = new ServedVm(
+      { clock, pass, firewall, isPrivate, booted, resumed, rebooted },
+      init,
+    )
     return { init, served, unplugged: new AbortController(), serving: Promise.resolve() }
   }
 

@@ -10,7 +10,7 @@ import {
   type HostMessage,
 } from './core/gateway-port.ts'
 import { type GuestAddresses, isFromGuest } from './core/source-guard.ts'
-import { TakeoverTimer } from './core/takeover-timer.ts'
+import { RebootTimer, TakeoverTimer } from './core/takeover-timer.ts'
 import { TokenBucket } from './core/token-bucket.ts'
 import { isTagged } from './core/vlan-switch.ts'
 import { FrameSender } from './frame-sender.ts'
@@ -26,6 +26,7 @@ export interface ServedVmDeps {
   isPrivate(frame: Uint8Array): boolean
   booted(): void
   resumed(takeover: GatewayTakeover): void
+  rebooted(reboot: GatewayTakeover): void
 }
 
 /**
@@ -40,6 +41,7 @@ export class ServedVm {
   readonly #senders = new Map<HostId, FrameSender>()
   readonly #channels = new Map<HostId, BulkChannel>()
   readonly #timer = new TakeoverTimer()
+  readonly #rebootTimer = new RebootTimer()
   #lastHost: HostId = 0
   #fencing = 0n
   #foreign = 0
@@ -124,6 +126,9 @@ export class ServedVm {
       this.#fencing = message.fencing
     }
     const now = this.#deps.clock.now()
+    const silentMs = this.#rebootTimer.step(message, now)
+    if (silentMs !== undefined)
+      this.#deps.rebooted({ fencing: message.fencing, waitedMs: silentMs })
     if (message.type !== 'sent') {
       this.#step({ type: 'told', host, message })
       const waitedMs = this.#timer.step(message, now)

@@ -15,7 +15,7 @@ export interface NewEvent {
    * it, consecutive reports of the same type and subject within a minute are one event.
    */
   readonly occurrence?: string | undefined
-  /** How long clients got no answer because of it. */
+  /** How long its subject was measured to be silent because of it. */
   readonly waitedMs?: number | undefined
   /** The duration of each of its steps, in their order, for its trace. The history omits them. */
   readonly stepsMs?: Readonly<Record<string, number>>

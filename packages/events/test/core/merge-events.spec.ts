@@ -18,7 +18,7 @@ it.each([
       eventOf(3, { occurrence: '8', waitedMs: 45 }),
       eventOf(4, { occurrence: '7', waitedMs: 610, ...bob }),
     ],
-    '2. Clients waited 0.6 s. 3. Clients waited 45 ms.',
+    '2. The silence lasted 0.6 s. 3. The silence lasted 45 ms.',
   ],
 ])('%s', (_, events, told) => {
   expect(mergeEvents(events).map(describeEvent).join(' ')).toBe(told)

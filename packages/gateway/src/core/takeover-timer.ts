@@ -23,3 +23,23 @@ export class TakeoverTimer {
     return last && last.fencing < fencing ? now - last.at : undefined
   }
 }
+
+/** Measures how long a guest that boots again is silent: from its last frame to its first. */
+export class RebootTimer {
+  #fencing: FencingEpoch = 0n
+  #sentAt: MonotonicMs | undefined
+  #hasBooted = false
+
+  /** Takes a message of any host. Returns the silence in ms if this message ends one. */
+  step(message: HostMessage, now: MonotonicMs): number | undefined {
+    if (message.type === 'activate' && message.fencing > this.#fencing) {
+      this.#fencing = message.fencing
+      this.#hasBooted ||= message.from === undefined
+    }
+    if (message.type !== 'sent' || message.fencing !== this.#fencing) return undefined
+    const since = this.#hasBooted ? this.#sentAt : undefined
+    this.#hasBooted = false
+    this.#sentAt = now
+    return since === undefined ? undefined : now - since
+  }
+}

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { HostMessage } from '../../src/core/gateway-port.ts'
-import { TakeoverTimer } from '../../src/core/takeover-timer.ts'
+import { RebootTimer, TakeoverTimer } from '../../src/core/takeover-timer.ts'
 
 const boot = (fencing: bigint): HostMessage => ({ type: 'activate', fencing, received: 0 })
 const resume = (fencing: bigint) => ({ ...boot(fencing), from: { fencing: 1n, counter: 1 } })
@@ -23,4 +23,20 @@ it.each([
 ])('measures %s', (_, messages, waits) => {
   const timer = new TakeoverTimer()
   expect([boot(1n), ...messages].flatMap((one, now) => timer.step(one, now) ?? [])).toEqual(waits)
+})
+
+const sent = (fencing: bigint) => ({ type: 'sent', fencing }) as HostMessage
+
+it.each([
+  [
+    'a reboot after a takeover',
+    [resume(2n), sent(2n), boot(3n), open(3n), sent(3n), sent(3n)],
+    [3],
+  ],
+  ['a reboot that another host completes', [boot(2n), sent(1n), resume(3n), sent(3n)], [4]],
+  ['no reboot', [resume(2n), sent(2n)], []],
+])('measures the silence of %s', (_, messages, waits) => {
+  const timer = new RebootTimer()
+  const all = [boot(1n), sent(1n), ...messages]
+  expect(all.flatMap((one, now) => timer.step(one, now) ?? [])).toEqual(waits)
 })

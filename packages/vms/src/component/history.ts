@@ -28,6 +28,13 @@ export const VMS_HISTORY: NonNullable<EventWords['history']> = {
     waitedMs: Number(waitedMs),
     message: `Another machine took over ${vm}, with its memory.`,
   }),
+  'VM answers after a boot': ({ vm = '', fencing, waitedMs }) => ({
+    type: 'vm.rebooted',
+    subject: vm,
+    occurrence: `boot ${fencing}`,
+    waitedMs: Number(waitedMs),
+    message: `${vm} is on the network again after a boot, and starts its services.`,
+  }),
   'all hosts of a VM have failed: it boots from its disk': ({ vm = '' }) => ({
     type: 'vm.lost',
     subject: vm,

@@ -2,6 +2,7 @@ import { connect, type Socket } from 'node:net'
 import type { Finding, Offer } from '@mycelium/component'
 import {
   createGateway,
+  type GatewayTakeover,
   type SplicingInit,
   type SplicingSegment,
   type Gateway,
@@ -152,6 +153,10 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
     this.tunnel = withTunnel(this.virtualIps, mac)
     this.hairpin = withHairpin(this.tunnel, mac)
     this.#redirects = withRedirects(this.hairpin, address)
+    const logSilence =
+      (event: string) =>
+      (vm: string, { fencing, waitedMs }: GatewayTakeover) =>
+        deps.logger.log('info', event, { vm, fencing, waitedMs: Math.round(waitedMs) })
     this.#gateway = createGateway(
       {
         ...deps,
@@ -160,12 +165,8 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
         vlans: this.vlans,
         firewallOf: (vm) => this.#firewalls.of(vm),
         booted: (vm) => this.#closeConnections(vm),
-        resumed: (vm, { fencing, waitedMs }) =>
-          deps.logger.log('info', 'VM answers again', {
-            vm,
-            fencing,
-            waitedMs: Math.round(waitedMs),
-          }),
+        resumed: logSilence('VM answers again'),
+        rebooted: logSilence('VM answers after a boot'),
       },
       { vms: [] },
     )

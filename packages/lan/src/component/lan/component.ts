@@ -22,6 +22,15 @@ export const lan: Component = defineComponent({
     },
   },
   words: {
+    history: {
+      'address answers again': ({ address = '', vm, self, waitedMs }) => ({
+        type: 'address.answers',
+        subject: vm ?? address,
+        occurrence: address,
+        waitedMs: Number(waitedMs),
+        message: `The address ${address}${vm ? ` of ${vm}` : ''} answers again, on ${self}.`,
+      }),
+    },
     sentences: {
       'address is held here': ({ address }) => `this machine now holds ${address} on the LAN`,
       'address has changed': ({ name, before, address }) =>

@@ -2,9 +2,10 @@ import { hash } from 'node:crypto'
 import type { DhcpVirtualIp, DhcpVirtualIpDeps, LanLink, VirtualIp } from '@mycelium/gateway'
 import type { FencingLease, Logger } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
-import { dhcpNameOf } from '../../core/plan.ts'
+import { dhcpNameOf, NAME_ROUTER } from '../../core/plan.ts'
 import { hostOf } from '../../core/networked-vm.ts'
 import { POLL_INTERVAL_MS } from '../settling-loop.ts'
+import { AddressSilence } from './address-silence.ts'
 import { DhcpSlot } from './dhcp-slot.ts'
 import { LeaseContest, type LeaseContestDeps, type Won } from './lease-contest.ts'
 import { NameResponder } from './name-responder.ts'
@@ -61,6 +62,7 @@ export class VirtualIpLease {
   readonly #stopped = new AbortController()
   readonly #dhcp: DhcpSlot | undefined
   readonly #contest: LeaseContest
+  readonly #silence: AddressSilence
   readonly #running: Promise<void>
   #isUnpublished = false
   duty: Duty
@@ -70,7 +72,9 @@ export class VirtualIpLease {
     this.#init = init
     this.duty = duty
     this.#dhcp = dhcpNameOf(init.slot) ? new DhcpSlot(deps, init.link) : undefined
-    this.#contest = new LeaseContest(deps, leaseNameOf(init.slot))
+    this.#silence = new AddressSilence(deps.clock)
+    const machines = this.#silence.through(deps.machines)
+    this.#contest = new LeaseContest({ ...deps, machines }, leaseNameOf(init.slot))
     this.#running = this.#run()
   }
 
@@ -122,6 +126,7 @@ export class VirtualIpLease {
       signal,
     )
     await using lease = won.lease
+    if (won.heldAddress !== undefined) this.#silence.begin()
     await this.#serve(won, signal).catch((error: unknown) => {
       logger.log('warn', 'a virtual IP cannot be held', { address, error: String(error) })
     })
@@ -153,6 +158,7 @@ export class VirtualIpLease {
         await relays.set(mayAct() ? wanted : [])
         const where = this.#where(virtualIp)
         responder.answerFor([...names.values()].flat(), mayAct() ? where.address : undefined)
+        if (where.address !== undefined) this.#answers(where.address)
         const { problem } = responder
         const unnamed = problem
           ? [...names.keys()].map((vm): [string, string] => [vm, problem])
@@ -172,6 +178,14 @@ export class VirtualIpLease {
       ended.abort()
       await telling
     }
+  }
+
+  #answers(address: string): void {
+    const waitedMs = this.#silence.end()
+    if (waitedMs === undefined) return
+    const [vm, other] = [...this.duty.names.keys()].filter((name) => name !== NAME_ROUTER)
+    const owner = vm !== undefined && other === undefined && { vm }
+    this.#deps.logger.log('info', 'address answers again', { address, waitedMs, ...owner })
   }
 
   #reachesVm(): boolean {
