@@ -49,7 +49,6 @@ export class Prober {
   }
 
   get offers(): readonly Offer[] {
-    if (!isFullNode(this.#context)) return []
     const found = [...this.#probed.values()].flatMap(({ offer }) => offer ?? [])
     return [{ service: SERVICE, details: { subnets: this.#subnets } }, ...found]
   }

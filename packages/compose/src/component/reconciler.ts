@@ -10,6 +10,7 @@ import { MEASURE_MS_MAX } from './describe-usage.ts'
 import { withEngine } from './engine-access.ts'
 import { findGuest } from './guest.ts'
 import { healthOffer, signsOffer } from './health-offers.ts'
+import { Prober } from './prober.ts'
 import type { ProjectRecord } from './store.ts'
 import { offeredFacts } from './troubles.ts'
 
@@ -33,6 +34,7 @@ interface Watch {
 /** The background loop of a full node, which publishes the health of projects. */
 export class Reconciler {
   readonly #context: Context
+  readonly #prober: Prober
   /** The running health watches, by project id. */
   readonly #watches = new Map<string, Watch>()
   /** The troubles that the history has been told of, by project id. */
@@ -40,6 +42,7 @@ export class Reconciler {
 
   constructor(context: Context) {
     this.#context = context
+    this.#prober = new Prober(context)
   }
 
   get offers(): readonly Offer[] {
@@ -49,13 +52,14 @@ export class Reconciler {
       const shortages = room && shortagesOf(room, containers)
       return [healthOffer(name, containers), signsOffer(name, containers, shortages)]
     })
-    return [{ service: SERVICE }, ...health]
+    return [{ service: SERVICE }, ...health, ...this.#prober.offers]
   }
 
   /** Runs until `signal` aborts. Never rejects. */
   async run(signal: AbortSignal): Promise<void> {
     const { records, membership } = this.#context
     const init = { name: 'projects', intervalMs: POLL_INTERVAL_MS, signal }
+    const probing = this.#prober.run(signal)
     await new ReconcileLoop(this.#context, init).run(async () => {
       const own = records.all.filter(({ keys }) => membership.node in keys)
       const watched = own.filter((record) => this.#isWatcher(record))
@@ -63,6 +67,7 @@ export class Reconciler {
       this.#recordChanges(watched)
     })
     await this.#watchOnly([])
+    await probing
   }
 
   /**

@@ -36,7 +36,6 @@ import { PROJECT_KEY } from './secret.ts'
 import { createProjectDisks, type ProjectsOfNode } from './snapshots/project-disks.ts'
 import { ProjectStore } from './store.ts'
 import { surveyProjects } from './survey.ts'
-import { Prober } from './prober.ts'
 import { Reconciler } from './reconciler.ts'
 
 type Work<Given, Answer> = (context: Context, input: Given, call: Call) => Promise<Answer>
@@ -49,7 +48,6 @@ type Service = ProjectsOfNode & CertificatesOfProjects
 export function createProjects(deps: ProjectsDeps): Providing<Commands, Service> {
   const context = contextOf(deps)
   const reconciler = new Reconciler(context)
-  const prober = new Prober(context)
   const stopped = new AbortController()
   const ends = new AsyncDisposableStack()
   let summary = ''
@@ -71,8 +69,8 @@ export function createProjects(deps: ProjectsDeps): Providing<Commands, Service>
   return {
     start: () => {
       ends.use(context.records.follow())
-      for (const loop of [reconciler.run(stopped.signal), prober.run(stopped.signal)])
-        ends.defer(() => loop)
+      const reconciling = reconciler.run(stopped.signal)
+      ends.defer(() => reconciling)
     },
     handlers: {
       'project.list': (input, { signal = stopped.signal, actor }) =>
@@ -106,10 +104,8 @@ export function createProjects(deps: ProjectsDeps): Providing<Commands, Service>
       withCertificates: certificateAccess(context),
     },
     survey: (options) => surveyProjects(context, options),
-    offers: () => [...reconciler.offers, ...prober.offers],
-    refresh: async () => {
-      summary = await summarize(context, stopped.signal)
-    },
+    offers: () => reconciler.offers,
+    refresh: async () => void (summary = await summarize(context, stopped.signal)),
     status: () => ({ fields: summary === '' ? {} : { projects: summary } }),
     fullNodeWork: () => keysOnlyHere(context),
     irreplaceable: async () => keysOnlyHere(context),

@@ -1,4 +1,4 @@
-/** Lists what is wrong with a project whose guest runs. `ps`, the verdict and the history use it. */
+/** Lists what is wrong with a project whose guest runs, for `ps`, the verdict and the history. */
 import type { Unanswered } from './client-view.ts'
 import { largerDiskMebibytes } from './disk-changes.ts'
 import { type Conditions, isTroubled, type ProjectState } from './project-health.ts'

@@ -1,0 +1,38 @@
+import { defineComponent } from '@mycelium/component'
+import { createTestNetwork } from '@mycelium/component/testing'
+import { expect, it } from 'vitest'
+import { type ChangeOptions, changeVm } from '../../../src/component/cli/vm-change.ts'
+import { VM_COMMANDS } from '../../../src/component/commands.ts'
+
+/** Runs `vm change` for a guest of this owner, and returns what the daemon is asked to change. */
+async function change(belongsTo: string, wishes: ChangeOptions): Promise<unknown[]> {
+  const asked: unknown[] = []
+  const answer = { vm: { name: 'shop', belongsTo } } as never
+  const daemon = defineComponent({
+    name: 'vm',
+    commands: { 'vm.show': VM_COMMANDS['vm.show'], 'vm.change': VM_COMMANDS['vm.change'] },
+    cli: (program, act) =>
+      void program.command('change').action(
+        act(async (options: ChangeOptions, context) => {
+          await changeVm('shop', { ...options, ...wishes }, context)
+          return 0
+        }),
+      ),
+    load: async () => () => ({
+      handlers: {
+        'vm.show': async () => answer,
+        'vm.change': async (input) => (asked.push(input), answer),
+      },
+    }),
+  })
+  await using network = await createTestNetwork({}, { components: [daemon], nodes: ['full'] })
+  await network.nodes[0]!.run('change')
+  return asked
+}
+
+it("enlarges a project's disk, and changes nothing else of a guest that has an owner", async () => {
+  const disk = 6_144
+  expect(await change('project shop 1', { disk })).toMatchObject([{ diskMebibytes: disk }])
+  await expect(change('project shop 1', { disk, cpus: 2 })).rejects.toThrow('belongs to project')
+  await expect(change('backup test', { disk })).rejects.toThrow('belongs to backup')
+})
