@@ -307,7 +307,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'node',
-    packages: ['node', 'management', 'membership', 'setup'],
+    packages: ['node', 'management', 'membership', 'setup', 'access', 'events', 'page', 'spores'],
     needs: ['root', 'qemu'],
     tests: systemTests('node', 'component', 'interface'),
     short: { covers: "the daemon's start, its commands and their errors" },

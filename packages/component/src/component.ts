@@ -51,6 +51,12 @@ export interface Component<
   /** A key prefix. The component runs while the shared state has a key with this prefix. */
   readonly records?: string
   /**
+   * Whether the last known `records` start it on a node that has reached no majority since its own
+   * start. They may be long out of date, so this suits only what shows or reports.
+   * @default false
+   */
+  readonly acceptsStale?: boolean
+  /**
    * Whether it provides `trust` in the context of all components.
    * @default false
    */

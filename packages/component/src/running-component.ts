@@ -1,4 +1,5 @@
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { MirrorInit } from '@mycelium/interface/mirror'
 import type { CommandSpecs, Handlers } from './command-spec.ts'
 import type { CommandTracer } from './command-tracer.ts'
 import type { Supplier } from './component-loader.ts'
@@ -203,7 +204,11 @@ export interface Management {
   /**
    * Reports whether any key has the prefix, after each change to such a key, until the node stops.
    */
-  watch(prefix: string, changed: (areThere: boolean) => void): void
+  watch(
+    prefix: string,
+    changed: (areThere: boolean) => void,
+    init?: Pick<MirrorInit, 'acceptsStale'>,
+  ): void
   /** Reads whether any key has the prefix now. Unlike `watch`, it never lags. */
   hasRecords?(prefix: string, options: AbortOptions): Promise<boolean>
 }

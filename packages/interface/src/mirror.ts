@@ -1,7 +1,7 @@
 /** Reads and follows the keys under a prefix of a shared state. */
 import type { AbortOptions, Clock, Defaulted, Logger, Revision } from './base.ts'
 import { keyRangeAfter } from './key-range.ts'
-import type { KeyRange, KeyValue, KeyValueState } from './key-value-state.ts'
+import type { KeyRange, KeyValue, KeyValueState, ReadOptions } from './key-value-state.ts'
 import { withClock } from './system.ts'
 
 /** The delay before a mirror retries a failed read. */
@@ -15,6 +15,13 @@ export interface MirrorDeps {
 
 export interface MirrorInit {
   readonly prefix: string
+  /**
+   * Whether it reports the keys of any one replica while its first read finds no majority. They may
+   * be as old as that replica's absence, and do not resolve {@link Mirror.whole}.
+   *
+   * @default false
+   */
+  readonly acceptsStale?: boolean | undefined
   /** Called when a key changes or is deleted, and at the start for every existing key. */
   changed(key: string, current: KeyValue | undefined): void
 }
@@ -55,9 +62,11 @@ export class Mirror implements AsyncDisposable {
   /** Never rejects. */
   async #run(): Promise<void> {
     const { signal } = this.#stopped
+    let mayReadStale = this.#init.acceptsStale === true
     while (!signal.aborted) {
       try {
-        const revision = await this.#readAll(signal)
+        const revision = await this.#readAll({ signal })
+        mayReadStale = false
         this.#read.resolve()
         await this.#follow(revision + 1n, signal)
       } catch (error) {
@@ -67,18 +76,20 @@ export class Mirror implements AsyncDisposable {
           prefix,
           error: String(error),
         })
+        // If no replica answers either, the next round tries both again.
+        if (mayReadStale) await this.#readAll({ signal, consistency: 'stale' }).catch(() => {})
         await this.#pause(signal)
       }
     }
   }
 
-  async #readAll(signal: AbortSignal): Promise<Revision> {
+  async #readAll(options: ReadOptions): Promise<Revision> {
     const seen = new Set<string>()
     let revision: Revision | undefined
     for (let range: KeyRange = { prefix: this.#init.prefix }; ;) {
       // Read all pages at one revision.
       const page = await this.#deps.state.range(range, {
-        signal,
+        ...options,
         ...(revision !== undefined && { revision }),
       })
       revision ??= page.revision
@@ -109,6 +120,7 @@ export class Mirror implements AsyncDisposable {
   }
 
   async #pause(signal: AbortSignal): Promise<void> {
+    if (signal.aborted) return
     const { clock } = this.#deps
     const { promise, resolve } = Promise.withResolvers<void>()
     const cancel = clock.schedule(clock.now() + RETRY_MS, resolve)

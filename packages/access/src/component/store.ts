@@ -18,8 +18,8 @@ import {
   KEYS_OF_PERSON_MAX,
   PEOPLE_MAX,
 } from '../constants.ts'
-import { type Accounts, unlessBlank, validKeys } from '../core/accounts.ts'
-import { isBrowser } from '../core/browser-keys.ts'
+import { type Accounts, type Key, unlessBlank, validKeys } from '../core/accounts.ts'
+import { isBrowser, withBrowser } from '../core/browser-keys.ts'
 import { withDueRenewals, withoutSharedSecrets } from '../core/renewals.ts'
 import { accountsSchema } from './accounts-schema.ts'
 import { NAMESPACED_ACCOUNTS } from './namespaced.ts'
@@ -51,13 +51,16 @@ export class AccessStore {
   #isUnanswered = false
   /** The leader's last answer. The mirror lags for seconds if its replica has lost power. */
   #lastRead: Accounts | undefined
+  /** The logins that no majority could store. They end when one answers. */
+  #unstoredKeys: readonly Key[] = []
 
   constructor(deps: SignedRecordStoreDeps) {
-    this.ca = new SignedRecordStore(deps, { codec: jsonCodec(caSchema) })
+    this.ca = new SignedRecordStore(deps, { codec: jsonCodec(caSchema), acceptsStale: true })
     this.namespaces = namespaceStore(deps)
     this.#accounts = new SignedRecordStore(deps, {
       ...NAMESPACED_ACCOUNTS.guarded(deps),
       codec: jsonCodec(accountsSchema),
+      acceptsStale: true,
     })
     this.#clock = deps.clock
   }
@@ -75,12 +78,23 @@ export class AccessStore {
 
   /** The last known people and keys. */
   get cached(): Accounts {
-    return this.#lastRead ?? this.#accounts.values[0] ?? NO_ACCOUNTS
+    const known = this.#lastRead ?? this.#accounts.values[0] ?? NO_ACCOUNTS
+    if (this.#unstoredKeys.length === 0) return known
+    return { ...known, keys: [...known.keys, ...this.#unstoredKeys] }
+  }
+
+  /**
+   * Adds a browser's key to {@link cached} only. Whoever is admitted by `cached` may only read, and
+   * so the key never allows more, on no other node, and no longer than the majority is missing.
+   */
+  rememberBrowser(browser: Parameters<typeof withBrowser>[1]): void {
+    this.#unstoredKeys = withBrowser(this.#unstoredKeys, browser)
   }
 
   /** Reads the people and keys as the leader has them. */
   async read(options: AbortOptions): Promise<Accounts> {
     this.#lastRead = (await this.#accounts.read(ACCOUNTS_KEY, options))?.value
+    this.#unstoredKeys = []
     return this.#lastRead ?? NO_ACCOUNTS
   }
 

@@ -393,12 +393,12 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
 
   #watchRecords(): void {
     for (const slot of this.#local) {
-      const { records } = slot.component
-      if (records === undefined) continue
-      this.management?.watch(records, (areThere) => {
+      const { records, acceptsStale } = slot.component
+      const changed = (areThere: boolean): void => {
         slot.hasRecords = areThere
         this.#reconcile(slot)
-      })
+      }
+      if (records !== undefined) this.management?.watch(records, changed, { acceptsStale })
     }
     this.#schedulePoll()
   }

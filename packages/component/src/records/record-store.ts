@@ -74,6 +74,12 @@ export interface SignedRecordStoreInit<Value> {
    */
   readonly attemptsMax?: number
   /**
+   * Whether `follow` caches the last known records until it has first reached a majority.
+   *
+   * @default false
+   */
+  readonly acceptsStale?: boolean
+  /**
    * Is called when `read` or `update` finds a record that is invalid or of a later version. It
    * throws the error for the caller, or returns to have the record treated as absent.
    *
@@ -178,6 +184,7 @@ export class SignedRecordStore<Value> {
   ): Mirror {
     return new Mirror(this.#deps, {
       prefix: 'key' in range ? range.key : range.prefix,
+      acceptsStale: this.#init.acceptsStale,
       changed: (key, current) => {
         if ('key' in range && key !== range.key) return
         this.#cached.delete(key)

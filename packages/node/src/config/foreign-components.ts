@@ -18,6 +18,7 @@ const DECLARATION = z.strictObject({
   needs: z.array(z.string()).optional(),
   starts: z.enum(['always', 'wanted']).optional(),
   records: z.string().optional(),
+  acceptsStale: z.boolean().optional(),
   cli: callback,
   load: callback,
   loadNamespaced: callback,

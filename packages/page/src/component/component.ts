@@ -11,6 +11,7 @@ export const pageComponent: Component = defineComponent({
   name: 'page',
   needs: [STATE_SERVICE, ACCESS_SERVICE, NETWORK_ADDRESS_SERVICE],
   records: PAGE_KEY,
+  acceptsStale: true,
   settings: { shape: PAGE_SHAPE, sharing: 'network' },
   commands: PAGE_COMMANDS,
   cli: addPage,

@@ -13,4 +13,4 @@ const schema = z.looseObject({
 export type PageStore = SignedRecordStore<z.output<typeof schema>>
 
 export const createStore = (context: Context): PageStore =>
-  new SignedRecordStore(context, { codec: jsonCodec(schema) })
+  new SignedRecordStore(context, { codec: jsonCodec(schema), acceptsStale: true })

@@ -107,7 +107,7 @@ export function createState(
       announce: (description) => part.announce(description),
       offer: (offers) => directory.offer(offers),
       nodes: () => part.registry?.nodes ?? [],
-      watch: (prefix, changed) => part.watch(prefix, changed),
+      watch: (...watch) => part.watch(...watch),
       hasRecords: async (prefix, options) =>
         (await primary.state.range({ prefix }, { ...options, limit: 1 })).items.length > 0,
     },

@@ -2,7 +2,7 @@ import { directoriesOf, isDrained, type NodeContext } from '@mycelium/component'
 import { authorityIdsOf, createCrypto, type NetworkId, publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { Mirror } from '@mycelium/interface/mirror'
+import { Mirror, type MirrorInit } from '@mycelium/interface/mirror'
 import { NODES_PREFIX, SERVICES_PREFIX } from '../constants.ts'
 import { FactsMirror } from '../facts-mirror.ts'
 import type { WatchMachine } from '../peer-probes.ts'
@@ -135,14 +135,19 @@ export class StateManager implements AsyncDisposable {
   }
 
   /** Reports whether any key has the prefix, after each change to such a key. */
-  watch(prefix: string, tell: (areThere: boolean) => void): void {
+  watch(
+    prefix: string,
+    tell: (areThere: boolean) => void,
+    init?: Pick<MirrorInit, 'acceptsStale'>,
+  ): void {
     const keys = new Set<string>()
     const changed = (key: string, current: unknown): void => {
       if (current === undefined) keys.delete(key)
       else keys.add(key)
       tell(keys.size > 0)
     }
-    this.#ends.use(new Mirror({ ...this.#deps, state: this.primary.state }, { prefix, changed }))
+    const { state } = this.primary
+    this.#ends.use(new Mirror({ ...this.#deps, state }, { ...init, prefix, changed }))
   }
 
   /**

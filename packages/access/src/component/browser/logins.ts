@@ -23,6 +23,13 @@ interface Client extends AbortOptions {
   readonly address: string
 }
 
+interface Login extends Client {
+  readonly name: string
+  readonly by: string
+  /** True if no majority answers, so that only this node will know the key. */
+  readonly isStale?: boolean
+}
+
 interface Credentials {
   readonly name: string
   readonly password: string
@@ -101,10 +108,13 @@ export class BrowserLogins {
   }
 
   byPassword(given: Credentials, client: Client): Promise<string> {
+    const { store } = this.#context
     const { name } = given
     return this.#attempts.run({ ...client, name }, async () => {
-      const confirm = await this.#checkPassword(given, client)
-      return await this.#admit({ ...client, name, by: 'password' }, (now) => confirm(now) && now)
+      const current = await store.tryRead()
+      const confirm = await this.#checkPassword(given, current ?? store.cached)
+      const login = { ...client, name, by: 'password', isStale: current === undefined }
+      return await this.#admit(login, (now) => confirm(now) && now)
     })
   }
 
@@ -135,10 +145,12 @@ export class BrowserLogins {
       throw refusal
     }
     return this.#attempts.run(client, async () => {
-      const { name, challenge } = signerIn(await store.read(client))
+      const current = await store.tryRead()
+      const { name, challenge } = signerIn(current ?? store.cached)
       const isOpen = clock.now() < (this.#challenges.get(challenge)?.expiresAt ?? -Infinity)
       this.#challenges.delete(challenge)
-      return await this.#admit({ ...client, name, by: 'passkey' }, (now) => {
+      const login = { ...client, name, by: 'passkey', isStale: current === undefined }
+      return await this.#admit(login, (now) => {
         if (isOpen && signerIn(now).name === name) return now
         throw refusal
       })
@@ -160,9 +172,10 @@ export class BrowserLogins {
     if (newPassword !== undefined) checkNewPassword(newPassword)
     if (addPasskey) publicKeyOf(addPasskey)
     await this.#attempts.run({ address: `a login of ${name}` }, async () => {
-      const confirm = await this.#checkPassword({ name, password }, options)
+      const { store } = this.#context
+      const confirm = await this.#checkPassword({ name, password }, await store.read(options))
       const replaced = newPassword && { password: await hashPassword(this.#hashKey, newPassword) }
-      await this.#context.store.change((now) => {
+      await store.change((now) => {
         const person = confirm(now)
         const passkeys = (person.passkeys ?? []).filter(({ id }) => id !== removePasskey)
         if (addPasskey) passkeys.push({ ...addPasskey, addedAtMs: this.#after(0) })
@@ -187,11 +200,11 @@ export class BrowserLogins {
   /** Returns a function that finds the person, and throws if the password has changed since. */
   async #checkPassword(
     { name, password }: Credentials,
-    options: AbortOptions,
+    accounts: Accounts,
   ): Promise<(now: Accounts) => Person> {
     const find = ({ people }: Accounts) => people.find((one) => one.name === name)
     const refusal = new ForbiddenError('the name or the password is wrong')
-    const stored = find(await this.#context.store.read(options))?.password
+    const stored = find(accounts)?.password
     if (!(await isPassword(this.#hashKey, password, stored))) throw refusal
     return (now) => {
       const person = find(now)
@@ -202,16 +215,21 @@ export class BrowserLogins {
 
   /** Stores a browser's key, in one transaction with `prepare`, which may throw to refuse. */
   async #admit(
-    { name, by, address, ...options }: Client & { readonly name: string; readonly by: string },
+    { name, by, isStale, address, ...options }: Login,
     prepare: (now: Accounts) => Accounts,
   ): Promise<string> {
     const { store, audit } = this.#context
     const secret = newSecret()
     const key = { person: name, hash: hashOf(secret), expiresAtMs: this.#after(BROWSER_SECONDS) }
-    await store.change((now) => {
-      const { people, keys } = prepare(now)
-      return { people, keys: withBrowser(keys, key) }
-    }, options)
+    if (isStale) {
+      prepare(store.cached)
+      store.rememberBrowser(key)
+    } else {
+      await store.change((now) => {
+        const { people, keys } = prepare(now)
+        return { people, keys: withBrowser(keys, key) }
+      }, options)
+    }
     audit.append({ event: 'access:login', address, detail: { caller: name, by } })
     return secret
   }

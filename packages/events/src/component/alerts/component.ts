@@ -10,6 +10,7 @@ export const alertsComponent: Component = defineComponent({
   name: 'alerts',
   needs: [PRIMARY_SERVICE],
   records: RECEIVERS_PREFIX,
+  acceptsStale: true,
   settings: ALERT_SETTINGS,
   commands: ALERT_COMMANDS,
   cli: addAlert,

@@ -30,7 +30,7 @@ export interface AlertsContext extends Context {
 }
 
 export function createReceiverStore(context: Context): NamedStore<Receiver> {
-  return new NamedStore(context, RECEIVERS_PREFIX, receiver)
+  return new NamedStore(context, RECEIVERS_PREFIX, receiver, { acceptsStale: true })
 }
 
 /** @throws {NotReadyError} the target has not been sealed for this node yet */
