@@ -20,6 +20,8 @@ export interface ServiceReport {
   readonly state: ServiceState
   /** The node that runs or uses it. */
   readonly node?: string | undefined
+  /** The nodes that are in sync and can take it over, if it is of a kind that has standbys. */
+  readonly standbys?: readonly string[] | undefined
   /** What it survives, or why it is in this state. It may end with ". To do: " and a remedy. */
   readonly message: string
   /** What will make it fail unless its owner acts. It is a warning, and may end like `message`. */

@@ -39,6 +39,7 @@ async function surveyProject(
   const risks = troubles.filter(({ state }) => state === 'running')
   return {
     ...{ kind: 'project', name, node: vm?.node, details: `mycelium ps ${name}` },
+    standbys: vm?.protectedBy ?? [],
     ...status,
     ...(risks.length > 0 && status.state !== 'stopped' && { risk: messageOf(risks) }),
   }

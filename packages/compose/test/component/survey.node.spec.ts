@@ -53,6 +53,10 @@ async function expectQuiet(kit: ProjectsKit, ms = 2 * PATIENCE_MS): Promise<void
   expect([...states]).toEqual(['running'])
 }
 
+it('reports the standbys that are in sync', async () => {
+  expect((await reportOf(await start())).standbys).toEqual([OTHER])
+})
+
 it('a disk is a risk at 80 % and a failure when it is full, also in the history', async () => {
   const kit = await start()
   kit.engine.probeLines = probeLines(200)

@@ -9,6 +9,8 @@ export interface MachineFacts {
   /** How far its drain has come, such as `rebooting`, if it is out of service. */
   readonly drain?: string | undefined
   readonly hasExpiredCertificate?: boolean | undefined
+  /** Whether it can use the witness. Only the two machines of a pair with a witness have this. */
+  readonly witnessLink?: 'up' | 'down' | 'unknown' | undefined
 }
 
 /** What can be found out only with a majority of the voters. */

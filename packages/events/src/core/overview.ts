@@ -3,7 +3,7 @@ import type { ServiceReport } from '@mycelium/component/core'
 import type { Finding, MachineFacts, NetworkFacts, Survey } from './facts.ts'
 import { findingsOf } from './findings.ts'
 
-export interface MachineOverview {
+export interface MachineOverview extends Pick<MachineFacts, 'witnessLink'> {
   readonly node: string
   readonly name: string
   readonly state: 'up' | 'unreachable' | 'maintenance'
@@ -49,13 +49,14 @@ export function overviewOf(facts: NetworkFacts): Overview {
 }
 
 function machineOverviewOf(machine: MachineFacts, survey: Survey | undefined): MachineOverview {
-  const { node, name, isReachable, drain } = machine
+  const { node, name, isReachable, drain, witnessLink } = machine
   const state = drain !== undefined ? 'maintenance' : isReachable ? 'up' : 'unreachable'
   const shortfalls = isReachable ? survey?.shortfalls.get(node) : undefined
   return {
     node,
     name,
     state,
+    ...(witnessLink && { witnessLink: isReachable ? witnessLink : 'unknown' }),
     ...(shortfalls && { mayFail: shortfalls.every(({ severity }) => severity === 'weakened') }),
     consequences: shortfalls?.map(({ message }) => message) ?? [],
   }

@@ -7,6 +7,7 @@ it.each([
   [ID, ID],
   [`${ID} is gone`, 'nuc-1 is gone'],
   ['\u001b[1;31mred\u001b[0m\r', 'red'],
+  ['a: 1\r\nb: \r2\r\n', 'a: 1\nb: \\u000d2\n'],
   ['a\u202eb\u200f\u2066\0', 'a\\u202eb\\u200f\\u2066\\u0000'],
   ['<b>\tשלום\n', '<b>\tשלום\n'],
 ])('shows %j as %j', (text, shown) => {

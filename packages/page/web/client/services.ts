@@ -2,7 +2,7 @@
 import { useRef } from 'preact/hooks'
 import type { Result } from './commands.ts'
 import { type Overview, useNetwork } from './network.ts'
-import { type Query, useCommand } from './use-command.ts'
+import { isLoading, type Query, useCommand } from './use-command.ts'
 
 export type Vm = Result<'vm.list'>['vms'][number]
 export type Project = Result<'project.list'>['projects'][number]
@@ -14,6 +14,8 @@ export interface Service {
   readonly node?: string | undefined
   readonly message: string
   readonly urls: readonly string[]
+  /** True while only the overview has reported it, so that its details are still missing. */
+  readonly isLoading?: boolean
   /** These are known only to a person with a role in its namespace. */
   readonly namespace?: string | undefined
   readonly vm?: Vm | undefined
@@ -42,6 +44,10 @@ export function useServices(): Query<Service[]> {
   const projects = useCommand('project.list', inputFor('project'), intervalMs)
   const vms = useCommand('vm.list', inputFor('VM'), intervalMs)
   const lan = useCommand('house.list', inputFor('VM'), 30_000)
+  const isAwaited = (kind: string): boolean =>
+    (kind === 'project' || kind === 'VM') &&
+    inputFor(kind) !== false &&
+    isLoading(kind === 'VM' ? vms : projects)
   const own: Service[] = [
     ...(projects.data?.projects ?? []).map((project) => {
       const { namespace = 'default', vm } = project
@@ -55,13 +61,15 @@ export function useServices(): Query<Service[]> {
   if (!may('read')) {
     const isKnown = !projects.error && !vms.error
     const data = isKnown ? own : own.map((service) => ({ ...service, ...UNKNOWN }))
-    return { ...(projects.data && { data }), error: isKnown ? undefined : UNCHECKED }
+    const isWhole = !isAwaited('project') && !isAwaited('VM') && (isKnown || own.length > 0)
+    return { ...(isWhole && { data }), error: isKnown ? undefined : UNCHECKED }
   }
   const error = overview.data?.isComplete === false ? UNCHECKED : undefined
   if (!reports) return { error }
   const data = reports.map((report) => {
     const known = own.find(({ kind, name }) => kind === report.kind && name === report.name)
-    return { urls: [], ...known, ...report, node: report.node, ...(error && UNKNOWN) }
+    const joined = { urls: [], ...known, ...report, node: report.node }
+    return { ...joined, isLoading: isAwaited(report.kind), ...(error && UNKNOWN) }
   })
   return { data, error }
 }

@@ -4,7 +4,7 @@ import { call, type CommandName, type Input, type Result } from './commands.ts'
 
 const INTERVAL_MS_DEFAULT = 5_000
 const RETRY_MS = 2_000
-/** How long a node that is alive may take, before the last result is marked as old. */
+/** How long a node may take before the last result is marked as old, or the interval if longer. */
 const OVERDUE_MS = 10_000
 /** The most results that are kept, so that a screen shows at once when it is opened again. */
 const KEPT_MAX = 64
@@ -50,6 +50,21 @@ export function useWork(key: string, work: (signal: AbortSignal) => Promise<void
   }, [key])
 }
 
+/** Loads a value once when a part of the page is shown, and keeps it no longer than that. */
+export function useOnce<Value>(load: (signal: AbortSignal) => Promise<Value>): Query<Value> {
+  const [query, setQuery] = useState<Query<Value>>({})
+  useWork('', (signal) =>
+    load(signal).then(
+      (data) => setQuery({ data }),
+      (error: Error) => setQuery({ error }),
+    ),
+  )
+  return query
+}
+
+/** True until the first result or the first error. */
+export const isLoading = ({ data, error }: Query<unknown>): boolean => data === undefined && !error
+
 /** @param input - false if there is nothing to ask, as for a person who lacks the role */
 export function useCommand<Name extends CommandName>(
   name: Name,
@@ -69,7 +84,8 @@ export function useCommand<Name extends CommandName>(
   useWork(key, async (signal) => {
     while (input !== false && !signal.aborted) {
       const fail = (error: Error): Query<unknown> => ({ ...kept.get(key), error })
-      const late = setTimeout(() => keep(fail(new Error('The answer is overdue.'))), OVERDUE_MS)
+      const overdue = (): void => keep(fail(new Error('The answer is overdue.')))
+      const late = setTimeout(overdue, Math.max(OVERDUE_MS, intervalMs))
       const query = await call(name, input, { signal }).then(
         (data): Query<unknown> => ({ data, at: Date.now() }),
         fail,

@@ -1,8 +1,8 @@
 /** Prepares text and numbers for people. */
 import { type NodeNames, nodeIdsIn, withNodeNames } from '@mycelium/component/core'
 
-/** The escape sequences with which programs colour their logs (ECMA-48, section 5.4). */
-const CONTROL_SEQUENCE = /\u001b\[[0-?]*[ -/]*[@-~]|\r$/g
+/** The escape sequences with which programs colour logs (ECMA-48, section 5.4), and a line's CR. */
+const CONTROL_SEQUENCE = /\u001b\[[0-?]*[ -/]*[@-~]|\r(?=\n|$)/g
 /** Control characters besides tabs and newlines, and the marks that reorder text. */
 const CONTROLS = /(?![\t\n])[\p{Cc}\p{Bidi_Control}]/gu
 

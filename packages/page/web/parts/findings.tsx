@@ -20,7 +20,8 @@ const REMEDIES = [
 export function Findings(overview: Overview): VNode {
   const { sharedUrls, sharedLack = '' } = useNetwork().page
   const findings = [...overview.findings]
-  if (sharedUrls.length === 0 && overview.machines.length > 1) {
+  // Without a majority, the node may not know the addresses that are reserved.
+  if (overview.isComplete && sharedUrls.length === 0 && overview.machines.length > 1) {
     const [cause, fix = ''] = splitRemedy(sharedLack)
     const message = `This page has no address that outlives a machine: ${cause}.`
     findings.push({ key: 'shared-address', severity: 'advice', message, fix })

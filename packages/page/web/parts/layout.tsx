@@ -93,6 +93,10 @@ export function Failure({ error }: { readonly error: Error | undefined }): VNode
   ) : null
 }
 
+export function Loading(): VNode {
+  return <p class="busy muted">Loading…</p>
+}
+
 /** Shows the data of a query, and says so if it could not be read again. */
 export function Loaded<Value>(props: {
   readonly query: Query<Value>
@@ -107,7 +111,7 @@ export function Loaded<Value>(props: {
           {sentence(error.message)}
         </p>
       )}
-      {data === undefined ? !error && <p class="muted">Loading…</p> : props.children(data)}
+      {data === undefined ? !error && <Loading /> : props.children(data)}
     </>
   )
 }

@@ -4,7 +4,7 @@ import { useNetwork } from '../client/network.ts'
 import { pathOf, type Service } from '../client/services.ts'
 import { useCommand } from '../client/use-command.ts'
 import { durationText, sentence } from '../core/text.ts'
-import { type Row, Table } from './layout.tsx'
+import { Loading, type Row, Table } from './layout.tsx'
 import { Badge, MachineLink, Urls } from './values.tsx'
 
 export function ServiceTable(props: {
@@ -26,7 +26,7 @@ export function ServiceTable(props: {
     return takeovers.length > 0 ? undefined : 'No takeover is recorded.'
   }
   const rows = props.services.map((service): Row => {
-    const { kind, name, state, node, message, urls, vm } = service
+    const { kind, name, state, node, message, urls, vm, isLoading } = service
     const isAtRisk = state === 'running' && vm !== undefined && !vm.isProtected
     return [
       pathOf(service),
@@ -39,7 +39,7 @@ export function ServiceTable(props: {
         <div class={isAtRisk ? 'warn toned' : ''}>{sentence(splitRemedy(message)[0])}</div>
         <small>{!isAtRisk && longestWait(service)}</small>
       </div>,
-      urls.length > 0 && <Urls urls={urls.slice(0, 2)} />,
+      isLoading ? <Loading /> : urls.length > 0 && <Urls urls={urls.slice(0, 2)} />,
     ]
   })
   return (

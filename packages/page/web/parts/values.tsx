@@ -25,7 +25,7 @@ export function Badge({ state }: { readonly state: string }): VNode {
 export function Meter({ used, total }: { readonly used: number; readonly total?: number }): VNode {
   const percent = Math.round(total === undefined ? used : (100 * used) / Math.max(1, total))
   return (
-    <span class={`meter ${percent >= 90 ? 'warn' : 'good'}`}>
+    <span class={`meter ${percent >= 80 ? 'warn' : 'good'}`}>
       <span>
         {percent}%{total !== undefined && <small> of {bytesText(total)}</small>}
       </span>

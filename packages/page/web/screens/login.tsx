@@ -4,7 +4,7 @@ import { askLogin, logIn } from '../client/http.ts'
 import { canUsePasskeys, logInByPasskey } from '../client/passkeys.ts'
 import { Field, fieldsOf, NewPassword, useTask } from '../parts/form.tsx'
 import { Icon } from '../parts/icon.tsx'
-import { Failure } from '../parts/layout.tsx'
+import { Failure, Loading } from '../parts/layout.tsx'
 
 const WAYS = {
   first: [
@@ -20,7 +20,7 @@ const WAYS = {
   password: ['Log in', ''],
 } as const
 
-export function Login(): VNode | null {
+export function Login(): VNode {
   const [way, setWay] = useState<keyof typeof WAYS>()
   const { isBusy, error, start } = useTask()
   useEffect(() => {
@@ -29,7 +29,12 @@ export function Login(): VNode | null {
       () => setWay('password'),
     )
   }, [])
-  if (way === undefined) return null
+  if (way === undefined)
+    return (
+      <main>
+        <Loading />
+      </main>
+    )
   const hasCode = way !== 'password'
   const submit = (event: Event): void => {
     const fields = fieldsOf(event)

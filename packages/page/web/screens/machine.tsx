@@ -21,7 +21,8 @@ export function MachineScreen({ node }: { readonly node: string }): VNode {
   const loads = useCommand('load.show', machine !== undefined && { node }, 30_000)
   const member = useCommand('nodes', {}, 30_000).data?.members.find((one) => one.node === node)
   const services = useServices()
-  if (!machine) return <Heading title={overview.data ? 'There is no such machine' : 'Loading…'} />
+  if (!machine)
+    return <Loaded query={overview}>{() => <Heading title="There is no such machine" />}</Loaded>
   const { name, state } = machine
   const [load] = loads.data?.machines ?? []
   const action = state === 'maintenance' ? resume(node) : drain(node)

@@ -1,8 +1,9 @@
-/** The machines and the links between them, as each machine reports them. */
-import type { VNode } from 'preact'
+/** The machines, their witness and the links between them, and where the standbys are. */
+import type { ComponentChildren, VNode } from 'preact'
 import type { Result } from '../client/commands.ts'
 import { nameOf } from '../client/http.ts'
 import { type Overview, useNetwork } from '../client/network.ts'
+import { pathOf } from '../client/services.ts'
 import { useCommand } from '../client/use-command.ts'
 import { bytesText, durationText } from '../core/text.ts'
 import { Card, Heading, Loaded, type Row, Table } from '../parts/layout.tsx'
@@ -11,50 +12,80 @@ import { Badge, toneOf } from '../parts/values.tsx'
 /** Up to this many machines, the map also has round-trip times and missing links. */
 const DETAILED_MAX = 6
 
-/** A machine and its position, in percent of the map. */
-type Placed = Overview['machines'][number] & { readonly x: number; readonly y: number }
+/** A position, in percent of the map. */
+interface Position {
+  readonly x: number
+  readonly y: number
+}
+
+type Placed = Overview['machines'][number] & Position
+type End = Pick<Placed, 'node' | 'name'> & Position
 
 interface Link {
-  readonly from: Placed
-  readonly to: Placed
+  readonly from: End
+  readonly to: End
   readonly state: 'up' | 'down' | 'unknown'
   readonly roundTrip: string
 }
 
 export function MapScreen(): VNode {
   const { overview, page } = useNetwork()
-  const machines = (overview.data?.machines ?? []).map((machine, index, { length }): Placed => {
-    const angle = (2 * Math.PI * index) / length - (length === 2 ? Math.PI / 2 : 0)
-    const radius = length === 1 ? 0 : 34
-    return { ...machine, x: 50 + radius * Math.sin(angle), y: 50 - radius * Math.cos(angle) }
-  })
+  const loads = useCommand('load.show', {})
+  // The verdict above says why an overview is old.
+  const known = overview.data ? { data: overview.data } : overview
   return (
     <>
       <Heading title="Map" />
-      <Loaded query={useCommand('load.show', {})}>
-        {(loads) => {
-          const links = linksBetween(machines, loads)
-          const rows = links.map(({ from, to, state, roundTrip }): Row => [
-            from.node + to.node,
-            `${from.name} and ${to.name}`,
-            <Badge state={state} />,
-            roundTrip,
-          ])
-          return (
-            <Card title="Machines and links">
-              <Drawing machines={machines} links={links} />
-              <Table
-                head={['Between', 'State', 'Round trip']}
-                rows={rows}
-                empty="There are no links."
-              />
-            </Card>
-          )
-        }}
-      </Loaded>
+      <Card title="Machines and links">
+        <Loaded query={known}>
+          {(now) => <Loaded query={loads}>{(all) => <Links overview={now} loads={all} />}</Loaded>}
+        </Loaded>
+      </Card>
+      <Card title="Standbys">
+        <Loaded query={known}>{(now) => <Standbys {...now} />}</Loaded>
+      </Card>
       <Card title={`Data channels of ${nameOf(page.node)}`}>
         <Channels />
       </Card>
+    </>
+  )
+}
+
+/** Returns the position of one of `count` places on a circle. The first is at the top. */
+function positionOf(index: number, count: number): Position {
+  const angle = (2 * Math.PI * index) / count - (count === 2 ? Math.PI / 2 : 0)
+  const radius = count === 1 ? 0 : 34
+  return { x: 50 + radius * Math.sin(angle), y: 50 - radius * Math.cos(angle) }
+}
+
+function Links(props: { readonly overview: Overview; readonly loads: Result<'load.show'> }): VNode {
+  const { machines: all, services } = props.overview
+  const hasWitness = all.some(({ witnessLink }) => witnessLink)
+  const count = all.length + Number(hasWitness)
+  const machines = all.map((one, index): Placed => ({
+    ...one,
+    ...positionOf(hasWitness ? all.length - index : index, count),
+  }))
+  const witness = { node: '', name: 'the witness', ...positionOf(0, count) }
+  const toWitness = machines.flatMap((from): Link[] =>
+    from.witnessLink ? [{ from, to: witness, state: from.witnessLink, roundTrip: '' }] : [],
+  )
+  const links = [...linksBetween(machines, props.loads), ...toWitness]
+  const rows = links.map(({ from, to, state, roundTrip }): Row => [
+    from.node + to.node,
+    `${from.name} and ${to.name}`,
+    <Badge state={state} />,
+    roundTrip,
+  ])
+  return (
+    <>
+      <Drawing links={links} count={count}>
+        {machines.map((one) => (
+          <Machine key={one.node} {...one} services={services} />
+        ))}
+        {hasWitness && <Witness {...witness} links={toWitness} />}
+      </Drawing>
+      <Table head={['Between', 'State', 'Round trip']} rows={rows} empty="There are no links." />
     </>
   )
 }
@@ -78,21 +109,18 @@ function linksBetween(machines: readonly Placed[], loads: Result<'load.show'>): 
     .filter(({ state }) => state === 'up' || machines.length <= DETAILED_MAX)
 }
 
-function Drawing({
-  machines,
-  links,
-}: {
-  readonly machines: readonly Placed[]
+const at = (x: number, y: number): Record<string, string> => ({ left: `${x}%`, top: `${y}%` })
+
+function Drawing(props: {
   readonly links: readonly Link[]
+  /** The number of places among the children. */
+  readonly count: number
+  readonly children: ComponentChildren
 }): VNode {
-  const services = useNetwork().overview.data?.services ?? []
-  const at = (x: number, y: number): Record<string, string> => ({ left: `${x}%`, top: `${y}%` })
-  const labelled = machines.length > DETAILED_MAX ? [] : links.filter(({ roundTrip }) => roundTrip)
+  const { links, count, children } = props
+  const labelled = count > DETAILED_MAX ? [] : links.filter(({ roundTrip }) => roundTrip)
   return (
-    <div
-      class="map"
-      style={{ height: `${machines.length < 3 ? 12 : 16 + 2 * machines.length}rem` }}
-    >
+    <div class="map" style={{ height: `${count < 3 ? 12 : 16 + 2 * count}rem` }}>
       <svg aria-hidden="true">
         {links.map(({ from, to, state }) => (
           <line
@@ -112,15 +140,51 @@ function Drawing({
           {roundTrip}
         </small>
       ))}
-      {machines.map(({ node, name, state, x, y }) => (
-        <a key={node} class={toneOf(state)} href={`#/machine/${node}`} style={at(x, y)}>
-          <b>{name}</b>
-          <Badge state={state} />
-          <small>{services.flatMap((one) => (one.node === node ? one.name : [])).join(', ')}</small>
-        </a>
-      ))}
+      {children}
     </div>
   )
+}
+
+function Machine({
+  node,
+  name,
+  state,
+  x,
+  y,
+  services,
+}: Placed & Pick<Overview, 'services'>): VNode {
+  const running = services.flatMap((one) => (one.node === node ? one.name : []))
+  const standing = services.flatMap((one) => (one.standbys?.includes(node) ? one.name : []))
+  return (
+    <a class={`place ${toneOf(state)}`} href={`#/machine/${node}`} style={at(x, y)}>
+      <b>{name}</b>
+      <Badge state={state} />
+      <small>{running.join(', ')}</small>
+      {standing.length > 0 && <small>standby: {standing.join(', ')}</small>}
+    </a>
+  )
+}
+
+function Witness({ x, y, links }: Position & { readonly links: readonly Link[] }): VNode {
+  const has = (wanted: Link['state']): boolean => links.some(({ state }) => state === wanted)
+  const state = has('down') ? 'degraded' : has('up') ? 'up' : 'unknown'
+  return (
+    <div class={`place ${toneOf(state)}`} style={at(x, y)}>
+      <b>Witness</b>
+      <Badge state={state} />
+    </div>
+  )
+}
+
+function Standbys({ services, isComplete }: Overview): VNode {
+  const rows = services.flatMap(({ standbys, node, ...service }): Row[] => {
+    if (standbys === undefined) return []
+    const path = pathOf(service)
+    const names = standbys.map(nameOf).join(', ') || 'None'
+    return [[path, <a href={path}>{service.name}</a>, node && nameOf(node), names]]
+  })
+  const empty = isComplete ? 'There is no project or VM.' : 'They cannot be checked now.'
+  return <Table head={['Service', 'Runs on', 'In sync on']} rows={rows} empty={empty} />
 }
 
 function Channels(): VNode {

@@ -4,11 +4,11 @@ import { ActionButton } from '../actions/action.tsx'
 import { ADD_MACHINE } from '../actions/network.tsx'
 import { type Overview, useNetwork } from '../client/network.ts'
 import { useServices } from '../client/services.ts'
-import { useCommand } from '../client/use-command.ts'
+import { isLoading, useCommand } from '../client/use-command.ts'
 import { Events } from '../parts/events.tsx'
 import { FailureCost } from '../parts/failure-cost.tsx'
 import { Findings } from '../parts/findings.tsx'
-import { Card, Heading, Loaded, type Row, Table } from '../parts/layout.tsx'
+import { Card, Heading, Loaded, Loading, type Row, Table } from '../parts/layout.tsx'
 import { ServiceTable } from '../parts/service-table.tsx'
 import { Badge, Meter } from '../parts/values.tsx'
 
@@ -52,8 +52,8 @@ export function OverviewScreen(): VNode {
 }
 
 function Machines({ machines }: Overview): VNode {
-  const { data, error } = useCommand('load.show', {})
-  const loads = error ? [] : (data?.machines ?? [])
+  const query = useCommand('load.show', {})
+  const loads = query.error ? [] : (query.data?.machines ?? [])
   const rows = machines.map((machine): Row => {
     const { node, name, state } = machine
     const load = state !== 'unreachable' && loads.find((one) => one.node === node)
@@ -62,7 +62,7 @@ function Machines({ machines }: Overview): VNode {
       <a href={`#/machine/${node}`}>{name}</a>,
       <Badge state={state} />,
       <FailureCost {...machine} />,
-      load && <Meter used={load.now.cpuPercent} />,
+      isLoading(query) ? <Loading /> : load && <Meter used={load.now.cpuPercent} />,
       load && <Meter used={load.now.memoryBytes} total={load.memoryTotalBytes} />,
       load && <Meter used={load.now.diskBytes} total={load.diskTotalBytes} />,
     ]

@@ -4,6 +4,7 @@ import { withNodeNames } from '@mycelium/component/core'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import type { PLACEMENT_COMMANDS } from '@mycelium/management/component'
 import type { NetworkFacts, Survey } from '../../core/facts.ts'
+import { witnessLinkOf } from '../../core/witness-links.ts'
 import { type Context, machinesOf, namesIn, ownName } from '../context.ts'
 
 /** How long the shared state may take to prove that it has a majority. An election fits in it. */
@@ -32,9 +33,13 @@ export async function gatherFacts(context: Context, stopped: AbortSignal): Promi
           (error: unknown) => ({ failure: withNodeNames(withRemedy(error), names) }),
         )
   stopped.throwIfAborted()
+  const voters = context.primary.status()
   return {
     observer: ownName(context),
-    machines: machinesOf(context.members()),
+    machines: machinesOf(context.members()).map((one) => ({
+      ...one,
+      witnessLink: witnessLinkOf(one.node, voters),
+    })),
     warnings: (context.warnings?.() ?? []).map((one) => ({
       ...named(one),
       fix: withNodeNames(one.fix, names),

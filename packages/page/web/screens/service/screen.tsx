@@ -5,10 +5,11 @@ import { drill, move, operate, protect, remove } from '../../actions/services.ts
 import { type Network, useNetwork } from '../../client/network.ts'
 import { pathOf, type Service, useServices } from '../../client/services.ts'
 import { sentence } from '../../core/text.ts'
-import { Heading, Loaded, Tabs } from '../../parts/layout.tsx'
+import { Heading, Loaded, Loading, Tabs } from '../../parts/layout.tsx'
 import { Badge } from '../../parts/values.tsx'
 import { Backups } from './backups.tsx'
 import { Console } from './console.tsx'
+import { ComposeFile, DeployLog } from './deployed.tsx'
 import { GuestScreen } from './guest-screen.tsx'
 import { Logs } from './logs.tsx'
 import { Summary } from './summary.tsx'
@@ -16,6 +17,8 @@ import { Summary } from './summary.tsx'
 const TABS = new Map([
   ['logs', Logs],
   ['console', Console],
+  ['file', ComposeFile],
+  ['deploy-log', DeployLog],
   ['screen', GuestScreen],
   ['backups', Backups],
 ])
@@ -32,8 +35,10 @@ export function ServiceScreen(route: {
   )
   if (!service)
     return <Loaded query={services}>{() => <Heading title="There is no such service" />}</Loaded>
+  if (service.isLoading) return <Loading />
   const { name, kind, state, message, namespace = '' } = service
   const mayOperate = network.may('operate', namespace)
+  const isOwnProject = kind === 'project' && network.may('admin', namespace)
   const hasScreen = service.vm?.firmware !== undefined && network.may('admin', namespace)
   const [path, Tab] = [pathOf(service), TABS.get(route.tab) ?? Summary]
   return (
@@ -56,6 +61,8 @@ export function ServiceScreen(route: {
           [path, 'Summary'],
           mayOperate && kind === 'project' && [`${path}/logs`, 'Logs'],
           mayOperate && [`${path}/console`, 'Console'],
+          isOwnProject && [`${path}/file`, 'Compose file'],
+          isOwnProject && [`${path}/deploy-log`, 'Deploy log'],
           hasScreen && [`${path}/screen`, 'Screen'],
           kind !== 'process' && [`${path}/backups`, 'Backups'],
         ]}

@@ -8,33 +8,29 @@ import { useCommand } from '../../client/use-command.ts'
 import { bytesText, sentence } from '../../core/text.ts'
 import { Events } from '../../parts/events.tsx'
 import { Card, Facts, Loaded, type Row, Table } from '../../parts/layout.tsx'
-import { Badge, MachineLink, Meter, Urls } from '../../parts/values.tsx'
+import { Badge, MachineLink, Urls } from '../../parts/values.tsx'
+import { Usage } from './usage.tsx'
 
 export function Summary({ kind, name, node, urls, vm, project, namespace = '' }: Service): VNode {
   const { may } = useNetwork()
+  const isMeasured = project !== undefined && project.state !== 'stopped'
   const { data, error } = useCommand(
     'project.list',
-    project !== undefined && { name, withUsage: true },
+    isMeasured && { name, withUsage: true },
     30_000,
   )
-  const [measured] = error ? [] : (data?.projects ?? [])
-  const { memory, disk, volumesDisk = disk } = measured?.usage ?? {}
+  const [measured] = data?.projects ?? []
   const facts = {
     Machine: node ? <MachineLink node={node} /> : kind !== 'process' && 'None',
     'Standbys in sync': vm && (vm.protectedBy.map(nameOf).join(', ') || 'None'),
     Addresses: urls.length > 0 && <Urls urls={urls} />,
     Namespace: namespace,
     CPUs: vm?.cpus && `${vm.cpus}${vm.accelerator === 'tcg' ? ', emulated' : ''}`,
-    Memory: memory ? (
-      <Meter used={memory.usedBytes} total={memory.totalBytes} />
-    ) : (
-      vm && bytesText(vm.memoryMebibytes * 2 ** 20)
-    ),
-    Disk: volumesDisk && <Meter used={volumesDisk.usedBytes} total={volumesDisk.totalBytes} />,
+    Memory: vm && !isMeasured && bytesText(vm.memoryMebibytes * 2 ** 20),
   }
   return (
     <>
-      {(project?.notes ?? vm?.warnings)?.map((note) => (
+      {((measured ?? project)?.notes ?? vm?.warnings)?.map((note) => (
         <p class="note warn">{sentence(note)}</p>
       ))}
       <Card
@@ -45,7 +41,8 @@ export function Summary({ kind, name, node, urls, vm, project, namespace = '' }:
       >
         <Facts of={facts} />
       </Card>
-      {project && <Containers {...project} />}
+      {isMeasured && <Usage measured={{ ...(measured && { data: measured }), error }} />}
+      {project && <Containers {...project} measured={measured} />}
       {kind === 'volume' && <Replicas name={name} />}
       {may('read') && (
         <Card title="What happened">
@@ -56,18 +53,23 @@ export function Summary({ kind, name, node, urls, vm, project, namespace = '' }:
   )
 }
 
-function Containers({ services }: Project): VNode {
+function Containers({ services, measured }: Project & { measured: Project | undefined }): VNode {
+  const memoryOf = (id: string): string | undefined => {
+    const { memoryBytes } = measured?.services.find((one) => one.containerId === id) ?? {}
+    return memoryBytes === undefined ? undefined : bytesText(memoryBytes)
+  }
   const rows = services.map(({ name, containerId = name, condition, image, restarts }): Row => [
     containerId,
     name,
     <Badge state={condition} />,
     image && <code>{image}</code>,
+    memoryOf(containerId),
     restarts ? `${restarts.totalCount} (${restarts.reason})` : 'None',
   ])
   return (
     <Card title="Containers">
       <Table
-        head={['Service', 'State', 'Image', 'Restarts']}
+        head={['Service', 'State', 'Image', 'Memory', 'Restarts']}
         rows={rows}
         empty="None is known now."
       />

@@ -6,13 +6,15 @@ const LINE_CHARS_MAX = 16_384
 /** The shortest time between two paints, so that a flood of lines does not block the tab. */
 const PAINT_MS = 150
 const RETRY_MS = 5_000
+/** A log does not say when its old lines have all come. After this silence it counts as empty. */
+const EMPTY_MS = 5_000
 
 /** Follows the last lines of a log. When `follow` ends, it starts again and replaces them. */
 export function useLines(
   key: string,
   follow: (add: (line: string) => void, signal: AbortSignal) => Promise<unknown>,
 ): Query<readonly string[]> {
-  const [query, setQuery] = useState<Query<readonly string[]>>({ data: [] })
+  const [query, setQuery] = useState<Query<readonly string[]>>({})
   useWork(key, async (signal) => {
     while (!signal.aborted) {
       const lines: string[] = []
@@ -20,14 +22,19 @@ export function useLines(
       const paint = (error?: Error): void => {
         clearTimeout(timer)
         timer = undefined
-        setQuery(({ data = [] }) => ({ data: lines.length > 0 ? [...lines] : data, error }))
+        setQuery(({ data = error ? undefined : [] }) => {
+          const shown = lines.length > 0 ? [...lines] : data
+          return { ...(shown && { data: shown }), error }
+        })
       }
       const add = (line: string): void => {
         const shown = line.length > LINE_CHARS_MAX ? `${line.slice(0, LINE_CHARS_MAX)}…` : line
         if (lines.push(shown) > LINES_MAX) lines.shift()
         timer ??= setTimeout(() => paint(), PAINT_MS)
       }
+      const silence = setTimeout(paint, EMPTY_MS)
       await follow(add, signal).then(() => paint(), paint)
+      clearTimeout(silence)
       await untilDue(RETRY_MS, signal)
     }
   })

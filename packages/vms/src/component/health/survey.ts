@@ -11,9 +11,9 @@ export async function surveyVms(vms: VmManager, options: AbortOptions): Promise<
   return await Promise.all(
     own.map(async (definition) => {
       const vm = await describeNow(vms, definition)
-      const { name, node, message } = vm
+      const { name, node, protectedBy: standbys, message } = vm
       const details = `mycelium vm show ${name}`
-      return { kind: 'VM', name, state: serviceStateOf(vm), node, message, details }
+      return { kind: 'VM', name, state: serviceStateOf(vm), node, standbys, message, details }
     }),
   )
 }
