@@ -140,7 +140,10 @@ it('a node that is cut off stays open, and tells a stranger nothing of its troub
   one.disconnect()
   await time.pass(3_000)
   expect(await call(ann, 'page.show')).toMatchObject({ isOn: true })
-  await expect(post(site, '/login/password', ANN)).rejects.toThrow(/^503.*cannot store a login now/)
+  const byCode = post(site, '/login/code', { ...ANN, code: '7QK4-FXM2-91TD' })
+  await expect(byCode).rejects.toThrow(/^503.*cannot store a login now/)
+  // It checks a password by what it last knew, and ann has none.
+  await expect(post(site, '/login/password', ANN)).rejects.toThrow(/^401.*password is wrong/)
 })
 
 it('only full nodes serve it, and a revoked one closes its port', async () => {
