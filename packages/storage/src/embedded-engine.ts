@@ -330,6 +330,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
         close,
         key: options?.key,
         readSnapshot: (...given) => this.snapshots.read(driver, ...given),
+        scrubSnapshots: (given) => this.snapshots.scrub(driver, given),
       })
       this.#opened.add(volume)
       return volume

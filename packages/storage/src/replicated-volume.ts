@@ -18,6 +18,7 @@ import type { Operation } from './core/owner.ts'
 import { checkNodes, checkSize, type Renamed, type VolumeRecord } from './core/record.ts'
 import { StorageBusyError, StorageSnapshotError } from './errors.ts'
 import { checkSnapshotId } from './snapshots/engine-snapshots.ts'
+import type { SnapshotScrub } from './snapshots/scrub-snapshots.ts'
 import type { ReplicaOptions, SnapshotDisk, VolumeSnapshot } from './snapshots/types.ts'
 import { writeBack } from './snapshots/write-back.ts'
 
@@ -37,12 +38,13 @@ export interface MoveOptions extends AbortOptions {
 export interface ReplicatedVolume extends BlockVolume {
   /** The value to pass as `resume` to the next owner. */
   readonly continuity: number
-  /** Reads all data of the in-sync replicas, and repairs what is damaged or differs. */
+  /** Reads the in-sync replicas with their snapshots, and repairs what is damaged or differs. */
   scrub(options?: AbortOptions): Promise<ScrubResult>
   /**
    * Adds, replaces and removes replicas. Resolves when exactly these nodes have one, all in sync;
-   * no other is dropped before that. The request is recorded, so an abort ends only the wait and
-   * the next owner continues the move. Rejects with `ERR_STORAGE_BUSY` if a later call replaces it.
+   * no other is dropped before that, and none that is in sync before a scrub of the volume's
+   * blocks. The request is recorded, so an abort ends only the wait and the next owner continues
+   * the move. Rejects with `ERR_STORAGE_BUSY` if a later call replaces it.
    */
   moveTo(nodes: readonly NodeId[], options?: MoveOptions): Promise<void>
   /**
@@ -83,6 +85,7 @@ export interface OwnedVolumeInit<Driver extends VolumeDriver> {
   readonly key: Uint8Array | undefined
   /** Opens a snapshot without decrypting it. */
   readonly readSnapshot: (snapshot: VolumeSnapshot, options?: ReplicaOptions) => SnapshotDisk
+  readonly scrubSnapshots?: (options?: AbortOptions) => Promise<SnapshotScrub>
   /** Called once, when no operation is pending. */
   readonly close: () => Promise<void>
 }
@@ -209,7 +212,9 @@ export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolum
   async scrub(options?: AbortOptions): Promise<ScrubResult> {
     const outcome = await this.#init.driver.run({ type: 'scrub' }, options?.signal)
     assert(outcome.type === 'scrubbed')
-    return { repairedBytes: outcome.repairedBytes, lostBytes: outcome.lostBytes }
+    const ofSnapshots = await this.#init.scrubSnapshots?.(options)
+    const repairedBytes = outcome.repairedBytes + (ofSnapshots?.repairedBytes ?? 0)
+    return { ...ofSnapshots, repairedBytes, lostBytes: outcome.lostBytes }
   }
 
   async moveTo(nodes: readonly NodeId[], options?: MoveOptions): Promise<void> {

@@ -55,6 +55,8 @@ const REQUESTS = [
   'snapshot-read',
   'snapshot-extents',
   'snapshot-changes',
+  'snapshot-check',
+  'snapshot-repair',
 ] as const
 const REPLIES = [
   'done',
@@ -65,6 +67,7 @@ const REPLIES = [
   'marked',
   'fault',
   'listed',
+  'checked',
 ] as const
 const FIRST_REPLY = 128
 const FAULTS = ['fenced', 'full', 'failed', 'damaged', 'broken', 'missing'] as const
@@ -115,6 +118,7 @@ function fieldsOf(message: AnyRequest | Reply): Partial<Fields> {
     case 'extents':
     case 'hashes':
     case 'data':
+    case 'checked':
       return message
     case 'zero':
       return { ...message, flag: Number(message.mayUnmap) }
@@ -135,7 +139,13 @@ function fieldsOf(message: AnyRequest | Reply): Partial<Fields> {
     case 'snapshot-remove':
     case 'snapshot-read':
     case 'snapshot-extents':
+    case 'snapshot-check':
       return { ...message, bytes: encodeWords([message.snapshot]) }
+    case 'snapshot-repair':
+      return {
+        ...message,
+        bytes: Uint8Array.from([...message.bytes, ...encodeWords([message.snapshot])]),
+      }
     case 'snapshot-changes':
       return { ...message, bytes: encodeWords([message.snapshot, message.since]) }
     case 'listed':
@@ -211,6 +221,13 @@ function requestOf(type: AnyRequest['type'], fields: Fields): AnyRequest {
       return { type, ...range(LENGTHS_MAX[type]), snapshot: word(0) }
     case 'snapshot-changes':
       return { type, ...range(CHANGES_BYTES), snapshot: word(0), since: word(1) }
+    case 'snapshot-check':
+      return { type, offset: inBlocks(offset), snapshot: word(0) }
+    case 'snapshot-repair': {
+      if (length >= bytes.length) throw new StorageFormatError('a repair of another length')
+      const snapshot = oneOf(decodeWords(bytes.subarray(length)), 0)
+      return { type, offset: inBlocks(offset), length, snapshot, bytes: bytes.subarray(0, length) }
+    }
     case 'grow':
       return { type, sizeBytes: length }
     case 'lend':
@@ -241,6 +258,8 @@ function replyOf(type: Reply['type'], fields: Fields): Reply {
       return { type, snapshots: bytes.length === 0 ? [] : decodeWords(bytes) }
     case 'data':
       return { type, bytes }
+    case 'checked':
+      return { type, offset: inBlocks(fields.offset), length: inBlocks(fields.length, PIECE_BYTES) }
     case 'layout':
       return { type, extents: decodeExtents(bytes) }
     case 'hashed':

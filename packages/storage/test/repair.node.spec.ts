@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { A, B, holds, ID, MIB, Network } from './storage-kit.ts'
+import { A, B, C, holds, ID, MIB, Network } from './storage-kit.ts'
 
 test('reads that hit the same corruption share one repair', async () => {
   await using network = await Network.of([A, B])
@@ -16,4 +16,35 @@ test('reads that hit the same corruption share one repair', async () => {
   const reads = Array.from({ length: 16 }, () => holds(volume, 0, data.subarray(0, 4096)))
   expect(await Promise.all(reads)).not.toContain(false)
   expect(repairs).toBe(1)
+})
+
+test.each([
+  ['fewer replicas', [A]],
+  ['a move', [A, C]],
+])('%s: a replica is repaired from the one that leaves', async (_, nodes) => {
+  await using network = await Network.of([A, B, C])
+  await network.makePatient(A)
+  await network.engine(A).create(ID, { sizeBytes: 12 * MIB }, [A, B])
+  const data = randomBytes(8192)
+  const first = await network.open(A)
+  await first.write(9 * MIB, data, { fua: true })
+  await first.moveTo([...new Set([B, ...nodes])])
+  await first[Symbol.asyncDispose]()
+  for (const node of nodes) await network.spoil(node, 9 * MIB)
+  const volume = await network.open(A)
+  await volume.moveTo(nodes)
+  expect(await holds(volume, 9 * MIB, data)).toBe(true)
+})
+
+test('each reduction verifies the replica again', async () => {
+  await using network = await Network.of([A, B])
+  await network.makePatient(A)
+  await network.engine(A).create(ID, { sizeBytes: MIB }, [A, B])
+  const volume = await network.open(A)
+  const data = randomBytes(4096)
+  await volume.write(0, data, { fua: true })
+  for (const nodes of [[A], [A, B]]) await volume.moveTo(nodes)
+  await network.spoil(A, 0)
+  await volume.moveTo([A])
+  expect(await holds(volume, 0, data)).toBe(true)
 })

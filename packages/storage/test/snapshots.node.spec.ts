@@ -182,3 +182,40 @@ describe.skipIf(noRing)(`the native data path ${noRing}`, () => {
     expect([await guest.holds(offset, after), engine.nativeRequests - count]).toEqual([true, 4])
   })
 })
+
+test('a scrub repairs a snapshot from another replica, and names one that is lost', async () => {
+  await using network = await networkWith([A, B])
+  await network.makePatient(A)
+  const volume = await network.open(A)
+  await volume.write(0, before)
+  const taken = await volume.takeSnapshot('one')
+  await volume.write(0, after)
+  await volume.takeSnapshot('two')
+  await volume.write(0, before, { fua: true })
+  await network.spoil(A, CHUNK, 'snapshots/1.chunks')
+  await network.spoil(B, 3 * CHUNK, 'snapshots/1.chunks')
+  for (const node of [A, B]) await network.spoil(node, 0, 'snapshots/2.chunks')
+  const lost = { lostBytes: 0, damagedSnapshots: ['two'] }
+  expect(await volume.scrub()).toEqual({ repairedBytes: 2 * CHUNK, ...lost })
+  for (const node of [A, B]) {
+    await using snapshot = await network.engine(C).snapshots.open(ID, taken, { on: [node] })
+    expect(await holds(snapshot, 0, before)).toBe(true)
+  }
+  expect(await volume.scrub()).toEqual({ repairedBytes: 0, ...lost })
+})
+
+test('a scrub repairs a chunk that was damaged before its snapshot saved it', async () => {
+  await using network = await networkWith([A, B])
+  await network.makePatient(A)
+  const volume = await network.open(A)
+  // The damage lies beyond what one request checks.
+  const [size, last] = [24 * MIB, 23 * MIB]
+  await volume.resize(size)
+  await volume.write(0, Buffer.alloc(size, before), { fua: true })
+  const taken = await volume.takeSnapshot('one')
+  await network.spoil(B, last)
+  await volume.write(0, Buffer.alloc(size, after), { fua: true })
+  expect(await volume.scrub()).toEqual({ repairedBytes: CHUNK, lostBytes: 0 })
+  await using snapshot = await network.engine(C).snapshots.open(ID, taken, { on: [B] })
+  expect(await holds(snapshot, last, before)).toBe(true)
+})

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import { MISTAKES } from '../sim/mistakes.ts'
 import * as simulation from '../sim/storage.sim.ts'
 
-const SEEDS = shortOrLong(25, 200)
+const SEEDS = shortOrLong(40, 200)
 
 test(`${SEEDS} seeds keep the invariants and cover the rare events`, async () => {
   const { coverage } = await runSeeds(simulation, { packageName: 'storage', seeds: SEEDS })

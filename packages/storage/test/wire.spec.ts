@@ -32,12 +32,21 @@ test('messages at their limits round-trip', () => {
     { type: 'snapshot', snapshot: 'x'.repeat(36) },
     { type: 'snapshot-read', snapshot: 'a', offset: 4096, length: PIECE_BYTES },
     { type: 'snapshot-changes', snapshot: 'a', since: 'b', offset: 0, length: CHANGES_BYTES },
+    { type: 'snapshot-check', snapshot: 'a', offset: 2 ** 41 },
+    {
+      type: 'snapshot-repair',
+      snapshot: 'a',
+      offset: 0,
+      length: 4096,
+      bytes: new Uint8Array(4096),
+    },
   ]
   const replies: Reply[] = [
     { type: 'marked', regions: [0, 9, 2 ** 20 - 1] },
     { type: 'hashed', hashes: [''] },
     { type: 'layout', extents: [{ length: VOLUME_BYTES_MAX, kind: 'hole' }] },
     { type: 'listed', snapshots: [] },
+    { type: 'checked', offset: 2 ** 41, length: 4096 },
     { type: 'fault', fault: 'broken' },
   ]
   for (const message of requests)

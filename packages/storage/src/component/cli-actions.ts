@@ -12,6 +12,7 @@ import {
   rulesIn,
 } from '@mycelium/component/cli'
 import { describeRules, type PlacementRules } from '@mycelium/component/core'
+import type { ScrubResult } from '../core/owner-state.ts'
 import type { DataClass } from '../core/placement.ts'
 import { type EngineName, execute, type VOLUME_COMMANDS, type VolumeView } from './commands.ts'
 import { parseSize, renderBehind, renderSize } from './sizes.ts'
@@ -149,16 +150,12 @@ export const scrubLines: LinesOf<'volume.scrub'> = (result, _, { name }) => [
   `volume ${name} is scrubbed: ${findingsOf(result)}`,
 ]
 
-function findingsOf({
-  repairedBytes,
-  lostBytes,
-}: {
-  repairedBytes: number
-  lostBytes: number
-}): string {
-  if (repairedBytes + lostBytes === 0) return 'nothing was damaged'
+function findingsOf({ repairedBytes, lostBytes, damagedSnapshots = [] }: ScrubResult): string {
+  const count = damagedSnapshots.length
+  if (repairedBytes + lostBytes + count === 0) return 'nothing was damaged'
   const lost = lostBytes > 0 ? renderSize(lostBytes) : 'nothing'
-  return `${renderSize(repairedBytes)} repaired, ${lost} lost`
+  const snapshots = count > 0 ? `, ${count} of its snapshots damaged beyond repair` : ''
+  return `${renderSize(repairedBytes)} repaired, ${lost} lost${snapshots}`
 }
 
 function linesOf(view: VolumeView): readonly string[] {

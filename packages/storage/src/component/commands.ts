@@ -41,7 +41,14 @@ const changeable = () => ({
   rules: placementRules.optional(),
 })
 
-export const scrubResult = z.lazy(() => z.object({ repairedBytes: z.int(), lostBytes: z.int() }))
+export const scrubResult = z.lazy(() =>
+  z.object({
+    repairedBytes: z.int(),
+    lostBytes: z.int(),
+    /** The ids of the snapshots with damage that no replica could repair. */
+    damagedSnapshots: z.array(z.string()).readonly().optional(),
+  }),
+)
 export const waitReason = z.lazy(() => z.enum(['full', 'copies', 'record']))
 
 /** `since`: milliseconds since 1970. `bytes`: an estimate of the data that a replica lacks. */

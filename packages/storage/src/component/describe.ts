@@ -84,7 +84,26 @@ export function describeVolume(
   // This must not count as `incomplete`, because the owners of such volumes replace them.
   if (rollback && holder === undefined)
     return { ...facts, state: 'waiting', message: 'its users wait for an unfinished rollback' }
-  return { ...facts, state, message }
+  return { ...facts, state, message, ...(state === 'healthy' && judgeSnapshots(volume)) }
+}
+
+/** Reports the first snapshot that the last scrub could not repair, for as long as it exists. */
+function judgeSnapshots({
+  name,
+  belongsTo,
+  scrub,
+  snapshots = [],
+}: VolumeDefinition): Pick<VolumeView, 'state' | 'message'> | undefined {
+  const damaged = snapshots.find(({ id }) => scrub?.damagedSnapshots?.includes(id))
+  if (damaged === undefined) return undefined
+  // The snapshots of a guest's disk go by the name of the guest.
+  const subject = /^VM (.+)/.exec(belongsTo ?? '')?.[1] ?? name
+  return {
+    state: 'degraded',
+    message:
+      `the snapshot ${damaged.name} is damaged on every replica, and older ones may be too. ` +
+      `To do: mycelium snapshot rm ${subject} ${damaged.name}`,
+  }
 }
 
 export function describeMove(

@@ -31,6 +31,7 @@ export interface Account {
 export function steadyNodes(state: OwnerState): NodeId[] | undefined {
   const isSteady =
     state.proposed === undefined &&
+    !state.isVerifying &&
     state.sessions('greeted', 'joining').length === 0 &&
     [...state.peers.values()].every((peer) =>
       peer.session?.phase === 'current'

@@ -60,6 +60,21 @@ export function* equalize(
   return { repairedBytes: work.repairedBytes, lostBytes: work.lostBytes }
 }
 
+/** Reads and repairs the whole volume on the current replicas. Leaving ones lose a tied vote. */
+export function* scrub(state: OwnerState): Procedure<ScrubResult> {
+  const isLeaving = ({ node }: Session): number => Number(!state.wanted.nodes.includes(node))
+  let [repairedBytes, lostBytes] = [0, 0]
+  for (let region = 0; region * state.config.regionBytes < state.sizeBytes;) {
+    const sources = (yield* state.sources()).sort((one, other) => isLeaving(one) - isLeaving(other))
+    const found = yield* equalize(state, { sources, isByMajority: true }, [region])
+    if (anyEnded(sources)) continue
+    repairedBytes += found.repairedBytes
+    lostBytes += found.lostBytes
+    region++
+  }
+  return { repairedBytes, lostBytes }
+}
+
 interface Work extends Parties {
   readonly state: OwnerState
   readonly all: readonly Session[]

@@ -1,6 +1,9 @@
 import { Backlog } from './backlog.ts'
+import { scrub } from './equalize.ts'
 import type { OwnerState, Peer } from './owner-state.ts'
+import type { Procedure } from './procedures.ts'
 import { copyOn, type CopyRecord, isInSync, type VolumeRecord } from './record.ts'
+import type { Session } from './session.ts'
 
 /**
  * Whether a replica has every acknowledged write: it completed a flush after writes began to wait
@@ -9,13 +12,43 @@ import { copyOn, type CopyRecord, isInSync, type VolumeRecord } from './record.t
 const isProven = (peer: Peer | undefined, round = 1): boolean =>
   peer?.session?.phase === 'current' && peer.session.round >= round
 
+/** Whether the replicas that stay are ready to do without the others. */
+const areWantedProven = ({ record, wanted, peers }: OwnerState): boolean =>
+  wanted.nodes.every((node) => isInSync(copyOn(record, node)) && isProven(peers.get(node)))
+
+/** Whether a replica that leaves has current data, from which the others could be repaired. */
+const hasLeavingSource = ({ record, wanted }: OwnerState): boolean =>
+  record.copies.some((copy) => isInSync(copy) && !wanted.nodes.includes(copy.node))
+
+/**
+ * Scrubs the volume before an in-sync replica leaves. Being in sync says that a replica has got
+ * every write, and not that its disk still has them.
+ */
+export function* verifyMoves(state: OwnerState): Procedure {
+  const isLeaving = ({ node }: Session): boolean => !state.wanted.nodes.includes(node)
+  for (;;) {
+    // A replica that does not respond can repair nothing, and soon leaves the in-sync set.
+    yield () =>
+      hasLeavingSource(state) && state.sessions('current').some(isLeaving) && areWantedProven(state)
+    const { nodes } = state.wanted
+    state.isVerifying = true
+    yield* scrub(state)
+    state.isVerifying = false
+    state.verified = nodes
+    yield () => !hasLeavingSource(state) || !isVerified(state)
+    state.verified = []
+  }
+}
+
+const isVerified = ({ wanted, verified }: OwnerState): boolean =>
+  wanted.nodes.every((node) => verified.includes(node))
+
 /** Returns what the lease record should say now. */
 export function nextRecord(state: OwnerState): VolumeRecord {
-  const { record, wanted, peers } = state
+  const { record, wanted, isVerifying } = state
   const { sizeBytes, continuity, nodes, renamed } = wanted
-  const mayLeave = nodes.every(
-    (node) => isInSync(copyOn(record, node)) && isProven(peers.get(node)),
-  )
+  const mayLeave =
+    areWantedProven(state) && !isVerifying && (isVerified(state) || !hasLeavingSource(state))
   const copies = record.copies
     .map((copy) => withBacklog(state, copy, nextCopy(state, copy)))
     .map((copy) => ({ ...copy, isLeaving: !nodes.includes(copy.node) }))

@@ -38,6 +38,8 @@ export interface ScrubResult {
   readonly repairedBytes: number
   /** The bytes in blocks that are damaged on every replica. */
   readonly lostBytes: number
+  /** The ids of the snapshots with damage that no replica could repair. Absent if there is none. */
+  readonly damagedSnapshots?: readonly string[] | undefined
 }
 
 export type Outcome =
@@ -123,6 +125,10 @@ export class OwnerState {
   round = 1
   /** Whether the replicas that the last owner left have been synchronized. */
   isRecovered = false
+  /** True during the scrub that precedes the removal of replicas. */
+  isVerifying = false
+  /** The nodes that were to stay when that scrub began. It is empty once the others have left. */
+  verified: readonly NodeId[] = []
   /** The number of changes that wait for a sequence number. */
   unadmitted = 0
   lastSession = 0

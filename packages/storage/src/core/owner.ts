@@ -5,7 +5,7 @@
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import { COPIES_MAX } from '../constants.ts'
-import { equalize } from './equalize.ts'
+import { equalize, scrub } from './equalize.ts'
 import { takeOver } from './failover.ts'
 import { type Account, settle, steadyNodes } from './delegation.ts'
 import {
@@ -18,7 +18,7 @@ import {
   regionsOf,
   type Reply,
 } from './messages.ts'
-import { followBacklogs, isSameRecord, nextRecord } from './next-record.ts'
+import { followBacklogs, isSameRecord, nextRecord, verifyMoves } from './next-record.ts'
 import {
   type Delegation,
   type Outcome,
@@ -26,7 +26,6 @@ import {
   type OwnerEffect,
   OwnerState,
   type Peer,
-  type ScrubResult,
   type WaitReason,
 } from './owner-state.ts'
 import { type Procedure, Procedures } from './procedures.ts'
@@ -91,6 +90,7 @@ export class Owner {
     this.#propose(config.record)
     this.#procedures.add(unmarkQuiet(this.#state))
     this.#procedures.add(this.#keepLogShort())
+    this.#procedures.add(verifyMoves(this.#state))
   }
 
   get record(): VolumeRecord {
@@ -369,17 +369,7 @@ export class Owner {
   }
 
   *#scrub(): Procedure<Outcome> {
-    const state = this.#state
-    let [repairedBytes, lostBytes] = [0, 0]
-    for (let region = 0; region * state.config.regionBytes < state.sizeBytes;) {
-      const sources = yield* state.sources()
-      const found: ScrubResult = yield* equalize(state, { sources, isByMajority: true }, [region])
-      if (anyEnded(sources)) continue
-      repairedBytes += found.repairedBytes
-      lostBytes += found.lostBytes
-      region++
-    }
-    return { type: 'scrubbed', repairedBytes, lostBytes }
+    return { type: 'scrubbed', ...(yield* scrub(this.#state)) }
   }
 
   /**

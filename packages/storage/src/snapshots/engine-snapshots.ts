@@ -2,11 +2,12 @@ import type { AbortOptions, Clock, NodeId } from '@mycelium/interface'
 import { withTimeout } from '@mycelium/interface/system'
 import { blockKeyOf } from '../cipher.ts'
 import { isFault, type Reply, type SnapshotRequest } from '../core/messages.ts'
-import type { VolumeRecord } from '../core/record.ts'
+import { isInSync, type VolumeRecord } from '../core/record.ts'
 import { askOnce, copyName, type DataPath } from '../data-path.ts'
 import { StorageSnapshotError } from '../errors.ts'
 import { WORD } from '../wire.ts'
 import { ReplicaClient } from './replica-client.ts'
+import { scrubSnapshots, type SnapshotScrub } from './scrub-snapshots.ts'
 import { SnapshotReader } from './snapshot-reader.ts'
 import type { ReplicaOptions, ReplicaSnapshots, SnapshotDisk, VolumeSnapshot } from './types.ts'
 
@@ -97,6 +98,25 @@ export class EngineSnapshots implements ReplicaSnapshots {
     })
     opened.add(reader)
     return reader
+  }
+
+  /** Checks and repairs the snapshots of the replicas that are in sync. */
+  async scrub(
+    { id, record }: { readonly id: string; readonly record: VolumeRecord },
+    { signal = new AbortController().signal }: AbortOptions = {},
+  ): Promise<SnapshotScrub> {
+    const { clock, slowMs, connect } = this.#deps
+    const patience = { clock, timeoutMs: READ_PATIENCE * slowMs }
+    const replicas = record.copies
+      .filter(isInSync)
+      .map(({ node }) => new ReplicaClient((one) => connect(node, copyName(id, record), one)))
+    try {
+      return await scrubSnapshots(
+        replicas.map((replica) => (request) => replica.ask(request, patience, signal)),
+      )
+    } finally {
+      for (const replica of replicas) replica.close()
+    }
   }
 
   #nodesOf({ copies }: VolumeRecord, options: ReplicaOptions | undefined): readonly NodeId[] {

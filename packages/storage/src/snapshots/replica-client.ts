@@ -1,7 +1,14 @@
-import { unlessAborted } from '@mycelium/interface/system'
+import type { Clock } from '@mycelium/interface'
+import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import { REQUESTS_MAX } from '../constants.ts'
 import { faultOf, type Reply, type SnapshotRequest } from '../core/messages.ts'
 import type { Line, LineListener } from '../data-path.ts'
+
+export interface Patience {
+  readonly clock: Clock
+  /** How long a replica may take to respond. */
+  readonly timeoutMs: number
+}
 
 interface Call {
   readonly id: number
@@ -21,12 +28,24 @@ export class ReplicaClient {
     this.#connect = connect
   }
 
-  /** Resolves with the reply, which is `broken` if the connection ends. An abort ends the wait. */
-  ask(request: SnapshotRequest, signal: AbortSignal): Promise<Reply> {
+  /**
+   * Resolves with the reply, which is `broken` if the connection ends or the time is up. An abort
+   * ends the wait.
+   */
+  async ask(request: SnapshotRequest, patience: Patience, signal: AbortSignal): Promise<Reply> {
+    const { clock, timeoutMs: ms } = patience
+    signal.throwIfAborted()
     const { promise, resolve } = Promise.withResolvers<Reply>()
     this.#queued.push({ id: ++this.#lastId, request, resolve })
     this.#send()
-    return unlessAborted(promise, signal)
+    try {
+      return await withTimeout({ clock, ms, signal }, (until) => unlessAborted(promise, until))
+    } catch {
+      // Unless the caller has given up, this is the timeout.
+      signal.throwIfAborted()
+      this.close()
+      return faultOf('broken')
+    }
   }
 
   /** Ends the connection, and with it all pending requests. */

@@ -46,6 +46,13 @@ async function perform(
       const snapshot = volume.openSnapshot(request.snapshot)
       return { type: 'layout', extents: await snapshot.extents(request.offset, request.length) }
     }
+    case 'snapshot-check': {
+      const range = await volume.checkSnapshot(request.snapshot, request.offset)
+      return range ? { type: 'checked', ...range } : DONE
+    }
+    case 'snapshot-repair':
+      await volume.repairSnapshot(request.snapshot, request.offset, request.bytes)
+      return DONE
     case 'snapshot-changes': {
       const order = volume.snapshots.map(({ name }) => name)
       const isOlder = order.indexOf(request.since) < order.indexOf(request.snapshot)

@@ -1,12 +1,11 @@
 import {
   type AbortOptions,
   checkBlockRange,
-  type Clock,
   VolumeClosedError,
   VolumeCorruptError,
   VolumeReadOnlyError,
 } from '@mycelium/interface'
-import { pause, withTimeout } from '@mycelium/interface/system'
+import { pause } from '@mycelium/interface/system'
 import { SnapshotNotFoundError } from '@mycelium/volume'
 import { CHUNK_BYTES } from '../chunks.ts'
 import { decrypt } from '../cipher.ts'
@@ -21,22 +20,19 @@ import {
   type SnapshotRequest,
 } from '../core/messages.ts'
 import { StorageSnapshotError } from '../errors.ts'
-import type { ReplicaClient } from './replica-client.ts'
+import type { Patience, ReplicaClient } from './replica-client.ts'
 import type { SnapshotDisk, VolumeSnapshot } from './types.ts'
 
 /** How often each replica is asked, so that a read outlasts a connection that is replaced. */
 const ROUNDS_MAX = 4
 
-export interface SnapshotReaderInit {
-  readonly clock: Clock
+export interface SnapshotReaderInit extends Patience {
   readonly volume: string
   readonly snapshot: VolumeSnapshot
   /** The replicas, in the order in which they are asked. The reader closes them. */
   readonly replicas: readonly ReplicaClient[]
   /** The XTS key. Without it, reads return the blocks as they are stored. */
   readonly blockKey: Uint8Array | undefined
-  /** How long a replica may take to respond. */
-  readonly timeoutMs: number
   readonly onClosed: () => void
 }
 
@@ -122,7 +118,7 @@ export class SnapshotReader implements SnapshotDisk {
     for (let round = 1; ; round++) {
       const faults = new Set<Fault>()
       for (const replica of this.#replicas) {
-        const reply = await this.#askOne(replica, request, signal)
+        const reply = await replica.ask(request, this.#init, signal)
         if (reply.type === 'fault') faults.add(reply.fault)
         else {
           this.#replicas = [replica, ...this.#replicas.filter((other) => other !== replica)]
@@ -132,23 +128,6 @@ export class SnapshotReader implements SnapshotDisk {
       if (!faults.has('broken')) return faultOf(faults.has('damaged') ? 'damaged' : 'missing')
       if (round === ROUNDS_MAX) return faultOf('broken')
       await pause(round * RETRY_MS, signal, this.#init.clock)
-    }
-  }
-
-  async #askOne(
-    replica: ReplicaClient,
-    request: RangeRequest,
-    signal: AbortSignal,
-  ): Promise<Reply> {
-    const { clock, timeoutMs: ms } = this.#init
-    signal.throwIfAborted()
-    try {
-      return await withTimeout({ clock, ms, signal }, (until) => replica.ask(request, until))
-    } catch {
-      // Unless the caller has given up, this is the timeout.
-      signal.throwIfAborted()
-      replica.close()
-      return faultOf('broken')
     }
   }
 

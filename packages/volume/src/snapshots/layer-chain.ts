@@ -65,6 +65,12 @@ export class LayerChain {
     return this.links.flatMap(({ number, layer }) => (number >= first && number < end ? layer : []))
   }
 
+  /** Returns the layers that a snapshot needs and the next one does not. */
+  ownLayersOf({ number }: Link): Layer[] {
+    const next = this.links.find((link) => link.number > number && !link.isRemoved)
+    return this.layersFrom(number, next?.number)
+  }
+
   async add(info: SnapshotInfo): Promise<void> {
     const number = ++this.#lastNumber
     const layer = await Layer.create(this.#files, number)

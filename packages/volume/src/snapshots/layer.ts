@@ -120,6 +120,17 @@ export class Layer {
       if (entry > DAMAGED) await this.#chunks.write(buffer, chunk * CHUNK_BYTES)
       entries.set(chunk, entry)
     }
+    await this.#commit(entries)
+  }
+
+  /** Durably replaces a saved chunk. Nothing else may use the layer meanwhile. */
+  async replace(chunk: number, bytes: Uint8Array): Promise<void> {
+    const entry = entryOf(bytes)
+    if (entry > DAMAGED) await this.#chunks.write(bytes, chunk * CHUNK_BYTES)
+    await this.#commit(new Map([[chunk, entry]]))
+  }
+
+  async #commit(entries: ReadonlyMap<number, number>): Promise<void> {
     if (entries.size === 0) return
     if ([...entries.values()].some((entry) => entry > DAMAGED)) await this.#syncChunks.run()
     for (const [chunk, entry] of entries)

@@ -29,8 +29,9 @@ import { ChunkSaver } from './chunk-saver.ts'
 import { infoOf, LayerChain, type Link } from './layer-chain.ts'
 import { rangesOf, savedChunks } from './read-layers.ts'
 import { checkRollback, finishRollback, type RollbackDeps } from './roll-back.ts'
+import { checkLayers, repairLayers } from './scrub-layers.ts'
 import type { SnapshotFiles } from './snapshot-files.ts'
-import { createSnapshotView } from './snapshot-view.ts'
+import { createSnapshotView, type WithLayers } from './snapshot-view.ts'
 import type { SnapshotInfo, SnapshotVolume } from './types.ts'
 
 export interface LayeredVolumeInit {
@@ -267,6 +268,21 @@ export class LayeredVolume implements SnapshotVolume {
     }
     const grown = { offset: first.sizeBytes, length: (last ?? this).sizeBytes - first.sizeBytes }
     return [...rangesOf(chunks, first.sizeBytes), ...(grown.length > 0 ? [grown] : [])]
+  }
+
+  async checkSnapshot(name: string, from: number): ReturnType<SnapshotVolume['checkSnapshot']> {
+    const link = this.#find(name)
+    const withLayers: WithLayers = (options, work) =>
+      this.#run('shared', options, () => work(this.#chain.ownLayersOf(this.#same(link))))
+    return await checkLayers(withLayers, { from, sizeBytes: link.sizeBytes })
+  }
+
+  repairSnapshot(name: string, offset: number, bytes: Uint8Array): Promise<void> {
+    return this.#run('alone', undefined, async () => {
+      this.#checkWriter()
+      const link = this.#find(name)
+      await repairLayers(this.#chain.ownLayersOf(link), { ...link, offset }, bytes)
+    })
   }
 
   rollBack(name: string): Promise<void> {

@@ -34,6 +34,17 @@ export interface SnapshotVolume extends BlockVolume {
     options?: AbortOptions & { readonly to?: string },
   ): Promise<readonly { readonly offset: number; readonly length: number }[]>
   /**
+   * Reads the data that was saved between a snapshot and the next one, from `offset` on. Resolves
+   * with the first damaged range, or with undefined at the end. After 16 MiB, it resolves with an
+   * empty range, at which the next call continues.
+   */
+  checkSnapshot(
+    name: string,
+    offset: number,
+  ): Promise<{ readonly offset: number; readonly length: number } | undefined>
+  /** Replaces a range that {@link checkSnapshot} has returned. Intact data is left as it is. */
+  repairSnapshot(name: string, offset: number, bytes: Uint8Array): Promise<void>
+  /**
    * Returns the volume to a snapshot, and keeps all snapshots. Other calls wait meanwhile. The size
    * stays, and what lies beyond that of the snapshot becomes zeroes. If the snapshot is damaged or
    * space is short, nothing changes. A rollback that has begun and fails is finished by the next
