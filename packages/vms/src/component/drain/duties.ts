@@ -107,18 +107,22 @@ function gatewayDuties(survey: VmSurvey, node: string): readonly Duty[] {
   ]
 }
 
-/** The machine is no longer listed once it is drained for good, so its disks must be elsewhere. */
+/** The machine is no longer listed once it is drained for good, so its files must be elsewhere. */
 function forGoodDuties(survey: VmSurvey, node: string): readonly Duty[] {
   const { vm, others, inSync } = survey
-  if (others.length === 0 && !vm.disk) return []
-  const hasNoSource = vm.isStopped && vm.disk !== undefined && inSync.length === 0
+  // A running VM that has no other host is a loss already.
+  if (others.length === 0 && !vm.disk && !vm.isStopped) return []
+  const hasNoSource = vm.isStopped && inSync.length === 0
+  const message = vm.disk
+    ? `the disk of ${vm.name} is lost`
+    : `${vm.name} has no host with its image, and may never start again`
   return [
     {
       holders: [node],
       needed: 1,
       candidates: hasNoSource ? [] : nodesOf(survey),
       waitsFor: `other machines to host ${vm.name}${vm.disk ? ', with its disk' : ''}`,
-      loss: { name: 'data', message: `the disk of ${vm.name} is lost` },
+      loss: { name: 'data', message },
     },
   ]
 }

@@ -9,7 +9,7 @@ import { setHosts } from '../placement/set-hosts.ts'
 import { guestIdOf, RESTART, volumeIdOf } from './duties.ts'
 import type { DrainDeps, VmSurvey } from './survey.ts'
 
-/** The time in which a host has checked its disk again, and all nodes have its report. */
+/** The time in which a host has checked its files again, and all nodes have its report. */
 const REPORT_MS = 5 * CHECK_MS
 
 /** Takes the next step for one VM: it adds hosts, moves the guest, or gives up the drained host. */
@@ -44,12 +44,9 @@ export async function moveAway(
   }
 }
 
-/** Returns true while the hosts' reports on a disk may date from before its VM was stopped. */
-function mayBeOutdated(
-  { clock, vms }: DrainDeps,
-  { name, isStopped, disk }: VmDefinition,
-): boolean {
-  if (!isStopped || disk === undefined) return false
+/** Returns true while the hosts' reports may date from before a VM was stopped or got them. */
+function mayBeOutdated({ clock, vms }: DrainDeps, { name, isStopped }: VmDefinition): boolean {
+  if (!isStopped) return false
   const { isStopped: wasSeen = false } = vms.definitions.get(name) ?? {}
   return !wasSeen || Math.abs(clock.unixMs() - (vms.definitions.changedAt(name) ?? 0)) < REPORT_MS
 }

@@ -18,7 +18,7 @@ export interface VmSurvey {
   readonly vm: VmDefinition
   /** The node that runs it. There is none while it boots, and until a migration is final. */
   readonly active: NodeId | undefined
-  /** The active host and the standbys that are in sync, or the hosts with a stopped VM's disk. */
+  /** The active host and the standbys that are in sync, or the hosts with a stopped VM's files. */
   readonly inSync: readonly NodeId[]
   /** The reachable machines in service that host it, or would in place of the drained one. */
   readonly others: readonly KnownHost[]
@@ -57,13 +57,15 @@ async function surveyVm(
   const extra = Number(vm.hosts.includes(node) && !isOut(node))
   const planned = await vms.placement.plan({ ...vm, backups: vm.backups + extra })
   const active = vm.isStopped || view.record?.departure ? undefined : view.active
-  const withDisk = candidates.filter(({ files }) => !vm.disk || files?.disk === 'good')
+  const withFiles = candidates.filter(
+    ({ files }) => files?.lacksImage !== true && (!vm.disk || files?.disk === 'good'),
+  )
   const running = active === undefined ? [] : [active, ...standbysWithFiles(view, candidates)]
   return {
     vm,
     active,
     inSync: vm.isStopped
-      ? vm.hosts.filter((host) => withDisk.some((one) => one.node === host))
+      ? vm.hosts.filter((host) => withFiles.some((one) => one.node === host))
       : running,
     others: planned
       .filter((one) => one !== node && !isOut(one))

@@ -7,6 +7,8 @@ import { RecentFault } from './recent-fault.ts'
 
 /** The delay before a failed fetch of an image is retried. */
 const RETRY_MS = 10_000
+/** How long a new VM may stay stopped after its volume is written. */
+const FIRST_START_MS = 3_000
 
 export interface ImageCheckDeps {
   readonly clock: Clock
@@ -24,6 +26,8 @@ export class ImageCheck {
   #expected: string | undefined
   #fetchAt: MonotonicMs = -Infinity
   #hasFetchFailed = false
+  /** Since when the VM has been stopped with a written volume. */
+  #idleSince: MonotonicMs = Infinity
   isLacking = false
 
   /** @param expected - the image, if this node was a host of the VM before its daemon started */
@@ -38,6 +42,9 @@ export class ImageCheck {
   }
 
   async check({ name, image, isStopped, volume }: VmDefinition): Promise<void> {
+    const now = this.#deps.clock.now()
+    const isIdle = isStopped && volume?.stage === 'written'
+    this.#idleSince = isIdle ? Math.min(this.#idleSince, now) : Infinity
     const values = { image: image.name, vm: name }
     if (await this.#deps.hasImage(image)) {
       this.#expected = image.digest
@@ -47,7 +54,8 @@ export class ImageCheck {
     }
     const isFault = this.#expected === image.digest
     // A host process fetches it by itself. A VM on a volume is stopped while it is created.
-    this.isLacking = isFault || (isStopped && volume === undefined)
+    const staysStopped = volume ? now >= this.#idleSince + FIRST_START_MS : isStopped
+    this.isLacking = isFault || staysStopped
     if (this.isLacking) this.#fetch(image)
     if (!isFault) return
     this.#fault.report(FINDINGS[this.#hasFetchFailed ? 'image-lost' : 'vm-image-missing'](values))

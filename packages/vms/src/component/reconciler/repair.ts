@@ -112,9 +112,11 @@ export class HostRepair implements AsyncDisposable {
       try {
         if (isPollDue && (startsAgain || definition.extraHost || isUnsettled(definition)))
           await this.#deps.resume(definition)
-        // A stopped VM's disk needs as many copies as a running one's.
+        // A stopped VM's disk and image need as many copies as a running one's.
         const isSteady = !definition.rollback && !definition.isFilling
-        if (isStopped && isPollDue && definition.disk && isSteady)
+        const isAtRisk =
+          definition.disk ?? (!definition.conversion && hosts.some((node) => lost.has(node)))
+        if (isStopped && isPollDue && isAtRisk && isSteady)
           await this.#replace(definition, lost, true)
         // A guest that runs for a conversion needs the scratch disk of its first host.
         if (isStopped || definition.conversion) continue
@@ -168,13 +170,15 @@ export class HostRepair implements AsyncDisposable {
     // A standby that is not known yet is taking over the memory. A VM on a volume can boot
     // anywhere.
     if (!definition.survive && active === undefined && record?.state === 'running') return
-    const planned = await plan(definition, lost)
+    // Only the first host has the scratch disk of a stopped VM.
+    const first = definition.isStopped && definition.survive === 'restart' ? hosts.slice(0, 1) : []
+    const planned = [...new Set([...first, ...(await plan(definition, lost))])]
     if (planned.join() === hosts.join()) return
     // An unreachable host may have the last copy of the disk.
     const isKept = canBoot(definition) && planned.includes(self)
     if (definition.disk && active === undefined && !isKept) return
     await change(name, (now) =>
-      now.hosts.join() === hosts.join() ? { ...now, hosts: [...planned] } : undefined,
+      now.hosts.join() === hosts.join() ? { ...now, hosts: planned } : undefined,
     )
     logger.log('warn', 'hosts of a VM replaced', { vm: name, hosts: planned })
   }

@@ -59,6 +59,16 @@ it.each<[string, Case, string[]]>([
   ['the only gateway', { vm: { hosts: nodes('bc') }, inSync: 'bc', gateways: 'a' }, ['gateway /1']],
   ['a stopped VM', { vm: { isStopped: true, ...DISK } }, []],
   ['its disk', { vm: { isStopped: true, ...DISK }, state: 'for-good' }, ['data /1 b']],
+  [
+    'the only image of a stopped VM',
+    { vm: { isStopped: true }, others: '', inSync: 'a', state: 'for-good' },
+    ['data /1'],
+  ],
+  [
+    'an image that no host has',
+    { vm: { isStopped: true }, inSync: '', state: 'for-good' },
+    ['data /1'],
+  ],
   ['its disk under a new id', { vm: { isStopped: true, ...DISK }, getsNewId: true }, ['data /1 b']],
   ['a moved disk under a new id', { vm: DISK, others: 'bc', inSync: 'bca', getsNewId: true }, []],
   [

@@ -117,6 +117,25 @@ describe('an unavailable host of a VM', () => {
     expect(definition.hosts).toEqual([SELF, THIRD])
   })
 
+  it('is replaced in a stopped VM on a volume, so that its image keeps its copies', async () => {
+    holder = undefined
+    record = { state: 'stopped', inSync: [] }
+    definition = { ...definition, isStopped: true, disk: undefined, survive: 'disk' }
+    reached = [THIRD]
+    await pass(21)
+    expect(definition.hosts).toEqual([SELF, THIRD])
+  })
+
+  it('stays the first host of a stopped VM whose scratch disk it has', async () => {
+    holder = undefined
+    record = { state: 'stopped', inSync: [] }
+    const hosts = [OTHER, SELF]
+    definition = { ...definition, hosts, isStopped: true, disk: undefined, survive: 'restart' }
+    reached = [THIRD]
+    await pass(30)
+    expect(definition.hosts).toEqual([OTHER, SELF, THIRD])
+  })
+
   it('is not replaced by this node if another reachable host comes first', async () => {
     definition = { ...definition, hosts: [OTHER, SELF, THIRD], backups: 2 }
     reached = [OTHER]
