@@ -60,8 +60,14 @@ export const DATA_COMMANDS = {
     ...DATA,
     summary: 'Remove files from a volume or a bind mount of a project',
     access: { role: 'admin', on: { field: 'name' } },
-    input: z.lazy(() => place.unwrap().extend({ isRecursive: z.boolean().default(false) })),
-    output: nothing,
+    input: z.lazy(() =>
+      place.unwrap().extend({
+        isRecursive: z.boolean().default(false),
+        /** If true, a directory on a share is left, and the result has `isSpared`. */
+        sparesShares: z.boolean().optional(),
+      }),
+    ),
+    output: z.lazy(() => z.object({ isSpared: z.boolean().optional() })),
   },
   'project.volumes': {
     ...DATA,

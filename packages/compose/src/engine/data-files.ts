@@ -64,10 +64,13 @@ export async function listFiles(api: EngineApi, place: DataPath): Promise<FileLi
   return { entries: entries.sort((a, b) => (a.name < b.name ? -1 : 1)), omitted }
 }
 
-export async function removeFiles(
-  api: EngineApi,
-  place: DataPath & { readonly isRecursive: boolean },
-): Promise<void> {
+export interface RemoveRequest extends DataPath {
+  readonly isRecursive: boolean
+  /** Is called before a directory on a share is removed. If it returns false, nothing is. */
+  readonly mayRemoveFromShare?: () => boolean
+}
+
+export async function removeFiles(api: EngineApi, place: RemoveRequest): Promise<void> {
   if (place.path.split('/').includes('..'))
     throw new DataRefusedError(`${place.path} contains "..". To do: write the path without it`)
   const isContents = sourceNameOf(place.path) === '.'
@@ -91,6 +94,8 @@ export async function removeFiles(
           'To do: name the files beside it, or name the volume as PROJECT/volume/NAME:PATH',
       )
     }
+    const isOnShare = found.shares.some((one) => isWithin(path, one))
+    if (kind === 'directory' && isOnShare && place.mayRemoveFromShare?.() === false) return
     const isEmptied = kind === 'directory' && (isContents || mounts.includes(path))
     await found.withHelper(async ({ shell }) => {
       await run(shell, isEmptied ? forEachIn(path, 'rm', '-rf') : ['rm', '-rf', path])

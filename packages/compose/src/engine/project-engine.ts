@@ -6,7 +6,7 @@ import { EngineUnreachableError } from '../errors.ts'
 import { apply, preview, type ProjectChanges } from './apply.ts'
 import { awaitHealthy } from './await-healthy.ts'
 import { copyIn, type CopyInRequest, copyOut, type CopyOutRequest } from './copy.ts'
-import { type FileListing, listFiles, removeFiles } from './data-files.ts'
+import { type FileListing, listFiles, removeFiles, type RemoveRequest } from './data-files.ts'
 import { type ConnectEngine, EngineApi, EngineConnections, parseAnswer } from './engine-api.ts'
 import { exec, type ExecRequest, type Execution } from './exec.ts'
 import { fingerprintOf, type ProjectFingerprint } from './fingerprint.ts'
@@ -94,7 +94,7 @@ export interface ProjectEngine {
   /** Lists a directory, or one file, in a volume or a bind mount. */
   listFiles(request: DataPath & EngineOptions): Promise<FileListing>
   /** Removes a file or directory from a volume or a bind mount. A mount itself is emptied. */
-  removeFiles(request: DataPath & EngineOptions & { readonly isRecursive: boolean }): Promise<void>
+  removeFiles(request: RemoveRequest & EngineOptions): Promise<void>
   /** Lists all volumes, including those that no service uses. Measuring them reads the disk. */
   volumes(options?: EngineOptions): Promise<ProjectVolume[]>
   /** Deletes a volume that no container uses, and returns its full name. */

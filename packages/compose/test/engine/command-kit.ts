@@ -42,6 +42,8 @@ export async function startCommands(native: NativeEngine): Promise<CommandKit> {
     const lines: string[] = []
     const context: Partial<CommandContext> = {
       signal: ended.signal,
+      isLive: true,
+      print: (line) => void lines.push(line),
       note: (line) => void notes.push(line),
       result: (_schema, _value, table) => void lines.push(...table()),
     }

@@ -2,12 +2,15 @@
  * Tests mounting and waiting against the guest's engine, run natively. This machine's kernel need
  * not have NFS, so the share is a tmpfs, and its server is a port that accepts connections.
  */
+import { Readable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import type { ProjectSource } from '../../src/core/project-source.ts'
 import { conditionsOf } from '../../src/core/project-health.ts'
 import { mountPointOf, SHARES_FOLDER } from '../../src/core/shares/share-mount.ts'
 import { createProjectEngine, type ProjectEngine } from '../../src/index.ts'
 import { type NativeEngine, nativeEngineLack, startNativeEngine } from '../../src/testing.ts'
+import { useSharedState } from '../component/projects-kit.ts'
+import { startCommands } from './command-kit.ts'
 import { busyboxArchive, execute, open, sourceOf } from './engine-kit.ts'
 
 const lack = nativeEngineLack()
@@ -24,6 +27,7 @@ const startServer = (): Promise<string> =>
 const conditions = async (): Promise<object> => conditionsOf(await engine.services())
 
 describe.skipIf(lack)(`a project with a share${lack}`, { timeout: 400_000 }, () => {
+  useSharedState()
   beforeAll(async () => {
     native = await startNativeEngine()
     engine = createProjectEngine(native)
@@ -60,6 +64,28 @@ describe.skipIf(lack)(`a project with a share${lack}`, { timeout: 400_000 }, () 
     await expect(remove('heir', '/media/.')).rejects.toThrow('is the mount of a share')
     await remove('film', '/media/old')
     expect(await native.run('ls', mountPointOf(key))).toBe('new\n')
+  })
+
+  it('asks before `data rm` removes a directory there, and warns a script', async () => {
+    const { mycelium, notes } = await startCommands(native)
+    const remove = async (isTTY: boolean, answer: string, ...flags: string[]): Promise<string> => {
+      await native.run('mkdir', '-p', `${mountPointOf(key)}/old`)
+      const input = Object.assign(Readable.from([answer]), { isTTY })
+      const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(input as never)
+      const running = mycelium('data', 'rm', '-r', 'shop/film:/media/old', ...flags)
+      return (await running.finally(() => stdin.mockRestore())).join()
+    }
+    expect(await remove(true, '\n')).toBe('Nothing was done.')
+    expect(await native.run('ls', mountPointOf(key))).toBe('new\nold\n')
+    for (const [isTTY, answer, ...flags] of [
+      [true, 'y\n'],
+      [true, '', '-y'],
+      [false, ''],
+    ] as const) {
+      expect(await remove(isTTY, answer, ...flags)).toBe('Removed shop/film:/media/old')
+      expect(await native.run('ls', mountPointOf(key))).toBe('new\n')
+    }
+    expect(notes.filter((line) => line.includes('deletes its files from the NAS'))).toHaveLength(3)
   })
 
   it('starts its other services after a boot without the share, and this one later', async () => {

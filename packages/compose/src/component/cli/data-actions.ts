@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { ConflictError, EXIT_OK, UsageError } from '@mycelium/component'
-import { asRaw, type CommandContext, type NodeOptions } from '@mycelium/component/cli'
+import { ConflictError, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
+import { asRaw, type CommandContext, confirm, type NodeOptions } from '@mycelium/component/cli'
 import { parseDataPath } from '../../core/copy-plan.ts'
 import { PATH_FORMS } from '../../core/path-forms.ts'
 import { envLine } from '../../core/read/variables.ts'
@@ -11,11 +11,13 @@ import { callProject } from '../client.ts'
 import { type Input, PROJECT_COMMANDS } from '../commands.ts'
 import { copyFromProject, copyToProject } from './copy.ts'
 import { fileLines, renderBytes, volumeLines } from './data-lines.ts'
+import { warningLine } from './deploy-lines.ts'
 import { initOf } from './project-actions.ts'
 
 export interface DataOptions extends NodeOptions {
   readonly followLink?: true
   readonly recursive?: true
+  readonly yes?: true
 }
 
 type Action = (
@@ -68,7 +70,26 @@ const ls: Action = async ([path = ''], options, context) => {
 
 const rm: Action = async ([path = ''], options, context) => {
   const input = { ...requirePlace(path), isRecursive: options.recursive === true }
-  await callProject('project.remove-files', input, initOf(options, context))
+  const remove = (sparesShares: boolean) =>
+    callProject('project.remove-files', { ...input, sparesShares }, initOf(options, context))
+  if ((await remove(options.yes !== true)).isSpared) {
+    context.note(
+      warningLine(
+        `${path} is on a share, so this deletes its files from the NAS. ` +
+          'No snapshot or backup of the project has them.',
+      ),
+    )
+    // A script is not asked, because earlier releases did not ask.
+    if (
+      context.isLive &&
+      process.stdin.isTTY &&
+      !(await confirm('Continue?', context, { isRisky: true }))
+    ) {
+      context.print('Nothing was done.')
+      return EXIT_FAILED
+    }
+    await remove(false)
+  }
   context.result('mycelium.project.remove-files/1', { path }, () => [`Removed ${path}`])
   return EXIT_OK
 }

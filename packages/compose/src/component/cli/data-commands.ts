@@ -1,4 +1,4 @@
-import { type AddCommand, addNodeOptions, printVerbatim } from '@mycelium/component/cli'
+import { type AddCommand, addNodeOptions, printVerbatim, yesOption } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { PATH_FORMS } from '../../core/path-forms.ts'
 import type { DATA_ACTIONS, DataOptions } from './data-actions.ts'
@@ -39,6 +39,7 @@ export const addDataCommands: AddCommand = (program, act) => {
     .description('Remove files from a volume or a bind mount of a project')
     .argument('<path>', PATH_FORMS)
     .option('-r, --recursive', 'remove a directory with its files, or empty a whole volume')
+    .addOption(yesOption('do not ask before removing a directory on a share'))
   add(data, 'passwords')
     .description("Print a project's passwords in the format of .env")
     .argument(...PROJECT)

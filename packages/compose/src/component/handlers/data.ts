@@ -61,12 +61,19 @@ export async function files(
 
 export async function removeFiles(
   context: Context,
-  { name, ...place }: Input<'project.remove-files'>,
+  { name, sparesShares = false, ...place }: Input<'project.remove-files'>,
   call: Call,
 ): Promise<Result<'project.remove-files'>> {
   const { signal } = call
-  await withData(context, name, call, (engine) => engine.removeFiles({ ...place, signal }))
-  return {}
+  const result: { isSpared?: true } = {}
+  const mayRemoveFromShare = (): boolean => {
+    if (sparesShares) result.isSpared = true
+    return !sparesShares
+  }
+  await withData(context, name, call, (engine) =>
+    engine.removeFiles({ ...place, mayRemoveFromShare, signal }),
+  )
+  return result
 }
 
 export async function volumes(
