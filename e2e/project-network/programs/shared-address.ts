@@ -61,6 +61,10 @@ await step('projects reach each other by name', async () => {
   await fetchInside(one, 'shop', `${blog.names[1]}:8081`, 'long')
   await fetchInside(other, 'blog', `${names[0]}:8080`)
 })
+await step('projects reach each other at their LAN address', async () => {
+  await fetchInside(one, 'shop', `${address}:8081`, 'long')
+  await fetchInside(other, 'blog', `${address}:8080`)
+})
 await step('DNS on UDP port 53 answers the LAN and the container itself', async () => {
   assert.match(await device('askText', address, 'short.test'), /hello/)
   const inside = ['exec', 'shop', 'app', 'nslookup', '-type=txt', 'short.test', address]

@@ -5,6 +5,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import type { Clock, Logger } from '@mycelium/interface'
 import { batchOf, type FrameBatch, framesIn } from './core/frame-batch.ts'
 import { arpFrame } from './core/ethernet.ts'
+import { PasstFins } from './core/passt-fins.ts'
 import { PasstHalfClose } from './core/passt-half-close.ts'
 import { PasstHandshakes } from './core/passt-handshakes.ts'
 import { runAsArguments } from './core/passt-user.ts'
@@ -16,7 +17,7 @@ import { PasstWatchdog } from './passt-watchdog.ts'
 export const PASST = 'passt'
 /** The delay before passt is started again after it exited or one of its ports was in use. */
 const RETRY_MS = 1_000
-/** How often the FINs that are held are looked at. */
+/** How often the FINs that are held or unacknowledged are looked at. */
 const RELEASE_INTERVAL_MS = 50
 const STDERR_BYTES_MAX = 4_096
 /** It is missing where the kernel has no user namespaces, without which passt does not run. */
@@ -40,6 +41,7 @@ interface Link {
   readonly socket: PasstSocket
   readonly handshakes: PasstHandshakes
   readonly halfClose: PasstHalfClose | undefined
+  readonly fins: PasstFins
   readonly watchdog: PasstWatchdog
 }
 
@@ -100,12 +102,13 @@ export class PasstProcess {
 
   send({ bytes, count }: FrameBatch): void {
     if (this.#link === undefined) return
-    const { socket, handshakes, halfClose, watchdog } = this.#link
+    const { socket, handshakes, halfClose, fins, watchdog } = this.#link
     const board = this.#switchboard
     const now = this.#deps.clock.now()
     const passing: Uint8Array[] = []
     let unchanged = 0
     for (const sent of framesIn(bytes)) {
+      fins.fromGuest(sent)
       const switched = board.isUsed ? board.fromGuest(sent) : sent
       if (!handshakes.admits(switched, now)) continue
       const frame = halfClose ? halfClose.fromGuest(switched, now) : switched
@@ -127,12 +130,15 @@ export class PasstProcess {
   }
 
   #scheduleRelease(): void {
-    if (this.#cancelRelease || !this.#link?.halfClose?.isHolding) return
+    const isNeeded = this.#link?.halfClose?.isHolding === true || this.#link?.fins.isWaiting
+    if (this.#cancelRelease || this.#isEnded || !isNeeded) return
     const { clock } = this.#deps
     this.#cancelRelease = clock.schedule(clock.now() + RELEASE_INTERVAL_MS, () => {
       this.#cancelRelease = undefined
       const fins = this.#link?.halfClose?.release(clock.now()) ?? []
       if (fins.length > 0) this.#link?.socket.send(batchOf(fins))
+      const repeated = this.#link?.fins.due(clock.now()) ?? []
+      if (repeated.length > 0) this.#deps.deliver(batchOf(repeated))
       this.#scheduleRelease()
     })
   }
@@ -175,8 +181,10 @@ export class PasstProcess {
       this.#link?.handshakes.noteAnswer(frame)
       this.#link?.halfClose?.toGuest(frame, now)
       this.#switchboard.toGuest(frame)
+      this.#link?.fins.toGuest(frame, now)
     }
     this.#deps.deliver(frames)
+    this.#scheduleRelease()
   }
 
   #spawn(args: readonly string[]): ChildProcess {
@@ -190,7 +198,8 @@ export class PasstProcess {
       },
     })
     const halfClose = this.#holdsFins ? new PasstHalfClose() : undefined
-    this.#link = { socket, watchdog, halfClose, handshakes: new PasstHandshakes() }
+    const [handshakes, fins] = [new PasstHandshakes(), new PasstFins()]
+    this.#link = { socket, watchdog, halfClose, handshakes, fins }
     const { descriptor } = socket
     try {
       return spawn(PASST, args, { stdio: ['ignore', 'ignore', 'pipe', descriptor] })

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { NO_DNSMASQ } from '@mycelium/test-support/dnsmasq'
 import { describe, expect, it } from 'vitest'
-import { openTap } from '../src/index.ts'
+import { hasPasst, openTap } from '../src/index.ts'
 
 const NAMESPACE = ['unshare', '--user', '--map-root-user', '--net', '--mount']
 const NODE = [process.execPath, '--conditions=@mycelium/source', '--input-type=module', '--eval']
@@ -120,6 +120,12 @@ describe.skipIf(why !== '')(`a virtual IP${why}`, () => {
   it('forwards a free address to published ports while its lease lasts', ({ skip }) => {
     skip(run('ip', '-V').status !== 0, 'needs ip(8)')
     const ran = runProgram('virtual-ip')
+    expect(ran.status, ran.stdout + ran.stderr).toBe(0)
+  })
+
+  it('gives long responses to another guest, through passt', ({ skip }) => {
+    skip(run('ip', '-V').status !== 0 || !hasPasst(), 'needs ip(8) and passt')
+    const ran = runProgram('between-guests')
     expect(ran.status, ran.stdout + ran.stderr).toBe(0)
   })
 })

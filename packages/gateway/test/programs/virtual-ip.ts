@@ -1,18 +1,16 @@
 /** Tests a virtual IP between two real TCP stacks, a client and a guest, in a network namespace. */
 import assert from 'node:assert/strict'
-import { execFileSync, spawn } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import type { RemoteInfo, Socket as UdpSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect, type Server, type Socket } from 'node:net'
-import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { setTimeout } from 'node:timers/promises'
 import { framesIn } from '../../src/core/frame-batch.ts'
 import { readPacket } from '../../src/core/packet.ts'
 import { type VirtualIp, openTap, whyNoVirtualIp, withVirtualIps } from '../../src/index.ts'
+import { ip, machine, until } from '../namespaces.ts'
 import { checkSegmentsOnCable } from '../segments-on-cable.ts'
-import type { Wanted } from './virtual-ip-peer.ts'
 
 const host = '192.0.2.240'
 const link = {
@@ -22,28 +20,6 @@ const link = {
   router: '192.0.2.2',
 }
 const card = { mac: '52:54:00:00:00:02', address: '10.77.0.2/24' }
-
-function ip(pid: number | undefined, ...lines: string[]): string {
-  const args = [`--net=/proc/${pid}/ns/net`, 'ip', '-batch', '-']
-  return execFileSync('nsenter', args, { input: lines.join('\n'), encoding: 'utf8' })
-}
-
-async function machine() {
-  const line = ['--net', process.execPath, join(import.meta.dirname, 'virtual-ip-peer.ts')]
-  const child = spawn('unshare', line, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
-  await once(child, 'message')
-  const get = async <Handle>(wanted: Wanted): Promise<Handle> => {
-    child.send(wanted)
-    const [code, handle] = (await once(child, 'message')) as [string, Handle]
-    if (code !== '') throw new Error(code)
-    return handle
-  }
-  return { pid: child.pid, get }
-}
-
-async function until(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await setTimeout(20)
-}
 
 const [laptop, guest] = await Promise.all([machine(), machine()])
 const tap = openTap({ name: 'guest' })
