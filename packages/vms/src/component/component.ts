@@ -60,6 +60,7 @@ const vms = defineComponent({
   idleMetrics: vmMetrics([]),
   words: VMS_WORDS,
   dev: async (init) => await (await import('./dev.ts')).prepareDev(init),
+  loadSecret: async () => (await import('./secret.ts')).USER_DATA,
   loadNamespaced: async () => (await import('./namespaced.ts')).NAMESPACED_VMS,
   loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
   load: async () => (await import('./running.ts')).createVms,

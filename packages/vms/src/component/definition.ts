@@ -55,8 +55,10 @@ const definition = z.object({
    *   everything from 8.
    * - 10: it has `firmware`, `tuning`, `growsRoot`, or more than 60 `shutdownSeconds`. It may have
    *   everything from 9.
+   * - 11: it has `userData`, without which earlier releases would run it. It may have everything
+   *   from 10.
    */
-  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]),
+  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]),
   name: vmName,
   /** Distinguishes this VM from a later one with the same name. */
   id: storageId,
@@ -79,6 +81,8 @@ const definition = z.object({
   firmware: z.enum(FIRMWARES).exactOptional(),
   ...deviceFields(),
   ...cloudFields(),
+  /** The sealed form of `cloudInit`, which it replaces. `secret.ts` has its other fields. */
+  userData: z.looseObject({ text: z.string() }).optional(),
   cpus: guestCpus.default(1),
   /** Whether the guest is rebooted after it exits by itself. */
   restart: restartPolicy.default('no'),
@@ -226,6 +230,7 @@ export function isAppliance(vm: Partial<VmDefinition>): boolean {
  */
 export function versionOf(vm: Partial<VmDefinition>): VmDefinition['version'] {
   const { conversion, volumeId, folderId, unusedVolumeId, unusedFolderId } = vm
+  if (vm.userData) return 11
   if (vm.firmware || vm.tuning || vm.growsRoot || (vm.shutdownSeconds ?? 0) > 60) return 10
   if (vm.namespace !== undefined) return 9
   if (vm.rules?.require) return 8

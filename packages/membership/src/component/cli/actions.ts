@@ -91,7 +91,8 @@ export async function join(
 
 /** No finding names these, because nothing tells whether they are secret. */
 const UNSEALED_VALUES =
-  'It could read all kv values and the user data of VMs. Change any password or key in them.'
+  'It could read all kv values, and the user data of VMs that an older release has created. ' +
+  'Change any password or key in them.'
 
 export async function revoke(
   options: RevokeOptions,

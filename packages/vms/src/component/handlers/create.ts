@@ -114,7 +114,7 @@ export async function defineVm(
   const way = input.network ? await networkFor(vms, input, { ...options, opens: true }) : undefined
   const { view } = await vms.leases.view(name)
   const kind = { ...survival, ...applianceOf(input), ...loader, ...platform, ...fields }
-  const planned: VmDefinition = {
+  const planned = vms.userData.sealed({
     ...kind,
     version: versionOf({ ...kind, rules, tuning }),
     name,
@@ -139,7 +139,7 @@ export async function defineVm(
     ...(sendMbitMax !== undefined && { sendMbitMax }),
     isNew: true,
     bootEpoch: String(view.epoch),
-  }
+  })
   checkKernelArguments(planned, found)
   vms.placement.checkReaders(planned)
   const elsewhere = async (taken: readonly string[]): Promise<VmDefinition> => ({

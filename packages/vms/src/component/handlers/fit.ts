@@ -78,14 +78,14 @@ async function mostCpus(
 
 /** Returns the settings that an existing VM cannot get. Its hosts have its disk, so they stay. */
 export async function unmetOfExisting(
-  { placement }: VmManager,
+  { placement, userData }: VmManager,
   input: NewVm,
   vm: VmDefinition,
 ): Promise<Unmet[]> {
   const known = await placement.hosts(vm)
   const counts = vm.hosts.map((host) => known.find(({ node }) => node === host)?.cores || Infinity)
   return unmetOf(input, {
-    vm,
+    vm: vm.userData ? userData.opened(vm) : vm,
     cpusMax: Math.max(vm.cpus, Math.min(...counts)),
     hasOwnLoader: vm.firmware !== undefined,
     diskBytes: diskBytesOf(vm) || undefined,

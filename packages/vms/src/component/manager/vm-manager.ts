@@ -15,6 +15,7 @@ import type { GatewayOffer } from '@mycelium/lan/core'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
 import type { PairStanding } from '@mycelium/spores'
 import { READS_DEFINITIONS } from '../hosting/abilities.ts'
+import { UserData } from '../own-loader/user-data.ts'
 import { Consoles } from '../screen/consoles.ts'
 import { VMS_PREFIX } from '../../constants.ts'
 import { afterEnd, type VmDefinition } from '../definition.ts'
@@ -56,6 +57,7 @@ export class VmManager implements AsyncDisposable {
   readonly health: VmHealth
   readonly survey: HostSurvey
   readonly idleDisks: IdleDisks
+  readonly userData: UserData
   readonly #nodes: KnownNodes
   readonly #deps: VmManagerDeps
   readonly #init: VmManagerInit
@@ -109,6 +111,12 @@ export class VmManager implements AsyncDisposable {
       gateways: () => this.gateways.map(({ node }) => node),
       definitions: () => this.#definitions?.all ?? [],
       activeOf: async (name) => (await this.leases.view(name)).active,
+    })
+    this.userData = new UserData({
+      ...deps,
+      placement: this.placement,
+      definitions: () => this.definitions,
+      stopped: this.#stopped.signal,
     })
     this.health = new VmHealth({
       ...deps,
@@ -197,8 +205,17 @@ export class VmManager implements AsyncDisposable {
     })
     this.#ends.use(this.health).start()
     const repair = this.#startRepair(definitions)
-    const { health, idleDisks, own } = this
-    const parts = { definitions, hosts, repair, health, idleDisks, own, nodes: this.#nodes }
+    const { health, idleDisks, own, userData } = this
+    const parts = {
+      definitions,
+      hosts,
+      repair,
+      health,
+      idleDisks,
+      own,
+      userData,
+      nodes: this.#nodes,
+    }
     const reconciler = new VmReconciler(this.#deps, parts)
     this.#reconciler = reconciler
     this.#consoles = this.#ends.use(new Consoles({ ...this.#deps, hosts, vms: this.leases }))
@@ -279,6 +296,7 @@ export class VmManager implements AsyncDisposable {
         refusals: hosting.refusals,
         failures: hosting.failures,
         bootImage: ({ image }) => this.ensureImage(image),
+        withUserData: (definition) => this.userData.openedForHost(definition),
         hasEnded: async (definition) => await this.#hasEnded(definition),
         stateChanged: (vm, state) => this.health.hostChanged(vm, state),
         changed,

@@ -1,6 +1,7 @@
 import type { MonotonicMs } from '@mycelium/interface'
 import type { OwnGateway } from '@mycelium/lan'
 import type { VmDefinition } from '../definition.ts'
+import type { UserData } from '../own-loader/user-data.ts'
 import type { VmStore } from '../store.ts'
 import { nextCheckAt, type VmHealth } from '../health/vm-health.ts'
 import type { Surroundings } from '../channels/host-wire.ts'
@@ -22,6 +23,7 @@ export interface ReconciledParts {
   readonly idleDisks: IdleDisks
   readonly own: OwnGateway<VmDefinition>
   readonly nodes: KnownNodes
+  readonly userData: UserData
 }
 
 /** Moves this node's host processes, disks and gateway towards the definitions of the VMs. */
@@ -59,7 +61,7 @@ export class VmReconciler {
 
   reconcile(): void {
     const { hosting, membership } = this.#deps
-    const { definitions, hosts, repair, health, own, nodes } = this.#parts
+    const { definitions, hosts, repair, health, own, nodes, userData } = this.#parts
     if (!definitions.isWhole) return
     const { all } = definitions
     // The active host keeps the guest until it hands it over or fails, even if it is no longer
@@ -75,6 +77,7 @@ export class VmReconciler {
     for (const vm of hosts.vms) if (definitions.get(vm) === undefined) hosts.unwant(vm, 'guest')
     own.reconcile(all, nodes.gateways)
     repair.reconcile(all)
+    userData.reconcile(all)
   }
 
   #startAndStopHosts(all: readonly VmDefinition[], hosted: readonly VmDefinition[]): void {

@@ -40,6 +40,7 @@ const FEATURES: ReadonlyMap<number, string> = new Map([
   [8, '--require'],
   [9, 'namespaces'],
   [10, 'this kind of VM'],
+  [11, 'sealed user data'],
 ])
 
 export interface PlacementDeps

@@ -59,6 +59,8 @@ export interface LocalHostsDeps extends PeerRequestDeps {
    */
   readonly ttlMsMin: () => number
   readonly bootImage: (definition: VmDefinition) => Promise<BootImage>
+  /** Returns the definition with its user data in clear. */
+  readonly withUserData: (definition: VmDefinition) => Promise<VmDefinition>
   /** Returns true if the guest has ended, so that its host process must not be started again. */
   readonly hasEnded: (definition: VmDefinition) => Promise<boolean>
   /** The guests that this machine's QEMU has rejected. */
@@ -276,7 +278,7 @@ export class LocalHosts implements AsyncDisposable {
   #setUp(wanted: Wanted, host: LocalHost, publicKey: string): void {
     const { definition } = wanted
     const { self, seed, diskFolder } = this.#init
-    const { clock, bootImage } = this.#deps
+    const { clock, bootImage, withUserData } = this.#deps
     const now = clock.unixMs()
     wanted.setUpAt = now
     const certificate = delegateLinks(
@@ -288,9 +290,9 @@ export class LocalHosts implements AsyncDisposable {
         until: now - SKEW_MS + DELEGATION_MS_MAX,
       },
     )
-    bootImage(definition).then(
-      (image) => {
-        const setup = setupOf(definition, image, {
+    Promise.all([bootImage(definition), withUserData(definition)]).then(
+      ([image, opened]) => {
+        const setup = setupOf(opened, image, {
           self,
           certificate,
           diskFolder,
@@ -300,7 +302,7 @@ export class LocalHosts implements AsyncDisposable {
       },
       (error: unknown) => {
         wanted.setUpAt = NEVER
-        this.#failed(wanted, 'no image for a VM', withRemedy(error, remedyOfVms))
+        this.#failed(wanted, 'no image or user data for a VM', withRemedy(error, remedyOfVms))
       },
     )
   }

@@ -78,7 +78,9 @@ export class NetworkVmDisks implements VmDisks {
     const { vms } = this.#deps
     await vms.untilKnown(options)
     const all = await vms.definitions.list(options)
-    return all.filter(({ isFilling }) => !isFilling).map(templateOf)
+    return all
+      .filter(({ isFilling }) => !isFilling)
+      .map((vm) => templateOf(vms.userData.opened(vm)))
   }
 
   async createFrom(

@@ -86,6 +86,7 @@ beforeEach(() => {
       ttlMsMin: () => db.ttlMs + 0.5,
       askNode: async () => await Promise.reject(new Error('nobody asks')),
       bootImage: async () => await Promise.resolve(files),
+      withUserData: (vm) => Promise.resolve(vm),
       hasEnded: async () => await Promise.resolve(true),
       stateChanged: () => {},
       changed: () => void changeCount++,
