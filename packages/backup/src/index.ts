@@ -40,4 +40,5 @@ export type {
   SaveOptions,
   SaveResult,
   StoredBackup,
+  UnlockOptions,
 } from './types.ts'

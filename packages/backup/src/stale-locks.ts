@@ -3,18 +3,22 @@
  * a process by sending it SIGHUP, and after a reboot any program may have the id in a lock.
  */
 import { hostname } from 'node:os'
-import type { AbortOptions } from '@mycelium/interface'
 import { LOCK_STALE_MS } from './constants.ts'
 import { readDocuments, type Unlocked } from './documents.ts'
 import type { Lock } from './shared-lock.ts'
 import { pathOf } from './target.ts'
+import type { UnlockOptions } from './types.ts'
 
-export async function removeStaleLocks(repository: Unlocked, options: AbortOptions): Promise<void> {
+export async function removeStaleLocks(
+  repository: Unlocked,
+  { ended, ...options }: UnlockOptions,
+): Promise<void> {
   for await (const { id, value } of readDocuments<Lock>(repository, 'locks', options))
-    if (value && isStale(value)) await repository.target.remove(pathOf('locks', id), options)
+    if (value && isStale(value, ended)) await repository.target.remove(pathOf('locks', id), options)
 }
 
-function isStale(lock: Lock): boolean {
+function isStale(lock: Lock, ended: UnlockOptions['ended']): boolean {
+  if (lock.hostname === ended?.hostname && Date.parse(lock.time) <= ended.time) return true
   if (Date.now() - Date.parse(lock.time) > LOCK_STALE_MS) return true
   if (lock.hostname !== hostname()) return false
   try {

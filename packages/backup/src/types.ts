@@ -89,7 +89,15 @@ export interface Repository extends AsyncDisposable {
    */
   check(options?: CheckOptions): Promise<CheckResult>
   /** Removes the locks that are 30 minutes old, or whose process on this machine has ended. */
-  removeStaleLocks(options?: AbortOptions): Promise<void>
+  removeStaleLocks(options?: UnlockOptions): Promise<void>
+}
+
+export interface UnlockOptions extends AbortOptions {
+  /**
+   * A machine whose work is known to have ended by a time. Its locks up to then are removed too.
+   * @default none
+   */
+  readonly ended?: { readonly hostname: string; readonly time: UnixMs } | undefined
 }
 
 export interface BackupInfo {

@@ -47,6 +47,7 @@ export {
   RANGE_PORTS_MAX,
 } from './core/ports.ts'
 export type { ServiceReport, ServiceState } from './core/survey.ts'
+export { isTestCopy } from './core/test-copies.ts'
 export {
   confirmTry,
   type Health,

@@ -7,8 +7,6 @@ export const NETWORK_KEY = 'network.state'
 /** What the name of a volume follows in a repository. The names of VMs have no dot. */
 export const VOLUME_KEY_PREFIX = 'volume.'
 export const IMAGE_KEY_PREFIX = 'image.'
-/** The names of the copies that restore tests make, which are not backed up. */
-export const TEST_COPY = /^backup-test-[0-9a-f]{8}$/
 /** The file by which `recover` hands over to the daemon, in the component's directory. */
 export const RECOVERY_FILE = 'recovery.json'
 export const NO_TARGET_FIX = 'mycelium backup to URL'

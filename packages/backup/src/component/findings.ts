@@ -89,7 +89,7 @@ export const FINDINGS = defineFindings({
     scope: 'network',
     severity: 'warning',
     message: 'old backups were not checked and deleted: {error}',
-    fix: 'remove the cause; the next nightly run tries again',
+    fix: 'remove the cause, and then run mycelium backup run',
   },
   'backup-paused': {
     scope: 'network',

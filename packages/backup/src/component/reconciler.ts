@@ -6,9 +6,10 @@ import type { Context, Job } from './context.ts'
 import { assumeIdentity } from './identities.ts'
 import { beginRecovery, continueRecovery } from './recovery.ts'
 import { maintain } from './run/maintain.ts'
-import { removeTestCopies, testAll } from './run/restore-test.ts'
+import { testAll } from './run/restore-test.ts'
 import { recordUnopened, type Run, withRepository, withRunLock } from './run/run.ts'
 import { saveAll } from './run/save.ts'
+import { tryRemoveTestCopies } from './run/test-copies.ts'
 import { isExposed } from './secret.ts'
 import type { Item, Pending, Target } from './store.ts'
 
@@ -24,6 +25,7 @@ export async function reconcile(context: Context): Promise<void> {
   const { stopped: signal, store, clock, membership, logger } = context
   const job: Job = { signal, onProgress: (line) => logger.log('debug', 'backup', { line }) }
   let idle = { until: 0, keys: '' }
+  let cleanUpAt = 0
   await new ReconcileLoop(context, {
     signal,
     intervalMs: POLL_INTERVAL_MS,
@@ -34,6 +36,12 @@ export async function reconcile(context: Context): Promise<void> {
     await beginRecovery(context, job)
     const { target, items } = store.cached
     await assumeIdentity(context, target, job)
+    if (items.some(({ testCopy }) => testCopy !== undefined) && clock.now() >= cleanUpAt) {
+      // The lock is free once the test has ended or died, and taking it removes the copy.
+      await withRunLock(context, job, async () => {})
+      cleanUpAt = clock.now() + RECOVERY_RETRY_MS
+      return
+    }
     const keys = target?.keys[membership.node]
     if (
       target === undefined ||
@@ -92,8 +100,8 @@ async function doNightly(run: Run): Promise<void> {
     run,
     (key) => (!isMaintained || !!itemOf(key).saveFailure) && isSaveDue(itemOf(key), target, now),
   )
-  // A daemon that died during a test has left its copy. A test reports what fails here.
-  await removeTestCopies(context, run.signal).catch(() => {})
+  // Earlier releases kept no record of their copies.
+  await tryRemoveTestCopies(context, target, run)
   if (!isMaintained) await maintain(run)
   const items = await store.items(target, run)
   await testAll(

@@ -7,7 +7,7 @@ import { publicKeyOf } from '@mycelium/identity'
 import { PROCESSES_PREFIX } from '@mycelium/processes/component'
 import { VOLUMES_PREFIX } from '@mycelium/storage/component'
 import { ADDRESSES_PREFIX, VMS_PREFIX } from '@mycelium/vms'
-import { RECOVERY_FILE } from './constants.ts'
+import { NETWORK_KEY, RECOVERY_FILE } from './constants.ts'
 import type { Context, Job } from './context.ts'
 import { complete, create } from './create.ts'
 import { newTarget } from './handlers/target.ts'
@@ -25,7 +25,7 @@ const RETRY_FACTOR = 10
 
 /** Takes up the file that `recover` has left, if there is one. Every step can be repeated. */
 export async function beginRecovery(context: Context, job: Job): Promise<void> {
-  const { folder, store, primary, call, logger, membership } = context
+  const { folder, store, primary, call, clock, logger, membership } = context
   const path = join(folder, RECOVERY_FILE)
   const bytes = await readStateFile(path)
   if (bytes === undefined) return
@@ -45,7 +45,13 @@ export async function beginRecovery(context: Context, job: Job): Promise<void> {
     isPaused: true,
     recovery,
   })
-  await store.replaceTarget(paused, job)
+  const before = await store.findTarget(job)
+  const { activity } = before ? await store.item(before, NETWORK_KEY, job) : {}
+  const target = await store.replaceTarget(paused, job)
+  // The machine that made the backups is lost, so the next run removes the locks that it has left.
+  const ended = activity && { ...activity, time: Math.floor(clock.unixMs()), line: 'recovering' }
+  if (ended)
+    await store.changeItem(target, NETWORK_KEY, { activity: { ...ended, node: self } }, job)
   await closeFormerRepositories(context, job)
   await rm(path)
   logger.log('warn', 'recovery from backups has begun', { count: recovery.pending.length })
@@ -68,6 +74,9 @@ async function attempt(run: Run, one: Pending): Promise<void> {
   const { context } = run
   const { logger, clock } = context
   const startedAt = clock.now()
+  const isPresent = async (): Promise<boolean> =>
+    (await listSubjects(context, run)).some((other) => keyOf(other) === one.key)
+  const wasPresent = await isPresent()
   let rest: Pending | undefined
   try {
     const [problem] = await recover(run, one)
@@ -78,7 +87,9 @@ async function attempt(run: Run, one: Pending): Promise<void> {
     const retryAt = Math.floor(clock.unixMs() + RETRY_FACTOR * (clock.now() - startedAt))
     const { message } = failureOf(context, error)
     const hint = codeOf(error) === 'ERR_BACKUP_DAMAGED' ? '; an older backup may be intact' : ''
-    rest = { ...one, problem: message + hint, retryAt }
+    // What this attempt has created must not pass for something new in the next one.
+    const isBegun = one.isBegun === true || (!wasPresent && (await isPresent()))
+    rest = { ...one, isBegun, problem: message + hint, retryAt }
   }
   await record(run, one.key, rest)
   if (rest === undefined) logger.log('info', 'recovered', { name: one.key })

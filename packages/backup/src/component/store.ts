@@ -72,7 +72,12 @@ const item = z.looseObject({
   usage: storeUsage.optional(),
   /** The first fault that a check has found. */
   damage: z.string().optional(),
-  activity: z.object({ node: nodeId, time: z.int(), line: z.string() }).optional(),
+  /** What the present run does. One that has died leaves it. `hostname` is that in its locks. */
+  activity: z
+    .object({ node: nodeId, time: z.int(), line: z.string(), hostname: z.string().optional() })
+    .optional(),
+  /** The name of the copy that a test is about to make, until it has been removed. */
+  testCopy: z.string().optional(),
 })
 
 /** The latest outcomes for one project, VM or volume, or for the network's own state. */

@@ -4,8 +4,7 @@ import type { ProjectDisks } from '@mycelium/compose/component'
 import type { AbortOptions } from '@mycelium/interface'
 import type { Snapshots } from '@mycelium/storage/component'
 import { THROWAWAY_OWNER, type VmTemplate } from '@mycelium/vms'
-import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
-import { TEST_COPY } from './constants.ts'
+import { DEFAULT_NAMESPACE, isTestCopy } from '@mycelium/component/core'
 import type { Context } from './context.ts'
 import { chooseKey, type Guest, keyOf, nameOf, type Subject } from './manifest.ts'
 
@@ -49,7 +48,7 @@ export async function listSubjects(context: Context, options: ActorOptions): Pro
   const isVisible = (one: Subject): boolean =>
     actor?.namespace === undefined ||
     (one.kind !== 'volume' && (one.vm.settings.namespace ?? DEFAULT_NAMESPACE) === actor.namespace)
-  return all.filter((one) => isVisible(one) && !TEST_COPY.test(nameOf(one)))
+  return all.filter((one) => isVisible(one) && !isTestCopy(nameOf(one)))
 }
 
 /** @throws {UsageError} there is nothing of that name */

@@ -1,8 +1,16 @@
 import { once } from 'node:events'
 import { globSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { STATE_SERVICE } from '@mycelium/component'
 import type { TestNode } from '@mycelium/component/testing'
+import { openFileStore } from '@mycelium/places'
 import { expect, it } from 'vitest'
+import { NETWORK_KEY } from '../../src/component/constants.ts'
+import { BackupStore } from '../../src/component/store.ts'
+import { sealDocument } from '../../src/documents.ts'
+import { unlock } from '../../src/master-key.ts'
+import { Target } from '../../src/target.ts'
+import { passphrase } from '../backup-kit.ts'
 import { newFolder } from '../folders.ts'
 import { contentOf, openBackups, problemsOf } from './backups-kit.ts'
 
@@ -90,6 +98,28 @@ it('a full node that joined later waits for a run, and goes on when that is cut 
   expect(await time.during(first)).toBeInstanceOf(Error)
   await time.during(second)
   expect((await overview(late)).items[0]?.saved).toBeDefined()
+})
+
+it('removes the lock that a dead run has left, and no other', async () => {
+  const { one, clock, folder, say, setUp } = await openBackups()
+  await setUp()
+  await say('backup pause')
+  await using files = openFileStore(folder)
+  const target = new Target(files)
+  const cipher = await unlock(target, passphrase, {})
+  const lockAs = (hostname: string) => {
+    const lock = { time: new Date().toISOString(), exclusive: true, hostname, pid: 7 }
+    return target.add('locks', sealDocument(cipher, lock), {})
+  }
+  // The dates of locks are those of the real clock.
+  const time = Math.max(Date.now(), Math.floor(clock.unixMs()))
+  const activity = { node: one.id, time, line: 'pruning', hostname: 'dead' }
+  const store = new BackupStore(await one.contextWith([STATE_SERVICE]))
+  const die = async () => store.changeItem(await store.target({}), NETWORK_KEY, { activity }, {})
+  await Promise.all([lockAs('dead'), die()])
+  await say('backup run')
+  await Promise.all([lockAs('laptop'), die()])
+  await expect(say('backup run')).rejects.toThrow('locked by process 7 on laptop')
 })
 
 it('finds damage, deletes nothing while it lasts, and repairs it from the disks', async () => {

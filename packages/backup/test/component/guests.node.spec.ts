@@ -5,6 +5,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import type { NodeContext } from '@mycelium/component'
 import type { CommandContext } from '@mycelium/component/cli'
+import { BackupNotEmptyError } from '@mycelium/identity'
 import { expect, it, onTestFinished } from 'vitest'
 import { recover } from '../../src/component/cli/recover.ts'
 import { MEBIBYTE } from '../backup-kit.ts'
@@ -34,6 +35,27 @@ it('reports a backup whose copy does not work, and removes each copy', async () 
   }
   expect(await say('backup test')).toMatch(/shop .*1 healthy\nrouter .*it boots/)
   expect([...workload.guests.keys()]).toEqual(['shop', 'router'])
+})
+
+it('removes the copy of a test that has died, as soon as its daemon is back', async () => {
+  const { one, time, workload, say, setUp, overview } = await openBackups()
+  workload.addGuest('project', 'shop', contentOf('shop'))
+  await setUp()
+  await say('backup pause')
+  await say('backup run')
+  workload.beforeSettle = () => {
+    workload.eraseRefusal = new Error('the power has failed')
+    one.disconnect()
+  }
+  await say('backup test shop').catch(() => {})
+  await time.during(one.kill())
+  expect([...workload.guests.keys()]).toEqual(['shop', expect.stringMatching(/^backup-test-/)])
+  workload.eraseRefusal = undefined
+  one.connect()
+  await one.start()
+  await time.pass(40_000)
+  expect([...workload.guests.keys()]).toEqual(['shop'])
+  expect((await overview()).problems.map(({ name }) => name)).toEqual(['backup-paused'])
 })
 
 it.skipIf(noTools)(`restores one file of a project${noTools}`, async () => {
@@ -74,7 +96,13 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   const [restored, printed] = [new Map<string, unknown>(), [] as string[]]
   const context = {
     signal: new AbortController().signal,
-    offline: async (name: string, input: object) => (restored.set(name, input), { node: one.id }),
+    offline: async (name: string, input: object) => {
+      if (name === 'identity.restore' && restored.has(name)) throw new BackupNotEmptyError()
+      const isCut = name === 'identity.show' && !restored.has(name)
+      restored.set(name, input)
+      if (isCut) throw new Error('the power has failed')
+      return { node: one.id }
+    },
     typed: (line: string) => line,
     result: (_: string, __: object, lines: () => string[]) => printed.push(...lines()),
   } as unknown as CommandContext
@@ -82,6 +110,7 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   await expect(attempt()).rejects.toThrow('a former node still answers')
   expect(restored.size).toBe(0)
   former.close()
+  await expect(attempt()).rejects.toThrow('the power has failed')
   await attempt()
   expect(restored.get('identity.restore')).toMatchObject({ backup: btoa('the identity') })
   expect(restored.get('kv.restore')).toEqual({ backup: btoa('the state') })

@@ -26,6 +26,10 @@ export class Workload {
   readonly kernels: string[] = []
   /** The condition of the one service of each project. */
   condition = 'healthy'
+  /** Is awaited while a test waits for the services of its copy. */
+  beforeSettle: () => unknown = () => {}
+  /** Why nothing can be erased, if that is so. */
+  eraseRefusal: Error | undefined
   readConsole: () => string[] = () => []
   /** Why nothing can be created, if that is so. */
   refusal: Error | undefined
@@ -116,7 +120,10 @@ export class Workload {
       ...this.disks.snapshotsAt(membership.node),
       templates: async () => this.#templates(false),
       createFrom: (vm: VmTemplate, content: DiskContent) => this.#create(false, vm, content),
-      erase: async (name: string) => this.remove(name),
+      erase: async (name: string) => {
+        if (this.eraseRefusal) throw this.eraseRefusal
+        this.remove(name)
+      },
       openImage: async () => ({ kernelPath: boot, initrdPath: boot, kernelArguments: '' }),
       addImage: async (_: string, write: (folder: string) => Promise<{ kernelPath: string }>) => {
         const { kernelPath } = await write(newFolder())
@@ -131,10 +138,12 @@ export class Workload {
       templates: async () => this.#templates(true).map((vm) => ({ vm })),
       createFrom: ({ vm }: { vm: VmTemplate }, content: DiskContent) =>
         this.#create(true, vm, content),
-      settle: async () => ({
-        state: this.condition === 'healthy' ? 'running' : 'degraded',
-        services: [{ name: 'web', condition: this.condition }],
-      }),
+      erase: async (name: string) => this.remove(name),
+      settle: async () => {
+        await this.beforeSettle()
+        const state = this.condition === 'healthy' ? 'running' : 'degraded'
+        return { state, services: [{ name: 'web', condition: this.condition }] }
+      },
     }
   }
 

@@ -6,6 +6,7 @@ import type { Component } from '../component.ts'
 import type { Finding } from '../core/findings.ts'
 import type { KnownSecret } from '../core/known-secrets.ts'
 import type { Metric } from '../core/metric.ts'
+import { isAboutTestCopy } from '../core/test-copies.ts'
 import { isDrained, type Maintenance } from '../departure.ts'
 import { NotReadyError } from '../errors.ts'
 import type { Offer, Workload } from '../node-context.ts'
@@ -74,7 +75,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     work: () => this.#listAll('work'),
     fullNodeWork: () => this.#listAll('fullNodeWork'),
     placers: (options) => this.#askAll(options, async ({ placer }) => placer && [placer]),
-    survey: (options) => this.#askAll(options, async (one) => await one.survey?.(options)),
+    survey: async (options) => {
+      const all = await this.#askAll(options, async (one) => await one.survey?.(options))
+      return all.filter(({ name }) => !isAboutTestCopy({ subject: name }))
+    },
   }
   readonly #deps: SlotDeps
   #slots: ComponentSlot[] = []

@@ -1,6 +1,7 @@
 import type { Logger, NodeId } from '@mycelium/interface'
 import type { EventWords } from '../core/event-words.ts'
 import type { History, NewEvent } from '../core/history.ts'
+import { isAboutTestCopy } from '../core/test-copies.ts'
 
 /** Passes the events of this node from the parts that report them to those that keep them. */
 export class EventFeed implements History {
@@ -15,6 +16,7 @@ export class EventFeed implements History {
 
   record(event: NewEvent): void {
     this.#guarded(() => {
+      if (isAboutTestCopy(event)) return
       for (const listener of this.#listeners) listener(event)
     })
   }

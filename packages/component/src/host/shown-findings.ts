@@ -1,5 +1,6 @@
 import type { MonotonicMs } from '@mycelium/interface'
 import type { Finding } from '../core/findings.ts'
+import { isAboutTestCopy } from '../core/test-copies.ts'
 import { isDiskFault } from '../disk-faults.ts'
 import type { Fault } from '../running-component.ts'
 
@@ -16,7 +17,9 @@ export class ShownFindings {
     const delayed = reported.filter(({ kind }) => kind.delayMs).map(keyOf)
     this.#since = new Map(delayed.map((key) => [key, this.#since.get(key) ?? now]))
     const due = reported.filter(
-      (one) => now - (this.#since.get(keyOf(one)) ?? now) >= (one.kind.delayMs ?? 0),
+      (one) =>
+        !isAboutTestCopy(one) &&
+        now - (this.#since.get(keyOf(one)) ?? now) >= (one.kind.delayMs ?? 0),
     )
     const codes = new Set(due.map(({ name }) => name))
     return due.filter(({ kind }) => !kind.dependsOn?.some((cause) => codes.has(cause)))

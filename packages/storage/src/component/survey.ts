@@ -1,4 +1,5 @@
 /** Reads all volumes and measures all nodes, for `capacity` and `rebalance`. */
+import { isTestCopy } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
 import { type CheckedRecord, isAnswering } from '../core/findings.ts'
 import { MEASURED_MAX } from '../core/placement.ts'
@@ -12,7 +13,7 @@ export interface VolumeSurvey extends SurveyedVolume {
   readonly definition: VolumeDefinition
 }
 
-/** Returns the volumes that have replicas, in the order of their names. */
+/** Returns the volumes that have replicas, in the order of their names, without test copies. */
 export async function surveyVolumes(
   deps: HandlersDeps,
   signal: AbortSignal,
@@ -21,7 +22,8 @@ export async function surveyVolumes(
   const found: { readonly definition: VolumeDefinition; readonly record: CheckedRecord }[] = []
   const silent = new Set<NodeId>()
   for (const definition of await definitions.list({ signal })) {
-    const { id } = definition
+    const { id, belongsTo = '' } = definition
+    if (isTestCopy(belongsTo.replace('VM ', ''))) continue
     const { record } = await holders.leaseState(id, signal)
     if (record === undefined || record.clients) continue
     await replicas.check({ id, record }, signal, silent)

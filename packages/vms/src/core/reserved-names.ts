@@ -1,7 +1,8 @@
 /** The names that no new project or VM may take. Those that have one already keep it. */
+import { isTestCopy } from '@mycelium/component/core'
 
-const RESERVED: readonly (readonly [RegExp, string])[] = [
-  [/^backup-test-[0-9a-f]{8}$/, 'the copies that test backups'],
+const RESERVED: readonly (readonly [Pick<RegExp, 'test'>, string])[] = [
+  [{ test: isTestCopy }, 'the copies that test backups'],
   // With DHCP, a name becomes a host name at the router.
   [/^mycelium-(?:network|shared|vpn)$/, "the network's own addresses"],
   [/^(?:wpad|isatap|localhost)$/, 'a host that other devices of the LAN trust'],

@@ -1,20 +1,24 @@
 /** `mycelium recover` gives an empty data directory the identity and state of a lost network. */
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import {
   AlreadyRunningError,
   clientOf,
+  codeOf,
   ConflictError,
   EXIT_OK,
   isAnswering,
   isRemote,
   NODE_COMMANDS,
+  type Paths,
   UsageError,
   writeStateFile,
 } from '@mycelium/component'
 import { type CommandContext, pathsOf } from '@mycelium/component/cli'
+import { BackupNotEmptyError } from '@mycelium/identity'
 import { STATE_COMMANDS } from '@mycelium/spores/component'
 import { renderMoment } from '../../core/moment.ts'
 import { withoutFuture } from '../../core/schedule.ts'
@@ -26,6 +30,8 @@ import { hasDisk, keyOf, type Manifest, parseManifest } from '../manifest.ts'
 import { type Action, choiceOf, loginOf, passphraseOf, targetOf } from './client.ts'
 
 const CONNECT_MS_MAX = 2_000
+/** Ends the name of the file that marks a restored identity as ours, until the handover exists. */
+const BEGUN_SUFFIX = '.begun'
 /** The settings that a machine has by itself, or that name its own hardware. */
 const OWN_SETTINGS = ['listen', 'announce', 'nodeName']
 
@@ -70,10 +76,9 @@ export const recover: Action = async ([text = ''], options, context, joinBridge)
   const members = manifest.members.map(({ node }) => node)
   const path = join(paths.dataFolder, 'components', 'backups', RECOVERY_FILE)
   const init = { paths, signal, offline }
-  // With that file, an earlier attempt has restored the identity already.
-  if (!existsSync(path)) await clientOf(NODE_COMMANDS)('identity.restore', manifest.identity, init)
-  const { node } = await clientOf(NODE_COMMANDS)('identity.show', {}, init)
+  const node = await restoreIdentity(manifest, path, init)
   await writeStateFile(path, encodeHandover({ access, networkId: last.id, pending, members }, node))
+  await rm(path + BEGUN_SUFFIX, { force: true })
   await tunnel?.handOver()
   await clientOf(STATE_COMMANDS)('kv.restore', { backup }, init)
   const { network, config } = manifest
@@ -82,6 +87,28 @@ export const recover: Action = async ([text = ''], options, context, joinBridge)
     linesOf(result).map((line) => context.typed(line)),
   )
   return EXIT_OK
+}
+
+/** Restores the identity, unless an interrupted attempt has done so. Returns the node's id. */
+async function restoreIdentity(
+  { identity, members }: Manifest<'network'>,
+  handoverPath: string,
+  init: Pick<CommandContext, 'signal' | 'offline'> & { readonly paths: Paths },
+): Promise<string> {
+  const call = clientOf(NODE_COMMANDS)
+  const show = async (): Promise<string> => (await call('identity.show', {}, init)).node
+  if (existsSync(handoverPath)) return await show()
+  const marker = handoverPath + BEGUN_SUFFIX
+  const wasBegun = existsSync(marker)
+  await writeStateFile(marker, '')
+  try {
+    await call('identity.restore', identity, init)
+  } catch (error) {
+    if (!wasBegun) await rm(marker)
+    const own = wasBegun && codeOf(error) === BackupNotEmptyError.kind.code && (await show())
+    if (!members.some(({ node }) => node === own)) throw error
+  }
+  return await show()
 }
 
 function backupsUpTo(

@@ -10,6 +10,7 @@ import {
   check,
   checkDeletable,
   deleteBackups,
+  maintain,
   planExpiry,
   recordUsage,
   repair,
@@ -27,6 +28,8 @@ export async function runNow(
   const isChosen = await choose(context, names, job)
   const save = async (run: Run): Promise<void> => {
     await saveAll(run, isChosen)
+    if ((await context.store.item(run.target, NETWORK_KEY, run)).maintenanceFailure)
+      await maintain(run)
     // The backups have reported a target that fails.
     await recordUsage(run).catch(() => run.signal.throwIfAborted())
   }

@@ -1,9 +1,7 @@
 /** Tests backups by using them: a project must get healthy, a VM must boot, a volume must read. */
-import { hash } from 'node:crypto'
 import { codeOf, NotReadyError } from '@mycelium/component'
 import { pause } from '@mycelium/interface/system'
-import { NETWORK_KEY, TEST_COPY } from '../constants.ts'
-import type { Context } from '../context.ts'
+import { NETWORK_KEY } from '../constants.ts'
 import { create } from '../create.ts'
 import { recordDamage } from '../damage.ts'
 import { parseManifest } from '../manifest.ts'
@@ -12,6 +10,7 @@ import { contentOf } from '../restore.ts'
 import type { Item } from '../store.ts'
 import { restoreImage } from './images.ts'
 import { failureOf, type Run } from './run.ts'
+import { beginTestCopy, tryRemoveTestCopies } from './test-copies.ts'
 
 /** How long a VM may take to boot, and how long it must then keep running. */
 const BOOT_MS_MAX = 600_000
@@ -47,26 +46,11 @@ export async function testAll(run: Run, items: readonly Item[]): Promise<void> {
         return { testFailure: { ...failureOf(context, error), isSkipped } }
       },
     )
-    // The next test, or the next run, tries again.
-    await removeTestCopies(context, context.stopped).catch((error: unknown) =>
-      logger.log('warn', 'copy of a restore test not removed', { error: String(error) }),
-    )
+    await tryRemoveTestCopies(context, target, { signal: context.stopped })
     run.signal.throwIfAborted()
     await store.changeItem(target, key, fields, run)
     if (fields.testFailure)
       logger.log('error', 'restore test failed', { name: key, error: fields.testFailure.message })
-  }
-}
-
-/** Removes the copies that tests have made, also those of a daemon that died. It needs the lock. */
-export async function removeTestCopies(
-  { call, vmDisks, projectDisks }: Context,
-  signal: AbortSignal,
-): Promise<void> {
-  for (const { name, belongsTo } of (await call('vm.list', {}, { signal })).vms) {
-    if (!TEST_COPY.test(name)) continue
-    await vmDisks.erase(name, { signal })
-    if (belongsTo !== undefined) await projectDisks.erase(name, { signal })
   }
 }
 
@@ -84,10 +68,10 @@ async function test(run: Run, key: string, id: string): Promise<string> {
     return 'all data matches its hashes'
   }
   await restoreImage(run, subject.vm, { ...run, isVerified: true })
-  const name = `backup-test-${hash('sha256', key).slice(0, 8)}`
+  let name: string
   const content = contentOf(run, { id, name: key, sizeBytes }, run)
   try {
-    await removeTestCopies(context, run.signal)
+    name = await beginTestCopy(context, { target: run.target, key }, run)
     await create(context, { subject, name, role: 'test', content }, run)
   } catch (cause) {
     const isOfBackup = codeOf(cause).startsWith('ERR_BACKUP_')

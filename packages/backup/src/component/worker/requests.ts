@@ -3,7 +3,14 @@
  * is validated or has to last.
  */
 import type { DiskRequest } from '@mycelium/storage/component'
-import type { BackupInfo, ByteRange, CheckResult, Progress, SaveResult } from '../../types.ts'
+import type {
+  BackupInfo,
+  ByteRange,
+  CheckResult,
+  Progress,
+  SaveResult,
+  UnlockOptions,
+} from '../../types.ts'
 import type { Access } from '../access.ts'
 import type { StoreTunnel } from '../bridge-target.ts'
 
@@ -46,7 +53,7 @@ export interface WorkerRequests {
   verify: [Transfer & { readonly id: string }, void]
   remove: [{ readonly id: string }, void]
   check: [{ readonly part: number; readonly parts: number }, CheckResult]
-  unlock: [object, void]
+  unlock: [Pick<UnlockOptions, 'ended'>, void]
   prune: [{ readonly repackBytesMax?: number | undefined }, void]
   repair: [{ readonly packs: readonly string[] }, void]
 }

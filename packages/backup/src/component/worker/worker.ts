@@ -83,7 +83,7 @@ class Worker implements AsyncDisposable {
       ).verify({ signal, onProgress: this.#progressOf(transfer) }),
     remove: ({ id }, signal) => this.#repository.remove(id, { signal }),
     check: (parts, signal) => this.#repository.check({ ...parts, signal }),
-    unlock: (_, signal) => this.#repository.removeStaleLocks({ signal }),
+    unlock: (init, signal) => this.#repository.removeStaleLocks({ ...init, signal }),
     prune: (limit, signal) =>
       this.#runRestic((init) => pruneRepository(init.url, { ...init, ...limit, signal })),
     repair: ({ packs }, signal) =>

@@ -1,3 +1,4 @@
+import { isTestCopy } from '@mycelium/component/core'
 import type { MonotonicMs } from '@mycelium/interface'
 import type { OwnGateway } from '@mycelium/lan'
 import type { VmDefinition } from '../definition.ts'
@@ -35,6 +36,8 @@ export class VmReconciler {
   readonly #sweeper: DiskSweeper
   /** True if the last pass has skipped a VM because its disk was open. */
   #awaitsDisk = false
+  /** The ids of the test copies that were running before this daemon. They never boot again. */
+  #formerCopies: readonly string[] | undefined
 
   constructor(deps: VmManagerDeps, parts: ReconciledParts) {
     this.#deps = deps
@@ -85,8 +88,10 @@ export class VmReconciler {
     let surroundingsOf: ((definition: VmDefinition) => Surroundings) | undefined
     const free = all.filter((one) => !idleDisks.isOpen(one) && !health.isDiskOpen(one))
     this.#awaitsDisk = free.length < all.length
+    this.#formerCopies ??= all.flatMap((vm) => (isTestCopy(vm.name) && !vm.isStopped ? vm.id : []))
     for (const definition of free) {
-      const { name, isStopped, isStopForced } = definition
+      const { id, name, isStopped, isStopForced } = definition
+      if (this.#formerCopies.includes(id) && !hosts.isHosting(name)) continue
       if (hosted.includes(definition) && !isStopped) {
         surroundingsOf ??= this.#surroundings.take()
         hosts.want(definition, surroundingsOf(definition))

@@ -5,7 +5,7 @@ import {
   NotReadyError,
   type SharedState,
 } from '@mycelium/component'
-import type { Forecast, Move, MovePlan } from '@mycelium/component/core'
+import { type Forecast, isTestCopy, type Move, type MovePlan } from '@mycelium/component/core'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { type ForecastVm, forecastVms } from '../../core/forecast-vms.ts'
 import { planVmMoves, whyNotMoved } from '../../core/plan-vm-moves.ts'
@@ -136,7 +136,8 @@ async function untilInSync(
 async function surveyAll(deps: PlacerDeps, options: AbortOptions): Promise<ForecastVm[]> {
   await deps.vms.untilKnown(options)
   const all: ForecastVm[] = []
-  for (const vm of await deps.vms.definitions.list(options)) all.push(await survey(deps, vm))
+  for (const vm of await deps.vms.definitions.list(options))
+    if (!isTestCopy(vm.name)) all.push(await survey(deps, vm))
   return all
 }
 

@@ -1,3 +1,4 @@
+import { isTestCopy } from '@mycelium/component/core'
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
 import { GATEWAYS_MAX } from '@mycelium/lan/core'
 import { isUnsettled } from '../../core/conversion.ts'
@@ -112,6 +113,8 @@ export class HostRepair implements AsyncDisposable {
       try {
         if (isPollDue && (startsAgain || definition.extraHost || isUnsettled(definition)))
           await this.#deps.resume(definition)
+        // A test copy is not worth another host or another boot.
+        if (isTestCopy(name)) continue
         // A stopped VM's disk and image need as many copies as a running one's.
         const isSteady = !definition.rollback && !definition.isFilling
         const isAtRisk =

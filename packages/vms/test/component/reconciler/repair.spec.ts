@@ -163,6 +163,14 @@ describe('a VM whose hosts have all failed', () => {
     expect(definition).toMatchObject({ bootEpoch: '7', isNew: false, isStopped: false })
   })
 
+  it('never boots again if it is the copy that tests a backup', async () => {
+    definition = { ...definition, name: 'backup-test-0123abcd' }
+    holder = undefined
+    answers = ['nothing', 'nothing']
+    await pass(120)
+    expect(definition).toMatchObject({ bootEpoch: '4', hosts: [SELF, OTHER] })
+  })
+
   it('reboots at once when all its hosts have said that they hold no memory', async () => {
     holder = undefined
     answers = ['nothing', 'unknown']
