@@ -48,7 +48,8 @@ export async function readDocument<Value>(
 ): Promise<Value | undefined> {
   const path = pathOf(kind, id)
   const sealed = await target.read(path, options)
-  if (sealed === undefined) return undefined
+  // An interrupted upload may leave an empty lock file, which restic ignores too.
+  if (sealed === undefined || (kind === 'locks' && sealed.length === 0)) return undefined
   const plain = idOf(sealed) === id ? cipher.open(sealed) : undefined
   if (plain === undefined) throw new BackupDamagedError(target.url, path, 'has changed')
   const json = plain[0] === COMPRESSED ? zstdDecompressSync(plain.subarray(1)) : plain

@@ -44,8 +44,8 @@ async function maintain(
   init: PruneInit,
   work: (restic: Restic, repository: Unlocked) => Promise<void>,
 ): Promise<void> {
-  const { passphrase, login, restServer, ...options } = init
-  await using store = openFileStore(url, { login, restServer })
+  const { passphrase, login, restServer, isKnownToWork, clock, ...options } = init
+  await using store = openFileStore(url, { login, restServer, isKnownToWork, clock })
   const restic = await findRestic(url, init)
   const target = new Target(store)
   const repository = { target, cipher: await unlock(target, passphrase, options) }

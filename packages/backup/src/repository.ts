@@ -38,11 +38,14 @@ export function openRepository(
 
 async function connect(
   where: string | FileStore,
-  { passphrase, login, restServer, ...options }: RepositoryInit,
+  { passphrase, login, restServer, isKnownToWork, clock, ...options }: RepositoryInit,
   findMasterKey: typeof unlock,
 ): Promise<Repository> {
   if (typeof passphrase !== 'string') throw new TypeError('passphrase must be a string')
-  const store = typeof where === 'string' ? openFileStore(where, { login, restServer }) : where
+  const store =
+    typeof where === 'string'
+      ? openFileStore(where, { login, restServer, isKnownToWork, clock })
+      : where
   const target = new Target(store)
   const cipher = await findMasterKey(target, passphrase, options).catch(async (error: unknown) => {
     await store[Symbol.asyncDispose]()

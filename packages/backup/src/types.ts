@@ -1,4 +1,4 @@
-import type { AbortOptions, BlockVolume, UnixMs } from '@mycelium/interface'
+import type { AbortOptions, BlockVolume, Clock, UnixMs } from '@mycelium/interface'
 import type { PlaceLogin } from '@mycelium/places'
 
 export interface RepositoryInit extends AbortOptions {
@@ -15,6 +15,16 @@ export interface RepositoryInit extends AbortOptions {
    * @default none
    */
   readonly restServer?: string | undefined
+  /**
+   * Whether opening waits for a target that is away, as all later calls do for 10 minutes.
+   * @default false
+   */
+  readonly isKnownToWork?: boolean | undefined
+  /**
+   * The clock for the pauses between those attempts.
+   * @default the system's
+   */
+  readonly clock?: Clock | undefined
 }
 
 export interface PruneInit extends RepositoryInit {

@@ -185,6 +185,14 @@ describe('locks', () => {
     expect([locksAtWrite, files('locks/*')]).toEqual([kind === 'index' ? 1 : 0, []])
   })
 
+  it('an empty file, as an interrupted upload leaves it, is no lock', async () => {
+    const { store, repository } = await newRepository()
+    await store.write(`locks/${'a'.repeat(64)}`, new Uint8Array())
+    await expect(repository.save('web', await sampleDisk(1))).resolves.toMatchObject({
+      name: 'web',
+    })
+  })
+
   it('stays if a write got no response, since that may still arrive', async () => {
     const { folder, hooks, repository, files } = await newRepository()
     hooks.before = (path) => {

@@ -11,6 +11,7 @@ import { parsePlaceUrl } from './address.ts'
 import type { PlaceAddress } from './address.ts'
 import { CALLS_MAX, TEXT_LENGTH_MAX, TIMEOUT_MS_MAX } from './constants.ts'
 import { Folder } from './folder/folder.ts'
+import { errorClassOf, TransientError } from './transient.ts'
 import type { Backend, PlaceLogin } from './types.ts'
 import { Bucket } from './web/bucket.ts'
 import { RestServer } from './web/rest-server.ts'
@@ -55,13 +56,13 @@ export class Connection {
     setMaxListeners(0, call.signal)
     this.#calls.add(call)
     const timer = setTimeout(() => {
-      call.abort(new PlaceUnavailableError(url, `no response in ${this.#timeoutMs / 1_000} s`))
+      call.abort(new TransientError(url, `no response in ${this.#timeoutMs / 1_000} s`))
     }, this.#timeoutMs)
     const done = unlessAborted(work(call.signal), call.signal)
       .catch((cause: NodeJS.ErrnoException) => {
         call.abort(cause) // cancel the call's other requests
         if (cause instanceof CodedError) throw cause
-        throw new PlaceUnavailableError(url, cause.code ?? cause.message, { cause })
+        throw new (errorClassOf(cause.code))(url, cause.code ?? cause.message, { cause })
       })
       .finally(() => {
         clearTimeout(timer)

@@ -24,5 +24,7 @@ export const RACE_WRITERS_COUNT = 2
 export const RACE_LANES_COUNT = 8
 /** The default timeout of a call to a file store: enough for 16 MiB at 30 kB/s. */
 export const STORE_TIMEOUT_MS_DEFAULT = 600_000
+/** How long a file store repeats a failing call by default. It outlasts a restart of a router. */
+export const STORE_RETRY_MS_DEFAULT = 600_000
 /** The most bytes that a file store reads or writes in one call, and the size of a listing. */
 export const STORE_FILE_BYTES_MAX: number = 512 * 2 ** 20

@@ -1,6 +1,18 @@
-import { type AbortOptions, checkPlaceCall, checkRange } from '@mycelium/interface'
+import {
+  type AbortOptions,
+  checkPlaceCall,
+  checkRange,
+  checkRealRange,
+  type Clock,
+} from '@mycelium/interface'
+import { createSystemClock } from '@mycelium/interface/system'
 import { Connection } from './connection.ts'
-import { STORE_FILE_BYTES_MAX, STORE_TIMEOUT_MS_DEFAULT } from './constants.ts'
+import {
+  STORE_FILE_BYTES_MAX,
+  STORE_RETRY_MS_DEFAULT,
+  STORE_TIMEOUT_MS_DEFAULT,
+} from './constants.ts'
+import { Retries } from './transient.ts'
 import type { FilePart, PlaceLogin } from './types.ts'
 
 /**
@@ -29,10 +41,26 @@ export interface FileStoreInit {
    */
   readonly login?: PlaceLogin | undefined
   /**
-   * The time after which a call rejects with `ERR_PLACE_UNAVAILABLE`.
+   * The time after which an attempt fails with `ERR_PLACE_UNAVAILABLE`.
    * @default 600_000
    */
   readonly timeoutMs?: number
+  /**
+   * How long a call is repeated after a timeout, a broken connection or a busy server. Before the
+   * first success, and after a call has given up, calls fail at once instead.
+   * @default 600_000
+   */
+  readonly retryMs?: number
+  /**
+   * Whether the first call is repeated too, because the URL cannot be a typing error.
+   * @default false
+   */
+  readonly isKnownToWork?: boolean | undefined
+  /**
+   * The clock for the pauses between attempts.
+   * @default the system's
+   */
+  readonly clock?: Clock | undefined
   /**
    * The HTTP URL of a server of restic's REST protocol that has the files. It takes only the paths
    * of a restic repository. `url` is then any text, and only names the store in messages.
@@ -49,6 +77,11 @@ export interface FileStoreInit {
  */
 export function openFileStore(url: string, init: FileStoreInit = {}): FileStore {
   const { login, restServer, timeoutMs = STORE_TIMEOUT_MS_DEFAULT } = init
+  const { retryMs = STORE_RETRY_MS_DEFAULT, isKnownToWork = false } = init
+  const { clock = createSystemClock() } = init
+  checkRealRange('retryMs', retryMs, [0, Infinity])
+  const closing = new AbortController()
+  const retries = new Retries({ clock, retryMs, isKnownToWork, closed: closing.signal })
   const connection = new Connection(url, login, timeoutMs, restServer)
   const { backend } = connection
   const run = async <Result>(
@@ -57,7 +90,7 @@ export function openFileStore(url: string, init: FileStoreInit = {}): FileStore 
     work: (signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> => {
     checkPlaceCall(path)
-    return await connection.run(work, options)
+    return await retries.run(() => connection.run(work, options), options)
   }
   return {
     url: connection.url,
@@ -77,6 +110,9 @@ export function openFileStore(url: string, init: FileStoreInit = {}): FileStore 
       // This leaves out unfinished files, and those that no path can name.
       return names.filter((name) => /^[\w.-]+$/.test(name))
     },
-    [Symbol.asyncDispose]: async () => connection.close(),
+    [Symbol.asyncDispose]: async () => {
+      connection.close()
+      closing.abort()
+    },
   }
 }

@@ -33,6 +33,8 @@ export interface Context extends Omit<BackupDeps, 'call'> {
 export interface Job extends ActorOptions {
   readonly signal: AbortSignal
   readonly onProgress: (line: string) => void
+  /** True if nobody waits for it, so that it can wait for a target that is away. */
+  readonly isUnattended?: boolean
 }
 
 /** @throws {NotReadyError} if this is not a full node */

@@ -23,7 +23,8 @@ const OPEN_RETRY_MS = 15 * 60_000
 /** Runs until the component stops. Never rejects. */
 export async function reconcile(context: Context): Promise<void> {
   const { stopped: signal, store, clock, membership, logger } = context
-  const job: Job = { signal, onProgress: (line) => logger.log('debug', 'backup', { line }) }
+  const onProgress = (line: string): void => logger.log('debug', 'backup', { line })
+  const job: Job = { signal, onProgress, isUnattended: true }
   let idle = { until: 0, keys: '' }
   let cleanUpAt = 0
   await new ReconcileLoop(context, {

@@ -7,7 +7,7 @@ import { BUSY_TRIES_MAX, STORE_FILE_BYTES_MAX } from '../constants.ts'
 import { readBucketPage } from '../core/listings.ts'
 import { checkKnown } from '../known-files.ts'
 import type { Backend, FilePart, PlaceLogin } from '../types.ts'
-import { isSuccess, HttpClient } from './http-client.ts'
+import { HttpClient, isBusy, isSuccess, retryAfterMsOf } from './http-client.ts'
 import type { HttpResponse, HttpRequest, WebAddress } from './http-client.ts'
 import { contentOf, largeGet } from './large-files.ts'
 
@@ -20,6 +20,8 @@ const RETRY_PAUSE_MS = 50
  */
 const RETRY_STATUSES: ReadonlySet<number> = new Set([409, 429, 500, 502, 503, 504])
 
+/** `isOfStore` marks a call of a file store, which has the time to obey `Retry-After`. */
+type BucketRequest = HttpRequest & { readonly isOfStore?: boolean }
 type BucketAddress = WebAddress & { readonly region: string }
 
 /** A witness in an S3-compatible store, addressed path-style. Each file is one object. */
@@ -58,7 +60,7 @@ export class Bucket implements Backend {
     part: FilePart | undefined,
     signal: AbortSignal,
   ): Promise<Uint8Array | undefined> {
-    const response = await this.#fetch(largeGet(path, part), signal)
+    const response = await this.#fetch({ ...largeGet(path, part), isOfStore: true }, signal)
     return contentOf(response, part) ?? this.#checkMissing(response)
   }
 
@@ -73,13 +75,17 @@ export class Bucket implements Backend {
     )
   }
 
-  async write({ path, data: body }: PlaceFile, signal: AbortSignal): Promise<void> {
-    const response = await this.#fetch({ method: 'PUT', path, body }, signal)
+  async write(
+    { path, data: body }: PlaceFile,
+    signal: AbortSignal,
+    isOfStore = false,
+  ): Promise<void> {
+    const response = await this.#fetch({ method: 'PUT', path, body, isOfStore }, signal)
     if (!isSuccess(response)) throw this.#failure(response)
   }
 
   writeAtomically(file: PlaceFile, signal: AbortSignal): Promise<void> {
-    return this.write(file, signal)
+    return this.write(file, signal, true)
   }
 
   async list(folder: string, signal: AbortSignal): Promise<readonly string[]> {
@@ -90,7 +96,7 @@ export class Bucket implements Backend {
     const query = `delimiter=%2F&list-type=2&prefix=${prefix}`
     const names: string[] = []
     for (let token = ''; ;) {
-      const request = { method: 'GET', base, path: `?${token}${query}` }
+      const request = { method: 'GET', base, path: `?${token}${query}`, isOfStore: true }
       const response = await this.#fetch({ ...request, bytesMax: STORE_FILE_BYTES_MAX }, signal)
       const page = isSuccess(response) ? readBucketPage(response.body.toString()) : undefined
       if (page === undefined) throw this.#failure(response)
@@ -114,16 +120,22 @@ export class Bucket implements Backend {
   }
 
   /** Sends a request with retries. The pauses are random so that writers do not collide again. */
-  async #fetch(message: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
+  async #fetch(message: BucketRequest, signal: AbortSignal): Promise<HttpResponse> {
     for (let tries = 1; ; tries++) {
       const response = await this.#fetchOnce(message, signal)
       if (!RETRY_STATUSES.has(response.status) || tries === BUSY_TRIES_MAX) return response
+      if (message.isOfStore && retryAfterMsOf(response) !== undefined) return response
       const longestMs = RETRY_PAUSE_MS * 2 ** (tries - 1)
       await delay(randomInt(longestMs / 2, longestMs), undefined, { signal })
     }
   }
 
-  async #fetchOnce(message: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
+  async #fetchOnce(given: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
+    // A bucket with Object Lock refuses an upload without this checksum.
+    const md5 = given.body && {
+      'content-md5': createHash('md5').update(given.body).digest('base64'),
+    }
+    const message = { ...given, headers: { ...given.headers, ...md5 } }
     if (this.#login === undefined) return this.#client.fetch(message, signal)
     const { method, path, body = '', base = this.#address.base } = message
     const hash = createHash('sha256').update(body).digest('hex')
@@ -142,8 +154,17 @@ export class Bucket implements Backend {
   #failure(response: HttpResponse): Error {
     const code = codeOf(response)
     if (code?.endsWith('QuotaExceeded')) return new PlaceFullError(this.#address.url)
-    const advice = adviceFor(response, this.#address.region)
-    return this.#client.failure(response, [code, advice].filter(Boolean).join(': ') || undefined)
+    const advice = adviceFor(response, this.#address.region) ?? this.#explanationOf(response)
+    const why = [code, advice].filter(Boolean).join(': ') || undefined
+    // Amazon ends an upload that has stalled with the status 400.
+    return this.#client.failure(response, why, isBusy(response) || code === 'RequestTimeout')
+  }
+
+  /** Returns the server's own words, if they are one plain line that echoes no credentials. */
+  #explanationOf({ body }: HttpResponse): string | undefined {
+    const [, text] = /<Message>([ -;=-~]{1,300}?)\.?<\/Message>/.exec(body.toString('latin1')) ?? []
+    const secrets = this.#login ? [this.#login.user, this.#login.password] : []
+    return secrets.some((secret) => text?.includes(secret)) ? undefined : text
   }
 }
 

@@ -9,9 +9,12 @@ import {
 } from '@mycelium/interface'
 import { CONNECTIONS_MAX, TRIES_MAX } from '../constants.ts'
 import { isOwnHost } from '../own-host.ts'
+import { errorClassOf, TransientError } from '../transient.ts'
 
 /** The idle timeout, below the 5 s after which Apache and Node close a connection. */
 const IDLE_MS = 4_000
+/** The statuses of a server that is busy or restarts. WebDAV says 423 while it locks a file. */
+const BUSY_STATUSES: ReadonlySet<number> = new Set([408, 423, 429, 500, 502, 503, 504])
 
 export interface WebAddress {
   readonly url: string
@@ -41,6 +44,15 @@ export interface HttpResponse {
 
 export function isSuccess({ status }: HttpResponse): boolean {
   return status === 200 || status === 201 || status === 204
+}
+
+export const isBusy = ({ status }: HttpResponse): boolean => BUSY_STATUSES.has(status)
+
+/** Reads `Retry-After`, which has seconds or a date (RFC 9110, section 10.2.3). */
+export function retryAfterMsOf({ headers }: HttpResponse): number | undefined {
+  const { 'retry-after': after = '', date = '' } = headers
+  const ms = /^\d+$/.test(after) ? 1_000 * Number(after) : Date.parse(after) - Date.parse(date)
+  return Number.isNaN(ms) ? undefined : ms
 }
 
 /**
@@ -80,11 +92,19 @@ export class HttpClient {
   }
 
   /** Returns the error for an unexpected response, without its body, which may echo the request. */
-  failure({ status }: HttpResponse, why: string = http.STATUS_CODES[status] ?? 'unknown'): Error {
-    const { url } = this.#address
+  failure(
+    response: HttpResponse,
+    why: string = http.STATUS_CODES[response.status] ?? 'unknown',
+    isTransient: boolean = isBusy(response),
+  ): Error {
+    const [{ url }, { status }] = [this.#address, response]
     const words = `it responded with ${status} (${why})`
     if (status === 401 || status === 403) return new PlaceDeniedError(url, words)
     if (status === 507) return new PlaceFullError(url)
+    if (isTransient)
+      return Object.assign(new TransientError(url, words), {
+        retryAfterMs: retryAfterMsOf(response),
+      })
     const advice = status >= 300 && status < 400 ? ': use the address to which it redirects' : ''
     return new PlaceUnavailableError(url, words + advice)
   }
@@ -119,7 +139,7 @@ export class HttpClient {
         if ((code === 'ECONNRESET' || code === 'EPIPE') && tries > 1)
           resolve(this.#send(message, signal, tries - 1))
         // Omit the cause, because a parser error contains what the server sent.
-        else reject(new PlaceUnavailableError(this.#address.url, explained(code)))
+        else reject(new (errorClassOf(code))(this.#address.url, explained(code)))
       })
       request.end(body)
     })

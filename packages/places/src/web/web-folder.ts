@@ -1,11 +1,11 @@
-import { PlaceDeniedError, PlaceFullError } from '@mycelium/interface'
+import { PlaceDeniedError, PlaceFullError, PlaceUnavailableError } from '@mycelium/interface'
 import type { PlaceFile } from '@mycelium/interface'
 import { STORE_FILE_BYTES_MAX } from '../constants.ts'
 import { readWebDavListing } from '../core/listings.ts'
 import { checkKnown } from '../known-files.ts'
 import { CONTENT, createdFile, createdFolder, foldersOf, unfinishedName } from '../layout.ts'
 import type { Backend, FilePart, PlaceLogin } from '../types.ts'
-import { isSuccess, HttpClient } from './http-client.ts'
+import { HttpClient, isBusy, isSuccess } from './http-client.ts'
 import type { HttpResponse, HttpRequest, WebAddress } from './http-client.ts'
 import { contentOf, largeGet } from './large-files.ts'
 
@@ -127,8 +127,10 @@ export class WebDav extends WebFolder {
   }
 
   override async write({ path, data: body }: PlaceFile, signal: AbortSignal): Promise<void> {
-    await this.#makeFolders(path, signal)
-    await this.#change({ method: 'PUT', path, body }, signal)
+    const busy = (await this.#makeFolders(path, signal)).find(isBusy)
+    await this.#change({ method: 'PUT', path, body }, signal).catch((error: unknown) => {
+      throw busy && error instanceof PlaceUnavailableError ? this.client.failure(busy) : error
+    })
   }
 
   /** Uploads under another name first, because some servers keep what an aborted PUT has sent. */
@@ -162,12 +164,14 @@ export class WebDav extends WebFolder {
   }
 
   /**
-   * Ignores the status, since servers report an existing directory differently. A real failure
+   * Accepts any status, since servers report an existing directory differently. A real failure
    * shows in the next request.
    */
-  async #makeFolders(path: string, signal: AbortSignal): Promise<void> {
+  async #makeFolders(path: string, signal: AbortSignal): Promise<HttpResponse[]> {
+    const responses: HttpResponse[] = []
     for (const folder of foldersOf(path))
-      await this.fetch({ method: 'MKCOL', path: folder }, signal)
+      responses.push(await this.fetch({ method: 'MKCOL', path: folder }, signal))
+    return responses
   }
 
   async #change(message: HttpRequest, signal: AbortSignal): Promise<void> {

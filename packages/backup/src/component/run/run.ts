@@ -48,9 +48,9 @@ export async function withRunLock<Result>(
 export async function openOwnRepository(
   context: Context,
   target: Target,
-  { signal }: Job,
+  { signal, isUnattended = false }: Job,
 ): Promise<RepositoryWorker> {
-  const access = openAccess(context, target)
+  const access = { ...openAccess(context, target), isKnownToWork: isUnattended }
   const open = (): Promise<RepositoryWorker> => RepositoryWorker.open(context, access, signal)
   return await openTarget(context, { url: target.url, open }, { signal })
 }

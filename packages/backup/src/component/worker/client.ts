@@ -42,7 +42,7 @@ export class RepositoryWorker implements AsyncDisposable {
   /** Rejects like `openRepository`, or like `createRepository` with `create`. */
   static async open(
     context: Pick<Context, 'folder' | 'call'>,
-    access: Access & { readonly create?: boolean },
+    access: Access & { readonly create?: boolean; readonly isKnownToWork?: boolean },
     signal: AbortSignal,
   ): Promise<RepositoryWorker> {
     const tunnel = await tunnelTo(context, access.url, { signal })

@@ -29,6 +29,7 @@ export interface WorkerRequests {
     Access &
       Pick<Partial<StoreTunnel>, 'restServer'> & {
         readonly create: boolean
+        readonly isKnownToWork?: boolean
         readonly cacheFolder: string
       },
     void,
