@@ -9,6 +9,7 @@ import { hash } from 'node:crypto'
 import type { UnixMs } from '@mycelium/interface'
 import type { BlobTable } from './blob-table.ts'
 import { BLOB_BYTES, ZERO_RUN_BLOBS } from './constants.ts'
+import type { Progress } from './types.ts'
 
 /** A whole piece of zeroes. */
 export const EMPTY = -1
@@ -29,6 +30,15 @@ export interface DiskTree {
 }
 
 export const pieceCountOf = (sizeBytes: number): number => Math.ceil(sizeBytes / BLOB_BYTES)
+
+/** Returns the progress through a disk, with that of the `count` pieces that are transferred. */
+export function progressOf(
+  disk: Pick<Progress, 'doneBytes' | 'totalBytes'>,
+  { doneCount, count }: Readonly<Record<'doneCount' | 'count', number>>,
+): Progress {
+  const bytesOf = (pieces: number): number => Math.min(pieces * BLOB_BYTES, disk.totalBytes)
+  return { ...disk, used: { doneBytes: bytesOf(doneCount), totalBytes: bytesOf(count) } }
+}
 
 interface TreeInit extends Omit<DiskTree, 'manifest'> {
   readonly manifest: Buffer

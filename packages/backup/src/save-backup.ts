@@ -3,7 +3,7 @@ import { type BlockVolume, checkRange, checkRealRange } from '@mycelium/interfac
 import { type BlobIndex, loadIndex } from './blob-index.ts'
 import { checkId, infoOf, readSnapshot, readTree, type Snapshot } from './catalog.ts'
 import { BLOB_BYTES, DISK_BYTES_MAX, FORMAT_TAG, MANIFEST_BYTES_MAX } from './constants.ts'
-import { EMPTY, encodeTree, MISSING, PATHS, pieceCountOf } from './disk-tree.ts'
+import { EMPTY, encodeTree, MISSING, PATHS, pieceCountOf, progressOf } from './disk-tree.ts'
 import type { Unlocked } from './documents.ts'
 import { BackupDamagedError } from './errors.ts'
 import { ExtentCursor } from './extent-cursor.ts'
@@ -113,20 +113,23 @@ async function readMissing(
   const { sizeBytes: totalBytes } = volume
   const [buffer, zeroes] = [Buffer.alloc(BLOB_BYTES), Buffer.alloc(BLOB_BYTES)]
   const extents = new ExtentCursor(volume, { signal })
-  let readBytes = 0
+  let [readBytes, doneCount, count] = [0, 0, 0]
+  for (let at = pieces.indexOf(MISSING); at !== -1; at = pieces.indexOf(MISSING, at + 1)) {
+    const emptyEnd = Math.floor((await extents.emptyUntil(at * BLOB_BYTES)) / BLOB_BYTES)
+    if (emptyEnd > at) pieces.fill(EMPTY, at, emptyEnd)
+    else count++
+  }
+  const report = (doneBytes: number): void =>
+    onProgress?.(progressOf({ doneBytes, totalBytes }, { doneCount, count }))
   for (let at = pieces.indexOf(MISSING); at !== -1; at = pieces.indexOf(MISSING, at + 1)) {
     const offset = at * BLOB_BYTES
-    const emptyEnd = Math.floor((await extents.emptyUntil(offset)) / BLOB_BYTES)
-    if (emptyEnd > at) {
-      pieces.fill(EMPTY, at, emptyEnd)
-      continue
-    }
     const part = buffer.subarray(0, totalBytes - offset)
     await volume.read(offset, part, { signal })
     readBytes += part.length
     pieces[at] = part.equals(zeroes) ? EMPTY : await store(part)
-    onProgress?.({ doneBytes: offset + part.length, totalBytes })
+    doneCount++
+    report(offset + part.length)
   }
-  onProgress?.({ doneBytes: totalBytes, totalBytes })
+  report(totalBytes)
   return readBytes
 }

@@ -1,12 +1,14 @@
 /** Opens a backup, and restores or verifies its disk. */
+import { hash } from 'node:crypto'
 import { open } from 'node:fs/promises'
 import { type AbortOptions, type BlockVolume, checkRange } from '@mycelium/interface'
 import { createBackupVolume } from './backup-volume.ts'
 import { loadIndex } from './blob-index.ts'
 import { BlobSource } from './blob-source.ts'
+import type { BlobTable } from './blob-table.ts'
 import { checkId, incompleteIndex, infoOf, readBlob, readSnapshot, readTree } from './catalog.ts'
 import { BLOB_BYTES } from './constants.ts'
-import { EMPTY, MISSING } from './disk-tree.ts'
+import { type DiskTree, EMPTY, MISSING, progressOf } from './disk-tree.ts'
 import { checkPresent, type Unlocked } from './documents.ts'
 import { BackupExistsError, BackupNotFoundError } from './errors.ts'
 import { ExtentCursor } from './extent-cursor.ts'
@@ -38,17 +40,7 @@ export async function openBackup(
   const manifestBytes = await readBlob(repository, index, 'data', manifest, options)
   const source = new BlobSource(repository, index)
 
-  const readDisk: ReadDisk = async ({ onProgress, ...options }, visit) => {
-    const stored = pieces.filter((piece) => piece !== EMPTY)
-    let at = 0
-    for await (const bytes of source.read(stored, options)) {
-      while (pieces[at] === EMPTY) at++
-      const offset = at++ * BLOB_BYTES
-      await visit(offset, bytes)
-      onProgress?.({ doneBytes: offset + bytes.length, totalBytes: sizeBytes })
-    }
-    onProgress?.({ doneBytes: sizeBytes, totalBytes: sizeBytes })
-  }
+  const readDisk = readerOf(source, tree, pieces)
 
   return {
     ...infoOf(id, snapshot),
@@ -64,13 +56,18 @@ export async function openBackup(
       checkRange('fileBytes', fileBytes, [0, sizeBytes])
       await createAtomically(path, (staged) => writeFile(staged, fileBytes, readDisk, options))
     },
-    restoreTo: async (volume, { overwrite = false, ...options } = {}) => {
+    restoreTo: async (volume, { overwrite = false, resume = false, ...options } = {}) => {
       checkFit(volume, sizeBytes)
       if (pieces.includes(MISSING)) throw incompleteIndex(repository, index)
       if (overwrite) await volume.writeZeroes(0, volume.sizeBytes, options)
-      else await checkBlank(volume, options)
+      else if (!resume) await checkBlank(volume, options)
+      const lacking = resume ? await findLacking(volume, tree, index.data, options) : pieces
       let unflushedBytes = 0
-      await readDisk(options, async (offset, bytes) => {
+      await readerOf(
+        source,
+        tree,
+        lacking,
+      )(options, async (offset, bytes) => {
         await volume.write(offset, bytes, options)
         unflushedBytes += bytes.length
         if (unflushedBytes < UNFLUSHED_BYTES_MAX) return
@@ -80,6 +77,50 @@ export async function openBackup(
       await volume.flush(options)
     },
   }
+}
+
+/** @param wanted - the pieces of the disk, with {@link EMPTY} for those that are to be skipped */
+function readerOf(source: BlobSource, disk: DiskTree, wanted: Int32Array): ReadDisk {
+  const { sizeBytes: totalBytes, pieces } = disk
+  return async ({ onProgress, ...options }, visit) => {
+    const stored = wanted.filter((piece) => piece !== EMPTY)
+    const count = pieces.reduce((sum, piece) => sum + Number(piece !== EMPTY), 0)
+    let [at, doneCount] = [0, count - stored.length]
+    const report = (doneBytes: number): void =>
+      onProgress?.(progressOf({ doneBytes, totalBytes }, { doneCount, count }))
+    for await (const bytes of source.read(stored, options)) {
+      while (wanted[at] === EMPTY) at++
+      const offset = at++ * BLOB_BYTES
+      await visit(offset, bytes)
+      doneCount++
+      report(offset + bytes.length)
+    }
+    report(totalBytes)
+  }
+}
+
+/**
+ * Returns the pieces, with {@link EMPTY} for those that the volume has, and erases what it has in
+ * the place of empty ones. Only hashes decide, so writes that a power failure tore do no harm.
+ */
+async function findLacking(
+  volume: BlockVolume,
+  { sizeBytes, pieces }: DiskTree,
+  table: BlobTable,
+  options: AbortOptions,
+): Promise<Int32Array> {
+  const [lacking, buffer] = [pieces.slice(), Buffer.alloc(BLOB_BYTES)]
+  const extents = new ExtentCursor(volume, options)
+  for (let at = 0; at < pieces.length; at++) {
+    const [offset, piece = EMPTY] = [at * BLOB_BYTES, pieces[at]]
+    const part = buffer.subarray(0, sizeBytes - offset)
+    if ((await extents.emptyUntil(offset)) >= offset + part.length) continue
+    await volume.read(offset, part, options)
+    if (piece === EMPTY) {
+      if (part.some(Boolean)) await volume.writeZeroes(offset, part.length, options)
+    } else if (hash('sha256', part, 'buffer').equals(table.idOf(piece))) lacking[at] = EMPTY
+  }
+  return lacking
 }
 
 async function writeFile(

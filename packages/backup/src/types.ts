@@ -127,6 +127,8 @@ export interface Progress {
   /** The part of the disk that is finished, including empty and unchanged parts. */
   readonly doneBytes: number
   readonly totalBytes: number
+  /** The same without the parts that need no transfer. Backups, restores and `verify` have it. */
+  readonly used?: Progress
 }
 
 export interface ReadOptions extends AbortOptions {
@@ -173,6 +175,12 @@ export interface RestoreOptions extends ReadOptions {
    * @default false
    */
   readonly overwrite?: boolean
+  /**
+   * Whether to continue on a volume that an interrupted restore has left. What it has is read and
+   * compared with the backup's hashes, and only the rest is downloaded. Other data is overwritten.
+   * @default false
+   */
+  readonly resume?: boolean
 }
 
 /** A backup that can be read for as long as its repository is open. */

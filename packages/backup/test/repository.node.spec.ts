@@ -36,7 +36,11 @@ it('backs up a large, sparse disk, and then reads only what has changed', async 
   const second = await repository.save('web', disk, { changed, manifest: [1], onProgress })
   expect([first.readBytes, second.readBytes]).toEqual([MEBIBYTE, BLOB_BYTES])
   expect(second.sentBytes).toBeLessThan(100_000)
-  expect(progress.at(-1)).toEqual({ doneBytes: sizeBytes, totalBytes: sizeBytes })
+  expect(progress.at(-1)).toEqual({
+    doneBytes: sizeBytes,
+    totalBytes: sizeBytes,
+    used: { doneBytes: BLOB_BYTES, totalBytes: BLOB_BYTES },
+  })
   expect((await repository.list()).backups).toMatchObject([{ name: 'web', time: 1_000 }, {}])
   expect(files('locks/*')).toEqual([])
 
@@ -48,6 +52,27 @@ it('backs up a large, sparse disk, and then reads only what has changed', async 
   await copy.read(sizeBytes / 2, found)
   expect(found.equals(noise(1, MEBIBYTE))).toBe(true)
 }, 300_000)
+
+it('resumes a restore with what the volume lacks, and corrects what a crash has torn', async () => {
+  const { repository } = await newRepository()
+  const disk = await sampleDisk(1)
+  const backup = await repository.open((await repository.save('web', disk)).id)
+  const [copy, stop] = [blankDisk(disk.sizeBytes), new AbortController()]
+  const onProgress = ({ doneBytes }: Progress) =>
+    doneBytes > MEBIBYTE && stop.abort(new Error('cut'))
+  await expect(backup.restoreTo(copy, { signal: stop.signal, onProgress })).rejects.toThrow('cut')
+  for (const offset of [8_192, 6 * MEBIBYTE]) await copy.write(offset, noise(9, 4_096))
+  const downloaded: unknown[] = []
+  await backup.restoreTo(copy, {
+    resume: true,
+    onProgress: ({ used }) =>
+      downloaded.push(
+        [used!.doneBytes, used!.totalBytes].map((bytes) => bytes / BLOB_BYTES).join('/'),
+      ),
+  })
+  expect(downloaded).toEqual(['3/6', '4/6', '5/6', '6/6', '6/6'])
+  expect(await hashOf(copy)).toBe(await hashOf(disk))
+})
 
 it('refuses wrong input, and names what is wrong', async () => {
   const { folder, repository } = await newRepository()

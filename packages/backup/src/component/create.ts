@@ -35,12 +35,13 @@ export async function create(
     : []
   if (kind === 'volume') {
     const name = given.name.replace(VOLUME_KEY_PREFIX, '')
-    const { sizeBytes, fill } = content!
+    const { sizeBytes, fill, resumption } = content!
+    const options = { ...job, resumption }
     // A new volume needs a machine for each replica, so `complete` sets their number.
     const volume = { ...subject.volume, copies: undefined, name, sizeBytes, rules }
-    await context.createVolumeFrom(volume, fill, job).catch(async (error: unknown) => {
+    await context.createVolumeFrom(volume, fill, options).catch(async (error: unknown) => {
       if (codeOf(error) !== 'ERR_STORAGE_NO_ENGINE') throw error
-      await context.createVolumeFrom({ ...volume, engine: 'embedded' }, fill, job)
+      await context.createVolumeFrom({ ...volume, engine: 'embedded' }, fill, options)
       ruleNotes.push('This network has no Ceph cluster, so the volume has the embedded engine.')
     })
     await complete(context, name, subject, job)

@@ -13,8 +13,9 @@ export function reportProgress(
 ): (progress: Progress) => void {
   let saidAt = clock.now()
   onProgress(what)
-  return ({ doneBytes, totalBytes }) => {
-    if (clock.now() < saidAt + LINE_INTERVAL_MS) return
+  return (progress) => {
+    const { doneBytes, totalBytes } = progress.used ?? progress
+    if (totalBytes === 0 || clock.now() < saidAt + LINE_INTERVAL_MS) return
     saidAt = clock.now()
     onProgress(
       `${what}: ${Math.floor((100 * doneBytes) / totalBytes)} % of ${renderSize(totalBytes)}`,

@@ -14,13 +14,13 @@ import { newTarget } from './handlers/target.ts'
 import { decodeHandover } from './handover.ts'
 import { closeFormerRepositories } from './identities.ts'
 import { keyOf, nameOf, parseManifest, type Subject } from './manifest.ts'
-import { restoreBackup } from './restore.ts'
+import { isInterruption, restoreBackup } from './restore.ts'
 import { restoreImage } from './run/images.ts'
 import { failureOf, type Run, withRepository, withRunLock } from './run/run.ts'
 import { type Pending, type Target } from './store.ts'
 import { chooseSubject, listSubjects } from './subjects.ts'
 
-/** The pause after a failed attempt, as a multiple of the time that it took. */
+/** The pause after an attempt that cannot be resumed, as a multiple of the time that it took. */
 const RETRY_FACTOR = 10
 
 /** Takes up the file that `recover` has left, if there is one. Every step can be repeated. */
@@ -83,8 +83,9 @@ async function attempt(run: Run, one: Pending): Promise<void> {
     if (problem !== undefined) rest = { ...one, isBegun: true, problem, retryAt: undefined }
   } catch (error) {
     run.signal.throwIfAborted()
-    // An attempt that downloaded for an hour must not be repeated at once.
-    const retryAt = Math.floor(clock.unixMs() + RETRY_FACTOR * (clock.now() - startedAt))
+    // An attempt that has lost an hour of downloads must not be repeated at once.
+    const lostMs = isInterruption(error) || run.worker.hasEnded ? 0 : clock.now() - startedAt
+    const retryAt = Math.floor(clock.unixMs() + RETRY_FACTOR * lostMs)
     const { message } = failureOf(context, error)
     const hint = codeOf(error) === 'ERR_BACKUP_DAMAGED' ? '; an older backup may be intact' : ''
     // What this attempt has created must not pass for something new in the next one.

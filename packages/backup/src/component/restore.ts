@@ -1,5 +1,5 @@
 /** Chooses a backup, and creates a project, a VM or a volume from it. */
-import { UsageError } from '@mycelium/component'
+import { codeOf, UsageError } from '@mycelium/component'
 import type { DiskContent } from '@mycelium/vms'
 import { withoutFuture } from '../core/schedule.ts'
 import type { BackupInfo } from '../types.ts'
@@ -45,16 +45,25 @@ export async function chooseBackup(
   throw new UsageError(`${name} has no backup ${what}: see mycelium backup list ${name}`)
 }
 
+/** Returns true if the target has broken a restore off, which the next attempt then resumes. */
+export const isInterruption = (error: unknown): boolean => codeOf(error) === 'ERR_BACKUP_TARGET'
+
 export function contentOf(
   { context, worker }: Source,
   { id, name, sizeBytes }: Pick<BackupInfo, 'id' | 'name'> & { readonly sizeBytes: number },
-  job: Job,
+  { resumption, ...job }: Job & Pick<DiskContent, 'resumption'>,
 ): DiskContent {
+  const resume = resumption !== undefined
   return {
     sizeBytes,
+    resumption,
     fill: async (disk) => {
       const onProgress = reportProgress(context, job, `restoring ${name}`)
-      await worker.transfer('restore', { id, sizeBytes: disk.sizeBytes }, { disk, onProgress })
+      await worker.transfer(
+        'restore',
+        { id, sizeBytes: disk.sizeBytes, resume },
+        { disk, onProgress },
+      )
     },
   }
 }
@@ -75,7 +84,11 @@ export async function restoreBackup(
     await restoreImage(source, subject.vm, { ...job, isVerified: false })
   const name = as ?? nameOf(subject)
   const role = name === nameOf(subject) && !isForeign ? 'original' : 'copy'
-  const content = contentOf(source, { ...backup, sizeBytes }, job)
+  // Any other failure, such as damage or a lack of room, would meet the next attempt too.
+  const isExpectedAfter = (error: unknown): boolean =>
+    job.signal.aborted || source.worker.hasEnded || isInterruption(error)
+  const resumption = { id: `${role} ${backup.id}`, isExpectedAfter }
+  const content = contentOf(source, { ...backup, sizeBytes }, { ...job, resumption })
   const created = await create(source.context, { subject, name, role, content }, job)
   if (role === 'original') await continueBackups(source, backup, job)
   return created

@@ -7,10 +7,12 @@ import { openFileStore } from '@mycelium/places'
 import { expect, it } from 'vitest'
 import { NETWORK_KEY } from '../../src/component/constants.ts'
 import { BackupStore } from '../../src/component/store.ts'
+import { BLOB_BYTES } from '../../src/constants.ts'
 import { sealDocument } from '../../src/documents.ts'
+import { BackupTargetError } from '../../src/errors.ts'
 import { unlock } from '../../src/master-key.ts'
 import { Target } from '../../src/target.ts'
-import { passphrase } from '../backup-kit.ts'
+import { noise, passphrase } from '../backup-kit.ts'
 import { newFolder } from '../folders.ts'
 import { contentOf, openBackups, problemsOf } from './backups-kit.ts'
 
@@ -120,6 +122,22 @@ it('removes the lock that a dead run has left, and no other', async () => {
   await say('backup run')
   await Promise.all([lockAs('laptop'), die()])
   await expect(say('backup run')).rejects.toThrow('locked by process 7 on laptop')
+})
+
+it('continues a restore that the target has broken off', async () => {
+  const { workload, say, setUp } = await openBackups()
+  const bytes = noise('large', 4 * BLOB_BYTES)
+  workload.addVolume('data', bytes)
+  await setUp()
+  await say('backup run')
+  const written: number[] = []
+  workload.disks.beforeWrite = (offset) => {
+    if (written.push(offset / BLOB_BYTES) === 3) throw new BackupTargetError('unavailable', 'cut')
+  }
+  await expect(say('restore data --as copy')).rejects.toThrow('cut')
+  await say('restore data --as copy')
+  expect(written).toEqual([0, 1, 2, 2, 3])
+  expect(workload.disks.all.get('copy')?.bytes.equals(bytes)).toBe(true)
 })
 
 it('finds damage, deletes nothing while it lasts, and repairs it from the disks', async () => {

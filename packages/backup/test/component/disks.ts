@@ -21,6 +21,9 @@ export class Disks {
   readonly all = new Map<string, Disk>()
   /** Is awaited before each snapshot. */
   beforeSnapshot: (name: string, signal: AbortSignal | undefined) => unknown = () => {}
+  /** Is awaited before each write of a clone or a restore. */
+  beforeWrite: (offset: number) => unknown = () => {}
+  readonly #unfinished = new Map<string, BlockVolume>()
   readonly #clock: Clock
 
   constructor(clock: Clock) {
@@ -32,9 +35,24 @@ export class Disks {
     this.all.set(name, { snapshots: [], ...this.all.get(name), bytes })
   }
 
-  async fill(name: string, { sizeBytes, fill }: DiskContent): Promise<void> {
-    const disk = blankDisk(sizeBytes)
-    await fill(disk)
+  async fill(name: string, { sizeBytes, fill, resumption }: DiskContent): Promise<void> {
+    const key = `${name} ${resumption?.id}`
+    const disk = this.#unfinished.get(key) ?? blankDisk(sizeBytes)
+    this.#unfinished.delete(key)
+    const write: BlockVolume['write'] = async (offset, ...rest) => {
+      await this.beforeWrite(offset)
+      await disk.write(offset, ...rest)
+    }
+    const watched = new Proxy(disk, {
+      get: (_, member: keyof BlockVolume) => {
+        const value = member === 'write' ? write : disk[member]
+        return typeof value === 'function' ? value.bind(disk) : value
+      },
+    })
+    await fill(watched).catch((error: unknown) => {
+      if (resumption?.isExpectedAfter(error)) this.#unfinished.set(key, disk)
+      throw error
+    })
     this.write(name, await bytesOf(disk))
   }
 

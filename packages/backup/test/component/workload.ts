@@ -102,10 +102,10 @@ export class Workload {
 
   #volumesAt({ membership }: NodeContext): object {
     const createVolumeFrom = async (
-      ...[{ name, sizeBytes }, fill]: Parameters<VolumesOfNode['createVolumeFrom']>
+      ...[{ name, sizeBytes }, fill, options]: Parameters<VolumesOfNode['createVolumeFrom']>
     ): Promise<void> => {
       if (this.refusal) throw this.refusal
-      await this.disks.fill(name, { sizeBytes, fill })
+      await this.disks.fill(name, { sizeBytes, fill, resumption: options?.resumption })
       this.volumes.set(name, { id: randomUUID(), name, sizeBytes, copiesWanted: 1 })
     }
     const change = async (name: string, { copies }: Input): Promise<void> =>

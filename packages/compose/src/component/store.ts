@@ -55,6 +55,8 @@ const schema = z.looseObject({
   lostNetworks: z.array(z.string()).optional(),
   /** True until a clone or a restore has written all of its disk. */
   isFilling: z.boolean().optional(),
+  /** The id of that content, if its writing can be resumed. */
+  fillId: z.string().optional(),
   /** The `Answered` of its published ports, by which probes know which of them must answer. */
   answered: z.record(z.string(), z.array(z.string()).readonly()).optional(),
 })

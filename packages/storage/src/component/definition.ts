@@ -32,6 +32,8 @@ const schema = z.looseObject({
   scrub: scrubResult.unwrap().extend({ at: z.int() }).optional(),
   /** True until the first content of a clone or a restored volume has been written. */
   isFilling: z.boolean().optional(),
+  /** The id of that content, if its writing can be resumed. */
+  fillId: z.string().optional(),
   /** An unfinished move: the id in the other engine, and up to where that is complete. */
   move: z.object({ id: volumeId, copiedBytes: z.int() }).optional(),
   /** The source of a finished move or the target of a cancelled one, until it is erased. */

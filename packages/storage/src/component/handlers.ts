@@ -31,9 +31,16 @@ import { promoteStaleReplica, lostWith } from './losses.ts'
 import { openVolumeKey, VOLUME_KEY } from './secret.ts'
 import { renderSize } from './sizes.ts'
 import { afterRollback, refuseRewriting } from './snapshots/rollback.ts'
-import type { FillDisk } from './snapshots/types.ts'
+import type { FillDisk, Resumption } from './snapshots/types.ts'
 import { engineOf, isOnCeph, newVolumeId } from './volume-id.ts'
-import type { AttachOptions, NewVolume, UsedVolume, VolumeChange, Volumes } from './volumes.ts'
+import type {
+  AttachOptions,
+  NewVolume,
+  UsedVolume,
+  VolumeChange,
+  Volumes,
+  VolumesOfNode,
+} from './volumes.ts'
 
 /**
  * The maximum number of volumes. One node may hold all their leases besides others, and a lease
@@ -41,6 +48,11 @@ import type { AttachOptions, NewVolume, UsedVolume, VolumeChange, Volumes } from
  */
 const VOLUMES_MAX = 100
 const KEY_BYTES = 64
+
+interface Content {
+  readonly fill: FillDisk
+  readonly resumption: Resumption | undefined
+}
 
 /** Implements the volume commands, for users and for other components. */
 export class Handlers implements Volumes {
@@ -56,23 +68,35 @@ export class Handlers implements Volumes {
   }
 
   /** See `VolumesOfNode.createVolumeFrom`. */
-  async createFrom(given: NewVolume, fill: FillDisk, options?: AbortOptions): Promise<VolumeView> {
+  async createFrom(
+    ...[given, fill, options]: Parameters<VolumesOfNode['createVolumeFrom']>
+  ): Promise<VolumeView> {
+    const content = { fill, resumption: options?.resumption }
     const signal = asAuthority(this.#deps, options)
     const found = (await this.#deps.definitions.list({ signal })).find(
       ({ name }) => name === given.name,
     )
+    if (found?.isFilling && found.fillId !== undefined && found.fillId === content.resumption?.id) {
+      await this.#fill(found, content, signal).catch((error: unknown) =>
+        this.#giveUp(found, content, error),
+      )
+      return await this.#viewOfNew(
+        await this.#deps.definitions.find(found.name, { signal }),
+        signal,
+      )
+    }
     if (found?.isFilling) {
       // A filler that is alive has the volume in use.
       await this.#remove(found, signal).catch((error: unknown) => {
         throw codeOf(error) === 'ERR_NODE_CONFLICT' ? new StorageExistsError(found.name) : error
       })
     }
-    return await this.#viewOfNew(await this.#create(given, fill, signal), signal)
+    return await this.#viewOfNew(await this.#create(given, content, signal), signal)
   }
 
   async #create(
     { belongsTo, ...given }: NewVolume,
-    fill: FillDisk | undefined,
+    content: Content | undefined,
     signal: AbortSignal,
   ): Promise<VolumeDefinition> {
     const { clock, definitions, engine, members } = this.#deps
@@ -94,30 +118,47 @@ export class Handlers implements Volumes {
     const isSecret = input.encrypt || dataClass === 'critical' || dataClass === 'sensitive'
     const key = isSecret ? randomBytes(KEY_BYTES) : undefined
     const volume = key ? VOLUME_KEY.seal(this.#deps, plain, key) : plain
-    await definitions.create({ ...volume, ...(fill && { isFilling: true }) }, { signal })
+    await definitions.create({ ...volume, ...(content && { isFilling: true }) }, { signal })
     try {
       const nodes = await placeFirstReplicas(this.#deps, volume, { sizeBytes, needed }, signal)
       await engine.create(id, { sizeBytes, copiesMin, ...(key && { key }) }, nodes, { signal })
       if (await definitions.wasDeleted(id, { signal })) throw new StorageNotFoundError(name)
-      if (fill) await this.#fill(volume, fill, signal)
+      if (content) await this.#fill(volume, content, signal)
     } catch (error) {
-      await this.#remove(volume, this.#deps.stopped).catch((why: unknown) =>
-        this.#deps.logger.log('warn', 'a partly created volume was not removed', {
-          volume: name,
-          why: String(why),
-        }),
-      )
-      throw error
+      await this.#giveUp(volume, content, error)
     }
     return volume
   }
 
-  async #fill(volume: VolumeDefinition, fill: FillDisk, signal: AbortSignal): Promise<void> {
+  /** Removes a partly created volume, unless another attempt will continue with it, and throws. */
+  async #giveUp(
+    volume: VolumeDefinition,
+    content: Content | undefined,
+    error: unknown,
+  ): Promise<never> {
+    if (content?.resumption?.isExpectedAfter(error)) throw error
+    await this.#remove(volume, this.#deps.stopped).catch((why: unknown) =>
+      this.#deps.logger.log('warn', 'a partly created volume was not removed', {
+        volume: volume.name,
+        why: String(why),
+      }),
+    )
+    throw error
+  }
+
+  async #fill(
+    volume: VolumeDefinition,
+    { fill, resumption }: Content,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { definitions } = this.#deps
     const key = openVolumeKey(this.#deps, volume)
     await using held = await holdVolume(this.#deps, volume, { ...(key && { key }), signal })
+    if (resumption)
+      await definitions.change(volume, (now) => ({ ...now, fillId: resumption.id }), { signal })
     await unlessAborted(fill(held.volume), signal)
     await held.volume.flush({ signal })
-    await this.#deps.definitions.change(volume, ({ isFilling: _, ...now }) => now, { signal })
+    await definitions.change(volume, ({ isFilling: _, fillId: __, ...now }) => now, { signal })
   }
 
   async list(options: AbortOptions): Promise<VolumeView[]> {

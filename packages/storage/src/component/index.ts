@@ -33,7 +33,13 @@ export {
   type SnapshotView,
   snapshotView,
 } from './snapshots/schemas.ts'
-export type { FillDisk, NewSnapshot, OpenSnapshot, Snapshots } from './snapshots/types.ts'
+export type {
+  FillDisk,
+  NewSnapshot,
+  OpenSnapshot,
+  Resumption,
+  Snapshots,
+} from './snapshots/types.ts'
 export type {
   AttachOptions,
   NewVolume,

@@ -4,7 +4,7 @@ import type { AbortOptions, FencingLease } from '@mycelium/interface'
 import type { ReplicatedVolume } from '../replicated-volume.ts'
 import type { OpenOptions, VolumeAttachment } from '../volume-engine.ts'
 import type { VOLUME_COMMANDS, VolumeView } from './commands.ts'
-import type { FillDisk, Snapshots } from './snapshots/types.ts'
+import type { FillDisk, Resumption, Snapshots } from './snapshots/types.ts'
 
 export type NewVolume = OptionsOf<(typeof VOLUME_COMMANDS)['volume.create']> & {
   /** The owning resource, such as `VM web`. Commands neither delete nor mount an owned volume. */
@@ -68,11 +68,11 @@ export interface VolumesOfNode {
   /**
    * Creates a volume with the content that `fill` writes. Until then it is `incomplete`, and cannot
    * be attached. If `fill` fails, the volume is removed. If its node dies, the next call with that
-   * name replaces the volume.
+   * name replaces the volume, or continues with it if the `resumption` is the same.
    */
   readonly createVolumeFrom: (
     volume: NewVolume,
     fill: FillDisk,
-    options?: AbortOptions,
+    options?: AbortOptions & { readonly resumption?: Resumption | undefined },
   ) => Promise<VolumeView>
 }

@@ -145,6 +145,8 @@ const definition = z.object({
   ...snapshotListFields(),
   /** True until a clone or a restore has written all of its disk. It must not boot before. */
   isFilling: z.boolean().optional(),
+  /** The id of that content, if its writing can be resumed. */
+  fillId: z.string().optional(),
   /** True if the guest gets no route out and cannot reach other VMs, as a clone does. */
   isIsolated: z.boolean().optional(),
   /** If true, the image's disk is read-only, and `disk` or `volume` starts blank. */

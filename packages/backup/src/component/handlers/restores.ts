@@ -8,7 +8,13 @@ import type { Context, Job } from '../context.ts'
 import { recordDamage } from '../damage.ts'
 import { keyOf, parseManifest } from '../manifest.ts'
 import { pipeOver } from '../pipes.ts'
-import { backupsNamed, chooseBackup, isOfSubject, restoreBackup } from '../restore.ts'
+import {
+  backupsNamed,
+  chooseBackup,
+  isInterruption,
+  isOfSubject,
+  restoreBackup,
+} from '../restore.ts'
 import { openOwnRepository } from '../run/run.ts'
 import { listSubjects } from '../subjects.ts'
 import { RepositoryWorker } from '../worker/client.ts'
@@ -46,6 +52,7 @@ export async function restore(
     const created = await restoreBackup({ context, worker }, backup, { ...job, as, isForeign })
     return { ...created, backup }
   } catch (error) {
+    if (isInterruption(error)) job.onProgress('the same command continues this restore')
     if (!isForeign) await recordDamage(context, error, job)
     throw error
   }

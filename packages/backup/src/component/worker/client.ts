@@ -85,6 +85,11 @@ export class RepositoryWorker implements AsyncDisposable {
     this.#ended = serving.then(() => exit)
   }
 
+  /** True once the process has died or was disposed of. */
+  get hasEnded(): boolean {
+    return this.#client.ended.aborted
+  }
+
   async ask<Type extends keyof WorkerRequests>(
     type: Type,
     input: WorkerRequests[Type][0],

@@ -49,7 +49,10 @@ export interface WorkerRequests {
     },
     SaveResult,
   ]
-  restore: [Transfer & { readonly id: string; readonly sizeBytes: number }, void]
+  restore: [
+    Transfer & { readonly id: string; readonly sizeBytes: number; readonly resume: boolean },
+    void,
+  ]
   restoreFile: [{ readonly id: string; readonly path: string; readonly fileBytes: number }, void]
   verify: [Transfer & { readonly id: string }, void]
   remove: [{ readonly id: string }, void]

@@ -71,8 +71,8 @@ class Worker implements AsyncDisposable {
       const options = { ...rest, ...limit, signal, onProgress: this.#progressOf(transfer) }
       return await this.#repository.save(name, this.#remoteDisk(transfer, sizeBytes), options)
     },
-    restore: async ({ id, transfer, sizeBytes }, signal) => {
-      const options = { signal, onProgress: this.#progressOf(transfer) }
+    restore: async ({ id, transfer, sizeBytes, resume }, signal) => {
+      const options = { resume, signal, onProgress: this.#progressOf(transfer) }
       await (await this.#open(id, signal)).restoreTo(this.#remoteDisk(transfer, sizeBytes), options)
     },
     restoreFile: async ({ id, path, fileBytes }, signal) =>

@@ -3,10 +3,11 @@ import { ConflictError } from '@mycelium/component'
 import type { DiskContent, VmTemplate } from '@mycelium/vms'
 import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
-import { findVm, newVmOf } from '../guest.ts'
+import { findVm, isGuestOf, newVmOf } from '../guest.ts'
 import { remove } from '../handlers/lifecycle.ts'
 import { ProjectNetworks } from '../private-networks/membership.ts'
 import { createRecord } from '../project-ca.ts'
+import type { ProjectRecord } from '../store.ts'
 import { fieldsOf, parseDeployment } from './deployment.ts'
 
 const CLEANUP_MS_MAX = 60_000
@@ -19,7 +20,7 @@ export interface ProjectTemplate {
   readonly deployment?: unknown
 }
 
-/** Creates the project without published ports. What a killed attempt has left is replaced. */
+/** Creates the project without published ports. It replaces or resumes an earlier attempt. */
 export async function createFrom(
   context: Context,
   { vm, deployment: given }: ProjectTemplate,
@@ -27,24 +28,25 @@ export async function createFrom(
   call: Call,
 ): Promise<void> {
   const { records, vmDisks } = context
-  const { name, namespace } = vm.settings
-  if ((await records.find(name, call))?.isFilling)
-    await remove(context, { name, volumes: true }, call)
-  if (await findVm(context, name, call))
-    throw new ConflictError(`there is a project or VM ${name} already`)
-  const inNamespace = namespace && ({ version: 2, namespace } as const)
-  const fresh = { ...createRecord(context, name), ...inNamespace, isFilling: true }
-  const record = await records.create(fresh, call)
-  if (record.id !== fresh.id) throw new ConflictError(`there is a project ${name} already`)
+  const { name } = vm.settings
+  const fillId = content.resumption?.id
+  const found = await records.find(name, call)
+  const isResumed =
+    found?.isFilling === true &&
+    found.stage === 'new' &&
+    fillId !== undefined &&
+    found.fillId === fillId
+  if (found?.isFilling && !isResumed) await remove(context, { name, volumes: true }, call)
+  const record = isResumed ? found : await createUnfilled(context, { vm, fillId }, call)
   const { belongsTo = '', bootFiles = {} } = newVmOf(record, {})
   try {
     call.waitFor(undefined)
-    await vmDisks.createFrom(
-      { ...vm, settings: { ...vm.settings, belongsTo, bootFiles } },
-      content,
-      call,
-    )
+    const guests = isResumed ? await vmDisks.templates(call) : []
+    const settings = { ...vm.settings, belongsTo, bootFiles }
+    if (!guests.some((guest) => isGuestOf(record, guest.settings)))
+      await vmDisks.createFrom({ ...vm, settings }, content, call)
   } catch (error) {
+    if (content.resumption?.isExpectedAfter(error)) throw error
     // If this fails too, the project is listed as unfinished.
     const cleanup = { ...call, signal: AbortSignal.timeout(CLEANUP_MS_MAX) }
     await remove(context, { name, volumes: true }, cleanup).catch(() => {})
@@ -56,7 +58,22 @@ export async function createFrom(
   const own = vm.isIsolated && { shape: undefined }
   await records.change(
     record,
-    () => ({ ...fieldsOf(deployment), ...own, isFilling: undefined }),
+    () => ({ ...fieldsOf(deployment), ...own, isFilling: undefined, fillId: undefined }),
     call,
   )
+}
+
+async function createUnfilled(
+  context: Context,
+  { vm, fillId }: { readonly vm: VmTemplate; readonly fillId: string | undefined },
+  call: Call,
+): Promise<ProjectRecord> {
+  const { name, namespace } = vm.settings
+  if (await findVm(context, name, call))
+    throw new ConflictError(`there is a project or VM ${name} already`)
+  const inNamespace = namespace && ({ version: 2, namespace } as const)
+  const fresh = { ...createRecord(context, name), ...inNamespace, isFilling: true, fillId }
+  const record = await context.records.create(fresh, call)
+  if (record.id !== fresh.id) throw new ConflictError(`there is a project ${name} already`)
+  return record
 }

@@ -272,6 +272,19 @@ describe('a project from a template', () => {
     await expect(kit.view()).rejects.toThrow('there is no project shop')
   })
 
+  it('keeps its guest for another attempt with the same content', async () => {
+    const { kit, fill, template } = await erased(false)
+    const resumption = { id: 'a backup', isExpectedAfter: () => true }
+    const cut = contentOf(() => fill().then(() => Promise.reject(new Error('cut'))))
+    await expect(kit.disks.createFrom(template, { ...cut, resumption }, {})).rejects.toThrow('cut')
+    const owner = kit.vm?.belongsTo
+    kit.before['vm.delete'] = () => Promise.reject(new Error('its guest was deleted'))
+    await kit.disks.createFrom(template, { ...contentOf(fill), resumption }, {})
+    expect(await kit.disks.templates({})).toMatchObject([
+      { vm: { settings: { belongsTo: owner } } },
+    ])
+  })
+
   it('replaces what an interrupted attempt has left, but no finished project', async () => {
     const { kit, fill, template } = await erased(false)
     const create = (work: typeof fill) => kit.disks.createFrom(template, contentOf(work), {})

@@ -57,3 +57,11 @@ export interface Snapshots {
 
 /** Writes the content of a new disk, which holds only zeroes. It need not flush. */
 export type FillDisk = (disk: BlockVolume) => Promise<void>
+
+/** Says that a {@link FillDisk} can also continue on the disk that an earlier attempt has left. */
+export interface Resumption {
+  /** Names the content. An unfinished disk of other content is replaced. */
+  readonly id: string
+  /** Returns true if the unfinished disk should stay after this failure, for the next attempt. */
+  readonly isExpectedAfter: (error: unknown) => boolean
+}

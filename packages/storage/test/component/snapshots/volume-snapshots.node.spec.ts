@@ -173,6 +173,26 @@ describe.concurrent('a volume that is created with content', () => {
     await expect(createVolumeFrom({ ...copy, name: NAME }, fill)).rejects.toThrow('exists')
   })
 
+  test('is kept for another attempt with the same content, also on another node', async ({
+    expect,
+  }) => {
+    await using pair = await startPair(data)
+    const resumption = { id: 'a backup', isExpectedAfter: () => true }
+    const half = async (disk: BlockVolume): Promise<void> => {
+      await fill(disk)
+      await disk.flush()
+      throw new Error('cut')
+    }
+    await expect(pair.ann.provides.createVolumeFrom(copy, half, { resumption })).rejects.toThrow(
+      'cut',
+    )
+    const { createVolumeFrom, volumes } = pair.bob.provides
+    expect((await volumes.show('copy')).state).toBe('incomplete')
+    expect((await createVolumeFrom(copy, async () => {}, { resumption })).state).toBe('healthy')
+    await using used = await volumes.attach('copy')
+    expect(await holds(used.volume, 0, later)).toBe(true)
+  })
+
   test('is incomplete until it is filled, and is replaced if its filler has died', async ({
     expect,
   }) => {

@@ -82,7 +82,7 @@ function withResolvedRules(
 interface DefineOptions extends AbortOptions {
   /** Returns its image. It is called after the quick checks, since it may have to build one. */
   readonly find: () => Promise<FoundImage>
-  readonly fields?: Pick<Partial<VmDefinition>, 'isFilling' | 'isIsolated' | 'isStopped'>
+  readonly fields?: Pick<Partial<VmDefinition>, 'isFilling' | 'fillId' | 'isIsolated' | 'isStopped'>
 }
 
 /** Plans a new VM, and stores its definition. Its rules must give nodes by their ids. */

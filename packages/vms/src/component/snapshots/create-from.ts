@@ -1,6 +1,11 @@
 /** Creates a VM whose disk is filled from a snapshot or a backup. */
 import { codeOf, NotReadyError } from '@mycelium/component'
-import { createRemoteDisk, diskRequest, type FillDisk } from '@mycelium/storage/component'
+import {
+  createRemoteDisk,
+  diskRequest,
+  type FillDisk,
+  type Resumption,
+} from '@mycelium/storage/component'
 import { type VmDefinition, withVersion } from '../definition.ts'
 import { defineVm } from '../handlers/create.ts'
 import { startAgain, vmDelete, vmStop } from '../handlers/lifecycle.ts'
@@ -15,13 +20,14 @@ const MEBIBYTE = 2 ** 20
 export interface DiskContent {
   readonly sizeBytes: number
   readonly fill: FillDisk
+  readonly resumption?: Resumption | undefined
 }
 
 type Deps = CopyRpcDeps & VmLockDeps
 
 /**
  * Creates the VM, and boots it unless its template is of a stopped one. A failed attempt leaves no
- * VM, and what a killed one has left is replaced.
+ * VM, and what a killed one has left is replaced, unless the content can be resumed.
  */
 export async function createVmFrom(
   deps: Deps,
@@ -33,8 +39,13 @@ export async function createVmFrom(
   const { name } = template.settings
   await withVmLock(deps, name, { wait: true, signal: given }, async (held) => {
     const signal = AbortSignal.any([held, given])
-    if ((await vms.definitions.find(name, { signal }))?.isFilling) await eraseVm(deps, name, signal)
-    const vm = await define(deps, template, content, signal)
+    const found = await vms.definitions.find(name, { signal })
+    const isResumed =
+      found?.isFilling === true &&
+      found.fillId !== undefined &&
+      found.fillId === content?.resumption?.id
+    if (found?.isFilling && !isResumed) await eraseVm(deps, name, signal)
+    const vm = isResumed ? found : await define(deps, template, content, signal)
     if (content === undefined) {
       if (template.isStopped) await vmStop(vms, { name }, { signal })
       return
@@ -42,15 +53,16 @@ export async function createVmFrom(
     try {
       await (vm.volume
         ? vms.volumes.fill(vm, content.fill, { signal })
-        : fillCopy(deps, vm, content, signal))
+        : fillCopy(deps, vm, { ...content, isResumed }, signal))
     } catch (error) {
+      if (content.resumption?.isExpectedAfter(error)) throw error
       // If this fails too, the VM stays listed and its status says what to do.
       await eraseVm(deps, name, stopped).catch(() => {})
       throw error
     }
     const startsAgain = !template.isStopped || undefined
     const filled = (now: VmDefinition): VmDefinition =>
-      withVersion({ ...now, isFilling: undefined, isNew: false, startsAgain })
+      withVersion({ ...now, isFilling: undefined, fillId: undefined, isNew: false, startsAgain })
     await vms.definitions.change(name, filled, { signal: held })
     await startAgain(vms, name, { signal: held })
   })
@@ -60,9 +72,9 @@ export async function createVmFrom(
 export async function eraseVm(deps: CopyRpcDeps, name: string, signal: AbortSignal): Promise<void> {
   const { vms } = deps
   await vmStop(vms, { name, force: true }, { signal })
-  const vm = await vms.definitions.change(name, (now) => withVersion({ ...now, isFilling: true }), {
-    signal,
-  })
+  const emptied = (now: VmDefinition): VmDefinition =>
+    withVersion({ ...now, isFilling: true, fillId: undefined })
+  const vm = await vms.definitions.change(name, emptied, { signal })
   // A host that fails to do so now sweeps the disk later.
   if (vm.disk) await askStopped(deps, { vm, nodes: vm.hosts }, { type: 'erase' }, signal)
   await vmDelete(vms, { name }, { signal })
@@ -86,7 +98,7 @@ async function define(
   const init = {
     find: async () => ({ ...found, ...(content && { diskBytes: content.sizeBytes }) }),
     fields: {
-      ...(content && { isFilling: true, isStopped: true }),
+      ...(content && { isFilling: true, fillId: content.resumption?.id, isStopped: true }),
       ...(isIsolated && { isIsolated }),
     },
   }
@@ -102,7 +114,7 @@ async function define(
 async function fillCopy(
   deps: Deps,
   vm: VmDefinition,
-  { fill, sizeBytes }: DiskContent,
+  { fill, sizeBytes, isResumed }: DiskContent & { readonly isResumed: boolean },
   signal: AbortSignal,
 ): Promise<void> {
   const node = vm.hosts[0]!
@@ -110,7 +122,9 @@ async function fillCopy(
   const { failures } = await askStopped(deps, { vm, nodes: [node] }, { type: 'list' }, signal)
   if (failures.length > 0) throw new NotReadyError(`${vm.name} gets no disk ${failures.join()}`)
   using link = await connectCopy(deps, { vm, node }, signal)
-  await link.ask({ type: 'erase' }, signal)
+  const erase = () => link.ask({ type: 'erase' }, signal)
+  // The host may have lost that copy, or be of an earlier release.
+  await (isResumed ? link.ask({ type: 'resume' }, signal).catch(erase) : erase())
   const disk = createRemoteDisk({
     ...{ id: vm.name, sizeBytes, writer: 1n },
     call: async ({ value, bytes }) => {

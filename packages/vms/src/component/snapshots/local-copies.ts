@@ -32,7 +32,7 @@ export class LocalCopy implements Disposable {
   readonly #self: NodeId
   readonly #name: CopyName
   #host: Promise<CallClient> | undefined
-  /** The definition under which this caller has erased the copy, and may fill it. */
+  /** The definition under which this caller has erased or resumed the copy, and may fill it. */
   #filled: VmDefinition | undefined
 
   constructor(vms: VmManager, self: NodeId, name: CopyName) {
@@ -110,12 +110,15 @@ export class LocalCopy implements Disposable {
           .use(vm, (disk) => present(disk).rollBack(request.id, last, this.#self))
           .finally(() => idleDisks.close(vm))
       case 'erase':
+      case 'resume':
       case 'finish':
         if (!vm.isFilling) throw new ConflictError(`${vm.name} has its disk already`)
         if (request.type === 'finish')
           return await idleDisks.use(vm, (disk) => present(disk).finish(0n))
         this.#filled = vm
-        return await idleDisks.use(vm, async () => {}, { isErased: true })
+        return await idleDisks.use(vm, async (disk) => void present(disk), {
+          isErased: request.type === 'erase',
+        })
     }
   }
 

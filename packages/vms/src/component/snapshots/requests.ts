@@ -25,8 +25,8 @@ export type SnapshotRequest = z.output<typeof snapshotRequest>
 export const idleRequest = z.discriminatedUnion('type', [
   z.object({ type: z.literal('is-complete') }),
   z.object({ type: z.enum(['take-idle', 'roll-back']), id: snapshotId }),
-  /** These three replace the copy of a VM that is being cloned or restored. */
-  z.object({ type: z.enum(['erase', 'finish']) }),
+  /** These replace the copy of a VM that is being cloned or restored, or continue with it. */
+  z.object({ type: z.enum(['erase', 'resume', 'finish']) }),
   z.object({ type: z.literal('fill'), request: diskRequest }),
 ])
 export type IdleRequest = z.output<typeof idleRequest>
