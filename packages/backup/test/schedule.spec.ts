@@ -3,10 +3,13 @@ import { problemsOf } from '../src/component/problems.ts'
 import { parseMoment, renderMoment } from '../src/core/moment.ts'
 import {
   DAY_MS,
+  intervalsOf,
   isSaveDue,
   isTestDue,
   lastDueAt,
+  LOCAL_INTERVALS,
   mayStandIn,
+  monthlyDownloadsOf,
   withoutFuture,
 } from '../src/core/schedule.ts'
 
@@ -47,7 +50,7 @@ describe('the nightly run', () => {
     expect(times.map((now) => mayStandIn(schedule, now))).toEqual([false, true])
   })
 
-  it('tests each week, repeats a failed test each night, and spares the first run', () => {
+  it('tests each week, repeats a failed test the next night, and spares the first run', () => {
     const saved = { time: due }
     const isDue = (outcomes: object, since = schedule.since) =>
       isTestDue({ saved, ...outcomes }, { ...schedule, since }, due + 1)
@@ -60,6 +63,49 @@ describe('the nightly run', () => {
       true,
     ])
     expect([isDue({}), isDue({}, due)]).toEqual([true, false])
+  })
+})
+
+describe('the downloads of tests and checks', () => {
+  const remote = intervalsOf({ url: 's3://garden' })
+
+  it('stay below the stored size in an average month, unless the target is a directory', () => {
+    expect(monthlyDownloadsOf(remote)).toBeLessThan(1)
+    expect(intervalsOf({ url: 'file:///mnt/nas', checkDays: 5 })).toEqual({
+      testDays: 7,
+      checkDays: 5,
+    })
+  })
+
+  it.each([
+    [LOCAL_INTERVALS, 30, [0, 1, 3, 7, 14, 21, 28]],
+    [remote, 200, [0, 13, 39, 91, 181]],
+  ])('back off while a test fails: %j', (intervals, nights, expected) => {
+    const [days, utc] = [[] as number[], { ...schedule, at: '02:00', timeZone: 'UTC' }]
+    for (let day = 0; day < nights; day++) {
+      const last = days.at(-1)
+      const testFailure =
+        last === undefined
+          ? undefined
+          : { ...failure(due + last * DAY_MS + HOUR_MS), count: days.length }
+      if (isTestDue({ saved: { time: due }, testFailure }, utc, due + day * DAY_MS, intervals))
+        days.push(day)
+    }
+    expect(days).toEqual(expected)
+  })
+
+  it('are late only after their interval', () => {
+    const problemsAfter = (days: number) =>
+      problemsOf(
+        'web',
+        { saved: { time: due }, tested: { time: due - days * DAY_MS } },
+        due,
+        remote,
+      )
+    expect([problemsAfter(92), problemsAfter(93)]).toMatchObject([
+      [],
+      [{ name: 'backup-untested' }],
+    ])
   })
 })
 

@@ -22,6 +22,7 @@ const names = z.lazy(() => z.array(name).max(1_024).default([]))
 const kind = z.lazy(() => z.enum(['project', 'vm', 'volume']))
 const lines = z.lazy(() => z.array(z.string()))
 const periods = z.lazy(() => z.int().min(0).max(10_000))
+const days = z.lazy(() => z.int().min(1).max(10_000)).optional()
 
 export const login = z.lazy(() =>
   z.object({ user: z.string().min(1).max(1_024), password: z.string().min(1).max(1_024) }),
@@ -51,6 +52,9 @@ export const settings = z.lazy(() =>
     keep: z.object({ days: periods, weeks: periods, months: periods }),
     /** The average upload rate. 0 means no limit. */
     bytesPerSecondMax: z.int().min(0),
+    /** The days between tests, and those in which checks read everything. */
+    testDays: days,
+    checkDays: days,
   }),
 )
 

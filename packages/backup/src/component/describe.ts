@@ -1,6 +1,7 @@
 /** Describes the state of the backups, for `mycelium backup`, `status` and the metrics. */
 import type { Finding, Metric } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
+import { intervalsOf } from '../core/schedule.ts'
 import type { BackupOverview } from './commands.ts'
 import { NETWORK_KEY } from './constants.ts'
 import type { Context } from './context.ts'
@@ -70,7 +71,7 @@ export function findingsOf(context: Viewer, records: BackupRecords): Finding[] {
   const network = all.at(-1)!
   const isStopped = isExposed(context, target)
   const own = all.flatMap((item) =>
-    problemsOf(item.key, item, now)
+    problemsOf(item.key, item, now, intervalsOf(target))
       // The run that is under way, or the failure of the whole run, explains these.
       .filter(
         ({ name }) => name !== 'backup-none' || !(isRunning(network, now) || network.saveFailure),
@@ -95,7 +96,7 @@ export function overviewOf(context: Viewer, records: BackupRecords): BackupOverv
   const isActive = activity !== undefined && isRunning(network, context.clock.unixMs())
   const { url, node, isPaused, at, timeZone, keep, bytesPerSecondMax } = target
   return {
-    target: { url, node, isPaused, at, timeZone, keep, bytesPerSecondMax },
+    target: { url, node, isPaused, at, timeZone, keep, bytesPerSecondMax, ...intervalsOf(target) },
     items: all.map(({ key: name, saved, tested, note }) => ({
       name,
       ...(note !== undefined && { note }),

@@ -46,7 +46,7 @@ export const FINDINGS = defineFindings({
     message: '{what} has an untested backup: {error}',
     fix: 'mycelium backup test {disk}',
   },
-  /** The test is over 9 days old. */
+  /** The test is over 2 days overdue. */
   'test-late': {
     code: 'backup-untested',
     scope: 'network',
@@ -55,7 +55,7 @@ export const FINDINGS = defineFindings({
     message: '{what} was last restored for a test {days} days ago',
     fix: 'mycelium backup test {disk}',
   },
-  /** It shows after 9 days. */
+  /** It shows 2 days after the first interval of tests. */
   'never-tested': {
     code: 'backup-untested',
     scope: 'network',

@@ -2,23 +2,36 @@
 import type { Finding } from '@mycelium/component'
 import type { UnixMs } from '@mycelium/interface'
 import { renderSize } from '@mycelium/storage/component'
-import { DAY_MS, HOUR_MS, type Outcomes } from '../core/schedule.ts'
+import {
+  DAY_MS,
+  HOUR_MS,
+  type Intervals,
+  LOCAL_INTERVALS,
+  type Outcomes,
+} from '../core/schedule.ts'
 import { NETWORK_KEY } from './constants.ts'
 import { FINDINGS } from './findings.ts'
 import type { Item, Target } from './store.ts'
 
-/** The ages at which a backup and a test count as late. */
+/** The age at which a backup is late. */
 const LATE_SAVE_MS = 30 * HOUR_MS
-const LATE_TEST_MS = 9 * DAY_MS
+/** How long a test may be overdue before it is late. */
+const LATE_TEST_DAYS = 2
 /** The part of a store across a bridge whose use is a problem. */
 const NEARLY_FULL = 0.8
 
 /** Returns what is wrong with one thing's backups, worst first. */
-export function problemsOf(key: string, outcomes: Outcomes, now: UnixMs): Finding[] {
+export function problemsOf(
+  key: string,
+  outcomes: Outcomes,
+  now: UnixMs,
+  intervals: Intervals = LOCAL_INTERVALS,
+): Finding[] {
   const named = key === NETWORK_KEY ? { what: 'the network', disk: '' } : { what: key, disk: key }
-  return [saveProblemOf(named, outcomes, now), testProblemOf(named, outcomes, now)].flatMap(
-    (one) => one ?? [],
-  )
+  return [
+    saveProblemOf(named, outcomes, now),
+    testProblemOf(named, outcomes, now, intervals),
+  ].flatMap((one) => one ?? [])
 }
 
 type Named = Readonly<Record<'what' | 'disk', string>>
@@ -38,12 +51,13 @@ function testProblemOf(
   named: Named,
   { since, tested, testFailure }: Outcomes,
   now: UnixMs,
+  { testDays }: Intervals,
 ): Finding | undefined {
   if (testFailure) {
     const kind = testFailure.isSkipped ? 'test-skipped' : 'backup-test-failed'
     return FINDINGS[kind]({ ...named, error: testFailure.message })
   }
-  if (now <= (tested?.time ?? since ?? now) + LATE_TEST_MS) return undefined
+  if (now <= (tested?.time ?? since ?? now) + (testDays + LATE_TEST_DAYS) * DAY_MS) return undefined
   if (!tested) return FINDINGS['never-tested'](named)
   return FINDINGS['test-late']({ ...named, days: Math.floor((now - tested.time) / DAY_MS) })
 }

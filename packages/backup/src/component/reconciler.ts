@@ -1,6 +1,13 @@
 /** The background work: the nightly run, and a recovery. */
 import { isFullNode, ReconcileLoop } from '@mycelium/component'
-import { isSaveDue, isSince, isTestDue, lastDueAt, mayStandIn } from '../core/schedule.ts'
+import {
+  intervalsOf,
+  isSaveDue,
+  isSince,
+  isTestDue,
+  lastDueAt,
+  mayStandIn,
+} from '../core/schedule.ts'
 import { NETWORK_KEY } from './constants.ts'
 import type { Context, Job } from './context.ts'
 import { assumeIdentity } from './identities.ts'
@@ -68,7 +75,9 @@ function isDue({ clock, membership }: Context, target: Target, items: readonly I
   if (network.saveFailure) return isSaveDue(network, target, now)
   if (!isSince(network.maintainedAt, lastDueAt(target, now), now)) return true
   return items.some(
-    (one) => (one.saveFailure && isSaveDue(one, target, now)) || isTestDue(one, target, now),
+    (one) =>
+      (one.saveFailure && isSaveDue(one, target, now)) ||
+      isTestDue(one, target, now, intervalsOf(target)),
   )
 }
 
@@ -107,6 +116,6 @@ async function doNightly(run: Run): Promise<void> {
   const items = await store.items(target, run)
   await testAll(
     run,
-    items.filter((one) => isTestDue(one, target, clock.unixMs())),
+    items.filter((one) => isTestDue(one, target, clock.unixMs(), intervalsOf(target))),
   )
 }

@@ -47,7 +47,12 @@ const target = z.looseObject({
 /** Where and when the network is backed up. */
 export type Target = z.output<typeof target>
 
-const failure = z.object({ time: z.int(), message: z.string(), isSkipped: z.boolean().optional() })
+const failure = z.object({
+  time: z.int(),
+  message: z.string(),
+  isSkipped: z.boolean().optional(),
+  count: z.int().optional(),
+})
 
 const item = z.looseObject({
   version: z.literal(1),

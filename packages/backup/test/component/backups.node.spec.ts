@@ -140,6 +140,13 @@ it('continues a restore that the target has broken off', async () => {
   expect(workload.disks.all.get('copy')?.bytes.equals(bytes)).toBe(true)
 })
 
+it('says what tests and checks download, and keeps their intervals', async () => {
+  const { setUp } = await openBackups()
+  expect(await setUp()).toContain('up to 529 GB a month for each 100 GB')
+  expect(await setUp(' --test-days 60 --check-days 120')).toContain('up to 75 GB a month')
+  expect(await setUp()).toContain('tested every 60 days, and checks read all data in 120 days')
+})
+
 it('finds damage, deletes nothing while it lasts, and repairs it from the disks', async () => {
   const { workload, folder, run, say, setUp, has } = await openBackups()
   workload.addVolume('data', contentOf('data'))

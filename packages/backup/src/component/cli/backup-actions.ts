@@ -2,6 +2,7 @@ import { EXIT_FAILED, EXIT_OK } from '@mycelium/component'
 import { asRaw, type CommandContext, renderDuration, renderTable } from '@mycelium/component/cli'
 import { parseSize, renderSize } from '@mycelium/storage/component'
 import { renderMoment } from '../../core/moment.ts'
+import { intervalsOf, LOCAL_INTERVALS, monthlyDownloadsOf } from '../../core/schedule.ts'
 import type { BackupOverview, StoreUsage } from '../commands.ts'
 import { NETWORK_KEY, NO_TARGET_FIX } from '../constants.ts'
 import { type Action, agrees, call, loginOf, passphraseOf, sourceOf, targetOf } from './client.ts'
@@ -21,6 +22,8 @@ const to: Action = async ([text = ''], options, context) => {
     timeZone,
     keep: { days, weeks, months },
     bytesPerSecondMax,
+    testDays: options.testDays,
+    checkDays: options.checkDays,
   }
   const result = await call('backup.to', { url, login, passphrase, ...wishes }, options, context)
   const { overview, passphrase: generated } = result
@@ -38,6 +41,7 @@ const to: Action = async ([text = ''], options, context) => {
           context.typed('Keep the passphrase away from these machines: mycelium backup passphrase'),
         ]),
     scheduleLine(overview),
+    ...downloadLines(overview),
     ...result.notes.map((note) => `warning: ${note}`),
     ...(isFirst
       ? [context.typed('The first backup begins now. To see its progress: mycelium backup')]
@@ -187,6 +191,17 @@ function scheduleLine({ target }: BackupOverview): string {
   const limit = bytesPerSecondMax > 0 ? `, at up to ${renderSize(bytesPerSecondMax)} a second` : ''
   const kept = `${keep.days} days, ${keep.weeks} weeks and ${keep.months} months`
   return `Backups go to ${url} at ${at} (${timeZone})${limit}, and are kept for ${kept}.`
+}
+
+function downloadLines({ target }: BackupOverview): string[] {
+  // A daemon of an earlier release reports no intervals, and has the same ones for all targets.
+  const { testDays, checkDays } = intervalsOf({ ...LOCAL_INTERVALS, ...target! })
+  const gigabytes = Math.ceil(100 * monthlyDownloadsOf({ testDays, checkDays }))
+  return [
+    `Backups are tested every ${testDays} days, and checks read all data in ${checkDays} days.`,
+    `On average, that downloads up to ${gigabytes} GB a month for each 100 GB of backups. ` +
+      'To change it, give --test-days or --check-days.',
+  ]
 }
 
 export const BACKUP_ACTIONS = {

@@ -30,6 +30,8 @@ export interface Options extends NodeOptions {
   readonly keepDays?: number
   readonly keepWeeks?: number
   readonly keepMonths?: number
+  readonly testDays?: number
+  readonly checkDays?: number
   readonly passphraseFile?: string
   readonly loginFile?: string
   readonly tokenFile?: string

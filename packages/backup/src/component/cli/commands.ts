@@ -76,7 +76,7 @@ function addSnapshots(program: Command, act: Act, define: Define): void {
 function addBackup(program: Command, define: Define): void {
   const backup = program.command('backup').description('Back everything up, and see that it works')
   define(addDefaultCommand(backup, 'show'), 'show', summaryOf('backup.show'))
-  const periods = integer(0, 10_000)
+  const [periods, days] = [integer(0, 10_000), integer(1, 10_000)]
   withSecrets(
     define(backup.command('to'), 'to', summaryOf('backup.to')),
     'use the passphrase in this file (default: generate one)',
@@ -87,6 +87,8 @@ function addBackup(program: Command, define: Define): void {
     .option('--keep-days <count>', 'keep the last backup of this many days (default: 7)', periods)
     .option('--keep-weeks <count>', 'keep that of this many weeks (default: 4)', periods)
     .option('--keep-months <count>', 'keep that of this many months (default: 6)', periods)
+    .option('--test-days <count>', 'days between tests (default: 7; remote: 90)', days)
+    .option('--check-days <count>', 'days to read all data once (default: 30; remote: 90)', days)
     .option('--limit <size>', 'upload at most this much a second, such as 2m; 0 for no limit')
   define(backup.command('run'), 'run', summaryOf('backup.run')).argument(...NAMES)
   define(backup.command('test'), 'test', summaryOf('backup.test')).argument(...NAMES)

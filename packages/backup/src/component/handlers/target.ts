@@ -59,6 +59,8 @@ export async function setTarget(
       at = kept.at,
       timeZone = kept.timeZone,
       bytesPerSecondMax = kept.bytesPerSecondMax,
+      testDays = kept.testDays,
+      checkDays = kept.checkDays,
     } = wishes
     const {
       days = kept.keep.days,
@@ -76,7 +78,7 @@ export async function setTarget(
       node: fresh.node,
       at,
       timeZone,
-      bytesPerSecondMax,
+      ...{ bytesPerSecondMax, testDays, checkDays },
       keep: { days, weeks, months },
     }
   }, job)
@@ -99,7 +101,7 @@ export function newTarget(context: Context, opened: Access, before: Target | und
   const target: Target = {
     ...{ version: 1, url: opened.url, revision, at, timeZone, keep, bytesPerSecondMax },
     ...{ since: Math.floor(clock.unixMs()), node: membership.node, isPaused: false },
-    keptIds: before?.keptIds,
+    ...{ testDays: before?.testDays, checkDays: before?.checkDays, keptIds: before?.keptIds },
     keys: {},
   }
   return sealAccess(context, target, opened, { previous: before })

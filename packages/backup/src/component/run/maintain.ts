@@ -1,7 +1,7 @@
 /** Expires old backups, frees their space, and looks for damage. */
 import { ConflictError } from '@mycelium/component'
 import { renderMoment } from '../../core/moment.ts'
-import { nightlyPart } from '../../core/schedule.ts'
+import { intervalsOf, nightlyPart } from '../../core/schedule.ts'
 import { selectExpired } from '../../core/retention.ts'
 import type { BackupInfo, CheckResult } from '../../types.ts'
 import { isAcrossBridge, readUsage } from '../bridge-target.ts'
@@ -20,7 +20,7 @@ export async function maintain(run: Run): Promise<void> {
   const { context, target } = run
   const { store, clock } = context
   const maintenanceFailure = await (async () => {
-    await check(run, nightlyPart(clock.unixMs()))
+    await check(run, partOf(run))
     const { damage, maintenanceFailure: last } = await store.item(target, NETWORK_KEY, run)
     // An old backup may be the last good one.
     if (damage) return
@@ -36,6 +36,9 @@ export async function maintain(run: Run): Promise<void> {
   const maintainedAt = Math.floor(clock.unixMs())
   await store.changeItem(target, NETWORK_KEY, { maintainedAt, maintenanceFailure }, run)
 }
+
+const partOf = ({ context, target }: Run): ReturnType<typeof nightlyPart> =>
+  nightlyPart(context.clock.unixMs(), intervalsOf(target).checkDays)
 
 /** Records how full a store across a bridge is, and returns that. */
 export async function recordUsage(run: Run): Promise<StoreUsage | undefined> {
@@ -96,7 +99,7 @@ export async function repair(run: Run, packs: readonly string[]): Promise<void> 
   await worker.ask('repair', { packs })
   await saveAll(run, () => true)
   const { backups } = await worker.ask('list', {})
-  const { damagedBackups } = await worker.ask('check', nightlyPart(run.context.clock.unixMs()))
+  const { damagedBackups } = await worker.ask('check', partOf(run))
   // restic frees no space while a backup lacks data.
   for (const id of damagedBackups) {
     const { name = 'unknown content', time } = backups.find((one) => one.id === id) ?? {}

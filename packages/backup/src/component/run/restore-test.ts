@@ -33,7 +33,7 @@ class SkippedError extends NotReadyError {}
 export async function testAll(run: Run, items: readonly Item[]): Promise<void> {
   const { context, target } = run
   const { store, clock, logger } = context
-  for (const { key, saved } of items) {
+  for (const { key, saved, testFailure: last } of items) {
     if (saved === undefined) continue
     const fields = await test(run, key, saved.id).then(
       (summary) => ({
@@ -43,7 +43,8 @@ export async function testAll(run: Run, items: readonly Item[]): Promise<void> {
       async (error: unknown) => {
         await recordDamage(context, error, run)
         const isSkipped = error instanceof SkippedError
-        return { testFailure: { ...failureOf(context, error), isSkipped } }
+        const count = last ? (last.count ?? 1) + 1 : 1
+        return { testFailure: { ...failureOf(context, error), isSkipped, count } }
       },
     )
     await tryRemoveTestCopies(context, target, { signal: context.stopped })
