@@ -85,6 +85,13 @@ export const FINDINGS = defineFindings({
     message: 'it cannot take over the backups: {why}',
     fix: 'on that machine, mount the directory, or add it to allowedDirectories',
   },
+  /** The node that makes the backups looks for their directory each minute. */
+  'backup-unmounted': {
+    scope: 'machine',
+    severity: 'warning',
+    message: 'it cannot make backups, because their repository is missing in {folder}',
+    fix: 'on that machine, mount the disk or the share of {folder} again',
+  },
   'backup-maintenance': {
     scope: 'network',
     severity: 'warning',

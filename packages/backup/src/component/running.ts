@@ -26,6 +26,7 @@ import { listBackups, readDisk, restore } from './handlers/restores.ts'
 import { checkNow, pruneNow, removeBackups, runNow, testNow } from './handlers/runs.ts'
 import { clone, list, remove, rollBack, take } from './handlers/snapshots.ts'
 import { pause, setTarget, turnOff } from './handlers/target.ts'
+import { MountCheck } from './mount-check.ts'
 import { reconcile } from './reconciler.ts'
 import { BackupStore } from './store.ts'
 
@@ -43,7 +44,7 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
     imagesOfBackups: new Map(),
   }
   const ends = new AsyncDisposableStack()
-  const directory = new DirectoryCheck(context)
+  const checks = [new DirectoryCheck(context), new MountCheck(context)]
   /** What `status` has just read. At other times, the cached records stand in, which may lag. */
   let fresh: { readonly records: BackupRecords; readonly until: number } | undefined
   const records = (): BackupRecords => {
@@ -66,7 +67,8 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
   return {
     start: () => {
       for (const following of store.follow()) ends.use(following)
-      for (const running of [reconcile(context), directory.run()]) ends.defer(() => running)
+      for (const running of [reconcile(context), ...checks.map((one) => one.run())])
+        ends.defer(() => running)
     },
     handlers: handlersOf(context),
     refresh,
@@ -79,7 +81,7 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
       const backups = `${saved} of ${items.length - 1} saved to ${target.url}`
       return { fields: { backups } }
     },
-    findings: ({ isPoll }) => [...sharedFindings(isPoll), ...directory.findings],
+    findings: ({ isPoll }) => [...sharedFindings(isPoll), ...checks.flatMap((one) => one.findings)],
     metrics: () => (store.cached.target ? backupMetrics(overview()) : []),
     [Symbol.asyncDispose]: async () => {
       stopping.abort(new NotReadyError('the node is stopping'))

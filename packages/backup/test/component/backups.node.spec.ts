@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { globSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { globSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { STATE_SERVICE } from '@mycelium/component'
 import type { TestNode } from '@mycelium/component/testing'
@@ -145,6 +145,23 @@ it('says what tests and checks download, and keeps their intervals', async () =>
   expect(await setUp()).toContain('up to 529 GB a month for each 100 GB')
   expect(await setUp(' --test-days 60 --check-days 120')).toContain('up to 75 GB a month')
   expect(await setUp()).toContain('tested every 60 days, and checks read all data in 120 days')
+})
+
+it('reports a target that is unmounted later, and writes nothing into its mount point', async () => {
+  const { one, time, folder, say, setUp } = await openBackups()
+  await setUp()
+  await say('backup pause')
+  await time.pass(20_000)
+  const away = join(newFolder(), 'away')
+  renameSync(folder, away)
+  mkdirSync(folder)
+  await time.pass(70_000)
+  expect(problemsOf(one)).toContain(`their repository is missing in ${folder}`)
+  await expect(setUp()).rejects.toThrow('check that its disk is mounted')
+  expect(readdirSync(folder)).toEqual([])
+  renameSync(away, folder)
+  await time.pass(15_000)
+  expect(problemsOf(one)).not.toContain('repository is missing')
 })
 
 it('finds damage, deletes nothing while it lasts, and repairs it from the disks', async () => {

@@ -49,7 +49,7 @@ export async function setTarget(
     ...job,
     isGenerated,
     isCurrent: known !== undefined,
-    mayCreate: !known || !!given,
+    mayCreate: !known || (!!given && address.kind !== 'folder'),
   })
   await assumeIdentity(context, before, job)
   await store.replaceTarget((now) => {
@@ -153,7 +153,13 @@ async function openOrCreate(
         `${opened.url} has backups already. ` +
           'To do: give their passphrase with --passphrase-file, or an empty directory',
       )
-    if (codeOf(error) !== 'ERR_BACKUP_NOT_FOUND' || !mayCreate) throw error
+    if (codeOf(error) !== 'ERR_BACKUP_NOT_FOUND') throw error
+    if (!mayCreate)
+      throw new UsageError(
+        `the repository at ${opened.url} is gone. To do: for a directory, check that its disk is ` +
+          'mounted. To begin a new repository there, first run mycelium backup off',
+        { cause: error },
+      )
   }
   await (
     await RepositoryWorker.open(context, { ...opened, create: true }, signal)
