@@ -55,6 +55,8 @@ export interface Judge {
   standingOf(node: NodeId): Standing
   /** Returns the value of a policy such as `tasks.liars`, or `undefined` if none was decided. */
   policy(name: string): string | undefined
+  /** Returns all decided policies by name, without the approvals of archives. */
+  policies?(): Readonly<Record<string, string>>
   /** Looks an archive up in this node's copy of the log. Returns `undefined` if it has no log. */
   approvalOf?(subject: ApprovalSubject): Approval | undefined
   /** Has enough deciding members compute the result that one is honest. It affects their trust. */

@@ -8,6 +8,7 @@ import type { Context } from './context.ts'
 import { scratchNotes } from './create.ts'
 import { FINDINGS } from './findings.ts'
 import { hasDisk, idOf, keyOf } from './manifest.ts'
+import { policyFindings } from './policies.ts'
 import { pauseProblems, problemsOf, repositoryProblems } from './problems.ts'
 import { ACTIVITY_INTERVAL_MS } from './run/run.ts'
 import { isExposed } from './secret.ts'
@@ -83,6 +84,7 @@ export function findingsOf(context: Viewer, records: BackupRecords): Finding[] {
     ...(isStopped ? [FINDINGS['backup-exposed']()] : []),
     ...repositoryProblems(network),
     ...(target.isPaused ? pauseProblems(target) : []),
+    ...policyFindings(target),
     ...own,
   ]
 }

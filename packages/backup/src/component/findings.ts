@@ -118,6 +118,14 @@ export const FINDINGS = defineFindings({
     message: '{disk} is not recovered yet',
     fix: 'wait; mycelium backup shows the progress',
   },
+  /** A recovery proposes it after the last restore, and tries again every 15 minutes. */
+  'policy-lost': {
+    scope: 'network',
+    severity: 'advice',
+    subject: 'name',
+    message: 'the policy {name} is not recovered yet',
+    fix: 'mycelium propose policy {name} {value}',
+  },
   'recovery-stuck': {
     code: 'backup-recovering',
     scope: 'network',

@@ -13,6 +13,7 @@ const handover = z.object({
   /** The members at the time of that backup. */
   members: z.array(z.string()),
   pending: z.array(pending),
+  policies: z.record(z.string(), z.string()).optional(),
 })
 
 export type Handover = z.output<typeof handover>

@@ -54,6 +54,8 @@ const MANIFESTS = {
     identity: z.object({ backup: z.string(), passphrase: z.string() }),
     /** That node's settings which are not defaults. */
     config: z.record(z.string(), z.unknown()),
+    /** The decided policies. Earlier releases saved none. */
+    policies: z.record(z.string(), z.string()).optional(),
     /** All members, with their multiaddrs. */
     members: z.array(
       z.object({ node: z.string(), name: z.string().optional(), addresses: z.array(z.string()) }),

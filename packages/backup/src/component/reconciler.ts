@@ -11,6 +11,7 @@ import {
 import { NETWORK_KEY } from './constants.ts'
 import type { Context, Job } from './context.ts'
 import { assumeIdentity } from './identities.ts'
+import { proposePolicies } from './policies.ts'
 import { beginRecovery, continueRecovery } from './recovery.ts'
 import { maintain } from './run/maintain.ts'
 import { testAll } from './run/restore-test.ts'
@@ -33,7 +34,7 @@ export async function reconcile(context: Context): Promise<void> {
   const onProgress = (line: string): void => logger.log('debug', 'backup', { line })
   const job: Job = { signal, onProgress, isUnattended: true }
   let idle = { until: 0, keys: '' }
-  let cleanUpAt = 0
+  let [cleanUpAt, proposeAt] = [0, 0]
   await new ReconcileLoop(context, {
     signal,
     intervalMs: POLL_INTERVAL_MS,
@@ -49,6 +50,12 @@ export async function reconcile(context: Context): Promise<void> {
       await withRunLock(context, job, async () => {})
       cleanUpAt = clock.now() + RECOVERY_RETRY_MS
       return
+    }
+    const isRestored = target?.node === membership.node && !target.recovery?.pending.length
+    if (isRestored && target.lostPolicies && clock.now() >= proposeAt) {
+      // A failure must not hold up the backups.
+      proposeAt = clock.now() + OPEN_RETRY_MS
+      await proposePolicies(context, target, job)
     }
     const keys = target?.keys[membership.node]
     if (

@@ -14,6 +14,7 @@ import { newTarget } from './handlers/target.ts'
 import { decodeHandover } from './handover.ts'
 import { closeFormerRepositories } from './identities.ts'
 import { keyOf, nameOf, parseManifest, type Subject } from './manifest.ts'
+import { withoutQuorums } from './policies.ts'
 import { isInterruption, restoreBackup } from './restore.ts'
 import { restoreImage } from './run/images.ts'
 import { failureOf, type Run, withRepository, withRunLock } from './run/run.ts'
@@ -23,16 +24,30 @@ import { chooseSubject, listSubjects } from './subjects.ts'
 /** The pause after an attempt that cannot be resumed, as a multiple of the time that it took. */
 const RETRY_FACTOR = 10
 
+/** These records name copies on the lost machines, and would pass for data that exists. */
+export const DROPPED_PREFIXES: readonly string[] = [
+  PROJECTS_PREFIX,
+  VMS_PREFIX,
+  ADDRESSES_PREFIX,
+  VOLUMES_PREFIX,
+  PROCESSES_PREFIX,
+]
+
 /** Takes up the file that `recover` has left, if there is one. Every step can be repeated. */
 export async function beginRecovery(context: Context, job: Job): Promise<void> {
   const { folder, store, primary, call, clock, logger, membership } = context
   const path = join(folder, RECOVERY_FILE)
   const bytes = await readStateFile(path)
   if (bytes === undefined) return
-  const { access: opened, members, ...recovery } = decodeHandover(bytes, context.seed)
-  // These records name copies on the lost machines, and would pass for data that exists.
-  const prefixes = [PROJECTS_PREFIX, VMS_PREFIX, ADDRESSES_PREFIX, VOLUMES_PREFIX, PROCESSES_PREFIX]
-  const mutations = prefixes.map((prefix) => ({ type: 'delete', range: { prefix } }) as const)
+  const {
+    access: opened,
+    members,
+    policies = {},
+    ...recovery
+  } = decodeHandover(bytes, context.seed)
+  const mutations = DROPPED_PREFIXES.map(
+    (prefix) => ({ type: 'delete', range: { prefix } }) as const,
+  )
   await primary.state.transact({ compare: [], success: mutations }, job)
   // A machine that has survived must not join in, since it would delete what is no longer listed.
   const { node: self, network } = membership.status()
@@ -44,6 +59,7 @@ export async function beginRecovery(context: Context, job: Job): Promise<void> {
     ...newTarget(context, opened, now),
     isPaused: true,
     recovery,
+    lostPolicies: withoutQuorums(policies),
   })
   const before = await store.findTarget(job)
   const { activity } = before ? await store.item(before, NETWORK_KEY, job) : {}

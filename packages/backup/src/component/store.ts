@@ -42,6 +42,8 @@ const target = z.looseObject({
    * network's state from which it began.
    */
   recovery: z.object({ networkId: z.string(), pending: z.array(pending) }).optional(),
+  /** The policies of the lost network, from `recover` until they have been proposed again. */
+  lostPolicies: z.record(z.string(), z.string()).optional(),
 })
 
 /** Where and when the network is backed up. */

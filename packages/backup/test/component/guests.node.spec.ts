@@ -78,7 +78,8 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   onTestFinished(() => void former.close())
   await once(former, 'listening')
   const addresses = [`/ip4/127.0.0.1/tcp/${(former.address() as AddressInfo).port}`]
-  const extendContext = ({ members }: NodeContext) => ({
+  const extendContext = ({ members, trust }: NodeContext) => ({
+    trust: { ...trust, policies: () => ({ 'volumes.copies': '2', upgrades: 'quorum' }) },
     members: () => members().map((member) => ({ ...member, addresses })),
   })
   const opened = await openBackups({ nodes: ['full', 'light'], extendContext })
@@ -103,6 +104,7 @@ it('recovers a lost network once its machines are silent, and waits for room', a
       if (isCut) throw new Error('the power has failed')
       return { node: one.id }
     },
+    note: (line: string) => printed.push(line),
     typed: (line: string) => line,
     result: (_: string, __: object, lines: () => string[]) => printed.push(...lines()),
   } as unknown as CommandContext
@@ -115,12 +117,14 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   expect(restored.get('identity.restore')).toMatchObject({ backup: btoa('the identity') })
   expect(restored.get('kv.restore')).toEqual({ backup: btoa('the state') })
   expect(printed).toContain('  zone: "cellar"')
+  expect(printed.join()).toContain('mycelium propose policy upgrades quorum')
 
   cpSync(dataDir, paths.dataFolder, { recursive: true })
   workload.refusal = new Error('no machine has room')
   await one.start()
   await time.until(() => expect(problemsOf(one)).toContain('no machine has room'))
   await expect(say('backup run')).rejects.toThrow('a recovery is under way')
+  expect(workload.policies).toEqual({})
   workload.refusal = undefined
   await time.until(() => expect([has('data', 'data'), has('shop', 'shop')]).toEqual([true, true]))
   await time.until(() => expect(problemsOf(one)).not.toContain('no machine has room'))
@@ -129,5 +133,6 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   expect(workload.ports.get('shop')).toEqual(['80:80/tcp'])
   expect([workload.kernels.at(-1), workload.revoked]).toEqual([KERNEL, [two.id]])
   await say('backup resume')
+  await time.until(() => expect(workload.policies).toEqual({ 'volumes.copies': '2' }))
   await time.until(async () => expect((await opened.overview()).problems).toEqual([]))
 })

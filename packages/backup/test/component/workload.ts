@@ -21,6 +21,8 @@ export class Workload {
   readonly guests = new Map<string, { readonly isProject: boolean; readonly vm: VmTemplate }>()
   /** The published ports, by guest. */
   readonly ports = new Map<unknown, unknown>()
+  /** The decided policies. */
+  policies: Record<string, string> = {}
   readonly revoked: unknown[] = []
   /** The content of each kernel that was restored. */
   readonly kernels: string[] = []
@@ -96,6 +98,11 @@ export class Workload {
       'kv.backup': () => ({ backup: btoa('the state') }),
       'identity.backup': () => ({ backup: btoa('the identity') }),
       'config.show': () => ({ values: [{ key: 'zone', value: 'cellar', source: 'file' }] }),
+      propose: ({ change }) => {
+        const { name, value } = change as Record<'name' | 'value', string>
+        this.policies[name] = value
+        return {}
+      },
       revoke: ({ node }) => (this.revoked.push(node), {}),
     }
   }

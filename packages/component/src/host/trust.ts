@@ -24,6 +24,7 @@ export function trustBy(source: JudgeSource): Trust {
       return isDoubted ? { ...standing, rank: 'unproven' } : standing
     },
     policy: (name) => source.judge?.policy(name),
+    policies: () => source.judge?.policies?.() ?? {},
     approvalOf: (subject) =>
       source.judge?.approvalOf?.(subject) ?? (source.hasLog ? 'unknown' : 'unneeded'),
     verifyFinally: (task, options) => source.withJudge((one) => one.verifyFinally(task, options)),

@@ -18,7 +18,7 @@ import { handlersOf } from './handlers.ts'
 import { metricsOf } from './metrics.ts'
 import { standingOf, statusOf, warningsOf } from './describe.ts'
 import { policyIn } from './decided-state.ts'
-import { BFT_MEMBERS_MIN, type Rule, SERVICE, UPGRADES } from './terms.ts'
+import { BFT_MEMBERS_MIN, MEMBERSHIP, POLICY_NAMES, type Rule, SERVICE, UPGRADES } from './terms.ts'
 
 /** How long to wait for connected members that may still be opening the log. */
 const VOTERS_MS = 20_000
@@ -68,6 +68,11 @@ function judgeOf(manager: LogManager): Judge {
   return {
     standingOf: (node) => standingOf(manager.reconciler, node),
     policy: (name) => policyIn(manager.decidedState, name),
+    policies: () => {
+      const { policies, mandate } = manager.decidedState
+      const named = policies.filter(([name]) => POLICY_NAMES.includes(name))
+      return { ...Object.fromEntries(named), ...(mandate && { [MEMBERSHIP]: 'quorum' }) }
+    },
     approvalOf: (subject) => {
       const { reconciler, decidedState, hasLog, isCurrent } = manager
       if (!hasLog) return undefined

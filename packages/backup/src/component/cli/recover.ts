@@ -27,6 +27,7 @@ import type { BackupInfo, StoredBackup } from '../../types.ts'
 import { NETWORK_KEY, RECOVERY_FILE } from '../constants.ts'
 import { encodeHandover } from '../handover.ts'
 import { hasDisk, keyOf, type Manifest, parseManifest } from '../manifest.ts'
+import { withoutQuorums } from '../policies.ts'
 import { type Action, choiceOf, loginOf, passphraseOf, targetOf } from './client.ts'
 
 const CONNECT_MS_MAX = 2_000
@@ -77,7 +78,9 @@ export const recover: Action = async ([text = ''], options, context, joinBridge)
   const path = join(paths.dataFolder, 'components', 'backups', RECOVERY_FILE)
   const init = { paths, signal, offline }
   const node = await restoreIdentity(manifest, path, init)
-  await writeStateFile(path, encodeHandover({ access, networkId: last.id, pending, members }, node))
+  const { policies = {} } = manifest
+  const handover = { access, networkId: last.id, pending, members, policies }
+  await writeStateFile(path, encodeHandover(handover, node))
   await rm(path + BEGUN_SUFFIX, { force: true })
   await tunnel?.handOver()
   await clientOf(STATE_COMMANDS)('kv.restore', { backup }, init)
@@ -86,6 +89,11 @@ export const recover: Action = async ([text = ''], options, context, joinBridge)
   context.result('mycelium.recover/1', result, () =>
     linesOf(result).map((line) => context.typed(line)),
   )
+  for (const [name, value] of Object.entries(policies)) {
+    if (name in withoutQuorums(policies)) continue
+    const fix = `Once the other machines have joined: mycelium propose policy ${name} ${value}`
+    context.note(context.typed(`warning: the policy ${name} is no longer ${value}. ${fix}`))
+  }
   return EXIT_OK
 }
 

@@ -168,6 +168,7 @@ async function saveNetwork(run: Run, subjects: Subject[]): Promise<Saved> {
     config: Object.fromEntries(
       values.filter(({ source }) => source !== 'default').map((one) => [one.key, one.value]),
     ),
+    policies: { ...run.target.lostPolicies, ...context.trust.policies?.() },
     members: context.members().map(({ node, name, addresses }) => ({ node, name, addresses })),
   }
   const time = Math.floor(clock.unixMs())
