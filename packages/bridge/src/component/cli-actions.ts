@@ -1,7 +1,8 @@
 /** Implements the commands of cli.ts that are not plain. */
-import { clientOf } from '@mycelium/component'
+import { clientOf, UsageError } from '@mycelium/component'
 import {
   type CommandContext,
+  confirm,
   type NodeOptions,
   pathsOf,
   readPassword,
@@ -28,6 +29,7 @@ interface Options extends NodeOptions {
   readonly node?: string
   readonly size?: number
   readonly dir?: string
+  readonly yes?: boolean
 }
 
 /** Returns its result for programs, and its lines for people. */
@@ -60,9 +62,48 @@ const accept: Action = async (options, context) => {
   return [view, bridgeLines(view).map((line) => context.typed(line))]
 }
 
+const remove: Action = async (options, context) => {
+  const { bridge: name, yes } = options
+  const losses = await backupLosses(options, context)
+  for (const loss of losses) context.note(context.typed(`warning: ${loss}`))
+  // Scripts were written before this question, so without a terminal it only warns.
+  const isAsked = losses.length > 0 && !yes && context.isLive && process.stdin.isTTY
+  if (isAsked && !(await confirm('Remove it?', context, { isRisky: true })))
+    throw new UsageError('nothing was removed')
+  const result = await run('bridge.remove', { name }, via(options, context))
+  return [result, [`The bridge ${name} is removed. The other network should remove its side too.`]]
+}
+
+/** Describes the backups that depend on a bridge, in both directions. */
+async function backupLosses(options: Options, context: CommandContext): Promise<string[]> {
+  const { bridge } = options
+  const [{ stores }, own] = await Promise.all([
+    run('bridge.backups', {}, via(options, context)),
+    // A node may have bridges without the package for backups.
+    import('@mycelium/backup/component')
+      .then(({ BACKUP_COMMANDS }) =>
+        clientOf(BACKUP_COMMANDS)('backup.show', {}, via(options, context)),
+      )
+      .catch(() => undefined),
+  ])
+  const losses = stores
+    .filter((store) => store.bridge === bridge)
+    .map(
+      (store) =>
+        `${bridge} can no longer make or restore its backups in the store ${store.export}. ` +
+        'Their directory stays here.',
+    )
+  if (!own?.target?.url.startsWith(`bridge:${bridge}/`)) return losses
+  const ofOwn =
+    `this network can no longer make or restore its backups at ${own.target.url}. ` +
+    'To do: mycelium backup to URL'
+  return [ofOwn, ...losses]
+}
+
 export const ACTIONS = {
   invite,
   accept,
+  remove,
   export: async (options, context) => {
     const { bridge, subject: target, as, mbit, streams, grant: grants } = options
     const store = { sizeMebibytes: options.size, node: options.node, folder: options.dir }

@@ -8,6 +8,7 @@ import {
   mebibytes,
   plainCommands,
   repeated,
+  yesOption,
 } from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
 import { STREAMS_MAX } from '../constants.ts'
@@ -34,7 +35,9 @@ const port = integer(1, 65_535)
 export const addBridge: AddCommand = (program, act) => {
   const group = program.command('bridge').description('Share services with another network')
   const add = (verb: keyof typeof ACTIONS): Command => {
-    const command = group.command(verb).argument(...BRIDGE)
+    // The check of the released interface reads the schema's name from the command.
+    const resultSchema = `mycelium.bridge.${verb}/1`
+    const command = Object.assign(group.command(verb).argument(...BRIDGE), { resultSchema })
     return addNodeOptions(command.description(BRIDGE_COMMANDS[`bridge.${verb}`].summary)).action(
       act(async (options: object, context) => {
         const { ACTIONS } = await import('./cli-actions.ts')
@@ -44,7 +47,7 @@ export const addBridge: AddCommand = (program, act) => {
           { bridge, subject, ...options } as never,
           context,
         )
-        context.result(`mycelium.bridge.${verb}/1`, value, () => lines)
+        context.result(resultSchema, value, () => lines)
         return EXIT_OK
       }),
     )
@@ -84,11 +87,7 @@ export const addBridge: AddCommand = (program, act) => {
   })
     .addOption(kind(''))
     .option(...AT, repeated)
-  addPlain('bridge.remove', {
-    arguments: { name: BRIDGE },
-    sentence: (_, { name }) =>
-      `The bridge ${name} is removed. The other network should remove its side too.`,
-  })
+  add('remove').addOption(yesOption('do not ask, although it cuts off backups'))
   addStores(addPlain)
 }
 

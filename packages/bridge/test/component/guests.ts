@@ -16,11 +16,14 @@ export class Guests {
     { name: 'till', namespace: 'shop', network: {}, gateways: [] },
   ]
   hasInterface = true
+  /** The target of the network's own backups. */
+  backupUrl = 'file:///mnt/nas'
   resolve: Resolver = () => undefined
   redirects: readonly { localPort: number; vms: readonly string[] }[] = []
 
   get components(): Component[] {
     const show = { summary: 'Show the settings', authority: 'read', where: 'daemon' } as const
+    const command = { ...show, input: z.object({}), output: z.looseObject({}) }
     const networkAddress = {
       serve: () => ({ [Symbol.asyncDispose]: async () => {} }),
       current: () => ({}),
@@ -29,9 +32,12 @@ export class Guests {
     return [
       defineComponent({
         name: VMS_SERVICE.name,
-        commands: { 'config.show': { ...show, input: z.object({}), output: z.looseObject({}) } },
+        commands: { 'config.show': command, 'backup.show': command },
         load: async () => () => ({
-          handlers: { 'config.show': () => ({ values: [] }) },
+          handlers: {
+            'config.show': () => ({ values: [] }),
+            'backup.show': () => ({ target: { url: this.backupUrl } }),
+          },
           provides: { vms: createVms(this), connectVmPort: connectEcho },
         }),
       }),

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CommandContext } from '@mycelium/component/cli'
+import type { TestNode } from '@mycelium/component/testing'
 import { expect, it } from 'vitest'
 import type { Tunnel } from '../../src/backups/tunnel.ts'
 import { joinBridge } from '../../src/component/index.ts'
@@ -57,6 +58,20 @@ it('takes a directory only from its own machine, and makes no new one if it is g
   await home.say('bridge export parents backups --size 20M')
   await time.until(() => expect(problemsOf(home.one)).toContain('takes no backups of parents'))
   expect(existsSync(folder)).toBe(false)
+})
+
+it('warns before a removal cuts off backups in either direction', async () => {
+  const { home, away, time, pair } = await openNetworks()
+  await pair()
+  await home.say(EXPORT)
+  away.guests.backupUrl = 'bridge:garden/backups'
+  const remove = async (node: TestNode, name: string) =>
+    (await time.during(node.run('bridge', 'remove', name))).stderr
+  expect(await remove(away.one, 'garden')).toContain(
+    'no longer make or restore its backups at bridge:garden/backups',
+  )
+  expect(await remove(home.one, 'parents')).toContain('warning: parents can no longer make')
+  expect([await home.view(), await away.view()]).toEqual([undefined, undefined])
 })
 
 it('gives the daemon the bridge by which a recovery has read the backups', async () => {
