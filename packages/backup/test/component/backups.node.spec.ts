@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { globSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { STATE_SERVICE } from '@mycelium/component'
+import { type SharedState, STATE_SERVICE } from '@mycelium/component'
 import type { TestNode } from '@mycelium/component/testing'
 import { openFileStore } from '@mycelium/places'
 import { expect, it } from 'vitest'
@@ -116,7 +116,7 @@ it('removes the lock that a dead run has left, and no other', async () => {
   // The dates of locks are those of the real clock.
   const time = Math.max(Date.now(), Math.floor(clock.unixMs()))
   const activity = { node: one.id, time, line: 'pruning', hostname: 'dead' }
-  const store = new BackupStore(await one.contextWith([STATE_SERVICE]))
+  const store = new BackupStore(await one.contextWith<SharedState>([STATE_SERVICE.name]))
   const die = async () => store.changeItem(await store.target({}), NETWORK_KEY, { activity }, {})
   await Promise.all([lockAs('dead'), die()])
   await say('backup run')
@@ -147,7 +147,7 @@ it('says what tests and checks download, and keeps their intervals', async () =>
   expect(await setUp()).toContain('tested every 60 days, and checks read all data in 120 days')
 })
 
-it('reports a target that is unmounted later, and writes nothing into its mount point', async () => {
+it('reports a target that is unmounted later, and leaves its mount point empty', async () => {
   const { one, time, folder, say, setUp } = await openBackups()
   await setUp()
   await say('backup pause')

@@ -43,15 +43,17 @@ it('removes the copy of a test that has died, as soon as its daemon is back', as
   await setUp()
   await say('backup pause')
   await say('backup run')
-  workload.beforeSettle = () => {
-    workload.eraseRefusal = new Error('the power has failed')
-    one.disconnect()
-  }
-  await say('backup test shop').catch(() => {})
-  await time.during(one.kill())
+  const conversation = { send: async () => {}, receive: async () => undefined }
+  const [booted, cut] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  workload.beforeSettle = () => (booted.resolve(), cut.promise)
+  const testing = one.call('backup.test', { names: ['shop'] }, { conversation }).catch(() => {})
+  await booted.promise
+  workload.eraseRefusal = new Error('the power has failed')
+  const killed = one.kill()
+  cut.resolve()
+  await time.during(Promise.all([killed, testing]))
   expect([...workload.guests.keys()]).toEqual(['shop', expect.stringMatching(/^backup-test-/)])
   workload.eraseRefusal = undefined
-  one.connect()
   await one.start()
   await time.pass(40_000)
   expect([...workload.guests.keys()]).toEqual(['shop'])
