@@ -1,7 +1,8 @@
 import { once } from 'node:events'
 import { globSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type SharedState, STATE_SERVICE } from '@mycelium/component'
+import { STATE_SERVICE } from '@mycelium/component'
+import type { SignedRecordStoreDeps } from '@mycelium/component/records'
 import type { TestNode } from '@mycelium/component/testing'
 import { openFileStore } from '@mycelium/places'
 import { expect, it } from 'vitest'
@@ -116,7 +117,7 @@ it('removes the lock that a dead run has left, and no other', async () => {
   // The dates of locks are those of the real clock.
   const time = Math.max(Date.now(), Math.floor(clock.unixMs()))
   const activity = { node: one.id, time, line: 'pruning', hostname: 'dead' }
-  const store = new BackupStore(await one.contextWith<SharedState>([STATE_SERVICE.name]))
+  const store = new BackupStore(await one.contextWith<SignedRecordStoreDeps>([STATE_SERVICE.name]))
   const die = async () => store.changeItem(await store.target({}), NETWORK_KEY, { activity }, {})
   await Promise.all([lockAs('dead'), die()])
   await say('backup run')
