@@ -166,6 +166,8 @@ export const BACKUP_COMMANDS = {
         /** The snapshot that undoes this rollback. */
         undo: snapshotView.optional(),
         changes: lines,
+        /** With `keepData`: the version to which the next such rollback returns, if any. */
+        revertsTo: z.enum(['older', 'newer']).optional(),
         /** False if a project's services do not all run afterwards. */
         isHealthy: z.boolean().optional(),
       }),

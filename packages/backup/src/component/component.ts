@@ -9,7 +9,6 @@ import {
   EXIT_NOT_READY,
   EXIT_USAGE,
 } from '@mycelium/component'
-import { commandEvents } from '@mycelium/component/core'
 import { PROJECTS_PREFIX, PROJECTS_SERVICE } from '@mycelium/compose/component'
 import { PRIMARY_SERVICE } from '@mycelium/spores/component'
 import { VOLUMES_SERVICE } from '@mycelium/storage/component'
@@ -40,7 +39,6 @@ const backups = defineComponent({
   },
   words: {
     history: {
-      ...commandEvents('disk of', { 'snapshot.rollback': 'rolled back' }),
       'backup saved': ({ name = '' }) => ({
         type: 'backup.saved',
         subject: name,

@@ -39,3 +39,16 @@ it('fails a rollback after which a project is not healthy', async () => {
     stdout: expect.stringContaining('Not all of its services run'),
   })
 })
+
+it('names first the way back that loses nothing, and then what a rollback drops', async () => {
+  const { one, workload, say } = await openBackups()
+  workload.addGuest('project', 'shop', contentOf('shop'))
+  await workload.disks.snapshotsAt(one.id).take('shop', { reason: 'deploy' }, {})
+  expect(await say('rollback shop --plan')).toMatch(
+    /^.*keep all data: mycelium rollback shop --keep-data\n.*\nAll that was written since 20/,
+  )
+  await say('snapshot shop good')
+  expect(await say('rollback shop --to good --plan')).toMatch(/^.*clone shop NEW --from good\n/)
+  workload.revertsTo = 'newer'
+  expect(await say('rollback shop --keep-data --plan')).toContain('returns to the newer version')
+})

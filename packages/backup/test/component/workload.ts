@@ -32,6 +32,8 @@ export class Workload {
   beforeSettle: () => unknown = () => {}
   /** Why nothing can be erased, if that is so. */
   eraseRefusal: Error | undefined
+  /** The version to which `--keep-data` would return a project. */
+  revertsTo = 'older'
   readConsole: () => string[] = () => []
   /** Why nothing can be created, if that is so. */
   refusal: Error | undefined
@@ -145,6 +147,8 @@ export class Workload {
       templates: async () => this.#templates(true).map((vm) => ({ vm })),
       createFrom: ({ vm }: { vm: VmTemplate }, content: DiskContent) =>
         this.#create(true, vm, content),
+      previewRevert: async () => [],
+      revertsTo: async () => this.revertsTo,
       erase: async (name: string) => this.remove(name),
       settle: async () => {
         await this.beforeSettle()

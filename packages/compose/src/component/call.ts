@@ -50,6 +50,18 @@ export function callOf(
   }
 }
 
+/** Returns a {@link Call} for work that no conversation carries. */
+export function localCall(
+  signal: AbortSignal,
+  clock: Clock,
+  onProgress?: (line: string) => void,
+): Call & Disposable {
+  const send = async (message: object): Promise<void> => {
+    if ('line' in message) onProgress?.(String(message.line))
+  }
+  return callOf({ send, receive: async () => undefined }, signal, clock)
+}
+
 /** Returns the same call, whose progress lines are also recorded in `progress`. */
 export function notingProgress(call: Call, progress: Progress): Call {
   const onProgress = (line: string): void => {

@@ -31,9 +31,6 @@ export const projectsComponent: Component = defineComponent({
   },
   words: {
     history: commandEvents('project', {
-      'project.deploy': 'deployed',
-      'project.deploy-text': 'deployed',
-      'project.update': 'updated',
       'project.restart': 'told to restart services',
       'project.stop': 'told to stop services',
       'project.start': 'told to start services',

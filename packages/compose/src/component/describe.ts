@@ -19,8 +19,9 @@ import { outOfMemoryNotes } from './describe-usage.ts'
 import { withEngine } from './engine-access.ts'
 import { findGuest, halfRemoved, isolatedNote } from './guest.ts'
 import { offeredHealth, offeredRestarts } from './health-offers.ts'
-import { describeSite } from './https/sites.ts'
+import { describeSite, siteOf } from './https/sites.ts'
 import type { ProjectRecord } from './store.ts'
+import { mayGoBack } from './troubles.ts'
 import { offeredFacts } from './troubles.ts'
 
 /** The timeout of a summary, which matches how long `status` waits for a component. */
@@ -68,7 +69,7 @@ export async function describe(
   const site = runs ? await describeSite(context, record, lan, options) : undefined
   // A certificate is for the site's names, and not for the project's address.
   const urls = (published?.urls ?? []).filter(
-    (url) => !site?.urls.length || !/^https:[^:]*$/.test(url),
+    (url) => !siteOf(record) || !/^https:[^:]*$/.test(url),
   )
   const isEmpty = record.stage !== 'deployed' && containers?.length === 0
   return {
@@ -250,8 +251,8 @@ function notesOf(
   const notes = Object.entries(conditions ?? {})
     .filter(([, condition]) => isTroubled(condition) && condition !== 'waiting')
     .map(([service]) => `To see what is wrong with ${service}: mycelium logs ${name} ${service}`)
-  if (stage !== 'deployed' || vm === undefined)
-    notes.push('Its last deploy is not finished. If none is running, deploy it again.')
+  if (notes.length > 0 && stage === 'deployed' && mayGoBack(record)) notes.push(wayBack(name))
+  if (stage !== 'deployed' || vm === undefined) notes.push(unfinishedNote(record))
   else if (vm.state === 'stopped' && !vm.startsAgain)
     notes.push(`To start it: mycelium start ${name}`)
   else if (vm.state === 'running' && conditions === undefined)
@@ -260,6 +261,17 @@ function notesOf(
     notes.push(`It has lost its place on the private network ${network}. To do: deploy it again.`)
   if (vm?.isIsolated) notes.push(isolatedNote(record))
   return notes
+}
+
+function unfinishedNote(record: ProjectRecord): string {
+  if (record.underway) return 'It is being changed. The network finishes that if it is interrupted.'
+  if (mayGoBack(record))
+    return `Its last deploy has failed, so deploy it again or go back. ${wayBack(record.name)}`
+  return 'Its last deploy is not finished. If none is running, deploy it again.'
+}
+
+export function wayBack(name: string): string {
+  return `To undo the last change and keep all data: mycelium rollback ${name} --keep-data`
 }
 
 function failureNote({ failedDeploys }: Context, { name, stage }: ProjectRecord): string[] {

@@ -10,7 +10,7 @@ import { Progress } from '../core/progress.ts'
 import { createProjectEngine, type ProjectEngine } from '../engine/project-engine.ts'
 import { certifyClient } from './project-ca.ts'
 import { type Call, notingProgress } from './call.ts'
-import type { Context } from './context.ts'
+import type { Context, Vm } from './context.ts'
 import { checkStarted, guestOf } from './guest.ts'
 import { PROJECT_KEY } from './secret.ts'
 import type { ProjectRecord } from './store.ts'
@@ -22,6 +22,7 @@ const PATIENT_HANDSHAKE_MS_MAX = 120_000
 /** How long a guest may show no progress while its host fetches the system disk or it boots. */
 const BOOT_MS_MAX = 600_000
 const RETRY_MS = 500
+const BOOT_STEP = /guest: (?!engine certificate)(.{1,200})/
 /**
  * The maximum attempts at an operation whose guest reboots or whose connection fails. An attempt
  * that gets further than the earlier ones starts the count again.
@@ -61,21 +62,24 @@ export async function withEngine<Answer>(
 export async function withReadyEngine<Answer>(
   context: Context,
   record: ProjectRecord,
-  { signal, waitFor }: Call,
+  { signal, waitFor, onProgress }: Call,
   work: (engine: ProjectEngine) => Promise<Answer>,
 ): Promise<Answer> {
   const { clock } = context
   const { name } = record
   const progress = new Progress()
-  let until = clock.now() + BOOT_MS_MAX
+  const since = clock.now()
+  let until = since + BOOT_MS_MAX
+  let told: string | undefined
   const whenReady = async (engine: ProjectEngine): Promise<Answer> => {
     for (; ; await pause(RETRY_MS, signal, clock)) {
       signal.throwIfAborted()
       const vm = await guestOf(context, record, { signal })
       checkStarted(vm)
-      waitFor(
-        vm.state === 'running' ? `the engine of ${name}` : `the guest of ${name}: ${vm.message}`,
-      )
+      const what =
+        vm.state === 'running' ? `the engine of ${name}` : `the guest of ${name}: ${vm.message}`
+      const minutes = Math.floor((clock.now() - since) / 60_000)
+      waitFor(minutes > 0 ? `${what} (${minutes} min so far)` : what)
       try {
         await engine.ping({ signal })
         break
@@ -83,7 +87,10 @@ export async function withReadyEngine<Answer>(
         if (!isUnreachable(cause)) throw cause
         const fix = `check its guest's console: mycelium vm console ${name}`
         const before = progress.count
-        progress.note(vm.state, vm.message, ...(await consoleOf(context, name, signal)))
+        const lines = await consoleOf(context, name, signal)
+        progress.note(vm.state, vm.message, ...lines)
+        const step = bootStepOf(context, vm, lines)
+        if (step !== undefined && step !== told) onProgress((told = step))
         if (before > 0 && progress.count > before) until = clock.now() + BOOT_MS_MAX
         if (clock.now() >= until)
           throw new NotReadyError(`${name}: ${(cause as Error).message}`, { fix, cause })
@@ -93,6 +100,17 @@ export async function withReadyEngine<Answer>(
     return await work(engine)
   }
   return await withEngine(context, record, whenReady, PATIENT_HANDSHAKE_MS_MAX)
+}
+
+/** Describes how far the boot of a guest has got, if another machine runs it. */
+function bootStepOf(
+  { fabric }: Context,
+  { name, node }: Vm,
+  lines: readonly string[],
+): string | undefined {
+  const step = lines.map((line) => BOOT_STEP.exec(line)?.[1]).findLast(Boolean)
+  const isElsewhere = node !== undefined && node !== fabric.nodeId
+  return step && isElsewhere ? `the guest of ${name} on ${node}: ${step}` : undefined
 }
 
 /** Returns the last lines of a guest's console. There are none while no host runs it. */

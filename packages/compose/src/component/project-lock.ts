@@ -1,7 +1,10 @@
-import { acquireLock, NotReadyError } from '@mycelium/component'
+import { acquireLock, codeOf, NotReadyError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { type Call, SHARED_STATE } from './call.ts'
 import type { Context } from './context.ts'
+import type { ProjectRecord } from './store.ts'
+
+const OUTAGE = /^ERR_(?:KV|LEASE)_(?:UNAVAILABLE|OUTCOME_UNKNOWN)$/
 
 /** The lock expired, because this node could not renew it. */
 export class LockLostError extends NotReadyError {}
@@ -17,16 +20,26 @@ export async function isBeingChanged(
   return (await leases.read(lockNameOf(name), options)).holder !== undefined
 }
 
-/** Runs `work` under a network-wide lease, so that only one command changes a project at a time. */
+/**
+ * Runs `work` under a network-wide lease, so that only one command changes a project at a time.
+ *
+ * @param ifHeld - `interrupt` waits too, but has a node yield that finishes an interrupted change,
+ *   since that may hang. `fail` rejects with `ERR_LEASE_HELD`.
+ */
 export async function withProjectLock<Answer>(
   context: Context,
   name: string,
   call: Call,
   work: (call: Call) => Promise<Answer>,
+  ifHeld: 'wait' | 'interrupt' | 'fail' = 'wait',
 ): Promise<Answer> {
   await using lock = await acquireLock(context, lockNameOf(name), {
     signal: call.signal,
-    onWait: () => call.waitFor(`another command that changes ${name}`),
+    wait: ifHeld !== 'fail',
+    onWait: () => {
+      call.waitFor(`another command that changes ${name}`)
+      if (ifHeld === 'interrupt') void askToYield(context, name, call).catch(() => {})
+    },
   })
   call.waitFor(SHARED_STATE)
   try {
@@ -38,4 +51,18 @@ export async function withProjectLock<Answer>(
   } finally {
     call.waitFor(SHARED_STATE)
   }
+}
+
+async function askToYield({ records }: Context, name: string, call: Call): Promise<void> {
+  const record = await records.find(name, call)
+  if (record?.underway === undefined) return
+  const asked = ({ underway }: ProjectRecord) => ({
+    underway: underway && { ...underway, waiterCount: (underway.waiterCount ?? 0) + 1 },
+  })
+  await records.change(record, asked, call)
+}
+
+/** True if the shared state or the lock has failed, which says nothing about the project. */
+export function isOutage(error: unknown): boolean {
+  return error instanceof LockLostError || OUTAGE.test(codeOf(error) ?? '')
 }

@@ -5,6 +5,7 @@ import { TroubleChanges } from '../core/trouble-changes.ts'
 import { troublesOf } from '../core/troubles.ts'
 import { type ProjectRoom, shortagesOf } from '../core/usage.ts'
 import type { ProjectEngine } from '../engine/project-engine.ts'
+import { Finisher } from './changes/finisher.ts'
 import type { Context } from './context.ts'
 import { MEASURE_MS_MAX } from './describe-usage.ts'
 import { withEngine } from './engine-access.ts'
@@ -31,7 +32,7 @@ interface Watch {
   room?: ProjectRoom
 }
 
-/** The background loop of a full node, which publishes the health of projects. */
+/** The background loop of a full node. It publishes health, and finishes interrupted changes. */
 export class Reconciler {
   readonly #context: Context
   readonly #prober: Prober
@@ -60,14 +61,16 @@ export class Reconciler {
     const { records, membership } = this.#context
     const init = { name: 'projects', intervalMs: POLL_INTERVAL_MS, signal }
     const probing = this.#prober.run(signal)
+    const finisher = new Finisher(this.#context)
     await new ReconcileLoop(this.#context, init).run(async () => {
       const own = records.all.filter(({ keys }) => membership.node in keys)
+      finisher.pass(own, signal)
       const watched = own.filter((record) => this.#isWatcher(record))
       await this.#watchOnly(watched)
       this.#recordChanges(watched)
     })
     await this.#watchOnly([])
-    await probing
+    await Promise.all([probing, finisher.untilEnded()])
   }
 
   /**

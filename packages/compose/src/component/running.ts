@@ -64,7 +64,7 @@ export function createProjects(deps: ProjectsDeps): Providing<Commands, Service>
     }
   const changing = <Given extends { readonly name: string }, Answer>(work: Work<Given, Answer>) =>
     streamed<Given, Answer>((_, input, call) =>
-      withProjectLock(context, input.name, call, (own) => work(context, input, own)),
+      withProjectLock(context, input.name, call, (own) => work(context, input, own), 'interrupt'),
     )
   return {
     start: () => {

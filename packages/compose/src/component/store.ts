@@ -21,6 +21,43 @@ const pendingSchema = z.looseObject({
 /** A deploy or an update that has begun, and has neither succeeded nor been undone. */
 export type PendingChange = z.output<typeof pendingSchema>
 
+const underwaySchema = z.looseObject({
+  /** A random id, which the order on the project's disk and the event in the history share. */
+  id: z.string(),
+  /** `publish` is the rest of a restore or a rollback, once the disk is in place. */
+  kind: z.enum(['deploy', 'update', 'rollback', 'revert', 'publish']),
+  /** How far a deploy or an update has got. Before `ordered`, it has changed no service. */
+  step: z.enum(['ordered', 'applied']).optional(),
+  /** The digest of what its order publishes. */
+  seal: z.string().optional(),
+  /** True if it was applied in place of an earlier version. */
+  hasReplaced: z.boolean().optional(),
+  /** The `Details` to which it leads, unless it is a deploy or an update. */
+  details: z.unknown().optional(),
+  /** For `rollback`: its snapshot, and the id of the one that the last rollback has taken. */
+  to: z.object({ name: z.string(), time: z.number() }).optional(),
+  lastUndo: z.string().optional(),
+  /** For `revert`: these are of the engine's fingerprint from before it. */
+  revertTarget: z.string().optional(),
+  isToNewer: z.boolean().optional(),
+  /** For `publish`: true after a restore, which leaves no route to compare the site with. */
+  isRestored: z.boolean().optional(),
+  /** It grows with each command that waits for the lock. A node that finishes it then yields. */
+  waiterCount: z.int().optional(),
+})
+
+/** A change that a command has begun. If nobody holds the project's lock, it was interrupted. */
+export type Underway = z.output<typeof underwaySchema>
+
+const endingSchema = z.object({
+  type: z.string(),
+  message: z.string(),
+  isTrouble: z.boolean().optional(),
+  occurrence: z.string(),
+  /** In ms since 1970. */
+  at: z.number(),
+})
+
 /** The schema is loose, so that an update preserves the fields of later versions. */
 const schema = z.looseObject({
   /** Version 2 has a `namespace`. An earlier release would find no guest for such a project. */
@@ -51,6 +88,11 @@ const schema = z.looseObject({
   /** The `Deployment` that the last deploy or update has replaced, for `rollback --keep-data`. */
   previous: z.unknown().optional(),
   pending: pendingSchema.optional(),
+  underway: underwaySchema.optional().catch(undefined),
+  /** The event of the last change, which other nodes repeat in case its reporter dies. */
+  ending: endingSchema.optional().catch(undefined),
+  /** True if the last deploy or update has failed, and a revert would undo it. */
+  hasFailedChange: z.boolean().optional(),
   /** The private networks that its disk expects, and that a rollback or restore could not join. */
   lostNetworks: z.array(z.string()).optional(),
   /** True until a clone or a restore has written all of its disk. */

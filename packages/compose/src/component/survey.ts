@@ -2,14 +2,14 @@
 import type { ServiceReport, ServiceState } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
 import { serviceStateOf } from '@mycelium/vms/core'
-import type { Trouble } from '../core/troubles.ts'
+import { type Trouble, undoOf } from '../core/troubles.ts'
 import type { Context, Lan, Vm } from './context.ts'
 import { stateOf, SURVIVES } from './describe.ts'
 import { findGuest } from './guest.ts'
 import { offeredHealth } from './health-offers.ts'
 import { siteOf } from './https/sites.ts'
 import type { ProjectRecord } from './store.ts'
-import { findTroubles } from './troubles.ts'
+import { findTroubles, mayGoBack } from './troubles.ts'
 
 /** The troubles that the failure of a machine can cause. */
 const OF_MACHINES: readonly Trouble['kind'][] = ['unstarted', 'unheld', 'silent']
@@ -62,8 +62,12 @@ function statusOf(
     const isOfMachine = failures.every(({ kind }) => OF_MACHINES.includes(kind))
     return { ...report('degraded', messageOf(failures)), ...(isOfMachine && AFTER_MACHINE) }
   }
-  if (vm === undefined || state === 'unfinished')
-    return report('starting', 'its last change is not finished')
+  if (vm === undefined || state === 'unfinished') {
+    const remedy = mayGoBack(record) ? `. To do: ${undoOf(record)}` : ''
+    return report('starting', `its last change is not finished${remedy}`)
+  }
+  if (record.underway?.kind === 'publish' || record.underway?.kind === 'rollback')
+    return report('starting', 'its ports and names are not published yet')
   if (state === 'starting')
     return report(state, conditions ? 'its services are not ready' : 'its engine does not answer')
   const late = troubles.filter((one) => one.state === 'starting')

@@ -1,5 +1,6 @@
 /** Gathers the facts from which the troubles of a project follow. */
 import type { AbortOptions } from '@mycelium/interface'
+import { valueAt } from '../core/read/outline.ts'
 import { type ProjectFacts, type Trouble, troublesOf } from '../core/troubles.ts'
 import type { Context, Lan, Vm } from './context.ts'
 import { offeredHealth, offeredSigns, offeredUnanswered } from './health-offers.ts'
@@ -13,10 +14,18 @@ export function offeredFacts({ directory }: Context, record: ProjectRecord): Pro
   return {
     name,
     hasEarlierVersion: (pending ?? previous) !== undefined,
+    hasFailedChange: mayGoBack(record),
+    isUnderway: record.underway !== undefined,
     conditions: offeredHealth(directory, name),
     shortages: offeredSigns(directory, name)?.shortages,
     unanswered: offeredUnanswered(directory, name),
   }
+}
+
+/** True if the last deploy or update has failed, and has left a complete version behind. */
+export function mayGoBack({ underway, hasFailedChange, stage, pending }: ProjectRecord): boolean {
+  const isLeft = stage === 'deploying' && valueAt(pending, 'deployment.stage') === 'deployed'
+  return underway === undefined && (hasFailedChange === true || isLeft)
 }
 
 interface Known {

@@ -6,6 +6,7 @@ import type { Shortages } from './usage.ts'
 
 /** The most ports and names that a message lists. */
 const LISTED_MAX = 3
+const WAIT = 'wait, because the network finishes or undoes its last change'
 
 /** The kinds, with the state that each gives a project. Causes come before their effects. */
 const STATES = {
@@ -34,6 +35,10 @@ export interface ProjectFacts {
   readonly diskMebibytes?: number | undefined
   /** True if `rollback --keep-data` has a version to return to. */
   readonly hasEarlierVersion?: boolean | undefined
+  /** True if its last deploy or update has failed, and that version was complete. */
+  readonly hasFailedChange?: boolean | undefined
+  /** True if a command or the network works on a change. */
+  readonly isUnderway?: boolean | undefined
   readonly conditions?: Conditions | undefined
   readonly shortages?: Shortages | undefined
   readonly unanswered?: Unanswered | undefined
@@ -49,7 +54,8 @@ export function troublesOf(facts: ProjectFacts): Trouble[] {
   const grow =
     `mycelium vm change ${name} --disk ${largerDiskMebibytes(diskMebibytes)} ` +
     '(this enlarges the disk, and restarts all services)'
-  const finish = facts.hasEarlierVersion ? rollbackOf(facts) : 'deploy it again'
+  const again = facts.isUnderway ? WAIT : 'deploy it again'
+  const finish = facts.hasEarlierVersion && !facts.isUnderway ? rollbackOf(facts) : again
   const share = 'bring its server back; reads and writes wait until then'
   return [
     ...each('disk-full', shortages?.fullDisks, grow),
@@ -60,11 +66,7 @@ export function troublesOf(facts: ProjectFacts): Trouble[] {
       finish,
     ),
     ...serviceTroubles(facts),
-    ...each(
-      'unpublished',
-      facts.isUnpublished ? ['its HTTPS names are not published'] : [],
-      'deploy it again',
-    ),
+    ...each('unpublished', facts.isUnpublished ? ['its HTTPS names are not published'] : [], again),
     ...each(
       'unheld',
       listed('no machine holds the address of', unanswered?.unheld),
@@ -113,9 +115,16 @@ function serviceTroubles(facts: ProjectFacts): Trouble[] {
 }
 
 function restartOf(facts: ProjectFacts, services: readonly string[] = []): string {
+  if (facts.isUnderway) return WAIT
+  if (facts.hasFailedChange) return undoOf(facts)
   const words = [facts.name, ...services].join(' ')
   const undo = facts.hasEarlierVersion ? `; if its last change broke it: ${rollbackOf(facts)}` : ''
   return `see mycelium logs ${words}; to try again: mycelium restart ${words}${undo}`
+}
+
+/** Returns the remedy for a deploy or an update that has failed. */
+export function undoOf(facts: ProjectFacts): string {
+  return `undo its last change, and keep all data: ${rollbackOf(facts)}`
 }
 
 function rollbackOf({ name }: ProjectFacts): string {

@@ -16,6 +16,8 @@ export interface Version {
 export interface Versions {
   readonly current: Version
   readonly previous?: Version | undefined
+  /** True if a revert has led from `previous` back to `current`. */
+  readonly isPreviousNewer?: boolean | undefined
   /** What has begun to lead away from `current`: an apply or update, or a revert to `previous`. */
   readonly unfinished?: 'change' | 'revert'
 }
@@ -32,7 +34,9 @@ export function duringChange(versions: Versions | undefined): Versions | undefin
 /** Returns the versions after an apply or an update has reached `current`. */
 export function afterChange(versions: Versions | undefined, current: Version): Versions {
   const isRepeated = versions !== undefined && isSame(versions.current, current)
-  return { current, previous: isRepeated ? versions.previous : versions?.current }
+  if (!isRepeated) return { current, previous: versions?.current }
+  const { previous, isPreviousNewer } = versions
+  return { current, previous, ...(isPreviousNewer && { isPreviousNewer }) }
 }
 
 export interface RevertPlan {

@@ -11,13 +11,17 @@ export interface ProjectFingerprint {
   readonly containers: string
   /** It changes with the version to which a revert would return. */
   readonly revertTarget: string
+  /** How that version relates to the present one. It is absent if there is none. */
+  readonly revertsTo?: 'older' | 'newer'
 }
 
 export async function fingerprintOf(api: EngineApi): Promise<ProjectFingerprint> {
   const versions = versionsOf(await readNotes(api))
   const target = versions?.unfinished === 'change' ? versions.current : versions?.previous
+  const isNewer = versions?.unfinished !== 'change' && versions?.isPreviousNewer
   return {
     containers: digest((await listContainers(api)).map(({ Id }) => Id)),
     revertTarget: digest([target]),
+    ...(target && { revertsTo: isNewer ? 'newer' : 'older' }),
   }
 }

@@ -117,6 +117,7 @@ async function write(job: Job, onProgress: (line: string) => void): Promise<{ ch
   await saveVersion(job, { source, notes: { ...notes, applied: digestOf(source) } }, (current) => ({
     current,
     previous: undone,
+    ...(undone && !during.isPreviousNewer && { isPreviousNewer: true }),
   }))
   const changes = [...revertLines(merge), ...imageLines(moved), ...services, ...volumes]
   return { changes: [...changes, ...deferred.notes] }

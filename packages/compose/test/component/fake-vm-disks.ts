@@ -16,6 +16,8 @@ export class FakeVmDisks {
   readonly snapshots: SnapshotView[] = []
   /** The error with which taking a snapshot fails. */
   failure: Error | undefined
+  /** Is called before a rollback begins, and after the disk has changed. */
+  onRollBack = (_isDone: boolean): unknown => undefined
   readonly #guest: Guest
   readonly #restorers = new Map<string, () => void>()
 
@@ -38,12 +40,17 @@ export class FakeVmDisks {
     return snapshot
   }
 
-  async rollBack(vm: string, name: string, { details }: { details?: unknown }) {
+  async rollBack(vm: string, name: string, options: { details?: unknown; signal?: AbortSignal }) {
+    const { details, signal } = options
+    this.onRollBack(false)
+    signal?.throwIfAborted()
     const restore = this.#restorers.get(name)
     if (restore === undefined) throw new UsageError(`${vm} has no snapshot ${name}`)
     const undo = await this.take(vm, { reason: 'rollback', details })
     restore()
     this.#guest.engine.disconnect()
+    this.onRollBack(true)
+    signal?.throwIfAborted()
     return undo
   }
 

@@ -10,6 +10,7 @@ import type { Duplex } from 'node:stream'
 import {
   type Actor,
   type KnownOffer,
+  type NewEvent,
   NotReadyError,
   type OptionsOf,
   UsageError,
@@ -93,7 +94,7 @@ export class ProjectsKit {
   offers: KnownOffer[] = []
   /** If true, the directory also has what the component itself offers. */
   seesOwnOffers = false
-  /** The messages of the events that the component has recorded. */
+  /** The messages of the events about troubles that the component has recorded. */
   readonly history: string[] = []
   /** Overrides what the membership says of this node and its network. */
   network: { isAuthority?: boolean; authorities?: NodeId[] } = {}
@@ -104,6 +105,8 @@ export class ProjectsKit {
   /** The progress lines that commands have reported. */
   readonly lines: string[] = []
   readonly messages: (DaemonMessage | string)[] = []
+  /** The events about changes, each as `TYPE: MESSAGE`, by their occurrence. */
+  readonly events = new Map<unknown, string>()
   /** The messages that the caller sends to a command. */
   readonly answers: unknown[] = []
   readonly vmDisks: FakeVmDisks = new FakeVmDisks(this)
@@ -111,7 +114,7 @@ export class ProjectsKit {
   readonly component = createProjects(this.deps)
   readonly disks = (this.component.provides as ProjectsOfNode).projectDisks
   #lock: FencingLease | undefined
-  readonly #ended = new AbortController()
+  #ended = new AbortController()
   readonly #commands: Promise<unknown>[] = []
 
   constructor() {
@@ -149,6 +152,17 @@ export class ProjectsKit {
     }).then((result) => spec.output.parse(result) as Result<Name>)
     this.#commands.push(done.catch(() => {}))
     return done
+  }
+
+  /** The options with which {@link killCommands} also ends a call of `disks`. */
+  get options(): { readonly signal: AbortSignal } {
+    return { signal: this.#ended.signal }
+  }
+
+  /** Ends the running commands at once, as a power failure of their machine does. */
+  killCommands(): void {
+    this.#ended.abort(new Error('killed'))
+    this.#ended = new AbortController()
   }
 
   plan(source = SHOP, wishes: ProjectSettings = {}): Promise<Result<'project.plan'>> {
@@ -240,8 +254,13 @@ export class ProjectsKit {
       directory: {
         offersOf: (wanted: string) => this.#offers().filter((one) => one.service === wanted),
       },
-      history: { record: ({ message }: { message: string }) => this.history.push(message) },
       vmDisks: this.vmDisks,
+      history: {
+        record: ({ type, message, occurrence }: NewEvent) =>
+          occurrence
+            ? this.events.set(occurrence, `${type}: ${message}`)
+            : this.history.push(message),
+      },
       members: () => [{ node: this.self, labels: ['ssd'] }],
       askState: (ask: () => unknown) => ask(),
       connectVm: () =>

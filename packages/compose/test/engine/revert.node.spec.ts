@@ -3,6 +3,7 @@ import { Readable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ComposeService, ImageArchive, ProjectSource } from '../../src/core/project-source.ts'
 import { EngineApi, EngineConnections } from '../../src/engine/engine-api.ts'
+import { ComposeFailedError } from '../../src/errors.ts'
 import { createProjectEngine, type ProjectEngine } from '../../src/index.ts'
 import {
   localRegistryLack,
@@ -103,6 +104,33 @@ describe.skipIf(lack)(`the versions of a project${lack}`, { timeout: 300_000 }, 
     await revert()
     expect(await sh('cd /site; printf $V; cat a new lost kind/y both')).toBe('22222g')
     expect(await apply(second)).toEqual(NOTHING)
+  })
+
+  it('needs no upload once a service has changed, and keeps each Compose file', async () => {
+    const text = (version: string): string => `# '${version}' $HOME\n\nservices: {}\n`
+    const withText = (version: string): ProjectSource => ({
+      ...site(version),
+      originals: [{ path: 'a b/compose.yaml', text: text(version) }],
+    })
+    const kept = () => native.run('cat', '/srv/mycelium/originals/a b/compose.yaml')
+    const lost = {
+      open: () => {
+        throw new ComposeFailedError('the caller has gone')
+      },
+    }
+    await apply(withText('a'))
+    await engine.saveDocument('order', withText('b'))
+    const order = (await engine.readDocument('order')) as ProjectSource
+    const before = await engine.fingerprint()
+    await expect(engine.apply(order, lost)).rejects.toThrow('the caller has gone')
+    expect(await engine.fingerprint()).toEqual(before)
+    const mortal = mortalEngine(native, (sent) => sent.includes("'--detach'"))
+    await expect(mortal.apply(order, { open })).rejects.toThrow('engine')
+    await engine.apply(order, lost)
+    expect([await running(), await kept()]).toEqual(['bb', text('b')])
+    expect(await engine.deployedFiles()).toEqual({ files: order.originals, uploaded: ['site'] })
+    await revert()
+    expect([await kept(), (await engine.fingerprint()).revertsTo]).toEqual([text('a'), 'newer'])
   })
 
   it('reverts files without touching a service, and keeps only one earlier version', async () => {

@@ -125,6 +125,7 @@ function describeAppliance(
   const { image, belongsTo, privatePorts, gateways, conversion, startsAgain } = vm
   return {
     ...(startsAgain && { startsAgain }),
+    ...(vm.rollback && { isRollingBack: true }),
     ...(conversion && { convertsTo: conversion.to }),
     ...(vm.isIsolated && { isIsolated: true }),
     ...(vm.firmware && { firmware: vm.firmware }),

@@ -87,7 +87,10 @@ export const recover: Action = async ([text = ''], options, context, joinBridge)
   const { network, config } = manifest
   const result = { network, time: last.time, restored: pending.map(({ key }) => key), lost, config }
   context.result('mycelium.recover/1', result, () =>
-    linesOf(result).map((line) => context.typed(line)),
+    linesOf(
+      result,
+      backups.filter((one) => pending.some(({ id }) => id === one.id)),
+    ).map((line) => context.typed(line)),
   )
   for (const [name, value] of Object.entries(policies)) {
     if (name in withoutQuorums(policies)) continue
@@ -185,18 +188,28 @@ function contentsOf({ subjects }: Manifest<'network'>, backups: readonly BackupI
   }
 }
 
-function linesOf(result: {
-  readonly network: { readonly name: string }
-  readonly time: number
-  readonly restored: readonly string[]
-  readonly lost: readonly string[]
-  readonly config: Readonly<Record<string, unknown>>
-}): string[] {
+function linesOf(
+  result: {
+    readonly network: { readonly name: string }
+    readonly time: number
+    readonly restored: readonly string[]
+    readonly lost: readonly string[]
+    readonly config: Readonly<Record<string, unknown>>
+  },
+  chosen: readonly BackupInfo[],
+): string[] {
   const { network, time, restored, lost, config } = result
   const settings = Object.entries(config).filter(([key]) => !OWN_SETTINGS.includes(key))
   return [
     `This machine has the identity and the state of ${network.name}, as of ${renderMoment(time)}.`,
     ...(lost.length > 0 ? [`warning: these had no backup, and are lost: ${lost.join(', ')}`] : []),
+    ...chosen.map(
+      (one) =>
+        `${one.name} loses all that was written since its backup of ${renderMoment(one.time)}.`,
+    ),
+    ...(chosen.length > 0
+      ? ['To lose nothing, start a former machine that still has its disk, and never this node.']
+      : []),
     ...(settings.length > 0
       ? ['The former node had these settings. Put those that you still need into config.yaml:']
       : []),

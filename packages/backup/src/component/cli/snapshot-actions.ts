@@ -58,9 +58,11 @@ const rollback: Action = async ([name = ''], options, context) => {
     options,
     context,
   )
+  const version =
+    plan.revertsTo === 'newer' ? 'the newer version that it had before' : 'its previous version'
   const lines = keepData
     ? [
-        `${name} returns to its previous version, and keeps its data:`,
+        `${name} returns to ${version}, and keeps its data:`,
         ...plan.changes.map((one) => `  ${one}`),
       ]
     : plan.changes
@@ -77,9 +79,11 @@ const rollback: Action = async ([name = ''], options, context) => {
     context,
   )
   const flags = result.undo ? `--to ${result.undo.name}` : '--keep-data'
+  const undo = `To undo that: mycelium rollback ${name} ${flags}`
+  const done = keepData ? `is back at ${version}, with all its data` : 'is rolled back'
   context.result('mycelium.snapshot.rollback/1', result, () =>
     [
-      `${name} is rolled back. To undo that: mycelium rollback ${name} ${flags}`,
+      `${name} ${done}.${(result.undo ?? result.revertsTo) ? ` ${undo}` : ''}`,
       ...(result.isHealthy === false ? [`Not all of its services run: mycelium ps ${name}`] : []),
     ].map((line) => context.typed(line)),
   )

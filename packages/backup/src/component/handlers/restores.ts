@@ -1,6 +1,7 @@
 /** Handles the commands that only read a repository, and so need no lock. */
 import { ConflictError, type Conversation, serveCalls } from '@mycelium/component'
 import { diskRequest } from '@mycelium/storage/component'
+import { renderMoment } from '../../core/moment.ts'
 import { addressOf } from '../address.ts'
 import type { Input, Result } from '../commands.ts'
 import { VOLUME_KEY_PREFIX } from '../constants.ts'
@@ -44,7 +45,8 @@ export async function restore(
   if ((await listSubjects(context, job)).some((one) => keyOf(one) === key)) {
     throw new ConflictError(
       `${as ?? input.name} exists, and a restore overwrites nothing. ` +
-        'To do: choose a new name with --as, or remove it first',
+        'To do: choose a new name with --as, which loses nothing, or remove it first, which ' +
+        `drops all that was written since ${renderMoment(backup.time)}`,
     )
   }
   const isForeign = input.from !== undefined

@@ -4,6 +4,7 @@ import { renderDuration } from '@mycelium/component/cli'
 import type { AbortOptions } from '@mycelium/interface'
 import { type SnapshotView } from '@mycelium/storage/component'
 import { copyData } from '@mycelium/volume'
+import { renderMoment } from '../../core/moment.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context, Job } from '../context.ts'
 import { create, scratchNotes } from '../create.ts'
@@ -102,17 +103,40 @@ export async function rollBack(
       throw new UsageError(`--keep-data is for projects, and ${name} is none`)
     if (input.snapshot !== undefined)
       throw new UsageError('--keep-data returns to the previous version, and takes no --to')
-    if (input.isPlan) return { changes: await projectDisks.previewRevert(name, job) }
-    return { changes: await projectDisks.revert(name, job), ...(await health()) }
+    const changes = await projectDisks[input.isPlan ? 'previewRevert' : 'revert'](name, job)
+    const revertsTo = await projectDisks.revertsTo(name, job)
+    return { changes, revertsTo, ...(!input.isPlan && (await health())) }
   }
   const all = await snapshots.list(name, job)
   const to =
     input.snapshot === undefined
       ? defaultTarget(subject, all)
       : chooseSnapshot(name, all, input.snapshot)
-  const changes = describeRollback(subject, to, context.clock.unixMs())
-  if (input.isPlan) return { to, changes }
-  return { to, changes, undo: await snapshots.rollBack(name, to.name, job), ...(await health()) }
+  const losses = describeRollback(subject, to, context.clock.unixMs())
+  if (input.isPlan)
+    return { to, changes: [await alternativeTo(context, subject, to, job), ...losses] }
+  const undo = await snapshots.rollBack(name, to.name, job)
+  // A project reports its own rollback, also one that another node finishes.
+  if (subject.kind !== 'project') {
+    const loss = `All that was written since ${renderMoment(to.time)} was dropped.`
+    const message = `The disk of ${name} was rolled back to ${to.name}. ${loss}`
+    context.history?.record({ type: 'snapshot.rollback', subject: name, message })
+  }
+  return { to, changes: losses, undo, ...(await health()) }
+}
+
+/** Names the way that loses nothing. */
+async function alternativeTo(
+  { projectDisks }: Context,
+  subject: Subject,
+  { name: label, reason }: SnapshotView,
+  job: Job,
+): Promise<string> {
+  const name = nameOf(subject)
+  const isOfChange = subject.kind === 'project' && (reason === 'deploy' || reason === 'update')
+  return isOfChange && (await projectDisks.revertsTo(name, job)) === 'older'
+    ? `To undo only the last change, and keep all data: mycelium rollback ${name} --keep-data`
+    : `To get at the earlier data, and lose nothing: mycelium clone ${name} NEW --from ${label}`
 }
 
 function chooseSnapshot(disk: string, all: readonly SnapshotView[], name: string): SnapshotView {
@@ -151,7 +175,7 @@ function describeRollback(
   }[subject.kind]
   return [
     `${what} of ${name} will be as in the snapshot ${label}, taken ${age} ago.`,
-    `All that was written in the last ${age} is undone.`,
+    `All that was written since ${renderMoment(time)} is undone.`,
     ...(subject.kind !== 'volume' && !subject.vm.isStopped
       ? [`${name} reboots, and its connections are closed.`]
       : []),

@@ -1,26 +1,26 @@
 /**
- * Deploys a project. Each step checks the current state, so a new deploy completes an interrupted
- * one.
+ * Deploys a project. It prepares the guest, and stores an order on its disk, which any full node
+ * can then carry out. Each step checks the current state, so a new deploy completes a failed one.
  */
 import { NotReadyError } from '@mycelium/component'
-import { rollsBackOnFailure } from '../../core/failure-action.ts'
 import { wantedImages } from '../../core/guest-model.ts'
 import type { OpenContent, ProjectSource } from '../../core/project-source.ts'
 import type { ProjectEngine } from '../../engine/project-engine.ts'
 import { type Call, SHARED_STATE } from '../call.ts'
+import { applyOrder, attempting, judge, type Order, sealOf } from '../changes/carry-out.ts'
+import { keepingLog } from '../changes/deploy-log.ts'
+import { advance, begin, type Change } from '../changes/underway.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { describeSettled } from '../describe.ts'
 import { isUnreachable, withEngineRetries } from '../engine-access.ts'
-import { explainingFailure } from '../guest.ts'
-import { closeSite, prepareProxy, publishSite } from '../https/sites.ts'
+import { closeSite, prepareProxy } from '../https/sites.ts'
 import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
 import { ProjectNetworks } from '../private-networks/membership.ts'
 import { shapeOf } from '../similar-projects.ts'
 import { moveBridge } from './move-bridge.ts'
-import type { SharesSurvey } from './plan-shares.ts'
 import { prepareGuest } from './prepare-guest.ts'
-import { beginChange, endOfChange, undoingFailure } from '../snapshots/change.ts'
+import { beginChange } from '../snapshots/change.ts'
+import { type Deployment, publishPorts } from '../snapshots/deployment.ts'
 import type { ProjectRecord } from '../store.ts'
 
 /** What the phases of one deploy share. */
@@ -33,30 +33,50 @@ interface Run {
   record: ProjectRecord
 }
 
-type Site = ProjectRecord['https']
+/** What all attempts of one command share. */
+export interface Deploying {
+  /** The id of its change. */
+  readonly id: string
+  readonly open: OpenContent
+}
 
 export async function deploy(
   context: Context,
   input: Input<'project.deploy'>,
   call: Call,
-  open: OpenContent,
+  { id, open }: Deploying,
 ): Promise<Result<'project.deploy'>> {
   const found = await survey(context, input, call)
   if (found.lacks.length > 0) throw new NotReadyError(found.lacks.join('; '))
   await prepareProxy(found.record, input.source.https, call)
   const record = await context.records.create(found.record, call)
-  const run: Run = { context, input, call, found, record }
+  const change = await begin(context, record, { id, kind: 'deploy' }, call)
+  return await keepingLog(change, call, (own) =>
+    attempting(change, own, () =>
+      carryOut({ context, input, call: own, found, record }, change, open),
+    ),
+  )
+}
+
+async function carryOut(
+  run: Run,
+  change: Change,
+  open: OpenContent,
+): Promise<Result<'project.deploy'>> {
+  const { context, input, call, found } = run
   await prepare(run)
   const joined = await new ProjectNetworks(context, run.record).join(input, call)
   const source = await sourceWithAddress(run, joined.input)
   const bridge = await moveBridge(context, run.record, source, call)
-  const { changes, conflicts } = await applyServices(run, source, open)
-  const https = await publishServices(run)
-  await joined.finish()
-  await markDeployed(run, https)
-  call.waitFor(`the certificates of ${record.name}`)
-  if (https) await context.sites.untilChecked(record.name, call.signal)
-  const project = await describeSettled(context, run.record, call)
+  const order = { ...publicationOf(run, joined.attachments), id: change.underway.id, source }
+  await withEngineRetries(context, run.record, call, (engine) =>
+    engine.saveDocument('order', order, call),
+  )
+  call.waitFor(SHARED_STATE)
+  const ordered = { step: 'ordered', seal: sealOf(order) } as const
+  const record = await advance(change, ordered, call, { stage: 'deploying' })
+  const { changes, conflicts } = await applyOrder({ ...change, record }, { ...order, open }, call)
+  const project = await judge(change, call)
   return {
     project: { ...project, notes: [...conflicts, ...bridge.conflicts, ...project.notes] },
     changes: [...found.changes, ...bridge.changes, ...changes],
@@ -87,56 +107,32 @@ async function sourceWithAddress(
   input: Input<'project.deploy'>,
 ): Promise<ProjectSource> {
   const { mounts, servers, spareServers, lacksRoute } = found.shares
-  const early = { ...found, outgoing: [...servers, ...spareServers] }
-  if (found.host !== undefined && lacksRoute) await publish(context, record, early, call)
-  const host = found.host ?? (await publish(context, record, early, call))
+  let { host } = found
+  if (host === undefined || lacksRoute) {
+    const { ports, settings } = found
+    const early = { ports, isShared: settings.isShared, outgoing: [...servers, ...spareServers] }
+    call.waitFor(`the gateways to publish the ports of ${record.name}`)
+    const published = await publishPorts(context, record, early, call)
+    host ??= published ?? LOCAL_HOST
+  }
   return { ...sourceOf(input, host, await context.call('house.list', {}, call)), mounts }
 }
 
-/** Has the engine apply the source, and undoes a failure if the project asks for that. */
-async function applyServices(
-  run: Run,
-  source: ProjectSource,
-  open: OpenContent,
-): ReturnType<ProjectEngine['apply']> {
-  const { context, call } = run
-  const { signal } = call
-  const apply = () =>
-    withEngineRetries(context, run.record, call, async (engine, { onProgress }) => {
-      run.record = await context.records.change(run.record, () => ({ stage: 'deploying' }), call)
-      call.waitFor(`the engine of ${run.record.name} to apply the project`)
-      return await engine.apply(source, { open, onProgress, signal })
-    }).catch(explainingFailure(context, run.record, call))
-  return rollsBackOnFailure(source.model)
-    ? await undoingFailure(context, run.record, call, apply)
-    : await apply()
-}
-
-/** Publishes the ports that are not published yet, and the HTTPS site, which it returns. */
-async function publishServices({ context, input, call, found, record }: Run): Promise<Site> {
-  const { servers, spareServers } = found.shares
-  if ((found.host !== undefined && !found.isPublished) || spareServers.length > 0)
-    await publish(context, record, { ...found, outgoing: servers }, call)
-  const https = input.source.https && { ...input.source.https, project: record.name }
-  await publishSite(context, record.name, https, call)
-  return https
-}
-
-/** Ends the change, and records what has been deployed. */
-async function markDeployed(run: Run, https: Site): Promise<void> {
-  const { context, input, call, found, record } = run
-  const ended = await endOfChange(context, record, call)
-  call.waitFor(SHARED_STATE)
-  const { lacksAddress } = found
-  const shape = shapeOf(input.source)
-  const deployed = { stage: 'deployed', lacksAddress, shape, https, ...sharesOf(input) } as const
-  // A site on the shared address may have published no port.
-  const shared = https && { isShared: found.settings.isShared }
-  run.record = await context.records.change(
-    record,
-    () => ({ ...ended, ...deployed, ...shared }),
-    call,
-  )
+/** Returns what the deploy sets outside the project's disk once the services have changed. */
+function publicationOf(
+  { input, found }: Run,
+  networks: Deployment['networks'],
+): Pick<Order, 'deployment' | 'isPublished'> {
+  const { host, ports, lacksAddress, settings, shares } = found
+  const deployment: Deployment = {
+    ...{ stage: 'deployed', ports, outgoing: shares.servers, networks, lacksAddress },
+    isShared: settings.isShared,
+    shape: shapeOf(input.source),
+    https: input.source.https && { ...input.source.https, project: input.name },
+    ...sharesOf(input),
+  }
+  const isPublished = (host === undefined || found.isPublished) && shares.spareServers.length === 0
+  return { deployment, isPublished }
 }
 
 /** Returns false if the project is new, or if its ports and its engine would stay as they are. */
@@ -173,22 +169,4 @@ function sharesOf(
 ): Pick<ProjectRecord, 'shares' | 'sharePaths'> {
   const names = [...new Set([...stillUsed, ...shares.map(({ name }) => name)])]
   return { shares: names.length > 0 ? names : undefined, sharePaths }
-}
-
-/** Publishes the project's ports, and returns the host name or address that clients use. */
-async function publish(
-  context: Context,
-  record: ProjectRecord,
-  { ports, outgoing, settings: { isShared } }: Survey & { outgoing: SharesSurvey['servers'] },
-  call: Call,
-): Promise<string> {
-  const { name: vm } = record
-  call.waitFor(`the gateways to publish the ports of ${vm}`)
-  const published =
-    ports.length + outgoing.length > 0
-      ? await context.call('house.publish', { vm, ports, isShared, outgoing }, call)
-      : undefined
-  if (published === undefined) await context.call('house.unpublish', { vm }, call)
-  await context.records.change(record, () => ({ isShared }), call)
-  return published?.host ?? LOCAL_HOST
 }

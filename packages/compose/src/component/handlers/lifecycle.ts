@@ -2,6 +2,8 @@
 import { codeOf, ConflictError } from '@mycelium/component'
 import type { ProjectEngine } from '../../engine/project-engine.ts'
 import { type Call, SHARED_STATE } from '../call.ts'
+import { applyUpdate, attempting, judge } from '../changes/carry-out.ts'
+import { advance, begin, type Change } from '../changes/underway.ts'
 import type { Input, Result } from '../commands.ts'
 import { ProjectNetworks } from '../private-networks/membership.ts'
 import type { Context } from '../context.ts'
@@ -9,7 +11,7 @@ import { describeSettled } from '../describe.ts'
 import { withEngineRetries, withEngine } from '../engine-access.ts'
 import { checkStarted, explainingFailure, findGuest, guestOf } from '../guest.ts'
 import { siteOf } from '../https/sites.ts'
-import { beginChange, endOfChange, undoingFailure } from '../snapshots/change.ts'
+import { beginChange } from '../snapshots/change.ts'
 import type { ProjectRecord } from '../store.ts'
 
 type Chosen = Input<'project.start'>
@@ -87,6 +89,20 @@ export async function update(
 ): Promise<Changed> {
   const record = await context.records.get(name, call)
   checkStarted(await guestOf(context, record, call))
+  const change = await begin(context, record, { kind: 'update' }, call)
+  return await attempting(change, call, async () => {
+    const changes = await updateParts(change, only, call)
+    return { project: await judge(change, call), changes }
+  })
+}
+
+async function updateParts(
+  change: Change,
+  only: Input<'project.update'>['only'],
+  call: Call,
+): Promise<string[]> {
+  const { context, record } = change
+  const { name } = record
   const changes: string[] = []
   if (only !== 'images') {
     call.onProgress('looking for a newer kernel and engine, with which the guest would restart')
@@ -110,13 +126,10 @@ export async function update(
   const isChanged = await inEngine(async (engine) => only !== 'system' && engine.wouldUpdate(call))
   if (isChanged) {
     await beginChange(context, record, 'update', call)
-    const replace = () => inEngine((engine) => engine.update(call))
-    changes.push(...(await undoingFailure(context, record, call, replace)).changes)
-    // An update does not complete a deploy that has failed.
-    const ended = record.stage === 'deployed' ? await endOfChange(context, record, call) : {}
-    await context.records.change(record, () => ended, call)
+    await advance(change, { step: 'ordered' }, call)
+    changes.push(...(await applyUpdate(change, call)))
   }
-  return { project: await describeSettled(context, record, call), changes }
+  return changes
 }
 
 /**

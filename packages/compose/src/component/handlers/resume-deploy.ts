@@ -2,7 +2,7 @@
  * Continues a deploy after an outage of the shared state. On an overloaded machine, leases expire
  * and elections fail without any fault, and a first deploy is what overloads it.
  */
-import { codeOf } from '@mycelium/component'
+import { randomUUID } from 'node:crypto'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { Progress } from '../../core/progress.ts'
@@ -10,13 +10,12 @@ import type { OpenContent } from '../../core/project-source.ts'
 import { type Call, contentsOf, notingProgress } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { LockLostError, withProjectLock } from '../project-lock.ts'
+import { isOutage, withProjectLock } from '../project-lock.ts'
 import { deploy } from './deploy.ts'
 
 /** The most consecutive attempts that get no further than an earlier one. */
 const ATTEMPTS_MAX = 8
 const RETRY_MS = 2_000
-const OUTAGE = /^ERR_(?:KV|LEASE)_(?:UNAVAILABLE|OUTCOME_UNKNOWN)$/
 
 /** Runs {@link deploy} under the project's lock. An outage before it has the lock fails at once. */
 export async function deployResuming(
@@ -27,15 +26,17 @@ export async function deployResuming(
 ): Promise<Result<'project.deploy'>> {
   const progress = new Progress()
   const watched = notingProgress(call, progress)
+  const deploying = { id: randomUUID(), open }
   let hasBegun = false
+  const attempt = (own: Call): Promise<Result<'project.deploy'>> => {
+    hasBegun = true
+    context.failedDeploys.delete(input.name)
+    return deploy(context, input, own, deploying)
+  }
   for (let attempts = 1; ; attempts++) {
     const before = progress.count
     try {
-      return await withProjectLock(context, input.name, watched, (own) => {
-        hasBegun = true
-        context.failedDeploys.delete(input.name)
-        return deploy(context, input, own, open)
-      })
+      return await withProjectLock(context, input.name, watched, attempt, 'interrupt')
     } catch (error) {
       call.signal.throwIfAborted()
       if (progress.count > before) attempts = 1
@@ -48,8 +49,4 @@ export async function deployResuming(
     call.onProgress(`the shared state did not answer in time; continuing with ${input.name}`)
     await pause(RETRY_MS, call.signal, context.clock)
   }
-}
-
-function isOutage(error: unknown): boolean {
-  return error instanceof LockLostError || OUTAGE.test(codeOf(error) ?? '')
 }

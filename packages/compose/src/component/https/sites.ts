@@ -145,15 +145,17 @@ export async function closeSite(
 
 /**
  * Publishes the site of an earlier deployment, and returns it for the record. It is public only if
- * it still is. If another project has taken one of its names, it gets none until its next deploy.
+ * it still is, or if the project has just been restored. If another project has taken one of its
+ * names, it gets none until its next deploy.
  */
 export async function returnToSite(
   context: Context,
   { name, https: earlier }: Pick<ProjectRecord, 'name' | 'https'>,
-  options: AbortOptions,
+  options: AbortOptions & { readonly isRestored?: boolean | undefined },
 ): Promise<ProjectRecord['https']> {
   const { routes = [] } = await context.call('house.list', {}, options)
-  const https = routes.some((one) => one.vm === name && one.isPublic) ? earlier : asPrivate(earlier)
+  const mayBePublic = options.isRestored || routes.some((one) => one.vm === name && one.isPublic)
+  const https = mayBePublic ? earlier : asPrivate(earlier)
   await publishSite(context, name, siteOf({ name, https }), options).catch((error: unknown) => {
     if (codeOf(error) !== 'ERR_NODE_CONFLICT') throw error
     return publishSite(context, name, undefined, options)
@@ -170,8 +172,10 @@ export async function describeSite(
 ): Promise<Record<'urls' | 'notes', string[]>> {
   const site = siteOf(record)
   if (site === undefined) return { urls: [], notes: [] }
-  if (!hasRoute(record, lan))
-    return { urls: [], notes: troublesOf({ name: record.name, isUnpublished: true }).map(noteOf) }
+  if (!hasRoute(record, lan)) {
+    const facts = { name: record.name, isUnderway: record.underway !== undefined }
+    return { urls: [], notes: troublesOf({ ...facts, isUnpublished: true }).map(noteOf) }
+  }
   const stored = await sites.find(record.name, options)
   const notes = (stored?.checked?.certificates ?? []).flatMap(({ names, problem }) =>
     problem ? `There is no new certificate for ${names[0]}: ${problem}` : [],

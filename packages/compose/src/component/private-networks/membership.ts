@@ -63,12 +63,12 @@ export class ProjectNetworks {
 
   /**
    * Takes the addresses of a deploy, and returns the deployment with them. The project keeps its
-   * earlier ones until `finish`, because its services go on running if the deploy fails.
+   * earlier ones until `returnTo`, because its services go on running if the deploy fails.
    */
   async join(
     input: Deployment,
     options: AbortOptions,
-  ): Promise<{ readonly input: Deployment; finish(): Promise<void> }> {
+  ): Promise<{ readonly input: Deployment; readonly attachments: Attachment[] }> {
     let planned: readonly Attachment[] = []
     await this.#change((networks) => {
       const { attachments, refusals } = this.#plan(networks, input)
@@ -76,7 +76,7 @@ export class ProjectNetworks {
       planned = attachments
       return duringDeploy(attachmentsOf(networks, input.name), planned)
     }, options)
-    return { input: withAddresses(input, planned), finish: () => this.returnTo(planned, options) }
+    return { input: withAddresses(input, planned), attachments: [...planned] }
   }
 
   /**

@@ -2,6 +2,8 @@
 import { codeOf, NotReadyError, withRemedy } from '@mycelium/component'
 import type { ProjectFingerprint } from '../../engine/fingerprint.ts'
 import type { Call } from '../call.ts'
+import { mishapOf } from '../changes/events.ts'
+import { type Change, end } from '../changes/underway.ts'
 import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
 import { withEngineRetries } from '../engine-access.ts'
@@ -14,7 +16,7 @@ import { takeSnapshot } from './take.ts'
 const RETRY_MS_MAX = 3_600_000
 
 /** Returns undefined if the engine fails, which the change itself reports. */
-async function fingerprintOf(
+export async function fingerprintOf(
   context: Context,
   record: ProjectRecord,
   call: Call,
@@ -46,8 +48,8 @@ export async function beginChange(
     call.signal.throwIfAborted()
     call.onProgress(`warning: no snapshot can undo this ${reason}: ${withRemedy(error)}`)
   })
-  if (snapshot)
-    call.onProgress(`took a snapshot; to undo this ${reason}: mycelium rollback ${name}`)
+  const undo = `to undo this ${reason} and keep all data: mycelium rollback ${name} --keep-data`
+  if (snapshot) call.onProgress(`took a snapshot; ${undo}`)
   const pending: PendingChange = {
     snapshot: snapshot?.name,
     containers: now?.containers,
@@ -85,11 +87,12 @@ export async function endOfChange(
  * afterwards. Nothing is undone without a recent snapshot, or if no container has changed.
  */
 export async function undoingFailure<Result>(
-  context: Context,
-  { name }: ProjectRecord,
+  own: Change,
   call: Call,
   change: () => Promise<Result>,
 ): Promise<Result> {
+  const { context } = own
+  const { name } = own.record
   const record = await context.records.get(name, call)
   const { snapshot, containers } = record.pending ?? {}
   if (snapshot === undefined || containers === undefined) return await change()
@@ -106,18 +109,20 @@ export async function undoingFailure<Result>(
   }).catch((error: unknown) => {
     throw outcome.status === 'rejected' ? outcome.reason : error
   })
-  if (failures.length > 0) await undo(context, record, { snapshot, failures }, call)
+  if (failures.length > 0) await undo(own, { snapshot, failures }, call)
   if (outcome.status === 'rejected') throw outcome.reason
   return outcome.value
 }
 
 async function undo(
-  context: Context,
-  { name }: ProjectRecord,
+  change: Change,
   { snapshot, failures }: { readonly snapshot: string; readonly failures: readonly string[] },
   call: Call,
 ): Promise<never> {
+  const { context, underway } = change
+  const { name } = change.record
   const why = failures.join('; ')
+  await end(change, mishapOf(name, underway, 'degraded'), call, { hasFailedChange: true })
   call.onProgress(`rolling back, as failure_action asks: ${why}`)
   const failed = await rollBack(context, await context.records.get(name, call), snapshot, call)
   await describeSettled(context, await context.records.get(name, call), call)

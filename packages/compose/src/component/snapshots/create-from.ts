@@ -1,4 +1,5 @@
 /** Creates a project whose disk is filled from a snapshot or a backup. */
+import { randomUUID } from 'node:crypto'
 import { ConflictError } from '@mycelium/component'
 import type { DiskContent, VmTemplate } from '@mycelium/vms'
 import type { Call } from '../call.ts'
@@ -20,7 +21,10 @@ export interface ProjectTemplate {
   readonly deployment?: unknown
 }
 
-/** Creates the project without published ports. It replaces or resumes an earlier attempt. */
+/**
+ * Creates the project. Unless it is an isolated copy, a reconciler then publishes its ports and
+ * names. It replaces or resumes an earlier attempt.
+ */
 export async function createFrom(
   context: Context,
   { vm, deployment: given }: ProjectTemplate,
@@ -52,13 +56,16 @@ export async function createFrom(
     await remove(context, { name, volumes: true }, cleanup).catch(() => {})
     throw error
   }
-  const deployment = parseDeployment(given) ?? { stage: 'deployed', ports: [] }
+  const details = parseDeployment(given)
+  const deployment = details ?? { stage: 'deployed', ports: [] }
   if (!vm.isIsolated) await new ProjectNetworks(context, record).returnTo(deployment.networks, call)
   // A clone must not make its original look like a renamed copy.
   const own = vm.isIsolated && { shape: undefined }
+  const rest = { id: randomUUID(), kind: 'publish', details, isRestored: true } as const
+  const underway = details && !vm.isIsolated ? rest : undefined
   await records.change(
     record,
-    () => ({ ...fieldsOf(deployment), ...own, isFilling: undefined, fillId: undefined }),
+    () => ({ ...fieldsOf(deployment), ...own, underway, isFilling: undefined, fillId: undefined }),
     call,
   )
 }

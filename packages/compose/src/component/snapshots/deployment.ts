@@ -76,23 +76,38 @@ export async function returnTo(
   context: Context,
   record: ProjectRecord,
   details: Details,
-  options: AbortOptions,
+  options: Parameters<typeof returnToSite>[2],
 ): Promise<void> {
-  const { name: vm } = record
-  const wanted = publicationOf(details)
-  const present = publicationOf(await deploymentOf(context, record, options))
-  if (JSON.stringify(wanted) !== JSON.stringify(present)) {
-    if (wanted.ports.length + wanted.outgoing.length === 0)
-      await context.call('house.unpublish', { vm }, options)
-    else await context.call('house.publish', { vm, ...wanted }, options)
-  }
-  const https = await returnToSite(context, { ...details, name: vm }, options)
+  const present = await deploymentOf(context, record, options)
+  if (JSON.stringify(publicationOf(details)) !== JSON.stringify(publicationOf(present)))
+    await publishPorts(context, record, details, options)
+  const https = await returnToSite(context, { ...details, name: record.name }, options)
   await new ProjectNetworks(context, record).returnTo(details.networks, options)
-  // The record comes last, because its `isShared` tells a repeated call what is published.
   const fields = { ...fieldsOf(details), https, previous: details.previous, pending: undefined }
   await context.records.change(record, () => fields, options)
 }
 
-function publicationOf({ ports, outgoing = [], isShared = false }: Deployment) {
+type Publication = Pick<Deployment, 'ports' | 'outgoing' | 'isShared'>
+
+/** Publishes exactly these ports, and returns the host name or address that clients use, if any. */
+export async function publishPorts(
+  { call, records }: Context,
+  record: ProjectRecord,
+  publication: Publication,
+  options: AbortOptions,
+): Promise<string | undefined> {
+  const { name: vm } = record
+  const wanted = publicationOf(publication)
+  let host: string | undefined
+  if (wanted.ports.length + wanted.outgoing.length > 0)
+    ({ host } = await call('house.publish', { vm, ...wanted }, options))
+  else if ((await call('house.list', {}, options)).vms.some((one) => one.vm === vm))
+    await call('house.unpublish', { vm }, options)
+  // The record comes last, because its `isShared` tells a repeated call what is published.
+  await records.change(record, () => ({ isShared: publication.isShared }), options)
+  return host
+}
+
+function publicationOf({ ports, outgoing = [], isShared = false }: Publication) {
   return { ports, outgoing, isShared }
 }

@@ -1,13 +1,14 @@
 /** The snapshots of projects, as other components get them. */
 import type { AbortOptions } from '@mycelium/interface'
+import { within } from '@mycelium/interface/system'
 import type { NewSnapshot, Snapshots, SnapshotView } from '@mycelium/storage/component'
 import type { DiskContent } from '@mycelium/vms'
 import type { ActorOptions } from '@mycelium/component'
-import { type Call, callOf } from '../call.ts'
+import { type Call, localCall } from '../call.ts'
 import type { ProjectView } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
-import { withReadyEngine } from '../engine-access.ts'
+import { withEngine, withReadyEngine } from '../engine-access.ts'
 import { guestOf, isGuestOf } from '../guest.ts'
 import { remove } from '../handlers/lifecycle.ts'
 import { checkFullNode } from '../project-ca.ts'
@@ -18,6 +19,9 @@ import { createFrom, type ProjectTemplate } from './create-from.ts'
 import { deploymentOf } from './deployment.ts'
 import { revert, rollBack } from './rollback.ts'
 import { takeSnapshot } from './take.ts'
+
+/** How long an engine has to say which versions it keeps. */
+const ASK_MS_MAX = 30_000
 
 export interface ProjectWorkOptions extends AbortOptions {
   readonly onProgress?: (line: string) => void
@@ -32,9 +36,14 @@ export interface ProjectDisks extends Snapshots {
   revert(name: string, options: ProjectWorkOptions): Promise<string[]>
   /** Describes what {@link revert} would do. */
   previewRevert(name: string, options: ProjectWorkOptions): Promise<string[]>
+  /** Says to which version {@link revert} would return, if there is one. */
+  revertsTo(name: string, options: ProjectWorkOptions): Promise<'older' | 'newer' | undefined>
   /** Describes all projects that have data. */
   templates(options: AbortOptions): Promise<ProjectTemplate[]>
-  /** Creates a project without published ports. What a killed attempt has left is replaced. */
+  /**
+   * Creates a project. Unless it is an isolated copy, its ports and names are published soon
+   * afterwards. What a killed attempt has left is replaced.
+   */
   createFrom(
     template: ProjectTemplate,
     content: DiskContent,
@@ -60,14 +69,7 @@ export function createProjectDisks(context: Context, stopped: AbortSignal): Proj
     work: (call: Call) => Promise<Result>,
   ): Promise<Result> => {
     checkFullNode(context)
-    const send = async (message: object): Promise<void> => {
-      if ('line' in message) onProgress?.(String(message.line))
-    }
-    using call = callOf(
-      { send, receive: async () => undefined },
-      AbortSignal.any([signal, stopped]),
-      clock,
-    )
+    using call = localCall(AbortSignal.any([signal, stopped]), clock, onProgress)
     return await work({ ...call, actor })
   }
   const reading = <Result>(name: string, options: ProjectWorkOptions, work: Work<Result>) =>
@@ -76,7 +78,8 @@ export function createProjectDisks(context: Context, stopped: AbortSignal): Proj
     name: string,
     options: ProjectWorkOptions,
     work: (call: Call) => Promise<Result>,
-  ) => calling(options, (call) => withProjectLock(context, name, call, work))
+    ifHeld: 'wait' | 'interrupt' = 'interrupt',
+  ) => calling(options, (call) => withProjectLock(context, name, call, work, ifHeld))
   const changing = <Result>(name: string, options: ProjectWorkOptions, work: Work<Result>) =>
     locked(name, options, async (call) => await work(await records.get(name, call), call))
   return {
@@ -85,7 +88,12 @@ export function createProjectDisks(context: Context, stopped: AbortSignal): Proj
     open: (...given) => vmDisks.open(...given),
     // The lock keeps a snapshot out of the middle of a deploy.
     take: (name, wish, options) =>
-      changing(name, options, (record, call) => takeSnapshot(context, record, wish, call)),
+      locked(
+        name,
+        options,
+        async (call) => await takeSnapshot(context, await records.get(name, call), wish, call),
+        'wait',
+      ),
     rollBack: (name, snapshot, options) =>
       changing(name, options, (record, call) => rollBack(context, record, snapshot, call)),
     revert: (name, options) =>
@@ -99,6 +107,13 @@ export function createProjectDisks(context: Context, stopped: AbortSignal): Proj
           async (engine) => (await engine.previewRevert(call)).changes,
         ),
       ),
+    revertsTo: (name, options) =>
+      reading(name, options, async (record, call) => {
+        const ask = (signal: AbortSignal) =>
+          withEngine(context, record, (engine) => engine.fingerprint({ signal }))
+        // A project whose engine is broken can only be rolled back with its data.
+        return (await within(ASK_MS_MAX, call.signal, ask).catch(() => undefined))?.revertsTo
+      }),
     templates: (options) => templatesOf(context, options),
     createFrom: (template, content, options) =>
       locked(template.vm.settings.name, options, (call) =>

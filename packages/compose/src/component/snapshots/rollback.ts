@@ -1,10 +1,15 @@
 /** Returns a project to an earlier state: all of it, or all except its data. */
+import { randomUUID } from 'node:crypto'
+import { UsageError } from '@mycelium/component'
 import type { SnapshotView } from '@mycelium/storage/component'
+import type { ProjectFingerprint } from '../../engine/fingerprint.ts'
 import type { Call } from '../call.ts'
+import { mishapOf } from '../changes/events.ts'
+import { begin, type Change, end, isInterruption, isUndo, succeed } from '../changes/underway.ts'
 import type { Context } from '../context.ts'
-import { withReadyEngine } from '../engine-access.ts'
+import { withEngineRetries, withReadyEngine } from '../engine-access.ts'
 import { checkStarted, guestOf } from '../guest.ts'
-import type { ProjectRecord } from '../store.ts'
+import type { ProjectRecord, Underway } from '../store.ts'
 import { awaitBoot } from './await-boot.ts'
 import {
   deploymentOf,
@@ -13,8 +18,6 @@ import {
   returnTo,
   revertedDeployment,
 } from './deployment.ts'
-
-const RETURN_MS_MAX = 120_000
 
 /** Returns disk, record and ports to a snapshot. Returns the snapshot that undoes that. */
 export async function rollBack(
@@ -26,17 +29,53 @@ export async function rollBack(
   const { vmDisks } = context
   const { name } = record
   await guestOf(context, record, call)
-  const target = (await vmDisks.list(name, call)).find((one) => one.name === snapshot)
+  const all = await vmDisks.list(name, call)
+  const target = all.find((one) => one.name === snapshot)
+  if (target === undefined) throw new UsageError(`${name} has no snapshot ${snapshot}`)
   const details = await detailsOf(context, record, call)
+  const wanted = {
+    to: { name: snapshot, time: target.time },
+    details: target.details,
+    lastUndo: all.findLast(isUndo)?.id,
+  }
+  const change = await begin(context, record, { kind: 'rollback', ...wanted }, call)
   call.waitFor(`the guest of ${name} to shut down, and its disk to be rolled back`)
-  const undo = await vmDisks.rollBack(name, snapshot, { details, signal: call.signal })
-  const earlier = parseDetails(target?.details)
-  // The disk has changed, so the record and the ports follow even if the caller has gone.
-  if (earlier)
-    await returnTo(context, record, earlier, { signal: AbortSignal.timeout(RETURN_MS_MAX) })
+  const undo = await vmDisks
+    .rollBack(name, snapshot, { details, signal: call.signal })
+    .catch(endingFailure(change, call))
+  await publish(await endRollback(change, call), call)
   if ((await guestOf(context, record, call)).state !== 'stopped')
     await awaitBoot(context, record, call)
   return undo
+}
+
+/** Returns a `catch` handler that rethrows, and ends the change unless it goes on by itself. */
+function endingFailure(change: Change, call: Call): (error: unknown) => Promise<never> {
+  const { context, record, underway } = change
+  const endUnlessPending = async (): Promise<void> => {
+    if (!(await guestOf(context, record, call)).isRollingBack)
+      await end(change, mishapOf(record.name, underway, 'failed'), call)
+  }
+  return async (error) => {
+    if (!isInterruption(error, call)) await endUnlessPending().catch(() => {})
+    throw error
+  }
+}
+
+/** Reports a rollback whose disk has changed, and returns the change that publishes it. */
+export async function endRollback(change: Change, call: Call): Promise<Change> {
+  const underway = { id: randomUUID(), kind: 'publish', details: change.underway.details } as const
+  await succeed(change, call, { underway, hasFailedChange: undefined })
+  return { ...change, underway }
+}
+
+/** Makes the record, the ports and the names follow the disk, and ends the change. */
+export async function publish(change: Change, call: Call): Promise<void> {
+  const { context, record, underway } = change
+  const details = parseDetails(underway.details)
+  if (details)
+    await returnTo(context, record, details, { ...call, isRestored: underway.isRestored })
+  await succeed(change, call, { hasFailedChange: undefined })
 }
 
 /** Returns the Compose file, its files and the images to the previous version. */
@@ -46,14 +85,41 @@ export async function revert(
   call: Call,
 ): Promise<string[]> {
   checkStarted(await guestOf(context, record, call))
+  const now = await withReadyEngine(context, record, call, async (engine) => {
+    const found = await engine.fingerprint(call)
+    // The preview rejects with the reason.
+    if (found.revertsTo === undefined) await engine.previewRevert(call)
+    return found
+  })
+  const change = await begin(context, record, await planRevert(context, record, now, call), call)
+  return await applyRevert(change, call).catch(endingFailure(change, call))
+}
+
+export async function planRevert(
+  context: Context,
+  record: ProjectRecord,
+  now: ProjectFingerprint,
+  call: Call,
+): Promise<Underway> {
   const previous = await deploymentOf(context, record, call)
-  const [now, { changes }] = await withReadyEngine(
-    context,
-    record,
-    call,
-    async (engine) => [await engine.fingerprint(call), await engine.revert(call)] as const,
-  )
-  const deployment = revertedDeployment(record, now) ?? previous
-  await returnTo(context, record, { ...deployment, stage: 'deployed', previous }, call)
+  const details = { ...(revertedDeployment(record, now) ?? previous), stage: 'deployed', previous }
+  const { revertTarget, revertsTo } = now
+  return {
+    id: randomUUID(),
+    kind: 'revert',
+    details,
+    revertTarget,
+    isToNewer: revertsTo === 'newer',
+  }
+}
+
+/** Unlike the engine's revert, which would undo itself, this can be repeated. */
+export async function applyRevert(change: Change, call: Call): Promise<string[]> {
+  const { context, record, underway } = change
+  const changes = await withEngineRetries(context, record, call, async (engine, own) => {
+    const isDone = (await engine.fingerprint(own)).revertTarget !== underway.revertTarget
+    return isDone ? [] : (await engine.revert(own)).changes
+  })
+  await publish(change, call)
   return changes
 }

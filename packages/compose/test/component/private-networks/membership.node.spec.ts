@@ -52,8 +52,12 @@ it('keeps the addresses of running services through a failed deploy, and frees t
   expect([(await kit.deploy(sharing('db'))).changes, kit.vmDisks.snapshots]).toEqual([[], []])
   kit.engine.unknown.add('sql:1')
   await expect(kit.deploy(sharing('sql'))).rejects.toThrow('cannot be pulled')
-  expect(await joined()).toEqual(['sql 3', 'db 2'])
+  expect(await joined()).toEqual(['db 2'])
   kit.engine.unknown.clear()
+  kit.engine.onCompose = () => 'it is broken'
+  await expect(kit.deploy(sharing('sql'))).rejects.toThrow('it is broken')
+  expect(await joined()).toEqual(['sql 3', 'db 2'])
+  kit.engine.onCompose = () => undefined
   await kit.deploy(sharing('sql'))
   expect(await joined()).toEqual(['sql 3'])
   await kit.run('project.remove', { name, volumes: true })

@@ -49,7 +49,9 @@ describe('the snapshot before a change', () => {
     kit.engine.outdated.add('web:2')
     await kit.run('project.update', { name, only: 'images' })
     expect([reasonsOf(kit), kit.engine.syncCount]).toEqual([['deploy', 'update'], 2])
-    expect(kit.lines).toContain('took a snapshot; to undo this update: mycelium rollback shop')
+    expect(kit.lines).toContain(
+      'took a snapshot; to undo this update and keep all data: mycelium rollback shop --keep-data',
+    )
     expect(stateOf(kit)).toBe('web:2#1 82')
     await kit.disks.rollBack(name, 'update-2', {})
     expect(stateOf(kit)).toBe('web:2#0 82')

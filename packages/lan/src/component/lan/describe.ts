@@ -70,6 +70,11 @@ export function describePublication(publication: Publication, found: Found): Pub
   }
 }
 
+/** Drops the URLs that a VM with HTTPS names refuses, since an address is none of its names. */
+export function byNameOnly(published: Published): Published {
+  return { ...published, urls: published.urls.filter((url) => !/^https:\/\/[\d.]+$/.test(url)) }
+}
+
 /** Builds the status of the shared address from that of the name router. */
 export function describeShared(
   plan: LanPlan,

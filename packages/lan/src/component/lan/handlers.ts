@@ -46,7 +46,13 @@ import { describeAddress } from '../network-address/describe.ts'
 import { ALLOCATION_KEY, allocationStore, VPN_ADDRESS } from '../network-address/store.ts'
 import type { AddressChanges } from './address-changes.ts'
 import type { LAN_COMMANDS } from './commands.ts'
-import { describePublication, describeShared, type Found, silenceNote } from './describe.ts'
+import {
+  byNameOnly,
+  describePublication,
+  describeShared,
+  type Found,
+  silenceNote,
+} from './describe.ts'
 import { Holders, type HoldersDeps } from './holders.ts'
 import { linksTo } from './link.ts'
 import { gatewaysWithout, leaseNameOf, unansweredAt } from './gateway-state.ts'
@@ -121,9 +127,10 @@ class LanCommands {
     const plan = await this.#living(stored, options)
     const sorted = without(plan, NAME_ROUTER).publications.toSorted(byVm)
     const vms = await Promise.all(
-      sorted.map(async (one) =>
-        describePublication(one, await this.#holders.find(plan, one, options)),
-      ),
+      sorted.map(async (one) => {
+        const published = describePublication(one, await this.#holders.find(plan, one, options))
+        return routesOf(plan).some(({ vm }) => vm === one.vm) ? byNameOnly(published) : published
+      }),
     )
     const [pool] = poolsOf(plan)
     const own = await this.#networkAddress(stored, options)

@@ -153,6 +153,8 @@ export const vm = z.lazy(() =>
     isIsolated: z.boolean().optional(),
     /** True if it is stopped for a change, after which its hosts boot it again. */
     startsAgain: z.boolean().optional(),
+    /** True until a rollback of its disk has ended. */
+    isRollingBack: z.boolean().optional(),
     /** Its volume, if only its disk survives. */
     volume: z.object({ name: z.string(), mebibytes: z.int(), isEncrypted: z.boolean() }).optional(),
     accelerator: z.enum(['kvm', 'tcg']),

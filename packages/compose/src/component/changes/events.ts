@@ -1,0 +1,62 @@
+/** What the history says about the changes of a project. It quotes nothing of a Compose file. */
+import type { NewEvent } from '@mycelium/component'
+import type { Underway } from '../store.ts'
+
+export type Ending = Pick<NewEvent, 'type' | 'message' | 'isTrouble'>
+
+/** How a change has ended, if not as it was meant to. */
+export type Mishap = 'failed' | 'degraded' | 'dropped' | 'undone' | 'replaced'
+
+const MISHAPS: Readonly<Record<Mishap, string>> = {
+  failed: 'failed',
+  degraded: 'ended with a failed service',
+  dropped: 'was interrupted before it changed services or data',
+  undone: 'was interrupted and could not be finished, so it is undone, keeping the data',
+  replaced: 'was interrupted, and another change has taken its place',
+}
+const RESUMED = ' The network finished that after an interruption.'
+
+function nounOf({ kind, isRestored }: Underway): string {
+  if (kind === 'deploy' || kind === 'update') return kind
+  return isRestored ? 'restore' : 'rollback'
+}
+
+export function mishapOf(name: string, change: Underway, mishap: Mishap): Ending {
+  const noun = nounOf(change)
+  const what = change.kind === 'publish' ? 'could not publish its ports and names' : MISHAPS[mishap]
+  const type = `project.${noun}-${mishap === 'undone' ? mishap : 'failed'}`
+  return { type, isTrouble: true, message: `The ${noun} of ${name} ${what}.` }
+}
+
+/** Returns undefined for the publishing after a rollback, which has had its event. */
+export function successOf(name: string, change: Underway): Ending | undefined {
+  const { kind, to, isToNewer, isRestored } = change
+  const said = (type: string, what: string): Ending => ({
+    type,
+    message: `The project ${name} ${what}.`,
+  })
+  switch (kind) {
+    case 'deploy':
+      return said('project.deploy', 'was deployed')
+    case 'update':
+      return said('project.update', 'was updated')
+    case 'revert': {
+      const version = isToNewer ? 'newer' : 'previous'
+      return said(
+        'snapshot.rollback',
+        `was rolled back to its ${version} version, keeping its data`,
+      )
+    }
+    case 'rollback': {
+      const time = new Date(to?.time ?? 0).toISOString().replace(/T(.{8}).*/, ' $1 UTC')
+      const loss = `All that was written since ${time} was dropped`
+      return said('snapshot.rollback', `was rolled back to ${to?.name}, with its data. ${loss}`)
+    }
+    case 'publish':
+      return isRestored ? said('project.restore', 'was restored and is published') : undefined
+  }
+}
+
+export function asResumed(ending: Ending): Ending {
+  return { ...ending, message: ending.message + RESUMED }
+}
