@@ -269,7 +269,12 @@ export class DiskFolder {
   /** Durably marks the disk as inconsistent for a resync. */
   async beginFilling(): Promise<void> {
     this.#history = undefined
-    if (this.#state.kind !== 'incomplete') await this.#setState({ kind: 'incomplete' })
+    if (this.#state.kind !== 'incomplete') await this.markIncomplete()
+  }
+
+  /** Stores that the disk is incomplete. A blank one without this state counts as missing. */
+  async markIncomplete(): Promise<void> {
+    await this.#setState({ kind: 'incomplete' })
   }
 
   /** Flushes, and durably marks the disk as a replica at the end of this checkpoint. */

@@ -39,10 +39,16 @@ export async function openIdleDisk(init: DiskInit): Promise<IdleDisk | undefined
 
 /**
  * Replaces this host's copy of a disk, and its snapshots, with a blank one that is incomplete.
- * Rejects with `ERR_VOLUME_LOCKED` while it is open elsewhere.
+ * {@link openIdleDisk} opens that again. Rejects with `ERR_VOLUME_LOCKED` while it is open
+ * elsewhere.
  */
 export async function openBlankDisk(init: DiskInit): Promise<IdleDisk> {
-  return idleDiskOf(await DiskFolder.openBlank(init))
+  const folder = await DiskFolder.openBlank(init)
+  await folder.markIncomplete().catch(async (error: unknown) => {
+    await folder[Symbol.asyncDispose]()
+    throw error
+  })
+  return idleDiskOf(folder)
 }
 
 function idleDiskOf(folder: DiskFolder): IdleDisk {
