@@ -14,8 +14,8 @@ const QR_COLORS = /\u001b\[[\d;]+m/g
 
 /** The commands whose whole result is one text of several lines. */
 const MULTI_LINE = ['evidence export', 'https ca', 'kubernetes kubeconfig']
-/** The commands that give a pipe the exact value, which is a secret. */
-const EXACT = ['backup passphrase', 'data passwords']
+/** The commands that give a pipe the exact value, which is a secret or a file. */
+const EXACT = ['backup passphrase', 'data compose', 'data passwords']
 
 /** The fields with which a command would not get as far as its output. */
 const OMITTED: Readonly<Record<string, readonly string[]>> = {

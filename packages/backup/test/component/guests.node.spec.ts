@@ -63,16 +63,20 @@ it('removes the copy of a test that has died, as soon as its daemon is back', as
 it.skipIf(noTools)(`restores one file of a project${noTools}`, async () => {
   const { workload, say, setUp } = await openBackups()
   const [tree, to] = [newFolder(), join(newFolder(), 'orders')]
-  for (const path of ['srv/project', 'docker/volumes/shop_db/_data'])
+  for (const path of ['srv/project', 'srv/mycelium/originals', 'docker/volumes/shop_db/_data'])
     mkdirSync(join(tree, path), { recursive: true })
   writeFileSync(join(tree, 'docker/volumes/shop_db/_data/orders'), 'two pears')
+  writeFileSync(join(tree, 'srv/mycelium/originals/compose.yaml'), 'services: {}')
   workload.addGuest('project', 'shop', readFileSync(newImage(['-d', tree], 8 * MEBIBYTE)))
   await setUp()
   await say('backup run')
   expect(await say('backup files shop')).toContain('shop_db/')
   await say(`restore shop --file db/orders --to ${to}`)
   expect(readFileSync(to, 'utf8')).toBe('two pears')
-  await expect(say('restore shop')).rejects.toThrow('a restore overwrites nothing')
+  expect(await say('backup files shop')).toContain('.compose/')
+  await say(`restore shop --file .compose --to ${to}-project`)
+  expect(readFileSync(`${to}-project/compose.yaml`, 'utf8')).toBe('services: {}')
+  await expect(say('restore shop')).rejects.toThrow(/a restore overwrites nothing.*written since 2/)
 })
 
 it('recovers a lost network once its machines are silent, and waits for room', async () => {
@@ -119,6 +123,9 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   expect(restored.get('identity.restore')).toMatchObject({ backup: btoa('the identity') })
   expect(restored.get('kv.restore')).toEqual({ backup: btoa('the state') })
   expect(printed).toContain('  zone: "cellar"')
+  expect(printed.join()).toMatch(
+    /shop loses all that was written since its backup of 2.*To lose no/,
+  )
   expect(printed.join()).toContain('mycelium propose policy upgrades quorum')
 
   cpSync(dataDir, paths.dataFolder, { recursive: true })

@@ -112,6 +112,19 @@ describe.skipIf(lack)(`a project's data${lack}`, { timeout: 300_000 }, () => {
     expect(Math.abs(secondsOf('new') - secondsOf('old'))).toBeLessThanOrEqual(1)
   })
 
+  it('writes the deployed Compose file, and replaces no other', async () => {
+    const { local, mycelium } = await startCommands(native)
+    const originals = [{ path: 'compose.yaml', text: '# The shop.\n' }]
+    await engine.apply({ ...shop('data', { external: true }), originals }, { open })
+    expect(await mycelium('data', 'compose', 'shop')).toEqual(['# The shop.'])
+    await mycelium('data', 'compose', 'shop', local('copy'))
+    expect(fs.readFileSync(local('copy/compose.yaml'), 'utf8')).toBe('# The shop.\n')
+    await expect(mycelium('data', 'compose', 'shop', local('copy'))).rejects.toThrow('exists')
+    await native.run('sh', '-c', "sed -i 's,compose.yaml,../up.yaml,' /srv/mycelium/version-*")
+    await expect(mycelium('data', 'compose', 'shop', local('copy'))).rejects.toThrow('path')
+    expect(fs.existsSync(local('up.yaml'))).toBe(false)
+  })
+
   it('runs a one-off container of a stopped service, with its data and secrets', async () => {
     const { kit, mycelium } = await startCommands(native)
     const request = { name: 'shop', service: 'db', command: ['true'] }

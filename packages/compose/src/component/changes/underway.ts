@@ -27,7 +27,9 @@ export async function begin(
   const underway = { id: randomUUID(), ...wanted }
   const before = await context.records.get(name, options)
   const { underway: earlier } = before
-  if (earlier && earlier.id !== underway.id && earlier.kind !== 'publish') {
+  // A command that tries again keeps what its earlier attempt has reached.
+  if (earlier?.id === underway.id) return { context, record: before, underway: earlier }
+  if (earlier && earlier.kind !== 'publish') {
     const change = { context, record: before, underway: earlier, isResumed: true }
     if (await hasRolledBack(change, options)) await succeed(change, options)
     else await end(change, mishapOf(name, earlier, 'replaced'), options)

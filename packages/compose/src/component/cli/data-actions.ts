@@ -8,7 +8,8 @@ import { parseDataPath } from '../../core/copy-plan.ts'
 import { PATH_FORMS } from '../../core/path-forms.ts'
 import { envLine } from '../../core/read/variables.ts'
 import { callProject } from '../client.ts'
-import { type Input, PROJECT_COMMANDS } from '../commands.ts'
+import type { Input } from '../commands.ts'
+import { originalFile } from '../data-commands.ts'
 import { copyFromProject, copyToProject } from './copy.ts'
 import { fileLines, renderBytes, volumeLines } from './data-lines.ts'
 import { warningLine } from './deploy-lines.ts'
@@ -118,9 +119,7 @@ const passwords: Action = async ([name = ''], options, context) => {
 }
 
 const compose: Action = async ([name = '', folder], options, context) => {
-  const answer = await callProject('project.file', { name }, initOf(options, context))
-  // The paths come from a guest, by way of a node that may be another person's.
-  const result = PROJECT_COMMANDS['project.file'].output.parse(answer)
+  const result = await callProject('project.file', { name }, initOf(options, context))
   const { files, uploaded } = result
   if (files[0] === undefined)
     throw new UsageError(`${name} has no Compose file on its disk, until a deploy has succeeded`)
@@ -129,6 +128,9 @@ const compose: Action = async ([name = '', folder], options, context) => {
     context.result('mycelium.project.file/1', result, () => asRaw(text.trimEnd().split('\n')))
     return EXIT_OK
   }
+  // The paths come from a guest, by way of a node that may be another person's.
+  if (!files.every((file) => originalFile.safeParse(file).success))
+    throw new UsageError(`${name} names a file outside its directory, so nothing was written`)
   const taken = files.map(({ path }) => join(folder, path)).find(existsSync)
   if (taken) throw new ConflictError(`${taken} exists. To do: name another directory`)
   for (const { path, text } of files) {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { describePublication } from '../../../src/component/lan/describe.ts'
+import { byNameOnly, describePublication } from '../../../src/component/lan/describe.ts'
 import type { DhcpStatus } from '../../../src/component/lan/gateway-state.ts'
 
 const ports = [{ protocol: 'tcp', own: 80, guest: 80, count: 1 }] as const
@@ -23,6 +23,11 @@ it('shows the leased address', () => {
     urls: ['http://192.0.2.9', 'http://a.net.local'],
     notes: [],
   })
+})
+
+it('shows no HTTPS URL with an address for a VM that answers only to its names', () => {
+  const urls = ['https://192.0.2.9', 'https://a.net.local', 'https://192.0.2.9:8443']
+  expect(byNameOnly({ ...described({ lease }), urls }).urls).toEqual(urls.slice(1))
 })
 
 it('says what a silent DHCP server means', () => {
