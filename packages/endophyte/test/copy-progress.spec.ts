@@ -3,7 +3,7 @@ import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
 import { CopyProgress } from '../src/copy-progress.ts'
 
-it('counts the disk and then the memory, never backwards, until the standby is in sync', async () => {
+it('counts the disk and then the memory, never backwards, until it is in sync', async () => {
   const clock = createVirtualClock()
   const id = 'standby' as NodeId
   const told: (number | undefined)[] = []

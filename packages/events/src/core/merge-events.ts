@@ -39,7 +39,7 @@ export function mergeEvents(events: readonly NetworkEvent[]): NetworkEvent[] {
   return groups.map(({ event }) => event)
 }
 
-/** Returns the sentences that tell of an event. Clients may have waited through several silences. */
+/** Returns the sentences that tell of an event. A client may wait through several silences. */
 export function describeEvent({ message, waitedMs }: NewEvent): string {
   if (waitedMs === undefined) return message
   const waited = waitedMs < 100 ? `${Math.round(waitedMs)} ms` : `${(waitedMs / 1e3).toFixed(1)} s`

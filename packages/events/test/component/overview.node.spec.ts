@@ -10,7 +10,7 @@ it('says that all is well, and which machine may not fail', async () => {
   expect(stdout).toMatch(new RegExp(`${two.id} +up +no +photos stops`))
 })
 
-it('fails with a dead machine first and then the gravest finding, and gives each its remedy', async () => {
+it('fails with a dead machine first, then the gravest finding, each with its remedy', async () => {
   const { one, three, service, run } = await openEvents()
   service.state = 'down'
   await three.kill()

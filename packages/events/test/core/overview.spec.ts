@@ -54,7 +54,8 @@ it.each([
   ],
   [
     'critical',
-    'cat is unreachable. The VM web is down: why. There is 1 more problem. No further machine may fail.',
+    'cat is unreachable. The VM web is down: why. There is 1 more problem. ' +
+      'No further machine may fail.',
     factsOf({ ...NEEDED, cat: { isReachable: false } }, web('down')),
   ],
   [

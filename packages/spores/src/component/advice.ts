@@ -7,7 +7,9 @@ export function adviceOf(
   hasWitness = false,
 ): Advice | undefined {
   if (voters + learners < 2) return undefined
-  if (pair === undefined && voters + learners === 2 && hasWitness) {
+  // Right after a join, the two machines have not yet told each other of the witness.
+  const isForming = ['forming', 'unable'].includes(pair?.limit?.why ?? '')
+  if (isForming || (pair === undefined && voters + learners === 2 && hasWitness)) {
     return {
       line: 'The network has a witness, which gets the third vote once both machines can use it.',
       steps: [['mycelium overview', 'shows which machine may fail']],

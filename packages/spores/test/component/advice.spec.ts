@@ -17,3 +17,9 @@ it('a machine that replaces one of two is not told to add the witness again', ()
   const state = { phase: 'member', isLeader: false, message: '', voters: 1, learners: 1 } as const
   expect(adviceOf(state, true)?.steps[0]?.[0]).toBe('mycelium overview')
 })
+
+it.each(['forming', 'unable'])('a witness that is %s at a join is no fault', (why) => {
+  const state = { phase: 'member', isLeader: false, message: '', voters: 1, learners: 1 } as const
+  const advice = adviceOf({ ...state, pair: { mayDie: [], limit: { why } } })
+  expect(advice?.line).toContain('gets the third vote')
+})

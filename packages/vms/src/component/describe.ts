@@ -49,10 +49,7 @@ export function describeVm(
   const diskBytes = (volume ?? definition.disk)?.bytes
   const missing = hosts.filter((node) => node !== active && !protectedBy.includes(node))
   const copies = describeCopies(active, missing, candidates)
-  const failures = failuresOf(
-    state === 'stopped' ? [] : missing.filter((node) => !copies.has(node)),
-    candidates,
-  )
+  const idle = state === 'stopped' ? [] : missing.filter((node) => !copies.has(node))
   const files = describeFiles(definition, state, candidates).map((text) => `; ${text}`)
   return {
     name,
@@ -98,7 +95,7 @@ export function describeVm(
         lastLines: definition.restart === 'always' ? undefined : now.record?.lastLines,
         wanted: wantedBy(definition),
       })
-    ).concat(...files, ...failures),
+    ).concat(...files, ...failuresOf(idle, candidates)),
   }
 }
 

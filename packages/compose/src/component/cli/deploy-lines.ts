@@ -71,7 +71,8 @@ export function summaryOf({
   }
 }
 
-export function summaryLines(summary: Summary): string[] {
+/** @param changes - what a deploy changes in an existing project */
+export function summaryLines(summary: Summary, changes: readonly string[] = []): string[] {
   const { services, ports, paths, archives, fileCount, contentBytes, passwords, registries } =
     summary
   const described = services.map(({ name, image, isBuilt }) => {
@@ -89,6 +90,7 @@ export function summaryLines(summary: Summary): string[] {
     rows(label, names.length > 0 ? [`${listed(names)}: ${rest}`] : [])
   return [
     ...rows('project', [summary.name]),
+    ...rows('changes', changes),
     ...rows('services', described),
     ...row(
       'uploads',
@@ -146,8 +148,11 @@ export function choiceLines(
       'on failure',
       standbyCount === 0 ? ['--standbys 0: no other machine can take over'] : describe(survive),
     ),
-    ...others.flatMap((one) => rows('or', describe(one))),
     ...rows('advice', [adviceLine(selection, survive)]),
+    ...rows(
+      'or',
+      others.map((one) => `--survive ${one}: ${SURVIVAL_COSTS[one].outcome}`),
+    ),
   ]
 }
 
@@ -175,6 +180,23 @@ export function optionsOf(
 /** Formats lines as table rows, with the label on the first. */
 export function rows(label: string, lines: readonly string[]): string[] {
   return lines.map((line, at) => `${(at === 0 ? label : '').padEnd(12)}${line}`)
+}
+
+/** Joins the warnings that differ only in their line of a file: `compose.yaml:2, 3: TEXT`. */
+export function joinedWarnings(warnings: readonly string[]): string[] {
+  const parts = [...new Set(warnings)].map((warning) => {
+    const [, file, line, text = warning] = /^(\S+):(\d+): (.*)$/.exec(warning) ?? []
+    return { file, line, text }
+  })
+  return [...Map.groupBy(parts, ({ file, text }) => `${file} ${text}`).values()].flatMap((same) =>
+    same
+      .slice(0, 1)
+      .map(({ file, text }) =>
+        file === undefined
+          ? text
+          : `${file}:${listed(same.flatMap(({ line }) => line ?? []))}: ${text}`,
+      ),
+  )
 }
 
 export const warningLine = (warning: string): string => `warning: ${warning}`

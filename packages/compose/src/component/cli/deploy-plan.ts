@@ -21,7 +21,7 @@ import type { ReadProject } from '../../read/read-project.ts'
 import type { ProjectSettings, Result } from '../commands.ts'
 import { dataLines } from './data-lines.ts'
 import { httpsLines } from './deploy-https.ts'
-import { choiceLines, counted, rows, summaryLines, summaryOf } from './deploy-lines.ts'
+import { choiceLines, counted, summaryLines, summaryOf } from './deploy-lines.ts'
 import { shareLines } from './deploy-shares.ts'
 import { planOnHosts } from './plan-on-hosts.ts'
 
@@ -72,19 +72,21 @@ export async function makePlan(
     ...reachWarnings(source, origin),
     ...checkSize(workloads, settings),
     ...(settings.survive === 'restart' ? lostVolumeWarnings(source.model) : []),
-    ...(found?.warnings ?? []),
+    // The first deploy has said why, and the verdict still does.
+    ...(found?.warnings ?? []).map((one) =>
+      isNew ? one : one.replace(/^(the guest is emulated[^.]*)\..*/, '$1'),
+    ),
     ...(isOutgrown
       ? [`its guest keeps its size; a new one would get ${selection.memoryMebibytes} MiB`]
       : []),
     ...(found?.noWayOut ? [found.noWayOut] : []),
   ]
   const lines = [
-    ...summaryLines(summary),
+    ...summaryLines(summary, isNew === false && changes.length === 0 ? ['none'] : changes),
     ...httpsLines(source),
     ...dataLines(source, isNew !== false),
     ...shareLines(source, settings.survive),
     ...choiceLines(selection, settings, isOnlyPlan ? 'all' : 'chosen', guess),
-    ...rows('changes', isNew === false && changes.length === 0 ? ['none'] : changes),
   ]
   const facts = {
     ...summary,

@@ -18,7 +18,7 @@ import { deployProject, planProject } from '../client.ts'
 import { deployedLines } from '../project-lines.ts'
 import { makeCopiesFolder } from './deploy-copies.ts'
 import { httpsFinder, httpsWishOf } from './deploy-https.ts'
-import { warningLine } from './deploy-lines.ts'
+import { joinedWarnings, warningLine } from './deploy-lines.ts'
 import { loginFinder, namedLogin } from './deploy-logins.ts'
 import type { ProjectOptions } from './deploy-options.ts'
 import { type Given, given, makePlan } from './deploy-plan.ts'
@@ -57,7 +57,7 @@ export async function planAndDeploy(
   const deployment = { ...wanted, defaults }
   const { isNew, hosts = [], changes = [], lacks = uncheckedLines(source, options) } = found ?? {}
   const warnings = [...said.warnings, ...(options.plan ? lacks : [])]
-  const lines = [...said.lines, ...warnings.map(warningLine)]
+  const lines = [...said.lines, ...joinedWarnings(warnings).map(warningLine)]
   if (options.plan) {
     const plan = { kind: 'compose', ...facts, isNew, hosts, changes }
     const first = found ? '' : 'mycelium up, then '

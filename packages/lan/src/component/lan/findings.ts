@@ -15,6 +15,6 @@ export const FINDINGS = defineFindings({
     severity: 'warning',
     subject: 'change',
     message: '{noun} has changed from {before} to {address}',
-    fix: 'update the DNS records, forwarded ports and clients that use it, then: mycelium lan accept',
+    fix: 'update DNS records, forwarded ports and clients, then: mycelium lan accept',
   },
 })

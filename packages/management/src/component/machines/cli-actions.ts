@@ -202,8 +202,9 @@ async function follow(
     for (const line of lines) if (!shown.includes(line)) context.progress(context.typed(line))
     shown = lines
     if (performance.now() >= endMs) {
+      const end = wayOut ? `. To end it: ${wayOut}` : ''
       throw new NotReadyError([unfinished, ...(waits ?? [])].join('; '), {
-        fix: `the work goes on; mycelium status shows how far it is${wayOut ? `. To end it: ${wayOut}` : ''}`,
+        fix: `the work goes on; mycelium status shows how far it is${end}`,
       })
     }
     await setTimeout(POLL_INTERVAL_MS, undefined, { signal: context.signal })

@@ -84,8 +84,13 @@ export async function join(
   const { joinAndStart, joinOnly } = await import('@mycelium/setup')
   const init = { ...options, paths: pathsOf(options) }
   if (args.length === 0) return await joinOnly(init, () => joinByToken(options, context), context)
-  const redeem = async (): Promise<number> =>
-    printIdentity(await joinByCode(code, options, context), context)
+  const redeem = async (): Promise<void> => {
+    const identity = await joinByCode(code, options, context)
+    const { nodeType, networkName = '' } = identity
+    context.result('mycelium.identity/1', identity, () => [
+      `This machine is now a ${nodeTypeLabel(nodeType)} node of ${networkName}.`,
+    ])
+  }
   return await joinAndStart(init, redeem, context)
 }
 
