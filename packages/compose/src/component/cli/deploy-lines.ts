@@ -148,11 +148,11 @@ export function choiceLines(
       'on failure',
       standbyCount === 0 ? ['--standbys 0: no other machine can take over'] : describe(survive),
     ),
-    ...rows('advice', [adviceLine(selection, survive)]),
     ...rows(
       'or',
       others.map((one) => `--survive ${one}: ${SURVIVAL_COSTS[one].outcome}`),
     ),
+    ...rows('advice', [adviceLine(selection, survive)]),
   ]
 }
 

@@ -43,9 +43,7 @@ it.each([true, false])(
       askNode: (settings) =>
         Promise.resolve({ ...answer, settings: isNew ? settings : { survive: 'disk' } }),
     })
-    expect(lines.at(isNew ? -1 : -2)).toContain(
-      `keep --survive disk: with --survive memory ${emulationCost}`,
-    )
+    expect(lines.at(-1)).toContain(`keep --survive disk: with --survive memory ${emulationCost}`)
   },
 )
 
