@@ -19,7 +19,7 @@ const STATES = {
   silent: 'degraded',
   late: 'starting',
   'disk-filling': 'running',
-} as const satisfies Record<string, ProjectState>
+} as const
 
 export interface Trouble {
   readonly kind: keyof typeof STATES
