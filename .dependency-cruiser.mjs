@@ -89,7 +89,7 @@ export default {
       {
         path: '^packages/(?!simulator/)[^/]+/(?:src|bench|examples)/',
         pathNot:
-          '^packages/drills/src/drill/(?:linearizable|volume|health/disk-scenario|maintenance/drill)[.]ts$',
+          '^packages/drills/src/drill/(?:linearizable|volume|health/disk-scenario|(?:maintenance|week)/drill)[.]ts$',
       },
       { path: '^packages/simulator/' },
     ),

@@ -470,6 +470,9 @@ importers:
       '@mycelium/endpoints':
         specifier: workspace:^
         version: link:../endpoints
+      '@mycelium/events':
+        specifier: workspace:^
+        version: link:../events
       '@mycelium/gateway':
         specifier: workspace:^
         version: link:../gateway

@@ -10,6 +10,7 @@ import {
 } from '@mycelium/component'
 import { PROJECT_COMMANDS } from '@mycelium/compose/component'
 import { ENDPOINTS_COMMANDS } from '@mycelium/endpoints/component'
+import { HISTORY_COMMANDS, OVERVIEW_COMMANDS } from '@mycelium/events/component'
 import { PLACEMENT_COMMANDS, UPGRADE_COMMANDS } from '@mycelium/management/component'
 import { PROCESS_COMMANDS } from '@mycelium/processes/component'
 import { LINKS_COMMANDS } from '@mycelium/rhizomorph/component'
@@ -29,6 +30,8 @@ type Commands = Omit<NodeCommands, 'status'> & { readonly status: Status } & typ
   typeof VOLUME_COMMANDS &
   typeof VM_COMMANDS &
   typeof LAN_COMMANDS &
+  typeof HISTORY_COMMANDS &
+  typeof OVERVIEW_COMMANDS &
   Pick<typeof PROJECT_COMMANDS, 'project.list'> &
   Pick<typeof PROCESS_COMMANDS, 'process.list' | 'process.move'> &
   Pick<typeof BACKUP_COMMANDS, 'backup.show'> &
@@ -45,6 +48,8 @@ const COMMANDS: Commands = {
   ...VOLUME_COMMANDS,
   ...VM_COMMANDS,
   ...LAN_COMMANDS,
+  ...HISTORY_COMMANDS,
+  ...OVERVIEW_COMMANDS,
   'project.list': PROJECT_COMMANDS['project.list'],
   'process.list': PROCESS_COMMANDS['process.list'],
   'process.move': PROCESS_COMMANDS['process.move'],

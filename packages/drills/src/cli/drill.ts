@@ -43,6 +43,7 @@ import { PROCESS_DEATHS } from '../drill/process/options.ts'
 import { DEATHS_OF_PROJECT } from '../drill/project/options.ts'
 import { DEATHS_ON_CEPH, VOLUME_DEATHS, type VolumeDrillInit } from '../drill/volume-options.ts'
 import { addMemoryDrill } from './drill-memory.ts'
+import { addWeekDrill } from './drill-week.ts'
 import { decimal, listOf, namesOf, slack } from './drill-options.ts'
 import type { DescribedDrill } from './report-lines.ts'
 
@@ -88,6 +89,7 @@ export const addDrill: AddCommand = (program, act) => {
   addHealth(drill, act)
   addBackup(drill, act)
   addMaintenance(drill, act)
+  addWeekDrill(drill).action(act(contained('week')))
 }
 
 function addMaintenance(drill: Command, act: Act): void {

@@ -125,6 +125,17 @@ function addServiceRoles(internal: Command, act: Act): void {
       ),
     )
   internal
+    .command('week-client')
+    .exitOverride()
+    .action(
+      act(
+        asChild(async (_options: object, { signal }) => {
+          const { runWeekClient } = await import('../internal/week-client.ts')
+          return await runWeekClient(signal)
+        }),
+      ),
+    )
+  internal
     .command('page-reader')
     .exitOverride()
     .requiredOption('--host <address>')

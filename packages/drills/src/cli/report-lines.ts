@@ -9,6 +9,7 @@ import { describeReboots } from '../drill/reboot-report.ts'
 import { describeService } from '../drill/service-report.ts'
 import { describeBackup } from '../drill/backup/report.ts'
 import { describeVolume } from '../drill/volume-report.ts'
+import { describeWeek } from '../drill/week/report.ts'
 
 export type DescribedDrill = Exclude<keyof ContainedDrills, 'failover'>
 
@@ -29,4 +30,5 @@ export const REPORT_LINES: {
   soak: describeSoak,
   upgrade: describeUpgrade,
   volume: describeVolume,
+  week: describeWeek,
 }

@@ -31,6 +31,9 @@ import type { ServiceDrillInit } from './service.ts'
 import { VM_IMAGES } from './vm-images.ts'
 import type { VolumeDrillInit } from './volume-options.ts'
 import type { VolumeReport } from './volume-report.ts'
+import type { WeekDrillInit } from './week/options.ts'
+import { prepareWeek } from './week/project.ts'
+import type { WeekReport } from './week/report.ts'
 
 /** The options and the report of each drill. */
 export interface ContainedDrills {
@@ -46,6 +49,7 @@ export interface ContainedDrills {
   readonly soak: { readonly init: SoakDrillInit; readonly report: SoakReport }
   readonly upgrade: { readonly init: UpgradeDrillInit; readonly report: MaintenanceReport }
   readonly volume: { readonly init: VolumeDrillInit; readonly report: VolumeReport }
+  readonly week: { readonly init: WeekDrillInit; readonly report: WeekReport }
 }
 
 type Name = keyof ContainedDrills
@@ -121,7 +125,8 @@ export async function drillContained<Drill extends Name>(
       fix: 'run it as root, or test only memory replication: mycelium drill memory',
     })
   }
-  if (image === 'compose') await prepareShop({ signal, onProgress: note })
+  if (drill === 'week') await prepareWeek({ signal, onProgress: note })
+  else if (image === 'compose') await prepareShop({ signal, onProgress: note })
   else if (image !== undefined) await makeImage(image, { signal, onProgress: note })
   await using _thaw = drill === 'health' ? thawAtEnd(folder.path) : undefined
   const { promise, resolve, reject } = Promise.withResolvers<ContainedDrills[Drill]['report']>()

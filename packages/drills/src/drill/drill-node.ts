@@ -220,9 +220,14 @@ export class DrillNode implements AsyncDisposable {
     this.#commandPrefix = ['env', `XDG_CACHE_HOME=${folder}`]
   }
 
+  /** Starts a `mycelium` command line on this machine, and does not wait for it. */
+  begin(args: readonly string[], input?: string): CliProcess {
+    return this.#start(args, input, this.#commandPrefix)
+  }
+
   /** Runs a `mycelium` command line on this machine, and returns its output. */
   async type(args: readonly string[], input?: string, timeoutMs?: number): Promise<string> {
-    const process = this.#start(args, input, this.#commandPrefix)
+    const process = this.begin(args, input)
     const { signal } = this.#init
     const limit = timeoutMs === undefined ? signal : AbortSignal.timeout(timeoutMs)
     try {

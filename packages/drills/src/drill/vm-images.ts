@@ -17,4 +17,5 @@ export const VM_IMAGES = {
   soak: 'compose',
   upgrade: 'compose',
   volume: undefined,
+  week: 'compose',
 } as const satisfies Readonly<Record<string, MadeImage | 'compose' | undefined>>

@@ -12,6 +12,7 @@ import { drillProject } from '../drill/project/drill.ts'
 import { drillReboot } from '../drill/reboot.ts'
 import { drillService } from '../drill/service.ts'
 import { drillVolume } from '../drill/volume.ts'
+import { drillWeek } from '../drill/week/drill.ts'
 import { tellParent, untilParentGone } from './parent.ts'
 
 /** Runs a drill inside its namespaces, as requested by the parent outside. */
@@ -67,5 +68,7 @@ async function run(
       return await drillUpgrade(command.init, deps)
     case 'volume':
       return await drillVolume(command.init, deps)
+    case 'week':
+      return await drillWeek(command.init, deps)
   }
 }

@@ -60,13 +60,14 @@ export class DrillLan implements AsyncDisposable {
   /**
    * Forms the LAN, and waits until either machine may fail.
    * @param slack - multiplies time limits
+   * @param range - the source of virtual IPs, as for `lan range`
    */
-  static async form(deps: DrillLanDeps, slack: number): Promise<DrillLan> {
+  static async form(deps: DrillLanDeps, slack: number, range: string = RANGE): Promise<DrillLan> {
     await using made = new AsyncDisposableStack()
     const lan = made.use(new DrillLan(deps, await createWire(4, deps.signal), slack))
     await lan.#bucket.form(lan.formation)
-    await lan.nodes[0].command('house.range', { range: RANGE })
-    deps.note(`formed: 2 machines and a witness; the LAN reserves ${RANGE} for virtual IPs`)
+    await lan.nodes[0].command('house.range', { range })
+    deps.note(`formed: 2 machines and a witness; virtual IPs come from ${range}`)
     made.move()
     return lan
   }

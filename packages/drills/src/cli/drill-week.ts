@@ -1,0 +1,20 @@
+import { integer } from '@mycelium/component/cli'
+import { type Command, Option } from 'commander'
+import { OPERATIONS, VICTIMS } from '../drill/week/options.ts'
+import { listOf, slack } from './drill-options.ts'
+
+/** Adds `mycelium drill week`, without its action. */
+export function addWeekDrill(drill: Command): Command {
+  const known = Object.fromEntries(OPERATIONS.map((one) => [one, one]))
+  return drill
+    .command('week')
+    .description("Cut the power during an owner's work, and check the data, verdict and advice")
+    .option('--seed <number>', 'random seed for the steps and the failures', integer(1), 1)
+    .addOption(
+      new Option('--steps <list>', `operations: ${OPERATIONS.join(', ')}`)
+        .argParser(listOf(known))
+        .default(undefined, 'four, by the seed'),
+    )
+    .addOption(new Option('--victim <role>', 'what loses power in each step').choices(VICTIMS))
+    .addOption(slack())
+}

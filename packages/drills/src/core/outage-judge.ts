@@ -1,0 +1,72 @@
+/**
+ * The second rule of `drill week`: if the client has failed for 60 s, the verdict is not
+ * `All is well`, and an alert follows.
+ */
+
+export const OUTAGE_MS_MAX = 60_000
+
+export interface VerdictSample {
+  readonly askedAt: number
+  readonly observer: string
+  readonly isWell: boolean
+}
+
+/** Judges verdicts and alerts by what a client has seen. All times are from one clock. */
+export class OutageJudge<Service extends string> {
+  readonly #alertMs: number
+  /** The last success of each service. An outage counts from then. */
+  readonly #servedAt = new Map<Service, number>()
+  readonly #openAlerts = new Set<string>()
+  /** Since when some machine has been giving verdicts, and so could have sent an alert. */
+  #observedSince: number | undefined
+  #longestMs = 0
+
+  /** @param alertMs - how long the alert may take after the verdict is due */
+  constructor(alertMs: number) {
+    this.#alertMs = alertMs
+  }
+
+  get hasOpenAlert(): boolean {
+    return this.#openAlerts.size > 0
+  }
+
+  /** Returns the time since which every service has succeeded at least once. */
+  get servedAt(): number {
+    return Math.min(...this.#servedAt.values())
+  }
+
+  served(service: Service, at: number): void {
+    this.#longestMs = Math.max(this.#longestMs, at - (this.#servedAt.get(service) ?? at))
+    this.#servedAt.set(service, at)
+  }
+
+  alerted(id: string, state: string): void {
+    if (state === 'begun') this.#openAlerts.add(id)
+    else this.#openAlerts.delete(id)
+  }
+
+  /** Notes that no machine runs. */
+  blackedOut(): void {
+    this.#observedSince = undefined
+  }
+
+  /** Returns the longest outage that has ended since the last call. */
+  takeLongestMs(): number {
+    const longestMs = this.#longestMs
+    this.#longestMs = 0
+    return longestMs
+  }
+
+  /** Takes a verdict as soon as it is given, and returns how it breaks the rule, if it does. */
+  judge({ askedAt, observer, isWell }: VerdictSample): string | undefined {
+    this.#observedSince ??= askedAt
+    for (const [service, servedAt] of this.#servedAt) {
+      const failed = `${service} has failed for ${Math.round((askedAt - servedAt) / 1_000)} s`
+      if (askedAt - servedAt < OUTAGE_MS_MAX) continue
+      if (isWell) return `${failed}, but ${observer} says that all is well`
+      const dueAt = Math.max(servedAt, this.#observedSince) + OUTAGE_MS_MAX + this.#alertMs
+      if (askedAt >= dueAt && !this.hasOpenAlert) return `${failed}, but there is no alert`
+    }
+    return undefined
+  }
+}
