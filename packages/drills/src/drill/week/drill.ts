@@ -18,6 +18,7 @@ import { Step, type Week } from './step.ts'
 const FIRST_DEPLOY = '--https web:8080 --survive memory --memory 512 --disk 1g --cpus 1'.split(' ')
 /** How many lines of each daemon's log explain a failure. */
 const LOG_LINES = 40
+const ANSWER_MS_MAX = 30_000
 
 type Planned = WeekStep<Operation, Victim>
 
@@ -34,9 +35,10 @@ export async function drillWeek(init: WeekDrillInit, outer: FailoverDeps): Promi
   await using observer = new Observer(lan, deps)
   const steps: WeekStepReport[] = []
   const failures: string[] = []
+  const commandMs = PROTECTED_MS_MAX * init.slack
   let doing = 'the set-up'
   try {
-    const week = await setUp({ ...deps, lan, router, observer })
+    const week = await setUp({ ...deps, lan, router, observer, commandMs })
     const random = createSeededRandom(init.seed)
     for (const [index, planned] of plan(init).entries()) {
       doing = planned.operation
@@ -72,7 +74,7 @@ async function setUp(parts: Omit<Week, 'owner' | 'backups' | 'nextEdition'>): Pr
   const nextEdition: Week['nextEdition'] = (edition) =>
     writeProject(folder, { ...edition, number: ++number })
   note(`deploying ${PROJECT}: PostgreSQL at a published port, and a web server with HTTPS`)
-  await one.type([...(await nextEdition()), ...FIRST_DEPLOY], undefined, PROTECTED_MS_MAX)
+  await one.type([...(await nextEdition()), ...FIRST_DEPLOY], undefined, parts.commandMs)
   const owner = new Owner(lan, observer, parts)
   await owner.pointClient(one)
   const target = join(folder, 'backups')
@@ -115,8 +117,10 @@ async function runStep(
 /** Shows what the machines that still answer say, and the ends of their logs. */
 async function explain({ nodes }: DrillLan, { show }: FailoverDeps): Promise<void> {
   for (const node of nodes) {
-    for (const word of ['ps', 'events'])
-      show(`${node.name}: mycelium ${word}\n${await node.type([word], '', 30_000).catch(String)}`)
-    show(`the log of ${node.name}:\n${node.logLines.slice(-LOG_LINES).join('\n')}`)
+    for (const word of ['ps', 'events']) {
+      const said = await node.type([word], '', ANSWER_MS_MAX).catch(String)
+      for (const line of [`${node.name}: mycelium ${word}`, ...said.split('\n')]) show(line)
+    }
+    for (const line of [`the log of ${node.name}:`, ...node.logLines.slice(-LOG_LINES)]) show(line)
   }
 }

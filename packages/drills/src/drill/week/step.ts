@@ -19,6 +19,8 @@ export interface Week extends DrillLanDeps {
   readonly router: Router
   readonly observer: Observer
   readonly owner: Owner
+  /** The time limit for a command. */
+  readonly commandMs: number
   readonly backups: { readonly folder: string; readonly passphrase: string }
   /** Writes the next version of the project, and returns the arguments that deploy it. */
   nextEdition(init?: Omit<Edition, 'number'>): Promise<string[]>
@@ -57,7 +59,7 @@ export class Step {
   /** Runs a command that must succeed, and returns its output. */
   async type(words: readonly string[], at = this.terminal, input?: string): Promise<string> {
     this.week.note(`  ${at.name}: mycelium ${words.slice(0, 2).join(' ')}`)
-    return await at.type(words, input, PROTECTED_MS_MAX)
+    return await at.type(words, input, this.week.commandMs)
   }
 
   /**

@@ -1,0 +1,15 @@
+import { expect, it } from 'vitest'
+import { advisedCommand } from '../../src/core/advice.ts'
+
+it.for([
+  ['mycelium backup run photos', 'backup|run|photos'],
+  ['end the drain: mycelium resume nuc-1, or wait', 'resume|nuc-1'],
+  ['wait; mycelium backup shows the progress', 'backup'],
+  ['run mycelium lan range 10.0.0.240-249. Then wait', 'lan|range|10.0.0.240-249'],
+  ["mycelium restore photos --at '2027-01-03 14:30'", 'restore|photos|--at|2027-01-03 14:30'],
+  ['mycelium ca replace. To keep it: mycelium secrets accept ca', 'secrets|accept|ca'],
+  ['start it; if it is gone for good: mycelium revoke nuc-2', undefined],
+  ['bring the missing machines back', undefined],
+] as const)('reads "%s"', ([fix, words]) => {
+  expect(advisedCommand(fix)?.join('|')).toBe(words)
+})
