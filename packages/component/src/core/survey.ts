@@ -26,6 +26,8 @@ export interface ServiceReport {
   readonly message: string
   /** What will make it fail unless its owner acts. It is a warning, and may end like `message`. */
   readonly risk?: string | undefined
+  /** True if clients that it used to serve get no answer. Its start then soon causes an alert. */
+  readonly isSilent?: boolean | undefined
   /** The codes of the findings that can cause this state, whose alert then covers it. */
   readonly dependsOn?: readonly string[] | undefined
   /** The command that tells more. */

@@ -6,7 +6,7 @@ import { type Trouble, undoOf } from '../core/troubles.ts'
 import type { Context, Lan, Vm } from './context.ts'
 import { stateOf, SURVIVES } from './describe.ts'
 import { findGuest } from './guest.ts'
-import { offeredHealth } from './health-offers.ts'
+import { offeredHealth, offeredUnanswered } from './health-offers.ts'
 import { siteOf } from './https/sites.ts'
 import type { ProjectRecord } from './store.ts'
 import { findTroubles, mayGoBack } from './troubles.ts'
@@ -37,10 +37,13 @@ async function surveyProject(
   const troubles = await findTroubles(context, { record, vm, lan }, options)
   const status = statusOf(context, record, vm, troubles)
   const risks = troubles.filter(({ state }) => state === 'running')
+  const { silent, unheld, late } = offeredUnanswered(context.directory, name)
+  const isSilent = [...silent, ...unheld, ...late].length > 0
   return {
     ...{ kind: 'project', name, node: vm?.node, details: `mycelium ps ${name}` },
     standbys: vm?.protectedBy ?? [],
     ...status,
+    ...(status.state === 'starting' && isSilent && { isSilent }),
     ...(risks.length > 0 && status.state !== 'stopped' && { risk: messageOf(risks) }),
   }
 }

@@ -155,6 +155,14 @@ describe('probes', () => {
     await untilReported(kit, { state: 'running' })
   })
 
+  it('a silence during a change is no failure yet, but is marked for the alerts', async () => {
+    const { kit, service } = await startAnswering()
+    await changeRecord(kit, { stage: 'deploying', pending: {} })
+    expect(await reportOf(kit)).not.toHaveProperty('isSilent')
+    service.close()
+    await untilReported(kit, { state: 'starting', isSilent: true })
+  })
+
   it('a port that answers gets one connection in each interval', async () => {
     const { kit, service } = await startAnswering()
     const [from, before] = [kit.clock.now(), service.connections]

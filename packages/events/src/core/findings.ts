@@ -227,14 +227,14 @@ function surveyFindings({ survey, observer, machines }: NetworkFacts): Finding[]
 }
 
 function serviceFindings(report: ServiceReport): Finding[] {
-  const { kind, name, state, message, risk, dependsOn, details } = report
+  const { kind, name, state, message, risk, dependsOn, isSilent, details } = report
   const findingOf = (code: (typeof BAD_STATES)[number] | 'at-risk', why: string): Finding => ({
     ...inVerdict(VERDICT_FINDINGS[code]({ kind, name, why, details })),
     key: `${kind}/${name}#${code}`,
   })
   const ofState = BAD_STATES.filter((one) => one === state).map((bad) => ({
     ...findingOf(bad, message.replace(`${state}: `, '')),
-    ...(state === 'starting' && { isExpected: true }),
+    ...(state === 'starting' && !isSilent && { isExpected: true }),
     ...(dependsOn && { dependsOn }),
   }))
   return [...ofState, ...(risk === undefined ? [] : [findingOf('at-risk', risk)])]

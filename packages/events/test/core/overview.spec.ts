@@ -148,3 +148,9 @@ it('advises to add a machine if the last one runs something that lacks protectio
   const { findings } = overviewOf(factsOf({ ann: {} }, web('unprotected')))
   expect(findings).toMatchObject([{ fix: 'add a machine: mycelium code create' }])
 })
+
+it('is patient with a service that starts, unless its clients get no answer', () => {
+  const isExpected = (isSilent: boolean) =>
+    overviewOf(factsOf(THREE, { ...web('starting'), isSilent })).findings[0]?.isExpected
+  expect([isExpected(false), isExpected(true)]).toEqual([true, undefined])
+})
