@@ -4,15 +4,16 @@
 const COMMAND = /\bmycelium (.+?)(?=[,;]|\.(?: |$)| \(| (?:and|or|on|says|shows|which)\b|$)/g
 
 /**
- * Returns the arguments of the command that a remedy advises first. A command that accepts the
- * finding goes before others, and one that depends on a condition ("if it is gone") is no advice.
+ * Returns the arguments of each command that a remedy advises. A command that accepts the finding
+ * replaces the others, and one that depends on a condition ("if it is gone") is no advice.
  */
-export function advisedCommand(fix: string): readonly string[] | undefined {
+export function advisedCommands(fix: string): string[][] {
   const commands = fix
     .split(/; |\. /)
     .filter((clause) => !/^if\b/i.test(clause))
     .flatMap((clause) => [...clause.matchAll(COMMAND)].map(([, line = '']) => wordsOf(line)))
-  return commands.find((words) => words.includes('accept')) ?? commands[0]
+  const accepting = commands.filter((words) => words.includes('accept'))
+  return accepting.length > 0 ? accepting : commands
 }
 
 function wordsOf(line: string): string[] {

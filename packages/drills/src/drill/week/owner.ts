@@ -1,5 +1,5 @@
 import { EXIT_USAGE } from '@mycelium/component'
-import { advisedCommand } from '../../core/advice.ts'
+import { advisedCommands } from '../../core/advice.ts'
 import type { CliProcess } from '../cli-process.ts'
 import type { DrillNode } from '../drill-node.ts'
 import type { DrillLan, DrillLanDeps } from '../project/lan.ts'
@@ -9,6 +9,8 @@ import { DATABASE_PORT, HTTPS_NAME, PROJECT } from './project.ts'
 
 /** How long the owner leaves a finding to the network, before following its advice. */
 const PATIENCE_MS = 30_000
+/** The same for advice that begins with "wait". */
+const WAITING_MS = 180_000
 /** How long the owner waits before typing the same command again. */
 const REPEAT_MS = 90_000
 const SETTLE_MS_MAX = 600_000
@@ -97,10 +99,12 @@ export class Owner {
     this.#seenAt = new Map(findings.map(({ key }) => [key, this.#seenAt.get(key) ?? now]))
     if (this.#running) return
     for (const finding of findings) {
-      const words = advisedCommand(finding.fix)
-      if (words === undefined || verdict.askedAt - this.#seenAt.get(finding.key)! < PATIENCE_MS)
-        continue
-      if (now - (this.#typedAt.get(words.join(' ')) ?? 0) < REPEAT_MS) continue
+      const patienceMs = finding.fix.startsWith('wait') ? WAITING_MS : PATIENCE_MS
+      if (verdict.askedAt - this.#seenAt.get(finding.key)! < patienceMs) continue
+      const words = advisedCommands(finding.fix).find(
+        (one) => now - (this.#typedAt.get(one.join(' ')) ?? 0) >= REPEAT_MS,
+      )
+      if (words === undefined) continue
       if (this.#namesClientAddress(findings, finding)) await this.pointClient(node)
       return this.#type(node, words)
     }
