@@ -85,12 +85,12 @@ export const recover: Action = async ([text = ''], options, context, joinBridge)
   await tunnel?.handOver()
   await clientOf(STATE_COMMANDS)('kv.restore', { backup }, init)
   const { network, config } = manifest
-  const result = { network, time: last.time, restored: pending.map(({ key }) => key), lost, config }
+  const chosen = backups.filter((one) => pending.some(({ id }) => id === one.id))
+  const dropsSince = Object.fromEntries(chosen.map(({ name, time }) => [name, time]))
+  const restored = pending.map(({ key }) => key)
+  const result = { network, time: last.time, restored, dropsSince, lost, config }
   context.result('mycelium.recover/1', result, () =>
-    linesOf(
-      result,
-      backups.filter((one) => pending.some(({ id }) => id === one.id)),
-    ).map((line) => context.typed(line)),
+    linesOf(result).map((line) => context.typed(line)),
   )
   for (const [name, value] of Object.entries(policies)) {
     if (name in withoutQuorums(policies)) continue
@@ -188,24 +188,24 @@ function contentsOf({ subjects }: Manifest<'network'>, backups: readonly BackupI
   }
 }
 
-function linesOf(
-  result: {
-    readonly network: { readonly name: string }
-    readonly time: number
-    readonly restored: readonly string[]
-    readonly lost: readonly string[]
-    readonly config: Readonly<Record<string, unknown>>
-  },
-  chosen: readonly BackupInfo[],
-): string[] {
+function linesOf(result: {
+  readonly network: { readonly name: string }
+  readonly time: number
+  readonly restored: readonly string[]
+  /** The time of each restored disk's backup. */
+  readonly dropsSince: Readonly<Record<string, number>>
+  readonly lost: readonly string[]
+  readonly config: Readonly<Record<string, unknown>>
+}): string[] {
+  const chosen = Object.entries(result.dropsSince)
   const { network, time, restored, lost, config } = result
   const settings = Object.entries(config).filter(([key]) => !OWN_SETTINGS.includes(key))
   return [
     `This machine has the identity and the state of ${network.name}, as of ${renderMoment(time)}.`,
     ...(lost.length > 0 ? [`warning: these had no backup, and are lost: ${lost.join(', ')}`] : []),
     ...chosen.map(
-      (one) =>
-        `${one.name} loses all that was written since its backup of ${renderMoment(one.time)}.`,
+      ([name, since]) =>
+        `${name} loses all that was written since its backup of ${renderMoment(since)}.`,
     ),
     ...(chosen.length > 0
       ? ['To lose nothing, start a former machine that still has its disk, and never this node.']
