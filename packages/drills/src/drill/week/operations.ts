@@ -55,8 +55,8 @@ async function rollback(step: Step): Promise<AnnouncedLoss | void> {
 
 async function backup(step: Step): Promise<void> {
   const isTest = step.random.below(2) === 0
-  if (isTest) await step.interruptCommand(['backup', 'test'], /boot/, 20_000)
-  else await step.interruptCommand(['backup', 'run'], /photos/, 2_000)
+  if (isTest) await step.interruptCommand(['backup', 'test'], /booting/, 20_000)
+  else await step.interruptCommand(['backup', 'run'], /saving photos/, 2_000)
   await step.week.owner.settle()
   const { projects } = await step.terminal.command('project.list', {})
   const left = projects.find(({ name }) => name !== PROJECT)
@@ -126,7 +126,9 @@ async function recover(step: Step): Promise<AnnouncedLoss> {
   note('  both machines are lost')
   await first.setConnected(true)
   const line = ['recover', backups.folder, '--passphrase-file', '-', '-o', 'json']
-  const said = JSON.parse(await step.type(line, first, backups.passphrase)) as { time: number }
+  const { dropsSince } = JSON.parse(await step.type(line, first, backups.passphrase)) as {
+    readonly dropsSince: Readonly<Record<string, number>>
+  }
   first.up()
   await lan.formation.waitReady([first])
   first.id = (await first.command('status', {})).node
@@ -144,7 +146,7 @@ async function recover(step: Step): Promise<AnnouncedLoss> {
   await step.type(['node', 'set', first.id, '--name', first.name], first)
   await joinAgain(step, second, first)
   await owner.settle()
-  return { since: said.time, until }
+  return { since: dropsSince[PROJECT] ?? until, until }
 }
 
 async function writeMoreRows({ week: { observer } }: Step): Promise<void> {
