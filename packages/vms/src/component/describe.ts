@@ -22,6 +22,9 @@ const SAFE = {
   restart: 'boots elsewhere after a failure, without its scratch disk',
 } as const
 
+type Surroundings = Pick<VmManager, 'voterCount' | 'gateway'> &
+  Partial<Pick<VmManager, 'pair' | 'gateways'>>
+
 /**
  * Returns the status of a VM.
  * @param now - the state of its lease
@@ -29,12 +32,7 @@ const SAFE = {
  * @param disk - its volume
  */
 export function describeVm(
-  {
-    voterCount,
-    gateway,
-    pair,
-    gateways = [],
-  }: Pick<VmManager, 'voterCount' | 'gateway'> & Partial<Pick<VmManager, 'pair' | 'gateways'>>,
+  { voterCount, gateway, pair, gateways = [] }: Surroundings,
   definition: VmDefinition,
   now: VmView,
   candidates: readonly KnownHost[],
