@@ -177,7 +177,7 @@ async function assertNoteKept(network: Network): Promise<void> {
 
 /**
  * Packs this build as a later release, and upgrades to it. Returns the release's id.
- * @param isReleased - whether the release runs, which cannot read a CA with an intermediate
+ * @param isReleased - whether the release runs, which cannot read the newest formats
  */
 async function upgrade({ network, nodes }: Guest, isReleased: boolean): Promise<string> {
   const [key, file] = [join(DIRECTORY, 'release.key'), join(DIRECTORY, 'release.tar')]
@@ -187,7 +187,8 @@ async function upgrade({ network, nodes }: Guest, isReleased: boolean): Promise<
   for (const node of nodes) await network.run(node, ['release', 'trust', publicKey])
   const packed = run('pack', file, '--key', key, '--as', NEXT_VERSION, '-o', 'json')
   const words = ['upgrade', file, '--hold-seconds', '5']
-  const refusal = /cannot read \(access-accounts 1, access-record 2\).*--accept undo/
+  const refusal =
+    /cannot read \(access-accounts 1, access-record 2, vm-definition 11\).*--accept undo/
   if (isReleased) await assert.rejects(network.run('1', words), refusal)
   await network.run('1', [...words, ...(isReleased ? ['--accept', 'undo'] : [])])
   return (JSON.parse(packed) as { readonly id: string }).id
