@@ -28,6 +28,8 @@ const underwaySchema = z.looseObject({
   kind: z.enum(['deploy', 'update', 'rollback', 'revert', 'publish']),
   /** How far a deploy or an update has got. Before `ordered`, it has changed no service. */
   step: z.enum(['ordered', 'applied']).optional(),
+  /** For `deploy`: true if it came as text. Its event then has a type of its own. */
+  isText: z.boolean().optional(),
   /** The digest of what its order publishes. */
   seal: z.string().optional(),
   /** True if it was applied in place of an earlier version. */

@@ -30,14 +30,14 @@ export function mishapOf(name: string, change: Underway, mishap: Mishap): Ending
 
 /** Returns undefined for the publishing after a rollback, which has had its event. */
 export function successOf(name: string, change: Underway): Ending | undefined {
-  const { kind, to, isToNewer, isRestored } = change
+  const { kind, to, isToNewer, isRestored, isText } = change
   const said = (type: string, what: string): Ending => ({
     type,
     message: `The project ${name} ${what}.`,
   })
   switch (kind) {
     case 'deploy':
-      return said('project.deploy', 'was deployed')
+      return said(isText ? 'project.deploy-text' : 'project.deploy', 'was deployed')
     case 'update':
       return said('project.update', 'was updated')
     case 'revert': {

@@ -38,19 +38,21 @@ export interface Deploying {
   /** The id of its change. */
   readonly id: string
   readonly open: OpenContent
+  /** True if the node has read the project from its text. */
+  readonly isText?: boolean
 }
 
 export async function deploy(
   context: Context,
   input: Input<'project.deploy'>,
   call: Call,
-  { id, open }: Deploying,
+  { open, ...wanted }: Deploying,
 ): Promise<Result<'project.deploy'>> {
   const found = await survey(context, input, call)
   if (found.lacks.length > 0) throw new NotReadyError(found.lacks.join('; '))
   await prepareProxy(found.record, input.source.https, call)
   const record = await context.records.create(found.record, call)
-  const change = await begin(context, record, { id, kind: 'deploy' }, call)
+  const change = await begin(context, record, { ...wanted, kind: 'deploy' }, call)
   return await keepingLog(change, call, (own) =>
     attempting(change, own, () =>
       carryOut({ context, input, call: own, found, record }, change, open),

@@ -6,12 +6,11 @@ import { randomUUID } from 'node:crypto'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { Progress } from '../../core/progress.ts'
-import type { OpenContent } from '../../core/project-source.ts'
 import { type Call, contentsOf, notingProgress } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { isOutage, withProjectLock } from '../project-lock.ts'
-import { deploy } from './deploy.ts'
+import { deploy, type Deploying } from './deploy.ts'
 
 /** The most consecutive attempts that get no further than an earlier one. */
 const ATTEMPTS_MAX = 8
@@ -22,11 +21,11 @@ export async function deployResuming(
   context: Context,
   input: Input<'project.deploy'>,
   call: Call,
-  open: OpenContent = contentsOf(call),
+  origin: Omit<Deploying, 'id'> = { open: contentsOf(call) },
 ): Promise<Result<'project.deploy'>> {
   const progress = new Progress()
   const watched = notingProgress(call, progress)
-  const deploying = { id: randomUUID(), open }
+  const deploying = { id: randomUUID(), ...origin }
   let hasBegun = false
   const attempt = (own: Call): Promise<Result<'project.deploy'>> => {
     hasBegun = true

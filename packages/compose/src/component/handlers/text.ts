@@ -44,7 +44,7 @@ export async function deployText(
   call: Call,
 ): Promise<Result<'project.deploy-text'>> {
   const { found, deployment, source, open } = await readAndPlan(context, input, call)
-  const done = await deployResuming(context, deployment, call, open)
+  const done = await deployResuming(context, deployment, call, { open, isText: true })
   const lines = deployedLines(done.project, found?.isNew === true)
   if (source.passwords.length > 0)
     lines.push(`see its passwords: mycelium data passwords ${input.name}`)

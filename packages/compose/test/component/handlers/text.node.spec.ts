@@ -124,6 +124,9 @@ describe.skipIf(missingSandbox())('in the sandbox (needs user namespaces)', () =
     kit.lacks = []
     const { lines } = await kit.run('project.deploy-text', { name, compose, env: 'DB_PASSWORD=a' })
     expect(lines).toContain('see its passwords: mycelium data passwords shop')
+    expect([...kit.events.values()]).toEqual([
+      'project.deploy-text: The project shop was deployed.',
+    ])
     expect((await plan()).lines.join()).toContain('DB_PASSWORD: not set here, so it keeps')
     kit.changeVm({ state: 'stopped' })
     expect((await plan()).warnings.join()).toContain('an earlier deploy uploaded are removed')
