@@ -201,7 +201,7 @@ export class VolumeManager implements AsyncDisposable {
   get faults(): readonly Finding[] {
     const { folder } = this.#deps
     const reconcilers = [...this.#reconcilers.values()]
-    const troubles = reconcilers.map((one) => ({ name: one.volume.name, trouble: one.ownTrouble }))
+    const troubles = reconcilers.map((one) => ({ ...one.volume, trouble: one.ownTrouble }))
     const trouble = this.#diskTrouble
     const unreadable = [...this.#local.unreadable].slice(0, 1)
     return [

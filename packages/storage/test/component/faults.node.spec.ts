@@ -75,3 +75,10 @@ test('many missing replicas are reported as one fault', () => {
     'the replica of each of the volumes a, b, c and 2 more is missing',
   ])
 })
+
+test("the missing replica of a guest's volume is named by the guest", () => {
+  const volume = { name: 'vm-photos-0a1b2c3d', belongsTo: 'VM photos', trouble: 'missing' } as const
+  expect(replicaFaults([volume], '/disk').map(({ message }) => message)).toEqual([
+    'the replica of the disk of photos is missing',
+  ])
+})
