@@ -14,7 +14,7 @@ import { bridgeLines, healthOf, listeningLine } from './describe.ts'
 
 interface Options extends NodeOptions {
   readonly bridge: string
-  /** The target of an export. */
+  /** The target of a new export, or the name of an export or an import. */
   readonly subject: string
   readonly at?: string[]
   readonly port?: number
@@ -63,47 +63,83 @@ const accept: Action = async (options, context) => {
 }
 
 const remove: Action = async (options, context) => {
-  const { bridge: name, yes } = options
-  const losses = await backupLosses(options, context)
+  const { bridge: name } = options
+  const losses = await Promise.all([ownLosses(options, context), storeLosses(options, context)])
+  await acceptLosses(losses.flat(), options, context)
+  const result = await run('bridge.remove', { name }, via(options, context))
+  return [result, [`The bridge ${name} is removed. The other network should remove its side too.`]]
+}
+
+const unexport: Action = async (options, context) => {
+  const { bridge, subject: name } = options
+  await acceptLosses(await storeLosses(options, context, name), options, context)
+  const result = await run('bridge.unexport', { bridge, name }, via(options, context))
+  return [result, [`The export ${name} is withdrawn from ${bridge}.`]]
+}
+
+const unimport: Action = async (options, context) => {
+  const { bridge, subject: name } = options
+  await acceptLosses(await ownLosses(options, context, name), options, context)
+  const result = await run('bridge.unimport', { bridge, name }, via(options, context))
+  return [result, [`${name} of ${bridge} is no longer imported.`]]
+}
+
+/** @throws {UsageError} the user does not accept them */
+async function acceptLosses(
+  losses: readonly string[],
+  { yes }: Options,
+  context: CommandContext,
+): Promise<void> {
   for (const loss of losses) context.note(context.typed(`warning: ${loss}`))
   // Scripts were written before this question, so without a terminal it only warns.
   const isAsked = losses.length > 0 && !yes && context.isLive && process.stdin.isTTY
   if (isAsked && !(await confirm('Remove it?', context, { isRisky: true })))
     throw new UsageError('nothing was removed')
-  const result = await run('bridge.remove', { name }, via(options, context))
-  return [result, [`The bridge ${name} is removed. The other network should remove its side too.`]]
 }
 
-/** Describes the backups that depend on a bridge, in both directions. */
-async function backupLosses(options: Options, context: CommandContext): Promise<string[]> {
+/** Describes the other network's backups that depend on a bridge, or on one of its exports. */
+async function storeLosses(
+  options: Options,
+  context: CommandContext,
+  name?: string,
+): Promise<string[]> {
   const { bridge } = options
-  const [{ stores }, own] = await Promise.all([
-    run('bridge.backups', {}, via(options, context)),
-    // A node may have bridges without the package for backups.
-    import('@mycelium/backup/component')
-      .then(({ BACKUP_COMMANDS }) =>
-        clientOf(BACKUP_COMMANDS)('backup.show', {}, via(options, context)),
-      )
-      .catch(() => undefined),
-  ])
-  const losses = stores
-    .filter((store) => store.bridge === bridge)
+  const { stores } = await run('bridge.backups', {}, via(options, context))
+  return stores
+    .filter((store) => store.bridge === bridge && store.export === (name ?? store.export))
     .map(
       (store) =>
         `${bridge} can no longer make or restore its backups in the store ${store.export}. ` +
         'Their directory stays here.',
     )
-  if (!own?.target?.url.startsWith(`bridge:${bridge}/`)) return losses
-  const ofOwn =
-    `this network can no longer make or restore its backups at ${own.target.url}. ` +
-    'To do: mycelium backup to URL'
-  return [ofOwn, ...losses]
+}
+
+/** Describes this network's backups, if they depend on a bridge, or on one of its imports. */
+async function ownLosses(
+  options: Options,
+  context: CommandContext,
+  name?: string,
+): Promise<string[]> {
+  // A node may have bridges without the package for backups.
+  const own = await import('@mycelium/backup/component')
+    .then(({ BACKUP_COMMANDS }) =>
+      clientOf(BACKUP_COMMANDS)('backup.show', {}, via(options, context)),
+    )
+    .catch(() => undefined)
+  const [url = '', prefix] = [own?.target?.url, `bridge:${options.bridge}/`]
+  if (name === undefined ? !url.startsWith(prefix) : url !== prefix + name) return []
+  return [
+    `this network can no longer make or restore its backups at ${url}. ` +
+      'To do: mycelium backup to URL',
+  ]
 }
 
 export const ACTIONS = {
   invite,
   accept,
   remove,
+  unexport,
+  unimport,
   export: async (options, context) => {
     const { bridge, subject: target, as, mbit, streams, grant: grants } = options
     const store = { sizeMebibytes: options.size, node: options.node, folder: options.dir }

@@ -76,22 +76,21 @@ export const addBridge: AddCommand = (program, act) => {
     .option('--size <size>', 'most space for backups, as 50G', mebibytes(1, SIZE_MEBIBYTES_MAX))
     .option('--node <node>', 'node that keeps the backups (default: this one)')
     .option('--dir <path>', 'their directory there (default: in its data directory)')
-  addPlain('bridge.unexport', {
-    arguments: { bridge: BRIDGE, name: ['<export>', 'name of the export'] },
-    sentence: (_, { bridge, name }) => `The export ${name} is withdrawn from ${bridge}.`,
-  })
-  addImports(addPlain)
+  const yes = (): Option => yesOption('do not ask, although it cuts off backups')
+  add('unexport').argument('<export>', 'name of the export').addOption(yes())
+  addImport(addPlain)
+  add('unimport').argument('<export>', 'name of the import').addOption(yes())
   addPlain('bridge.set', {
     arguments: { name: BRIDGE },
     sentence: (_, { name }) => `The bridge ${name} is changed.`,
   })
     .addOption(kind(''))
     .option(...AT, repeated)
-  add('remove').addOption(yesOption('do not ask, although it cuts off backups'))
+  add('remove').addOption(yes())
   addStores(addPlain)
 }
 
-function addImports(add: AddPlainCommand<Commands>): void {
+function addImport(add: AddPlainCommand<Commands>): void {
   add('bridge.import', {
     arguments: { bridge: BRIDGE, name: ['<export>', 'name under which the other side exports it'] },
     input: ({ for: projects, node: nodes = [], ...rest }: ImportOptions) => ({
@@ -105,10 +104,6 @@ function addImports(add: AddPlainCommand<Commands>): void {
     .option('--port <port>', 'port at that name (default: that of the export)', port)
     .option('--listen <address:port>', 'open it at this local address')
     .option('--node <node>', 'listen on this node instead of this one (repeatable)', repeated)
-  add('bridge.unimport', {
-    arguments: { bridge: BRIDGE, name: ['<export>', 'name of the import'] },
-    sentence: (_, { bridge, name }) => `${name} of ${bridge} is no longer imported.`,
-  })
 }
 
 function addStores(add: AddPlainCommand<Commands>): void {

@@ -74,6 +74,24 @@ it('warns before a removal cuts off backups in either direction', async () => {
   expect([await home.view(), await away.view()]).toEqual([undefined, undefined])
 })
 
+it('warns before the end of an import or an export cuts off backups, and only then', async () => {
+  const { home, away, time, pair } = await openNetworks()
+  await pair()
+  await home.say(EXPORT)
+  await home.say(`${EXPORT} --as spare`)
+  for (const name of ['backups', 'spare'])
+    await time.during(away.one.call('bridge.tunnel', { ...STORE, name, accept: true }))
+  away.guests.backupUrl = 'bridge:garden/backups'
+  const warningOf = async (node: TestNode, line: string) =>
+    (await time.during(node.run('bridge', ...line.split(' ')))).stderr
+  expect(await warningOf(away.one, 'unimport garden spare')).toBe('')
+  expect(await warningOf(away.one, 'unimport garden backups')).toContain(
+    'no longer make or restore its backups at bridge:garden/backups',
+  )
+  const warning = await warningOf(home.one, 'unexport parents spare')
+  expect(warning.match(/in the store \w+/g)).toEqual(['in the store spare'])
+})
+
 it('gives the daemon the bridge by which a recovery has read the backups', async () => {
   const { home, away, time, invite } = await openNetworks()
   const tokenFile = join(await createFolder(), 'token')
