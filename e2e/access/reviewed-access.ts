@@ -20,7 +20,7 @@ const REVIEWED = {
     project.engine vm.connect vm.screen
     project.copy project.deploy project.exec project.failover project.files project.passwords
     project.plan project.remove project.remove-files project.remove-volume snapshot.remove
-    https.renew project.https project.deploy-log project.file
+    backup.read https.renew project.https project.deploy-log project.file
     project.deploy-text project.plan-text snapshot.rollback vm.delete vm.protect vm.rules`,
   'network=read': `
     alerts.list bridge.list backup.show domain.show events.list load.show overview.show
@@ -45,7 +45,7 @@ const REVIEWED = {
   local: `
     ca.replace links.check process.run
     alerts.add alerts.remove alerts.test domain.set
-    approve backup.check backup.list backup.off backup.passphrase backup.pause backup.read
+    approve backup.check backup.list backup.off backup.passphrase backup.pause
     backup.prune backup.remove backup.restore backup.test backup.to bench.net bridge.tunnel
     component.add component.remove config.show decisions.list decisions.refound
     endpoint.close endpoint.list endpoint.open etcd.admit etcd.revoke etcd.status evidence.export

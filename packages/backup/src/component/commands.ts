@@ -276,6 +276,7 @@ export const BACKUP_COMMANDS = {
   'backup.read': {
     ...ADMINISTRATION,
     summary: "Read the disk in a project's backup, for single files",
+    access: { role: 'admin', on: { field: 'name' } },
     input: chosen,
     output: nothing,
   },

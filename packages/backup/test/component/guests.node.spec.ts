@@ -8,7 +8,7 @@ import type { CommandContext } from '@mycelium/component/cli'
 import { BackupNotEmptyError } from '@mycelium/identity'
 import { expect, it, onTestFinished } from 'vitest'
 import { recover } from '../../src/component/cli/recover.ts'
-import { MEBIBYTE } from '../backup-kit.ts'
+import { MEBIBYTE, passphrase } from '../backup-kit.ts'
 import { newImage, noTools } from '../ext4/images.ts'
 import { newFolder } from '../folders.ts'
 import { contentOf, openBackups, problemsOf } from './backups-kit.ts'
@@ -77,6 +77,43 @@ it.skipIf(noTools)(`restores one file of a project${noTools}`, async () => {
   await say(`restore shop --file .compose --to ${to}-project`)
   expect(readFileSync(`${to}-project/compose.yaml`, 'utf8')).toBe('services: {}')
   await expect(say('restore shop')).rejects.toThrow(/a restore overwrites nothing.*written since 2/)
+})
+
+it("lets a remote caller read only the network's backups of its present project", async () => {
+  const { one, workload, folder, say, setUp } = await openBackups()
+  workload.addGuest('project', 'shop', contentOf('shop'))
+  workload.addGuest('vm', 'router', contentOf('router'))
+  workload.addVolume('blog', contentOf('blog'))
+  await setUp()
+  await say('backup run')
+  const sent: unknown[] = []
+  const conversation = {
+    send: async (one: unknown) => void sent.push(one),
+    receive: async () => ({}),
+  }
+  const read = (input: object, namespace = 'default') => {
+    const actor = { name: 'ann', keyHash: '', namespace }
+    const admission = {
+      ...{ actor, revoked: AbortSignal.any([]), filter: async (result: unknown) => result },
+      [Symbol.dispose]: () => {},
+    }
+    const caller = { name: 'ann', address: '', screen: () => {}, admit: async () => admission }
+    return one.call('backup.read', input, { conversation, caller })
+  }
+  await read({ name: 'shop' })
+  expect(sent.splice(0)).toMatchObject([{ type: 'opened', backup: { name: 'shop' } }])
+
+  const from = { url: folder, passphrase }
+  await expect(read({ name: 'shop', from })).rejects.toThrow('only on the local socket')
+  await expect(read({ name: 'shop' }, 'lab')).rejects.toThrow('there is no project')
+  await expect(read({ name: 'router' })).rejects.toThrow('router is no project')
+  // These have the name of an earlier project, of a volume, and of nothing with a backup.
+  workload.remove('shop')
+  for (const name of ['shop', 'blog', 'wiki']) {
+    workload.addGuest('project', name, contentOf('new'))
+    await expect(read({ name })).rejects.toThrow(`no such backup of this ${name} can be read`)
+  }
+  expect(sent).toEqual([])
 })
 
 it('recovers a lost network once its machines are silent, and waits for room', async () => {
