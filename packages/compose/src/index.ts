@@ -15,17 +15,19 @@ export type { OutputPiece } from './core/engine-output.ts'
 export { rollsBackOnFailure } from './core/failure-action.ts'
 export type { ProjectChanges } from './engine/apply.ts'
 export type { CopyInRequest, CopyOutRequest } from './engine/copy.ts'
-export type { FileEntry, FileListing } from './engine/data-files.ts'
+export type { FileEntry, FileListing, RemoveRequest } from './engine/data-files.ts'
 export type { ConnectEngine } from './engine/engine-api.ts'
 export type { ExecRequest, Execution, TerminalSize } from './engine/exec.ts'
 export type { ProjectFingerprint } from './engine/fingerprint.ts'
 export type { LogLine, LogsRequest } from './engine/logs.ts'
 export type { OneOffRequest } from './engine/one-off.ts'
+export type { DeployedFiles } from './engine/originals.ts'
 export type { ProjectVolume } from './engine/volumes.ts'
 export {
   createProjectEngine,
   type EngineOptions,
   type ProgressOptions,
+  type ProjectDocument,
   type ProjectEngine,
   type ProjectEngineDeps,
 } from './engine/project-engine.ts'
@@ -56,6 +58,7 @@ export {
   type HostDirectory,
   type ImageArchive,
   type OpenContent,
+  type OriginalFile,
   type ProjectContent,
   type ProjectFile,
   type ProjectLogin,

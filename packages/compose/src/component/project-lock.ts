@@ -7,7 +7,7 @@ import type { ProjectRecord } from './store.ts'
 const OUTAGE = /^ERR_(?:KV|LEASE)_(?:UNAVAILABLE|OUTCOME_UNKNOWN)$/
 
 /** The lock expired, because this node could not renew it. */
-export class LockLostError extends NotReadyError {}
+class LockLostError extends NotReadyError {}
 
 const lockNameOf = (name: string): string => `project/${name}`
 

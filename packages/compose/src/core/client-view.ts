@@ -4,7 +4,7 @@ import { type HttpsSite, urlOf } from './https/site.ts'
 import type { Conditions } from './project-health.ts'
 
 /** A silence counts once it has lasted this long, which is longer than a takeover. */
-export const SILENT_MS_MIN = 20_000
+const SILENT_MS_MIN = 20_000
 /** A silence during a boot or a change is a failure only after this time. */
 export const PATIENCE_MS = 120_000
 /** The most ports of one project that are probed. */

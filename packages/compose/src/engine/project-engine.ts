@@ -41,7 +41,7 @@ export interface ProgressOptions extends EngineOptions {
 }
 
 /** What a caller keeps on the guest's disk, where only root can read it. */
-type Document = 'order' | 'deploy-log'
+export type ProjectDocument = 'order' | 'deploy-log'
 
 /**
  * Manages the single project of a guest's Docker engine. Only one of `apply`, `update`, `revert`,
@@ -104,9 +104,9 @@ export interface ProjectEngine {
   /** Returns the texts of the last version that was applied completely. */
   deployedFiles(options?: EngineOptions): Promise<DeployedFiles>
   /** Replaces a JSON document atomically and durably. Like `apply`, it aborts an earlier writer. */
-  saveDocument(name: Document, value: object, options?: EngineOptions): Promise<void>
+  saveDocument(name: ProjectDocument, value: object, options?: EngineOptions): Promise<void>
   /** Returns undefined if there is no such document. */
-  readDocument(name: Document, options?: EngineOptions): Promise<unknown>
+  readDocument(name: ProjectDocument, options?: EngineOptions): Promise<unknown>
   /** Returns the certificates of the proxy that a source with `https` has. */
   certificates(options?: EngineOptions): ProxyCertificates
   /** Loads the newest image of that proxy. The next `update` replaces its container. */

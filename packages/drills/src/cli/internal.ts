@@ -28,6 +28,7 @@ export const addInternal: AddCommand = (program, act) => {
     )
   addDrillRoles(internal, act)
   addServiceRoles(internal, act)
+  addClientRoles(internal, act)
   internal
     .command('lease-server')
     .exitOverride()
@@ -124,6 +125,9 @@ function addServiceRoles(internal: Command, act: Act): void {
         }),
       ),
     )
+}
+
+function addClientRoles(internal: Command, act: Act): void {
   internal
     .command('week-client')
     .exitOverride()

@@ -3,7 +3,7 @@
  * `All is well`, and an alert follows.
  */
 
-export const OUTAGE_MS_MAX = 60_000
+const OUTAGE_MS_MAX = 60_000
 
 export interface VerdictSample {
   readonly askedAt: number

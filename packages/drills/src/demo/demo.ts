@@ -195,6 +195,7 @@ export class Demo implements AsyncDisposable {
       case 'applied':
       case 'backup':
       case 'console':
+      case 'copy':
       case 'fault':
       case 'in-sync':
       case 'machine':

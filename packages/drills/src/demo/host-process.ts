@@ -177,6 +177,7 @@ export class HostProcess {
       case 'lease':
         this.leaseEpoch = event.detail.epoch
         break
+      case 'copy':
       case 'fault':
       case 'moved':
       case 'output':

@@ -36,7 +36,10 @@ export async function runWeekClient(signal: AbortSignal): Promise<number> {
   process.on('message', (command: LaptopCommand) => {
     if (command.type === 'read-rows') client?.requestRows()
     else if (client) client.target = command.target
-    else (client = new WeekClient(command.target, tell, ended)).run().catch(() => {}) // it has ended
+    else {
+      client = new WeekClient(command.target, tell, ended)
+      client.run().catch(() => {}) // it has ended
+    }
   })
   await once(webhook.listen(0), 'listening')
   tell({ type: 'listening', port: (webhook.address() as AddressInfo).port })

@@ -29,7 +29,7 @@ it('wants an alert that has not ended', () => {
   expect(at(92, false)).toContain('no alert')
 })
 
-it('counts the time for an alert from the return of a machine, but not that for the verdict', () => {
+it('counts the time for an alert from the return of a node, but not that for the verdict', () => {
   const { judge, at } = start()
   judge.blackedOut()
   expect(at(100, true)).toContain('all is well')

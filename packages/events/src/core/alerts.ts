@@ -6,7 +6,7 @@ import type { Overview } from './overview.ts'
 /** An expected finding must last this many delays before it causes an alert. */
 export const EXPECTED_DELAYS = 15
 /** A critical finding that begins later than this after its possible cause is news of its own. */
-export const CONSEQUENCE_MS_MAX = 180_000
+const CONSEQUENCE_MS_MAX = 180_000
 
 /** An alert that a receiver has got, and whose end it has not been told yet. */
 export interface Incident {

@@ -19,7 +19,7 @@ export async function beginTestCopy(
 }
 
 /** Removes the copies that tests have made, also those of a daemon that died. It needs the lock. */
-export async function removeTestCopies(
+async function removeTestCopies(
   { call, store, vmDisks, projectDisks }: Context,
   target: Target,
   options: AbortOptions,

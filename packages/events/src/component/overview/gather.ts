@@ -4,8 +4,8 @@ import { withNodeNames } from '@mycelium/component/core'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import type { PLACEMENT_COMMANDS } from '@mycelium/management/component'
 import type { NetworkFacts, Survey } from '../../core/facts.ts'
-import { witnessLinkOf } from '../../core/witness-links.ts'
 import { type Context, machinesOf, namesIn, ownName } from '../context.ts'
+import { witnessLinkOf } from './witness-links.ts'
 
 /** How long the shared state may take to prove that it has a majority. An election fits in it. */
 const MAJORITY_MS_MAX = 2_500

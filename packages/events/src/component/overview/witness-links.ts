@@ -1,6 +1,6 @@
 /** Says which of two machines reach their witness. */
 import type { PrimaryState } from '@mycelium/spores/component'
-import type { MachineFacts } from './facts.ts'
+import type { MachineFacts } from '../../core/facts.ts'
 
 type Status = ReturnType<PrimaryState['primary']['status']>
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { type PairFacts, witnessLinkOf } from '../../src/core/witness-links.ts'
+import { type PairFacts, witnessLinkOf } from '../../src/component/overview/witness-links.ts'
 
 const members = [
   { node: 'ann', role: 'leader' },
