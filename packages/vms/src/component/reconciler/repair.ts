@@ -177,6 +177,9 @@ export class HostRepair implements AsyncDisposable {
     const first = definition.isStopped && definition.survive === 'restart' ? hosts.slice(0, 1) : []
     const planned = [...new Set([...first, ...(await plan(definition, lost))])]
     if (planned.join() === hosts.join()) return
+    // Only a new host gives the image another copy.
+    const isForImage = definition.isStopped && !definition.disk
+    if (isForImage && planned.every((node) => hosts.includes(node))) return
     // An unreachable host may have the last copy of the disk.
     const isKept = canBoot(definition) && planned.includes(self)
     if (definition.disk && active === undefined && !isKept) return

@@ -126,6 +126,17 @@ describe('an unavailable host of a VM', () => {
     expect(definition.hosts).toEqual([SELF, THIRD])
   })
 
+  it('keeps its place in a stopped VM on a volume if no other host can replace it', async () => {
+    holder = undefined
+    record = { state: 'stopped', inSync: [] }
+    const hosts = [OTHER, SELF]
+    definition = { ...definition, hosts, isStopped: true, disk: undefined, survive: 'disk' }
+    reached = []
+    unfit = [THIRD]
+    await pass(30)
+    expect(definition.hosts).toEqual(hosts)
+  })
+
   it('stays the first host of a stopped VM whose scratch disk it has', async () => {
     holder = undefined
     record = { state: 'stopped', inSync: [] }
