@@ -33,6 +33,7 @@ const EXCEPTIONS = [
   ...['network root', 'code {purpose}', 'link resume', 'sealed', 'seed file', 'signed archive'],
   // Here the command itself is a variable.
   ...['ARGS', '{args}', '{remove}', 'propose {what}'],
+  ...['{line}', '{typed}', '{word}', '{words}'],
   // These are the example components of `@mycelium/component`.
   ...['greeter', 'safe'],
 ]

@@ -107,6 +107,7 @@ export const LAN_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    auditedFields: [],
     input: nothing,
     output: z.lazy(() => z.object({ addresses: z.array(z.string()) })),
   },
