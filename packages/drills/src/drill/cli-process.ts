@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { text } from 'node:stream/consumers'
+import { finished } from 'node:stream/promises'
 
 /** How much of the end of a child's standard error is kept, to explain its exit. */
 const ERROR_BYTES_MAX = 16_384
@@ -22,8 +22,9 @@ export interface CliProcessInit {
 export class CliProcess {
   readonly #process: ChildProcess
   #errors = ''
-  /** Resolves with all standard output once that is closed. */
-  readonly #output: Promise<string>
+  #output = ''
+  /** Resolves once the standard output is closed. */
+  readonly #closed: Promise<void>
   /** Resolves with the exit code or the signal. */
   readonly exited: Promise<number | string>
 
@@ -42,7 +43,8 @@ export class CliProcess {
     stderr?.setEncoding('utf8').on('data', (part: string) => {
       this.#errors = `${this.#errors}${part}`.slice(-ERROR_BYTES_MAX)
     })
-    this.#output = stdout ? text(stdout) : Promise.resolve('')
+    stdout?.setEncoding('utf8').on('data', (part: string) => (this.#output += part))
+    this.#closed = stdout ? finished(stdout) : Promise.resolve()
     this.exited = new Promise((resolve) => {
       this.#process.once('exit', (code, signal) => {
         resolve(code ?? signal ?? 'unknown')
@@ -63,6 +65,11 @@ export class CliProcess {
     return this.#errors.trim().split('\n')
   }
 
+  /** Whether its output, or the end of its standard error, matches so far. */
+  hasSaid(pattern: RegExp): boolean {
+    return pattern.test(this.#output) || pattern.test(this.#errors)
+  }
+
   /** The last line of its standard error. */
   get complaint(): string {
     return this.errorLines.at(-1) ?? ''
@@ -78,9 +85,9 @@ export class CliProcess {
     try {
       const ended = await this.exited
       signal.throwIfAborted()
-      const output = await this.#output
+      await this.#closed
       if (ended !== 0) throw new Error(`it ended with ${ended}: ${this.complaint}`)
-      return output
+      return this.#output
     } finally {
       signal.removeEventListener('abort', onAbort)
     }

@@ -17,7 +17,7 @@ import { Step, type Week } from './step.ts'
 
 const FIRST_DEPLOY = '--https web:8080 --survive memory --memory 512 --disk 1g --cpus 1'.split(' ')
 /** How many lines of each daemon's log explain a failure. */
-const LOG_LINES = 40
+const LOG_LINES = 25
 const ANSWER_MS_MAX = 30_000
 
 type Planned = WeekStep<Operation, Victim>

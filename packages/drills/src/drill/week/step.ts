@@ -70,17 +70,14 @@ export class Step {
     const { note } = this.week
     note(`  ${this.terminal.name}: mycelium ${words.slice(0, 2).join(' ')}`)
     const command = this.terminal.begin(words)
-    let hasEnded = false
-    void command.exited.then((code) => {
-      hasEnded = true
-      note(`  the command ends with ${code}: ${command.complaint}`)
-    })
+    let exit: number | string | undefined
+    void command.exited.then((code) => (exit = code))
     const hasBegun = (): boolean => {
-      if (command.errorLines.some((line) => after.test(line))) return true
-      if (!hasEnded) return false
-      throw new DrillFailedError(`${words[0]} ended too early: ${command.errorLines.join(' | ')}`)
+      if (command.hasSaid(after) || exit === 0) return true
+      if (exit === undefined) return false
+      throw new DrillFailedError(`${words[0]} ended with ${exit}: ${command.complaint}`)
     }
-    await this.interrupt({ hasBegun, hasEnded: () => hasEnded, withinMs })
+    await this.interrupt({ hasBegun, hasEnded: () => exit !== undefined, withinMs })
     // The owner gives up a command that still waits, so that only the network can finish its work.
     await command.stop()
   }
