@@ -99,6 +99,8 @@ export class Prober {
     const isSettled = state === 'running' || state === 'degraded'
     const isChanging = !isSettled || !!record.pending || generation !== probed.generation
     const unanswered = probed.silences.note({ startedAt, endedAt: clock.now(), failed, isChanging })
+    const outageMs = probed.silences.takeEndedMs()
+    if (outageMs !== undefined && own.length > 0) this.#recordOutage(record, outageMs)
     probed.generation = generation
     probed.offer = unansweredOffer(record.name, unanswered)
     probed.dueAt = startedAt + (failed.length > 0 ? 0 : PROBE_INTERVAL_MS)
@@ -109,6 +111,13 @@ export class Prober {
       return idleThen && !isOwnProxy(one) ? [[one.label, idleThen] as const] : []
     })
     await this.#remember(record, Object.fromEntries(answered), signal)
+  }
+
+  /** Unlike the silence of a takeover or a boot, this includes the start of the services. */
+  #recordOutage({ name }: ProjectRecord, ms: number): void {
+    const waited = `Its clients waited at least ${Math.floor(ms / 1_000)} s.`
+    const message = `The project ${name} answers again. ${waited}`
+    this.#context.history?.record({ type: 'project.outage', subject: name, message })
   }
 
   /** Stores what has answered, so that the next prober expects the same. */

@@ -109,12 +109,24 @@ export interface Round {
 /** Tracks for how long the targets of one project have been silent. */
 export class Silences {
   #all = new Map<string, { readonly since: number; readonly isExcused: boolean }>()
+  /** The first and the last of the rounds in a row in which something was silent. */
+  #outage: { readonly since: number; readonly until: number } | undefined
 
   get isEmpty(): boolean {
     return this.#all.size === 0
   }
 
+  /** Returns the least length of an outage that has counted and has ended, but only once. */
+  takeEndedMs(): number | undefined {
+    if (!this.isEmpty || this.#outage === undefined) return undefined
+    const ms = this.#outage.until - this.#outage.since
+    this.#outage = undefined
+    return ms >= SILENT_MS_MIN ? ms : undefined
+  }
+
   note({ startedAt, endedAt, failed, isChanging }: Round): Unanswered {
+    if (failed.length > 0)
+      this.#outage = { since: this.#outage?.since ?? startedAt, until: startedAt }
     const before = this.#all
     this.#all = new Map()
     const found: Record<keyof Unanswered, string[]> = { silent: [], unheld: [], late: [] }

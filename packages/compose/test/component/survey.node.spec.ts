@@ -153,6 +153,7 @@ describe('probes', () => {
     expect((await kit.view()).state).toBe('degraded')
     await service.open()
     await untilReported(kit, { state: 'running' })
+    expect(kit.history.join()).toMatch(/shop answers again\. Its clients waited at least \d\d s/)
   })
 
   it('a silence during a change is no failure yet, but is marked for the alerts', async () => {

@@ -26,6 +26,16 @@ it.each([
   expect(play(rounds)).toBe(results)
 })
 
+it('gives the length of each outage that has counted, when it is over', () => {
+  const silences = new Silences()
+  const lengths = '.xxx.Xxxxxxx..'.split('').flatMap((round, index) => {
+    const times = { startedAt: index * 5_000, endedAt: index * 5_000 }
+    silences.note({ ...times, failed: round === '.' ? [] : [PORT!], isChanging: round === 'X' })
+    return silences.takeEndedMs() ?? []
+  })
+  expect(lengths).toEqual([30_000])
+})
+
 it('probes each TCP port of the LAN address, up to a limit', () => {
   const some = targetsOf('80-81:8080-8081/tcp', '53:53/udp', '127.0.0.1:90:90/tcp')
   expect(some.map(({ label }) => label)).toEqual(['port 80', 'port 81'])
