@@ -536,4 +536,11 @@ export const SUBJECTS: readonly Subject[] = [
     short: { covers: 'a restart, a killed daemon and a killed WireGuard, without a guest' },
     long: { covers: 'a connection to a project through five failures of the holder' },
   },
+  {
+    name: 'week',
+    packages: ['drills', 'compose', 'events', 'backup', 'lan', 'management', 'vms'],
+    needs: ['root', 'qemu'],
+    short: { covers: '`drill week` with one deploy, whose machine loses power' },
+    long: { covers: 'five seeds, and five known bugs that the drill must find', isExclusive: true },
+  },
 ]

@@ -35,7 +35,7 @@ export async function runDrill<Report>(
     stdio: ['ignore', 'pipe', 'pipe'],
     env: {
       ...process.env,
-      ...(!args.includes('--project') && NO_CACHE),
+      ...(!args.includes('--project') && args[0] !== 'week' && NO_CACHE),
       ...(bug && { ...OF_SOURCES, KNOWN_BUG: bug }),
     },
     signal,

@@ -27,6 +27,37 @@ const BUGS = [
     right: 'yield* markedOn([...sources, target])',
     wrong: '[]',
   },
+  {
+    name: 'the verdict ignores a full disk',
+    file: 'compose/src/component/troubles.ts',
+    right: 'offeredSigns(directory, name)?.shortages',
+    wrong: 'undefined',
+  },
+  {
+    name: 'a restored project is not published',
+    file: 'compose/src/component/snapshots/create-from.ts',
+    right: 'details && !vm.isIsolated ? rest : undefined',
+    wrong: 'undefined',
+  },
+  {
+    name: 'a drain hides the dead machine',
+    file: 'events/src/core/findings.ts',
+    right: '...facts.machines.filter(isDead).map(deathFinding),',
+    wrong: `...all.filter(({ key }) => key.startsWith('drain/')),
+      ...facts.machines.filter(isDead).map(deathFinding),`,
+  },
+  {
+    name: 'addresses change silently',
+    file: 'lan/src/component/lan/running.ts',
+    right: 'changes.start()',
+    wrong: '',
+  },
+  {
+    name: 'nobody finishes a deploy',
+    file: 'compose/src/component/reconciler.ts',
+    right: 'finisher.pass(own, signal)',
+    wrong: '',
+  },
 ]
 
 const bug = BUGS.find(({ name }) => name === process.env['KNOWN_BUG'])

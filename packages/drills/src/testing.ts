@@ -32,6 +32,8 @@ export type { ClientCall } from './drill/state-clients.ts'
 export { createVolume } from './drill/backup/contents.ts'
 export type { BackupReport } from './drill/backup/report.ts'
 export type { VolumeReport } from './drill/volume-report.ts'
+export { OPERATIONS as WEEK_OPERATIONS } from './drill/week/options.ts'
+export type { WeekReport } from './drill/week/report.ts'
 export { createWire } from './drill/wire.ts'
 export { WriterProcess } from './drill/writer-process.ts'
 export {

@@ -68,7 +68,8 @@ export class Postgres {
       if (done === true) throw new Error('the connection was closed')
       const { type, content } = message
       if (type === 'Z') return values
-      if (type === 'E') throw new Error(content.toString().replaceAll('\0', ' '))
+      // Each field of an error is a letter and a text. M is the message.
+      if (type === 'E') throw new Error(/(?:^|\0)M([^\0]*)/.exec(content.toString())?.[1])
       // A data row starts with the column count and the length of the first column.
       if (type === 'D') values.push(content.toString('utf8', 6, 6 + content.readInt32BE(2)))
     }

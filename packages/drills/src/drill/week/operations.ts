@@ -64,7 +64,11 @@ async function backup(step: Step): Promise<void> {
 }
 
 async function drain(step: Step): Promise<void> {
-  await step.interruptCommand(['drain', step.active.name, '--accept', 'standby'], /to move/, 1_500)
+  await step.interruptCommand(
+    ['drain', step.active.name, '--accept', 'standby'],
+    /waiting for/,
+    500,
+  )
   await step.week.owner.settle()
 }
 
@@ -100,7 +104,7 @@ async function replaceMachine(step: Step): Promise<void> {
   await destroy(lost)
   note(`  ${lost.name} dies for good`)
   await owner.noticeDeath(lost)
-  await step.type(['revoke', lost.name, '--yes'])
+  await step.type(['revoke', lost.name])
   await joinAgain(step, lost, survivor)
   const vmOf = async (): Promise<CommandResult<'vm.show'>['vm']> =>
     (await survivor.command('vm.show', { name: PROJECT })).vm

@@ -13,6 +13,8 @@ const PATIENCE_MS = 30_000
 const WAITING_MS = 180_000
 /** How long the owner waits before typing the same command again. */
 const REPEAT_MS = 90_000
+/** The owner gives up when nothing has changed for this long. */
+const STUCK_MS = 300_000
 const SETTLE_MS_MAX = 600_000
 const WELL = 'All is well. Any one machine may fail.'
 
@@ -68,12 +70,16 @@ export class Owner {
   /** Follows the advice until all is well on both machines, for the client and by the alerts. */
   async settle(): Promise<void> {
     const since = Date.now()
+    let last: { readonly left: string | undefined; readonly since: number } = { left: '', since }
     this.#seenAt.clear()
     this.#typedAt.clear()
     const check = async (): Promise<string | undefined> => {
       if (this.#refusal !== undefined) throw new DrillFailedError(`rule 3: ${this.#refusal}`)
       await this.#followAdvice()
-      return this.#whatIsLeft(since)
+      const left = this.#whatIsLeft(since)
+      if (left !== last.left) last = { left, since: Date.now() }
+      if (Date.now() - last.since < STUCK_MS) return left
+      throw new DrillFailedError(`rule 3: the advice does not help: ${left}`)
     }
     await this.#observer.wait(check, 'rule 3: the way back to "All is well"', SETTLE_MS_MAX)
   }
