@@ -12,6 +12,8 @@ export const NO_MAJORITY = 'no-majority'
 
 const SEVERITIES: readonly Finding['severity'][] = ['critical', 'warning', 'advice']
 const BAD_STATES = ['down', 'degraded', 'unprotected', 'starting'] as const
+/** These warnings follow each revocation, and must not hide the state of the services. */
+const SECRET_KNOWN = 'secret-known'
 /** The warnings of `status` that an unreachable machine causes. */
 const OF_UNREACHABLE = ['connection-fails', 'decisions']
 
@@ -149,9 +151,12 @@ export function findingsOf(facts: NetworkFacts): Finding[] {
     ...facts.warnings.map((warning) => warningFinding(warning, facts.observer)),
     ...surveyFindings(facts),
   ]
+  const isLast = ({ key }: Finding): boolean => key.startsWith(`${SECRET_KNOWN}/`)
+  const last = all.filter(isLast).sort((one, other) => one.key.localeCompare(other.key))
+  const ordered = [...all.filter((one) => !isLast(one)), ...last]
   return [
     ...facts.machines.filter(isDead).map(deathFinding),
-    ...SEVERITIES.flatMap((severity) => all.filter((one) => one.severity === severity)),
+    ...SEVERITIES.flatMap((severity) => ordered.filter((one) => one.severity === severity)),
   ]
 }
 

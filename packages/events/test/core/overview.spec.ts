@@ -154,3 +154,15 @@ it('is patient with a service that starts, unless its clients get no answer', ()
     overviewOf(factsOf(THREE, { ...web('starting'), isSilent })).findings[0]?.isExpected
   expect([isExpected(false), isExpected(true)]).toEqual([true, undefined])
 })
+
+it('names the known secrets after the services, in one order on every machine', () => {
+  const warnings = ['b', 'a'].map((subject) => {
+    return { name: 'secret-known', subject, message: 'it is known', fix: 'replace it' }
+  })
+  const { findings } = overviewOf({ ...factsOf(THREE, web('starting')), warnings })
+  expect(findings.map(({ key }) => key)).toEqual([
+    'VM/web#starting',
+    'secret-known/a',
+    'secret-known/b',
+  ])
+})
