@@ -1,4 +1,4 @@
-import { rename, rm } from 'node:fs/promises'
+import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { primaryFolder } from '@mycelium/spores/component'
 import {
@@ -14,6 +14,15 @@ import type { Place } from './wire.ts'
 
 /** How many audit log entries are read. */
 const AUDIT_ENTRIES = 1_000
+
+/** The drill's own config directory keeps the real node's configuration out. */
+const CONFIG_FOLDER = 'no-config'
+
+/** Gives settings to all daemons that later start in the drill's directory `folder`. */
+export async function configureNodes(folder: string, settings: object): Promise<void> {
+  await mkdir(join(folder, CONFIG_FOLDER), { recursive: true })
+  await writeFile(join(folder, CONFIG_FOLDER, 'config.yaml'), JSON.stringify(settings))
+}
 
 export interface DrillNodeInit {
   /** The name used in messages. */
@@ -271,8 +280,7 @@ export class DrillNode implements AsyncDisposable {
 
   #start(args: readonly string[], input?: string, prefix: readonly string[] = []): CliProcess {
     const { place, folder, programFolder } = this.#init
-    // The drill's own config directory keeps the real node's configuration out.
-    const places = ['--data-dir', this.#dataFolder, '--config-dir', join(folder, 'no-config')]
+    const places = ['--data-dir', this.#dataFolder, '--config-dir', join(folder, CONFIG_FOLDER)]
     return new CliProcess({
       prefix: [...place.prefix, ...prefix],
       args: [...places, ...args],

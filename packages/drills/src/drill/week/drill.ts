@@ -2,6 +2,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createSeededRandom } from '@mycelium/simulator'
 import { scheduleWeek, type WeekStep } from '../../core/week-schedule.ts'
+import { configureNodes } from '../drill-node.ts'
 import { PROTECTED_MS_MAX } from '../failover-options.ts'
 import type { FailoverDeps } from '../failover.ts'
 import { DrillLan } from '../project/lan.ts'
@@ -30,6 +31,7 @@ export async function drillWeek(init: WeekDrillInit, outer: FailoverDeps): Promi
   const startedAt = performance.now()
   const seconds = (): string => `${Math.round((performance.now() - startedAt) / 1_000)}`.padStart(4)
   const deps = { ...outer, note: (line: string): void => outer.note(`${seconds()} s ${line}`) }
+  await configureNodes(deps.folder, { alertDelaySeconds: ALERT_DELAY_SECONDS })
   await using lan = await DrillLan.form(deps, init.slack, 'dhcp')
   await using router = new Router(lan.laptop)
   await using observer = new Observer(lan, deps)
@@ -68,7 +70,6 @@ async function setUp(parts: Omit<Week, 'owner' | 'backups' | 'nextEdition'>): Pr
   const [one] = lan.nodes
   await router.replace()
   for (const { id, name } of lan.nodes) await one.type(['node', 'set', id, '--name', name])
-  await one.type(['config', 'set', 'alertDelaySeconds', `${ALERT_DELAY_SECONDS}`])
   await one.type(['alert', 'add', 'webhook', await observer.webhookUrl()])
   let number = 0
   const nextEdition: Week['nextEdition'] = (edition) =>

@@ -108,12 +108,16 @@ async function replaceMachine(step: Step): Promise<void> {
   await joinAgain(step, lost, survivor)
   const vmOf = async (): Promise<CommandResult<'vm.show'>['vm']> =>
     (await survivor.command('vm.show', { name: PROJECT })).vm
+  const isCopying = (): Promise<boolean> =>
+    vmOf().then((vm) => vm.isProtected === true || vm.message.includes('copying'))
   const { victims, active } = step
+  // The new machine first gets its vote and its keys, and then the guest's disk and memory.
+  const isInCopy = step.random.below(2) === 0
   await step.interrupt(
     {
-      hasBegun: async () => (await vmOf()).message.includes('copying'),
+      hasBegun: async () => !isInCopy || (await isCopying()),
       hasEnded: async () => (await vmOf()).isProtected === true,
-      withinMs: 5_000,
+      withinMs: isInCopy ? 1_000 : 5_000,
     },
     victims.length > 1 ? victims : [victims[0] === active ? survivor : lost],
   )
@@ -136,16 +140,14 @@ async function recover(step: Step): Promise<AnnouncedLoss> {
   first.up()
   await lan.formation.waitReady([first])
   first.id = (await first.command('status', {})).node
-  const progress = async (): Promise<string> => {
-    const { problems, activity } = await first.command('backup.show', {})
-    return [activity, ...problems.map(({ name }) => name)].join()
+  const hasBegun = async (): Promise<boolean> => (await first.command('vm.list', {})).vms.length > 0
+  const hasEnded = (): boolean => observer.failures.size === 0
+  await step.interrupt({ hasBegun, hasEnded, withinMs: 60_000 }, [first])
+  const isComplete = async (): Promise<string | undefined> => {
+    const { problems } = await first.command('backup.show', {})
+    return problems.some(({ name }) => name === 'backup-paused') ? undefined : 'it is not complete'
   }
-  const hasEnded = async (): Promise<boolean> => (await progress()).includes('backup-paused')
-  const hasBegun = async (): Promise<boolean> => /restoring|paused/.test(await progress())
-  await step.interrupt({ hasBegun, hasEnded, withinMs: 10_000 }, [first])
-  const isComplete = async (): Promise<string | undefined> =>
-    (await hasEnded().catch(() => false)) ? undefined : 'it is not complete'
-  await observer.wait(isComplete, 'the recovery', PROTECTED_MS_MAX)
+  await observer.wait(() => isComplete().catch(String), 'the recovery', PROTECTED_MS_MAX)
   // The machine has the name of the one that made the last backup.
   await step.type(['node', 'set', first.id, '--name', first.name], first)
   await joinAgain(step, second, first)
