@@ -86,6 +86,16 @@ function connections(): string[] {
   return lines.map((line) => line.trim().split(/\s+/).slice(2).join(' ')).sort()
 }
 
+/** Returns the connections of the two mounts, at a moment when no probe of a share adds its own. */
+async function mountConnections(): Promise<string[]> {
+  let all: string[] = []
+  await until('exactly two connections from the guest', () => {
+    all = connections()
+    return all.filter((pair) => pair.includes(ADDRESS)).length === 2
+  })
+  return all
+}
+
 async function deploy(at: typeof one, ...options: string[]): Promise<Deployed> {
   const { archivePath } = await prepareContainerArchive('busybox')
   const words = ['deploy', join(folder, name), '--archive', archivePath, ...options, '-o', 'json']
@@ -174,9 +184,8 @@ if (part === 'boot') {
 await addPapers(PASSWORD)
 await deploy(one, ...first, '--survive', 'memory')
 await untilWritten()
-const connected = connections()
+const connected = await mountConnections()
 note(`the guest writes over ${connected.join(' and ')}`)
-assert.equal(connected.filter((pair) => pair.includes(ADDRESS)).length, 2)
 
 if (part === 'boot') {
   assert.equal((await deploy(other)).outcome, 'unchanged')
@@ -189,7 +198,7 @@ if (part === 'boot') {
   for (let number = 0; number < DEATHS; number++) await fail(number)
   await untilWritten()
   checkLines()
-  assert.deepEqual(connections(), connected)
+  assert.deepEqual(await mountConnections(), connected)
   note(`${counts().join(' and ')} lines are there once, over the same two connections`)
 }
 await lan[Symbol.asyncDispose]()
