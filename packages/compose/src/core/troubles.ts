@@ -72,7 +72,7 @@ export function troublesOf(facts: ProjectFacts): Trouble[] {
       listed('no machine holds the address of', unanswered?.unheld),
       'start or reconnect its gateways; mycelium lan says what they lack',
     ),
-    ...each('silent', listed('clients get no answer from', unanswered?.silent), restartOf(facts)),
+    ...each('silent', listed('clients get no answer from', unanswered?.silent), silenceFix(facts)),
     ...each(
       'late',
       listed('clients get no answer yet from', unanswered?.late),
@@ -112,6 +112,15 @@ function serviceTroubles(facts: ProjectFacts): Trouble[] {
       ? restartOf(facts, broken)
       : `bring back the share that it waits for; see mycelium ps ${facts.name}`
   return each('services', [message], fix)
+}
+
+/** A restart would only prolong a slow boot. */
+function silenceFix(facts: ProjectFacts): string {
+  const { name, conditions } = facts
+  if (conditions === undefined)
+    return `wait, because its engine does not answer yet; if that lasts: mycelium vm console ${name}`
+  const isStarting = Object.values(conditions).includes('starting') && !facts.hasFailedChange
+  return isStarting ? `wait for its start, or see mycelium logs ${name}` : restartOf(facts)
 }
 
 function restartOf(facts: ProjectFacts, services: readonly string[] = []): string {

@@ -32,6 +32,7 @@ interface Age {
   /** For how long it has been seen in total. */
   readonly presentMs: number
   readonly seenAt: number
+  readonly isExpected: boolean
 }
 
 /**
@@ -59,9 +60,10 @@ export class FindingAges {
   /** @param now - the time of a monotonic clock, in ms */
   observe({ findings, isComplete }: Pick<Overview, 'findings' | 'isComplete'>, now: number): void {
     this.#present = this.#keys.assign(findings.filter(({ severity }) => severity !== 'advice'))
-    for (const { key } of this.#present) {
+    for (const { key, isExpected = false } of this.#present) {
       const age = this.#ages.get(key)
-      this.#ages.set(key, { presentMs: age ? age.presentMs + now - this.#now : 0, seenAt: now })
+      const presentMs = age ? age.presentMs + now - this.#now : 0
+      this.#ages.set(key, { presentMs, seenAt: now, isExpected })
     }
     this.#now = now
     this.#completeSince = isComplete ? Math.min(this.#completeSince, now) : Infinity
@@ -82,6 +84,9 @@ export class FindingAges {
       withoutState(key) === withoutState(finding.key) && this.#ages.get(key)?.seenAt !== this.#now
     const isRecovery = dependsOn.length > 0 && isSuccessor
     if (severity !== 'critical') return isCause || isRecovery
+    // A start that has kept clients out is called a failure after a while, but is the same outage.
+    const wasSilent = key.endsWith('#starting') && this.#ages.get(key)?.isExpected === false
+    if (isRecovery && wasSilent) return true
     const msOf = (key: string): number => this.#ages.get(key)?.presentMs ?? 0
     return isCause && msOf(key) - msOf(finding.key) <= CONSEQUENCE_MS_MAX
   }

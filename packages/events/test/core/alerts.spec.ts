@@ -88,6 +88,16 @@ it('tells of a failure that begins long after a machine has died, or has another
   expect(playPeriods([risk], [risk, effect('project/a#unprotected')])).toHaveLength(2)
 })
 
+it('tells once of a start that keeps clients out and is then called a failure', () => {
+  const [late, silent] = [effect('project/a#starting'), effect('project/a#degraded', 'critical')]
+  expect(playPeriods([late], [silent], [late], [])).toEqual([
+    'begun project/a#starting',
+    'ended project/a#starting',
+  ])
+  const slow = Array.from({ length: 7 }, () => [{ ...late, isExpected: true }])
+  expect(playPeriods(...slow, [silent])).toContain('begun project/a#degraded')
+})
+
 it('gives each of two findings without a subject its own alert', () => {
   const said = (message: string): Finding => ({ ...findingOf('placement'), message })
   const [web, db] = [said('web'), said('db')]
