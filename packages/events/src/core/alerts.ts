@@ -85,7 +85,7 @@ export class FindingAges {
     const isRecovery = dependsOn.length > 0 && isSuccessor
     if (severity !== 'critical') return isCause || isRecovery
     // A start that has kept clients out is called a failure after a while, but is the same outage.
-    const wasSilent = key.endsWith('#starting') && this.#ages.get(key)?.isExpected === false
+    const wasSilent = isStart(key) && this.#ages.get(key)?.isExpected === false
     if (isRecovery && wasSilent) return true
     const msOf = (key: string): number => this.#ages.get(key)?.presentMs ?? 0
     return isCause && msOf(key) - msOf(finding.key) <= CONSEQUENCE_MS_MAX
@@ -121,9 +121,9 @@ export function nextAlert(open: readonly Incident[], ages: FindingAges): AlertSt
     const incident = { id, title: due.message + more, keys }
     return { type: 'begun', incident, findings, open: [...open, incident] }
   }
-  // A service's trouble is not over while it has a critical finding, or one that is still untold.
+  // A service's trouble is not over while it starts, or has a critical or an untold finding.
   const going = ages.present.filter(
-    ({ key, severity }) => severity === 'critical' || !told.has(key),
+    ({ key, severity }) => severity === 'critical' || isStart(key) || !told.has(key),
   )
   const troubled = new Set(going.map(({ key }) => withoutState(key)))
   const isOver = (key: string): boolean => ages.hasEnded(key) && !troubled.has(withoutState(key))
@@ -135,6 +135,10 @@ export function nextAlert(open: readonly Incident[], ages: FindingAges): AlertSt
     keys: one.keys.filter((key) => !isOver(key)),
   })
   return { type: 'narrowed', open: open.map(narrowed) }
+}
+
+function isStart(key: string): boolean {
+  return key.endsWith('#starting')
 }
 
 function withoutState(key: string): string {

@@ -98,6 +98,15 @@ it('tells once of a start that keeps clients out and is then called a failure', 
   expect(playPeriods(...slow, [silent])).toContain('begun project/a#degraded')
 })
 
+it('tells once of a service that fails again while it starts', () => {
+  const failed: Finding = { ...findingOf('project/a#degraded'), severity: 'critical' }
+  const starting = { ...effect('project/a#starting'), isExpected: true }
+  expect(playPeriods([failed], [starting], [failed], [])).toEqual([
+    'begun project/a#degraded',
+    'ended project/a#degraded',
+  ])
+})
+
 it('gives each of two findings without a subject its own alert', () => {
   const said = (message: string): Finding => ({ ...findingOf('placement'), message })
   const [web, db] = [said('web'), said('db')]
