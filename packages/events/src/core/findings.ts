@@ -12,10 +12,14 @@ export const NO_MAJORITY = 'no-majority'
 
 const SEVERITIES: readonly Finding['severity'][] = ['critical', 'warning', 'advice']
 const BAD_STATES = ['down', 'degraded', 'unprotected', 'starting'] as const
-/** These warnings follow each revocation, and must not hide the state of the services. */
-const SECRET_KNOWN = 'secret-known'
-/** The warnings of `status` that an unreachable machine causes. */
-const OF_UNREACHABLE = ['connection-fails', 'decisions']
+/** These warnings follow a revocation or a recovery, and must not hide the state of services. */
+const LAST = ['backup-paused', 'secret-known']
+/** The warnings of `status` that are effects of other findings, with the codes of those. */
+const CAUSES: Readonly<Record<string, readonly string[]>> = {
+  'backup-paused': ['backup-recovering'],
+  'connection-fails': ['unreachable'],
+  decisions: ['unreachable'],
+}
 
 /** The kinds that only the verdict has. That of a service is named after its state. */
 export const VERDICT_FINDINGS = defineFindings({
@@ -106,7 +110,7 @@ export const VERDICT_FINDINGS = defineFindings({
   starting: {
     scope: 'network',
     severity: 'warning',
-    dependsOn: ['unreachable'],
+    dependsOn: ['unreachable', 'backup-recovering'],
     message: 'the {kind} {name} is not ready: {why}',
     fix: 'see {details}',
   },
@@ -151,7 +155,7 @@ export function findingsOf(facts: NetworkFacts): Finding[] {
     ...facts.warnings.map((warning) => warningFinding(warning, facts.observer)),
     ...surveyFindings(facts),
   ]
-  const isLast = ({ key }: Finding): boolean => key.startsWith(`${SECRET_KNOWN}/`)
+  const isLast = ({ key }: Finding): boolean => LAST.includes(key.replace(/\/.*/, ''))
   const last = all.filter(isLast).sort((one, other) => one.key.localeCompare(other.key))
   const ordered = [...all.filter((one) => !isLast(one)), ...last]
   return [
@@ -208,7 +212,7 @@ export function warningFinding(warning: StatusWarning, observer: string): Findin
     // Any other first word may be a name, whose case must stay.
     message: sentence(message.replace(/^(?:the|a|no|nothing|two|another) /, capitalized)),
     fix,
-    ...(OF_UNREACHABLE.includes(name) && { dependsOn: ['unreachable'] }),
+    ...(Object.hasOwn(CAUSES, name) && { dependsOn: CAUSES[name] }),
   }
 }
 

@@ -17,6 +17,8 @@ const CHECKS_PER_DELAY = 4
 const CHECK_MS_MAX = 15_000
 /** How long a request to the shared state may take. */
 const STATE_MS_MAX = 5_000
+/** A restored state grants no lease for a minute after its start. */
+const RESTORED_MS_MAX = 90_000
 
 /** The time in which this node holds the lease. */
 interface Term {
@@ -29,6 +31,7 @@ export class Reconciler {
   readonly #context: AlertsContext
   readonly #delayMs: number
   readonly #stopped: AbortSignal
+  readonly #startedAt: number
   readonly #lease: ManagerLease
   /** It tells only of this node's own loss of the majority. */
   readonly #own: Announcer
@@ -38,6 +41,7 @@ export class Reconciler {
     this.#context = context
     this.#delayMs = delayMs
     this.#stopped = stopped
+    this.#startedAt = context.clock.now()
     this.#lease = new ManagerLease(context, 'alerts')
     this.#own = new Announcer(context, { delayMs })
     const intervalMs = Math.min(delayMs / CHECKS_PER_DELAY, CHECK_MS_MAX)
@@ -67,7 +71,7 @@ export class Reconciler {
     this.#own.announce({ ...occasion, findings, isComplete: true }, this.#stopped)
   }
 
-  /** Takes the lease if it is free. Returns true if any node holds it. */
+  /** Takes the lease if it is free. Returns true if any node holds it, or soon will. */
   async #contend(): Promise<boolean> {
     const { leases, receivers } = this.#context
     if (this.#term?.signal.aborted === false) return true
@@ -83,8 +87,18 @@ export class Reconciler {
       return true
     } catch (error) {
       this.#stopped.throwIfAborted()
-      return codeOf(error) === 'ERR_LEASE_HELD'
+      return codeOf(error) === 'ERR_LEASE_HELD' || (await this.#awaitsLeases())
     }
+  }
+
+  /** True if a majority answers, but may have been restored too recently to grant a lease. */
+  async #awaitsLeases(): Promise<boolean> {
+    const { clock, receivers } = this.#context
+    if (clock.now() - this.#startedAt > RESTORED_MS_MAX) return false
+    return await this.#inTime((signal) => receivers.list({ signal })).then(
+      () => true,
+      () => false,
+    )
   }
 
   /** Checks the network and sends what is due. Returns false if this node has no majority. */
