@@ -29,6 +29,7 @@ const COMMANDS: Readonly<Record<string, boolean>> = {
   'drill backup': false,
   'drill upgrade': true,
   'drill soak': true,
+  'drill week': true,
 }
 
 let folder: string
