@@ -17,6 +17,7 @@ import { createLeaseClient, createLeaseServer } from '@mycelium/lease'
 import { NamespaceProcess } from '@mycelium/test-support/namespace-process'
 import { vi } from 'vitest'
 import { macOf } from '../../src/core/networked-vm.ts'
+import { AddressChanges } from '../../src/component/lan/address-changes.ts'
 import type { LAN_COMMANDS } from '../../src/component/lan/commands.ts'
 import { lanHandlers } from '../../src/component/lan/handlers.ts'
 import { type DatedPlan, StoredPlan } from '../../src/component/lan/store.ts'
@@ -179,6 +180,7 @@ export class Site implements AsyncDisposable {
       ...deps,
       stored,
       leases,
+      changes: this.#ends.use(new AddressChanges({ ...deps, leases } as never)),
       stopped: new AbortController().signal,
       publisher: () => undefined,
       askState: (work: () => unknown) => work(),
