@@ -29,7 +29,7 @@ export function writeSite(folder: string, name: string, text: string, more: obje
   writeFileSync(join(files, 'cgi-bin/client'), client, { mode: 0o755 })
   writeFileSync(join(files, 'socket'), WEB_SOCKET)
   const start = `cp -r /app /www; printf ${text} > /www/index.html; httpd -h /www
-    while :; do nc -l -p 81 -e sh /app/socket; done`
+    exec nc -ll -p 81 -e sh /app/socket`
   const app = {
     ...{ image: 'mycelium-busybox:1', command: ['sh', '-c', start], stop_signal: 'SIGKILL' },
     volumes: ['./app:/app:ro'],

@@ -125,7 +125,8 @@ export function writeProject(name: string, ports: readonly string[]): void {
   writeFileSync(join(files, 'page'), PAGE)
   writeFileSync(
     join(files, 'store'),
-    'dd of=/data/upload bs=1M 2> /dev/null && sync && echo stored && sha256sum < /data/upload',
+    // The network's probes connect too, so each connection has a file of its own.
+    'dd of=/data/$$ bs=1M 2> /dev/null && sync && echo stored && sha256sum < /data/$$; rm /data/$$',
   )
   writeFileSync(
     join(files, 'start'),
@@ -133,7 +134,7 @@ export function writeProject(name: string, ports: readonly string[]): void {
     httpd -h /tmp
     /app/ld-* --library-path /app /app/dnsmasq --no-daemon --no-resolv --edns-packet-max=4096 \\
       --txt-record=short.test,hello --txt-record=long.test,${LONG_TEXT.join()} &
-    while :; do nc -l -p 9000 -e sh /app/store; done`,
+    exec nc -ll -p 9000 -e sh /app/store`,
   )
   const app = {
     image: 'mycelium-busybox:1',
