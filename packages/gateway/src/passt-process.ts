@@ -5,6 +5,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import type { Clock, Logger } from '@mycelium/interface'
 import { batchOf, type FrameBatch, framesIn } from './core/frame-batch.ts'
 import { arpFrame } from './core/ethernet.ts'
+import { addMissingAck } from './core/passt-acks.ts'
 import { PasstFins } from './core/passt-fins.ts'
 import { PasstHalfClose } from './core/passt-half-close.ts'
 import { PasstHandshakes } from './core/passt-handshakes.ts'
@@ -178,6 +179,7 @@ export class PasstProcess {
     this.#link?.watchdog.noteReceived()
     const now = this.#deps.clock.now()
     for (const frame of framesIn(frames)) {
+      addMissingAck(frame)
       this.#link?.handshakes.noteAnswer(frame)
       this.#link?.halfClose?.toGuest(frame, now)
       this.#switchboard.toGuest(frame)
