@@ -34,6 +34,7 @@ const PLANTED: Readonly<Record<string, object>> = {
   'kubernetes-agent': {},
   'kubernetes-keys': {},
   'project-key': { name: 'photos', id: '1' },
+  'user-data': { name: 'web', id: '1', hosts: [], userData: { text: '' } },
   'vpn-key': {},
   'witness-login': { url: 'davs://witness.invalid/' },
 }
