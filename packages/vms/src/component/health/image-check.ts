@@ -22,8 +22,10 @@ export interface ImageCheckDeps {
 export class ImageCheck {
   readonly #deps: ImageCheckDeps
   readonly #fault: RecentFault
-  /** The digest of the image that has been seen here, so that its absence is a fault. */
+  /** The digest of the image that this node should have. */
   #expected: string | undefined
+  /** The digest of the image that has been seen here, so that its absence is a fault. */
+  #seen: string | undefined
   #fetchAt: MonotonicMs = -Infinity
   #hasFetchFailed = false
   /** Since when the VM has been stopped with a written volume. */
@@ -47,17 +49,18 @@ export class ImageCheck {
     this.#idleSince = isIdle ? Math.min(this.#idleSince, now) : Infinity
     const values = { image: image.name, vm: name }
     if (await this.#deps.hasImage(image)) {
-      this.#expected = image.digest
+      this.#expected = this.#seen = image.digest
       this.isLacking = false
       this.#hasFetchFailed = false
       return this.#fault.repaired(FINDINGS['image-repaired'](values))
     }
-    const isFault = this.#expected === image.digest
+    const isExpected = this.#expected === image.digest
     // A host process fetches it by itself. A VM on a volume is stopped while it is created.
     const staysStopped = volume ? now >= this.#idleSince + FIRST_START_MS : isStopped
-    this.isLacking = isFault || staysStopped
+    this.isLacking = isExpected || staysStopped
     if (this.isLacking) this.#fetch(image)
-    if (!isFault) return
+    // A new host that has restarted during its first copy has lost nothing.
+    if (!isExpected || (this.#seen !== image.digest && !this.#hasFetchFailed)) return
     this.#fault.report(FINDINGS[this.#hasFetchFailed ? 'image-lost' : 'vm-image-missing'](values))
   }
 

@@ -256,6 +256,16 @@ describe('a running VM', () => {
     expect(host.health.reports.get(vm.id)?.lacksImage).toBe(false)
   })
 
+  it.each([true, false])('blames nobody for an image that it never had: %s', async (isGiven) => {
+    const host = new Host(A, { wasHosted: true })
+    host.hasImage = false
+    host.isImageGiven = isGiven
+    await until(() => host.hasImage || host.faults.includes('no reachable node has it'))
+    await clock.advance(10_000)
+    await until(() => host.health.reports.get(vm.id)?.lacksImage === !isGiven)
+    expect(host.faults.includes('vm-image-missing')).toBe(!isGiven)
+  })
+
   it.each([
     ['ended', 7, 'has been ended'],
     ['active', undefined, 'answers again'],
