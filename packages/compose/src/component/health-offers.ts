@@ -42,6 +42,11 @@ export function offeredHealth(directory: Directory, project: string): Conditions
   )
 }
 
+/** Returns the reachable nodes that publish a project's health. */
+export function watchersOf(directory: Directory, project: string): string[] {
+  return directory.offersOf(serviceOf(project)).flatMap((one) => (one.isReached ? one.node : []))
+}
+
 /** Returns the published restarts of each service: those of its container that has the most. */
 export function offeredRestarts(directory: Directory, project: string): Map<string, Restarts> {
   const all = (detailsOf(directory, project)?.['restarts'] ?? []).flatMap((line) => {

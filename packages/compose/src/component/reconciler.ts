@@ -10,7 +10,7 @@ import type { Context } from './context.ts'
 import { MEASURE_MS_MAX } from './describe-usage.ts'
 import { withEngine } from './engine-access.ts'
 import { findGuest } from './guest.ts'
-import { healthOffer, signsOffer } from './health-offers.ts'
+import { healthOffer, signsOffer, watchersOf } from './health-offers.ts'
 import { Prober } from './prober.ts'
 import type { ProjectRecord } from './store.ts'
 import { offeredFacts } from './troubles.ts'
@@ -66,7 +66,7 @@ export class Reconciler {
       const own = records.all.filter(({ keys }) => membership.node in keys)
       finisher.pass(own, signal)
       const watched = own.filter((record) => this.#isWatcher(record))
-      await this.#watchOnly(watched)
+      await this.#watchOnly(own.filter((one) => watched.includes(one) || this.#awaitsWatcher(one)))
       this.#recordChanges(watched)
     })
     await this.#watchOnly([])
@@ -83,6 +83,13 @@ export class Reconciler {
       .offersOf(SERVICE)
       .filter(({ node, isReached }) => isReached && node in keys)
     return stage !== 'new' && able.every(({ node }) => node >= membership.node)
+  }
+
+  /** True if this node still watches the project, and its successor has published nothing yet. */
+  #awaitsWatcher({ id, name }: ProjectRecord): boolean {
+    const { directory, membership } = this.#context
+    const isAlone = watchersOf(directory, name).every((node) => node >= membership.node)
+    return this.#watches.has(id) && isAlone
   }
 
   async #watchOnly(records: readonly ProjectRecord[]): Promise<void> {

@@ -1,6 +1,8 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
+import { nodeIdOf } from '@mycelium/identity'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { ProjectStore } from '../../../src/component/store.ts'
 import { PROJECTS_PREFIX, type ProjectView } from '../../../src/component/commands.ts'
 import type { Vm } from '../../../src/component/context.ts'
 import { sourceOf } from '../../engine/engine-kit.ts'
@@ -220,6 +222,23 @@ describe('in the background', () => {
     await kit.component.refresh?.()
     expect(kit.component.status?.().fields).toEqual({ projects: 'shop: degraded, not protected' })
     await kit.run('project.remove', { name, volumes: true })
+    await kit.until(() => expect(healthOf(kit)).toBeUndefined())
+  })
+
+  it('a watcher goes on until its successor publishes the health', async () => {
+    const kit = await deployed()
+    await start(kit)
+    await kit.until(() => expect(healthOf(kit)).toBeDefined())
+    const record = await new ProjectStore(kit.deps).get(name, {})
+    const lowest = nodeIdOf(new Uint8Array(32))
+    const origin = { node: lowest, endpoints: [], isReached: true }
+    const keys = { ...record.keys, [origin.node]: record.keys[kit.self]! }
+    await new ProjectStore(kit.deps).change(record, () => ({ keys }), {})
+    kit.offers = [{ service: 'mycelium-projects', ...origin }]
+    const end = kit.clock.now() + 10_000
+    await kit.until(() => expect(kit.clock.now()).toBeGreaterThan(end))
+    expect(healthOf(kit)).toBeDefined()
+    kit.offers.push({ service: `mycelium-project.${name}`, ...origin })
     await kit.until(() => expect(healthOf(kit)).toBeUndefined())
   })
 
