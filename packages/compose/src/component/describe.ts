@@ -257,6 +257,11 @@ function notesOf(
     notes.push(`To start it: mycelium start ${name}`)
   else if (vm.state === 'running' && conditions === undefined)
     notes.push(`Its engine does not answer yet. If this persists: mycelium vm console ${name}`)
+  if (record.unused?.length && vm?.state === 'running')
+    notes.push(
+      `Nothing has ever answered at ${record.unused.join(', ')}. If something should, ` +
+        'make its service listen on 0.0.0.0, at the container port that `ports` names.',
+    )
   for (const network of record.lostNetworks ?? [])
     notes.push(`It has lost its place on the private network ${network}. To do: deploy it again.`)
   if (vm?.isIsolated) notes.push(isolatedNote(record))

@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { isFullNode, type Offer, ReconcileLoop } from '@mycelium/component'
 import { takesConnections } from '@mycelium/vms'
 import {
+  FirstAnswers,
   idleServices,
   isOwnProxy,
   mustAnswer,
@@ -31,6 +32,7 @@ const CONNECT_MS_MAX = 5_000
 
 interface Probed {
   readonly silences: Silences
+  readonly firstAnswers: FirstAnswers
   dueAt: number
   /** It changes when the guest changes its host, or a container starts. */
   generation?: string
@@ -74,7 +76,11 @@ export class Prober {
   }
 
   #probedOf({ id }: ProjectRecord): Probed {
-    const probed = this.#probed.get(id) ?? { silences: new Silences(), dueAt: -Infinity }
+    const probed = this.#probed.get(id) ?? {
+      silences: new Silences(),
+      firstAnswers: new FirstAnswers(),
+      dueAt: -Infinity,
+    }
     this.#probed.set(id, probed)
     return probed
   }
@@ -92,25 +98,35 @@ export class Prober {
     const own = this.#isProber(vm, targets) || !probed.silences.isEmpty ? targets : []
     const answers = await Promise.all(own.map(probe))
     const idle = idleServices(conditions)
-    const failed = own.filter(
-      (one, index) => !answers[index] && mustAnswer(one, record.answered ?? {}, idle),
-    )
+    const { answered: before = {}, unused: wasUnused = [] } = record
+    const silent = own.filter((_, index) => !answers[index])
+    const failed = silent.filter((one) => mustAnswer(one, before, idle))
+    const untried = silent.filter((one) => !failed.includes(one) && !(one.label in before))
+    const awaited = untried.filter(({ label }) => !wasUnused.includes(label))
     const generation = `${vm?.epoch} ${offeredSigns(directory, record.name)?.startedAt}`
     const isSettled = state === 'running' || state === 'degraded'
     const isChanging = !isSettled || !!record.pending || generation !== probed.generation
-    const unanswered = probed.silences.note({ startedAt, endedAt: clock.now(), failed, isChanging })
+    const round = { startedAt, endedAt: clock.now(), isChanging }
+    const unanswered = probed.silences.note({ ...round, failed })
+    const first = probed.firstAnswers.note({ ...round, failed: awaited })
     const outageMs = probed.silences.takeEndedMs()
     if (outageMs !== undefined && own.length > 0) this.#recordOutage(record, outageMs)
     probed.generation = generation
-    probed.offer = unansweredOffer(record.name, unanswered)
-    probed.dueAt = startedAt + (failed.length > 0 ? 0 : PROBE_INTERVAL_MS)
+    probed.offer = unansweredOffer(record.name, {
+      ...unanswered,
+      late: [...unanswered.late, ...first.late],
+    })
+    probed.dueAt = startedAt + (failed.length + awaited.length > 0 ? 0 : PROBE_INTERVAL_MS)
     // A change may have closed ports that it opens again.
     if (own.length === 0 || !isSettled || record.pending) return
     const answered = own.flatMap((one, index) => {
-      const idleThen = answers[index] ? idle : record.answered?.[one.label]
+      const idleThen = answers[index] ? idle : before[one.label]
       return idleThen && !isOwnProxy(one) ? [[one.label, idleThen] as const] : []
     })
-    await this.#remember(record, Object.fromEntries(answered), signal)
+    const unused = untried
+      .map(({ label }) => label)
+      .filter((label) => [...wasUnused, ...first.unused].includes(label))
+    await this.#remember(record, { answered: Object.fromEntries(answered), unused }, signal)
   }
 
   /** Unlike the silence of a takeover or a boot, this includes the start of the services. */
@@ -123,11 +139,12 @@ export class Prober {
   /** Stores what has answered, so that the next prober expects the same. */
   async #remember(
     record: ProjectRecord,
-    answered: ProjectRecord['answered'],
+    known: Pick<ProjectRecord, 'answered' | 'unused'>,
     signal: AbortSignal,
   ): Promise<void> {
-    if (isDeepStrictEqual(answered, record.answered ?? {})) return
-    await this.#context.records.change(record, () => ({ answered }), { signal })
+    const { answered = {}, unused = [] } = record
+    if (isDeepStrictEqual(known, { answered, unused })) return
+    await this.#context.records.change(record, () => known, { signal })
   }
 
   /**

@@ -103,6 +103,8 @@ const schema = z.looseObject({
   fillId: z.string().optional(),
   /** The `Answered` of its published ports, by which probes know which of them must answer. */
   answered: z.record(z.string(), z.array(z.string()).readonly()).optional(),
+  /** The published ports that have never answered, and that probes no longer wait for. */
+  unused: z.array(z.string()).readonly().optional(),
 })
 
 /** A project's record in the shared state. Its VM has its settings, and its guest all the rest. */

@@ -47,14 +47,16 @@ export async function findTroubles(
   const isUnfinished = record.stage === 'deploying' || record.pending !== undefined
   const { unstarted = [] } = (isUnfinished && offeredSigns(context.directory, record.name)) || {}
   const isUnpublished = lan !== undefined && siteOf(record) !== undefined && !hasRoute(record, lan)
-  // A command passes through both of these states.
-  const isLeft =
-    (unstarted.length > 0 || isUnpublished) &&
-    !(await isBeingChanged(context, record.name, options))
+  const facts = { ...offeredFacts(context, record), ...fresh }
+  // A command passes through each of these states.
+  const mayBePassing =
+    unstarted.length > 0 ||
+    isUnpublished ||
+    Object.values(facts.conditions ?? {}).includes('failed')
+  const isLocked = mayBePassing && (await isBeingChanged(context, record.name, options))
   return troublesOf({
-    ...offeredFacts(context, record),
-    ...fresh,
-    ...(isLeft && { unstarted, isUnpublished }),
+    ...facts,
+    ...(isLocked ? { isUnderway: true } : { unstarted, isUnpublished }),
     diskMebibytes: vm.diskMebibytes,
   })
 }

@@ -7,6 +7,8 @@ import type { Conditions } from './project-health.ts'
 const SILENT_MS_MIN = 20_000
 /** A silence during a boot or a change is a failure only after this time. */
 export const PATIENCE_MS = 120_000
+/** A port that has never answered is awaited for this long after the last boot or change. */
+export const FIRST_ANSWER_MS_MAX = 300_000
 /** The most ports of one project that are probed. */
 const PORTS_MAX = 32
 
@@ -104,6 +106,29 @@ export interface Round {
   readonly failed: readonly Target[]
   /** True if the project is booting or being changed, or was since the last round. */
   readonly isChanging: boolean
+}
+
+/**
+ * Tracks the targets that have never answered. Their service may still be starting, or nothing may
+ * ever listen there.
+ */
+export class FirstAnswers {
+  #all = new Map<string, { readonly since: number; readonly changedAt: number }>()
+
+  /** Returns the labels that are `late`, and those that are `unused` and no longer awaited. */
+  note(round: Round): Record<'late' | 'unused', readonly string[]> {
+    const { startedAt, endedAt, failed, isChanging } = round
+    const before = this.#all
+    this.#all = new Map()
+    const found: Record<'late' | 'unused', string[]> = { late: [], unused: [] }
+    for (const { label } of failed) {
+      const { since = startedAt, changedAt = startedAt } = before.get(label) ?? {}
+      this.#all.set(label, { since, changedAt: isChanging ? startedAt : changedAt })
+      if (!isChanging && endedAt - changedAt >= FIRST_ANSWER_MS_MAX) found.unused.push(label)
+      else if (endedAt - since >= SILENT_MS_MIN) found.late.push(label)
+    }
+    return found
+  }
 }
 
 /** Tracks for how long the targets of one project have been silent. */

@@ -17,6 +17,7 @@ const STATES = {
   unpublished: 'degraded',
   unheld: 'degraded',
   silent: 'degraded',
+  replaced: 'starting',
   late: 'starting',
   'disk-filling': 'running',
 } as const
@@ -106,6 +107,11 @@ function serviceTroubles(facts: ProjectFacts): Trouble[] {
   const troubled = Object.entries(facts.conditions ?? {}).filter(([, one]) => isTroubled(one))
   if (troubled.length === 0) return []
   const message = troubled.map(([service, one]) => `${service} (${one})`).join(', ')
+  // A container that a change has stopped often exits with a code other than 0.
+  if (facts.isUnderway && troubled.every(([, one]) => one === 'failed')) {
+    const names = troubled.map(([service]) => service)
+    return each('replaced', listed('a change has stopped', names), WAIT)
+  }
   const broken = troubled.flatMap(([service, one]) => (one === 'waiting' ? [] : service))
   const fix =
     broken.length > 0

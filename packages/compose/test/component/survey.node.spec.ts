@@ -116,6 +116,15 @@ it('a service that an interrupted change has left down is named', async () => {
   })
 })
 
+it('a service that a command has stopped has not failed, until the command ends', async () => {
+  const kit = await start()
+  const lock = await acquireLock(kit.deps, `project/${name}`)
+  kit.engine.change('web', { Status: 'exited', ExitCode: 137 })
+  await untilReported(kit, { state: 'starting', message: saying('a change has stopped web') })
+  await lock[Symbol.asyncDispose]()
+  expect(await reportOf(kit)).toMatchObject({ state: 'degraded', message: saying('web (failed)') })
+})
+
 describe('probes', () => {
   /** Publishes the port of a local server, which stands for the project's. */
   async function publish(kit: ProjectsKit) {
@@ -172,10 +181,26 @@ describe('probes', () => {
     expect(service.connections - before).toBeLessThanOrEqual(rounds + 2)
   })
 
+  it('a port that has never answered is awaited once, and then only noted', async () => {
+    const kit = await start()
+    const service = await publish(kit)
+    service.close()
+    const message = saying(`clients get no answer yet from ${service.label}`)
+    await untilReported(kit, { state: 'starting', isSilent: true, message })
+    await kit.until(async () => expect((await recordOf(kit)).unused).toEqual([service.label]))
+    kit.engine.change('db', { StartedAt: '2031-01-01T00:00:00Z' })
+    await expectQuiet(kit)
+    expect((await kit.view()).notes).toEqual([saying(`ever answered at ${service.label}.`)])
+    await service.open()
+    await kit.until(async () => expect((await kit.view()).notes).toEqual([]))
+    expect(kit.history.join()).not.toContain('answers again')
+  })
+
   it('a new prober expects what has answered an earlier one', async () => {
     const kit = await start()
     const service = await publish(kit)
     service.close()
+    await changeRecord(kit, { unused: [service.label] })
     await expectQuiet(kit)
     await kit.until(async () => {
       // A round that began before the change may have written its own memory.
