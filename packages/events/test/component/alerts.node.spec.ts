@@ -8,6 +8,9 @@ import { join } from 'node:path'
 import { json, text } from 'node:stream/consumers'
 import { createServer as createTlsServer } from 'node:tls'
 import type { TestNode } from '@mycelium/component/testing'
+import type { Clock, NodeId } from '@mycelium/interface'
+import { createMemoryTransports } from '@mycelium/interface/testing'
+import { createPrimary, foundGroup, readOwnState, restoreGroup } from '@mycelium/spores'
 import { expect, it, onTestFinished } from 'vitest'
 import { deliver } from '../../src/component/alerts/deliver.ts'
 import type { AlertMessage } from '../../src/core/alert-message.ts'
@@ -35,9 +38,9 @@ async function createReceiver() {
 }
 
 /** Adds a webhook, and forgets its test message. */
-async function openAlerts() {
+async function openAlerts(...given: Parameters<typeof openEvents>) {
   const receiver = await createReceiver()
-  const opened = await openEvents()
+  const opened = await openEvents(...given)
   const { network, one, time, run } = opened
   await run(one, `alert add webhook ${receiver.url}`)
   receiver.requests.length = 0
@@ -52,6 +55,16 @@ async function openAlerts() {
       return nodes as [TestNode, TestNode, TestNode]
     })
   return { ...opened, receiver, titles, findSender }
+}
+
+/** Returns the only replica of a shared state that has just been restored. */
+async function restoreState(clock: Clock, self: NodeId, folder: string) {
+  await foundGroup({}, { folder, self })
+  await restoreGroup({}, { folder, self, state: await readOwnState(folder), generation: 1 })
+  const transport = () => createMemoryTransports({ clock }, [self]).transports[0]!
+  const transports = { raft: transport(), primary: transport(), leases: transport() }
+  const policy = { refusal: () => undefined, membersRefusal: () => undefined }
+  return createPrimary({ clock, logger: { log: () => {} }, policy, transports }, { folder })
 }
 
 it('tells once of trouble that lasts and of its end, and not of a brief one', async () => {
@@ -113,6 +126,27 @@ it('a sender that is cut off tells only that, and another takes over', async () 
       `test: ${sender.id} reaches no working majority of the voters, so services on it stop.`,
     ].sort(),
   )
+})
+
+it('does not take the wait for leases after a restore for a lost majority', async () => {
+  const replaced = {}
+  const { clock, one, service, time, titles } = await openAlerts(['full'], replaced)
+  await time.during(one.kill())
+  const folder = await mkdtemp(join(tmpdir(), 'mycelium-alerts-'))
+  const primary = await restoreState(clock, one.id, folder)
+  onTestFinished(async () => {
+    await time.during(one.kill())
+    await time.during(primary.stop())
+    await rm(folder, { recursive: true, force: true })
+  })
+  await time.during(primary.start())
+  Object.assign(replaced, { leases: primary.leases })
+  await time.during(one.start())
+  service.state = 'down'
+  await time.pass(2 * DELAY_MS)
+  expect(titles()).toEqual([])
+  await time.until(() => expect(titles()).not.toEqual([]))
+  expect(titles()).toEqual([DOWN])
 })
 
 it('a revoked sender falls silent, and another takes over', async () => {

@@ -37,18 +37,23 @@ function createService(service: Service): Component {
 }
 
 /** Makes the full nodes voters, which watch the other machines. */
-function extendContext({ membership }: NodeContext): Partial<NodeContext> {
+function asVoter({ membership }: NodeContext): Partial<NodeContext> {
   const isVoter = (): boolean => membership.status().network?.isAuthority === true
   return { mesh: { isVoter } as NonNullable<NodeContext['mesh']> }
 }
 
-export async function openEvents(nodes: readonly TestNodeType[] = ['full', 'full', 'full']) {
+/** @param replaced - what the components that start from then on get in their context */
+export async function openEvents(
+  nodes: readonly TestNodeType[] = ['full', 'full', 'full'],
+  replaced: object = {},
+) {
   const clock = createVirtualClock({ startUnixMs: Date.now() })
   const time = new VirtualTime(clock)
   const service: Service = { state: 'running' }
   const placement = managementComponents.filter(({ name }) => name === 'placement')
   const components = [createService(service), ...placement, ...eventsComponents]
   const settings = { alertDelaySeconds: DELAY_MS / 1_000 }
+  const extendContext = (context: NodeContext) => ({ ...asVoter(context), ...replaced })
   const network = await createTestNetwork({ clock }, { components, nodes, settings, extendContext })
   onTestFinished(() => time.during(Promise.resolve(network[Symbol.asyncDispose]())))
   const [one, two, three] = network.nodes as [TestNode, TestNode, TestNode]
