@@ -1,5 +1,5 @@
 /** Finishes a change whose command has gone, or undoes it if that is not possible. */
-import { codeOf } from '@mycelium/component'
+import { codeOf, NotReadyError } from '@mycelium/component'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import type { OpenContent } from '../../core/project-source.ts'
@@ -50,6 +50,22 @@ export async function finishChange(context: Context, name: string, call: Call): 
   }
   const { underway: next = underway } = await context.records.get(name, call)
   if (next.id !== underway.id) await finishChange(context, name, call)
+}
+
+/**
+ * Finishes an interrupted rollback or restore, for a change that takes the published ports and
+ * names as given. It needs the project's lock.
+ */
+export async function finishPublishing(context: Context, name: string, call: Call): Promise<void> {
+  const isDue = async (): Promise<boolean> => {
+    const { kind } = (await context.records.get(name, call)).underway ?? {}
+    return kind === 'rollback' || kind === 'publish'
+  }
+  if (!(await isDue())) return
+  await finishChange(context, name, call)
+  if (!(await isDue())) return
+  const fix = 'repeat the command when its guest runs again'
+  throw new NotReadyError(`a rollback or a restore of ${name} is not finished`, { fix })
 }
 
 async function continueChange(

@@ -3,6 +3,7 @@ import { codeOf, ConflictError } from '@mycelium/component'
 import type { ProjectEngine } from '../../engine/project-engine.ts'
 import { type Call, SHARED_STATE } from '../call.ts'
 import { applyUpdate, attempting, judge } from '../changes/carry-out.ts'
+import { finishPublishing } from '../changes/finish.ts'
 import { advance, begin, type Change } from '../changes/underway.ts'
 import type { Input, Result } from '../commands.ts'
 import { ProjectNetworks } from '../private-networks/membership.ts'
@@ -87,6 +88,7 @@ export async function update(
   { name, only }: Input<'project.update'>,
   call: Call,
 ): Promise<Changed> {
+  await finishPublishing(context, name, call)
   const record = await context.records.get(name, call)
   checkStarted(await guestOf(context, record, call))
   const change = await begin(context, record, { kind: 'update' }, call)

@@ -5,6 +5,7 @@ import type { NewSnapshot, Snapshots, SnapshotView } from '@mycelium/storage/com
 import type { DiskContent } from '@mycelium/vms'
 import type { ActorOptions } from '@mycelium/component'
 import { type Call, localCall } from '../call.ts'
+import { finishPublishing } from '../changes/finish.ts'
 import type { ProjectView } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
@@ -96,8 +97,7 @@ export function createProjectDisks(context: Context, stopped: AbortSignal): Proj
       ),
     rollBack: (name, snapshot, options) =>
       changing(name, options, (record, call) => rollBack(context, record, snapshot, call)),
-    revert: (name, options) =>
-      changing(name, options, (record, call) => revert(context, record, call)),
+    revert: (name, options) => locked(name, options, (call) => revertOf(context, name, call)),
     previewRevert: (name, options) =>
       reading(name, options, (record, call) =>
         withReadyEngine(
@@ -141,4 +141,9 @@ async function templatesOf(context: Context, options: AbortOptions): Promise<Pro
     templates.push({ vm, deployment: await deploymentOf(context, record, options) })
   }
   return templates
+}
+
+async function revertOf(context: Context, name: string, call: Call): Promise<string[]> {
+  await finishPublishing(context, name, call)
+  return await revert(context, await context.records.get(name, call), call)
 }
