@@ -1,5 +1,6 @@
 import { isFullNode, type Offer, ReconcileLoop } from '@mycelium/component'
 import { pause, within } from '@mycelium/interface/system'
+import { stateBy } from '../core/project-health.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
 import { TroubleChanges } from '../core/trouble-changes.ts'
 import { troublesOf } from '../core/troubles.ts'
@@ -10,10 +11,10 @@ import type { Context } from './context.ts'
 import { MEASURE_MS_MAX } from './describe-usage.ts'
 import { withEngine } from './engine-access.ts'
 import { findGuest } from './guest.ts'
-import { healthOffer, signsOffer, watchersOf } from './health-offers.ts'
+import { healthOffer, offeredHealth, signsOffer, watchersOf } from './health-offers.ts'
 import { Prober } from './prober.ts'
 import type { ProjectRecord } from './store.ts'
-import { offeredFacts } from './troubles.ts'
+import { hasJustChanged, offeredFacts } from './troubles.ts'
 
 /** The service that each full node running this component announces. */
 const SERVICE = 'mycelium-projects'
@@ -68,6 +69,8 @@ export class Reconciler {
       const watched = own.filter((record) => this.#isWatcher(record))
       await this.#watchOnly(own.filter((one) => watched.includes(one) || this.#awaitsWatcher(one)))
       this.#recordChanges(watched)
+      for (const record of watched)
+        await this.#forgetFailure(record, signal).catch(this.#noteOf(record))
     })
     await this.#watchOnly([])
     await Promise.all([probing, finisher.untilEnded()])
@@ -150,6 +153,18 @@ export class Reconciler {
     } catch (error) {
       this.#noteOf(record)(error)
     }
+  }
+
+  /** Once a version has outlived its failure, later troubles are no reason to undo it. */
+  async #forgetFailure(record: ProjectRecord, signal: AbortSignal): Promise<void> {
+    const context = this.#context
+    const isOver = (now: ProjectRecord): boolean =>
+      now.hasFailedChange === true &&
+      (now.underway ?? now.pending) === undefined &&
+      !hasJustChanged(context, now) &&
+      stateBy(offeredHealth(context.directory, now.name)) === 'running'
+    const forget = (now: ProjectRecord) => (isOver(now) ? { hasFailedChange: undefined } : {})
+    if (isOver(record)) await context.records.change(record, forget, { signal })
   }
 
   /** Tells the history when troubles begin and end. */

@@ -16,6 +16,8 @@ const pendingSchema = z.looseObject({
   revertTarget: z.string().optional(),
   /** The `Deployment` that it replaces. */
   deployment: z.unknown().optional(),
+  /** True if that one has failed, so that a revert keeps its target. */
+  replacesFailure: z.boolean().optional(),
 })
 
 /** A deploy or an update that has begun, and has neither succeeded nor been undone. */

@@ -8,6 +8,9 @@ import { hasRoute, siteOf } from './https/sites.ts'
 import { isBeingChanged } from './project-lock.ts'
 import type { ProjectRecord } from './store.ts'
 
+/** For how long the state of a project's services is put down to its last change. */
+const RECENT_MS_MAX = 3_600_000
+
 /** Returns what the watcher and the prober of a project have published. It asks nobody. */
 export function offeredFacts({ directory }: Context, record: ProjectRecord): ProjectFacts {
   const { name, previous, pending } = record
@@ -26,6 +29,10 @@ export function offeredFacts({ directory }: Context, record: ProjectRecord): Pro
 export function mayGoBack({ underway, hasFailedChange, stage, pending }: ProjectRecord): boolean {
   const isLeft = stage === 'deploying' && valueAt(pending, 'deployment.stage') === 'deployed'
   return underway === undefined && (hasFailedChange === true || isLeft)
+}
+
+export function hasJustChanged({ clock }: Context, { ending }: ProjectRecord): boolean {
+  return ending !== undefined && clock.unixMs() < ending.at + RECENT_MS_MAX
 }
 
 interface Known {

@@ -31,6 +31,12 @@ export function duringChange(versions: Versions | undefined): Versions | undefin
   return versions && { ...versions, unfinished: 'change' }
 }
 
+/** Returns the versions as if the change that has led to `current` had never been completed. */
+export function withoutCurrent(versions: Versions | undefined): Versions | undefined {
+  if (!versions?.previous || versions.unfinished || versions.isPreviousNewer) return versions
+  return { current: versions.previous, unfinished: 'change' }
+}
+
 /** Returns the versions after an apply or an update has reached `current`. */
 export function afterChange(versions: Versions | undefined, current: Version): Versions {
   const isRepeated = versions !== undefined && isSame(versions.current, current)

@@ -14,7 +14,7 @@ import type { OpenContent, ProjectFile, ProjectSource } from '../core/project-so
 import { mergeRegistries, registryChanges } from '../core/registry-settings.ts'
 import { serviceChanges } from '../core/service-status.ts'
 import { type SettledPasswords, settlePasswords } from '../core/settle-passwords.ts'
-import { afterChange, duringChange, keptImageIds } from '../core/versions.ts'
+import { afterChange, duringChange, keptImageIds, withoutCurrent } from '../core/versions.ts'
 import { listServices } from './containers.ts'
 import { findDeferred, volumeLines } from './deferred-start.ts'
 import { digest } from './digest.ts'
@@ -43,6 +43,7 @@ interface Applying {
   readonly source: ProjectSource
   readonly open: OpenContent
   readonly onProgress: (line: string) => void
+  readonly replacesFailure?: boolean | undefined
 }
 
 const isEdited = (sides: FileSides): boolean =>
@@ -125,6 +126,7 @@ async function write(
   const networkChanges = await networkLines(api, source)
   const host = await prepareHostDirectories(job, { source, open, onProgress }, old)
   const made = settled.toGenerate.map((wanted) => [wanted.name, makePassword(wanted)] as const)
+  const kept = versionsOf(old)
   const begun = {
     ...old,
     archives,
@@ -135,7 +137,7 @@ async function write(
     hostDirectories: host.records,
     logins: loginsOf(source, old),
     registries: mergeRegistries(old.registries, source.registries),
-    versions: duringChange(versionsOf(old)),
+    versions: duringChange(given.replacesFailure ? withoutCurrent(kept) : kept),
     applied: '',
   }
   const stage = (files: readonly ProjectFile[]): Promise<string> => {
@@ -148,9 +150,11 @@ async function write(
   const isRunning = await isApplied(api, source, { ...notes, applied: old.applied })
   if (!isRunning) notes = await bringUp(job, { source, onProgress, deferred }, notes)
   notes = { ...notes, applied: digestOf(source) }
-  const versions = await saveVersion(job, { source, notes }, (version) =>
-    afterChange(begun.versions, version),
-  )
+  const versions = await saveVersion(job, { source, notes }, (version) => {
+    const next = afterChange(begun.versions, version)
+    // If the good version is deployed again, the failed one is the only other.
+    return next.previous ? next : afterChange(kept, version)
+  })
   // Only now is it certain which version a revert no longer needs.
   await pruneVersions(job, versions)
   if (!isRunning) {

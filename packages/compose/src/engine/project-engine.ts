@@ -54,11 +54,15 @@ export interface ProjectEngine {
   preview(source: ProjectSource, options?: EngineOptions): Promise<ProjectChanges>
   /**
    * Deploys the project. Resolves when all services, including stopped ones, are started and the
-   * result is durable. If it is interrupted at any point, the next call completes it.
+   * result is durable. If it is interrupted at any point, the next call completes it. With
+   * `replacesFailure`, a later `revert` passes over the version that runs now.
    */
   apply(
     source: ProjectSource,
-    options: ProgressOptions & { readonly open: OpenContent },
+    options: ProgressOptions & {
+      readonly open: OpenContent
+      readonly replacesFailure?: boolean | undefined
+    },
   ): Promise<ProjectChanges>
   /**
    * Stores another subnet for the default bridge if it overlaps `reservedSubnets`. The guest must
@@ -158,7 +162,7 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     ping: async (options) => void (await api(options).call('GET /_ping')),
     preview: (source, options) => preview(api(options), source),
     apply: (source, options) =>
-      apply(api(options), { source, open: options.open, onProgress: progress(options) }),
+      apply(api(options), { ...options, source, onProgress: progress(options) }),
     prepareBridge: (source, options) => prepareBridge(api(options), source),
     services: (options) => servicesWithRestarts(api(options)),
     usage: (options) => measureUsage(api(options)),

@@ -169,6 +169,18 @@ describe('an interrupted rollback', () => {
     expect([...kit.events.values()].at(-2)).toMatch(ROLLED_BACK)
   })
 
+  it.each([
+    ['an update', 'web:2#0 running 82', (kit: ProjectsKit) => kit.run('project.update', { name })],
+    ['a revert', 'web:1#0 running 81', (kit: ProjectsKit) => kit.disks.revert(name, {})],
+  ])('is published before %s that comes first', async (_, state, change) => {
+    const kit = await deployed(version(1))
+    for (const number of [2, 3]) await kit.deploy(version(number))
+    kit.vmDisks.onRollBack = (isDone) => isDone && kit.killCommands()
+    await expect(kit.disks.rollBack(name, 'deploy-2', kit.options)).rejects.toThrow('killed')
+    await kit.finish<unknown>(change(kit))
+    expect(stateOf(kit)).toBe(state)
+  })
+
   it.each(['in Compose', 'before the ports'])('that keeps data runs once: %s', async (when) => {
     const kit = await atSecondVersion()
     if (when === 'in Compose') dieInCompose(kit)
@@ -214,6 +226,76 @@ describe('a bad deploy', () => {
       'project.deploy-failed: The deploy of shop failed.',
     )
     expect((await kit.view()).state).toBe('running')
+  })
+})
+
+describe('after a bad deploy', () => {
+  async function deployBad(kit: ProjectsKit, number: number): Promise<void> {
+    kit.before['house.publish'] = () => kit.engine.change('web', { Status: 'exited', ExitCode: 1 })
+    await kit.deploy(version(number))
+    delete kit.before['house.publish']
+  }
+
+  async function atBadVersion(): Promise<ProjectsKit> {
+    const kit = await deployed(version(1))
+    await deployBad(kit, 2)
+    return kit
+  }
+
+  /** Moves the end of the last change a day into the past. */
+  async function age({ deps }: ProjectsKit): Promise<void> {
+    const records = new ProjectStore(deps)
+    const record = await records.get(name, {})
+    const ending = { ...record.ending!, at: record.ending!.at - 86_400_000 }
+    await records.change(record, () => ({ ending }), {})
+  }
+
+  async function reverted(kit: ProjectsKit): Promise<string> {
+    await kit.disks.revert(name, {})
+    return stateOf(kit)
+  }
+
+  it('further bad ones keep the way to the last good version', async () => {
+    const kit = await atBadVersion()
+    for (const number of [3, 4]) await deployBad(kit, number)
+    expect(await reverted(kit)).toBe('web:1#0 running 81')
+  })
+
+  it('one that fails halfway keeps it too', async () => {
+    const kit = await atBadVersion()
+    kit.engine.onCompose = (words) => (words.includes('--no-start') ? undefined : 'it is broken')
+    await expect(kit.deploy(version(3))).rejects.toThrow('it is broken')
+    kit.engine.onCompose = () => undefined
+    expect((await kit.view()).state).toBe('unfinished')
+    expect(await reverted(kit)).toBe('web:1#0 running 81')
+  })
+
+  it('a deploy of the good version can be undone', async () => {
+    const kit = await atBadVersion()
+    await kit.deploy(version(1))
+    expect(await reverted(kit)).toBe('web:2#0 running 82')
+  })
+
+  it.each(['has recovered', 'was left for long'])('a version that %s is kept', async (what) => {
+    const kit = await atBadVersion()
+    if (what === 'has recovered') kit.engine.change('web', { Status: 'running' })
+    else await age(kit)
+    await deployBad(kit, 3)
+    expect(await reverted(kit)).toBe('web:2#0 running 82')
+  })
+
+  it('a failure long after a recovery is not blamed on it', async () => {
+    const kit = await atBadVersion()
+    kit.engine.change('web', { Status: 'running' })
+    await age(kit)
+    kit.seesOwnOffers = true
+    await reconciled(kit)
+    const records = new ProjectStore(kit.deps)
+    await kit.until(async () =>
+      expect((await records.get(name, {})).hasFailedChange).not.toBe(true),
+    )
+    kit.engine.change('web', { Status: 'exited', ExitCode: 1 })
+    await kit.until(async () => expect(await verdictOf(kit)).toContain('To do: see mycelium logs'))
   })
 })
 

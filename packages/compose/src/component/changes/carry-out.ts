@@ -50,7 +50,8 @@ export async function applyOrder(
   const apply = () =>
     withEngineRetries(context, record, call, (engine, { onProgress }) => {
       call.waitFor(`the engine of ${name} to apply the project`)
-      return engine.apply(source, { open, onProgress, signal: call.signal })
+      const { replacesFailure } = record.pending ?? {}
+      return engine.apply(source, { open, onProgress, replacesFailure, signal: call.signal })
     }).catch(explainingFailure(context, record, call))
   const done = await (rollsBackOnFailure(source.model)
     ? undoingFailure(change, call, apply)
@@ -129,7 +130,8 @@ export function hasTouched(
 ): boolean {
   if (now === undefined || now.revertTarget !== pending?.revertTarget) return true
   // After a deploy by an earlier release, the guest keeps no versions.
-  return now.revertsTo === undefined && now.containers !== pending.containers
+  const keepsTarget = now.revertsTo === undefined || pending.replacesFailure === true
+  return keepsTarget && now.containers !== pending.containers
 }
 
 /** Ends a change that has failed. If it has touched no service, the project is as it was before. */

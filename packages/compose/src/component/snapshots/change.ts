@@ -1,5 +1,6 @@
 /** Surrounds a deploy or an update with a snapshot, and undoes it if `failure_action` asks so. */
 import { codeOf, NotReadyError, withRemedy } from '@mycelium/component'
+import { conditionsOf, stateBy } from '../../core/project-health.ts'
 import type { ProjectFingerprint } from '../../engine/fingerprint.ts'
 import type { Call } from '../call.ts'
 import { mishapOf } from '../changes/events.ts'
@@ -8,6 +9,7 @@ import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
 import { withEngineRetries } from '../engine-access.ts'
 import type { PendingChange, ProjectRecord } from '../store.ts'
+import { hasJustChanged } from '../troubles.ts'
 import { deploymentOf, revertedDeployment } from './deployment.ts'
 import { rollBack } from './rollback.ts'
 import { takeSnapshot } from './take.ts'
@@ -55,8 +57,21 @@ export async function beginChange(
     containers: now?.containers,
     revertTarget: earlier?.revertTarget ?? now?.revertTarget,
     deployment: earlier?.deployment ?? (await deploymentOf(context, record, call)),
+    replacesFailure: earlier
+      ? earlier.replacesFailure
+      : reason === 'deploy' && (await isFailure(context, record, call)),
   }
   await context.records.change(record, () => ({ pending }), call)
+}
+
+/**
+ * True if the last change has just failed, and its services still do. A version that has recovered
+ * or was left for long may have changed the data, so a revert must not pass over it.
+ */
+async function isFailure(context: Context, record: ProjectRecord, call: Call): Promise<boolean> {
+  if (!record.hasFailedChange || !hasJustChanged(context, record)) return false
+  const services = await withEngineRetries(context, record, call, (engine) => engine.services(call))
+  return stateBy(conditionsOf(services)) === 'degraded'
 }
 
 async function hasRecentSnapshot(
