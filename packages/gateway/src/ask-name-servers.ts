@@ -47,7 +47,8 @@ export async function resolveQuery(
   let empty: Uint8Array | undefined
   for (const domain of asksForShortName(question) ? searchDomains : []) {
     const answer = await askNameServers(inDomain(question, domain), servers)
-    if (answer === undefined) return undefined
+    // A router still knows its own names while its uplink is down.
+    if (answer === undefined) break
     if (hasRecords(answer)) return withAddressesOf(question, answer)
     if (isSuccess(answer)) empty ??= withAddressesOf(question, answer)
   }

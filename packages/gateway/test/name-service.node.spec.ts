@@ -6,7 +6,12 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { askNameServers, type NameServer, ownResolverSettings } from '../src/ask-name-servers.ts'
+import {
+  askNameServers,
+  type NameServer,
+  ownResolverSettings,
+  resolveQuery,
+} from '../src/ask-name-servers.ts'
 import { datagramFrame, readDatagram } from '../src/core/udp-frame.ts'
 import { withNames, withProxyArp } from '../src/index.ts'
 import { QUESTIONS_MAX } from '../src/name-service.ts'
@@ -68,6 +73,28 @@ test('retries over TCP when a response is truncated', async () => {
   expect(await askNameServers(QUESTION, [whole])).toHaveLength(700)
   const deaf = await startServer((question) => [cut(question)])
   expect(await askNameServers(QUESTION, [deaf])).toHaveLength(12)
+})
+
+/** Returns a response with one address. */
+function addressFor(question: Uint8Array): Uint8Array {
+  const record = [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 60, 0, 4, 192, 0, 2, 7]
+  return Uint8Array.of(...answerTo(question, question.length).with(7, 1), ...record)
+}
+
+const isBare = (question: Uint8Array): boolean => question.length === QUESTION.length
+
+test('finds a short name although the server fails on it, as systemd-resolved does', async () => {
+  const server = await startServer((question) => [
+    isBare(question) ? answerTo(question, question.length, 0x8182) : addressFor(question),
+  ])
+  const answer = await resolveQuery(QUESTION, { servers: [server], searchDomains: ['lan'] })
+  expect(answer).toEqual(addressFor(QUESTION))
+})
+
+test('asks for the short name itself if a search domain gets no response', async () => {
+  const server = await startServer((question) => (isBare(question) ? [addressFor(question)] : []))
+  const answer = await resolveQuery(QUESTION, { servers: [server], searchDomains: ['isp.test'] })
+  expect(answer).toEqual(Buffer.from(addressFor(QUESTION)))
 })
 
 test('reads the name servers of this machine', async () => {
