@@ -291,6 +291,14 @@ for (const [version, program, noRestic] of [
       expect(block).toEqual(noise(-1, 4_096))
     })
 
+    it('prunes beside the empty lock file that an interrupted upload has left', async () => {
+      const { folder, store, repository } = await newRepository()
+      usePrograms(program, ...HELPERS)
+      await repository.save('web', await sampleDisk(1))
+      await store.write(`locks/${'a'.repeat(64)}`, new Uint8Array())
+      await expect(pruneRepository(folder, { passphrase })).resolves.toBeUndefined()
+    })
+
     it('refuses to prune after a pack was lost, and says why', async () => {
       const { folder, repository, files } = await newRepository()
       usePrograms(program, ...HELPERS)

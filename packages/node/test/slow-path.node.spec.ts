@@ -12,3 +12,16 @@ it.skipIf(NO_SLOW_PATH)(
   },
   300_000,
 )
+
+it.skipIf(NO_SLOW_PATH)(
+  `a pull outlasts a lost SYN without the program's default${NO_SLOW_PATH}`,
+  () => {
+    const output = runOnSlowPath(`
+    const images = await import('${new URL('../../images/src/index.ts', import.meta.url).href}')
+    await images
+      .downloadFile(new URL('http://' + host + '/disk'), { path: '/run/disk' })
+      .catch(({ message }) => console.log(message))`)
+    expect(output).toContain('status 404')
+  },
+  300_000,
+)
