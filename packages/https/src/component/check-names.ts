@@ -22,19 +22,20 @@ interface Check {
 
 /**
  * Returns the names that have no address, and the TXT records that orders have left. No name
- * counts as unresolved on a machine whose name servers are silent or do not know the zone.
+ * counts as unresolved if the name servers do not know the zone. If they fail, nothing changes.
  */
 export async function checkNames(
   { clock }: { readonly clock: Clock },
   { found, isForced, signal }: Check,
 ): Promise<Pick<CertificateState, 'unresolved' | 'leftRecords'>> {
-  const { names, validFrom = 0, leftRecords: known = [] } = found
+  const { names, validFrom = 0, unresolved = [], leftRecords: known = [] } = found
   signal.throwIfAborted()
   const resolver = new Resolver(PATIENCE)
   const cancel = (): void => resolver.cancel()
   signal.addEventListener('abort', cancel)
   try {
-    if (!(await knowsZone(resolver, names[0] ?? ''))) return { unresolved: [] }
+    const zones = await zonesOf(resolver, names[0] ?? '')
+    if (!zones.some(hasRecords)) return { unresolved: zones.every(isDenial) ? [] : unresolved }
     const addresses = await Promise.all(names.map((name) => answerOf(resolver.resolve4(name))))
     // A cached denial of the TXT record would delay the next order, so it is asked for only if it
     // may be hiding the name, or soon after an order. An interrupted order is always repeated.
@@ -45,7 +46,9 @@ export async function checkNames(
     const records = [...new Set([...known, ...suspects])]
     const areLeft = await Promise.all(records.map((record) => holdsProof(resolver, record)))
     return {
-      unresolved: names.filter((_, index) => isDenial(addresses[index])),
+      unresolved: names.filter((name, index) =>
+        addresses[index] === 'unknown' ? unresolved.includes(name) : isDenial(addresses[index]),
+      ),
       leftRecords: records.filter((record, index) => areLeft[index] ?? known.includes(record)),
     }
   } finally {
@@ -53,12 +56,11 @@ export async function checkNames(
   }
 }
 
-/** Returns true if the name is in a zone below the top level that the name servers know. */
-async function knowsZone(resolver: Resolver, name: string): Promise<boolean> {
+/** Asks for the servers of each zone below the top level in which the name could be. */
+function zonesOf(resolver: Resolver, name: string): Promise<Answer[]> {
   const labels = name.split('.')
   const zones = labels.slice(0, -1).map((_, index) => labels.slice(index).join('.'))
-  const answers = await Promise.all(zones.map((zone) => answerOf(resolver.resolveNs(zone))))
-  return answers.some(hasRecords)
+  return Promise.all(zones.map((zone) => answerOf(resolver.resolveNs(zone))))
 }
 
 /** Returns undefined if that is unknown. A proof behind a CNAME may be that of another name. */

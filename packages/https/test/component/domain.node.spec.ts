@@ -1,6 +1,8 @@
 /** The domain and its secret, with the real acme.sh. */
+import { createSocket } from 'node:dgram'
 import { promises } from 'node:dns'
 import { Resolver } from 'node:dns/promises'
+import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
@@ -37,6 +39,8 @@ beforeAll(() => {
 
 const NO_ZONE = NO_PEBBLE || NO_NSD
 const WILDCARD = `* A ${SHARED_ADDRESS}`
+/** The flags of a DNS response with the code SERVFAIL. */
+const SERVER_FAILURE = 0x8182
 const UNRESOLVED = 'shop.example.test does not resolve'
 const LEFT = 'the order of a certificate has left the TXT record _acme-challenge.shop.example.test'
 
@@ -179,6 +183,20 @@ describe.skipIf(NO_ZONE)(`the DNS records${NO_ZONE}`, { timeout: 300_000 }, () =
     await check()
     expect(await check()).toEqual([LEFT])
     await zone.set([])
+    expect(await check()).toEqual([UNRESOLVED])
+  })
+
+  it('gives no all-clear for a name while the name servers fail', async () => {
+    const { deploy, check } = await openZone([])
+    await deploy(['shop.example.test'])
+    expect(await check()).toEqual([UNRESOLVED])
+    await using failing = createSocket('udp4').bind(0, '127.0.0.1')
+    failing.on('message', (query, { port, address }) => {
+      query.writeUInt16BE(SERVER_FAILURE, 2)
+      failing.send(query, port, address)
+    })
+    await once(failing, 'listening')
+    dns.server = `127.0.0.1:${failing.address().port}`
     expect(await check()).toEqual([UNRESOLVED])
   })
 
