@@ -76,19 +76,24 @@ export class Handlers implements Volumes {
     const found = (await this.#deps.definitions.list({ signal })).find(
       ({ name }) => name === given.name,
     )
+    // A filler that is alive has the volume in use.
+    const refuseLive = (error: unknown): void => {
+      if (codeOf(error) === 'ERR_NODE_CONFLICT') throw new StorageExistsError(given.name)
+    }
     if (found?.isFilling && found.fillId !== undefined && found.fillId === content.resumption?.id) {
-      await this.#fill(found, content, signal).catch((error: unknown) =>
-        this.#giveUp(found, content, error),
-      )
+      await this.#fill(found, content, signal).catch((error: unknown) => {
+        refuseLive(error)
+        return this.#giveUp(found, content, error)
+      })
       return await this.#viewOfNew(
         await this.#deps.definitions.find(found.name, { signal }),
         signal,
       )
     }
     if (found?.isFilling) {
-      // A filler that is alive has the volume in use.
       await this.#remove(found, signal).catch((error: unknown) => {
-        throw codeOf(error) === 'ERR_NODE_CONFLICT' ? new StorageExistsError(found.name) : error
+        refuseLive(error)
+        throw error
       })
     }
     return await this.#viewOfNew(await this.#create(given, content, signal), signal)
