@@ -129,6 +129,8 @@ export class SimOwner {
         return void this.#answers.delete(effect.id)
       case 'waiting':
         return coverage.hit(`waiting: ${effect.reason ?? 'over'}`)
+      case 'copying':
+        return
       case 'damaged':
         return coverage.hit('damaged everywhere')
       case 'ended':

@@ -25,6 +25,8 @@ export interface EmbeddedEngineEvents {
   record: { readonly id: string; readonly record: VolumeRecord }
   /** Writes are blocked for this reason. Without a reason, they have resumed. */
   waiting: { readonly id: string; readonly reason: WaitReason | undefined }
+  /** The replica on this node, which is catching up, has got this far. */
+  copying: { readonly id: string; readonly node: NodeId; readonly percent: number }
   /** The block at this offset is damaged on every reachable replica. */
   damaged: { readonly id: string; readonly offset: number }
   /** An owner on any node asked this node for the replica `disk`, and its files were not here. */
@@ -187,6 +189,8 @@ export class OwnerDriver {
         return this.#calls.get(effect.id)?.resolve(effect.outcome)
       case 'waiting':
         return this.#deps.emit('waiting', { id, reason: effect.reason })
+      case 'copying':
+        return this.#deps.emit('copying', { id, node: effect.node, percent: effect.percent })
       case 'damaged':
         return this.#deps.emit('damaged', { id, offset: effect.offset })
       case 'ended':

@@ -15,7 +15,7 @@ import { BLOCK_BYTES, PIECE_BYTES, ZEROES_BYTES } from './constants.ts'
 import { partsOf } from './core/messages.ts'
 import type { Outcome, ScrubResult } from './core/owner-state.ts'
 import type { Operation } from './core/owner.ts'
-import { checkNodes, checkSize, type Renamed, type VolumeRecord } from './core/record.ts'
+import { checkNodes, checkSize, isInSync, type Renamed, type VolumeRecord } from './core/record.ts'
 import { StorageBusyError, StorageSnapshotError } from './errors.ts'
 import { checkSnapshotId } from './snapshots/engine-snapshots.ts'
 import type { SnapshotScrub } from './snapshots/scrub-snapshots.ts'
@@ -28,6 +28,12 @@ export interface MoveOptions extends AbortOptions {
    * one would, without a comparison of the whole volume.
    */
   readonly renamed?: Renamed | undefined
+  /**
+   * Whether to scrub the snapshots first if an in-sync replica is to leave, which may have the only
+   * intact copy of one. The request is recorded only afterwards.
+   * @default false
+   */
+  readonly scrubsSnapshots?: boolean | undefined
 }
 
 /**
@@ -102,6 +108,7 @@ export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolum
   readonly #underWay = new Set<Promise<unknown>>()
   readonly #blockKey: Uint8Array | undefined
   #closing: Promise<void> | undefined
+  #movesCount = 0
 
   constructor(init: OwnedVolumeInit<Driver>) {
     this.id = init.id
@@ -221,11 +228,14 @@ export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolum
     const { driver } = this.#init
     if (this.writer === undefined) throw new VolumeReadOnlyError(this.id)
     checkNodes(nodes, driver.record.copiesMin)
-    const outcome = await driver.run(
-      { type: 'move', nodes: [...nodes], renamed: options?.renamed },
-      options?.signal,
+    const move = { type: 'move', nodes: [...nodes], renamed: options?.renamed } as const
+    const count = ++this.#movesCount
+    const dropsSource = driver.record.copies.some(
+      (copy) => isInSync(copy) && !copy.isLeaving && !nodes.includes(copy.node),
     )
-    if (outcome.type !== 'done') throw new StorageBusyError(`volume ${this.id}, by another move,`)
+    if (options?.scrubsSnapshots && dropsSource) await this.#init.scrubSnapshots?.(options)
+    const outcome = count === this.#movesCount ? await driver.run(move, options?.signal) : undefined
+    if (outcome?.type !== 'done') throw new StorageBusyError(`volume ${this.id}, by another move,`)
   }
 
   takeSnapshot(id: string, options?: AbortOptions): ReturnType<ReplicatedVolume['takeSnapshot']> {

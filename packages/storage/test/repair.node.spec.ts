@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { expect, test } from 'vitest'
+import { REGION_BYTES } from '../src/core/disk-history.ts'
 import { A, B, C, holds, ID, MIB, Network } from './storage-kit.ts'
 
 test('reads that hit the same corruption share one repair', async () => {
@@ -47,4 +48,14 @@ test('each reduction verifies the replica again', async () => {
   await network.spoil(A, 0)
   await volume.moveTo([A])
   expect(await holds(volume, 0, data)).toBe(true)
+})
+
+test('a new replica reports how far its copy is', async () => {
+  await using network = await Network.of([A, B])
+  await network.makePatient(A)
+  await network.engine(A).create(ID, { sizeBytes: 4 * REGION_BYTES }, [A])
+  const reports: object[] = []
+  network.engine(A).addEventListener('copying', ({ detail }) => reports.push(detail))
+  await (await network.open(A)).moveTo([A, B])
+  expect(reports).toEqual([0, 25, 50, 75].map((percent) => ({ id: ID, node: B, percent })))
 })

@@ -219,3 +219,34 @@ test('a scrub repairs a chunk that was damaged before its snapshot saved it', as
   await using snapshot = await network.engine(C).snapshots.open(ID, taken, { on: [B] })
   expect(await holds(snapshot, last, before)).toBe(true)
 })
+
+/** Opens a volume on A and B with the snapshot `one` of `before`, which is damaged on A. */
+async function openWithDamage(network: Network) {
+  const volume = await network.open(A)
+  await volume.write(0, before)
+  const taken = await volume.takeSnapshot('one')
+  await volume.write(0, after, { fua: true })
+  await network.spoil(A, CHUNK, 'snapshots/1.chunks')
+  return { volume, taken }
+}
+
+test('a snapshot is repaired from the replica that leaves, unless a later move comes', async () => {
+  await using network = await networkWith([A, B])
+  await network.makePatient(A)
+  const { volume, taken } = await openWithDamage(network)
+  const replaced = volume.moveTo([B], { scrubsSnapshots: true }).catch((error: unknown) => error)
+  await volume.moveTo([A, B])
+  expect(await replaced).toMatchObject({ code: 'ERR_STORAGE_BUSY' })
+  await network.spoil(A, CHUNK, 'snapshots/1.chunks')
+  await volume.moveTo([A], { scrubsSnapshots: true })
+  await using snapshot = await network.engine(C).snapshots.open(ID, taken)
+  expect(await holds(snapshot, 0, before)).toBe(true)
+})
+
+test('a snapshot does not count as lost while another replica is away', async () => {
+  await using network = await networkWith([A, B])
+  await network.makePatient(A)
+  const { volume } = await openWithDamage(network)
+  await network.stop(B)
+  expect(await volume.scrub()).toEqual({ repairedBytes: 0, lostBytes: 0 })
+})

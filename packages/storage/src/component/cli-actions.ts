@@ -183,9 +183,10 @@ function linesOf(view: VolumeView): readonly string[] {
 }
 
 function wordsOf(copy: VolumeView['copies'][number]): string {
-  const { state, isReached, isLeaving, isMissing, isUnchecked, behind } = copy
+  const { state, isReached, isLeaving, isMissing, isUnchecked, behind, percent } = copy
   const words = [
     isMissing && state === 'stale' ? 'missing' : state,
+    percent !== undefined && `${percent} %`,
     !isReached && 'unreachable',
     isUnchecked && 'not confirmed yet',
     isLeaving && 'leaving',

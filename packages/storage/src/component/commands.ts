@@ -95,6 +95,8 @@ const view = z.lazy(() =>
         /** The node has not confirmed yet that it has the replica's files. */
         isUnchecked: z.boolean().optional(),
         behind: behind.optional(),
+        /** How far a replica that is `joining` has got. */
+        percent: z.int().optional(),
       }),
     ),
     /** Only `volume.create` returns warnings. */

@@ -6,6 +6,7 @@ import type { PeerResponse } from './peer-rpc.ts'
 import type { CephProvider } from './ceph-provider.ts'
 import type { VolumeView } from './commands.ts'
 import type { VolumeDefinition } from './definition.ts'
+import { guestNameOf } from './guest-name.ts'
 import { countInSync } from './metrics.ts'
 import type { ReplicaChecks } from './replica-checks.ts'
 import { renderBehind, renderSize } from './sizes.ts'
@@ -36,12 +37,13 @@ const TROUBLES: Readonly<Record<CopyState, readonly string[]>> = {
 /** Builds a volume's status from its definition, its lease and the replica checks. */
 export function describeVolume(
   volume: VolumeDefinition,
-  { record, holder, isUsed, isOpening, dataPath, waitsFor }: LeaseState & PeerResponse<'use'>,
+  { record, holder, ...use }: LeaseState & PeerResponse<'use'>,
   { replicas, ceph }: Checks,
   drainOf: DrainOf = () => undefined,
 ): VolumeView {
   const { name, id, copies, dataClass, keys, allow, rules, belongsTo, scrub } = volume
   const { isFilling, rollback, move } = volume
+  const { isUsed, isOpening, dataPath, waitsFor, copied = {} } = use
   const checked = record && replicas.checked({ id, record })
   const facts = {
     name,
@@ -69,6 +71,7 @@ export function describeVolume(
       ...(copy.finding === 'missing' && { isMissing: true }),
       ...(copy.finding === 'unchecked' && { isUnchecked: true }),
       ...(copy.behind && !isInSync(copy) && { behind: copy.behind }),
+      ...(copy.state === 'joining' && copy.node in copied && { percent: copied[copy.node] }),
     })),
   }
   const condition = record?.clients && ceph.conditionOf(id)
@@ -97,7 +100,7 @@ function judgeSnapshots({
   const damaged = snapshots.find(({ id }) => scrub?.damagedSnapshots?.includes(id))
   if (damaged === undefined) return undefined
   // The snapshots of a guest's disk go by the name of the guest.
-  const subject = /^VM (.+)/.exec(belongsTo ?? '')?.[1] ?? name
+  const subject = guestNameOf({ belongsTo }) ?? name
   return {
     state: 'degraded',
     message:
@@ -147,11 +150,14 @@ function judge(
         ? [`${copy.node} is drained and off`]
         : troublesOf(copy),
     )
-  if (troubles.length > 0)
-    return [
-      'degraded',
-      `${inSync} of ${copies.length} replicas in sync: ${[...new Set(troubles)].join(', ')}`,
-    ]
+  if (troubles.length > 0) {
+    const percents = facts.copies.flatMap(({ percent, isLeaving }) =>
+      isLeaving ? [] : (percent ?? []),
+    )
+    const progress = percents.length > 0 ? ` (${Math.min(...percents)} % copied)` : ''
+    const causes = [...new Set(troubles)].join(', ')
+    return ['degraded', `${inSync} of ${copies.length} replicas in sync: ${causes}${progress}`]
+  }
   const more = inSync < copiesWanted ? `; ${copiesWanted} when there are machines for them` : ''
   return ['healthy', `${inSync === 1 ? 'only 1 replica' : `${inSync} replicas in sync`}${more}`]
 }

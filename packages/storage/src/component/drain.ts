@@ -79,7 +79,10 @@ function serviceDuty(volume: VolumeView): Duty {
 function forGoodDuties(volume: VolumeView, spare: readonly string[]): Duty[] {
   const { name, copies, copiesWanted } = volume
   const now = replicasOf(volume)
-  const duty = { ...now, candidates: [...now.candidates, ...spare] }
+  // Until a replica has left, the scrub may still have to repair the others from it.
+  const isVerifying = copies.some(({ isLeaving }) => isLeaving) && copies.every(isInSync)
+  const holders = isVerifying ? [] : now.holders
+  const duty = { ...now, holders, candidates: [...now.candidates, ...spare] }
   const needed = Math.min(copiesWanted, copies.length)
   const fewer = { name: 'replica', message: `volume ${name} has fewer than ${needed} replicas` }
   return [

@@ -86,7 +86,9 @@ export class LeaseHolderClient {
   ): Promise<PeerResponse<'errand'>> {
     const { self, rpc, clock, definitions } = this.#deps
     const { holder = self } = await this.leaseState(volume.id, signal)
-    const answer = await rpc.ask(holder, { type: 'errand', id: volume.id, errand: job }, signal)
+    const errand =
+      job.type === 'move' && volume.snapshots?.length ? { ...job, scrubsSnapshots: true } : job
+    const answer = await rpc.ask(holder, { type: 'errand', id: volume.id, errand }, signal)
     const scrub = answer.scrubbed && { at: Math.floor(clock.unixMs()), ...answer.scrubbed }
     if (scrub) await definitions.change(volume, (now) => ({ ...now, scrub }), { signal })
     return answer

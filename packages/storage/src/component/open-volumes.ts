@@ -36,11 +36,15 @@ export class OpenVolumes implements AsyncDisposable {
   readonly #used = new Map<string, LeasedVolume<InUse>>()
   readonly #maintained = new Map<string, Maintained>()
   readonly #waiting = new Map<string, WaitReason | undefined>()
+  readonly #copied = new Map<string, PeerResponse<'use'>['copied']>()
 
   constructor(deps: OpenVolumesDeps) {
     this.#deps = deps
     deps.engine.addEventListener('waiting', ({ detail: { id, reason } }) => {
       if (this.has(id)) this.#waiting.set(id, reason)
+    })
+    deps.engine.addEventListener('copying', ({ detail: { id, node, percent } }) => {
+      if (this.has(id)) this.#copied.set(id, { ...this.#copied.get(id), [node]: percent })
     })
   }
 
@@ -50,7 +54,7 @@ export class OpenVolumes implements AsyncDisposable {
 
   useOf(id: string): PeerResponse<'use'> {
     const leased = this.#used.get(id)
-    const waitsFor = this.#waiting.get(id)
+    const [waitsFor, copied] = [this.#waiting.get(id), this.#copied.get(id)]
     const isUsed = leased?.lease !== undefined && !leased.signal.aborted
     const path = this.#deps.engine.dataPath
     const dataPath = path.kind === 'native' ? path.kind : `${path.kind}: ${path.reason}`
@@ -61,6 +65,7 @@ export class OpenVolumes implements AsyncDisposable {
       knowsSnapshots: true,
       ...(isOpening && { isOpening }),
       ...(waitsFor && { waitsFor }),
+      ...(copied && { copied }),
     }
   }
 
@@ -147,6 +152,7 @@ export class OpenVolumes implements AsyncDisposable {
   #forget(leasedVolumes: Map<string, unknown>, id: string): void {
     leasedVolumes.delete(id)
     this.#waiting.delete(id)
+    this.#copied.delete(id)
   }
 }
 
@@ -168,6 +174,7 @@ async function execute(
     case 'move':
       await volume.moveTo(job.nodes as readonly NodeId[], {
         renamed: job.renamed as Renamed | undefined,
+        scrubsSnapshots: job.scrubsSnapshots,
         signal,
       })
       return {}

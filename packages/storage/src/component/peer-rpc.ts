@@ -32,6 +32,7 @@ const errand = z.discriminatedUnion('type', [
     nodes: z.array(nodeId).max(COPIES_MAX).readonly(),
     /** An older release ignores it, and compares the whole replica by checksums. */
     renamed: z.object({ from: nodeId, to: nodeId }).optional(),
+    scrubsSnapshots: z.boolean().optional(),
   }),
   z.object({ type: z.literal('resize'), sizeBytes: z.int() }),
   z.object({ type: z.literal('scrub') }),
@@ -52,6 +53,8 @@ const use = z.object({
   isOpening: z.boolean().optional(),
   dataPath: z.string(),
   waitsFor: waitReason.optional(),
+  /** The percentage that the latest catch-up of each node's replica has reached. */
+  copied: z.record(z.string(), z.int()).optional(),
   /** Absent for an older release, which takes no snapshots and overlooks unfinished rollbacks. */
   knowsSnapshots: z.boolean().optional(),
 })

@@ -120,7 +120,8 @@ export class Reconciler {
       this.#leaseState &&
       describeVolume(
         this.volume,
-        { ...this.#leaseState, ...openVolumes.useOf(this.volume.id) },
+        // With the progress of a copy, each percent would be logged as a new state.
+        { ...this.#leaseState, ...openVolumes.useOf(this.volume.id), copied: undefined },
         { replicas: this.#isMonitoring ? replicas : assumed, ceph },
         members.drainOf,
       )

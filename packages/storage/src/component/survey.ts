@@ -8,6 +8,7 @@ import { copyOn } from '../core/record.ts'
 import type { SurveyedVolume } from '../core/what-if.ts'
 import type { VolumeDefinition } from './definition.ts'
 import type { HandlersDeps } from './deps.ts'
+import { guestNameOf } from './guest-name.ts'
 
 export interface VolumeSurvey extends SurveyedVolume {
   readonly definition: VolumeDefinition
@@ -22,8 +23,8 @@ export async function surveyVolumes(
   const found: { readonly definition: VolumeDefinition; readonly record: CheckedRecord }[] = []
   const silent = new Set<NodeId>()
   for (const definition of await definitions.list({ signal })) {
-    const { id, belongsTo = '' } = definition
-    if (isTestCopy(belongsTo.replace('VM ', ''))) continue
+    const { id } = definition
+    if (isTestCopy(guestNameOf(definition) ?? '')) continue
     const { record } = await holders.leaseState(id, signal)
     if (record === undefined || record.clients) continue
     await replicas.check({ id, record }, signal, silent)

@@ -15,6 +15,8 @@ export interface Parties {
   readonly isByMajority?: boolean
   /** Runs before any data of a source is copied to others. */
   readonly beforeUse?: (source: Session) => Procedure
+  /** Gets the percentage of the regions that are done, at first and whenever it changes. */
+  readonly onProgress?: (percent: number) => void
 }
 
 /** How many repaired regions may go unflushed. A longer flush would look like a timeout. */
@@ -40,7 +42,9 @@ export function* equalize(
   const all = parties.target ? [...parties.sources, parties.target] : parties.sources
   const work: Work = { ...parties, state, all, repairedBytes: 0, lostBytes: 0 }
   let flushedBytes = 0
-  for (const region of regions) {
+  const percentAt = (index: number): number => Math.floor((100 * index) / regions.length)
+  for (const [index, region] of regions.entries()) {
+    if (percentAt(index) > percentAt(index - 1)) parties.onProgress?.(percentAt(index))
     const offset = region * regionBytes
     const range = { offset, length: Math.min(regionBytes, state.sizeBytes - offset) }
     if (range.length <= 0 || anyEnded(all)) break

@@ -71,6 +71,7 @@ export type OwnerEffect =
   | { readonly type: 'answer'; readonly id: number; readonly outcome: Outcome }
   | { readonly type: 'waiting'; readonly reason: WaitReason | undefined }
   | { readonly type: 'damaged'; readonly offset: number }
+  | { readonly type: 'copying'; readonly node: NodeId; readonly percent: number }
   /** The owner has ended, and answers no more operations. */
   | { readonly type: 'ended'; readonly fault: 'fenced' | 'failed' }
 

@@ -85,11 +85,14 @@ function* join(state: OwnerState, peer: Peer, target: Session): Procedure {
   peer.boot = target.boot
   target.phase = 'joining'
   yield* target.ask({ type: 'grow', sizeBytes: state.sizeBytes })
+  const onProgress = (percent: number): void =>
+    state.emit({ type: 'copying', node: peer.node, percent })
   while (!target.isEnded) {
     yield () => target.isEnded || state.sessions('current').length > 0
     const sources = state.sessions('current')
     const regions = yield* markedOn([...sources, target])
-    const { lostBytes } = yield* equalize(state, { sources, target, isByMajority: true }, regions)
+    const parties = { sources, target, isByMajority: true, onProgress }
+    const { lostBytes } = yield* equalize(state, parties, regions)
     if (anyEnded([...sources, target])) continue
     // The target may hold old data for a lost block, and would serve it as current.
     if (lostBytes > 0) return target.end('damaged')

@@ -2,7 +2,7 @@ import type { AbortOptions, Clock, NodeId } from '@mycelium/interface'
 import { withTimeout } from '@mycelium/interface/system'
 import { blockKeyOf } from '../cipher.ts'
 import { isFault, type Reply, type SnapshotRequest } from '../core/messages.ts'
-import { isInSync, type VolumeRecord } from '../core/record.ts'
+import type { VolumeRecord } from '../core/record.ts'
 import { askOnce, copyName, type DataPath } from '../data-path.ts'
 import { StorageSnapshotError } from '../errors.ts'
 import { WORD } from '../wire.ts'
@@ -100,16 +100,16 @@ export class EngineSnapshots implements ReplicaSnapshots {
     return reader
   }
 
-  /** Checks and repairs the snapshots of the replicas that are in sync. */
+  /** Checks and repairs the snapshots of all replicas. One that is behind still has its own. */
   async scrub(
     { id, record }: { readonly id: string; readonly record: VolumeRecord },
     { signal = new AbortController().signal }: AbortOptions = {},
   ): Promise<SnapshotScrub> {
     const { clock, slowMs, connect } = this.#deps
     const patience = { clock, timeoutMs: READ_PATIENCE * slowMs }
-    const replicas = record.copies
-      .filter(isInSync)
-      .map(({ node }) => new ReplicaClient((one) => connect(node, copyName(id, record), one)))
+    const replicas = record.copies.map(
+      ({ node }) => new ReplicaClient((one) => connect(node, copyName(id, record), one)),
+    )
     try {
       return await scrubSnapshots(
         replicas.map((replica) => (request) => replica.ask(request, patience, signal)),

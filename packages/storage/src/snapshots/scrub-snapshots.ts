@@ -1,5 +1,5 @@
 /** Has each replica read its snapshots, and repairs their damage from the other replicas. */
-import type { Range, Reply, SnapshotRequest } from '../core/messages.ts'
+import { isFault, type Range, type Reply, type SnapshotRequest } from '../core/messages.ts'
 import type { ScrubResult } from '../core/owner-state.ts'
 
 /** Sends a request to one replica. */
@@ -7,19 +7,27 @@ type Ask = (request: SnapshotRequest) => Promise<Reply>
 
 export type SnapshotScrub = Omit<ScrubResult, 'lostBytes'>
 
-/** A replica that does not respond, or is of an older release, is left out. */
+/**
+ * A replica that does not respond, or is of an older release, is not checked. A snapshot counts as
+ * damaged only if no replica can have it intact, because its owner is then told to remove it.
+ */
 export async function scrubSnapshots(replicas: readonly Ask[]): Promise<SnapshotScrub> {
+  const lists = await Promise.all(replicas.map((ask) => ask({ type: 'snapshot-list' })))
+  const listed = lists.map((reply) => (reply.type === 'listed' ? reply.snapshots : []))
+  const isAnySilent = lists.some((reply) => isFault(reply, 'broken'))
   const damaged = new Set<string>()
   let repairedBytes = 0
-  for (const ask of replicas) {
-    const others = replicas.filter((other) => other !== ask)
-    const listed = await ask({ type: 'snapshot-list' })
-    for (const snapshot of listed.type === 'listed' ? listed.snapshots : []) {
+  for (const [at, ask] of replicas.entries()) {
+    for (const snapshot of listed[at] ?? []) {
+      const others = replicas.filter(
+        (_, other) => other !== at && listed[other]?.includes(snapshot),
+      )
       for await (const range of damageOf(ask, snapshot)) {
         const bytes = await readIntact(others, snapshot, range)
-        const reply = bytes && (await ask({ type: 'snapshot-repair', snapshot, ...range, bytes }))
-        if (reply === undefined) damaged.add(snapshot)
-        else if (reply.type === 'done') repairedBytes += range.length
+        if (bytes === 'damaged' && !isAnySilent) damaged.add(snapshot)
+        if (typeof bytes === 'string') continue
+        const reply = await ask({ type: 'snapshot-repair', snapshot, ...range, bytes })
+        if (reply.type === 'done') repairedBytes += range.length
       }
     }
   }
@@ -35,14 +43,17 @@ async function* damageOf(ask: Ask, snapshot: string): AsyncGenerator<Range> {
   }
 }
 
+/** Returns `broken` if no replica has sent the range, but one did not respond. */
 async function readIntact(
   replicas: readonly Ask[],
   snapshot: string,
   range: Range,
-): Promise<Uint8Array | undefined> {
+): Promise<Uint8Array | 'damaged' | 'broken'> {
+  let fault: 'damaged' | 'broken' = 'damaged'
   for (const ask of replicas) {
     const reply = await ask({ type: 'snapshot-read', snapshot, ...range })
     if (reply.type === 'data' && reply.bytes.length === range.length) return reply.bytes
+    if (isFault(reply, 'broken')) fault = 'broken'
   }
-  return undefined
+  return fault
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { readdirSync, rmSync } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { BlockVolume } from '@mycelium/interface'
 import { describe, test } from 'vitest'
@@ -66,6 +67,18 @@ describe.concurrent('the snapshots of a volume', () => {
     await expect(snapshotsOf(ann).open(NAME, 'x', {})).rejects.toMatchObject({
       code: 'ERR_NODE_USAGE',
     })
+  })
+
+  test('are repaired before a replica is dropped', async ({ expect }) => {
+    await using pair = await pairWithSnapshot()
+    for (const [at, { replica }] of pair.all.entries()) {
+      await using file = await open(join(replica, 'snapshots', '1.chunks'), 'r+')
+      await file.write('rot', at * 2 ** 20)
+    }
+    await pair.ann.ask('volume.change', { name: NAME, copies: 1 })
+    await eventually(async () => expect((await pair.ann.show()).copies).toHaveLength(1))
+    await using snapshot = await snapshotsOf(pair.ann).open(NAME, 'monday', {})
+    expect(await holds(snapshot, 0, data)).toBe(true)
   })
 
   test('are deleted from an idle volume, also by a node that was away', async ({ expect }) => {
@@ -191,6 +204,17 @@ describe.concurrent('a volume that is created with content', () => {
     expect((await createVolumeFrom(copy, async () => {}, { resumption })).state).toBe('healthy')
     await using used = await volumes.attach('copy')
     expect(await holds(used.volume, 0, later)).toBe(true)
+  })
+
+  test('is not continued while its filler is alive', async ({ expect }) => {
+    await using pair = await startPair(data)
+    const options = { resumption: { id: 'a backup', isExpectedAfter: () => false } }
+    const slowly = async (disk: BlockVolume): Promise<void> => {
+      const second = pair.bob.provides.createVolumeFrom(copy, fill, options)
+      await expect(second).rejects.toMatchObject({ code: 'ERR_STORAGE_EXISTS' })
+      await fill(disk)
+    }
+    await pair.ann.provides.createVolumeFrom(copy, slowly, options)
   })
 
   test('is incomplete until it is filled, and is replaced if its filler has died', async ({
