@@ -84,7 +84,7 @@ export function findingsOf(context: Viewer, records: BackupRecords): Finding[] {
     ...(isStopped ? [FINDINGS['backup-exposed']()] : []),
     ...repositoryProblems(network),
     ...(target.isPaused ? pauseProblems(target) : []),
-    ...policyFindings(target),
+    ...policyFindings(context, target),
     ...own,
   ]
 }

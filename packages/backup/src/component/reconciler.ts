@@ -11,7 +11,7 @@ import {
 import { NETWORK_KEY } from './constants.ts'
 import type { Context, Job } from './context.ts'
 import { assumeIdentity } from './identities.ts'
-import { proposePolicies } from './policies.ts'
+import { duePolicies, proposePolicies } from './policies.ts'
 import { beginRecovery, continueRecovery } from './recovery.ts'
 import { maintain } from './run/maintain.ts'
 import { testAll } from './run/restore-test.ts'
@@ -51,8 +51,8 @@ export async function reconcile(context: Context): Promise<void> {
       cleanUpAt = clock.now() + RECOVERY_RETRY_MS
       return
     }
-    const isRestored = target?.node === membership.node && !target.recovery?.pending.length
-    if (isRestored && target.lostPolicies && clock.now() >= proposeAt) {
+    const mayPropose = target?.node === membership.node && clock.now() >= proposeAt
+    if (mayPropose && duePolicies(context, target).length > 0) {
       // A failure must not hold up the backups.
       proposeAt = clock.now() + OPEN_RETRY_MS
       await proposePolicies(context, target, job)

@@ -14,7 +14,6 @@ import { newTarget } from './handlers/target.ts'
 import { decodeHandover } from './handover.ts'
 import { closeFormerRepositories } from './identities.ts'
 import { keyOf, nameOf, parseManifest, type Subject } from './manifest.ts'
-import { withoutQuorums } from './policies.ts'
 import { isInterruption, restoreBackup } from './restore.ts'
 import { restoreImage } from './run/images.ts'
 import { failureOf, type Run, withRepository, withRunLock } from './run/run.ts'
@@ -59,7 +58,7 @@ export async function beginRecovery(context: Context, job: Job): Promise<void> {
     ...newTarget(context, opened, now),
     isPaused: true,
     recovery,
-    lostPolicies: withoutQuorums(policies),
+    lostPolicies: policies,
   })
   const before = await store.findTarget(job)
   const { activity } = before ? await store.item(before, NETWORK_KEY, job) : {}

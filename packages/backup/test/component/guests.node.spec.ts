@@ -121,8 +121,9 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   onTestFinished(() => void former.close())
   await once(former, 'listening')
   const addresses = [`/ip4/127.0.0.1/tcp/${(former.address() as AddressInfo).port}`]
+  const policies = { 'volumes.copies': '2', upgrades: 'quorum' }
   const extendContext = ({ members, trust }: NodeContext) => ({
-    trust: { ...trust, policies: () => ({ 'volumes.copies': '2', upgrades: 'quorum' }) },
+    trust: { ...trust, policies: (): Record<string, string> => opened.workload.policies },
     members: () => members().map((member) => ({ ...member, addresses })),
   })
   const opened = await openBackups({ nodes: ['full', 'light'], extendContext })
@@ -130,8 +131,10 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   workload.addVolume('data', contentOf('data'))
   workload.addGuest('project', 'shop', contentOf('shop'))
   workload.ports.set('shop', ['80:80/tcp'])
+  workload.policies = { ...policies, membership: 'quorum' }
   await setUp()
   await say('backup run')
+  workload.policies = {}
   const [{ paths }, dataDir] = [await one.contextWith([]), newFolder()]
   await time.during(one.kill())
   for (const name of ['data', 'shop']) workload.remove(name)
@@ -163,7 +166,7 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   expect(printed.join()).toMatch(
     /shop loses all that was written since its backup of 2.*To lose no/,
   )
-  expect(printed.join()).toContain('mycelium propose policy upgrades quorum')
+  expect(printed.join()).toContain('proposed once there are 4 full nodes')
 
   cpSync(dataDir, paths.dataFolder, { recursive: true })
   workload.refusal = new Error('no machine has room')
@@ -179,6 +182,6 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   expect(workload.ports.get('shop')).toEqual(['80:80/tcp'])
   expect([workload.kernels.at(-1), workload.revoked]).toEqual([KERNEL, [two.id]])
   await say('backup resume')
-  await time.until(() => expect(workload.policies).toEqual({ 'volumes.copies': '2' }))
+  await time.until(() => expect(workload.policies).toEqual(policies))
   await time.until(async () => expect((await opened.overview()).problems).toEqual([]))
 })

@@ -27,7 +27,7 @@ import type { BackupInfo, StoredBackup } from '../../types.ts'
 import { NETWORK_KEY, RECOVERY_FILE } from '../constants.ts'
 import { encodeHandover } from '../handover.ts'
 import { hasDisk, keyOf, type Manifest, parseManifest } from '../manifest.ts'
-import { withoutQuorums } from '../policies.ts'
+import { MEMBERSHIP_NODES_MIN } from '../policies.ts'
 import { type Action, choiceOf, loginOf, passphraseOf, targetOf } from './client.ts'
 
 const CONNECT_MS_MAX = 2_000
@@ -92,10 +92,11 @@ export const recover: Action = async ([text = ''], options, context, joinBridge)
   context.result('mycelium.recover/1', result, () =>
     linesOf(result).map((line) => context.typed(line)),
   )
-  for (const [name, value] of Object.entries(policies)) {
-    if (name in withoutQuorums(policies)) continue
-    const fix = `Once the other machines have joined: mycelium propose policy ${name} ${value}`
-    context.note(context.typed(`warning: the policy ${name} is no longer ${value}. ${fix}`))
+  if (policies['membership'] === 'quorum') {
+    context.note(
+      'warning: one authority decides on membership again. The policy quorum is proposed once ' +
+        `there are ${MEMBERSHIP_NODES_MIN} full nodes, and then needs your approval on them.`,
+    )
   }
   return EXIT_OK
 }

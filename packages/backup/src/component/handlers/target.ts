@@ -102,6 +102,7 @@ export function newTarget(context: Context, opened: Access, before: Target | und
     ...{ version: 1, url: opened.url, revision, at, timeZone, keep, bytesPerSecondMax },
     ...{ since: Math.floor(clock.unixMs()), node: membership.node, isPaused: false },
     ...{ testDays: before?.testDays, checkDays: before?.checkDays, keptIds: before?.keptIds },
+    lostPolicies: before?.lostPolicies,
     keys: {},
   }
   return sealAccess(context, target, opened, { previous: before })
