@@ -1,5 +1,13 @@
 import { once } from 'node:events'
-import { globSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import {
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { STATE_SERVICE } from '@mycelium/component'
 import type { SignedRecordStoreDeps } from '@mycelium/component/records'
@@ -15,6 +23,7 @@ import { unlock } from '../../src/master-key.ts'
 import { Target } from '../../src/target.ts'
 import { noise, passphrase } from '../backup-kit.ts'
 import { newFolder } from '../folders.ts'
+import { flipBit } from '../test-repository.ts'
 import { contentOf, openBackups, problemsOf } from './backups-kit.ts'
 
 it('backs up at once and at night, goes on after a failure, and tests the result', async () => {
@@ -146,6 +155,20 @@ it('says what tests and checks download, and keeps their intervals', async () =>
   expect(await setUp()).toContain('up to 529 GB a month for each 100 GB')
   expect(await setUp(' --test-days 60 --check-days 120')).toContain('up to 75 GB a month')
   expect(await setUp()).toContain('tested every 60 days, and checks read all data in 120 days')
+})
+
+it('reads all data in one night if that is the interval of the checks', async () => {
+  const { one, time, workload, folder, setUp } = await openBackups()
+  workload.addVolume('data', contentOf('data'))
+  await setUp(' --check-days 1')
+  await time.pass(10_000)
+  // No test restores a volume that is gone, so only the check reads its pack.
+  workload.remove('data')
+  const packs = globSync(join(folder, 'data/*/*'))
+  flipBit(packs.toSorted((a, b) => statSync(b).size - statSync(a).size)[0]!)
+  expect(problemsOf(one)).not.toContain('the backups are damaged')
+  await time.pass(60_000)
+  expect(problemsOf(one)).toContain('the backups are damaged')
 })
 
 it('reports a target that is unmounted later, and leaves its mount point empty', async () => {

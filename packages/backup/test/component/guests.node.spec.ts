@@ -3,11 +3,14 @@ import { once } from 'node:events'
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
-import type { NodeContext } from '@mycelium/component'
+import { type NodeContext, STATE_SERVICE } from '@mycelium/component'
 import type { CommandContext } from '@mycelium/component/cli'
+import type { SignedRecordStoreDeps } from '@mycelium/component/records'
 import { BackupNotEmptyError } from '@mycelium/identity'
 import { expect, it, onTestFinished } from 'vitest'
 import { recover } from '../../src/component/cli/recover.ts'
+import { BackupStore } from '../../src/component/store.ts'
+import { BackupTargetError } from '../../src/errors.ts'
 import { MEBIBYTE, passphrase } from '../backup-kit.ts'
 import { newImage, noTools } from '../ext4/images.ts'
 import { newFolder } from '../folders.ts'
@@ -175,6 +178,18 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   await expect(say('backup run')).rejects.toThrow('a recovery is under way')
   expect(workload.policies).toEqual({})
   workload.refusal = undefined
+
+  // The pause after a broken download does not grow with the time that it took.
+  workload.disks.beforeWrite = async () => {
+    workload.disks.beforeWrite = () => {}
+    await opened.clock.advance(3_000)
+    throw new BackupTargetError('unavailable', 'the download was cut')
+  }
+  await time.until(() => expect(problemsOf(one)).toContain('the download was cut'))
+  const store = new BackupStore(await one.contextWith<SignedRecordStoreDeps>([STATE_SERVICE.name]))
+  const { recovery } = await store.target({})
+  const broken = recovery?.pending.find(({ problem }) => problem?.includes('was cut'))
+  expect(broken?.retryAt).toBeLessThanOrEqual(opened.clock.unixMs())
   await time.until(() => expect([has('data', 'data'), has('shop', 'shop')]).toEqual([true, true]))
   await time.until(() => expect(problemsOf(one)).not.toContain('no machine has room'))
   expect(problemsOf(one)).toContain('backup resume')
