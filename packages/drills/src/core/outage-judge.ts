@@ -16,9 +16,13 @@ export class OutageJudge<Service extends string> {
   readonly #alertMs: number
   /** The last success of each service. An outage counts from then. */
   readonly #servedAt = new Map<Service, number>()
+  /** The first failed attempt at each service. An outage counts from then until a success. */
+  readonly #firstTriedAt = new Map<Service, number>()
   readonly #openAlerts = new Set<string>()
   /** Since when some machine has been giving verdicts, and so could have sent an alert. */
   #observedSince: number | undefined
+  /** The `All is well` that was given during a service's outage, unless it has answered since. */
+  readonly #doubts = new Map<Service, { readonly askedAt: number; readonly violation: string }>()
   #longestMs = 0
 
   /** @param alertMs - how long the alert may take after the verdict is due */
@@ -38,6 +42,17 @@ export class OutageJudge<Service extends string> {
   served(service: Service, at: number): void {
     this.#longestMs = Math.max(this.#longestMs, at - (this.#servedAt.get(service) ?? at))
     this.#servedAt.set(service, at)
+    this.#doubts.delete(service)
+  }
+
+  /**
+   * Takes a failed attempt, and returns how an earlier `All is well` breaks the rule, if one does.
+   * Only an attempt that began after the verdict shows that the outage had not just ended.
+   */
+  failed(service: Service, triedAt: number): string | undefined {
+    if (!this.#firstTriedAt.has(service)) this.#firstTriedAt.set(service, triedAt)
+    const doubt = this.#doubts.get(service)
+    return doubt && triedAt >= doubt.askedAt ? doubt.violation : undefined
   }
 
   alerted(id: string, state: string): void {
@@ -57,13 +72,15 @@ export class OutageJudge<Service extends string> {
     return longestMs
   }
 
-  /** Takes a verdict as soon as it is given, and returns how it breaks the rule, if it does. */
+  /** Takes a verdict as soon as it is given, and returns a violation if an alert is overdue. */
   judge({ askedAt, observer, isWell }: VerdictSample): string | undefined {
     this.#observedSince ??= askedAt
-    for (const [service, servedAt] of this.#servedAt) {
+    for (const [service, servedAt] of new Map([...this.#firstTriedAt, ...this.#servedAt])) {
       const failed = `${service} has failed for ${Math.round((askedAt - servedAt) / 1_000)} s`
       if (askedAt - servedAt < OUTAGE_MS_MAX) continue
-      if (isWell) return `${failed}, but ${observer} says that all is well`
+      const violation = `${failed}, but ${observer} says that all is well`
+      if (isWell && !this.#doubts.has(service)) this.#doubts.set(service, { askedAt, violation })
+      if (isWell) continue
       const dueAt = Math.max(servedAt, this.#observedSince) + OUTAGE_MS_MAX + this.#alertMs
       if (askedAt >= dueAt && !this.hasOpenAlert) return `${failed}, but there is no alert`
     }

@@ -14,9 +14,28 @@ function start() {
 it('refuses "All is well" once one service has failed for 60 s', () => {
   const { judge, at } = start()
   judge.served('web', 58_000)
-  expect(at(59, true)).toBeUndefined()
-  expect(at(60, false)).toBeUndefined()
-  expect(at(61, true)).toBe('db has failed for 61 s, but nuc says that all is well')
+  at(59, true)
+  at(60, false)
+  expect(judge.failed('db', 60_500)).toBeUndefined()
+  at(61, true)
+  at(62, false)
+  expect(judge.failed('web', 63_000)).toBeUndefined()
+  expect(judge.failed('db', 63_000)).toBe('db has failed for 61 s, but nuc says that all is well')
+})
+
+it('accepts "All is well" if the first attempt after it succeeds', () => {
+  const { judge, at } = start()
+  at(61, true)
+  expect(judge.failed('db', 60_000)).toBeUndefined()
+  judge.served('db', 62_000)
+  expect(judge.failed('db', 63_000)).toBeUndefined()
+})
+
+it('judges a service that has never answered from the first attempt', () => {
+  const judge = new OutageJudge<'db'>(30_000)
+  judge.failed('db', 0)
+  judge.judge({ askedAt: 60_000, observer: 'nuc', isWell: true })
+  expect(judge.failed('db', 61_000)).toContain('db has failed for 60 s')
 })
 
 it('wants an alert that has not ended', () => {
@@ -32,7 +51,8 @@ it('wants an alert that has not ended', () => {
 it('counts the time for an alert from the return of a node, but not that for the verdict', () => {
   const { judge, at } = start()
   judge.blackedOut()
-  expect(at(100, true)).toContain('all is well')
+  at(100, true)
+  expect(judge.failed('db', 101_000)).toContain('all is well')
   expect(at(189, false)).toBeUndefined()
   expect(at(190, false)).toContain('no alert')
 })

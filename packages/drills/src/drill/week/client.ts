@@ -28,7 +28,12 @@ export interface ClientTarget {
 export type ClientEvent =
   | { readonly type: 'row'; readonly row: number; readonly at: number }
   | { readonly type: 'page'; readonly at: number }
-  | { readonly type: 'failure'; readonly service: Service; readonly why: string }
+  | {
+      readonly type: 'failure'
+      readonly service: Service
+      readonly why: string
+      readonly triedAt: number
+    }
   /** All rows of the database at that time or later. */
   | { readonly type: 'rows'; readonly rows: readonly number[]; readonly at: number }
 
@@ -67,10 +72,11 @@ export class WeekClient {
 
   async #repeat(service: Service, intervalMs: number, work: () => Promise<void>): Promise<never> {
     for (;;) {
+      const triedAt = Date.now()
       const pauseMs = await work().then(
         () => intervalMs,
         (error: unknown) => {
-          this.#tell({ type: 'failure', service, why: messageOf(error) })
+          this.#tell({ type: 'failure', service, why: messageOf(error), triedAt })
           return RETRY_MS
         },
       )

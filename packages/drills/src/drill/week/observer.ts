@@ -112,6 +112,7 @@ export class Observer implements AsyncDisposable {
         if (!this.failures.has(event.service))
           this.#deps.note(`  client: ${event.service} fails: ${event.why}`)
         this.failures.set(event.service, event.why)
+        this.#violation ??= this.judge.failed(event.service, event.triedAt)
         return
       case 'alert':
         this.alerts.push(event.alert)
