@@ -17,7 +17,7 @@ import * as z from 'zod'
 import type { BridgeRecovery } from './bridge-target.ts'
 import { addBackupCommands } from './cli/commands.ts'
 import { BACKUP_COMMANDS } from './commands.ts'
-import { BACKUPS_PREFIX, IDENTITIES_PREFIX, RECOVERY_FILE } from './constants.ts'
+import { BACKUPS_PREFIX, IDENTITIES_PREFIX, RECOVERY_FILE, subjectOf } from './constants.ts'
 
 const REMEDIES: Readonly<Record<string, string>> = {
   ERR_BACKUP_DAMAGED: 'choose an older backup with --at, and run mycelium backup check',
@@ -42,13 +42,13 @@ const backups = defineComponent({
       'backup saved': ({ name = '' }) => ({
         type: 'backup.saved',
         subject: name,
-        message: `A backup of ${name} was saved.`,
+        message: `A backup of ${subjectOf(name)} was saved.`,
       }),
       'backup failed': ({ name = '', error }) => ({
         type: 'backup.failed',
         subject: name,
         isTrouble: true,
-        message: `The backup of ${name} failed: ${error}.`,
+        message: `The backup of ${subjectOf(name)} failed: ${error}.`,
       }),
     },
     exitCodes: {

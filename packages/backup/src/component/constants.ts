@@ -4,6 +4,8 @@ export const BACKUPS_PREFIX = 'placement/backups/'
 export const IDENTITIES_PREFIX = 'config/backup-identities/'
 /** The name under which the identity and the shared state are backed up. */
 export const NETWORK_KEY = 'network.state'
+/** Returns what messages call the subject of a backup. */
+export const subjectOf = (key: string): string => (key === NETWORK_KEY ? 'the network' : key)
 /** What the name of a volume follows in a repository. The names of VMs have no dot. */
 export const VOLUME_KEY_PREFIX = 'volume.'
 export const IMAGE_KEY_PREFIX = 'image.'

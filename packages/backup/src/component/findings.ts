@@ -92,6 +92,12 @@ export const FINDINGS = defineFindings({
     message: 'it cannot make backups, because their repository is missing in {folder}',
     fix: 'on that machine, mount the disk or the share of {folder} again',
   },
+  'backup-cut-off': {
+    scope: 'machine',
+    severity: 'warning',
+    message: 'it cannot make backups, because the bridge or the import of {url} has been removed',
+    fix: 'set it up again, or choose another target: mycelium backup to URL',
+  },
   'backup-maintenance': {
     scope: 'network',
     severity: 'warning',

@@ -9,7 +9,7 @@ import {
   LOCAL_INTERVALS,
   type Outcomes,
 } from '../core/schedule.ts'
-import { NETWORK_KEY } from './constants.ts'
+import { NETWORK_KEY, subjectOf } from './constants.ts'
 import { FINDINGS } from './findings.ts'
 import type { Item, Target } from './store.ts'
 
@@ -27,7 +27,7 @@ export function problemsOf(
   now: UnixMs,
   intervals: Intervals = LOCAL_INTERVALS,
 ): Finding[] {
-  const named = key === NETWORK_KEY ? { what: 'the network', disk: '' } : { what: key, disk: key }
+  const named = { what: subjectOf(key), disk: key === NETWORK_KEY ? '' : key }
   return [
     saveProblemOf(named, outcomes, now),
     testProblemOf(named, outcomes, now, intervals),

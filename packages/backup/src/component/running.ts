@@ -26,6 +26,7 @@ import { listBackups, readDisk, restore } from './handlers/restores.ts'
 import { checkNow, pruneNow, removeBackups, runNow, testNow } from './handlers/runs.ts'
 import { clone, list, remove, rollBack, take } from './handlers/snapshots.ts'
 import { pause, setTarget, turnOff } from './handlers/target.ts'
+import { BridgeCheck } from './bridge-check.ts'
 import { MountCheck } from './mount-check.ts'
 import { reconcile } from './reconciler.ts'
 import { BackupStore } from './store.ts'
@@ -44,7 +45,7 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
     imagesOfBackups: new Map(),
   }
   const ends = new AsyncDisposableStack()
-  const checks = [new DirectoryCheck(context), new MountCheck(context)]
+  const checks = [new DirectoryCheck(context), new MountCheck(context), new BridgeCheck(context)]
   /** What `status` has just read. At other times, the cached records stand in, which may lag. */
   let fresh: { readonly records: BackupRecords; readonly until: number } | undefined
   const records = (): BackupRecords => {

@@ -188,6 +188,18 @@ it('reports a target that is unmounted later, and leaves its mount point empty',
   expect(problemsOf(one)).not.toContain('repository is missing')
 })
 
+it('reports a target whose bridge has been removed', async () => {
+  const { one, time, folder, say, setUp } = await openBackups()
+  await setUp()
+  await say('backup pause')
+  const store = new BackupStore(await one.contextWith<SignedRecordStoreDeps>([STATE_SERVICE.name]))
+  await store.changeTarget(() => ({ url: 'bridge:garden/backups' }), {})
+  const removed = 'the import of bridge:garden/backups has been removed'
+  await time.until(() => expect(problemsOf(one)).toContain(removed))
+  await store.changeTarget(() => ({ url: folder }), {})
+  await time.until(() => expect(problemsOf(one)).not.toContain(removed))
+})
+
 it('finds damage, deletes nothing while it lasts, and repairs it from the disks', async () => {
   const { workload, folder, run, say, setUp, has } = await openBackups()
   workload.addVolume('data', contentOf('data'))

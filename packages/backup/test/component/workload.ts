@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Component, defineComponent, type NodeContext } from '@mycelium/component'
+import { type Component, defineComponent, type NodeContext, UsageError } from '@mycelium/component'
 import { PROJECTS_SERVICE } from '@mycelium/compose/component'
 import type { Clock } from '@mycelium/interface'
 import { VOLUMES_SERVICE, type VolumesOfNode } from '@mycelium/storage/component'
@@ -95,6 +95,9 @@ export class Workload {
       'vm.list': () => ({ vms: [...this.guests.keys()].map((name) => ({ name })) }),
       'vm.show': () => ({ vm: { state: 'running' } }),
       'vm.console': () => ({ lines: this.readConsole() }),
+      'bridge.tunnel': () => {
+        throw new UsageError('there is no such bridge')
+      },
       'house.list': () => ({ vms: [...this.ports].map(([vm, ports]) => ({ vm, ports })) }),
       'house.publish': ({ vm, ports }) => (this.ports.set(vm, ports), {}),
       'kv.backup': () => ({ backup: btoa('the state') }),

@@ -41,7 +41,7 @@ export async function saveImage(
     const onProgress = reportProgress(
       context,
       run,
-      `saving the ${part} of the image ${settings.image}`,
+      `saving the ${part} of the guest system '${settings.image}'`,
     )
     const { bytesPerSecondMax } = target
     const input = {

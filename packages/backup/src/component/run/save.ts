@@ -6,7 +6,7 @@ import { renderSize } from '@mycelium/storage/component'
 import { DAY_MS, nightlyPart, withoutFuture } from '../../core/schedule.ts'
 import { bytesAsVolume } from '../../read-only-volume.ts'
 import type { ByteRange } from '../../types.ts'
-import { NETWORK_KEY } from '../constants.ts'
+import { NETWORK_KEY, subjectOf } from '../constants.ts'
 import type { Context } from '../context.ts'
 import { FINDINGS } from '../findings.ts'
 import { noteIdentity } from '../identities.ts'
@@ -106,7 +106,7 @@ async function recording(
   try {
     const saved = await save()
     await store.changeItem(target, key, { saved, saveFailure: undefined }, run)
-    run.onProgress(`${key} is saved, with ${renderSize(saved.sentBytes)} of new data`)
+    run.onProgress(`${subjectOf(key)} is saved, with ${renderSize(saved.sentBytes)} of new data`)
     logger.log('info', 'backup saved', { name: key, sentBytes: saved.sentBytes })
     return saved
   } catch (error) {
