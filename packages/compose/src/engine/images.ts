@@ -3,6 +3,7 @@ import { parseImageReference } from '@mycelium/images'
 import { failureMessage } from '../core/failure-message.ts'
 import { type WantedImage, withTag } from '../core/guest-model.ts'
 import type { ImageArchive, ProjectLogin } from '../core/project-source.ts'
+import { type PullMessage, PullProgress } from '../core/pull-progress.ts'
 import { ComposeFailedError, EngineRefusedError } from '../errors.ts'
 import { type EngineApi, unless } from './engine-api.ts'
 import type { Notes } from './notes.ts'
@@ -110,11 +111,11 @@ export async function pull(
     query: { fromImage: reference, platform },
     headers: authHeaders(name, logins),
   }
-  let [layers, done] = [0, 0]
+  const progress = new PullProgress()
   try {
-    for await (const { status } of api.messages<{ status?: string }>('POST /images/create', ask)) {
-      if (status === 'Pulling fs layer') layers++
-      if (status === 'Pull complete') onProgress(`pulling ${name}: layer ${++done} of ${layers}`)
+    for await (const message of api.messages<PullMessage>('POST /images/create', ask)) {
+      const line = progress.take(message)
+      if (line !== undefined) onProgress(`pulling ${name}: ${line}`)
     }
   } catch (error) {
     failing(`image ${name} cannot be pulled`)(error)
