@@ -4,7 +4,7 @@ import type { Unanswered } from '../core/client-view.ts'
 import { conditionOf, CONDITIONS, type Conditions, conditionsOf } from '../core/project-health.ts'
 import { RESTART_REASONS, type Restarts } from '../core/restarts.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
-import type { Shortages } from '../core/usage.ts'
+import type { ProjectFacts } from '../core/troubles.ts'
 
 /** The maximum length of a list in the service directory. */
 export const LIST_MAX = 64
@@ -60,9 +60,10 @@ export function offeredRestarts(directory: Directory, project: string): Map<stri
   return new Map(all.sort(([, a], [, b]) => a.count - b.count))
 }
 
+type Measured = Pick<ProjectFacts, 'shortages' | 'unmeasured'>
+
 /** What the watcher of a project publishes besides the conditions of its services. */
-interface Signs {
-  readonly shortages: Shortages
+interface Signs extends Measured {
   /** The services whose container was created, and has not been started. */
   readonly unstarted: readonly string[]
   /** When a container was last started, by the guest's clock. */
@@ -72,13 +73,18 @@ interface Signs {
 export function signsOffer(
   project: string,
   containers: readonly ServiceStatus[],
-  shortages: Shortages | undefined,
+  { shortages, unmeasured }: Measured,
 ): Offer {
   const unstarted = containers
     .filter((one) => one.state === 'created' && conditionOf(one) === 'starting' && !one.waitsFor)
     .map(({ name }) => name)
   const startedAt = containers.map((one) => one.startedAt).sort()
-  const details = { ...shortages, unstarted, startedAt: startedAt.slice(-1) }
+  const details = {
+    ...shortages,
+    unmeasured: unmeasured ? [unmeasured] : [],
+    unstarted,
+    startedAt: startedAt.slice(-1),
+  }
   return { service: `${SIGNS_PREFIX}${project}`, details: bounded(details) }
 }
 
@@ -87,7 +93,8 @@ export function offeredSigns(directory: Directory, project: string): Signs | und
   if (details === undefined) return undefined
   const { fullDisks = [], fillingDisks = [], silentShares = [], unstarted = [] } = details
   const shortages = { fullDisks, fillingDisks, silentShares }
-  return { shortages, unstarted, startedAt: details['startedAt']?.[0] }
+  const [unmeasured, startedAt] = [details['unmeasured']?.[0], details['startedAt']?.[0]]
+  return { shortages, unmeasured, unstarted, startedAt }
 }
 
 /** Returns the announcement of what a prober misses, unless it misses nothing. */

@@ -22,6 +22,7 @@ import { LIST_MAX, offeredHealth, offeredSigns, unansweredOffer } from './health
 import { answersAt, shakesHandsAt } from './https/probe.ts'
 import { hasRoute, siteOf } from './https/sites.ts'
 import type { ProjectRecord } from './store.ts'
+import { isInFirstDeploy } from './troubles.ts'
 
 /** The service by which a node says that it probes, and which subnets it is on. */
 const SERVICE = 'mycelium-probes'
@@ -107,7 +108,11 @@ export class Prober {
     const isSettled = state === 'running' || state === 'degraded'
     const isChanging = !isSettled || !!record.pending || generation !== probed.generation
     const round = { startedAt, endedAt: clock.now(), isChanging }
-    const unanswered = probed.silences.note({ ...round, failed })
+    // No client waits for a project that has never run.
+    const unanswered = probed.silences.note({
+      ...round,
+      failed: isInFirstDeploy(record) ? [] : failed,
+    })
     const first = probed.firstAnswers.note({ ...round, failed: awaited })
     const outageMs = probed.silences.takeEndedMs()
     if (outageMs !== undefined && own.length > 0) this.#recordOutage(record, outageMs)

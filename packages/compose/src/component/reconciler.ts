@@ -1,4 +1,5 @@
 import { isFullNode, type Offer, ReconcileLoop } from '@mycelium/component'
+import { messageOf } from '@mycelium/interface/errors'
 import { pause, within } from '@mycelium/interface/system'
 import { stateBy } from '../core/project-health.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
@@ -22,6 +23,8 @@ const SERVICE = 'mycelium-projects'
 const POLL_INTERVAL_MS = 2_000
 /** The time between two measurements of a guest's disks and shares. */
 const MEASURE_INTERVAL_MS = 20_000
+/** A measurement counts until this many later ones have failed. */
+const FAILURES_MAX = 3
 /** A share counts as silent if it is so again after this time, which outlasts a takeover. */
 const CONFIRM_MS = 5_000
 
@@ -31,6 +34,8 @@ interface Watch {
   done?: Promise<void>
   containers?: readonly ServiceStatus[]
   room?: ProjectRoom
+  /** The measurements in a row that have failed. */
+  failure?: { readonly count: number; readonly message: string } | undefined
 }
 
 /** The background loop of a full node. It publishes health, and finishes interrupted changes. */
@@ -49,10 +54,15 @@ export class Reconciler {
 
   get offers(): readonly Offer[] {
     if (!isFullNode(this.#context)) return []
-    const health = [...this.#watches.values()].flatMap(({ name, containers, room }) => {
+    const health = [...this.#watches.values()].flatMap(({ name, containers, room, failure }) => {
       if (containers === undefined) return []
       const shortages = room && shortagesOf(room, containers)
-      return [healthOffer(name, containers), signsOffer(name, containers, shortages)]
+      const isKnown = room !== undefined && (failure?.count ?? 0) < FAILURES_MAX
+      const unmeasured = isKnown ? undefined : failure?.message
+      return [
+        healthOffer(name, containers),
+        signsOffer(name, containers, { shortages, unmeasured }),
+      ]
     })
     return [{ service: SERVICE }, ...health, ...this.#prober.offers]
   }
@@ -150,7 +160,9 @@ export class Reconciler {
       const isNews = Object.keys(room.silentShares).some((share) => !(share in known))
       if (isNews) await pause(CONFIRM_MS, signal, this.#context.clock)
       watch.room = isNews ? await measure() : room
+      watch.failure = undefined
     } catch (error) {
+      watch.failure = { count: (watch.failure?.count ?? 0) + 1, message: messageOf(error) }
       this.#noteOf(record)(error)
     }
   }

@@ -9,7 +9,7 @@ import { findGuest } from './guest.ts'
 import { offeredHealth, offeredUnanswered } from './health-offers.ts'
 import { siteOf } from './https/sites.ts'
 import type { ProjectRecord } from './store.ts'
-import { findTroubles, mayGoBack } from './troubles.ts'
+import { findTroubles, isInFirstDeploy, mayGoBack } from './troubles.ts'
 
 /** The troubles that the failure of a machine can cause. */
 const OF_MACHINES: readonly Trouble['kind'][] = ['unstarted', 'unheld', 'silent']
@@ -67,7 +67,8 @@ function statusOf(
   }
   if (vm === undefined || state === 'unfinished') {
     const remedy = mayGoBack(record) ? `. To do: ${undoOf(record)}` : ''
-    return report('starting', `its last change is not finished${remedy}`)
+    const change = isInFirstDeploy(record) ? 'first deploy' : 'last change'
+    return report('starting', `its ${change} is not finished${remedy}`)
   }
   if (record.underway?.kind === 'publish' || record.underway?.kind === 'rollback')
     return report('starting', 'its ports and names are not published yet')

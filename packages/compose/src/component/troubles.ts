@@ -21,6 +21,7 @@ export function offeredFacts({ directory }: Context, record: ProjectRecord): Pro
     isUnderway: record.underway !== undefined,
     conditions: offeredHealth(directory, name),
     shortages: offeredSigns(directory, name)?.shortages,
+    unmeasured: offeredSigns(directory, name)?.unmeasured,
     unanswered: offeredUnanswered(directory, name),
   }
 }
@@ -33,6 +34,11 @@ export function mayGoBack({ underway, hasFailedChange, stage, pending }: Project
 
 export function hasJustChanged({ clock }: Context, { ending }: ProjectRecord): boolean {
   return ending !== undefined && clock.unixMs() < ending.at + RECENT_MS_MAX
+}
+
+export function isInFirstDeploy({ stage, underway, pending, previous }: ProjectRecord): boolean {
+  const isDeploying = stage === 'new' || stage === 'deploying' || underway?.kind === 'deploy'
+  return isDeploying && (pending ?? previous) === undefined
 }
 
 interface Known {
@@ -54,7 +60,10 @@ export async function findTroubles(
   const isUnfinished = record.stage === 'deploying' || record.pending !== undefined
   const { unstarted = [] } = (isUnfinished && offeredSigns(context.directory, record.name)) || {}
   const isUnpublished = lan !== undefined && siteOf(record) !== undefined && !hasRoute(record, lan)
-  const facts = { ...offeredFacts(context, record), ...fresh }
+  const facts = {
+    ...offeredFacts(context, record),
+    ...(fresh && { ...fresh, unmeasured: undefined }),
+  }
   // A command passes through each of these states.
   const mayBePassing =
     unstarted.length > 0 ||

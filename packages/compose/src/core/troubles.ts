@@ -6,7 +6,6 @@ import type { Shortages } from './usage.ts'
 
 /** The most ports and names that a message lists. */
 const LISTED_MAX = 3
-const WAIT = 'wait, because the network finishes or undoes its last change'
 
 /** The kinds, with the state that each gives a project. Causes come before their effects. */
 const STATES = {
@@ -19,6 +18,7 @@ const STATES = {
   silent: 'degraded',
   replaced: 'starting',
   late: 'starting',
+  unmeasured: 'starting',
   'disk-filling': 'running',
 } as const
 
@@ -42,6 +42,8 @@ export interface ProjectFacts {
   readonly isUnderway?: boolean | undefined
   readonly conditions?: Conditions | undefined
   readonly shortages?: Shortages | undefined
+  /** Why its disks could not be measured. They may then be full. */
+  readonly unmeasured?: string | undefined
   readonly unanswered?: Unanswered | undefined
   /** The services that an unfinished change has not started, if no command works on it. */
   readonly unstarted?: readonly string[] | undefined
@@ -51,11 +53,11 @@ export interface ProjectFacts {
 
 /** Returns the troubles. The remedy of the first is the one to try first. */
 export function troublesOf(facts: ProjectFacts): Trouble[] {
-  const { name, diskMebibytes, shortages, unanswered, unstarted } = facts
+  const { name, diskMebibytes, shortages, unmeasured, unanswered, unstarted } = facts
   const grow =
     `mycelium vm change ${name} --disk ${largerDiskMebibytes(diskMebibytes)} ` +
     '(this enlarges the disk, and restarts all services)'
-  const again = facts.isUnderway ? WAIT : 'deploy it again'
+  const again = facts.isUnderway ? waitOf(facts) : 'deploy it again'
   const finish = facts.hasEarlierVersion && !facts.isUnderway ? rollbackOf(facts) : again
   const share = 'bring its server back; reads and writes wait until then'
   return [
@@ -78,6 +80,11 @@ export function troublesOf(facts: ProjectFacts): Trouble[] {
       'late',
       listed('clients get no answer yet from', unanswered?.late),
       `wait, or see mycelium logs ${name}`,
+    ),
+    ...each(
+      'unmeasured',
+      unmeasured === undefined ? [] : [`its disks cannot be measured (${unmeasured})`],
+      `wait, or see mycelium ps ${name}`,
     ),
     ...each('disk-filling', shortages?.fillingDisks, grow),
   ]
@@ -110,7 +117,7 @@ function serviceTroubles(facts: ProjectFacts): Trouble[] {
   // A container that a change has stopped often exits with a code other than 0.
   if (facts.isUnderway && troubled.every(([, one]) => one === 'failed')) {
     const names = troubled.map(([service]) => service)
-    return each('replaced', listed('a change has stopped', names), WAIT)
+    return each('replaced', listed('a change has stopped', names), waitOf(facts))
   }
   const broken = troubled.flatMap(([service, one]) => (one === 'waiting' ? [] : service))
   const fix =
@@ -130,7 +137,7 @@ function silenceFix(facts: ProjectFacts): string {
 }
 
 function restartOf(facts: ProjectFacts, services: readonly string[] = []): string {
-  if (facts.isUnderway) return WAIT
+  if (facts.isUnderway) return waitOf(facts)
   if (facts.hasFailedChange) return undoOf(facts)
   const words = [facts.name, ...services].join(' ')
   const undo = facts.hasEarlierVersion ? `; if its last change broke it: ${rollbackOf(facts)}` : ''
@@ -144,4 +151,8 @@ export function undoOf(facts: ProjectFacts): string {
 
 function rollbackOf({ name }: ProjectFacts): string {
   return `mycelium rollback ${name} --keep-data`
+}
+
+function waitOf({ name }: ProjectFacts): string {
+  return `wait until its change has ended, and then see mycelium ps ${name}`
 }

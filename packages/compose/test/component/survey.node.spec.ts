@@ -91,6 +91,19 @@ it.each([
   expect(await kit.view()).toMatchObject({ state: 'degraded', notes: [saying(text)] })
 })
 
+it('a project is not well while its disks cannot be measured', async () => {
+  const unmeasured = { state: 'starting', message: saying('its disks cannot be measured (') }
+  const kit = await deployed(SHOP)
+  kit.seesOwnOffers = true
+  await kit.component.start?.({ signal: new AbortController().signal })
+  await untilReported(kit, unmeasured)
+  kit.engine.probeLines = probeLines(900)
+  await untilReported(kit, { state: 'running' })
+  kit.engine.probeLines = []
+  await expectQuiet(kit, 20_000)
+  await untilReported(kit, unmeasured)
+})
+
 it('HTTPS names that are not published are a failure', async () => {
   const kit = await start()
   await changeRecord(kit, { https: SITE })
@@ -224,6 +237,18 @@ describe('probes', () => {
     await changeRecord(kit, { https: SITE })
     const message = saying('no machine holds the address of https://shop.local')
     await untilReported(kit, { state: 'degraded', message })
+  })
+
+  it('a silence in the first deploy is no outage', async () => {
+    const kit = await start()
+    kit.lan.routes = [{ vm: name, names: ['shop.local'], isPublic: false }]
+    kit.lan.shared = { notes: [] }
+    await changeRecord(kit, { https: SITE, stage: 'deploying' })
+    const end = kit.clock.now() + 2 * PATIENCE_MS
+    await kit.until(() => expect(kit.clock.now()).toBeGreaterThan(end))
+    const report = await reportOf(kit)
+    expect(report).toMatchObject({ state: 'starting', message: 'its first deploy is not finished' })
+    expect(report).not.toHaveProperty('isSilent')
   })
 
   it("the guest's host leaves the probes to another machine on that subnet", async () => {
