@@ -15,7 +15,7 @@ interface Declared extends FindingKind {
   readonly isOfVerdict: boolean
 }
 
-const HEADER = ['code', 'severity', 'delay', 'hidden by', 'message', 'remedy', 'notes']
+const HEADER = ['code', 'severity', 'delay', 'shares the alert of', 'message', 'remedy', 'notes']
 
 export function findingsPage(files: readonly FindingsFile[]): string {
   const kinds = files.flatMap(kindsOf).toSorted((one, other) => byText(one.code, other.code))

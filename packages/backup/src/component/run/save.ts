@@ -183,7 +183,7 @@ async function saveDisk(
   const { context, target, worker } = run
   // A node may be revoked during a run.
   refuseIfExposed(run)
-  const onProgress = reportProgress(context, run, `saving ${what.name}`)
+  const onProgress = reportProgress(context, run, `saving ${subjectOf(what.name)}`)
   const input = { ...what, sizeBytes: disk.sizeBytes, bytesPerSecondMax: target.bytesPerSecondMax }
   const { id, time, sentBytes } = await worker.transfer('save', input, { disk, onProgress })
   return { id, time, sentBytes }
