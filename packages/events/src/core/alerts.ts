@@ -125,16 +125,18 @@ export function nextAlert(open: readonly Incident[], ages: FindingAges): AlertSt
   const going = ages.present.filter(
     ({ key, severity }) => severity === 'critical' || isStart(key) || !told.has(key),
   )
-  const troubled = new Set(going.map(({ key }) => withoutState(key)))
-  const isOver = (key: string): boolean => ages.hasEnded(key) && !troubled.has(withoutState(key))
-  const incident = open.find(({ keys }) => keys.every(isOver))
-  if (incident) return { type: 'ended', incident, open: open.filter((one) => one !== incident) }
-  if (![...told].some(isOver)) return undefined
-  const narrowed = (one: Incident): Incident => ({
-    ...one,
-    keys: one.keys.filter((key) => !isOver(key)),
+  const narrowed = open.map((one) => {
+    // The all-clear for a machine does not wait for a service that has an alert of its own.
+    const holds = ({ key }: Finding): boolean =>
+      !told.has(key) || one.keys.includes(key) || withoutState(key) === withoutState(one.id)
+    const troubled = new Set(going.filter(holds).map(({ key }) => withoutState(key)))
+    const isOver = (key: string): boolean => ages.hasEnded(key) && !troubled.has(withoutState(key))
+    return { ...one, keys: one.keys.filter((key) => !isOver(key)) }
   })
-  return { type: 'narrowed', open: open.map(narrowed) }
+  const incident = open[narrowed.findIndex(({ keys }) => keys.length === 0)]
+  if (incident) return { type: 'ended', incident, open: open.filter((one) => one !== incident) }
+  const isNarrower = narrowed.some(({ keys }, index) => keys.length < open[index]!.keys.length)
+  return isNarrower ? { type: 'narrowed', open: narrowed } : undefined
 }
 
 function isStart(key: string): boolean {

@@ -27,7 +27,7 @@ export const VERDICT_FINDINGS = defineFindings({
     scope: 'network',
     severity: 'critical',
     message: '{observer} reaches no working majority of the voters, so services on it stop',
-    fix: 'start or reconnect the other machines; mycelium status on {observer} says which',
+    fix: 'start or reconnect the other machines or the witness; mycelium status on {observer} says which',
   },
   revoked: {
     scope: 'network',
@@ -48,6 +48,15 @@ export const VERDICT_FINDINGS = defineFindings({
     subject: 'node',
     message: '{name} is unreachable',
     fix: 'check its power and LAN; if it is gone for good: mycelium revoke {name}',
+  },
+  /** A revocation needs a majority. */
+  needed: {
+    code: 'unreachable',
+    scope: 'network',
+    severity: 'warning',
+    subject: 'node',
+    message: '{name} is unreachable',
+    fix: 'check its power and LAN',
   },
   off: {
     code: 'unreachable',
@@ -155,6 +164,8 @@ export function findingsOf(facts: NetworkFacts): Finding[] {
     ...facts.warnings.map((warning) => warningFinding(warning, facts.observer)),
     ...surveyFindings(facts),
   ]
+  const death = VERDICT_FINDINGS[facts.survey === NO_MAJORITY ? 'needed' : 'unreachable']
+  const deathFinding = ({ name, node }: MachineFacts): Finding => inVerdict(death({ name, node }))
   const isLast = ({ key }: Finding): boolean => LAST.includes(key.replace(/\/.*/, ''))
   const last = all.filter(isLast).sort((one, other) => one.key.localeCompare(other.key))
   const ordered = [...all.filter((one) => !isLast(one)), ...last]
@@ -184,10 +195,6 @@ function inVerdict({ name, subject, message, fix, kind }: Reported): Finding {
 /** Returns true if a machine is unreachable, and no drain has said that it may be switched off. */
 function isDead({ isReachable, drain = '' }: MachineFacts): boolean {
   return !isReachable && !/^(?:drained|rebooting)/.test(drain)
-}
-
-function deathFinding({ name, node }: MachineFacts): Finding {
-  return inVerdict(VERDICT_FINDINGS.unreachable({ name, node }))
 }
 
 function machineFindings(machine: MachineFacts): Finding[] {

@@ -88,6 +88,20 @@ it('tells of a failure that begins long after a machine has died, or has another
   expect(playPeriods([risk], [risk, effect('project/a#unprotected')])).toHaveLength(2)
 })
 
+it('ends the alert of a machine while a service has another, but not that of the service', () => {
+  const alone = effect('project/a#unprotected')
+  const full: Finding = { ...findingOf('project/a#degraded'), severity: 'critical' }
+  expect(playPeriods([DEAD, alone], [full])).toEqual([
+    'begun unreachable/ann (and 1 more)',
+    'begun project/a#degraded',
+    'ended unreachable/ann (and 1 more)',
+  ])
+  expect(playPeriods([alone], [full])).toEqual([
+    'begun project/a#unprotected',
+    'begun project/a#degraded',
+  ])
+})
+
 it('tells once of a start that keeps clients out and is then called a failure', () => {
   const [late, silent] = [effect('project/a#starting'), effect('project/a#degraded', 'critical')]
   expect(playPeriods([late], [silent], [late], [])).toEqual([

@@ -83,6 +83,16 @@ it.each([
   expect(overview.machines.filter((one) => 'mayFail' in one)).toEqual([])
 })
 
+it('advises a revocation only where a majority can carry it out', () => {
+  const facts = factsOf({ ...THREE, cat: { isReachable: false } })
+  expect(overviewOf(facts).findings[0]?.fix).toContain('mycelium revoke cat')
+  const alone = overviewOf({ ...facts, survey: 'no-majority' })
+  expect(alone.findings[0]).toMatchObject({
+    key: 'unreachable/cat',
+    fix: 'check its power and LAN',
+  })
+})
+
 it("takes the remedy from a service's message, or else names the command that tells more", () => {
   const fixOf = (message: string) => overviewOf(factsOf(THREE, web('down', message))).findings[0]
   expect(fixOf('it is lost. To do: wait')).toMatchObject({
