@@ -8,7 +8,7 @@ const SILENT_MS_MIN = 20_000
 /** A silence during a boot or a change is a failure only after this time. */
 export const PATIENCE_MS = 120_000
 /** A port that has never answered is awaited for this long after the last boot or change. */
-export const FIRST_ANSWER_MS_MAX = 300_000
+const FIRST_ANSWER_MS_MAX = 300_000
 /** The most ports of one project that are probed. */
 const PORTS_MAX = 32
 

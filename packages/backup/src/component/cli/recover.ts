@@ -90,7 +90,9 @@ export const recover: Action = async ([text = ''], options, context, joinBridge)
   const restored = pending.map(({ key }) => key)
   const result = { network, time: last.time, restored, dropsSince, lost, config }
   context.result('mycelium.recover/1', result, () =>
-    linesOf(result).map((line) => context.typed(line)),
+    linesOf(result, manifest.members.find((one) => one.node === node)?.name).map((line) =>
+      context.typed(line),
+    ),
   )
   if (policies['membership'] === 'quorum') {
     context.note(
@@ -189,7 +191,7 @@ function contentsOf({ subjects }: Manifest<'network'>, backups: readonly BackupI
   }
 }
 
-function linesOf(result: {
+interface Recovered {
   readonly network: { readonly name: string }
   readonly time: number
   readonly restored: readonly string[]
@@ -197,12 +199,18 @@ function linesOf(result: {
   readonly dropsSince: Readonly<Record<string, number>>
   readonly lost: readonly string[]
   readonly config: Readonly<Record<string, unknown>>
-}): string[] {
+}
+
+/** @param machine - the name of the former machine whose identity this one has */
+function linesOf(result: Recovered, machine: string | undefined): string[] {
   const chosen = Object.entries(result.dropsSince)
   const { network, time, restored, lost, config } = result
   const settings = Object.entries(config).filter(([key]) => !OWN_SETTINGS.includes(key))
   return [
     `This machine has the identity and the state of ${network.name}, as of ${renderMoment(time)}.`,
+    ...(machine
+      ? [`In the network, it is called ${machine}, as the machine that made the backup.`]
+      : []),
     ...(lost.length > 0 ? [`warning: these had no backup, and are lost: ${lost.join(', ')}`] : []),
     ...chosen.map(
       ([name, since]) =>
