@@ -75,6 +75,11 @@ export class FindingAges {
     return presentMs >= this.#delayMs * (isExpected ? EXPECTED_DELAYS : 1)
   }
 
+  /** True if a finding has lasted for longer than anything is expected to. */
+  isLasting(key: string): boolean {
+    return (this.#ages.get(key)?.presentMs ?? 0) >= this.#delayMs * EXPECTED_DELAYS
+  }
+
   /** True if the alert of the finding with that key also covers `finding`. */
   isConsequence(finding: Finding, key: string): boolean {
     const { dependsOn = [], severity } = finding
@@ -133,10 +138,20 @@ export function nextAlert(open: readonly Incident[], ages: FindingAges): AlertSt
     const isOver = (key: string): boolean => ages.hasEnded(key) && !troubled.has(withoutState(key))
     return { ...one, keys: one.keys.filter((key) => !isOver(key)) }
   })
-  const incident = open[narrowed.findIndex(({ keys }) => keys.length === 0)]
+  const incident = open[narrowed.findIndex((one) => one.keys.length === 0 || isOutlived(one, ages))]
   if (incident) return { type: 'ended', incident, open: open.filter((one) => one !== incident) }
   const isNarrower = narrowed.some(({ keys }, index) => keys.length < open[index]!.keys.length)
   return isNarrower ? { type: 'narrowed', open: narrowed } : undefined
+}
+
+/**
+ * True if a service has recovered from its alert, but stays unprotected. Nobody has been told of
+ * that, so it needs an alert of its own.
+ */
+function isOutlived({ id, keys }: Incident, ages: FindingAges): boolean {
+  const key = `${withoutState(id)}#unprotected`
+  const isAlone = keys.length === 1 && keys[0] === key && !id.startsWith(key)
+  return isAlone && ages.isLasting(key) && ages.present.some((one) => one.key === key)
 }
 
 function isStart(key: string): boolean {

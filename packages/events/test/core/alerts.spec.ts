@@ -102,6 +102,17 @@ it('ends the alert of a machine while a service has another, but not that of the
   ])
 })
 
+it('tells of a lack of protection that outlasts the failure which has hidden it', () => {
+  const [failed, alone] = [
+    effect('project/a#degraded', 'critical'),
+    effect('project/a#unprotected'),
+  ]
+  const told = ['begun project/a#degraded', 'ended project/a#degraded']
+  expect(playPeriods([failed], [alone], [])).toEqual(told)
+  const lasting = Array.from({ length: EXPECTED_DELAYS }, () => [alone])
+  expect(playPeriods([failed], ...lasting)).toEqual([...told, 'begun project/a#unprotected'])
+})
+
 it('tells once of a start that keeps clients out and is then called a failure', () => {
   const [late, silent] = [effect('project/a#starting'), effect('project/a#degraded', 'critical')]
   expect(playPeriods([late], [silent], [late], [])).toEqual([
