@@ -90,7 +90,10 @@ export const FINDINGS = defineFindings({
     scope: 'machine',
     severity: 'warning',
     message: 'it cannot make backups, because their repository is missing in {folder}',
-    fix: 'on that machine, mount the disk or the share of {folder} again',
+    fix: [
+      'on that machine, mount the disk or the share of {folder} again; if the repository is lost:',
+      'mycelium backup off, and then mycelium backup to URL',
+    ],
   },
   'backup-cut-off': {
     scope: 'machine',

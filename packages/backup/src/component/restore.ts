@@ -1,6 +1,7 @@
 /** Chooses a backup, and creates a project, a VM or a volume from it. */
 import { codeOf, UsageError } from '@mycelium/component'
 import type { DiskContent } from '@mycelium/vms'
+import { renderMoment } from '../core/moment.ts'
 import { withoutFuture } from '../core/schedule.ts'
 import type { BackupInfo } from '../types.ts'
 import type { Input, Result } from './commands.ts'
@@ -90,21 +91,28 @@ export async function restoreBackup(
   const resumption = { id: `${role} ${backup.id}`, isExpectedAfter }
   const content = contentOf(source, { ...backup, sizeBytes }, { ...job, resumption })
   const created = await create(source.context, { subject, name, role, content }, job)
-  if (role === 'original') await continueBackups(source, backup, job)
+  if (role === 'copy') return created
+  const { backups } = await source.worker.ask('list', {})
+  const restored = backups.find(({ id }) => id === backup.id)
+  if (restored === undefined) return created
+  const loss = `It lacks all that was written since ${renderMoment(restored.time)}.`
+  const message = `${name} was restored from a backup. ${loss}`
+  source.context.history?.record({ type: 'backup.restored', subject: name, message })
+  if (restored === backups.findLast((one) => one.name === backup.name))
+    await continueBackups(source.context, restored, job)
   return created
 }
 
 /** Counts the newest backup of a name as a backup of what was restored from it under that name. */
 async function continueBackups(
-  { context, worker }: Source,
-  { id, name: key }: Pick<BackupInfo, 'id' | 'name'>,
+  context: Context,
+  { id, name: key, time }: BackupInfo,
   job: Job,
 ): Promise<void> {
   const { store, clock } = context
-  const newest = (await worker.ask('list', {})).backups.findLast(({ name }) => name === key)
   const subject = (await listSubjects(context, job)).find((one) => keyOf(one) === key)
-  if (newest?.id !== id || subject === undefined) return
-  const saved = { id, time: newest.time, sentBytes: 0 }
+  if (subject === undefined) return
+  const saved = { id, time, sentBytes: 0 }
   const fields = { subjectId: idOf(subject), since: Math.floor(clock.unixMs()), saved }
   await store.changeItem(await store.target(job), key, { ...fields, saveFailure: undefined }, job)
 }

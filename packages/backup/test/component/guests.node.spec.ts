@@ -195,6 +195,9 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   expect(problemsOf(one)).toContain('backup resume')
   expect(workload.volumes.get('data')).toMatchObject({ copiesWanted: 2 })
   expect(workload.ports.get('shop')).toEqual(['80:80/tcp'])
+  expect(one.events.map(({ message }) => message).join()).toMatch(
+    /shop was restored from a backup\. It lacks all that was written since 2/,
+  )
   expect([workload.kernels.at(-1), workload.revoked]).toEqual([KERNEL, [two.id]])
   await say('backup resume')
   await time.until(() => expect(workload.policies).toEqual(policies))
