@@ -79,8 +79,9 @@ async function fillDisk(step: Step): Promise<void> {
   // Each allocation takes what is left, down to the last block.
   const script = 'for size in 64G 16M 1M 4K; do fallocate -l $size "$0.$size"; done; true'
   await inDatabase('sh', '-c', script, FILLER)
-  const isFailing = (): boolean => observer.failures.has('PostgreSQL')
-  await step.interrupt({ hasBegun: isFailing, hasEnded: () => !isFailing(), withinMs: 30_000 })
+  const hasBegun = (): boolean => observer.failures.has('PostgreSQL')
+  // The disk stays full until the owner acts, although a row may still fit into an old page.
+  await step.interrupt({ hasBegun, hasEnded: () => false, withinMs: 30_000 })
   await owner.settle()
   await inDatabase('sh', '-c', 'rm "$0".*', FILLER)
 }
