@@ -27,7 +27,10 @@ export const VERDICT_FINDINGS = defineFindings({
     scope: 'network',
     severity: 'critical',
     message: '{observer} reaches no working majority of the voters, so services on it stop',
-    fix: 'start or reconnect the other machines or the witness; mycelium status on {observer} says which',
+    fix: [
+      'start or reconnect the other machines or the witness; mycelium status on {observer} says',
+      'which',
+    ],
   },
   revoked: {
     scope: 'network',
