@@ -87,6 +87,12 @@ export interface VmConfig extends PacerInit {
    */
   readonly compression?: Compression
   /**
+   * How long output should wait for the standbys at most. A guest that writes more than they can
+   * take in that time is slowed down.
+   * @default by the round-trip time to the standbys: 250, 1,000 from 10 ms, 4,000 from 100 ms
+   */
+  readonly maxDelayMs?: number
+  /**
    * Whether a takeover compares the RAM with the checkpoint before resuming.
    * @default false
    */
@@ -122,9 +128,25 @@ export interface EpochReport {
   readonly mismatchPages?: number
 }
 
+/** What replication has cost a guest and its clients in the last 10 seconds. */
+export interface ReplicationDelay {
+  /** The longest time for which output has waited, or still waits, for the standbys. */
+  readonly delayMs: number
+  /** The limit in force: see {@link VmConfig.maxDelayMs}. */
+  readonly maxDelayMs: number
+  /** The share of time, from 0 to 1, in which its vCPUs, disk or network input were held back. */
+  readonly slowdown: number
+  /** Where checkpoints have spent most of their time. It is absent if that is not known. */
+  readonly cause?: 'link' | 'standby-disk' | 'cpu'
+  /** The speed of the link to the slowest standby, as last measured while it was the limit. */
+  readonly linkBytesPerSecond?: number
+}
+
 /** The replication statistics of an active VM. An "epoch" is a checkpoint. */
 export interface EndophyteStats {
   readonly pacing: Pacing
+  /** It is absent while no standby is in sync. */
+  readonly delay?: ReplicationDelay
   /** The number of checkpoints acknowledged since this host became active. */
   readonly epochs: number
   /** The time between the starts of the last two checkpoints. */

@@ -145,6 +145,7 @@ export type {
   EndophyteHostDeps,
   EndophyteStats,
   EpochReport,
+  ReplicationDelay,
   EpochReport as CheckpointReport,
   HeldLeases,
   MachineFault,
