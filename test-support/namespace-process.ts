@@ -26,6 +26,8 @@ export class NamespaceProcess<Verbs extends Procedures> {
   /** Until this resolves, `namespace` may still lead to the namespace of the test. */
   readonly ready: Promise<unknown> | undefined = this.#calls.get(0)?.promise
   readonly namespace: string
+  /** Resolves when the program has exited. Its pending calls then never settle. */
+  readonly exited: Promise<undefined>
 
   constructor({ program, namespace, env, onEvent }: NamespaceProcessInit) {
     const line = [process.execPath, '--conditions=@mycelium/source', program]
@@ -36,6 +38,7 @@ export class NamespaceProcess<Verbs extends Procedures> {
       env: { ...process.env, ...env },
     })
     this.namespace = `/proc/${this.#child.pid}/ns/net`
+    this.exited = new Promise((resolve) => this.#child.once('exit', () => resolve(undefined)))
     this.#child.on('message', (message: Message) => {
       if ('event' in message) onEvent?.(message.event)
       else if (message.error === undefined) this.#calls.get(message.id)?.resolve(message.result)
