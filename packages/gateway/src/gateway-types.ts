@@ -65,6 +65,12 @@ export interface GatewayTakeover {
 export interface GatewayInit {
   /** The VMs to serve, at most 64. */
   readonly vms: readonly GatewayVm[]
+  /**
+   * The gateway's MAC address on the segment. With it, hosts leave out most data of the TCP
+   * connections that arrive through other gateways.
+   * @default none, and the gateway gets every frame
+   */
+  readonly mac?: string
 }
 
 /** The frame counters and the host count of one VM at a gateway. */

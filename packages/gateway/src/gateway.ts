@@ -1,7 +1,9 @@
 import type { BulkChannel } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { VMS_MAX } from './constants.ts'
+import { parseMac } from './core/ethernet.ts'
 import { batchOf, type FrameBatch, validFrames, selectFrames } from './core/frame-batch.ts'
+import { macAt } from './core/frame-shares.ts'
 import { isTagged } from './core/vlan-switch.ts'
 import { NoPortError } from './errors.ts'
 import type {
@@ -26,12 +28,14 @@ interface Plugged {
 /** Accepts channels from hosts, and switches frames between the VMs and their segment. */
 export class SegmentGateway implements Gateway {
   readonly #deps: GatewayDeps
+  readonly #mac: number | undefined
   readonly #vms = new Map<string, Plugged>()
   readonly #stopping = new AbortController()
   #isStarted = false
 
-  constructor(deps: GatewayDeps, { vms }: GatewayInit) {
+  constructor(deps: GatewayDeps, { vms, mac }: GatewayInit) {
     this.#deps = deps
+    this.#mac = mac === undefined ? undefined : macAt(parseMac(mac), 0)
     this.setVms(vms)
   }
 
@@ -107,6 +111,7 @@ export class SegmentGateway implements Gateway {
     const served = new ServedVm(
       { clock, pass, firewall, isPrivate, booted, resumed, rebooted },
       init,
+      this.#mac,
     )
     return { init, served, unplugged: new AbortController(), serving: Promise.resolve() }
   }

@@ -48,12 +48,15 @@ export class ServedVm {
   #limited = 0
   #unsent = 0
 
-  constructor(deps: ServedVmDeps, { mac, addresses, limit }: GatewayVm) {
+  /** @param ownMac - the gateway's MAC address, if it does not need all frames */
+  constructor(deps: ServedVmDeps, { mac, addresses, limit }: GatewayVm, ownMac?: number) {
     this.#deps = deps
     this.#guest = { mac: parseMac(mac), addresses: addresses.map(ipv4Bytes) }
     this.#bucket = limit && new TokenBucket(limit)
     // Microseconds since 1970 exceed every sequence number that an earlier gateway process used.
-    this.#core = new GatewayPort(Math.floor(deps.clock.unixMs()) * 1_000)
+    const firstSequence = Math.floor(deps.clock.unixMs()) * 1_000
+    // A limit is for the whole output of a guest, so each gateway must count all of it.
+    this.#core = new GatewayPort(firstSequence, limit ? undefined : ownMac)
   }
 
   get hasHost(): boolean {

@@ -1,5 +1,5 @@
 import { DNS_PORT } from './core/dns-message.ts'
-import { parseMac } from './core/ethernet.ts'
+import { parseMac, REMOTE_MAC, SOURCE_AT } from './core/ethernet.ts'
 import { isOpening } from './core/firewall.ts'
 import { batchOf, framesIn, selectFrames, validFrames } from './core/frame-batch.ts'
 import { answerTo } from './core/icmp.ts'
@@ -124,7 +124,7 @@ class FilteredTunnel implements Tunnel {
       if (packet === undefined || !this.#isClient(packet.from.address)) continue
       const guest = this.#filter.fromClient(packet)
       frame.set(guest ?? this.#mac)
-      frame.set(this.#mac, this.#mac.length)
+      frame.set(REMOTE_MAC, SOURCE_AT)
       if (guest) passing.push(frame)
       else this.#answer(packet)
     }

@@ -9,7 +9,7 @@ import { GatewayMessageError } from './errors.ts'
 
 /**
  * Returns the purpose of the channels between a VM's hosts and its gateways. Any change to the
- * messages needs a new version number here.
+ * messages needs a new version number here, except the use of a number that was 0 and ignored.
  */
 export function purposeOf(vm: string): string {
   return `vm/${vm}/port/1`
@@ -56,6 +56,7 @@ export function encodeGatewayMessage(message: GatewayMessage): readonly Uint8Arr
   const type = GATEWAY_TYPES[message.type]
   switch (message.type) {
     case 'activated':
+      return [encodeHeader(type, message.fencing, message.mac)]
     case 'fenced':
       return [encodeHeader(type, message.fencing)]
     case 'arrived':
@@ -95,6 +96,8 @@ export function decodeGatewayMessage(bytes: Uint8Array): GatewayMessage {
   const { type, fencing, numbers, rest } = decode(bytes, GATEWAY_TYPES)
   switch (type) {
     case 'activated':
+      expectNothing(rest)
+      return { type, fencing, ...(numbers[0] > 0n && { mac: toNumber(numbers[0]) }) }
     case 'fenced':
       expectNothing(rest)
       return { type, fencing }

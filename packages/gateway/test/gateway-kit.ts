@@ -118,7 +118,7 @@ export class World {
     const logger: Logger = { log: (_, event) => logged.push(event) }
     const gateway = createGateway(
       { channels, segment, clock, logger, booted: (vm) => booted.push(vm) },
-      { vms },
+      { vms, mac: '02:00:00:00:00:09' },
     )
     this.#stack.use(gateway)
     await gateway.start()

@@ -3,9 +3,12 @@ import type { NodeId, VmPort } from '@mycelium/interface'
 import { vmPortCases, type VmPortSetup } from '@mycelium/interface/testing'
 import { describe, expect, it } from 'vitest'
 import { VMS_MAX } from '../src/constants.ts'
+import { parseMac, SOURCE_AT } from '../src/core/ethernet.ts'
+import { ACK, segmentFrame } from '../src/core/tcp-segment.ts'
 import { createGateway, type GatewayDeps, type GatewayVm } from '../src/index.ts'
 import { arp, batch, GUEST, marksIn, OTHER, packet } from './frames.ts'
 import { GUEST_VM, makeWorld, Outlet, type TestGateway, until, VM } from './gateway-kit.ts'
+import { end, transfer } from './packets.ts'
 
 /** Sends one packet per mark from the guest. */
 const send = (port: VmPort, ...marks: readonly number[]): void => {
@@ -31,6 +34,36 @@ describe('a port satisfies its contract:', () => {
     }
   }
   for (const { name, run } of vmPortCases) it(name, () => run(setup))
+})
+
+it.each([
+  ['only the last segment of a download through another', undefined, 2],
+  ['every segment if it must enforce a limit', { bytesPerSecond: 1e9, burstBytes: 1e9 }, 6],
+])('a gateway gets %s', async (_, limit, count) => {
+  const world = await makeWorld()
+  const vms = [{ ...GUEST_VM, ...(limit && { limit }) }]
+  const [holder, other] = [await world.gateway('holder', vms), await world.gateway('other', vms)]
+  const port = await world.host('a', VM, ['holder', 'other'])
+  const inbox = new Outlet()
+  await port.activate({ fencing: 1n })
+  port.receive(inbox.take)
+  const [server, client] = [end(GUEST.address, 80), end('192.0.2.2', 40_000)]
+  const segments = transfer({ from: server, to: client }, Array<number>(6).fill(1_400))
+  for (const frame of segments) frame.set(parseMac(GUEST.mac), SOURCE_AT)
+  const ack = segmentFrame({ from: client, to: server }, { flags: ACK, sequence: 0 })
+  ack.set(parseMac(GUEST.mac))
+  await until('both are active', () => [holder, other].every(({ gateway }) => gateway.reaches(VM)))
+  port.send(batch(...segments.splice(0, 1)))
+  // An inbound frame also shows that the host has heard its gateway's acknowledgement.
+  for (const [index, { segment }] of [other, holder].entries()) {
+    segment.arrive(ack)
+    await until('the guest has it', () => inbox.batches.length > index)
+  }
+  port.send(batch(...segments))
+  port.open()
+  await until('all has passed', () => holder.segment.marks.length === 6)
+  await until('the last has passed', () => other.segment.marks.at(-1) === holder.segment.marks[5])
+  expect(other.segment.marks).toHaveLength(count)
 })
 
 describe('a guest with one gateway', () => {

@@ -123,6 +123,12 @@ describe.skipIf(why !== '')(`a virtual IP${why}`, () => {
     expect(ran.status, ran.stdout + ran.stderr).toBe(0)
   })
 
+  it('continues a download that only its holder gets, when it moves', ({ skip }) => {
+    skip(run('ip', '-V').status !== 0, 'needs ip(8)')
+    const ran = runProgram('two-gateways')
+    expect(ran.status, ran.stdout + ran.stderr).toBe(0)
+  })
+
   it('gives long responses to another guest, through passt', ({ skip }) => {
     skip(run('ip', '-V').status !== 0 || !hasPasst(), 'needs ip(8) and passt')
     const ran = runProgram('between-guests')

@@ -37,6 +37,11 @@ const hostMessage: fc.Arbitrary<HostMessage> = fc.oneof(
 )
 const gatewayMessage: fc.Arbitrary<GatewayMessage> = fc.oneof(
   fc.record({ type: fc.constantFrom('activated' as const, 'fenced' as const), fencing }),
+  fc.record({
+    type: fc.constant('activated' as const),
+    fencing,
+    mac: fc.integer({ min: 1, max: 2 ** 48 - 1 }),
+  }),
   fc.record({ type: fc.constant('arrived' as const), sequence: number, frames }),
 )
 

@@ -19,6 +19,12 @@ export interface Station {
   readonly address: string
 }
 
+/**
+ * The source of frames that a gateway builds for a remote client. Guests reply by their routes, not
+ * to it. The gateway's own address would tell hosts that the reply may take another way.
+ */
+export const REMOTE_MAC: readonly number[] = [2, 0, 0, 0, 0, 0]
+
 const ARP = 0x0806
 const IPV4 = 0x0800
 /** ARP's hardware and protocol types and lengths for Ethernet and IPv4. */

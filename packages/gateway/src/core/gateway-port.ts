@@ -52,7 +52,8 @@ export type GatewayPortInput =
 
 /** A message from a gateway to a host. */
 export type GatewayMessage =
-  | { readonly type: 'activated'; readonly fencing: FencingEpoch }
+  /** A gateway that names its `mac` needs only a share of the data that other gateways send on. */
+  | { readonly type: 'activated'; readonly fencing: FencingEpoch; readonly mac?: number }
   /** A host with this newer fencing epoch owns the VM. */
   | { readonly type: 'fenced'; readonly fencing: FencingEpoch }
   /** Inbound frames for the guest. `sequence` is the number of the first one. */
@@ -110,9 +111,14 @@ export class GatewayPort {
   #counts = { passed: 0, undone: 0, overflowed: 0, repeated: 0, forgotten: 0, contradictions: 0 }
   /** The checkpoint from which the current host resumed, if it did not boot. */
   #resumedFrom: CheckpointName | undefined
+  readonly #mac: number | undefined
 
-  /** @param firstSequence - must exceed every number that an earlier port of this VM used here */
-  constructor(firstSequence: number) {
+  /**
+   * @param firstSequence - must exceed every number that an earlier port of this VM used here
+   * @param mac - the gateway's MAC address, if it does not need all frames
+   */
+  constructor(firstSequence: number, mac?: number) {
+    this.#mac = mac
     this.#nextSequence = firstSequence
     this.#givenUpTo = firstSequence - 1
   }
@@ -185,8 +191,9 @@ export class GatewayPort {
   ): GatewayPortEffect[] {
     if (fencing > this.#fencing) this.#handOver(fencing, from)
     this.#host = host
+    const mac = this.#mac
     const effects: GatewayPortEffect[] = [
-      { type: 'tell', host, message: { type: 'activated', fencing } },
+      { type: 'tell', host, message: { type: 'activated', fencing, ...(mac && { mac }) } },
     ]
     // A number that this port never assigned comes from an earlier port, and is ignored.
     const had = received < this.#nextSequence ? received : 0

@@ -1,10 +1,11 @@
 /**
  * The host's state machine for a VM's gateways, without I/O. All gateways get the same messages,
- * and each numbers its own inbound frames. A gateway that connects late or reconnects is sent the
- * current state.
+ * except that each gets only its share of the frames, and each numbers its own inbound frames. A
+ * gateway that connects late or reconnects is sent the current state.
  */
 import type { CheckpointName, FencingEpoch, VmPortActivation } from '@mycelium/interface'
 import { type FrameBatch, join } from './frame-batch.ts'
+import { ConnectionPaths, FrameShare, type RoutedFrame } from './frame-shares.ts'
 import type { GatewayMessage, HostMessage } from './gateway-port.ts'
 
 export type HostPortInput<Gateway> =
@@ -42,18 +43,22 @@ interface Mark {
   readonly received: number
 }
 
-interface Connection {
+interface Connection<Gateway> {
   isConnected: boolean
   /** True if the gateway has acknowledged the activation under the current lease. */
   hasAgreed: boolean
   /** The sequence number of the last frame that was delivered to the guest's card. */
   received: number
   marks: Mark[]
+  /** What the gateway has named in its acknowledgement. Without it, the gateway gets all frames. */
+  mac?: number | undefined
+  share?: FrameShare<Gateway> | undefined
 }
 
 /** @typeParam Gateway - the type that identifies a gateway */
 export class HostPort<Gateway> {
-  readonly #connections = new Map<Gateway, Connection>()
+  readonly #connections = new Map<Gateway, Connection<Gateway>>()
+  #paths = new ConnectionPaths<Gateway>()
   #active: { readonly fencing: FencingEpoch; readonly from?: CheckpointName } | undefined
   /** The number of the next checkpoint. */
   #checkpoint = 1
@@ -80,10 +85,12 @@ export class HostPort<Gateway> {
         const connection = this.#connection(input.gateway)
         connection.isConnected = false
         connection.hasAgreed = false
+        // Whichever gateway takes its place has all frames from now on.
+        this.#paths = new ConnectionPaths()
         return []
       }
       case 'told':
-        return this.#told(this.#connection(input.gateway), input.message)
+        return this.#told(input.gateway, input.message)
       case 'activate':
         return this.#activate(input)
       case 'capture':
@@ -125,24 +132,32 @@ export class HostPort<Gateway> {
   #send(frames: FrameBatch): HostPortEffect<Gateway>[] {
     const isJoined = this.#hasSent && !this.#isOpen
     const isFull = this.#unsentBytes + frames.bytes.length > JOINED_BYTES_MAX
-    const effects = isFull ? this.#flush() : []
+    const effects = isFull ? this.#flush({ isComplete: false }) : []
     this.#unsent.push(frames)
     this.#unsentBytes += frames.bytes.length
     this.#hasSent = true
     return isJoined ? effects : [...effects, ...this.#flush()]
   }
 
-  #flush(): HostPortEffect<Gateway>[] {
+  /** @param isComplete - false if another flush follows before these frames can be released */
+  #flush({ isComplete } = { isComplete: true }): HostPortEffect<Gateway>[] {
     const batches = this.#unsent.splice(0)
     this.#unsentBytes = 0
     if (batches.length === 0 || this.#active === undefined) return []
-    const frames = {
+    const all = {
       bytes: join(batches.map(({ bytes }) => bytes)),
       count: batches.reduce((sum, { count }) => sum + count, 0),
     }
     const { fencing } = this.#active
-    const message: HostMessage = { type: 'sent', fencing, checkpoint: this.#checkpoint, frames }
-    return this.#tellAll(() => message)
+    let routed: RoutedFrame<Gateway>[] | undefined
+    return this.#tellAll(({ share }) => {
+      const isShared = share !== undefined && this.#connections.size > 1
+      const frames = isShared
+        ? share.take(all, (routed ??= this.#paths.route(all)), isComplete)
+        : all
+      if (frames.count === 0) return undefined
+      return { type: 'sent', fencing, checkpoint: this.#checkpoint, frames }
+    })
   }
 
   #activate({ fencing, from }: VmPortActivation): HostPortEffect<Gateway>[] {
@@ -152,8 +167,10 @@ export class HostPort<Gateway> {
     this.#active = { fencing, ...(from && { from }) }
     this.#checkpoint = 1
     this.#isOpen = false
+    this.#paths = new ConnectionPaths()
     for (const connection of this.#connections.values()) {
       connection.hasAgreed = false
+      connection.share = undefined
       connection.received = 0
       connection.marks = []
     }
@@ -164,6 +181,7 @@ export class HostPort<Gateway> {
     const connection = this.#connection(gateway)
     connection.isConnected = true
     connection.hasAgreed = false
+    connection.share = undefined
     if (this.#active === undefined) return []
     const { fencing } = this.#active
     // The gateway learns what was released with the next checkpoint.
@@ -177,15 +195,19 @@ export class HostPort<Gateway> {
     }))
   }
 
-  #activation({ received }: Connection): HostMessage {
+  #activation({ received }: Connection<Gateway>): HostMessage {
     const { fencing = 0n, from } = this.#active ?? {}
     return { type: 'activate', fencing, ...(from && { from }), received }
   }
 
-  #told(connection: Connection, message: GatewayMessage): HostPortEffect<Gateway>[] {
+  #told(gateway: Gateway, message: GatewayMessage): HostPortEffect<Gateway>[] {
+    const connection = this.#connection(gateway)
     switch (message.type) {
       case 'activated':
-        if (message.fencing === this.#active?.fencing) connection.hasAgreed = true
+        if (message.fencing !== this.#active?.fencing) return []
+        connection.hasAgreed = true
+        connection.mac = message.mac
+        if (message.mac !== undefined) connection.share ??= new FrameShare(gateway)
         return []
       case 'fenced':
         // Ignore a response to a message that was sent under an older lease.
@@ -195,6 +217,7 @@ export class HostPort<Gateway> {
         // Frames that come before the acknowledgement belong to an earlier activation.
         if (!connection.hasAgreed) return []
         connection.received = message.sequence + message.frames.count - 1
+        if (this.#connections.size > 1) this.#paths.arrived(gateway, connection.mac, message.frames)
         return [{ type: 'deliver', frames: message.frames }]
     }
   }
@@ -216,22 +239,28 @@ export class HostPort<Gateway> {
    * just before the pause may still be queued in QEMU, which does not save it. Only frames from
    * before the previous checkpoint are certain to be in the guest.
    */
-  #release(fencing: FencingEpoch, connection: Connection, checkpoint: number): HostMessage {
+  #release(
+    fencing: FencingEpoch,
+    connection: Connection<Gateway>,
+    checkpoint: number,
+  ): HostMessage {
     const before = connection.marks.findLast((mark) => mark.checkpoint < checkpoint)
     connection.marks = connection.marks.filter((mark) => mark.checkpoint >= checkpoint - 1)
     return { type: 'release', fencing, checkpoint, received: before?.received ?? 0 }
   }
 
-  #tellAll(messageFor: (connection: Connection) => HostMessage): HostPortEffect<Gateway>[] {
+  #tellAll(
+    messageFor: (connection: Connection<Gateway>) => HostMessage | undefined,
+  ): HostPortEffect<Gateway>[] {
     const effects: HostPortEffect<Gateway>[] = []
     for (const [gateway, connection] of this.#connections) {
-      if (!connection.isConnected) continue
-      effects.push({ type: 'tell', gateway, message: messageFor(connection) })
+      const message = connection.isConnected ? messageFor(connection) : undefined
+      if (message) effects.push({ type: 'tell', gateway, message })
     }
     return effects
   }
 
-  #connection(gateway: Gateway): Connection {
+  #connection(gateway: Gateway): Connection<Gateway> {
     let connection = this.#connections.get(gateway)
     if (connection === undefined) {
       connection = { isConnected: false, hasAgreed: false, received: 0, marks: [] }

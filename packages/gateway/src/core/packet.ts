@@ -8,9 +8,9 @@ export const UDP = 17
 export const IP_AT = 14
 export const IP_BYTES_MIN = 20
 export const TCP_FLAGS_AT = 13
-const IPV4 = 0x0800
-const MORE_FRAGMENTS = 0x2000
-const FRAGMENT_OFFSET = 0x1fff
+export const IPV4 = 0x0800
+export const MORE_FRAGMENTS = 0x2000
+export const FRAGMENT_OFFSET = 0x1fff
 /** The minimum header size and the checksum offset of each supported protocol. */
 const HEADS: Readonly<Record<number, { readonly bytes: number; readonly sumAt: number }>> = {
   [ICMP]: { bytes: 8, sumAt: 2 },

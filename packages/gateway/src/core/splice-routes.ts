@@ -1,5 +1,5 @@
 /** The names at a spliced address, and the frames that go to its clients and guests. */
-import { parseMac } from './ethernet.ts'
+import { parseMac, REMOTE_MAC, SOURCE_AT } from './ethernet.ts'
 import { PRIVATE_SUBNETS } from './firewall.ts'
 import { addressOf, type End, networkOf, withEnd } from './packet.ts'
 import type { Scheme } from './server-name.ts'
@@ -19,8 +19,6 @@ import {
 } from './tcp-segment.ts'
 
 const LAN_PORTS: Readonly<Record<Scheme, number>> = { https: 443, http: 80 }
-/** The source of the frames that are built for guests. They reply by their routes, not to it. */
-const SOURCE_MAC = [2, 0, 0, 0, 0, 0]
 
 /** A guest, and the DNS names that lead to it. */
 export interface SplicedGuest {
@@ -126,7 +124,7 @@ export class SpliceRoutes {
   /** Builds a segment in the client's name. */
   tellGuest(parties: Parties, fields: SegmentFields): SpliceEffect {
     const frame = segmentFrame({ from: parties.client, to: this.guestEnd(parties) }, fields)
-    frame.set(SOURCE_MAC, SOURCE_MAC.length)
+    frame.set(REMOTE_MAC, SOURCE_AT)
     return this.deliver(parties, frame)
   }
 

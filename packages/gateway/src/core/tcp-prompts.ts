@@ -2,7 +2,7 @@
  * Makes TCP connections go on as soon as their virtual IP has a new holder.
  *
  * Whatever was sent through a dead holder is lost, and both ends double their pause after each
- * retransmission. Every gateway sees what a guest sends. So the new holder repeats the guest's last
+ * retransmission. Every gateway has the guest's last segment. So the new holder repeats that
  * segment, and sends ICMP "host unreachable" errors about the first byte that the guest lacks. Each
  * error undoes one doubling (RFC 6069). Such errors do not end an established connection (RFC 1122,
  * 4.2.3.9), but Linux lets them end one that is in its handshake.

@@ -58,7 +58,7 @@ export function uint16At(frame: Uint8Array, at: number): number {
   return ((frame[at] ?? 0) << 8) | (frame[at + 1] ?? 0)
 }
 
-function uint32At(frame: Uint8Array, at: number): number {
+export function uint32At(frame: Uint8Array, at: number): number {
   return uint16At(frame, at) * 0x1_0000 + uint16At(frame, at + 2)
 }
 

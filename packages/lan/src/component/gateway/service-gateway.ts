@@ -168,7 +168,7 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
         resumed: logSilence('VM answers again'),
         rebooted: logSilence('VM answers after a boot'),
       },
-      { vms: [] },
+      { vms: [], mac },
     )
   }
 
