@@ -12,6 +12,7 @@ import {
   VMS_MAX,
 } from '../src/constants.ts'
 import { LEASE_SECONDS_MIN } from '../src/core/dhcp-client.ts'
+import { PATHS_KEPT } from '../src/core/frame-shares.ts'
 import { ORIGINS_MAX } from '../src/core/gateway-port.ts'
 import { HELLO_BYTES_MAX, HELLO_PIECES_MAX } from '../src/core/server-name.ts'
 import { HANDSHAKES_MAX, HELLO_MS } from '../src/core/splice-handshakes.ts'
@@ -39,6 +40,7 @@ it('the limits in the README match the constants', () => {
     'the same; the oldest is evicted',
     `${UNDERWAY_BYTES_MAX / mebibyte} MiB; the excess is dropped`,
     `${AGREEMENT_MS_MAX} ms, then the guest runs without them`,
+    expect.stringContaining(`at least the ${grouped(PATHS_KEPT)} that`),
     `the ${PROMPTED_MAX} that were active last`,
     expect.stringContaining(`${SPLICES_MAX.toLocaleString('en')}; then`),
     expect.stringMatching(`^${OPEN_MS / 3_600_000} hours .* ${CLOSED_MS / 1_000} s `),

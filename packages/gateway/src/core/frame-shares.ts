@@ -22,7 +22,7 @@ import { ACK, HEADER_WORDS_AT, PUSH, TCP_BYTES_MIN, uint16At, uint32At } from '.
 import { isTagged } from './vlan-switch.ts'
 
 /** How many connections are followed. A forgotten one goes to all gateways for one round trip. */
-const PATHS_KEPT = 1_024
+export const PATHS_KEPT = 1_024
 /** A connection is followed from its first frame of this size, so that small answers cost less. */
 const FOLLOWED_BYTES_MIN = 1_000
 const TAG_BYTES = 4
