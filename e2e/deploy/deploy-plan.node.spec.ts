@@ -91,7 +91,7 @@ describe('deploy --plan', () => {
       survive: 'restart',
       memoryMebibytes: 4096,
       cpus: 3,
-      selection: { survive: 'disk' },
+      selection: { survive: 'memory' },
       warnings: expect.arrayContaining([expect.stringMatching(/volumes of web are lost/)]),
     })
   })
@@ -100,7 +100,7 @@ describe('deploy --plan', () => {
     ['nginx:1', 'restart'],
     ['redis', 'memory'],
     ['ann/unknown', 'memory'],
-    ['gitlab/gitlab-ce', 'disk'],
+    ['gitlab/gitlab-ce', 'memory'],
   ])('for the image %s, selects --survive %s', async (image, survive) => {
     expect(await planOf('deploy', image)).toMatchObject({ kind: 'image', survive })
   })

@@ -213,7 +213,7 @@ function advise(
   options: DeployOptions,
   context: CommandContext,
 ): number {
-  const selection = selectModel(workloads, { memory: options.memory, cpus: availableParallelism() })
+  const selection = selectModel(workloads, { cpus: availableParallelism() })
   const { why: _, ...settings } = { ...selection, ...wishesOf(options) }
   const warnings = findings.map(findingLine)
   const flags = optionsOf(settings, kind === 'image' ? '--guest-memory' : '--memory')

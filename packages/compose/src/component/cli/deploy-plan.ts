@@ -53,16 +53,13 @@ export async function makePlan(
 ): Promise<Plan> {
   const { memoryMebibytes: wanted } = wishes
   const [summary, workloads] = [summaryOf(source), workloadsOf(source.model)]
-  const select = (memory: number | undefined): Selection =>
-    selectModel(workloads, { ...summary, memory, cpus: availableParallelism() })
-  const hosted = await planOnHosts(select(wanted), askNode, !isOnlyPlan)
+  const selected = selectModel(workloads, { ...summary, cpus: availableParallelism() })
+  const hosted = await planOnHosts(selected, askNode, !isOnlyPlan)
   const { defaults, found } = hosted
   const { isNew, changes = [] } = found ?? {}
   if (isNew !== false) checkNoDataIsLeft(source)
   const settings = { ...defaults, ...given(found?.settings ?? wishes) }
-  // An existing project keeps its memory, so the advice must be for that size.
-  const selection =
-    isNew === false ? advised(select(settings.memoryMebibytes), found) : hosted.selection
+  const selection = isNew === false ? advised(selected, found) : hosted.selection
   const isSized = !wanted && settings.memoryMebibytes === selection.memoryMebibytes
   const guess = { names: isSized ? guessedNamesOf(workloads) : [], flag: memoryFlag }
   const isOutgrown =

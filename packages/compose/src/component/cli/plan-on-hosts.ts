@@ -31,8 +31,21 @@ export async function planOnHosts(
     if (needsNode || codeOf(error) !== 'ERR_NODE_NOT_RUNNING') throw error
     return undefined
   })
-  const cost = found?.isNew ? whyNotMemory(found) : undefined
-  if (cost === undefined) return { selection, defaults, ...(found && { found }) }
-  const preferred = preferDisk(selection, cost)
-  return { ...preferred, found: await askNode(preferred.defaults) }
+  const planned = { selection, defaults, ...(found && { found }) }
+  if (!found?.isNew) return planned
+  const cost = whyNotMemory(found)
+  if (cost === undefined && found.lacks.length === 0) return planned
+  const withDisk = await askNode({ ...defaults, survive: 'disk' })
+  const why = cost ?? lackOfMemoryMode(found.lacks, withDisk.lacks)
+  return why === undefined ? planned : { ...preferDisk(selection, why), found: withDisk }
+}
+
+/** Returns the obstacle that `disk` removes, unless it has an obstacle of its own. */
+function lackOfMemoryMode(
+  withMemory: readonly string[],
+  withDisk: readonly string[],
+): string | undefined {
+  if (!withDisk.every((lack) => withMemory.includes(lack))) return undefined
+  const lack = withMemory.find((one) => !withDisk.includes(one))
+  return lack && `with --survive memory ${lack.replace(/\. To do: .*/, '')}`
 }

@@ -66,8 +66,6 @@ const HEAP_OVERHEAD = 0.25
 /** The minimum guest memory if any service has no limit. */
 const GUESSED_MEBIBYTES_MIN = 1_024
 const MEMORY_STEP_MEBIBYTES = 128
-/** The most memory that is replicated. A host needs twice this plus 1 GiB, which just fits 8 GB. */
-const MIRRORED_MEBIBYTES_MAX = 3_072
 /** The base disk size. The disk is sparse, so it uses space only as it fills. */
 const DISK_MEBIBYTES = 16_384
 /** Disk space per uploaded byte. Archives are unpacked, and two versions coexist for a while. */
@@ -80,16 +78,12 @@ const programOf = ({ image }: Workload): string => image.replaceAll(/^.*\/|[:@].
 
 /**
  * Selects the failover mode and guest size.
- * @param known - `cpus` caps the default CPU count, `contentBytes` is the size of files and
- * archives, and `memory` is the requested MiB
+ * @param known - `cpus` caps the default CPU count, and `contentBytes` is the size of files and
+ * archives
  */
 export function selectModel(
   workloads: readonly Workload[],
-  known: {
-    readonly cpus: number
-    readonly contentBytes?: number
-    readonly memory?: number | undefined
-  },
+  known: { readonly cpus: number; readonly contentBytes?: number },
 ): Selection {
   const needed = workloads.reduce((sum, one) => sum + one.replicas * memoryOf(one), GUEST_MEBIBYTES)
   const least = workloads.every((one) => one.memoryMebibytes > 0) ? 0 : GUESSED_MEBIBYTES_MIN
@@ -98,7 +92,7 @@ export function selectModel(
   const usual = Math.min(known.cpus, workloads.length > 4 ? 4 : 2)
   const contentGibibytes = Math.floor((DISK_PER_CONTENT * (known.contentBytes ?? 0)) / 2 ** 30)
   return {
-    ...survivalOf(workloads, known.memory ?? memoryMebibytes),
+    ...survivalOf(workloads),
     memoryMebibytes,
     cpus: Math.ceil(Math.max(usual, ...workloads.map(({ cpus }) => cpus))),
     diskMebibytes: DISK_MEBIBYTES + 1_024 * contentGibibytes,
@@ -134,7 +128,7 @@ export function whyNotMemory({ hashPauseMs, emulationCost }: MemoryCosts = {}): 
 /**
  * Returns the selection and defaults of a project whose hosts should not replicate memory.
  *
- * @param cost - the result of {@link whyNotMemory}
+ * @param cost - why they should not
  */
 export function preferDisk(
   selection: Selection,
@@ -176,10 +170,7 @@ function memoryOf(workload: Workload): number {
   return memoryMebibytes || Math.max(guess, reservedMebibytes, withHeap)
 }
 
-function survivalOf(
-  workloads: readonly Workload[],
-  mebibytes: number,
-): Pick<Selection, 'survive' | 'why'> {
+function survivalOf(workloads: readonly Workload[]): Pick<Selection, 'survive' | 'why'> {
   const database = workloads.find((one) => DATABASE.test(programOf(one)))
   const stateful = workloads.find(({ data }) => data === 'kept')
   const unknown = workloads.find((one) => one.data === 'unknown' && !STATELESS.test(programOf(one)))
@@ -188,12 +179,7 @@ function survivalOf(
     (stateful && `${stateful.name} keeps data`) ??
     (unknown && `${unknown.name} may keep data or sessions`)
   if (reason === undefined) return { survive: 'restart', why: 'nothing in it keeps data' }
-  return mebibytes > MIRRORED_MEBIBYTES_MAX
-    ? {
-        survive: 'disk',
-        why: `${reason}, and ${mebibytes} MiB is too much to replicate on machines of 8 GB`,
-      }
-    : { survive: 'memory', why: `${reason}, and ${mebibytes} MiB is small enough to replicate` }
+  return { survive: 'memory', why: reason }
 }
 
 export function workloadsOf({ services }: ProjectSource['model']): Workload[] {

@@ -28,6 +28,42 @@ it.each([
   })
 })
 
+it.each([
+  ['fits', [], [], 'memory', 'app may keep data or sessions'],
+  [
+    'fits only without a copy',
+    ['it needs 6 GB'],
+    [],
+    'disk',
+    'with --survive memory it needs 6 GB',
+  ],
+  [
+    'fits in no mode',
+    ['it needs 6 GB'],
+    ['it needs 4 GB'],
+    'memory',
+    'app may keep data or sessions',
+  ],
+  [
+    'lacks something else',
+    ['no gateway'],
+    ['no gateway'],
+    'memory',
+    'app may keep data or sessions',
+  ],
+])('a large project that %s', async (_, withMemory, withDisk, survive, why) => {
+  const workloads = workloadsOf({ services: { app: { image: 'gitlab/gitlab-ce' } } })
+  const askNode: Parameters<typeof planOnHosts>[1] = (settings) => {
+    const lacks = settings.survive === 'disk' ? withDisk : withMemory
+    return Promise.resolve({ isNew: true, hosts: [], changes: [], settings, lacks })
+  }
+  expect(await planOnHosts(selectModel(workloads, { cpus: 2 }), askNode, true)).toMatchObject({
+    selection: { survive, why, memoryMebibytes: 4_480 },
+    defaults: { survive },
+    found: { settings: { survive } },
+  })
+})
+
 const emulationCost = 'the guest would be emulated'
 
 it.each([true, false])(
