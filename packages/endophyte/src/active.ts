@@ -239,6 +239,10 @@ export class ActiveVm {
     this.#commit.isLeaseRequired = isOn
   }
 
+  setMaxDelay(ms: number | undefined): void {
+    this.#epochs.maxDelayMs = ms
+  }
+
   /** Sends page hashes with each checkpoint for the standbys to compare. This is slow. */
   setHashing(isOn: boolean): void {
     this.#epochs.isHashing = isOn

@@ -71,9 +71,12 @@ export class CheckpointLoop {
   /** True if the latest capture is the final one, so the guest was not resumed. */
   #isLast = false
   #wake: () => void = () => {}
+  /** The present value of {@link VmConfig.maxDelayMs}, which can change while the guest runs. */
+  maxDelayMs: number | undefined
 
   constructor(deps: CheckpointLoopDeps, config: VmConfig) {
     this.#deps = deps
+    this.maxDelayMs = config.maxDelayMs
     const { machine, clock, commit, lines, signal, emit } = deps
     this.#taker = new CheckpointTaker({
       machine,

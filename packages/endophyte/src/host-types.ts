@@ -93,6 +93,18 @@ export interface VmConfig extends PacerInit {
    */
   readonly maxDelayMs?: number
   /**
+   * The TCP ports in the guest whose connections belong to the operator, such as those of a control
+   * plane. They do not count as clients.
+   * @default none
+   */
+  readonly ownPorts?: readonly number[]
+  /**
+   * The ALPN name that marks the operator's TLS connections to other ports, such as probes. A
+   * connection whose first segment with payload contains it does not count as a client.
+   * @default none
+   */
+  readonly ownProtocol?: string
+  /**
    * Whether a takeover compares the RAM with the checkpoint before resuming.
    * @default false
    */
@@ -306,6 +318,8 @@ export interface EndophyteHost extends AsyncDisposable, TypedEvents<EndophyteEve
    * waits for the lease. Set it while anything takes a free lease to mean a silent guest.
    */
   setLeaseRequired(isOn: boolean): void
+  /** Changes {@link VmConfig.maxDelayMs}. With undefined, the default applies again. */
+  setMaxDelay(ms: number | undefined): void
   /** Sends page hashes with every checkpoint for standbys to compare. This lengthens each pause. */
   setHashing(isOn: boolean): void
   /**

@@ -34,7 +34,7 @@ export type CreateMachine = (role: QemuRole, region?: Region) => Machine
 /** One VM on one host. It starts the active or the standby role, and switches between them. */
 export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHost {
   readonly #deps: VmHostDeps
-  readonly #config: VmConfig
+  #config: VmConfig
   readonly #createMachine: CreateMachine
   readonly #end = Promise.withResolvers<Error | undefined>()
   readonly #stopping = new AbortController()
@@ -187,6 +187,12 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   setHashing(isOn: boolean): void {
     this.#isHashing = isOn
     this.#active?.setHashing(isOn)
+  }
+
+  setMaxDelay(maxDelayMs: number | undefined): void {
+    const { maxDelayMs: _, ...config } = this.#config
+    this.#config = { ...config, ...(maxDelayMs !== undefined && { maxDelayMs }) }
+    this.#active?.setMaxDelay(maxDelayMs)
   }
 
   setLeaseRequired(isOn: boolean): void {
