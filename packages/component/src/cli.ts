@@ -21,7 +21,7 @@ export {
   hasMember,
   isFound,
 } from './cli/found-node.ts'
-export { duration, integer, mebibytes } from './cli/integer.ts'
+export { duration, integer, mebibytes, milliseconds } from './cli/integer.ts'
 export { internalOf } from './cli/internal.ts'
 export { isServedToItsEnd, serveUntilEnd, untilEnd } from './cli/lifetime.ts'
 export { writeNewFile } from './cli/new-file.ts'

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { ADDRESSES_PREFIX, THROWAWAY_OWNER, VMS_PREFIX } from './constants.ts'
+export { ADDRESSES_PREFIX, PROBE_PROTOCOL, THROWAWAY_OWNER, VMS_PREFIX } from './constants.ts'
 export { VM_COMMANDS, VM_TTL_MS } from './component/commands.ts'
 export { vmComponents } from './component/component.ts'
 export type { GatewayOfNode, ServedGuest } from './component/gateway-of-node.ts'
@@ -17,6 +17,7 @@ export {
 export { type CountedVm, usageOf } from './core/quota.ts'
 export type { Usage } from '@mycelium/component/core'
 export { whyReserved } from './core/reserved-names.ts'
+export { offeredDelay } from './component/health/delay-reports.ts'
 export { takesConnections } from './component/handlers/reach-vm.ts'
 export { SCREEN_COMMANDS } from './component/screen/commands.ts'
 export type { DiskContent } from './component/snapshots/create-from.ts'

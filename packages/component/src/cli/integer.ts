@@ -25,6 +25,17 @@ export function duration(max: number): (text: string) => number {
   }
 }
 
+/** Returns a parser that converts times such as `250ms` or `2s` to ms, and `auto` to 0. */
+export function milliseconds(min: number, max: number): (text: string) => number {
+  return (text) => {
+    const [, digits, unit = ''] = /^(\d+(?:\.\d+)?)(ms|s|m)$/.exec(text) ?? []
+    const ms = Math.round(Number(digits) * (UNITS[unit] ?? 0.001) * 1_000)
+    if (ms >= min && ms <= max) return ms
+    if (text === 'auto') return 0
+    throw new InvalidArgumentError(`It must be auto, or from ${min}ms to ${max / 1_000}s.`)
+  }
+}
+
 /** Returns a parser for sizes with Docker's units. A bare number is in MiB. */
 export function mebibytes(min: number, max: number): (text: string) => number {
   return (text) => {

@@ -26,6 +26,10 @@ export interface ServiceReport {
   readonly message: string
   /** What will make it fail unless its owner acts. It is a warning, and may end like `message`. */
   readonly risk?: string | undefined
+  /** Why its clients have long waited too long. It is a warning, and may end like `message`. */
+  readonly delayed?: string | undefined
+  /** Why it has long been slowed down for their sake. It is advice, and may end likewise. */
+  readonly slowed?: string | undefined
   /** True if clients that it used to serve get no answer. Its start then soon causes an alert. */
   readonly isSilent?: boolean | undefined
   /** The codes of the findings that can cause this state, whose alert then covers it. */

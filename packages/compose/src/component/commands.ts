@@ -41,6 +41,7 @@ const settings = z.lazy(() => {
     diskMebibytes: vm.diskMebibytes,
     backups: vm.backups.unwrap().optional(),
     ttlMs: vm.ttlMs.unwrap().optional(),
+    maxDelayMs: vm.maxDelayMs,
     /** In `wishes`, each list that is given replaces the former one. */
     rules: vm.rules,
     /** True if the ports are published on the LAN address that VMs share. */
@@ -249,6 +250,7 @@ export const PROJECT_COMMANDS = {
         hashPauseMs: z.int().optional(),
         /** As in `vm.plan`, and also for a project that has a guest. */
         emulationCost: z.string().optional(),
+        link: VM_COMMANDS['vm.plan'].output.unwrap().shape.link,
         /** A warning: a gateway lacks passt, which the guest needs to reach registries. */
         noWayOut: z.string().optional(),
         changes: lines,

@@ -27,6 +27,11 @@ export function newVmOf(record: ProjectRecord, settings: ProjectSettings): NewVm
   }
 }
 
+/** True if the settings give the guest another target delay. */
+export function isRetargeted(vm: Vm, { maxDelayMs }: ProjectSettings): boolean {
+  return maxDelayMs !== undefined && maxDelayMs !== (vm.maxDelayMs ?? 0)
+}
+
 /** Returns the VM of that name, whether or not it belongs to a project. */
 export async function findVm(
   { call }: Context,

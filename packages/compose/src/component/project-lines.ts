@@ -11,6 +11,7 @@ export function projectLines({
   message,
   services,
   usage,
+  vm,
   urls,
   notes,
 }: ProjectView): string[] {
@@ -18,6 +19,7 @@ export function projectLines({
   const details = [
     ...(first ? renderTable(first, more) : []),
     ...(usage ? [usageText(usage)] : []),
+    ...(vm?.delay ? [`delay: ${vm.delay.message}`] : []),
     ...(namespace ? [`namespace: ${namespace}`] : []),
     ...urls,
     ...notes,

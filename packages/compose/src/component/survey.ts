@@ -36,7 +36,6 @@ async function surveyProject(
   const vm = await findGuest(context, record, options)
   const troubles = await findTroubles(context, { record, vm, lan }, options)
   const status = statusOf(context, record, vm, troubles)
-  const risks = troubles.filter(({ state }) => state === 'running')
   const { silent, unheld, late } = offeredUnanswered(context.directory, name)
   const isSilent = [...silent, ...unheld, ...late].length > 0
   return {
@@ -44,8 +43,19 @@ async function surveyProject(
     standbys: vm?.protectedBy ?? [],
     ...status,
     ...(status.state === 'starting' && isSilent && { isSilent }),
-    ...(risks.length > 0 && status.state !== 'stopped' && { risk: messageOf(risks) }),
+    ...(status.state !== 'stopped' && besidesState(troubles)),
   }
+}
+
+/** Reports the troubles with which a project still counts as running. */
+function besidesState(
+  troubles: readonly Trouble[],
+): Pick<ServiceReport, 'risk' | 'delayed' | 'slowed'> {
+  const byField = Map.groupBy(
+    troubles.filter(({ state }) => state === 'running'),
+    ({ kind }) => (kind === 'delayed' || kind === 'slowed' ? kind : 'risk'),
+  )
+  return Object.fromEntries([...byField].map(([field, some]) => [field, messageOf(some)]))
 }
 
 function statusOf(

@@ -1,5 +1,6 @@
 /** Gathers the facts from which the troubles of a project follow. */
 import type { AbortOptions } from '@mycelium/interface'
+import { offeredDelay } from '@mycelium/vms'
 import { valueAt } from '../core/read/outline.ts'
 import { type ProjectFacts, type Trouble, troublesOf } from '../core/troubles.ts'
 import type { Context, Lan, Vm } from './context.ts'
@@ -11,7 +12,7 @@ import type { ProjectRecord } from './store.ts'
 /** For how long the state of a project's services is put down to its last change. */
 const RECENT_MS_MAX = 3_600_000
 
-/** Returns what the watcher and the prober of a project have published. It asks nobody. */
+/** Returns what a project's watcher, prober and host have published. It asks nobody. */
 export function offeredFacts({ directory }: Context, record: ProjectRecord): ProjectFacts {
   const { name, previous, pending } = record
   return {
@@ -23,6 +24,7 @@ export function offeredFacts({ directory }: Context, record: ProjectRecord): Pro
     shortages: offeredSigns(directory, name)?.shortages,
     unmeasured: offeredSigns(directory, name)?.unmeasured,
     unanswered: offeredUnanswered(directory, name),
+    delay: offeredDelay(directory, name),
   }
 }
 
@@ -74,5 +76,7 @@ export async function findTroubles(
     ...facts,
     ...(isLocked ? { isUnderway: true } : { unstarted, isUnpublished }),
     diskMebibytes: vm.diskMebibytes,
+    node: vm.node,
+    protectedBy: vm.protectedBy,
   })
 }

@@ -1,4 +1,5 @@
 /** Lists what is wrong with a project whose guest runs, for `ps`, the verdict and the history. */
+import { type DelayedGuest, delayTroubleOf } from '@mycelium/vms/core'
 import type { Unanswered } from './client-view.ts'
 import { largerDiskMebibytes } from './disk-changes.ts'
 import { type Conditions, isTroubled, type ProjectState } from './project-health.ts'
@@ -20,6 +21,8 @@ const STATES = {
   late: 'starting',
   unmeasured: 'starting',
   'disk-filling': 'running',
+  delayed: 'running',
+  slowed: 'running',
 } as const
 
 export interface Trouble {
@@ -31,8 +34,7 @@ export interface Trouble {
 }
 
 /** What is known of a project. Whatever is absent causes no trouble. */
-export interface ProjectFacts {
-  readonly name: string
+export interface ProjectFacts extends Omit<DelayedGuest, 'isProject'> {
   readonly diskMebibytes?: number | undefined
   /** True if `rollback --keep-data` has a version to return to. */
   readonly hasEarlierVersion?: boolean | undefined
@@ -60,6 +62,7 @@ export function troublesOf(facts: ProjectFacts): Trouble[] {
   const again = facts.isUnderway ? waitOf(facts) : 'deploy it again'
   const finish = facts.hasEarlierVersion && !facts.isUnderway ? rollbackOf(facts) : again
   const share = 'bring its server back; reads and writes wait until then'
+  const slow = delayTroubleOf({ ...facts, isProject: true })
   return [
     ...each('disk-full', shortages?.fullDisks, grow),
     ...each('share', shortages?.silentShares, share),
@@ -87,6 +90,7 @@ export function troublesOf(facts: ProjectFacts): Trouble[] {
       `wait, or see mycelium ps ${name}`,
     ),
     ...each('disk-filling', shortages?.fillingDisks, grow),
+    ...(slow ? each(slow.kind, [slow.message], slow.fix) : []),
   ]
 }
 

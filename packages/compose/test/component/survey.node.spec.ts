@@ -78,6 +78,25 @@ it('a disk is a risk at 80 % and a failure when it is full, also in the history'
 })
 
 it.each([
+  ['delayed', 'ts responses wait up to 3.5 s instead of 250 ms'],
+  ['slowed', 't has long been slowed down by 80 %'],
+])('a project that is %s is so in the verdict, in ps and in the history', async (kind, text) => {
+  const kit = await start()
+  const figures = { delayMs: 3_500, maxDelayMs: 250, slowdown: 0.8, cause: 'link' }
+  const delays = [`${name} ${JSON.stringify({ ...figures, lasting: { ...figures, kind } })}`]
+  const offer = { service: 'mycelium-vms', node: OTHER, endpoints: [], details: { delays } }
+  kit.offers = [{ ...offer, isReached: true }]
+  const report = await reportOf(kit)
+  expect(report).toMatchObject({ state: 'running', [kind]: saying(text) })
+  expect(report).not.toHaveProperty('risk')
+  expect(await kit.view()).toMatchObject({ state: 'running', notes: [saying(text)] })
+  expect((await kit.view()).notes).toEqual([saying(`mycelium bench net ${OTHER} on ${kit.self}`)])
+  await kit.until(() => expect(kit.history).toEqual([saying(text)]))
+  kit.offers = [{ ...offer, isReached: false }]
+  expect(await reportOf(kit)).not.toHaveProperty(kind)
+})
+
+it.each([
   ['used-up inodes', probeLines(900, 0), 'ts disk has 100 % of the files that it can hold'],
   [
     'a NAS that has gone',

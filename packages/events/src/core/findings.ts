@@ -133,6 +133,20 @@ export const VERDICT_FINDINGS = defineFindings({
     message: 'the {kind} {name} is at risk: {why}',
     fix: 'see {details}',
   },
+  /** It shows after a minute. See docs/how-to/projects.md#keep-a-busy-project-responsive. */
+  delayed: {
+    scope: 'network',
+    severity: 'warning',
+    message: 'the {kind} {name} answers slowly: {why}',
+    fix: 'see {details}',
+  },
+  /** It shows after 30 minutes. */
+  slowed: {
+    scope: 'network',
+    severity: 'advice',
+    message: 'the {kind} {name} could work faster: {why}',
+    fix: 'see {details}',
+  },
   'one-machine': {
     code: 'no-spare-vote',
     scope: 'network',
@@ -246,8 +260,16 @@ function surveyFindings({ survey, observer, machines }: NetworkFacts): Finding[]
 }
 
 function serviceFindings(report: ServiceReport): Finding[] {
-  const { kind, name, state, message, risk, dependsOn, isSilent, details } = report
-  const findingOf = (code: (typeof BAD_STATES)[number] | 'at-risk', why: string): Finding => ({
+  const { kind, name, state, message, risk, delayed, slowed, dependsOn, isSilent, details } = report
+  const besides = [
+    ['at-risk', risk],
+    ['delayed', delayed],
+    ['slowed', slowed],
+  ] as const
+  const findingOf = (
+    code: (typeof BAD_STATES)[number] | (typeof besides)[number][0],
+    why: string,
+  ): Finding => ({
     ...inVerdict(VERDICT_FINDINGS[code]({ kind, name, why, details })),
     key: `${kind}/${name}#${code}`,
   })
@@ -256,7 +278,7 @@ function serviceFindings(report: ServiceReport): Finding[] {
     ...(state === 'starting' && !isSilent && { isExpected: true }),
     ...(dependsOn && { dependsOn }),
   }))
-  return [...ofState, ...(risk === undefined ? [] : [findingOf('at-risk', risk)])]
+  return [...ofState, ...besides.flatMap(([code, why]) => (why ? findingOf(code, why) : []))]
 }
 
 /** Reports the machines whose failure would stop the whole network. */

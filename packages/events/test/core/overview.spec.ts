@@ -37,6 +37,16 @@ it.each([
   ],
   [
     'well',
+    'All is well. Any one machine may fail.',
+    factsOf(THREE, { ...web('running'), slowed: 'why' }),
+  ],
+  [
+    'warning',
+    'The VM web answers slowly: why. Any one machine may fail.',
+    factsOf(THREE, { ...web('running'), delayed: 'why. To do: this' }),
+  ],
+  [
+    'well',
     'All is well. Any one machine may fail, except bob.',
     factsOf({ ...THREE, bob: { costs: STOPPED } }),
   ],

@@ -12,12 +12,19 @@ import {
 } from '@mycelium/component'
 import { vmName } from '@mycelium/lan'
 import * as z from 'zod'
-import { memoryComparison, vmHost, vmTakeover, vmTraffic } from './schemas/host-figures.ts'
+import {
+  hostLink,
+  memoryComparison,
+  vmHost,
+  vmTakeover,
+  vmTraffic,
+} from './schemas/host-figures.ts'
 import { IMAGE_COMMANDS } from './images/commands.ts'
 import { deviceFields } from './own-loader/fields.ts'
 import { vmTuning } from './tuning/fields.ts'
 import {
   DISK_MEBIBYTES_MAX,
+  maxDelayMs,
   newVm,
   survival,
   unable,
@@ -81,6 +88,7 @@ export const VM_COMMANDS = {
         hashPauseMs: z.int().optional(),
         /** What `survive: memory` costs and why, if only the other modes get KVM on these hosts. */
         emulationCost: z.string().optional(),
+        link: hostLink.optional(),
         /** With `fits`, those settings. The plan of a VM that exists is then that of its change. */
         unmet: z
           .array(z.object({ setting: z.string(), instead: z.int().optional(), why: z.string() }))
@@ -229,6 +237,8 @@ export const VM_COMMANDS = {
         /** This field and the next replace the former ones as a whole. */
         pacing: vmPacing.optional(),
         tuning: vmTuning.optional(),
+        /** It takes effect without a reboot. */
+        maxDelayMs: maxDelayMs.optional(),
         /** A larger size for its disk. */
         diskMebibytes: z.int().min(1).max(DISK_MEBIBYTES_MAX).optional(),
         /** Another mode for a VM with a system disk. Its data is copied while it is stopped. */

@@ -177,6 +177,11 @@ const definition = z.object({
   sendMbitMax,
   ttlMs: z.int().min(100).max(60_000),
   pacing: vmPacing.optional(),
+  /**
+   * The target delay, which is unused while it has `survive`. It needs no version, since earlier
+   * releases keep the field, and run the VM without a target.
+   */
+  maxDelayMs: z.int().optional(),
   tuning: vmTuning.optional(),
   apartFrom,
   rules: placementRules.optional(),

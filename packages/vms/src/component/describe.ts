@@ -3,12 +3,14 @@ import { describePlatform, holdersIn } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import { hostOf } from '@mycelium/lan/core'
 import type { CommandResult } from './commands.ts'
+import { delayText } from '../core/delay-texts.ts'
 import { describeMissingPasst } from '../core/missing-passt.ts'
 import { type HostCandidate, whyNotNew } from '../core/plan-vm-hosts.ts'
 import { type GuestSize, memoryFor } from '../core/vm-memory.ts'
 import { isAppliance, type VmDefinition, volumeNameOf } from './definition.ts'
 import { hasOwnCpu, type KnownHost } from './placement/fit-hosts.ts'
 import { describeCopies, describeFiles, lacksFiles } from './health/describe-files.ts'
+import { linkOf } from './placement/host-link.ts'
 import { emulationCostOf, hostWarnings } from './placement/host-warnings.ts'
 import { stateOf, type VmState, type VmView } from './leases/vm-view.ts'
 import type { VmManager } from './manager/vm-manager.ts'
@@ -68,6 +70,7 @@ export function describeVm(
     cpus,
     unable: unableOf(definition, candidates),
     ...costsOf(definition, candidates),
+    ...delayOf(definition, state === 'running' ? active : undefined, candidates),
     ...(pacing && { pacing }),
     ...(survive && { survive }),
     ...(volume && {
@@ -108,9 +111,22 @@ function failuresOf(nodes: readonly NodeId[], candidates: readonly KnownHost[]):
 function costsOf(
   vm: VmDefinition,
   candidates: readonly KnownHost[],
-): Pick<CommandResult<'vm.create'>['vm'], 'warnings' | 'emulationCost'> {
+): Pick<CommandResult<'vm.create'>['vm'], 'warnings' | 'emulationCost' | 'link'> {
   const hosts = candidates.filter(({ node }) => vm.hosts.includes(node))
-  return { ...hostWarnings(vm, candidates), ...emulationCostOf(vm, hosts) }
+  return { ...hostWarnings(vm, candidates), ...emulationCostOf(vm, hosts), ...linkOf(vm, hosts) }
+}
+
+function delayOf(
+  { survive, maxDelayMs }: VmDefinition,
+  active: NodeId | undefined,
+  candidates: readonly KnownHost[],
+): Pick<CommandResult<'vm.create'>['vm'], 'maxDelayMs' | 'delay'> {
+  if (survive) return {}
+  const { delay } = candidates.find(({ node }) => node === active) ?? {}
+  return {
+    ...(maxDelayMs && { maxDelayMs }),
+    ...(delay && { delay: { ...delay, message: delayText(delay) } }),
+  }
 }
 
 function describeAppliance(

@@ -47,6 +47,17 @@ export const VMS_HISTORY: NonNullable<EventWords['history']> = {
     isTrouble: true,
     message: `${vm} lacks protection: ${why}.`,
   }),
+  'VM is slow': ({ vm = '', why }) => ({
+    type: 'vm.slow',
+    subject: vm,
+    isTrouble: true,
+    message: `${vm} is slow: ${why}.`,
+  }),
+  'VM keeps up again': ({ vm = '' }) => ({
+    type: 'vm.slow-ended',
+    subject: vm,
+    message: `${vm} is no longer slow.`,
+  }),
   'VM is well again': ({ vm = '', role }) =>
     role === 'active'
       ? { type: 'vm.protected', subject: vm, message: `${vm} is protected again.` }

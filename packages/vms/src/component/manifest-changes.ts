@@ -43,6 +43,7 @@ export function changesOf(existing: Vm, wanted: NewVm): VmChange[] {
     ['disk', 'boot', wanted.survive === 'disk', sizes],
     ['encrypt', 'never', true, [yesOrNo(existing.volume?.isEncrypted), yesOrNo(wanted.encrypt)]],
     ['pacing', 'boot', true, both((vm) => JSON.stringify(vm.pacing ?? {}))],
+    ['maxDelay', 'live', false, both((vm) => (vm.maxDelayMs ? `${vm.maxDelayMs} ms` : 'auto'))],
     ['network', 'never', true, [yesOrNo(existing.address !== undefined), yesOrNo(wanted.network)]],
     ['cpuCores', 'boot', false, both((vm) => vm.cpus ?? 1)],
     ['diskBus', 'boot', false, both((vm) => vm.diskBus ?? 'virtio')],
@@ -75,5 +76,7 @@ export function changeInputOf(existing: Vm, wanted: NewVm): CommandInput<'vm.cha
   const { name, memoryMebibytes, cpus, diskMebibytes = 0, pacing = {}, tuning = {} } = wanted
   const { diskBus = 'virtio', networkModel = 'virtio' } = wanted
   const disk = diskMebibytes > diskOf(existing) && { diskMebibytes }
-  return { name, memoryMebibytes, cpus, diskBus, networkModel, pacing, tuning, ...disk }
+  const { maxDelayMs = 0 } = wanted
+  const target = maxDelayMs !== (existing.maxDelayMs ?? 0) && { maxDelayMs }
+  return { name, memoryMebibytes, cpus, diskBus, networkModel, pacing, tuning, ...disk, ...target }
 }

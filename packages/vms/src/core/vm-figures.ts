@@ -1,5 +1,6 @@
 /** Derives alerts and metrics from the state that a VM's host process reports, without I/O. */
 import type { Metric } from '@mycelium/component/core'
+import type { DelayFigures } from './delay-watch.ts'
 
 /** The reported state. Times are in milliseconds and refer to the last checkpoint. */
 export interface VmFigures {
@@ -8,15 +9,18 @@ export interface VmFigures {
   readonly lagMs?: number | undefined
   readonly backupCount?: number | undefined
   readonly pace?: { readonly state: string; readonly intensity: number } | undefined
+  readonly delay?: DelayFigures | undefined
 }
 
 /** Returns why a VM that runs here needs attention, or undefined if it is healthy. */
 export function alertOf(figures: VmFigures, standbysWanted: number): string | undefined {
-  const { role, backupCount: standbysInSync, pace } = figures
+  const { role, backupCount: standbysInSync, pace, delay } = figures
   if (role !== 'active') return undefined
   // The count is undefined until the first standby is in sync, which is no reason for an alert.
   if (standbysWanted > 0 && standbysInSync === 0) return 'it has no standby in sync'
   if (pace === undefined || pace.state === 'normal') return undefined
+  // With a target delay, a full buffer is routine. It endangers only output that does not wait.
+  if (delay && pace.state !== 'best-effort') return undefined
   return `its standbys do not keep up: ${pace.state}`
 }
 
@@ -45,10 +49,14 @@ export function vmMetrics(hosts: readonly (readonly [string, VmFigures])[]): rea
     gauge('lag_seconds', 'Time until the standbys had the last checkpoint.', ({ lagMs }) =>
       seconds(lagMs),
     ),
+    gauge('delay_seconds', 'Longest wait of output in the last 10 seconds.', ({ delay }) =>
+      seconds(delay?.delayMs),
+    ),
+    gauge('max_delay_seconds', 'Target for that wait.', ({ delay }) => seconds(delay?.maxDelayMs)),
     gauge(
       'slowed_ratio',
-      'Fraction of time that throttling pauses the VM.',
-      ({ pace }) => pace?.intensity,
+      'Fraction of time that throttling holds the VM back.',
+      ({ pace, delay }) => delay?.slowdown ?? pace?.intensity,
     ),
   ]
 }

@@ -44,6 +44,7 @@ const OF_PROJECTS = [
   'disk',
   'backups',
   'ttl',
+  'maxDelay',
   'require',
   'prefer',
   'avoid',

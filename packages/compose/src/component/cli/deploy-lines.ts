@@ -2,10 +2,12 @@
  * Formats a deployment plan as data and as text. It shows names and sizes, never project values.
  */
 import { memoryFor } from '@mycelium/vms/cli'
+import { linkLines } from '@mycelium/vms/core'
 import type { ProjectSource } from '../../core/project-source.ts'
 import type { GuestSettings, Selection } from '../../core/read/select-model.ts'
 import { type Survival, SURVIVAL_COSTS, SURVIVALS } from '../../core/read/survival-costs.ts'
 import { plainHttpHosts } from '../../core/registry-settings.ts'
+import type { Result } from '../commands.ts'
 
 const OLD_PASSWORD = 'an imported database accepts only its old password, so set that in .env'
 
@@ -118,12 +120,14 @@ export function summaryLines(summary: Summary, changes: readonly string[] = []):
  * Describes the guest and its failover mode.
  * @param shown - `all` adds the other modes
  * @param guess - the services for which the memory was guessed, and the option that sets it
+ * @param found - the node's plan, which knows the hosts
  */
 export function choiceLines(
   selection: Selection,
   settings: Settings,
   shown: 'all' | 'chosen',
   guess: { readonly names: readonly string[]; readonly flag: string },
+  found?: Pick<Result<'project.plan'>, 'hosts' | 'link'>,
 ): string[] {
   const { survive, memoryMebibytes, cpus, diskMebibytes, backups: standbyCount } = settings
   const describe = (one: Survival): string[] => {
@@ -137,6 +141,7 @@ export function choiceLines(
       `  latency: ${waiting}`,
     ]
   }
+  const isCopied = survive === 'memory' && standbyCount !== 0
   const others = shown === 'all' ? SURVIVALS.filter((one) => one !== survive) : []
   return [
     ...rows('guest', [
@@ -148,6 +153,7 @@ export function choiceLines(
       'on failure',
       standbyCount === 0 ? ['--standbys 0: no other machine can take over'] : describe(survive),
     ),
+    ...rows('link', found && isCopied ? linkLines({ ...found, memoryMebibytes }) : []),
     ...rows(
       'or',
       others.map((one) => `--survive ${one}: ${SURVIVAL_COSTS[one].outcome}`),

@@ -4,6 +4,7 @@ import {
   addRuleOptions,
   integer,
   mebibytes,
+  milliseconds,
   type NodeOptions,
   RenamedOption,
   repeated,
@@ -23,6 +24,7 @@ export interface ProjectOptions extends NodeOptions, PlacementRules {
   readonly disk?: number
   readonly backups?: number
   readonly ttl?: number
+  readonly maxDelay?: number
   readonly start?: boolean
   readonly https?: readonly string[] | false
   readonly public?: boolean
@@ -64,6 +66,11 @@ export function addProjectOptions(command: Command): Command {
       '--ttl <ms>',
       'lease duration: how long a hung host process counts as alive',
       integer(500, 60_000),
+    )
+    .option(
+      '--max-delay <time>',
+      'target for how long responses wait for standbys, as 500ms or 2s; auto is 250ms on a LAN',
+      milliseconds(50, 60_000),
     )
     .option(
       '--https <route>',

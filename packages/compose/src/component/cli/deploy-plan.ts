@@ -1,6 +1,7 @@
 /** Makes the plan for a project that has been read, on the command line or in the daemon. */
 import { availableParallelism } from 'node:os'
 import { UsageError } from '@mycelium/component'
+import { ignoredDelay } from '@mycelium/vms/core'
 import { settleHostDirectories } from '../../core/host-directories.ts'
 import type { ProjectSource } from '../../core/project-source.ts'
 import { findingLine } from '../../core/read/outline.ts'
@@ -60,6 +61,7 @@ export async function makePlan(
   if (isNew !== false) checkNoDataIsLeft(source)
   const settings = { ...defaults, ...given(found?.settings ?? wishes) }
   const selection = isNew === false ? advised(selected, found) : hosted.selection
+  checkMaxDelay(settings, selection)
   const isSized = !wanted && settings.memoryMebibytes === selection.memoryMebibytes
   const guess = { names: isSized ? guessedNamesOf(workloads) : [], flag: memoryFlag }
   const isOutgrown =
@@ -77,13 +79,14 @@ export async function makePlan(
       ? [`its guest keeps its size; a new one would get ${selection.memoryMebibytes} MiB`]
       : []),
     ...(found?.noWayOut ? [found.noWayOut] : []),
+    ...ignoredDelay(wishes, settings),
   ]
   const lines = [
     ...summaryLines(summary, isNew === false && changes.length === 0 ? ['none'] : changes),
     ...httpsLines(source),
     ...dataLines(source, isNew !== false),
     ...shareLines(source, settings.survive),
-    ...choiceLines(selection, settings, isOnlyPlan ? 'all' : 'chosen', guess),
+    ...choiceLines(selection, settings, isOnlyPlan ? 'all' : 'chosen', guess, found),
   ]
   const facts = {
     ...summary,
@@ -91,6 +94,7 @@ export async function makePlan(
     ...settings,
     isMemoryGuessed: guess.names.length > 0,
     selection,
+    link: found?.link,
   }
   return { found, defaults, facts, lines, warnings }
 }
@@ -105,6 +109,15 @@ export type Given = { [Key in keyof ProjectSettings]?: NonNullable<ProjectSettin
 
 export function given(settings: ProjectSettings): Given {
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined))
+}
+
+function checkMaxDelay({ survive, maxDelayMs }: Given, selection: Selection): void {
+  if (survive === 'memory' || !maxDelayMs) return
+  const why = selection.survive === 'disk' ? ` (${selection.why})` : ''
+  throw new UsageError(
+    `with --survive ${survive} no response waits for a standby${why}. ` +
+      'To do: leave out --max-delay, or give --survive memory',
+  )
 }
 
 /** Refuses before a guest is created. For an existing one, only its engine knows what it has. */

@@ -91,6 +91,7 @@ export function wishesOf({
   disk,
   backups,
   ttl,
+  maxDelay,
   shared,
   ...options
 }: ProjectOptions): Given {
@@ -101,6 +102,7 @@ export function wishesOf({
     diskMebibytes: disk,
     backups,
     ttlMs: ttl,
+    maxDelayMs: maxDelay,
     isShared: shared,
     rules: rulesIn(options),
   })

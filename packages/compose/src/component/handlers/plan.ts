@@ -11,7 +11,7 @@ import type { Call } from '../call.ts'
 import type { Input, ProjectSettings, Result } from '../commands.ts'
 import type { Context, Lan, Vm } from '../context.ts'
 import { isUnreachable, withEngine } from '../engine-access.ts'
-import { findVm, halfRemoved, isGuestOf, newVmOf } from '../guest.ts'
+import { findVm, halfRemoved, isGuestOf, isRetargeted, newVmOf } from '../guest.ts'
 import { portsWithSite, surveySite } from '../https/sites.ts'
 import { type NetworksSurvey, ProjectNetworks } from '../private-networks/membership.ts'
 import { similarWarnings } from '../similar-projects.ts'
@@ -71,9 +71,10 @@ export async function plan(
     warnings,
     hashPauseMs,
     emulationCost,
+    link,
   } = await survey(context, input, call)
   const isNew = vm === undefined || record.stage === 'new'
-  const costs = { hashPauseMs, emulationCost }
+  const costs = { hashPauseMs, emulationCost, link }
   const known = { isNew, settings, hosts, lacks, noWayOut, changes, warnings, ...costs }
   if (isNew || lacks.length > 0) return known
   if (vm.state === 'running') {
@@ -109,7 +110,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const ports = surveyPorts(input, record, lan)
   admitLoopback({ ...ports, record, lan }, call)
   if (!vm) call.waitFor(`hosts to be chosen for ${name}`)
-  const { hosts, lacks, noWayOut, warnings, hashPauseMs, emulationCost } = vm
+  const { hosts, lacks, noWayOut, warnings, hashPauseMs, emulationCost, link } = vm
     ? {
         ...vm,
         hashPauseMs: undefined,
@@ -148,6 +149,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
     ...said,
     hashPauseMs,
     emulationCost,
+    link,
   }
 }
 
@@ -196,7 +198,7 @@ function changesOf(
   { isPublished }: PortsSurvey,
   ports: readonly string[],
 ): string[] {
-  const { memoryMebibytes, cpus, backups: standbyCount } = settings
+  const { memoryMebibytes, cpus, backups: standbyCount, maxDelayMs } = settings
   const rules = describeRules(settings.rules)
   const restarts = 'which restarts all services'
   return [
@@ -208,6 +210,7 @@ function changesOf(
     cpus !== vm.cpus && `CPUs: ${cpus}, ${restarts}`,
     ...diskChanges(vm, settings),
     standbyCount !== vm.backups && `standbys: ${standbyCount}`,
+    isRetargeted(vm, settings) && `target delay: ${maxDelayMs ? `${maxDelayMs} ms` : 'auto'}`,
     rules !== describeRules(vm.rules) && `rules: ${rules}; mycelium rebalance applies them`,
     !isPublished && `ports: ${ports.join(', ') || 'none'}`,
   ].filter((line) => line !== false)

@@ -4,7 +4,7 @@ import { isConverted, isGrown } from '../../core/disk-changes.ts'
 import type { Call } from '../call.ts'
 import type { Input } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { findGuest, newVmOf } from '../guest.ts'
+import { findGuest, isRetargeted, newVmOf } from '../guest.ts'
 import type { Survey } from './plan.ts'
 
 /** Creates the project's guest, or brings it to the planned settings and starts it. */
@@ -42,7 +42,16 @@ export async function prepareGuest(
   // A standby that is given up must not block the change.
   if (standbyCount < vm.backups)
     await context.call('vm.protect', { name, backups: standbyCount }, call)
-  const change = { name, memoryMebibytes, cpus, diskMebibytes, survive, connect: vm.isIsolated }
+  const target = isRetargeted(vm, settings) && { maxDelayMs: settings.maxDelayMs }
+  const change = {
+    ...target,
+    name,
+    memoryMebibytes,
+    cpus,
+    diskMebibytes,
+    survive,
+    connect: vm.isIsolated,
+  }
   if (isConverted(vm, settings) || vm.convertsTo) {
     call.onProgress(`stopping the guest of ${name}, to boot it with --survive ${survive}`)
     call.waitFor(`the hosts of ${name} to copy its data`)
@@ -52,8 +61,8 @@ export async function prepareGuest(
     await context.call('vm.change', change, call)
   } else if (vm.isIsolated) {
     call.onProgress(`restarting the guest of ${name} with a route out`)
-    await context.call('vm.change', { name, connect: true }, call)
-  }
+    await context.call('vm.change', { ...target, name, connect: true }, call)
+  } else if (target) await context.call('vm.change', { ...target, name }, call)
   if (standbyCount > vm.backups)
     await context.call('vm.protect', { name, backups: standbyCount }, call)
   if (vm.state === 'stopped') await context.call('vm.start', { name }, call)

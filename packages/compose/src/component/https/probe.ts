@@ -1,5 +1,6 @@
 import { request } from 'node:https'
 import { connect, type ConnectionOptions } from 'node:tls'
+import { PROBE_PROTOCOL } from '@mycelium/vms'
 import { HTTPS_PORT } from '../../core/https/site.ts'
 
 const ANSWER_MS_MAX = 10_000
@@ -38,5 +39,7 @@ export function shakesHandsAt(address: string, url: string): Promise<boolean> {
 /** Any certificate will do, because nothing secret is sent and only the answer counts. */
 function endpointOf(address: string, url: string): ConnectionOptions {
   const { hostname: servername, port } = new URL(url)
-  return { host: address, port: Number(port) || HTTPS_PORT, servername, rejectUnauthorized: false }
+  const endpoint = { host: address, port: Number(port) || HTTPS_PORT, servername }
+  // A server ignores the names that it does not know, as long as it knows one (RFC 7301).
+  return { ...endpoint, rejectUnauthorized: false, ALPNProtocols: ['http/1.1', PROBE_PROTOCOL] }
 }

@@ -90,3 +90,23 @@ it('a change to memory on such hosts lists the emulation among its effects', () 
   )
   expect(diskChanges(now, { survive: 'restart' }).join()).not.toContain(emulationCost)
 })
+
+it('a plan describes the link, and refuses a target delay without replicated memory', async () => {
+  const model = { services: { app: { image: 'redis' } } }
+  const empty = { ports: [], files: [], archives: [], passwords: [], logins: [] }
+  const project = { source: { name: 'shop', model, environment: {}, ...empty }, findings: [] }
+  const link = { bytesPerSecond: 117_500_000, source: 'ports' } as const
+  const answer = { isNew: true, hosts: ['a', 'b'] as never, lacks: [], changes: [], link }
+  const planWith = (wishes: Parameters<typeof makePlan>[1]['wishes'], costs: MemoryCosts = {}) =>
+    makePlan(project as unknown as ReadProject, {
+      ...{ wishes, isOnlyPlan: true },
+      askNode: (defaults) =>
+        Promise.resolve({ ...answer, ...costs, settings: { ...defaults, ...wishes } }),
+    })
+  const { lines, warnings } = await planWith({ maxDelayMs: 500 })
+  expect(lines.join('\n')).toMatch(/^link +.* not measured.*\n.* 84 MB\/s of uploads/m)
+  expect(warnings.join()).not.toContain('--max-delay')
+  expect((await planWith({ survive: 'disk' })).lines.join('\n')).not.toMatch(/^link/m)
+  await expect(planWith({ maxDelayMs: 500, survive: 'disk' })).rejects.toThrow('leave out')
+  await expect(planWith({ maxDelayMs: 500 }, { hashPauseMs: 9 })).rejects.toThrow('has to hash')
+})

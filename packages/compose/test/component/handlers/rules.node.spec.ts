@@ -1,4 +1,4 @@
-/** Tests the placement rules of projects. */
+/** Tests the placement rules and the target delay of projects. */
 import { expect, it } from 'vitest'
 import { deployed, SHOP, useSharedState } from '../projects-kit.ts'
 
@@ -16,4 +16,14 @@ it('a project keeps its rules over deploys, until one changes them', async () =>
   ])
   expect(kit.changes).toEqual(['vm.rules'])
   await expect(kit.plan(SHOP, { rules: { avoid: ['sdd'] } })).rejects.toThrow('labels are ssd')
+})
+
+it('a project keeps its target delay over deploys, until one changes it', async () => {
+  const kit = await deployed(SHOP, { maxDelayMs: 500 })
+  await kit.deploy()
+  await kit.deploy(SHOP, { maxDelayMs: 500 })
+  expect([kit.vm?.maxDelayMs, kit.changes]).toEqual([500, []])
+  expect((await kit.deploy(SHOP, { maxDelayMs: 0 })).changes).toEqual(['target delay: auto'])
+  expect(kit.changes).toEqual(['vm.change'])
+  expect(kit.lines.join()).not.toContain('restarting')
 })

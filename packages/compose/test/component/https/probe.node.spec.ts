@@ -1,7 +1,8 @@
 import { once } from 'node:events'
 import { createServer } from 'node:https'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { createSecureContext } from 'node:tls'
+import { PROBE_PROTOCOL } from '@mycelium/vms'
 import { expect, it, onTestFinished } from 'vitest'
 import { answersAt, shakesHandsAt } from '../../../src/component/https/probe.ts'
 import { makeEngineIdentity } from '../fake-engine.ts'
@@ -24,4 +25,15 @@ it('a name answers if its handshake succeeds, and its proxy reaches the service'
   expect(await answersAt('127.0.0.1', `https://shop.local:${port}/404`)).toBe(true)
   expect(await answersAt('127.0.0.1', `https://shop.local:${port}/503`)).toBe(false)
   expect(requests).toEqual(['HEAD /404', 'HEAD /503'])
+})
+
+it.each([answersAt, shakesHandsAt])('%o is marked in the smallest first segment', async (probe) => {
+  const first = Promise.withResolvers<Buffer>()
+  const server = createTcpServer((socket) => {
+    socket.once('data', (bytes: Buffer) => (first.resolve(bytes), socket.destroy()))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  await probe('127.0.0.1', `https://shop.local:${(server.address() as AddressInfo).port}`)
+  expect((await first.promise).toString('latin1', 0, 536)).toContain(PROBE_PROTOCOL)
 })

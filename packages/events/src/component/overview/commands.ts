@@ -26,6 +26,8 @@ export const OVERVIEW_COMMANDS = {
           standbys: z.array(z.string()).readonly().optional(),
           message: z.string(),
           risk: z.string().optional(),
+          delayed: z.string().optional(),
+          slowed: z.string().optional(),
           dependsOn: z.array(z.string()).readonly().optional(),
           details: z.string(),
         }),

@@ -23,6 +23,7 @@ export function Summary({ kind, name, node, urls, vm, project, namespace = '' }:
   const facts = {
     Machine: node ? <MachineLink node={node} /> : kind !== 'process' && 'None',
     'Standbys in sync': vm && (vm.protectedBy.map(nameOf).join(', ') || 'None'),
+    'Delay of responses': vm?.delay?.message.replace(/^w/, 'W'),
     Addresses: urls.length > 0 && <Urls urls={urls} />,
     Namespace: namespace,
     CPUs: vm?.cpus && `${vm.cpus}${vm.accelerator === 'tcg' ? ', emulated' : ''}`,

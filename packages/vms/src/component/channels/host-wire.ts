@@ -7,7 +7,7 @@ import * as z from 'zod'
 import type { NodeId } from '@mycelium/interface'
 import { guestCpus, guestHardware } from '../schemas/hardware.ts'
 import { unprotectedPolicy, vmPacing } from '../commands.ts'
-import { memoryComparison, vmBoot, vmPace } from '../schemas/host-figures.ts'
+import { memoryComparison, vmBoot, vmDelay, vmPace } from '../schemas/host-figures.ts'
 import { cloudFields, deviceFields, FIRMWARES } from '../own-loader/fields.ts'
 import { vmTuning } from '../tuning/fields.ts'
 
@@ -36,6 +36,7 @@ const hostState = z.object({
   lagMs: z.number().optional(),
   backlogPages: z.number().optional(),
   pace: vmPace.optional(),
+  delay: vmDelay.optional(),
   boot: vmBoot.optional(),
   /** The number of in-sync standbys. Only the active host reports it. */
   backupCount: z.int().optional(),
@@ -167,6 +168,8 @@ const setup = z.object({
   unprotected: unprotectedPolicy,
   pacing: vmPacing.exactOptional(),
   tuning: vmTuning.exactOptional(),
+  /** The guest's ports whose connections are ours, and do not count as clients. */
+  ownPorts: z.array(z.int()).exactOptional(),
 })
 export type HostSetup = z.output<typeof setup>
 
@@ -192,6 +195,8 @@ const surroundings = z.object({
   gateways: z.array(node).optional(),
   /** False while a full node or a host is of a version that ends a VM without asking its hosts. */
   areHostsAsked: z.boolean().optional(),
+  /** The VM's target delay. It is not part of the setup, since it changes while the guest runs. */
+  maxDelayMs: z.int().optional(),
 })
 export type Surroundings = z.output<typeof surroundings>
 

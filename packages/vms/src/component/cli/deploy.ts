@@ -17,6 +17,7 @@ import { isMadeHere } from '../images/made-images.ts'
 import type { VmChange } from '../manifest-changes.ts'
 import { readCloudOptions } from './cloud-options.ts'
 import { type Deployment, planDeployment } from './manifest.ts'
+import { linkLines } from '../../core/link-estimate.ts'
 import { createVm, describeNewVm, warningLine } from './new-vm.ts'
 import { type CallVms, checkUnowned, replaceVm, reviewManifest } from './review.ts'
 import { renderVms, type Vm } from './vm.ts'
@@ -146,15 +147,17 @@ async function showPlan(
     if (codeOf(error) !== 'ERR_NODE_NOT_RUNNING') throw error
     return { wanted: vm, hosts: [], warnings: unknownWithoutNode(vm), changes: [] }
   })
-  const { wanted, hosts, changes } = found
-  const { name, image, memoryMebibytes, cpus, diskMebibytes, pacing, survive } = wanted
+  const { wanted, hosts, changes, link } = found
+  const { name, image, memoryMebibytes, cpus, diskMebibytes, pacing, maxDelayMs, survive } = wanted
   const all = [...warnings, ...found.warnings]
   const plan = {
     ...{ name, image, memoryMebibytes, cpus, backups: wanted.backups, hosts, changes },
     ...(diskMebibytes && { diskMebibytes }),
     ...(wanted.tuning && { tuning: wanted.tuning }),
     ...(pacing && { pacing }),
+    ...(maxDelayMs && { maxDelayMs }),
     ...(survive && { survive }),
+    ...(link && { link }),
   }
   const rows = changes.map(({ setting, from, to, effect }) => [setting, from, to, EFFECTS[effect]])
   context.result('mycelium.deploy/1', { outcome: 'planned', plan, warnings: all }, () => [
@@ -163,6 +166,7 @@ async function showPlan(
       ['NAME', 'IMAGE', 'MEMORY', 'STANDBYS', 'NODES'],
       [[name, image, `${memoryMebibytes} MiB`, `${wanted.backups}`, hosts.join(' ')]],
     ),
+    ...linkLines({ link, hosts, memoryMebibytes }).map((line) => context.typed(line)),
     ...(rows.length > 0
       ? ['', ...renderTable(['SETTING', 'NOW', 'MANIFEST', 'CHANGE'], rows)]
       : []),
@@ -175,6 +179,7 @@ interface Found {
   readonly hosts: readonly string[]
   readonly warnings: readonly string[]
   readonly changes: readonly VmChange[]
+  readonly link?: Vm['link']
 }
 
 async function planWithNode(
@@ -189,8 +194,8 @@ async function planWithNode(
   const lines = existing
     ? [`there is a VM ${vm.name} already: ${how}`, ...(review.plan.unmet ? lacks : [])]
     : [...warnings, ...lacks, ...unable.map(({ node, why }) => `${node} cannot host it: ${why}`)]
-  const { hosts } = existing ?? review.plan
-  return { ...review, hosts, warnings: [...review.warnings, ...lines] }
+  const { hosts, link } = existing ?? review.plan
+  return { ...review, hosts, link, warnings: [...review.warnings, ...lines] }
 }
 
 function unknownWithoutNode({ image, ...guest }: NewVm): string[] {

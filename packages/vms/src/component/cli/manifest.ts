@@ -6,6 +6,7 @@ import { DISK_MEBIBYTES_MAX, SURVIVALS, VM_COMMANDS, vmName, vmPacing } from '..
 import { imageName } from '../images/commands.ts'
 import { cleanCloudFields, type CloudFields } from '../own-loader/cloud-init.ts'
 import { cloudFields, DISK_BUSES, NETWORK_MODELS } from '../own-loader/fields.ts'
+import { parseMaxDelay } from './max-delay-option.ts'
 
 const newVm = VM_COMMANDS['vm.create'].input
 type NewVm = z.output<typeof newVm>
@@ -74,6 +75,15 @@ export function bytesOfQuantity(quantity: unknown): number {
 
 const mebibytesOf = (quantity: unknown): number => Math.ceil(bytesOfQuantity(quantity) / 2 ** 20)
 
+/** Converts a time as `--max-delay` takes it. Returns undefined if it is invalid. */
+function maxDelayOf(time: unknown): number | undefined {
+  try {
+    return parseMaxDelay(String(time))
+  } catch {
+    return undefined
+  }
+}
+
 const bytes = z
   .unknown()
   .refine((value) => bytesOfQuantity(value) > 0, 'must be a number of bytes, as 512Mi or 100Gi')
@@ -84,6 +94,7 @@ const memory = z.unknown().refine((value) => {
   const mebibytes = mebibytesOf(value)
   return mebibytes >= 64 && mebibytes <= 2 ** 20
 }, 'must be 64Mi to 1Ti, as 8Gi')
+const delay = z.unknown().refine((value) => maxDelayOf(value) !== undefined, 'must be 50ms to 60s')
 const yesOrNo = z.boolean('must be true or false')
 const text = z.string('must be a text').min(1, 'must not be empty').max(256, 'is too long')
 const part = z.number('must be 0 to 1').min(0, 'must be 0 to 1').max(1, 'must be 0 to 1')
@@ -130,6 +141,7 @@ const SURVIVE = 'spec.survive'
 const DISK = 'spec.vmSpec.diskSize'
 const ENCRYPT = 'spec.vmSpec.diskEncryption'
 const BUFFER = 'spec.distributedRAM.bufferSize'
+const MAX_DELAY = 'spec.distributedRAM.maxDelay'
 const BUFFER_BYTES_MAX = 2 ** 30
 const THRESHOLD = 'spec.distributedRAM.throttleThreshold'
 const CURVE = 'spec.distributedRAM.throttlingCurve'
@@ -178,6 +190,7 @@ const ENDOPHYTE_VM: ManifestForm = {
         isMet: (value) => bytesOfQuantity(value) <= BUFFER_BYTES_MAX,
       },
     ],
+    [MAX_DELAY, { schema: delay }],
     [THRESHOLD, { schema: part }],
     [
       CURVE,
@@ -262,6 +275,7 @@ export function planDeployment(manifest: unknown, overrides: DeploymentOverrides
     ...cloudOf(values, overrides.userData),
     ...withoutUnset({
       cpus: Math.min(Number(values.get(CPUS) ?? 1), CPUS_MAX),
+      maxDelayMs: maxDelayOf(values.get(MAX_DELAY)),
       diskBus: values.get(DISK_BUS),
       networkModel: values.get(NETWORK_MODEL),
       tuning: tuningOf(values),

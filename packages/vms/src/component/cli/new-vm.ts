@@ -3,9 +3,12 @@ import { setTimeout } from 'node:timers/promises'
 import { NotReadyError } from '@mycelium/component'
 import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import { execute, type CommandOptions, type CommandResult } from '../commands.ts'
+import { warningLine } from './warning-line.ts'
+import { ignoredDelay } from '../../core/delay-texts.ts'
+import { linkLines } from '../../core/link-estimate.ts'
 import { loginLines, newVmLines } from '../../core/vm-lines.ts'
 
-export { warningLine } from './warning-line.ts'
+export { warningLine }
 
 /** How often the progress of image builds is polled. */
 const POLL_INTERVAL_MS = 500
@@ -31,7 +34,10 @@ export async function createVm(
   const made = new AbortController()
   const telling = reportSteps(options, { ...context, signal: made.signal })
   try {
-    return (await execute('vm.create', input, { paths: pathsOf(options), signal })).vm
+    const { vm } = await execute('vm.create', input, { paths: pathsOf(options), signal })
+    for (const line of ignoredDelay(input, vm)) context.note(warningLine(line))
+    if (context.isForPeople) for (const line of linkLines(vm)) context.progress(context.typed(line))
+    return vm
   } finally {
     made.abort()
     await telling

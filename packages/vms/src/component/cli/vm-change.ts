@@ -2,29 +2,38 @@
 import { UsageError } from '@mycelium/component'
 import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import { type CommandInput, type CommandResult, execute } from '../commands.ts'
+import { ignoredDelay } from '../../core/delay-texts.ts'
 import { checkUnowned } from './review.ts'
+import { warningLine } from './warning-line.ts'
 
 type Input = CommandInput<'vm.change'>
 
 export interface ChangeOptions extends NodeOptions, Pick<Input, 'cpus' | 'diskBus'> {
   readonly memory?: number
   readonly disk?: number
+  readonly maxDelay?: number
   readonly nic?: Input['networkModel']
 }
 
 export async function changeVm(
   name: string,
-  { memory, cpus, disk, diskBus, nic, ...options }: ChangeOptions,
-  { signal }: CommandContext,
+  { memory, cpus, disk, diskBus, nic, maxDelay, ...options }: ChangeOptions,
+  { signal, note }: CommandContext,
 ): Promise<CommandResult<'vm.change'>> {
-  if ((memory ?? cpus ?? disk ?? diskBus ?? nic) === undefined)
-    throw new UsageError('give at least one of --memory, --cpus, --disk, --disk-bus and --nic')
+  if ((memory ?? cpus ?? disk ?? diskBus ?? nic ?? maxDelay) === undefined) {
+    throw new UsageError(
+      'give at least one of --memory, --cpus, --disk, --disk-bus, --nic and --max-delay',
+    )
+  }
   const init = { paths: pathsOf(options), signal }
   const { vm } = await execute('vm.show', { name }, init)
-  // A project's next deploy keeps a larger disk, and its owner may lack the Compose file.
-  const isGrowth = (memory ?? cpus ?? diskBus ?? nic) === undefined
-  if (!(isGrowth && vm.belongsTo?.startsWith('project '))) checkUnowned(vm)
+  // A project's next deploy keeps its disk and its target, and its owner may lack the Compose file.
+  const isKept = (memory ?? cpus ?? diskBus ?? nic) === undefined
+  if (!(isKept && vm.belongsTo?.startsWith('project '))) checkUnowned(vm)
   const devices = { ...(diskBus && { diskBus }), ...(nic && { networkModel: nic }) }
   const input = { name, memoryMebibytes: memory, cpus, diskMebibytes: disk, ...devices }
-  return await execute('vm.change', input, init)
+  const target = { maxDelayMs: maxDelay }
+  const changed = await execute('vm.change', { ...input, ...target }, init)
+  for (const line of ignoredDelay(target, changed.vm)) note(warningLine(line))
+  return changed
 }

@@ -29,6 +29,7 @@ import {
 import { DISK_BUSES, NETWORK_MODELS, SHUTDOWN_SECONDS } from '../own-loader/fields.ts'
 import type { CloudOptions } from './cloud-options.ts'
 import { warningLine } from './warning-line.ts'
+import { maxDelayOption } from './max-delay-option.ts'
 import { standbysOption } from './standbys-option.ts'
 
 /** The pacing of `--best-effort`, which applies while the standbys fall behind. */
@@ -55,6 +56,7 @@ interface CreateOptions extends NodeOptions, PlacementRules {
   readonly ports?: string
   readonly ttl: number
   readonly mbit?: number
+  readonly maxDelay?: number
   readonly bestEffort?: boolean
   readonly apartFrom?: string
   readonly restart: z.output<typeof restartPolicy>
@@ -106,6 +108,7 @@ export function addCreate(vm: Command, act: Act): void {
       'ports that a gateway without root forwards to the VM, such as 6379,8080:80',
     )
     .option('--mbit <count>', 'limit outgoing traffic, in Mbit/s', integer(1, 100_000))
+    .addOption(maxDelayOption())
     .option('--best-effort', 'never pause the VM; clients may see output that a failover undoes')
   addFailureOptions(addRuleOptions(create))
   addOwnLoaderOptions(create)
@@ -180,7 +183,7 @@ function addFailureOptions(create: Command): void {
 /** Splits the CLI options into the command's input and the options for reaching the node. */
 function readCreateOptions(
   name: string,
-  { survive, disk, encrypt, diskBus, nic, shutdownTimeout, ...given }: CreateOptions,
+  { survive, disk, encrypt, diskBus, nic, shutdownTimeout, maxDelay, ...given }: CreateOptions,
 ): { readonly input: CommandOptions<'vm.create'>; readonly options: NodeOptions } {
   const { image, memory, cpus, accelerator, backups, unprotected, restart, ...others } = given
   const { address, network, ports, ttl, mbit, bestEffort = false, apartFrom = '', ...rest } = others
@@ -198,6 +201,7 @@ function readCreateOptions(
     ...(address !== undefined && { address }),
     ...(ports !== undefined && { ports: parsePorts(ports) }),
     ...(mbit !== undefined && { sendMbitMax: mbit }),
+    ...(maxDelay && { maxDelayMs: maxDelay }),
     ...(bestEffort && { pacing: BEST_EFFORT }),
     apartFrom:
       apartFrom === '' ? [] : apartFrom.split(',').map((one) => checkArgument(one.trim(), vmName)),

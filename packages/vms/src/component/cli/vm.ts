@@ -27,6 +27,7 @@ import {
 } from '../commands.ts'
 import { DISK_BUSES, NETWORK_MODELS } from '../own-loader/fields.ts'
 import { addScreen } from '../screen/cli.ts'
+import { maxDelayOption } from './max-delay-option.ts'
 import { warningLine } from './warning-line.ts'
 import { standbysOption } from './standbys-option.ts'
 import type { ChangeOptions } from './vm-change.ts'
@@ -163,13 +164,14 @@ function addChanges(add: AddPlain): void {
 function addChange(vm: Command, act: Act): void {
   const command = vm
     .command('change')
-    .description("Change a VM's hardware and keep its disk; a running one reboots")
+    .description('Change a VM and keep its disk; a running one reboots for new hardware')
     .argument('<name>', 'VM name')
     .option('--memory <MiB>', 'guest memory', integer(64, 1_048_576))
     .option('--cpus <count>', 'number of guest CPUs', integer(1, 255))
     .option('--disk <MiB>', 'larger disk size', integer(1, DISK_MEBIBYTES_MAX))
     .addOption(new Option('--disk-bus <bus>', 'disk controller').choices(DISK_BUSES))
     .addOption(new Option('--nic <model>', 'network card').choices(NETWORK_MODELS))
+    .addOption(maxDelayOption())
   addNodeOptions(command).action(
     act(async (options: ChangeOptions, context) => {
       const name = checkArgument(command.args[0] ?? '', vmName)
@@ -234,8 +236,9 @@ function renderVm(
     ...renderDevices(vm),
     ...renderVolume(vm).map((line) => typed(line)),
     ...(vm.rules ? ['', `rules: ${describeRules(vm.rules)}`] : []),
+    ...(vm.delay ? ['', `delay: ${vm.delay.message}`] : []),
     ...renderUnable(vm),
-    ...(vm.warnings ? ['', ...vm.warnings.map(warningLine)] : []),
+    ...(vm.warnings ? ['', ...vm.warnings.map((one) => warningLine(typed(one)))] : []),
     ...(vm.unreachable === undefined ? [] : ['', `unreachable from here: ${vm.unreachable}`]),
     ...(here ? ['', `here: ${here.role}, ${here.text}`, ...renderPace(here)] : []),
     ...(takeover ? [`taken over at epoch ${takeover.epoch}`] : []),
@@ -261,12 +264,14 @@ function renderUnable({ name, unable = [] }: Vm): readonly string[] {
   return ['', ...unable.map(({ node, why }) => `${node} cannot take over ${name}: ${why}`)]
 }
 
-function renderPace({ pace, pauseMs, lagMs, tier }: Here): readonly string[] {
+function renderPace({ pace, delay, pauseMs, lagMs, tier }: Here): readonly string[] {
   if (pace === undefined || pauseMs === undefined || lagMs === undefined) return []
-  const slowed = `slowed down by ${Math.round(100 * pace.intensity)} %`
+  const slowed = `slowed down by ${Math.round(100 * (delay?.slowdown ?? pace.intensity))} %`
+  const state = delay && delay.delayMs > delay.maxDelayMs ? 'behind' : pace.state
+  const waited = delay ? `, output waited up to ${delay.delayMs} ms` : ''
   const [pause, lag] = [pauseMs, lagMs].map((ms) => `${ms.toFixed(1)} ms`)
   return [
     `checkpoints: ${pause} pause, replicated after ${lag}${tier ? `, tier ${tier}` : ''}`,
-    `pace: ${pace.state}, ${slowed}, latency ${pace.profile}`,
+    `pace: ${state}, ${slowed}, latency ${pace.profile}${waited}`,
   ]
 }

@@ -20,7 +20,7 @@ import { checkBootable, definitionOf, startAgain, stoppedOn } from '../handlers/
 import { planBoot } from '../host/plan-boot.ts'
 import { resumeExtraHost } from '../placement/extra-host.ts'
 import { type VmLockDeps, withVmLock } from '../leases/vm-lock.ts'
-import { checkSurvival } from '../volume/plan-survival.ts'
+import { checkMaxDelay, checkSurvival } from '../volume/plan-survival.ts'
 import { needsScratchHost } from './scratch-host.ts'
 import { perform, type StepDeps } from './steps.ts'
 
@@ -50,6 +50,7 @@ export async function vmConvertAndChange(
   const { vms } = deps
   const { name, survive } = input
   const before = await definitionOf(vms, name)
+  checkMaxDelay({ ...input, survive: survive ?? survivalOf(before) })
   const beforeNewSystem = async (image: VmDefinition['image']): Promise<void> => {
     const vm = await definitionOf(vms, name)
     // Hosts of an older release do not know this request.

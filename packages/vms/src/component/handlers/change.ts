@@ -62,8 +62,10 @@ export async function vmChange(
     if (now.id !== before.id)
       throw new ConflictError(`${name} has just been replaced by another VM`)
     const next = withChanges(now, input, system?.ref)
-    if (!isReshaped(now, next) && !isReboot)
-      return input.ports || system || isRetuned(now, next) ? withVersion(next) : undefined
+    if (!isReshaped(now, next) && !isReboot) {
+      const isChanged = isRetuned(now, next) || now.maxDelayMs !== next.maxDelayMs
+      return input.ports || system || isChanged ? withVersion(next) : undefined
+    }
     const changed = { ...next, shape: (now.shape ?? 0) + 1 }
     return withVersion(
       now.isStopped ? changed : { ...stoppedOn(changed, active), startsAgain: true },
@@ -104,6 +106,7 @@ export function withChanges(
     ...(grown !== vm && vm.disk && !vm.firmware && !vm.hasSystemDisk && { growsRoot: true }),
     ...(vm.firmware && { ...(diskBus && { diskBus }), ...(networkModel && { networkModel }) }),
     ...(pacing && { pacing: unlessEmpty(pacing) }),
+    ...(input.maxDelayMs !== undefined && { maxDelayMs: input.maxDelayMs || undefined }),
     ...(tuning && { tuning: unlessEmpty(tuning) }),
     ...(input.connect && { isIsolated: undefined }),
   }

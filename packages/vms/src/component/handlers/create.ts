@@ -15,6 +15,7 @@ import { unableOf } from '../describe.ts'
 import { planPlatform, type PlatformPlan } from '../placement/fit-hosts.ts'
 import { checkKernelArguments } from '../reconciler/host-setup.ts'
 import { emulationCostOf, hashCostOf, hostWarnings } from '../placement/host-warnings.ts'
+import { linkOf } from '../placement/host-link.ts'
 import type { FoundImage } from '../images/image-manager.ts'
 import { portsOf } from '../images/made-images.ts'
 import { planOwnLoader } from '../own-loader/plan.ts'
@@ -23,7 +24,7 @@ import { checkChange, withChanges } from './change.ts'
 import { unmetOfExisting, unmetOfNew } from './fit.ts'
 import { checkHolding, definitionOf, describeNow, vmStart } from './lifecycle.ts'
 import type { VmManager } from '../manager/vm-manager.ts'
-import { checkSurvival, planSurvival } from '../volume/plan-survival.ts'
+import { checkMaxDelay, checkSurvival, planSurvival } from '../volume/plan-survival.ts'
 
 type Way = VmNetworkPlan & { readonly opensGateways: boolean; readonly noWayOut?: string }
 
@@ -93,9 +94,10 @@ export async function defineVm(
 ): Promise<VmDefinition> {
   const { definitions } = vms
   const { name, image: imageName, memoryMebibytes, backups: standbyCount, unprotected } = asked
-  const { ttlMs, pacing, sendMbitMax, apartFrom, rules } = asked
+  const { ttlMs, pacing, maxDelayMs, sendMbitMax, apartFrom, rules } = asked
   checkPrivate(asked, asked.ports ?? [])
   checkHolding(unprotected, standbyCount)
+  checkMaxDelay(asked)
   if (await definitions.find(name)) throw new ConflictError(`there is a VM ${name} already`)
   if (asked.network) await networkFor(vms, asked, options)
   const found = await find()
@@ -135,6 +137,7 @@ export async function defineVm(
     apartFrom,
     ...(rules && { rules }),
     ...(pacing && { pacing }),
+    ...(maxDelayMs && { maxDelayMs }),
     ...(tuning && { tuning }),
     ...(sendMbitMax !== undefined && { sendMbitMax }),
     isNew: true,
@@ -230,6 +233,7 @@ async function planNew(
       const wishes = { ...input, ...planOwnLoader(input, found ?? { kernelArguments: '' }) }
       checkNewName(input)
       checkSurvival(wishes)
+      checkMaxDelay(input)
       checkPrivate(input, input.ports ?? [])
       if (found === undefined) return
       checkMemory(input, found)
@@ -260,12 +264,13 @@ async function planNew(
 function costsOf(
   input: CommandInput<'vm.plan'>,
   { platform, hosts, candidates }: PlatformPlan,
-): Pick<CommandResult<'vm.plan'>, 'warnings' | 'hashPauseMs' | 'emulationCost'> {
+): Pick<CommandResult<'vm.plan'>, 'warnings' | 'hashPauseMs' | 'emulationCost' | 'link'> {
   const keepsAccelerator = input.accelerator !== undefined
   const vm = { ...input, ...platform, keepsAccelerator, hosts: [...hosts] }
   const cost = hashCostOf(vm, candidates)
   return {
     ...hostWarnings(vm, candidates),
+    ...linkOf(vm, candidates),
     ...(cost && { hashPauseMs: cost.pauseMs }),
     // Another mode may choose other hosts.
     ...emulationCostOf({ ...vm, hosts: [] }, candidates),

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { delayTroubleOf } from '../../core/delay-texts.ts'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { undone } from '../../core/conversion.ts'
 import { bestStandby, describeLack, hasRoom, whyNotNew } from '../../core/plan-vm-hosts.ts'
@@ -396,12 +397,14 @@ export async function describeNow(
   const age = describeSystemAge(vms, definition)
   const vm = { ...describeVm(vms, definition, view, reached, disk), ...age }
   const { rules } = definition
-  if (rules === undefined) return vm
-  const broken = vms.placement
-    .brokenRules(definition)
-    .map((one) => `${one.message}. To do: ${one.fix}`)
-  const warnings = [...(vm.warnings ?? []), ...broken]
-  return { ...vm, rules, ...(warnings.length > 0 && { warnings }) }
+  const broken = rules ? vms.placement.brokenRules(definition) : []
+  const isProject = definition.belongsTo?.startsWith('project ')
+  const troubles = [broken, delayTroubleOf({ ...vm, isProject }) ?? []].flat()
+  const warnings = [
+    ...(vm.warnings ?? []),
+    ...troubles.map((one) => `${one.message}. To do: ${one.fix}`),
+  ]
+  return { ...vm, ...(rules && { rules }), ...(warnings.length > 0 && { warnings }) }
 }
 
 /** Reads a VM's definition. Rejects with `ERR_NODE_USAGE` if there is no such VM. */

@@ -1,5 +1,6 @@
 import type { ServiceReport } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
+import { delayTroubleOf } from '../../core/delay-texts.ts'
 import { serviceStateOf } from '../../core/service-state.ts'
 import { describeNow } from '../handlers/lifecycle.ts'
 import type { VmManager } from '../manager/vm-manager.ts'
@@ -13,7 +14,11 @@ export async function surveyVms(vms: VmManager, options: AbortOptions): Promise<
       const vm = await describeNow(vms, definition)
       const { name, node, protectedBy: standbys, message } = vm
       const details = `mycelium vm show ${name}`
-      return { kind: 'VM', name, state: serviceStateOf(vm), node, standbys, message, details }
+      const trouble = delayTroubleOf(vm)
+      return {
+        ...{ kind: 'VM', name, state: serviceStateOf(vm), node, standbys, message, details },
+        ...(trouble && { [trouble.kind]: `${trouble.message}. To do: ${trouble.fix}` }),
+      }
     }),
   )
 }

@@ -28,7 +28,7 @@ export interface HostedGuest {
     EndophyteHost,
     'addEventListener' | 'stop' | 'shutDown' | 'handOver' | 'pressPowerButton' | 'openScreen'
   > &
-    Partial<Pick<EndophyteHost, 'setPeers' | 'setLeaseRequired' | 'snapshots'>>
+    Partial<Pick<EndophyteHost, 'setPeers' | 'setLeaseRequired' | 'setMaxDelay' | 'snapshots'>>
   /** Returns true if another host could take over. */
   readonly hasStandby: () => boolean
   /** Compares its memory with its standbys. Absent if its memory is not replicated. */

@@ -321,6 +321,7 @@ class HostProcess implements AsyncDisposable {
     this.#leaseRelease?.setPeers(surroundings.peers)
     if (surroundings.gateways?.length) this.#port?.setGateways(surroundings.gateways)
     this.#guest?.host.setPeers?.(surroundings.peers)
+    this.#guest?.host.setMaxDelay?.(surroundings.maxDelayMs)
     this.#guest?.host.setLeaseRequired?.(surroundings.areHostsAsked !== true)
   }
 

@@ -1,6 +1,7 @@
 import { codeOf } from '@mycelium/component'
 import { createEndophyteHost, type EndophyteHostDeps, OtherMachineError } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
+import { PROBE_PROTOCOL } from '../../constants.ts'
 import type { GuestRole, RoleContext } from './guest-role.ts'
 import { verifyMemory } from './verify-memory.ts'
 
@@ -52,10 +53,11 @@ async function runRole(
   { vm, setup, reporter, leaseRelease, peers, adopt }: RoleContext,
   role: 'active' | 'backup',
 ): Promise<Error | undefined | 'elsewhere'> {
-  const { self, ttlMs, unprotected, pacing, bootEpoch, isNew, disk } = setup
+  const { self, ttlMs, unprotected, pacing, bootEpoch, isNew, disk, ownPorts = [] } = setup
   const holderOf = (node: NodeId): NodeId => `${node}/${vm}` as NodeId
   const options = { ...pacing, vm, self, peers: peers(), ttlMs, unprotected, holderOf }
-  const host = createEndophyteHost(deps, { ...options, outlastsLease: true })
+  const own = { ownPorts, ownProtocol: PROBE_PROTOCOL }
+  const host = createEndophyteHost(deps, { ...options, ...own, outlastsLease: true })
   adopt({
     host,
     hasStandby: () => (host.stats()?.inSync.length ?? 0) > 0,
@@ -76,6 +78,7 @@ async function runRole(
     throw error
   }
   reporter.has(role)
+  void reporter.followDelay(host, deps.clock)
   host.setPeers(peers())
   const reason = await host.ended
   await host.stop()

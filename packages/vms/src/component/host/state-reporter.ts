@@ -1,9 +1,11 @@
+import { isDeepStrictEqual } from 'node:util'
 import { withRemedy } from '@mycelium/component'
 import { diskRefusalOf } from '@mycelium/disk'
 import { type EndophyteHost, MachineStateError } from '@mycelium/endophyte'
 import type { Clock } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import type { FailingConnection, PortRange } from '@mycelium/interface/net'
+import { pause } from '@mycelium/interface/system'
 import type { FromHost, HostState, Takeover } from '../channels/host-wire.ts'
 
 type Pace = NonNullable<HostState['pace']>
@@ -145,6 +147,17 @@ export class StateReporter {
         ...(backlogPages !== undefined && { backlogPages }),
       })
     })
+  }
+
+  /** Polls the delay until the host has ended, since a stuck checkpoint causes no event. */
+  async followDelay(host: Pick<EndophyteHost, 'ended' | 'stats'>, clock: Clock): Promise<void> {
+    const end = new AbortController()
+    void host.ended.then(() => end.abort())
+    for (; !end.signal.aborted; await pause(FIGURES_MS, end.signal, clock)) {
+      const now = host.stats()?.delay
+      const delay = now && { ...now, delayMs: Math.round(now.delayMs) }
+      if (!isDeepStrictEqual(delay, this.#state.delay)) this.#change({ delay })
+    }
   }
 
   #change(change: Partial<HostState>): void {

@@ -52,6 +52,7 @@ export function detailsOf(abilities: HostAbilities): ServiceDetails {
     ...READS_DEFINITIONS,
     growsDisks: [],
     givesOwnCpu: [],
+    takesMaxDelay: [],
     architecture: [architecture],
     machineTypes,
     ...(kvm && { kvmMaker: [kvm.maker], kvmFeatures: kvm.features }),

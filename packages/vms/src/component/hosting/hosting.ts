@@ -11,6 +11,7 @@ import {
 } from '@mycelium/component'
 import { type HostAbilities, probeQemu, type QemuProbe } from '@mycelium/endophyte'
 import type { GuestImage } from '@mycelium/images'
+import type { ServiceDetails } from '@mycelium/spores'
 import { detailsOf } from './abilities.ts'
 import { VMS_SERVICE } from '../../constants.ts'
 import { ProbeSchedule } from '../../core/probe-schedule.ts'
@@ -18,6 +19,7 @@ import { FINDINGS } from '../findings.ts'
 import { detailsOfReports, type FileReport } from '../health/file-reports.ts'
 import { ImageJobs } from '../images/image-jobs.ts'
 import { FailedStarts } from './failed-starts.ts'
+import { readPortMbit } from './port-speed.ts'
 import type { VmsShape } from '../settings.ts'
 
 /** How often QEMU and the KVM device are checked for changes. */
@@ -71,12 +73,15 @@ export class Hosting implements AsyncDisposable {
   #qemu: { readonly probe: QemuProbe; readonly identity: string } | undefined
   /** The identity of QEMU and the KVM device when the tiers were probed. */
   #trackingIdentity = ''
+  #portMbit: number | undefined
   /** False until the first probe has shown whether this machine can host VMs. */
   isKnown = true
   /** This machine's capabilities, or undefined if it hosts no VMs. */
   abilities: HostAbilities | undefined
   /** The reports on the files of its VMs, by VM id. */
   files: ReadonlyMap<string, FileReport> = new Map()
+  /** The details on the delay of the VMs that run here. */
+  delays: ServiceDetails = {}
 
   constructor(deps: HostingDeps, kvmDevice = '/dev/kvm') {
     this.#kvmDevice = kvmDevice
@@ -97,7 +102,9 @@ export class Hosting implements AsyncDisposable {
   get offers(): readonly Offer[] {
     if (this.abilities === undefined) return []
     const reasons = { ...this.refusals.details, ...this.failures.details, ...this.untuned.details }
-    const details = { ...detailsOf(this.abilities), ...reasons, ...detailsOfReports(this.files) }
+    const reports = { ...detailsOfReports(this.files), ...this.delays }
+    const port = this.#portMbit && { portMbit: [`${this.#portMbit}`] }
+    const details = { ...detailsOf(this.abilities), ...reasons, ...reports, ...port }
     // A demoted node keeps its offer, which the VMs that it still hosts depend on.
     const isDemoted = this.#deps.workload?.takesWork() === false
     return [{ service: VMS_SERVICE, details: { ...details, ...(isDemoted && { demoted: [] }) } }]
@@ -115,6 +122,7 @@ export class Hosting implements AsyncDisposable {
 
   async #poll(): Promise<void> {
     try {
+      this.#portMbit = await readPortMbit()
       await this.#probeIfDue()
     } catch (error) {
       if (!this.#stopped.signal.aborted && (this.abilities !== undefined || !this.isKnown))

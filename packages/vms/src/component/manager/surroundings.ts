@@ -32,8 +32,9 @@ export class SurroundingsSurvey {
     })
     const common = { ...links.hosts, members: [...links.standings], keepers: [...keepers] }
     const isConnected = (node: NodeId) => node !== membership.node && isReachable(this.#deps, node)
-    return ({ hosts, gateways }) => ({
+    return ({ hosts, gateways, maxDelayMs }) => ({
       ...common,
+      maxDelayMs,
       portRange: links.portRange,
       peers: hosts.filter((node) => node !== membership.node),
       connected: [...new Set([...hosts, ...gateways, ...keepers])].filter(isConnected),

@@ -4,6 +4,7 @@ import type { OwnGateway } from '@mycelium/lan'
 import type { VmDefinition } from '../definition.ts'
 import type { UserData } from '../own-loader/user-data.ts'
 import type { VmStore } from '../store.ts'
+import { DelayReports } from '../health/delay-reports.ts'
 import { nextCheckAt, type VmHealth } from '../health/vm-health.ts'
 import type { Surroundings } from '../channels/host-wire.ts'
 import type { LocalHosts } from '../reconciler/local-hosts.ts'
@@ -33,6 +34,7 @@ export class VmReconciler {
   readonly #parts: ReconciledParts
   readonly #tuning: LocalTuning
   readonly #surroundings: SurroundingsSurvey
+  readonly #delays: DelayReports
   readonly #sweeper: DiskSweeper
   /** True if the last pass has skipped a VM because its disk was open. */
   #awaitsDisk = false
@@ -44,6 +46,7 @@ export class VmReconciler {
     this.#parts = parts
     this.#tuning = new LocalTuning(deps.clock, deps.hosting.untuned)
     this.#surroundings = new SurroundingsSurvey(deps, parts.nodes)
+    this.#delays = new DelayReports(deps)
     this.#sweeper = new DiskSweeper(deps)
   }
 
@@ -75,6 +78,7 @@ export class VmReconciler {
     health.reconcile(hosted)
     void this.#tuning.reconcile(hosted, hosts)
     hosting.files = health.reports
+    hosting.delays = this.#delays.follow(hosted, (name) => hosts.get(name)?.state)
     this.#startAndStopHosts(all, hosted)
     this.#sweeper.reconcile(all, hosts)
     for (const vm of hosts.vms) if (definitions.get(vm) === undefined) hosts.unwant(vm, 'guest')

@@ -14,6 +14,7 @@ import {
 } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import { type HostCandidate, planVmHosts, type VmHostsPlan } from '../../core/plan-vm-hosts.ts'
+import type { DelayReport } from '../../core/delay-watch.ts'
 import type { VmDefinition } from '../definition.ts'
 import type { FileReport } from '../health/file-reports.ts'
 
@@ -29,6 +30,14 @@ export interface KnownHost extends HostCandidate {
   readonly untuned?: string
   /** True if its release gives every guest the CPU that the definition names, and never its own. */
   readonly needsNamedCpu?: boolean
+  /** True if its release has no target delay. */
+  readonly ignoresMaxDelay?: boolean
+  /** The speed of its network port, if that is known. */
+  readonly portMbit?: number
+  /** The speeds that the VMs which it runs have measured between their hosts. */
+  readonly links?: readonly { readonly hosts: readonly NodeId[]; readonly bytesPerSecond: number }[]
+  /** Its report on this VM's delay, if it runs the VM. */
+  readonly delay?: DelayReport
 }
 
 /** The properties of a guest that decide where it can run. */

@@ -9,7 +9,7 @@ import { tuningWarnings } from '../tuning/warnings.ts'
 /** A VM that exists or is planned. */
 type PlacedVm = Pick<
   VmDefinition,
-  'accelerator' | 'keepsAccelerator' | 'hosts' | 'cpus' | 'backups' | 'tuning'
+  'accelerator' | 'keepsAccelerator' | 'hosts' | 'cpus' | 'backups' | 'tuning' | 'maxDelayMs'
 > &
   GuestSize
 
@@ -21,6 +21,7 @@ export function hostWarnings(vm: PlacedVm, known: readonly KnownHost[]): { warni
   const warnings = [
     ...(isFallback ? whyEmulated(vm, hostsOf(vm, known)) : []),
     ...whyPaused(vm, known),
+    ...whyNoTarget(vm, known),
     ...tuningWarnings(vm, hostsOf(vm, known)),
   ]
   return warnings.length > 0 ? { warnings } : {}
@@ -57,6 +58,16 @@ function whyPaused(vm: PlacedVm, known: readonly KnownHost[]): string[] {
     `each checkpoint pauses the guest for up to ${cost.pauseMs} ms, and each response waits for ` +
       `one. On ${cost.nodes.join(', ')} changed pages are found only by hashing all ` +
       `${vm.memoryMebibytes} MiB. To do: see what doctor says there, or choose --survive disk`,
+  ]
+}
+
+function whyNoTarget(vm: PlacedVm, known: readonly KnownHost[]): string[] {
+  if (!vm.maxDelayMs || (vm.survive ?? 'memory') !== 'memory') return []
+  const nodes = hostsOf(vm, known).flatMap((one) => (one.ignoresMaxDelay ? one.node : []))
+  if (nodes.length === 0) return []
+  return [
+    `--max-delay has no effect while the guest runs on ${nodes.join(' or ')}. ` +
+      'To do: update mycelium there',
   ]
 }
 

@@ -19,6 +19,7 @@ import { planVmHosts } from '../../core/plan-vm-hosts.ts'
 import { versionOf, type VmDefinition, volumeNameOf } from '../definition.ts'
 import { drainedLast, mayBeOff, standbysWanted } from './drained-hosts.ts'
 import { dependsOnActive, judgeHosts, type KnownHost, TOO_OLD } from './fit-hosts.ts'
+import { delaysIn } from '../health/delay-reports.ts'
 import { reportIn } from '../health/file-reports.ts'
 import { type Holders, hostCandidates, readHolders } from './host-candidates.ts'
 import { refusalIn } from '../hosting/failed-starts.ts'
@@ -138,7 +139,12 @@ export class Placement {
       const failure = refusalIn(details, definition, 'failed')
       const files = reportIn(details, definition.id)
       const untuned = definition.isStopped ? undefined : refusalIn(details, definition, 'untuned')
-      const found = { ...(unfit && { unfit }), ...(failure && { failure }) }
+      const delay = delaysIn(details).get(definition.name)
+      const found = {
+        ...(unfit && { unfit }),
+        ...(failure && { failure }),
+        ...(delay && { delay }),
+      }
       return { ...candidate, ...found, ...(files && { files }), ...(untuned && { untuned }) }
     })
   }
@@ -183,6 +189,7 @@ export class Placement {
     const labels = this.#deps.labels?.()
     const zones = new Map(offersOf(ZONE_SERVICE).map((one) => [one.node, one.details?.['zone']]))
     const able = this.#cephNodesFor(vm)
+    const offered = new Map(offersOf(VMS_SERVICE).map((one) => [one.node, one.details]))
     return hosts.map((host) => ({
       ...host,
       // An outage of Ceph must not remove standbys, so such a host is not `unfit`.
@@ -190,6 +197,7 @@ export class Placement {
       ...judgeNode(vm.rules, { node: host.node, labels: labels?.get(host.node) }),
       ...(outdated.some(({ node }) => node === host.node) && { unfit: TOO_OLD }),
       ...(naming.some(({ node }) => node === host.node) && { needsNamedCpu: true }),
+      ...this.#networkOf(offered.get(host.node)),
       ...trust.standingOf(host.node),
       zone: zones.get(host.node)?.[0],
       ...(demoted.some(({ node }) => node === host.node) && { isDemoted: true }),
@@ -223,6 +231,20 @@ export class Placement {
   async unfitFor(definition: VmDefinition): Promise<ReadonlySet<NodeId>> {
     const candidates = await this.candidates(definition)
     return new Set(candidates.flatMap(({ node, unfit }) => (unfit === undefined ? [] : node)))
+  }
+
+  /** Returns what a host's offer says about its way to other hosts. */
+  #networkOf(details: KnownOffer['details']): Partial<KnownHost> {
+    const portMbit = Number(details?.['portMbit']?.[0])
+    const links = [...delaysIn(details)].flatMap(([name, { linkBytesPerSecond }]) => {
+      const vm = linkBytesPerSecond && this.#deps.definitions().find((one) => one.name === name)
+      return vm ? { hosts: vm.hosts, bytesPerSecond: linkBytesPerSecond } : []
+    })
+    return {
+      ...(!details?.['takesMaxDelay'] && { ignoresMaxDelay: true }),
+      ...(portMbit > 0 && { portMbit }),
+      ...(links.length > 0 && { links }),
+    }
   }
 
   /** Returns the nodes that can open the VM's volume, or none if that is not on Ceph. */

@@ -37,6 +37,7 @@ export function setupOf(
     ...(hardware && { hardware }),
     ...(pacing && { pacing }),
     ...(vm.tuning && { tuning: vm.tuning }),
+    ...(vm.privatePorts && { ownPorts: vm.privatePorts }),
     ...(survive && { survive: 'disk' }),
     ...(network && { mac: network.mac }),
     ...(disk && { disk: { ...disk, ...diskContentOf(vm, image) } }),

@@ -14,6 +14,30 @@ export const vmPace = z.lazy(() =>
   }),
 )
 
+/** A `ReplicationDelay` of `@mycelium/endophyte`, which covers the last 10 seconds. */
+export const vmDelay = z.lazy(() =>
+  z.object({
+    delayMs: z.number(),
+    maxDelayMs: z.number(),
+    slowdown: z.number(),
+    cause: z.string().optional(),
+    linkBytesPerSecond: z.number().optional(),
+  }),
+)
+
+/** A `DelayReport`. */
+export const delayReport = z.lazy(() => {
+  const figures = vmDelay.unwrap()
+  return figures.partial({ delayMs: true }).extend({
+    lasting: figures.extend({ kind: z.enum(['delayed', 'slowed']) }).optional(),
+  })
+})
+
+/** A `HostLink`. It is present for a VM whose memory is copied to a standby. */
+export const hostLink = z.lazy(() =>
+  z.object({ bytesPerSecond: z.number(), source: z.enum(['measured', 'ports', 'assumed']) }),
+)
+
 /** When a guest on a volume got its lease and when QEMU ran, in ms of this machine's uptime. */
 export const vmBoot = z.lazy(() => z.object({ grantedAt: z.number(), runningAt: z.number() }))
 
@@ -44,6 +68,7 @@ export const vmHost = z.lazy(() =>
     lagMs: z.number().optional(),
     backlogPages: z.number().optional(),
     pace: vmPace.optional(),
+    delay: vmDelay.optional(),
     boot: vmBoot.optional(),
   }),
 )

@@ -4,6 +4,7 @@ import { vmName } from '@mycelium/lan'
 import { VM_TTL_MS } from '@mycelium/lan/core'
 import * as z from 'zod'
 import { applianceFields, port } from './appliance.ts'
+import { delayReport, hostLink } from './host-figures.ts'
 import { cloudFields, deviceFields, FIRMWARES } from '../own-loader/fields.ts'
 import { vmTuning } from '../tuning/fields.ts'
 
@@ -60,6 +61,12 @@ export const vmPacing = z.lazy(() =>
      */
     outputCommit: z.enum(['strict', 'best-effort']).exactOptional(),
   }),
+)
+
+export const MAX_DELAY_MS = { min: 50, max: 60_000 } as const
+/** How long output should wait for the standbys at most. With 0, their round trip decides. */
+export const maxDelayMs = z.lazy(() =>
+  z.union([z.literal(0), z.int().min(MAX_DELAY_MS.min).max(MAX_DELAY_MS.max)]),
 )
 
 /**
@@ -143,6 +150,11 @@ export const vm = z.lazy(() =>
     /** What `survive: memory` costs and why, if only the other modes get KVM on its hosts. */
     emulationCost: z.string().optional(),
     pacing: vmPacing.exactOptional(),
+    /** The target delay, if its owner has set one. */
+    maxDelayMs: z.int().optional(),
+    /** What replication costs its clients, as its active host has published it. */
+    delay: delayReport.unwrap().extend({ message: z.string() }).optional(),
+    link: hostLink.optional(),
     tuning: vmTuning.optional(),
     ...deviceFields(),
     /** What survives a host failure. Absent means `memory`. */
@@ -193,6 +205,7 @@ export const newVm = z.lazy(() =>
     /** The duration of its lease, which is how long a silent host may count as alive. */
     ttlMs: z.int().min(500).max(60_000).default(VM_TTL_MS),
     pacing: vmPacing.exactOptional(),
+    maxDelayMs: maxDelayMs.optional(),
     apartFrom,
     /** The machines that may host it, as active host or standby. */
     rules: placementRules.optional(),

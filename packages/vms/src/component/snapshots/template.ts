@@ -29,6 +29,7 @@ export function templateOf(vm: VmDefinition): VmTemplate {
     accelerator: keepsAccelerator ? accelerator : undefined,
     network: network !== undefined,
     address: network && hostOf(network.address),
+    maxDelayMs: vm.survive ? undefined : vm.maxDelayMs,
     encrypt: volume?.isEncrypted,
     systemDisk: hasSystemDisk,
   })

@@ -31,6 +31,21 @@ export function checkSurvival(wishes: SurvivalRequest): void {
 }
 
 /**
+ * Checks a request, and not a definition, which keeps its target when its mode changes.
+ * @throws {UsageError} it sets a target delay for a VM whose output never waits for a standby
+ */
+export function checkMaxDelay({
+  survive = 'memory',
+  maxDelayMs,
+}: Pick<CommandInput<'vm.create'>, 'survive' | 'maxDelayMs'>): void {
+  if (survive === 'memory' || !maxDelayMs) return
+  throw new UsageError(
+    `with --survive ${survive} no response waits for a standby: leave out --max-delay ` +
+      '(distributedRAM.maxDelay in a manifest), or choose --survive memory',
+  )
+}
+
+/**
  * Returns the fields of a new definition that say what survives a host failure.
  *
  * @param diskBytes - the size of the image's disk, or undefined if it has none

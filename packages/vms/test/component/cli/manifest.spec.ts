@@ -172,3 +172,11 @@ it('chooses devices and user data, which no error quotes', () => {
   for (const data of ['hunter2', '{password: hunter2}'])
     expect(() => plan(withData(data))).toThrow(/^spec.vmSpec.osConfig(?!.*hunter2)/)
 })
+
+it('a manifest gives the target delay as --max-delay takes it', () => {
+  const target = (time: string) => plan(`${LEAST}  distributedRAM: {maxDelay: ${time}}`).vm
+  const times = ['50ms', '1.5s', '1m', 'auto']
+  expect(times.map((time) => target(time).maxDelayMs)).toEqual([50, 1_500, 60_000, undefined])
+  for (const time of ['49ms', '61s', '500', '0s', 'soon'])
+    expect(() => target(time)).toThrow('spec.distributedRAM.maxDelay: must be 50ms to 60s')
+})

@@ -6,6 +6,7 @@ import type { VmDefinition } from '../../../src/component/definition.ts'
 import { vmStop } from '../../../src/component/handlers/lifecycle.ts'
 import { setupOf } from '../../../src/component/reconciler/host-setup.ts'
 import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
+import { templateOf } from '../../../src/component/snapshots/template.ts'
 import { someVm } from '../../some-vm.ts'
 
 let vm: VmDefinition
@@ -152,4 +153,26 @@ it('our kernel is told to grow its root file system with a replicated disk', asy
   const here = { self: vm.hosts[0]!, certificate: '', diskFolder: '', ttlMsMin: 0 }
   expect(setupOf(vm, image, here).kernelArguments).toContain('guest.grow=1')
   expect(vm.version).toBe(10)
+})
+
+it('the target delay changes without a boot or a new version, and is kept', async () => {
+  vm = someVm({ version: 4, belongsTo: 'project db 1', disk: { bytes: 4_096 } })
+  outdatedHosts = ['a']
+  expect(await change({ maxDelayMs: 900 })).toMatchObject({
+    isRestarted: false,
+    vm: { maxDelayMs: 900 },
+  })
+  await change({ cpus: 2 })
+  expect(vm).toMatchObject({ version: 4, maxDelayMs: 900 })
+  expect(templateOf(vm).settings.maxDelayMs).toBe(900)
+  // A restore would refuse it.
+  expect(templateOf({ ...vm, survive: 'disk' }).settings.maxDelayMs).toBeUndefined()
+  await change({ maxDelayMs: 0 })
+  expect(vm.maxDelayMs).toBeUndefined()
+})
+
+it('a host is told the ports whose connections are not those of clients', () => {
+  const here = { diskFolder: '/disks', ttlMsMin: 0 } as Parameters<typeof setupOf>[2]
+  const image = { kernelArguments: '' } as BootImage
+  expect(setupOf({ ...vm, privatePorts: [2_376] }, image, here).ownPorts).toEqual([2_376])
 })

@@ -74,3 +74,17 @@ it('reports a failure if its disk is full', () => {
   )
   expect(state()).toMatchObject({ role: 'ended', hasFailed: true })
 })
+
+it('reports a growing delay while no checkpoint ends, until the host has ended', async () => {
+  const clock = createVirtualClock()
+  const end = Promise.withResolvers<undefined>()
+  const startedAt = clock.now()
+  const stats = () => ({
+    delay: { delayMs: clock.now() - startedAt, maxDelayMs: 250, slowdown: 1 },
+  })
+  const following = reporter.followDelay({ ended: end.promise, stats } as never, clock)
+  await clock.advance(20_500)
+  expect(state()?.delay).toEqual({ delayMs: 20_000, maxDelayMs: 250, slowdown: 1 })
+  end.resolve(undefined)
+  await following
+})

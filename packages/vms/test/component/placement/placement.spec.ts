@@ -58,7 +58,8 @@ it('a new VM prefers trusted to unproven nodes, and reports barred ones as unusa
   const unable = [{ node: 'a', why: 'it is barred: see mycelium trust a' }]
   const rest = { lacks: [], unable, warnings: [expect.stringMatching(/^the guest is emulated/)] }
   expect(await planNew(RANKS, 0)).toEqual({ hosts: ['c'], ...rest })
-  expect(await planNew(RANKS, 2)).toEqual({ hosts: ['c', 'b'], ...rest })
+  const link = { bytesPerSecond: 117_500_000, source: 'assumed' }
+  expect(await planNew(RANKS, 2)).toEqual({ hosts: ['c', 'b'], link, ...rest })
   expect((await planNew({ a: 'barred' }, 0)).lacks).toEqual([
     'no node can run it (a: it is barred: see mycelium trust a)',
   ])
