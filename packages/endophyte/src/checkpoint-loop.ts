@@ -84,7 +84,8 @@ export class CheckpointLoop {
       mayTake: () => !signal.aborted && !this.#isShutDown && !this.#isPausedByOther,
       captured: (startedAt) => {
         this.#captured = commit.capture()
-        this.#capturedDisk = this.#disk?.capture()
+        const isEnding = this.#leaving !== undefined && this.#leaving.to === undefined
+        this.#capturedDisk = this.#disk?.capture(isEnding)
         const mayGoOn = this.#pacing.captured(startedAt)
         this.#isLast = this.#leaving !== undefined && this.#pacing.isConverged
         return mayGoOn && !this.#isLast

@@ -5,6 +5,7 @@ import type { HeldLease } from '@mycelium/lease'
 import { createRegion, type Region } from '@mycelium/ram'
 import { cpuModelOf } from './core/qemu-probe.ts'
 import { deviceMemorySizes, SEPARATE_BLOCKS } from './core/firmware.ts'
+import { flushesInPause } from './core/guest-flushes.ts'
 import { withoutBlocks } from './core/head-pages.ts'
 import { guardDeadline } from './core/lease-request.ts'
 import { joinStream } from './core/migration-stream.ts'
@@ -172,6 +173,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   /** True if another process serves the disk. It is then unknown whether QEMU waits for it. */
   readonly #isDiskExported: boolean
   readonly #releasePath: string | undefined
+  readonly #flushesInPause: number
   #preload: Preload | undefined
   #guarded: GuardedProcess | undefined
   readonly #unbinding = new AbortController()
@@ -199,6 +201,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     const user = qemuUser(accelerator)
     const isTracked = role !== 'try' && !exported
     const { firmware, diskBus } = init
+    this.#flushesInPause = flushesInPause(firmware)
     if (firmware && isTracked) this.deviceMemory = new DeviceMemory(deviceMemorySizes(firmware))
     this.#qemu = createQemu(
       {
@@ -303,8 +306,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   stopAndSaveState(): StoppedState {
     this.#quota?.lift()
     const saved = this.#qemu.stopAndSaveState()
-    // Saving stops the guest again, and QEMU forwards each flush to NBD even without writes.
-    this.disk?.stopping(saved.state)
+    this.disk?.stopping(saved.state, this.#flushesInPause)
     return saved
   }
 

@@ -129,7 +129,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
       this.#check()
       return new Uint8Array(new Float64Array([this.count]).buffer)
     })
-    this.disk?.stopping(state)
+    this.disk?.stopping(state, 1)
     stopped.catch(() => {})
     state.catch(() => {})
     return { stopped, state }

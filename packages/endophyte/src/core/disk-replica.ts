@@ -2,8 +2,8 @@
  * The state machine of a standby's disk, without I/O.
  *
  * A standby takes over only if its memory and disk are of the same checkpoint. So the writes of a
- * checkpoint are buffered until its memory is applied, and then go to the disk atomically through a
- * journal. During a resync the disk is inconsistent and writes are applied at once. It becomes
+ * checkpoint are buffered until its memory is applied, and then go to the disk atomically: see
+ * `write-back.ts`. During a resync the disk is inconsistent and writes are applied at once. It becomes
  * consistent again with the first checkpoint whose memory is complete.
  */
 import type { FencingEpoch } from '@mycelium/interface'
@@ -24,6 +24,8 @@ export type DiskReplicaInput =
       readonly writes: readonly DiskWrite[]
       /** True if the local memory is a complete checkpoint. */
       readonly isMemoryWhole: boolean
+      /** True if the guest did not flush in this checkpoint. */
+      readonly isUnflushed?: boolean
     }
   /** The active host took a snapshot after the writes that have arrived so far. */
   | { readonly type: 'snapshot'; readonly epoch: number; readonly name: string }
@@ -39,12 +41,13 @@ export type DiskReplicaEffect =
   | { readonly type: 'open' }
   /** Write directly to the disk. */
   | { readonly type: 'write'; readonly writes: readonly DiskWrite[] }
-  /** Write everything of this checkpoint durably and atomically. */
+  /** Write everything of this checkpoint atomically, and durably unless it `isUnflushed`. */
   | {
       readonly type: 'commit'
       readonly epoch: number
       readonly writes: readonly DiskWrite[]
-      readonly snapshots?: readonly SnapshotMark[]
+      readonly snapshots: readonly SnapshotMark[]
+      readonly isUnflushed: boolean
     }
   /** Durably mark the disk as the start of this lease. It stays consistent throughout. */
   | { readonly type: 'rebase'; readonly fencing: FencingEpoch }
@@ -59,6 +62,7 @@ interface Batch {
   readonly writes: readonly DiskWrite[]
   /** The snapshot that follows these writes. */
   readonly snapshot?: string
+  readonly isUnflushed?: boolean
 }
 
 export class DiskReplicaCore {
@@ -118,9 +122,10 @@ export class DiskReplicaCore {
     epoch,
     writes,
     isMemoryWhole,
+    isUnflushed = false,
   }: Extract<DiskReplicaInput, { type: 'epoch' }>): DiskReplicaEffect[] {
     if (this.#fencing === undefined) throw new DiskError('writes came before the disk was offered')
-    this.#waiting.push({ epoch, writes })
+    this.#waiting.push({ epoch, writes, isUnflushed })
     this.#waitingBytes += writes.reduce((sum, write) => sum + costOf(write), 0)
     if (this.#waitingBytes > WAITING_BYTES_MAX) {
       throw new DiskError(`${this.#waitingBytes} bytes are too many for one checkpoint`)
@@ -136,10 +141,11 @@ export class DiskReplicaCore {
     const fencing = this.#fencing
     if (fencing === undefined)
       throw new DiskError('this VM has a disk here, but not on its active host')
-    const snapshots = marksIn(this.#waiting.filter((one) => one.epoch <= epoch))
+    const batches = this.#waiting.filter((one) => one.epoch <= epoch)
+    const isUnflushed = batches.every((one) => one.isUnflushed === true)
     const writes = this.#take(epoch)
     if (this.#isWhole)
-      return [{ type: 'commit', epoch, writes, ...(snapshots.length > 0 && { snapshots }) }]
+      return [{ type: 'commit', epoch, writes, snapshots: marksIn(batches), isUnflushed }]
     this.#isWhole = true
     return [
       { type: 'write', writes },

@@ -12,15 +12,25 @@ export type DiskState =
   | { readonly kind: 'incomplete' }
   /**
    * The disk and its journal hold a checkpoint of this lease: `epoch`, or a later one that the
-   * journal names.
+   * journal names. With `isMarked`, the journal may have marks, which older versions would misread.
    */
-  | { readonly kind: 'replica'; readonly fencing: FencingEpoch; readonly epoch: number }
+  | {
+      readonly kind: 'replica'
+      readonly fencing: FencingEpoch
+      readonly epoch: number
+      readonly isMarked?: boolean
+    }
   /** The guest writes or wrote to the disk here under this lease. It is crash-consistent. */
   | { readonly kind: 'used'; readonly fencing: FencingEpoch }
 
+/** The stored kind of a replica with `isMarked`. Older versions refuse it. */
+const MARKED_REPLICA = 'marked-replica'
+
 export function encodeDiskState(state: DiskState): Uint8Array {
   const fencing = state.kind === 'incomplete' ? {} : { fencing: `${state.fencing}` }
-  return new TextEncoder().encode(JSON.stringify({ version: 1, ...state, ...fencing }))
+  const kind = state.kind === 'replica' && state.isMarked === true ? MARKED_REPLICA : state.kind
+  const stored = { version: 1, ...state, ...fencing, kind, isMarked: undefined }
+  return new TextEncoder().encode(JSON.stringify(stored))
 }
 
 /**
@@ -35,8 +45,9 @@ export function decodeDiskState(bytes: Uint8Array, path: string): DiskState {
       if (kind === 'incomplete') return { kind }
       if (typeof fencing === 'string') {
         if (kind === 'used') return { kind, fencing: BigInt(fencing) }
-        if (kind === 'replica' && typeof epoch === 'number') {
-          return { kind, fencing: BigInt(fencing), epoch }
+        const isMarked = kind === MARKED_REPLICA
+        if ((kind === 'replica' || isMarked) && typeof epoch === 'number') {
+          return { kind: 'replica', fencing: BigInt(fencing), epoch, ...(isMarked && { isMarked }) }
         }
       }
     }
@@ -52,7 +63,10 @@ export interface LastLease {
   readonly record: VmRecord
 }
 
-/** Returns true if this disk has every write that the guest flushed or that clients have seen. */
+/**
+ * Returns true if this disk has every write that the guest flushed before the last output that was
+ * released. After a recorded shutdown with a final checkpoint, it has all writes.
+ */
 export function holdsAll(state: DiskState, { epoch, record }: LastLease, self: NodeId): boolean {
   if (state.kind === 'incomplete') return false
   // A lease store that was restored from a backup does not know the later leases.

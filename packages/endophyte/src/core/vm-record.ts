@@ -42,7 +42,7 @@ export interface VmRecord {
   readonly isLasting?: boolean
   /**
    * True if the guest did not stop cleanly, so that the complete copies of its disk may differ in
-   * writes that no client has seen.
+   * writes that were not flushed, or that no client has seen.
    * @default false
    */
   readonly mayDiffer?: boolean

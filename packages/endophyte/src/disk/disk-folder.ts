@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises'
 import { diskRefusalOf, openPrivateFolder, removeFile, replaceFile } from '@mycelium/disk'
-import type { FencingEpoch } from '@mycelium/interface'
+import type { FencingEpoch, MonotonicMs } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import {
   type ByteAccess,
@@ -13,7 +13,7 @@ import { RegionMarks } from '@mycelium/storage'
 import {
   DISK_BYTES_MAX,
   type DiskEnd,
-  DiskHistory,
+  type DiskHistory,
   DiskMap,
   type DiskOrigin,
   originOf,
@@ -22,22 +22,15 @@ import {
 import type { DiskInit } from '../core/qemu-command.ts'
 import { type DiskState, encodeDiskState } from '../core/disk-state.ts'
 import { costOf, type DiskWrite, type SnapshotMark } from '../core/disk-write.ts'
+import type { WriteBackLimits } from '../core/write-back.ts'
 import { DiskError } from '../errors.ts'
-import {
-  type DiskPaths,
-  diskPathsIn,
-  hasContent,
-  identifyFiles,
-  readStateFile,
-  statIfThere,
-} from './disk-files.ts'
+import { diskPathsIn, hasContent, identifyFiles, readStateFile, statIfThere } from './disk-files.ts'
 import { Journal } from './journal.ts'
+import type { GuestVolume } from './served-disk.ts'
+import { WriteBack, type WriteBackDeps } from './write-back.ts'
 
-/**
- * The journal size at which the disk is flushed and the journal is cleared. A larger journal takes
- * more space and longer to recover. A smaller one delays checkpoints more often.
- */
-const JOURNAL_BYTES_MAX: number = 64 * 2 ** 20
+/** How much a resync writes between two flushes. */
+const FILL_BYTES_MAX: number = 64 * 2 ** 20
 
 /** A constant writer epoch. Only one process opens the directory, and the VM's lease fences it. */
 const WRITER = { epoch: 1n }
@@ -45,42 +38,49 @@ const WRITER = { epoch: 1n }
 /** The checkpoint number that stands for all checkpoints of a lease. */
 export const ALL_EPOCHS: number = Number.MAX_SAFE_INTEGER
 
-interface Parts {
+/** The open files of a disk. */
+export interface DiskParts {
   readonly volume: SnapshotVolume
   readonly journal: Journal
   readonly marks: RegionMarks
-  readonly paths: DiskPaths
-  /** The result of {@link identifyFiles} when the files were opened. */
-  readonly identity: string
   /** Undefined if there is no state file yet. */
   readonly state: DiskState | undefined
+  /** Durably replaces the state file. */
+  writeState(bytes: Uint8Array): Promise<void>
+  /** Returns true if the files were removed or replaced since they were opened. */
+  areGone(hasStateFile: boolean): Promise<boolean>
+  now(): MonotonicMs
+  readonly limits?: WriteBackLimits
 }
 
 /** This host's copy of a VM's disk: a raw image, its state, a journal and a dirty-region bitmap. */
 export class DiskFolder {
+  /** The image. That of a replica lacks the latest checkpoints until {@link drain} resolves. */
   readonly volume: SnapshotVolume
   /** The regions that may hold writes which the standbys lack, while a guest uses the disk. */
   readonly marks: RegionMarks
+  /** The clock by which the speed of the files is measured. */
+  readonly now: () => MonotonicMs
   /** Unaligned access, since earlier releases split writes inside blocks, also in journals. */
   readonly #bytes: ByteAccess
-  readonly #paths: DiskPaths
-  readonly #identity: string
+  readonly #parts: DiskParts
   readonly #journal: Journal
   #state: DiskState
   #hasStateFile: boolean
   #isMissing = false
   /** The bytes of a resync that were written since its last flush. */
   #unflushedBytes = 0
-  /** The write history, if the disk is a replica. */
-  #history: DiskHistory | undefined
+  /** Defined while the disk is a replica. */
+  #writeBack: WriteBack | undefined
 
-  private constructor({ volume, journal, marks, paths, identity, state }: Parts) {
+  private constructor(parts: DiskParts) {
+    const { volume, journal, marks, state } = parts
     this.volume = volume
     this.#bytes = createByteAccess(volume)
     this.marks = marks
     this.#journal = journal
-    this.#paths = paths
-    this.#identity = identity
+    this.#parts = parts
+    this.now = parts.now
     this.#state = state ?? { kind: 'incomplete' }
     this.#hasStateFile = state !== undefined
   }
@@ -111,11 +111,27 @@ export class DiskFolder {
       one.close(),
     )
     const identity = await identifyFiles(paths)
-    const opened = new DiskFolder({ volume, journal, marks, paths, identity, state })
+    const opened = await DiskFolder.recover({
+      ...{ volume, journal, marks, state },
+      writeState: (bytes) => replaceFile(paths.state, bytes),
+      areGone: async (hasStateFile) =>
+        (hasStateFile && !(await statIfThere(paths.state))) ||
+        (await identifyFiles(paths)) !== identity,
+      now: () => performance.now(),
+    })
     if (state?.kind === 'used' && !hasMarks) await opened.markAll()
-    await opened.#recover()
     stack.move()
     return opened
+  }
+
+  /** Like {@link open}, for files that are open. It owns them once it resolves. */
+  static async recover(parts: DiskParts): Promise<DiskFolder> {
+    const { state, journal } = parts
+    const disk = new DiskFolder(parts)
+    if (state?.kind === 'replica') {
+      disk.#writeBack = await WriteBack.recover(disk.#writeBackDeps, state)
+    } else await journal.clear() // Its entries are older than the disk.
+    return disk
   }
 
   /** Like {@link open}, but returns undefined for any failure other than `ERR_VOLUME_LOCKED`. */
@@ -142,7 +158,12 @@ export class DiskFolder {
 
   /** The write history of a replica. Undefined for a disk in any other state. */
   get history(): DiskHistory | undefined {
-    return this.#history
+    return this.#writeBack?.history
+  }
+
+  /** True if a replica could not store a checkpoint that it had accepted. */
+  get hasFailed(): boolean {
+    return this.#writeBack?.hasFailed === true
   }
 
   /**
@@ -151,10 +172,7 @@ export class DiskFolder {
    */
   async isMissing(): Promise<boolean> {
     try {
-      const lacksState = this.#hasStateFile && !(await statIfThere(this.#paths.state))
-      if (lacksState || (await identifyFiles(this.#paths)) !== this.#identity) {
-        this.#isMissing = true
-      }
+      if (await this.#parts.areGone(this.#hasStateFile)) this.#isMissing = true
     } catch {
       // A failing disk is reported by the next write.
     }
@@ -166,19 +184,14 @@ export class DiskFolder {
     await this.marks.change(() => DiskMap.full(this.volume.sizeBytes, REGION_BYTES))
   }
 
-  async #recover(): Promise<void> {
-    const state = this.#state
-    if (state.kind !== 'replica') {
-      // The journal's entries are older than the disk.
-      await this.#journal.clear()
-      return
+  get #writeBackDeps(): WriteBackDeps {
+    return {
+      ...this.#parts,
+      bytes: this.#bytes,
+      store: (state) => this.#setState(state),
+      takeSnapshot: (name) => this.#takeSnapshot(name),
+      withRoom: (write) => this.#withRoom(write),
     }
-    const history = new DiskHistory(state.fencing, this.volume.sizeBytes, state.epoch)
-    for await (const { epoch, writes } of this.#journal.recover(this.volume.sizeBytes)) {
-      await this.write(writes)
-      history.record(epoch, writes)
-    }
-    this.#history = history
   }
 
   /**
@@ -188,8 +201,37 @@ export class DiskFolder {
    */
   origin(ends: readonly DiskEnd[]): DiskOrigin | undefined {
     const state = this.#state
-    if (state.kind !== 'used') return originOf(this.#history, ends)
+    if (state.kind !== 'used') return originOf(this.history, ends)
     return { fencing: state.fencing, epoch: ALL_EPOCHS, later: this.marks.map }
+  }
+
+  /** Reads the disk. A replica has all checkpoints that were committed, stored or not. */
+  async read(offset: number, bytes: Uint8Array): Promise<void> {
+    await (this.#writeBack ?? this.#bytes).read(offset, bytes)
+  }
+
+  /** Resolves when the volume has all checkpoints that were committed, and they are durable. */
+  async drain(): Promise<void> {
+    await this.#writeBack?.drain()
+  }
+
+  /**
+   * Returns the disk for a guest. It can be read at once after a takeover, while the last
+   * checkpoints are still being stored. Write to it only after {@link use}.
+   */
+  forGuest(): GuestVolume {
+    const { volume } = this
+    return {
+      id: volume.id,
+      sizeBytes: volume.sizeBytes,
+      blockBytes: volume.blockBytes,
+      writer: WRITER.epoch,
+      read: (offset, bytes, options) => (this.#writeBack ?? volume).read(offset, bytes, options),
+      extents: (...given) => this.drain().then(() => volume.extents(...given)),
+      write: (...given) => volume.write(...given),
+      writeZeroes: (...given) => volume.writeZeroes(...given),
+      flush: (options) => volume.flush(options),
+    }
   }
 
   /** Applies the writes in order. */
@@ -201,34 +243,30 @@ export class DiskFolder {
   }
 
   /**
-   * Applies writes of a resync. It flushes as often as a replica does, because the guest's output
+   * Applies writes of a resync. It flushes now and then, because the guest's output
    * waits for the flush in {@link endFilling}.
    */
   async fill(writes: readonly DiskWrite[]): Promise<void> {
     await this.write(writes)
     for (const write of writes) this.#unflushedBytes += costOf(write)
-    if (this.#unflushedBytes <= JOURNAL_BYTES_MAX) return
+    if (this.#unflushedBytes <= FILL_BYTES_MAX) return
     this.#unflushedBytes = 0
     await this.volume.flush()
   }
 
-  /** Writes a checkpoint to a replica, durably and atomically. */
+  /**
+   * Writes a checkpoint to a replica atomically. It and all earlier ones are durable when this
+   * resolves, unless it `isUnflushed`. Then this waits only while the disk is too far behind. The
+   * data of the writes must not change afterwards. Calls must not overlap.
+   */
   async commit(
     epoch: number,
     writes: readonly DiskWrite[],
     snapshots: readonly SnapshotMark[] = [],
+    isUnflushed = false,
   ): Promise<void> {
-    if (writes.length > 0) await this.#withRoom(() => this.#journal.append({ epoch, writes }))
-    let done = 0
-    for (const { name, writeCount } of snapshots) {
-      await this.write(writes.slice(done, (done = writeCount)))
-      // The journal omits snapshots, since a replay finds later writes applied already. A host
-      // without this one is still a valid standby, and a failing disk shows in the next write.
-      await this.#takeSnapshot(name).catch(() => {})
-    }
-    await this.write(writes.slice(done))
-    this.#history?.record(epoch, writes)
-    if (this.#journal.bytes > JOURNAL_BYTES_MAX) await this.#shorten()
+    if (this.#writeBack === undefined) throw new DiskError('the disk is no replica')
+    await this.#writeBack.commit(epoch, writes, snapshots, isUnflushed)
   }
 
   /** Replaces an older snapshot of that name, which the active host no longer has. */
@@ -257,19 +295,17 @@ export class DiskFolder {
     }
   }
 
-  async #shorten(): Promise<void> {
-    await this.volume.flush()
-    if (this.#state.kind === 'replica' && this.#history !== undefined) {
-      // The state must record these checkpoints before the journal is cleared.
-      await this.#setState({ ...this.#state, epoch: this.#history.epoch })
-    }
-    await this.#journal.clear()
-  }
-
-  /** Durably marks the disk as inconsistent for a resync. */
+  /**
+   * Durably marks the disk as inconsistent for a resync. Rejects if it lacks a checkpoint that its
+   * {@link origin} has named. The next resync then compares all of it.
+   */
   async beginFilling(): Promise<void> {
-    this.#history = undefined
-    if (this.#state.kind !== 'incomplete') await this.markIncomplete()
+    try {
+      await this.drain()
+    } finally {
+      this.#writeBack = undefined
+      if (this.#state.kind !== 'incomplete') await this.markIncomplete()
+    }
   }
 
   /** Stores that the disk is incomplete. A blank one without this state counts as missing. */
@@ -287,21 +323,23 @@ export class DiskFolder {
   /** Durably marks a replica as the start of a later lease. A crash leaves a valid replica. */
   async rebase(fencing: FencingEpoch): Promise<void> {
     // The journal's checkpoints have the numbers of the former lease.
-    await this.#shorten()
+    await this.#writeBack?.shorten()
     await this.#beginHistory(fencing, 0)
   }
 
   async #beginHistory(fencing: FencingEpoch, epoch: number): Promise<void> {
-    await this.#setState({ kind: 'replica', fencing, epoch })
-    this.#history = new DiskHistory(fencing, this.volume.sizeBytes, epoch)
+    const state = { kind: 'replica', fencing, epoch } as const
+    await this.#setState(state)
+    this.#writeBack = new WriteBack(this.#writeBackDeps, state)
   }
 
   /** Durably marks the disk as written by a local guest under this lease. */
   async use(fencing: FencingEpoch): Promise<void> {
+    await this.drain()
+    this.#writeBack = undefined
     await this.volume.flush()
     await this.#setState({ kind: 'used', fencing })
     await this.#journal.clear()
-    this.#history = undefined
   }
 
   /** Like {@link use}, for content without a history. The next resync compares all of it. */
@@ -313,12 +351,13 @@ export class DiskFolder {
   async #setState(state: DiskState): Promise<void> {
     // If the files were replaced, the state file would describe the wrong ones.
     if (!(await this.isMissing()))
-      await this.#withRoom(() => replaceFile(this.#paths.state, encodeDiskState(state)))
+      await this.#withRoom(() => this.#parts.writeState(encodeDiskState(state)))
     this.#hasStateFile = true
     this.#state = state
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#writeBack?.close()
     await this.#journal.close()
     await this.marks.close()
     await this.volume[Symbol.asyncDispose]()

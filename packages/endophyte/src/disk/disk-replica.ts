@@ -35,7 +35,7 @@ export class DiskReplica {
 
   /** True if the disk is consistent. It then matches the memory, if that is complete. */
   get isWhole(): boolean {
-    return this.#core.isWhole
+    return this.#core.isWhole && !this.#folder.hasFailed
   }
 
   /** Resolves when the host's disk is full, read-only or broken, which no resync can repair. */
@@ -54,7 +54,7 @@ export class DiskReplica {
     return memory
   }
 
-  /** Reports that the memory of `epoch` was applied. Resolves when the disk durably matches it. */
+  /** Reports that the memory of `epoch` was applied. Resolves when that may be acknowledged. */
   async applied(epoch: number): Promise<void> {
     await this.#serial.run(() => this.#step({ type: 'applied', epoch }))
   }
@@ -78,10 +78,12 @@ export class DiskReplica {
       case 'continue':
         return await this.#step({ type: 'continued', fencing: this.#fencing })
       case 'writes': {
-        const { epoch, writes } = message
+        const { epoch, writes, isUnflushed = false } = message
         const isMemoryWhole = this.#isMemoryWhole()
         const input: DiskReplicaInput =
-          epoch === 0 ? { type: 'fill', writes } : { type: 'epoch', epoch, writes, isMemoryWhole }
+          epoch === 0
+            ? { type: 'fill', writes }
+            : { type: 'epoch', epoch, writes, isMemoryWhole, isUnflushed }
         return await this.#step(input)
       }
       case 'snapshot':
@@ -142,7 +144,12 @@ export class DiskReplica {
       case 'write':
         return await folder.fill(effect.writes)
       case 'commit':
-        return await folder.commit(effect.epoch, effect.writes, effect.snapshots)
+        return await folder.commit(
+          effect.epoch,
+          effect.writes,
+          effect.snapshots,
+          effect.isUnflushed,
+        )
       case 'rebase':
         return await folder.rebase(effect.fencing)
       case 'close':

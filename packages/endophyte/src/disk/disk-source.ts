@@ -38,6 +38,8 @@ export interface DiskEpoch {
   readonly epoch: number
   readonly writes: readonly DiskWrite[]
   readonly snapshots: readonly SnapshotMark[]
+  /** True if the guest did not flush, so that no disk needs a sync for this checkpoint. */
+  readonly isUnflushed: boolean
 }
 
 /**
@@ -52,6 +54,8 @@ export class DiskSource {
   #sealed = Promise.withResolvers<void>()
   /** True while all writes of this lease are kept for its first checkpoint. */
   #isContinuable = false
+  /** The last two checkpoints with a flush. The later one may still be in flight. */
+  #flushedEpochs: readonly number[] = []
 
   /** @param histories - the known write histories of the disk. The last is the current lease's. */
   constructor(disk: ServedDisk, histories: readonly [...DiskHistory[], DiskHistory]) {
@@ -128,25 +132,42 @@ export class DiskSource {
     this.#endUnusedLog()
   }
 
-  /** Returns the writes since the last call as a new checkpoint. The guest must be paused. */
-  capture(): DiskEpoch {
+  /**
+   * Returns the writes since the last call as a new checkpoint. The guest must be paused.
+   *
+   * @param isFinal - true if the guest ends with it, so that it counts as a flush
+   */
+  capture(isFinal = false): DiskEpoch {
     this.#sealed = Promise.withResolvers()
     const current = this.#histories.at(-1)
     const epoch = (current?.epoch ?? 0) + 1
     current?.complete(epoch)
-    return { epoch, snapshots: this.#disk.captureSnapshots(), writes: this.#disk.capture() }
+    const disk = this.#disk
+    const isUnflushed = !disk.captureFlush(isFinal)
+    if (!isUnflushed) this.#flushedEpochs = [...this.#flushedEpochs.slice(-1), epoch]
+    return { epoch, isUnflushed, snapshots: disk.captureSnapshots(), writes: disk.capture() }
+  }
+
+  /**
+   * Returns a checkpoint that is durable on the standbys which have acknowledged `epoch`, and here
+   * unless the disk is {@link unsettled}.
+   */
+  durableAt(epoch: number): number {
+    return this.#flushedEpochs.findLast((flushed) => flushed <= epoch) ?? 0
   }
 
   /** Sends a checkpoint's writes to all followers. Its memory must be sent after this resolves. */
-  async send({ epoch, writes, snapshots }: DiskEpoch): Promise<void> {
-    if (writes.length + snapshots.length === 0) return
+  async send({ epoch, writes, snapshots, isUnflushed }: DiskEpoch): Promise<void> {
+    if (writes.length === 0 && isUnflushed) return
     const messages: Uint8Array[] = []
+    // A flush without writes still covers the earlier checkpoints.
+    if (writes.length === 0) messages.push(encodeDiskMessage({ type: 'writes', epoch, writes }))
     const { blockBytes } = this.#disk
     const limits = { bytesMax: CHUNK_BYTES_MAX - HEAD_BYTES, blockBytes }
     let done = 0
     for (const { name, writeCount } of [...snapshots, { name: '', writeCount: writes.length }]) {
       for (const group of groupWrites(writes.slice(done, (done = writeCount)), limits))
-        messages.push(encodeDiskMessage({ type: 'writes', epoch, writes: group }))
+        messages.push(encodeDiskMessage({ type: 'writes', epoch, writes: group, isUnflushed }))
       if (name !== '') messages.push(encodeDiskMessage({ type: 'snapshot', epoch, name }))
     }
     const sent = [...this.#followers.values()].map((follower) =>

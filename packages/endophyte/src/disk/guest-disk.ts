@@ -53,7 +53,7 @@ export class GuestDisk {
   async #open(): Promise<void> {
     const folder = await this.#openFolder(this.#init)
     this.#folder = folder
-    this.#served = new ServedDisk(folder.volume)
+    this.#served = new ServedDisk(folder.forGuest(), folder.now)
     this.#server = createNbdServer({ exports: [{ name: '', volume: this.#served }] })
   }
 
@@ -106,11 +106,13 @@ export class GuestDisk {
   }
 
   /** Reports that the guest is being paused: see {@link ServedDisk.stopping}. */
-  stopping(stopped: Promise<unknown>): void {
+  stopping(stopped: Promise<unknown>, ownFlushes?: number): void {
     const served = this.#served
-    served?.stopping()
-    const end = (): void => served?.stopped()
-    stopped.then(end, end)
+    served?.stopping(ownFlushes)
+    stopped.then(
+      () => served?.stopped(),
+      () => served?.stopped(false),
+    )
   }
 
   /** Starts the standby role, in which this disk is a replica. */
@@ -128,12 +130,15 @@ export class GuestDisk {
     const served = this.#opened(this.#served)
     const { history: past, marks } = folder
     const current = new DiskHistory(fencing, served.sizeBytes)
+    const source = new DiskSource(served, past ? [past, current] : [current])
     const user: DiskUser = {
       admit: (offset, length) => {
         current.written(offset, length)
         if (marks.map.covers(offset, length)) return undefined
+        // After a power failure, the copies may differ in all that is not durable on each of them.
+        const durable = source.durableAt(commit.releasedEpoch)
         return marks.change(() => {
-          const epoch = Math.min(commit.releasedEpoch, current.epoch - MARKED_EPOCHS)
+          const epoch = Math.min(durable, current.epoch - MARKED_EPOCHS)
           const { sizeBytes } = served
           return current.after(Math.max(0, epoch)) ?? DiskMap.full(sizeBytes, REGION_BYTES)
         })
@@ -146,7 +151,7 @@ export class GuestDisk {
     const ready = folder.use(fencing)
     this.#marking = ready.catch(broken)
     served.use(ready.then(() => user))
-    return new DiskSource(served, past ? [past, current] : [current])
+    return source
   }
 
   /** Closes the disk. Call it once neither QEMU nor replication uses it. Idempotent. */

@@ -1,12 +1,28 @@
 import type { FileHandle } from 'node:fs/promises'
 import { createWholeFile, openPrivateFile, readAll, writeAll } from '@mycelium/disk'
 import type { DiskWrite } from '../core/disk-write.ts'
+import type { JournalEntry } from '../core/write-back.ts'
 import { DiskError } from '../errors.ts'
 import { decodeDiskMessage, encodeDiskMessage, HEAD_BYTES, messageBytes } from './wire.ts'
 
-export interface JournalEntry {
+/** The journal consists of `writes` messages. Two numbers that no checkpoint has give ranges. */
+interface JournalRecord {
   readonly epoch: number
   readonly writes: readonly DiskWrite[]
+  readonly bytes: number
+}
+/** The ranges of a mark. */
+const MARK = 0
+/** The ranges that the next record commits together with its own writes. */
+const DIRECT = Number.MAX_SAFE_INTEGER
+
+const encode = (epoch: number, writes: readonly DiskWrite[]): Uint8Array =>
+  encodeDiskMessage({ type: 'writes', epoch, writes })
+
+function encodeEntry(entry: JournalEntry): Uint8Array {
+  if (entry.type === 'mark') return encode(MARK, entry.ranges)
+  const record = encode(entry.epoch, entry.writes)
+  return entry.direct.length > 0 ? Buffer.concat([encode(DIRECT, entry.direct), record]) : record
 }
 
 /**
@@ -18,7 +34,8 @@ export class Journal {
   /** The offset of the next entry. */
   #bytes = 0
 
-  private constructor(file: FileHandle) {
+  /** @param file - each write to it must be durable when it resolves */
+  constructor(file: FileHandle) {
     this.#file = file
   }
 
@@ -34,33 +51,38 @@ export class Journal {
   }
 
   /**
-   * Yields the complete entries in order, and truncates the rest, which was never acknowledged.
+   * Yields the complete entries in order, and truncates the rest, which was never committed.
    * Consume it fully before appending.
    */
   async *recover(sizeBytes: number): AsyncGenerator<JournalEntry, void, undefined> {
     const { size } = await this.#file.stat()
     this.#bytes = 0
     for (;;) {
-      const entry = await this.#read(size, sizeBytes)
-      if (entry === undefined) break
-      yield entry
+      const first = await this.#read(this.#bytes, size, sizeBytes)
+      const direct = first?.epoch === DIRECT ? first : undefined
+      const at = this.#bytes + (direct?.bytes ?? 0)
+      const record = direct ? await this.#read(at, size, sizeBytes) : first
+      if (record === undefined) break
+      this.#bytes = at + record.bytes
+      const { epoch, writes } = record
+      yield epoch === MARK
+        ? { type: 'mark', ranges: writes }
+        : { type: 'commit', epoch, writes, direct: direct?.writes ?? [] }
     }
     // Leftover guest data could later be mistaken for an entry.
     if (this.#bytes < size) await this.#truncate(this.#bytes)
   }
 
-  async #read(size: number, sizeBytes: number): Promise<JournalEntry | undefined> {
+  async #read(at: number, size: number, sizeBytes: number): Promise<JournalRecord | undefined> {
     const head = new Uint8Array(HEAD_BYTES)
-    await readAll(this.#file, head, this.#bytes)
+    await readAll(this.#file, head, at)
     const length = messageBytes(head)
-    if (length === undefined || this.#bytes + length > size) return undefined
+    if (length === undefined || at + length > size) return undefined
     const bytes = new Uint8Array(length)
-    await readAll(this.#file, bytes, this.#bytes)
+    await readAll(this.#file, bytes, at)
     try {
       const message = decodeDiskMessage(bytes, sizeBytes)
-      if (message.type !== 'writes') return undefined
-      this.#bytes += length
-      return message
+      return message.type === 'writes' ? { ...message, bytes: length } : undefined
     } catch (error) {
       if (error instanceof DiskError) return undefined
       throw error
@@ -68,8 +90,8 @@ export class Journal {
   }
 
   /** Appends an entry durably. Calls must not overlap. */
-  async append({ epoch, writes }: JournalEntry): Promise<void> {
-    const bytes = encodeDiskMessage({ type: 'writes', epoch, writes })
+  async append(entry: JournalEntry): Promise<void> {
+    const bytes = encodeEntry(entry)
     await writeAll(this.#file, bytes, this.#bytes)
     this.#bytes += bytes.length
   }

@@ -1,5 +1,7 @@
 import type { AbortOptions, BlockVolume, Bytes, FencingEpoch } from '@mycelium/interface'
 import { costOf, type DiskWrite, type SnapshotMark } from '../core/disk-write.ts'
+import { GuestFlushes } from '../core/guest-flushes.ts'
+import { BACKLOG_MS } from '../core/write-back.ts'
 
 /**
  * How much a guest may write in one checkpoint before it must wait for the next, which is then
@@ -10,6 +12,17 @@ export const EPOCH_BYTES_MAX: number = 32 * 2 ** 20
 
 type WriteOptions = Parameters<BlockVolume['write']>[2]
 type ZeroOptions = Parameters<BlockVolume['writeZeroes']>[2]
+
+/** The part of a volume that is served. */
+export type GuestVolume = Omit<BlockVolume, 'discard' | 'resize' | keyof AsyncDisposable>
+
+/** A flush of the volume that is in flight. */
+interface Sync {
+  /** The number of ended writes that it covers. */
+  readonly writes: number
+  readonly startedAt: number
+  readonly done: Promise<void>
+}
 
 export interface DiskListener {
   /** Called once the write is visible to reads. */
@@ -39,7 +52,8 @@ export class ServedDisk implements BlockVolume {
   readonly listeners: Set<DiskListener> = new Set()
   /** True while writes are recorded for captures. */
   isLogging = false
-  readonly #volume: BlockVolume
+  readonly #volume: GuestVolume
+  readonly #now: () => number
   readonly #underWay = new Set<Promise<void>>()
   readonly #user = Promise.withResolvers<DiskUser>()
   #current: DiskUser | undefined
@@ -57,10 +71,15 @@ export class ServedDisk implements BlockVolume {
   /** The number of writes that have ended, and how many of them a flush has covered. */
   #endedWrites = 0
   #flushedWrites: number | undefined
+  #sync: Sync | undefined
+  readonly #flushes = new GuestFlushes()
+  /** True if a flush in this pause was acknowledged without a sync, since it may be QEMU's own. */
+  #isSyncOwed = false
   /** See {@link unsettled}. */
   #flushing: Promise<void> | undefined
 
-  constructor(volume: BlockVolume) {
+  constructor(volume: GuestVolume, now: () => number = () => performance.now()) {
+    this.#now = now
     this.#volume = volume
     this.id = volume.id
     this.sizeBytes = volume.sizeBytes
@@ -84,18 +103,48 @@ export class ServedDisk implements BlockVolume {
   /**
    * Call this before QEMU is asked to pause the guest. QEMU then drains pending requests and
    * flushes, so none of these may wait for a capture.
+   *
+   * @param ownFlushes - how often QEMU itself flushes in this pause, if that is known
    */
-  stopping(): void {
+  stopping(ownFlushes = 0): void {
+    this.#flushes.beginPause(ownFlushes)
     this.#isStopping = true
     this.#stop.resolve()
     this.#room.resolve()
   }
 
   /** Call this when QEMU has paused the guest, or has failed to. */
-  stopped(): void {
+  stopped(isComplete = true): void {
+    this.#flushes.endPause(isComplete)
+    if (this.#isSyncOwed) this.#syncAfterPause()
     this.#isStopping = false
     this.#stop = Promise.withResolvers()
     this.#room = Promise.withResolvers()
+  }
+
+  /**
+   * Nothing waits for a sync that only QEMU has asked for, unless the disk falls behind. It still
+   * runs, because all output would wait if a later flush of the guest found seconds of work.
+   */
+  #syncAfterPause(): void {
+    const { writes = this.#endedWrites, startedAt = 0 } = this.#sync ?? {}
+    const isBehind = writes < this.#endedWrites && this.#now() - startedAt > BACKLOG_MS
+    if (this.#flushes.isFound || isBehind) return this.#settle()
+    this.#isSyncOwed = false
+    // An error recurs in the next flush.
+    if (this.#sync === undefined) this.#syncVolume().catch(() => {})
+  }
+
+  /**
+   * Returns true if the guest may have flushed since the last call. All writes so far are then
+   * durable here once {@link unsettled} resolves. The guest must be paused.
+   *
+   * @param isForced - counts as a flush
+   */
+  captureFlush(isForced = false): boolean {
+    const isFlushed = this.#flushes.take() || isForced
+    if (isFlushed) this.#settle()
+    return isFlushed
   }
 
   /** Returns the writes since the last call, in order. The guest must be paused. */
@@ -125,6 +174,7 @@ export class ServedDisk implements BlockVolume {
       await this.idle()
       const result = await take()
       if (!this.isLogging) return result
+      this.#flushes.found()
       this.#snapshots.push({ name, writeCount: this.#writes.length })
       user.full()
       return result
@@ -145,6 +195,8 @@ export class ServedDisk implements BlockVolume {
    * promise rejects and stays in place.
    */
   get unsettled(): Promise<void> | undefined {
+    // Output is about to leave, and cannot wait for the end of the pause to tell who has flushed.
+    if (this.#isSyncOwed) this.#settle()
     return this.#flushing
   }
 
@@ -170,7 +222,7 @@ export class ServedDisk implements BlockVolume {
   ): Promise<void> {
     // Copy the data, because the caller may reuse its array afterwards.
     const bytes = source instanceof Uint8Array ? new Uint8Array(source) : Buffer.concat([...source])
-    await this.#change({ offset, length: bytes.length, bytes }, signal, () =>
+    await this.#change({ offset, length: bytes.length, bytes }, { signal, ...rest }, () =>
       this.#volume.write(offset, bytes, rest),
     )
   }
@@ -180,7 +232,7 @@ export class ServedDisk implements BlockVolume {
     length: number,
     { signal, ...rest }: ZeroOptions = {},
   ): Promise<void> {
-    await this.#change({ offset, length }, signal, () =>
+    await this.#change({ offset, length }, { signal, ...rest }, () =>
       this.#volume.writeZeroes(offset, length, rest),
     )
   }
@@ -191,14 +243,14 @@ export class ServedDisk implements BlockVolume {
   }
 
   async flush(): Promise<void> {
+    this.#flushes.requested()
     const user = await this.#user.promise
-    const writes = this.#endedWrites
-    // QEMU flushes twice in each pause, whether or not the guest has written.
-    if (writes === this.#flushedWrites) return
-    const flushed = this.#attempt(async () => {
-      await this.#volume.flush()
-      this.#flushedWrites = writes
-    })
+    if (this.#endedWrites === this.#flushedWrites) return
+    if (this.#isStopping && user.isCovered()) {
+      this.#isSyncOwed = true
+      return
+    }
+    const flushed = this.#syncVolume()
     if (!user.isCovered()) return await flushed
     // If the guest is being paused, acknowledge early to shorten the pause. No client can notice,
     // because output waits for `unsettled`.
@@ -208,6 +260,29 @@ export class ServedDisk implements BlockVolume {
     ])
     // The last standby may have left in the meantime.
     if (isDone || !user.isCovered()) return await flushed
+    this.#settle(flushed)
+  }
+
+  /** Makes the writes that have ended durable. */
+  #syncVolume(): Promise<void> {
+    const writes = this.#endedWrites
+    if (this.#sync?.writes === writes) return this.#sync.done
+    const done = this.#attempt(async () => {
+      await this.#volume.flush()
+      this.#flushedWrites = Math.max(writes, this.#flushedWrites ?? 0)
+    }).finally(() => {
+      if (this.#sync?.done === done) this.#sync = undefined
+    })
+    this.#sync = { writes, startedAt: this.#now(), done }
+    return done
+  }
+
+  /** Makes output and later writes wait for a sync that the guest has not waited for. */
+  #settle(begun?: Promise<void>): void {
+    const user = this.#current
+    if (begun === undefined) this.#isSyncOwed = false
+    if (user === undefined || this.#endedWrites === this.#flushedWrites) return
+    const flushed = begun ?? this.#syncVolume()
     flushed.catch((error: unknown) => user.broken(error))
     this.#addUnsettled(flushed)
   }
@@ -238,11 +313,13 @@ export class ServedDisk implements BlockVolume {
    */
   async #change(
     write: DiskWrite,
-    signal: AbortSignal | undefined,
+    { signal, fua }: { readonly signal: AbortSignal | undefined; readonly fua?: boolean },
     execute: () => Promise<void>,
   ): Promise<void> {
     const user = await this.#user.promise
     for (;;) {
+      // QEMU's own flushes come last in a pause, so this write may rely on one of the guest.
+      if (this.#isSyncOwed) this.#settle()
       const obstacle =
         this.#flushing ??
         this.#snapshotting ??
@@ -253,6 +330,7 @@ export class ServedDisk implements BlockVolume {
     }
     // A recorded write must be executed, so this is the last chance to abort.
     signal?.throwIfAborted()
+    if (fua === true) this.#flushes.found()
     if (this.isLogging) {
       this.#writes.push(write)
       this.#bytes += costOf(write)

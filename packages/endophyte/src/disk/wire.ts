@@ -8,7 +8,7 @@
  * | 0 | 4 | `MDSK` |
  * | 4 | 1 | version |
  * | 5 | 1 | type |
- * | 6 | 2 | 0 |
+ * | 6 | 2 | flags, by type. Released versions send 0 and ignore them |
  * | 8 | 8 | bytes of the disk, number of sums sent before, or checkpoint number (0: resync) |
  * | 16 | 4 | bytes of the payload |
  * | 20 | 4 | CRC-32 of the payload and of bytes 0 to 19 |
@@ -39,8 +39,16 @@ export type DiskMessage =
    * `first` is the number of checksums sent before.
    */
   | { readonly type: 'sums'; readonly first: number; readonly sums: Uint8Array }
-  /** Active to standby: the writes of a checkpoint, or resync data if `epoch` is 0. */
-  | { readonly type: 'writes'; readonly epoch: number; readonly writes: readonly DiskWrite[] }
+  /**
+   * Active to standby: the writes of a checkpoint, or resync data if `epoch` is 0. Unless it has
+   * `isUnflushed`, all checkpoints up to this one must be durable before it is acknowledged.
+   */
+  | {
+      readonly type: 'writes'
+      readonly epoch: number
+      readonly writes: readonly DiskWrite[]
+      readonly isUnflushed?: boolean
+    }
   /** Active to standby: a snapshot follows the writes of that checkpoint which were sent so far. */
   | { readonly type: 'snapshot'; readonly epoch: number; readonly name: string }
   /**
@@ -58,6 +66,8 @@ const END_BYTES = 16
 /** Kinds of a write. */
 const ZEROES = 0
 const DATA = 1
+/** The flag of a `writes` message with `isUnflushed`. */
+const UNFLUSHED = 1
 
 const viewOf = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
@@ -91,7 +101,7 @@ export function encodeDiskMessage(message: DiskMessage): Uint8Array {
       return seal(bytes)
     }
     case 'writes':
-      return encodeWrites(message.epoch, message.writes)
+      return encodeWrites(message)
     case 'continue':
       return seal(pack(message.type, 0, 0))
     case 'snapshot': {
@@ -114,10 +124,15 @@ function encodeOffer(sizeBytes: number, ends: readonly DiskEnd[]): Uint8Array {
   return seal(bytes)
 }
 
-function encodeWrites(epoch: number, writes: readonly DiskWrite[]): Uint8Array {
+function encodeWrites({
+  epoch,
+  writes,
+  isUnflushed,
+}: Extract<DiskMessage, { type: 'writes' }>): Uint8Array {
   const length = writes.reduce((sum, { bytes }) => sum + WRITE_HEAD_BYTES + (bytes?.length ?? 0), 0)
   const message = pack('writes', epoch, length)
   const view = viewOf(message)
+  if (isUnflushed === true) view.setUint16(6, UNFLUSHED, true)
   let at = HEAD_BYTES
   for (const write of writes) {
     view.setBigUint64(at, BigInt(write.offset), true)
@@ -187,8 +202,10 @@ export function decodeDiskMessage(bytes: Uint8Array, sizeBytes: number): DiskMes
     case 'sums':
       if (payload.length % SUM_BYTES > 0) throw new DiskError('truncated checksum')
       return { type, first: value, sums: payload }
-    case 'writes':
-      return { type, epoch: value, writes: decodeWrites(payload, sizeBytes) }
+    case 'writes': {
+      const flag = (view.getUint16(6, true) & UNFLUSHED) !== 0 && { isUnflushed: true }
+      return { type, epoch: value, writes: decodeWrites(payload, sizeBytes), ...flag }
+    }
     case 'continue':
       return { type }
     case 'snapshot':

@@ -1,7 +1,7 @@
 /** Tests the crash recovery of a disk replica's volume and journal. */
-import { cp, mkdir, rm, stat, truncate, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { DiskWrite } from '../../src/core/disk-write.ts'
 import { readDiskState } from '../../src/disk/disk-files.ts'
 import { DiskFolder } from '../../src/disk/disk-folder.ts'
@@ -22,11 +22,11 @@ async function openFolder(folder: string): Promise<DiskFolder> {
   return opened
 }
 
-async function tags({ volume }: DiskFolder, ...offsets: readonly number[]): Promise<number[]> {
+async function tags(disk: DiskFolder, ...offsets: readonly number[]): Promise<number[]> {
   const found = new Uint8Array(BLOCK)
   const all: number[] = []
   for (const offset of offsets) {
-    await volume.read(offset, found)
+    await disk.read(offset, found)
     all.push(found[0] ?? 0)
   }
   return all
@@ -72,11 +72,13 @@ test('discards a torn checkpoint entirely, and the next one replaces it', async 
 test('merges a long journal into the disk, and persists the checkpoint number', async () => {
   const folder = await makeFolder()
   const disk = await openFolder(folder)
-  await disk.endFilling(FENCING, 1)
   const bytes = new Uint8Array(24 * MEBIBYTE).fill(8)
+  await disk.write([{ offset: 0, length: bytes.length, bytes }])
+  await disk.endFilling(FENCING, 1)
   const sizes: number[] = []
   for (const epoch of [2, 3, 4]) {
     await disk.commit(epoch, [{ offset: 0, length: bytes.length, bytes }])
+    await disk.drain()
     sizes.push((await stat(join(folder, 'journal'))).size)
   }
   expect(sizes.map((size) => size > 0)).toEqual([true, true, false])
@@ -85,6 +87,70 @@ test('merges a long journal into the disk, and persists the checkpoint number', 
   const again = await openFolder(folder)
   expect(again.state).toEqual({ kind: 'replica', fencing: FENCING, epoch: 4 })
   expect(await tags(again, 23 * MEBIBYTE)).toEqual([8])
+})
+
+describe('a replica that writes new data', () => {
+  const long = (tag: number, offset: number): DiskWrite => {
+    return { offset, length: MEBIBYTE, bytes: new Uint8Array(MEBIBYTE).fill(tag) }
+  }
+  const storedKind = async (folder: string): Promise<unknown> =>
+    (JSON.parse(await readFile(join(folder, 'state.json'), 'utf8')) as { kind: unknown }).kind
+
+  async function makeReplica(): Promise<{ folder: string; disk: DiskFolder }> {
+    const folder = await makeFolder()
+    const disk = await openFolder(folder)
+    await disk.endFilling(FENCING, 1)
+    await disk.commit(2, [long(1, 0)], [], true)
+    await disk.commit(3, [long(2, MEBIBYTE)])
+    await disk.drain()
+    return { folder, disk }
+  }
+
+  test('keeps it out of the journal, also in a short run that was discarded', async () => {
+    const { folder, disk } = await makeReplica()
+    const length = MEBIBYTE / 4
+    await disk.commit(4, [{ offset: 0, length }])
+    await disk.commit(5, [{ offset: 0, length, bytes: new Uint8Array(length).fill(3) }])
+    expect((await stat(join(folder, 'journal'))).size).toBeLessThan(BLOCK)
+    expect(await tags(disk, 0, length, MEBIBYTE)).toEqual([3, 1, 2])
+  })
+
+  test('recovers what was committed, and zeroes what was not', async () => {
+    const { folder, disk } = await makeReplica()
+    await disk.write([long(9, 2 * MEBIBYTE)]) // a direct write before its entry in the journal
+    const left = await makeFolder()
+    await cp(folder, left, { recursive: true })
+    expect(await storedKind(left)).toBe('marked-replica')
+    const again = await openFolder(left)
+    expect(await tags(again, 0, MEBIBYTE, 2 * MEBIBYTE)).toEqual([1, 2, 0])
+    expect([again.history?.epoch, [...(again.history?.after(1) ?? [])]]).toEqual([3, [0]])
+  })
+
+  test('leaves a plain replica without a journal when it is closed', async () => {
+    const { folder, disk } = await makeReplica()
+    await disk.commit(4, [write(4)], [], true)
+    await disk[Symbol.asyncDispose]()
+    expect([await storedKind(folder), (await stat(join(folder, 'journal'))).size]).toEqual([
+      'replica',
+      0,
+    ])
+    const again = await openFolder(folder)
+    expect(again.state).toEqual({ kind: 'replica', fencing: FENCING, epoch: 4 })
+    expect(await tags(again, 0, BLOCK, MEBIBYTE)).toEqual([4, 1, 2])
+  })
+})
+
+test('a replica that fails after an acknowledgement says so, and forgets its history', async () => {
+  const disk = await openFolder(await makeFolder())
+  await disk.endFilling(FENCING, 1)
+  vi.spyOn(disk.volume, 'write').mockRejectedValueOnce(new Error('EIO'))
+  await disk.commit(2, [write(1)], [], true)
+  await expect(disk.drain()).rejects.toThrow('EIO')
+  expect(disk.hasFailed).toBe(true)
+  await expect(disk.commit(3, [], [], true)).rejects.toThrow('EIO')
+  await expect(disk.beginFilling()).rejects.toThrow('EIO')
+  expect(disk.origin([{ fencing: FENCING, epoch: 9 }])).toBeUndefined()
+  await disk.beginFilling()
 })
 
 test('accepts unaligned writes from an earlier version, also on journal replay', async () => {

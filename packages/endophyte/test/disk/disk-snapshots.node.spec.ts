@@ -43,6 +43,7 @@ async function makeReplica(): Promise<{ init: DiskInit; folder: DiskFolder }> {
   await folder.endFilling(3n, 0)
   await folder.commit(1, [write(9), write(1), write(2)], [{ name: 'a', writeCount: 2 }])
   await folder.commit(2, [write(3, MEBIBYTE)])
+  await folder.drain()
   return { init, folder }
 }
 
@@ -92,6 +93,7 @@ describe('a journal that cannot be written', () => {
     for (const name of ['b', 'c']) await folder.volume.takeSnapshot(name)
     failAppends('ENOSPC', 2)
     await folder.commit(3, [write(5)])
+    await folder.drain()
     expect(namesOf(folder)).toEqual(['c'])
     expect(await tagsOf(folder.volume, 0)).toEqual([5])
     expect(await tagsOf(folder.volume.openSnapshot('c'), 0)).toEqual([2])

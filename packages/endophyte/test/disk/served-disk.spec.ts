@@ -156,6 +156,59 @@ describe('the disk of a guest', () => {
   })
 })
 
+describe('the flushes in a pause', () => {
+  /** Returns a covered disk with one write, whose syncs never end. */
+  async function serveWritten(): Promise<ServedDisk> {
+    const { disk, served } = serve({ isCovered: () => true })
+    await served.write(0, block(1))
+    disk.onOperation = ({ type }) => (type === 'flush' ? new Promise(() => {}) : undefined)
+    return served
+  }
+
+  async function pause(served: ServedDisk, flushes: number): Promise<void> {
+    served.stopping(2)
+    for (let count = 0; count < flushes; count++) await served.flush()
+    served.stopped()
+  }
+
+  test("delay neither output nor writes if they are QEMU's own", async () => {
+    const served = await serveWritten()
+    await pause(served, 2)
+    expect([served.captureFlush(), served.unsettled]).toEqual([false, undefined])
+    await served.write(0, block(2))
+  })
+
+  test('include one of the guest if there are more', async () => {
+    const served = await serveWritten()
+    await pause(served, 3)
+    expect(served.unsettled).toBeDefined()
+    expect([served.captureFlush(), served.captureFlush()]).toEqual([true, false])
+  })
+
+  test('tell nothing any more once there were fewer', async () => {
+    const served = await serveWritten()
+    await pause(served, 1)
+    expect(served.captureFlush()).toBe(true)
+    await pause(served, 2)
+    expect(served.captureFlush()).toBe(true)
+  })
+
+  test('count if the pause fails', async () => {
+    const served = await serveWritten()
+    served.stopping(2)
+    await served.flush()
+    served.stopped(false)
+    expect(served.captureFlush()).toBe(true)
+  })
+
+  test('are synced before output leaves in that pause', async () => {
+    const served = await serveWritten()
+    served.stopping(2)
+    await served.flush()
+    expect(served.unsettled).toBeDefined()
+  })
+})
+
 const NOT_KEPT: readonly string[] = [
   // These cases grow the volume, but a VM's disk has a fixed size.
   'it grows, while open, by zeroes; it never shrinks',

@@ -47,6 +47,12 @@ const message: fc.Arbitrary<DiskMessage> = fc.oneof(
     sums: fc.uint8Array({ maxLength: 4 }).map((tags) => Buffer.alloc(tags.length * 16, tags[0])),
   }),
   fc.record({ type: fc.constant('writes' as const), epoch, writes: fc.array(write) }),
+  fc.record({
+    type: fc.constant('writes' as const),
+    epoch,
+    writes: fc.array(write),
+    isUnflushed: fc.constant(true),
+  }),
   fc.record({ type: fc.constant('snapshot' as const), epoch, name: fc.string({ minLength: 1 }) }),
 )
 
