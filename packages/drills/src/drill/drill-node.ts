@@ -180,6 +180,11 @@ export class DrillNode implements AsyncDisposable {
     await this.#init.place.setConnected?.(isConnected)
   }
 
+  /** Limits the rate at which it receives, or lifts that limit. */
+  async limitInput(megabits: number | undefined): Promise<void> {
+    await this.#init.place.limitInput?.(megabits)
+  }
+
   /** Drops all of its outgoing packets, or lets them through again. */
   async setHeard(isHeard: boolean): Promise<void> {
     await this.#init.place.setHeard?.(isHeard)

@@ -22,6 +22,8 @@ export interface Place {
   setHeard?(isHeard: boolean): Promise<void>
   /** Allows or drops its packets to this address. */
   setReaching?(address: string, isReaching: boolean): Promise<void>
+  /** Limits the rate at which the switch sends to it, or lifts that limit. */
+  limitInput?(megabits: number | undefined): Promise<void>
   /** Its address in a second subnet. */
   readonly other?: {
     readonly listen: string
@@ -161,6 +163,12 @@ async function createDelayedSwitch(
   }
 }
 
+/** Returns the tc(8) command that limits the rate of a port, or that lifts its limit. */
+function queueOf(port: number, megabits: number | undefined): string {
+  if (megabits === undefined) return `qdisc delete dev port${port} root`
+  return `qdisc replace dev port${port} root tbf rate ${megabits}mbit burst 64k latency 20ms`
+}
+
 async function createNamespaces(
   count: number,
   signal: AbortSignal,
@@ -198,6 +206,7 @@ async function createNamespaces(
       address,
       listen: `/ip4/${address}/tcp/${PORT}`,
       setConnected: (isConnected) => hub.setConnected(index, isConnected),
+      limitInput: (megabits) => space.ip([queueOf(index, megabits)], signal, 'tc'),
       setHeard: (isHeard) => setHeard(NETWORKS[0], isHeard),
       setReaching: (to, isReaching) =>
         namespace.ip([`route ${isReaching ? 'delete' : 'add'} blackhole ${to}`], signal),
@@ -260,9 +269,9 @@ class Namespace implements AsyncDisposable {
     return ['nsenter', `--net=/proc/${this.pid}/ns/net`, '--']
   }
 
-  /** Runs ip(8) commands in the namespace. Rejects if one of them fails. */
-  async ip(lines: readonly string[], signal: AbortSignal): Promise<void> {
-    const [program = '', ...args] = [...this.prefix, 'ip', '-batch', '-']
+  /** Runs ip(8) or tc(8) commands in the namespace. Rejects if one of them fails. */
+  async ip(lines: readonly string[], signal: AbortSignal, name: 'ip' | 'tc' = 'ip'): Promise<void> {
+    const [program = '', ...args] = [...this.prefix, name, '-batch', '-']
     const tool = spawn(program, args, {
       stdio: ['pipe', 'ignore', 'pipe'],
       signal: AbortSignal.any([signal, AbortSignal.timeout(TOOL_MS_MAX)]),
@@ -270,7 +279,7 @@ class Namespace implements AsyncDisposable {
     })
     tool.stdin.on('error', () => {}) // its exit gives the reason
     tool.stdin.end(`${lines.join('\n')}\n`)
-    await rejectsAtEnd(tool, 'ip (Debian: iproute2)')
+    await rejectsAtEnd(tool, `${name} (Debian: iproute2)`)
   }
 
   /** Lists the processes in the namespace, except the one that keeps it alive. */
