@@ -90,7 +90,7 @@ it.each([
   expect(report).toMatchObject({ state: 'running', [kind]: saying(text) })
   expect(report).not.toHaveProperty('risk')
   expect(await kit.view()).toMatchObject({ state: 'running', notes: [saying(text)] })
-  expect((await kit.view()).notes).toEqual([saying(`mycelium bench net ${OTHER} on ${kit.self}`)])
+  expect((await kit.view()).notes).toEqual([saying(`on ${kit.self}: mycelium bench net ${OTHER}`)])
   await kit.until(() => expect(kit.history).toEqual([saying(text)]))
   kit.offers = [{ ...offer, isReached: false }]
   expect(await reportOf(kit)).not.toHaveProperty(kind)

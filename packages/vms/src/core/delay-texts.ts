@@ -26,7 +26,9 @@ export function delayText(report: DelayReport): string {
   const { delayMs, maxDelayMs, slowdown } = report
   const target = `its target of ${timeText(maxDelayMs)}`
   const delay = delayMs === undefined ? `within ${target}` : `${timeText(delayMs)}, over ${target}`
-  return `${delay}${slowdown > 0 ? `; slowed down by ${percent(slowdown)}` : ''}${because(report)}`
+  const slowed = slowdown > 0 ? `; slowed down by ${percent(slowdown)}` : ''
+  // A trouble names the cause itself.
+  return `${delay}${slowed}${report.lasting ? '' : because(report)}`
 }
 
 /** Returns the delay or slowdown that has lasted, if there is one. */
@@ -69,14 +71,14 @@ function remedyOf(cause: string | undefined, guest: DelayedGuest): string {
   const { name, node = 'its host', protectedBy = [] } = guest
   // With several standbys, the slowest is not known.
   const standby = protectedBy.length === 1 ? protectedBy.join() : 'NODE'
-  const measure = `run mycelium bench net ${standby} on ${node}`
-  if (cause === 'link') return `give its hosts a faster link (to measure it, ${measure})`
+  const measure = `on ${node}: mycelium bench net ${standby}`
+  if (cause === 'link') return `give its hosts a faster link (measure it ${measure})`
   if (cause === 'standby-disk') {
     const move = `mycelium vm rules ${name} --avoid ${standby}, then mycelium rebalance`
     return `give the standby a faster disk, or move it: ${move}`
   }
   if (cause === 'cpu') return 'stop other work on its hosts, or spread it: mycelium rebalance'
-  return `look for a busy host, and measure the link (${measure})`
+  return `look for a busy host, and measure the link ${measure}`
 }
 
 function because({

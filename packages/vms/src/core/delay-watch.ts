@@ -97,7 +97,7 @@ export class DelayWatch {
 
   #reportOf(figures: DelayFigures): DelayReport {
     const { delayMs, cause, ...rest } = coarse(figures)
-    const isLate = figures.delayMs > figures.maxDelayMs
+    const isLate = delayMs > figures.maxDelayMs
     const lasting = this.#delayed.figures ?? this.#slowed.figures
     const kind = this.#delayed.figures ? 'delayed' : 'slowed'
     return {

@@ -20,7 +20,7 @@ import { type Deployment, planDeployment } from './manifest.ts'
 import { linkLines } from '../../core/link-estimate.ts'
 import { createVm, describeNewVm, warningLine } from './new-vm.ts'
 import { type CallVms, checkUnowned, replaceVm, reviewManifest } from './review.ts'
-import { renderVms, type Vm } from './vm.ts'
+import { renderVms, type Vm } from './render-vms.ts'
 
 interface DeployOptions extends NodeOptions {
   readonly plan?: true

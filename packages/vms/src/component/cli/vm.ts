@@ -1,4 +1,3 @@
-import { stripVTControlCharacters } from 'node:util'
 import { EXIT_OK, nodeNameOrId } from '@mycelium/component'
 import {
   type Act,
@@ -13,7 +12,6 @@ import {
   pathsOf,
   plainCommands,
   printVerbatim,
-  renderTable,
   rulesIn,
 } from '@mycelium/component/cli'
 import { describeRules, type PlacementRules } from '@mycelium/component/core'
@@ -28,9 +26,9 @@ import {
 import { DISK_BUSES, NETWORK_MODELS } from '../own-loader/fields.ts'
 import { addScreen } from '../screen/cli.ts'
 import { maxDelayOption } from './max-delay-option.ts'
-import { warningLine } from './warning-line.ts'
 import { standbysOption } from './standbys-option.ts'
 import type { ChangeOptions } from './vm-change.ts'
+import type { Vm } from './render-vms.ts'
 import { addCreate } from './vm-create.ts'
 import { addVerify } from './vm-verify.ts'
 
@@ -41,18 +39,17 @@ interface ConsoleOptions extends NodeOptions {
 /** How long one request waits for new console output. */
 const WAIT_SECONDS = 5
 
-export type Vm = CommandResult<'vm.list'>['vms'][number]
-type Here = NonNullable<CommandResult<'vm.show'>['here']>
 type AddPlain = AddPlainCommand<typeof VM_COMMANDS>
+
+const loadRenderers = () => import('./render-vms.ts')
 
 const NAMED = { arguments: { name: ['<name>', 'VM name', vmName] } } as const
 /** A command that changes one VM, and prints it. */
 const CHANGE = {
   ...NAMED,
   value: ({ vm }: { readonly vm: Vm }) => ({ vm }),
-  lines: ({ vm }: { readonly vm: Vm }, typed: CommandContext['typed']) => renderVms([vm], typed),
+  loadLines: async () => (await loadRenderers()).renderChanged,
 }
-const NO_VM = 'there is no VM: mycelium vm create NAME --image redis'
 
 /** Adds `mycelium vm` with its subcommands. */
 export const addVm: AddCommand = (program, act) => {
@@ -62,12 +59,12 @@ export const addVm: AddCommand = (program, act) => {
   add('vm.list', {
     isDefault: true,
     description: "List the network's VMs",
-    lines: ({ vms }, typed) => (vms.length === 0 ? [typed(NO_VM)] : renderVms(vms, typed)),
+    loadLines: async () => (await loadRenderers()).renderList,
   })
   add('vm.show', {
     ...NAMED,
     description: "Show a VM's status, with details from its host on this node",
-    lines: renderVm,
+    loadLines: async () => (await loadRenderers()).renderVm,
   })
   const console = vm
     .command('console')
@@ -99,6 +96,7 @@ async function printConsole(
   { signal, result, progress }: CommandContext,
 ): Promise<number> {
   const init = { paths: pathsOf(options), signal }
+  const { plain } = await loadRenderers()
   let last: CommandResult<'vm.console'> | undefined
   do {
     const input = {
@@ -114,11 +112,6 @@ async function printConsole(
     last = { ...part, ...(node !== undefined && { node }) }
   } while (follow && !signal.aborted)
   return EXIT_OK
-}
-
-/** Removes a guest's colors and tabs, which would be hard to read when they are escaped. */
-function plain(line: string): string {
-  return stripVTControlCharacters(line).replaceAll('\t', '  ')
 }
 
 function addChanges(add: AddPlain): void {
@@ -176,7 +169,8 @@ function addChange(vm: Command, act: Act): void {
     act(async (options: ChangeOptions, context) => {
       const name = checkArgument(command.args[0] ?? '', vmName)
       const changed = await (await import('./vm-change.ts')).changeVm(name, options, context)
-      context.result('mycelium.vm.change/1', changed, () => renderVms([changed.vm], context.typed))
+      const { renderChanged } = await loadRenderers()
+      context.result('mycelium.vm.change/1', changed, () => renderChanged(changed, context.typed))
       return EXIT_OK
     }),
   )
@@ -203,75 +197,4 @@ function addRules(vm: Command, act: Act): void {
       return EXIT_OK
     }),
   )
-}
-
-export function renderVms(vms: readonly Vm[], typed: CommandContext['typed']): readonly string[] {
-  return renderTable(
-    ['NAME', 'STATE', 'ADDRESS', 'NODE', 'STANDBYS', 'MEMORY', 'IMAGE', 'MESSAGE'],
-    vms.map((vm) => [
-      vm.name,
-      vm.state,
-      addressOf(vm),
-      vm.node ?? '',
-      `${Math.min(vm.protectedBy.length, vm.backups)} of ${vm.backups}`,
-      `${vm.memoryMebibytes} MiB`,
-      vm.image,
-      plain(typed(vm.message)),
-    ]),
-  )
-}
-
-function addressOf({ address = '', reachedAt = [], unreachable }: Vm): string {
-  if (unreachable !== undefined) return `${address}, not from here`
-  return reachedAt.length > 0 ? reachedAt.join(' ') : address
-}
-
-function renderVm(
-  shown: CommandResult<'vm.show'>,
-  typed: CommandContext['typed'],
-): readonly string[] {
-  const { vm, here, takeover, output } = shown
-  return [
-    ...renderVms([vm], typed),
-    ...renderDevices(vm),
-    ...renderVolume(vm).map((line) => typed(line)),
-    ...(vm.rules ? ['', `rules: ${describeRules(vm.rules)}`] : []),
-    ...(vm.delay ? ['', `delay: ${vm.delay.message}`] : []),
-    ...renderUnable(vm),
-    ...(vm.warnings ? ['', ...vm.warnings.map((one) => warningLine(typed(one)))] : []),
-    ...(vm.unreachable === undefined ? [] : ['', `unreachable from here: ${vm.unreachable}`]),
-    ...(here ? ['', `here: ${here.role}, ${here.text}`, ...renderPace(here)] : []),
-    ...(takeover ? [`taken over at epoch ${takeover.epoch}`] : []),
-    ...(output.length > 0 ? ['', ...output.map(plain)] : []),
-  ]
-}
-
-function renderDevices(vm: Vm): readonly string[] {
-  const { firmware, diskMebibytes, diskBus = 'virtio', networkModel = 'virtio' } = vm
-  if (firmware === undefined) return []
-  return ['', `firmware ${firmware}, ${diskBus} disk of ${diskMebibytes} MiB, ${networkModel} card`]
-}
-
-function renderVolume({ volume }: Vm): readonly string[] {
-  if (volume === undefined) return []
-  const { name, mebibytes, isEncrypted } = volume
-  const size = `${mebibytes} MiB${isEncrypted ? ', encrypted' : ''}`
-  return ['', `disk: ${size}; its replicas: mycelium volume show ${name}`]
-}
-
-function renderUnable({ name, unable = [] }: Vm): readonly string[] {
-  if (unable.length === 0) return []
-  return ['', ...unable.map(({ node, why }) => `${node} cannot take over ${name}: ${why}`)]
-}
-
-function renderPace({ pace, delay, pauseMs, lagMs, tier }: Here): readonly string[] {
-  if (pace === undefined || pauseMs === undefined || lagMs === undefined) return []
-  const slowed = `slowed down by ${Math.round(100 * (delay?.slowdown ?? pace.intensity))} %`
-  const state = delay && delay.delayMs > delay.maxDelayMs ? 'behind' : pace.state
-  const waited = delay ? `, output waited up to ${delay.delayMs} ms` : ''
-  const [pause, lag] = [pauseMs, lagMs].map((ms) => `${ms.toFixed(1)} ms`)
-  return [
-    `checkpoints: ${pause} pause, replicated after ${lag}${tier ? `, tier ${tier}` : ''}`,
-    `pace: ${state}, ${slowed}, latency ${pace.profile}${waited}`,
-  ]
 }

@@ -68,7 +68,7 @@ it('a burst shows in the status on every node, and not in the verdict', async ()
 })
 
 it.each([
-  ['link', 'is full at 12 MB/s. To do: give its hosts a faster link (to measure it, run '],
+  ['link', 'is full at 12 MB/s. To do: give its hosts a faster link (measure it on a: '],
   ['standby-disk', 'or move it: mycelium vm rules db --avoid b, then mycelium rebalance'],
   ['cpu', 'because a host lacks CPU time. To do: stop other work'],
   ['one of a later release', 'instead of 250 ms. To do: look for a busy host'],

@@ -1,0 +1,101 @@
+/** Formats the results of the `vm` commands. */
+import { stripVTControlCharacters } from 'node:util'
+import { type CommandContext, renderTable } from '@mycelium/component/cli'
+import { describeRules } from '@mycelium/component/core'
+import type { CommandResult } from '../commands.ts'
+import { warningLine } from './warning-line.ts'
+
+export type Vm = CommandResult<'vm.list'>['vms'][number]
+type Here = NonNullable<CommandResult<'vm.show'>['here']>
+
+const NO_VM = 'there is no VM: mycelium vm create NAME --image redis'
+
+/** Removes a guest's colors and tabs, which would be hard to read when they are escaped. */
+export function plain(line: string): string {
+  return stripVTControlCharacters(line).replaceAll('\t', '  ')
+}
+
+export function renderList(
+  { vms }: CommandResult<'vm.list'>,
+  typed: CommandContext['typed'],
+): readonly string[] {
+  return vms.length === 0 ? [typed(NO_VM)] : renderVms(vms, typed)
+}
+
+export function renderChanged(
+  { vm }: { readonly vm: Vm },
+  typed: CommandContext['typed'],
+): readonly string[] {
+  return renderVms([vm], typed)
+}
+
+export function renderVms(vms: readonly Vm[], typed: CommandContext['typed']): readonly string[] {
+  return renderTable(
+    ['NAME', 'STATE', 'ADDRESS', 'NODE', 'STANDBYS', 'MEMORY', 'IMAGE', 'MESSAGE'],
+    vms.map((vm) => [
+      vm.name,
+      vm.state,
+      addressOf(vm),
+      vm.node ?? '',
+      `${Math.min(vm.protectedBy.length, vm.backups)} of ${vm.backups}`,
+      `${vm.memoryMebibytes} MiB`,
+      vm.image,
+      plain(typed(vm.message)),
+    ]),
+  )
+}
+
+function addressOf({ address = '', reachedAt = [], unreachable }: Vm): string {
+  if (unreachable !== undefined) return `${address}, not from here`
+  return reachedAt.length > 0 ? reachedAt.join(' ') : address
+}
+
+export function renderVm(
+  shown: CommandResult<'vm.show'>,
+  typed: CommandContext['typed'],
+): readonly string[] {
+  const { vm, here, takeover, output } = shown
+  return [
+    ...renderVms([vm], typed),
+    ...renderDevices(vm),
+    ...renderVolume(vm).map((line) => typed(line)),
+    ...(vm.rules ? ['', `rules: ${describeRules(vm.rules)}`] : []),
+    ...(vm.delay ? ['', `delay: ${vm.delay.message}`] : []),
+    ...renderUnable(vm),
+    ...(vm.warnings ? ['', ...vm.warnings.map((one) => warningLine(typed(one)))] : []),
+    ...(vm.unreachable === undefined ? [] : ['', `unreachable from here: ${vm.unreachable}`]),
+    ...(here ? ['', `here: ${here.role}, ${here.text}`, ...renderPace(here)] : []),
+    ...(takeover ? [`taken over at epoch ${takeover.epoch}`] : []),
+    ...(output.length > 0 ? ['', ...output.map(plain)] : []),
+  ]
+}
+
+function renderDevices(vm: Vm): readonly string[] {
+  const { firmware, diskMebibytes, diskBus = 'virtio', networkModel = 'virtio' } = vm
+  if (firmware === undefined) return []
+  return ['', `firmware ${firmware}, ${diskBus} disk of ${diskMebibytes} MiB, ${networkModel} card`]
+}
+
+function renderVolume({ volume }: Vm): readonly string[] {
+  if (volume === undefined) return []
+  const { name, mebibytes, isEncrypted } = volume
+  const size = `${mebibytes} MiB${isEncrypted ? ', encrypted' : ''}`
+  return ['', `disk: ${size}; its replicas: mycelium volume show ${name}`]
+}
+
+function renderUnable({ name, unable = [] }: Vm): readonly string[] {
+  if (unable.length === 0) return []
+  return ['', ...unable.map(({ node, why }) => `${node} cannot take over ${name}: ${why}`)]
+}
+
+function renderPace({ pace, delay, pauseMs, lagMs, tier }: Here): readonly string[] {
+  if (pace === undefined || pauseMs === undefined || lagMs === undefined) return []
+  const slowed = `slowed down by ${Math.round(100 * (delay?.slowdown ?? pace.intensity))} %`
+  const state = delay && delay.delayMs > delay.maxDelayMs ? 'behind' : pace.state
+  const waited = delay ? `, output waited up to ${delay.delayMs} ms` : ''
+  const [pause, lag] = [pauseMs, lagMs].map((ms) => `${ms.toFixed(1)} ms`)
+  return [
+    `checkpoints: ${pause} pause, replicated after ${lag}${tier ? `, tier ${tier}` : ''}`,
+    `pace: ${state}, ${slowed}, latency ${pace.profile}${waited}`,
+  ]
+}
