@@ -11,7 +11,7 @@ export interface DelayFigures {
   readonly linkBytesPerSecond?: number | undefined
 }
 
-/** The figures for other nodes. They are coarse, since each change is a write to the shared state. */
+/** The figures for other nodes. They are coarse, since each change is written to shared state. */
 export interface DelayReport extends Omit<DelayFigures, 'delayMs'> {
   /** It is absent while the delay is within the target. */
   readonly delayMs?: number | undefined
