@@ -12,6 +12,7 @@
 #include "ram/image.h"
 #include "ram/integers.h"
 #include "ram/memory.h"
+#include "ram/packing.h"
 #include "ram/source.h"
 #include "ram/tracker.h"
 #include "ram/values.h"
@@ -52,6 +53,7 @@ Napi::Object Init(Napi::Env env, Napi::Object exports) {
   InitTracker(env, exports);
   InitSource(env, exports);
   InitImage(env, exports);
+  InitPacking(env, exports);
   return exports;
 }
 

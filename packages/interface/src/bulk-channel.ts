@@ -103,6 +103,8 @@ export interface BulkStats {
   readonly resentBytes: number
   readonly linksUp: number
   readonly rttMs?: number
+  /** The shortest recent round trip, which excludes the wait behind queued data. */
+  readonly rttLeastMs?: number
   /** When anything last arrived from the peer, by the local clock. Absent without a link. */
   readonly heardAt?: MonotonicMs
 }

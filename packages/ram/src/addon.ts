@@ -41,6 +41,37 @@ export interface RamAddon {
   createImage(memory: NativeMemory, options?: WorkOptions): NativeImage
   /** Returns the XXH3-64 hash of `bytes`. It is synchronous, so use it for small inputs. */
   hash64(bytes: Uint8Array): bigint
+  /** Returns a keyed digest of 16 bytes for each whole page of `bytes`. It is synchronous. */
+  digestBlocks(bytes: Uint8Array): Uint8Array
+  readonly Packer: new (memory: NativeMemory) => NativePacker
+  readonly Unpacker: new (memory: NativeMemory) => NativeUnpacker
+}
+
+/**
+ * The `Packer` of native/src/core/packer.h. Offsets and block numbers are passed as the bytes of a
+ * `Uint32Array`. The arrays of a call must not be changed or detached until its promise settles.
+ */
+export interface NativePacker {
+  /** Resolves to the bytes written to `out`, or to 0 if the message should be sent as it is. */
+  pack(message: Uint8Array, out: Uint8Array, offsets: Uint8Array): Promise<number>
+  /** Like `pack`, for a chunk. It notes the chunk's pages for `commit`. */
+  packRecords(message: Uint8Array, out: Uint8Array): Promise<number>
+  setBlocks(blocks: Uint8Array, digests: Uint8Array): void
+  commit(): void
+  forget(): void
+  clearWindow(): void
+  close(): void
+}
+
+/** The `Unpacker` of native/src/core/packing.h, with the rules of {@link NativePacker}. */
+export interface NativeUnpacker {
+  /**
+   * Fills `original`, except for the blocks of the disk. Resolves to the number and the offset of
+   * each of those. Rejects with the code `ERR_RAM_CHUNK` if `packed` is malformed.
+   */
+  unpack(packed: Uint8Array, original: Uint8Array): Promise<Uint32Array>
+  clearWindow(): void
+  close(): void
 }
 
 interface WorkOptions {

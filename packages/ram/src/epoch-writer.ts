@@ -1,5 +1,5 @@
 import type { EncodedChunk } from './addon.ts'
-import { pack } from './compression.ts'
+import { compress } from './compression.ts'
 import { ATTACHMENT_BYTES_MAX, HASHES_PER_MESSAGE, HEAD_BYTES } from './constants.ts'
 import { type Attachment, type EpochName, NO_ATTACHMENT, type Version } from './core/epoch.ts'
 import type { EpochAttachment } from './primary-types.ts'
@@ -68,7 +68,7 @@ export class EpochWriter {
     index: number,
     address: Address,
   ): Promise<Uint8Array> {
-    const packed = this.isZstd ? await pack(bytes) : undefined
+    const packed = this.isZstd ? await compress(bytes.subarray(HEAD_BYTES), HEAD_BYTES) : undefined
     const unpackedBytes = packed === undefined ? 0 : bytes.byteLength - HEAD_BYTES
     const message = packed ?? bytes
     writeHead(message, type, address, index, checksum, this.#config.hash, unpackedBytes)

@@ -1,5 +1,7 @@
 import type { BulkChannel } from '@mycelium/interface'
 
+type RecyclingChannel = BulkChannel & { recycle?(bytes: Uint8Array): void }
+
 /**
  * Frees the buffer of `bytes` at once, if `bytes` covers all of it. `bytes` is then empty.
  *
@@ -12,11 +14,11 @@ export function freeBuffer(bytes: Uint8Array): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
 }
 
+/** The messages that an unpacker has made, which no channel would take back. */
+export const unpackedMessages: WeakSet<Uint8Array> = new WeakSet()
+
 /** Frees a received message, or returns it to the channel if that can reuse it. */
-export function recycleBuffer(
-  channel: (BulkChannel & { recycle?(bytes: Uint8Array): void }) | undefined,
-  bytes: Uint8Array,
-): void {
-  if (channel?.recycle === undefined) freeBuffer(bytes)
+export function recycleBuffer(channel: RecyclingChannel | undefined, bytes: Uint8Array): void {
+  if (channel?.recycle === undefined || unpackedMessages.has(bytes)) freeBuffer(bytes)
   else channel.recycle(bytes)
 }

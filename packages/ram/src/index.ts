@@ -57,6 +57,16 @@ export {
   RegionError,
   RejectedError,
 } from './errors.ts'
+export { createPacker, digestBlocks } from './packing/packer.ts'
+export type {
+  KnownBlocks,
+  Packer,
+  PackerDeps,
+  PackerSendOptions,
+  Unpacker,
+  UnpackerDeps,
+} from './packing/types.ts'
+export { createUnpacker } from './packing/unpacker.ts'
 export type { AdoptInit, Region, RegionInit } from './region-types.ts'
 export type {
   AppliedEpoch,

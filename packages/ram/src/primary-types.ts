@@ -164,6 +164,8 @@ export interface StandbyStatus {
   readonly isResuming?: true
   /** The mean round-trip time, as measured by its channel. */
   readonly roundTripMs?: number
+  /** The shortest recent one, which excludes the wait behind queued data. */
+  readonly roundTripLeastMs?: number
 }
 
 /** Page counts by encoding. */
@@ -247,6 +249,11 @@ export interface RamPrimary extends Startable, TypedEvents<RamPrimaryEvents> {
    * the writer. `waitingPages` then shows how far the standbys lag. Otherwise it does nothing.
    */
   stage(): Promise<void>
+  /**
+   * Like `stage`, but also between checkpoints. Resolves to the number of pages that the next
+   * checkpoint has so far, or to `undefined` while one is being captured or encoded.
+   */
+  countDirty(): Promise<number | undefined>
   /** Starts a checkpoint in steps, for a writer that is paused and resumed, such as a VM. */
   beginEpoch(): Promise<EpochCapture>
   /** Changes the compression of future pages. Standbys accept every kind. */

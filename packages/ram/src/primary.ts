@@ -159,8 +159,13 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
 
   standbys(): readonly StandbyStatus[] {
     return [...this.#core.standbys()].map(([id, status]) => {
-      const roundTripMs = this.#channels.get(id)?.stats().rttMs
-      return Object.assign({ id }, status, roundTripMs === undefined ? {} : { roundTripMs })
+      const { rttMs, rttLeastMs } = this.#channels.get(id)?.stats() ?? {}
+      return Object.assign(
+        { id },
+        status,
+        rttMs === undefined ? {} : { roundTripMs: rttMs },
+        rttLeastMs === undefined ? {} : { roundTripLeastMs: rttLeastMs },
+      )
     })
   }
 
@@ -187,6 +192,12 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   async stage(): Promise<void> {
     // Pages captured before a checkpoint is encoded would enter it with newer content.
     if (this.#outgoing !== undefined) await this.#source.capture()
+  }
+
+  async countDirty(): Promise<number | undefined> {
+    if (this.#isCapturing && this.#outgoing === undefined) return undefined
+    await this.#source.capture()
+    return this.#source.stagedPages
   }
 
   async beginEpoch(): Promise<EpochCapture> {

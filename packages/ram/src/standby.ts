@@ -26,7 +26,7 @@ import { resolveName } from './primary-config.ts'
 import { recycleBuffer } from './free-buffer.ts'
 import { ImageFiller } from './image-filler.ts'
 import { nativeOf } from './region.ts'
-import { unpack } from './compression.ts'
+import { decompressPayload } from './compression.ts'
 import { type Address, decodeMessage, encodeMessage } from './wire.ts'
 
 /** The I/O shell around {@link StandbyCore}. */
@@ -173,7 +173,8 @@ export class StandbyReplica extends TypedTarget<RamStandbyEvents> implements Ram
     this.#received = bytes
     try {
       const { hash64 } = this.#addon
-      const message = await unpack(decodeMessage(bytes, this.#deps.region.bytes, hash64))
+      const decoded = decodeMessage(bytes, this.#deps.region.bytes, hash64)
+      const message = await decompressPayload(decoded)
       await this.#step({ type: 'message', message })
       // A staged chunk has been copied. Other messages may still be referenced.
       if (message.type === 'chunk') recycleBuffer(channel, bytes)

@@ -145,8 +145,19 @@ const NOT_COMPARED = 0xffff_ffff
 const FLAGGED = 1
 const VERSION_BYTES = 25
 
-const viewOf = (bytes: Uint8Array): DataView =>
+export const viewOf = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+
+/** Returns the type of a message without validating it, or undefined for any other bytes. */
+export function typeOf(bytes: Uint8Array): RamMessage['type'] | undefined {
+  const isOurs = bytes.byteLength >= HEAD_BYTES && viewOf(bytes).getUint32(0, true) === MAGIC
+  return isOurs ? TYPES[viewOf(bytes).getUint8(5)] : undefined
+}
+
+/** Returns true if the payload of this message is compressed. */
+export function isCompressed(message: Uint8Array): boolean {
+  return viewOf(message).getUint16(6, true) === FLAG_ZSTD
+}
 
 /** Writes a message header into the space reserved at the start of `bytes`. */
 export function writeHead(
@@ -286,8 +297,8 @@ export function decodeMessage(bytes: Uint8Array, regionBytes: number, hash: Hash
 function readUnpackedBytes(view: DataView, type: RamMessage['type']): number {
   const flags = view.getUint16(6, true)
   const bytes = readSafeInteger(view, 48)
-  const isCompressed = flags === FLAG_ZSTD && bytes > 0 && (type === 'chunk' || type === 'fill')
-  if (isCompressed ? bytes > CHUNK_BYTES_MAX : flags !== 0 || bytes !== 0) {
+  const isZstd = flags === FLAG_ZSTD && bytes > 0 && (type === 'chunk' || type === 'fill')
+  if (isZstd ? bytes > CHUNK_BYTES_MAX : flags !== 0 || bytes !== 0) {
     throw new FrameError(`flags ${flags} with ${bytes} bytes before compression`)
   }
   return bytes

@@ -1,4 +1,4 @@
-import type { MonotonicMs } from '@mycelium/interface'
+import type { BulkStats, MonotonicMs } from '@mycelium/interface'
 import { shareOf } from './link-scheduler.ts'
 import { PathHistory } from './path-history.ts'
 import { SessionLink } from './session-link.ts'
@@ -49,15 +49,18 @@ export class LinkSet {
   }
 
   /** The shortest round trip of the ready links, and when anything last arrived on one. */
-  get timing(): { readonly rttMs?: number; readonly heardAt?: MonotonicMs } {
+  get timing(): Pick<BulkStats, 'rttMs' | 'rttLeastMs' | 'heardAt'> {
     const { ready } = this
     if (ready.length === 0) return {}
-    let [rttMs, heardAt] = [Infinity, -Infinity]
+    let [rttMs, rttLeastMs, heardAt] = [Infinity, Infinity, -Infinity]
     for (const link of ready) {
       rttMs = Math.min(rttMs, link.roundTripMs ?? Infinity)
+      rttLeastMs = Math.min(rttLeastMs, link.gauge.roundTripLeastMs ?? Infinity)
       heardAt = Math.max(heardAt, link.heardAt)
     }
-    return rttMs === Infinity ? { heardAt } : { heardAt, rttMs }
+    return rttMs === Infinity
+      ? { heardAt }
+      : { heardAt, rttMs, rttLeastMs: Math.min(rttLeastMs, rttMs) }
   }
 
   get all(): readonly SessionLink[] {
