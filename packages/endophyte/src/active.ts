@@ -133,7 +133,7 @@ export class ActiveVm {
     const { signal } = this.#stopping
     const loseLease = (): void => this.#step({ type: 'lease-lost' })
     const send = (frames: Uint8Array): void => {
-      this.#epochs.carried(frames)
+      this.#epochs.sent(frames)
       this.#commit.send(frames)
     }
     forwardFrames({
@@ -146,20 +146,23 @@ export class ActiveVm {
     })
     if (lease.lost.aborted) loseLease()
     lease.lost.addEventListener('abort', loseLease, { signal })
-    this.#disk = machine.disk?.use(lease.epoch, this.#commit, {
-      failed: (cause) => this.#diskFailed(cause),
-      broken: (cause) => this.#step({ type: 'disk-broken', cause }),
-    })
+    this.#disk = machine.disk?.use(
+      lease.epoch,
+      this.#commit,
+      {
+        failed: (cause) => this.#diskFailed(cause),
+        broken: (cause) => this.#step({ type: 'disk-broken', cause }),
+        budget: this.#epochs.budget,
+      },
+      { region: machine.region, clock },
+    )
     if (this.#hasKeptStandbys) this.#disk?.beginContinuation()
     watchFaults({ ...this.#deps, signal, found: (type, error) => this.#step({ type, error }) })
     await machine.cont()
     this.#emitMoved(clock.now())
     // The record is updated only once the guest runs. Until then other hosts may resume it.
     this.#commit.protect({ type: 'begin' })
-    port?.receive((frames) => {
-      this.#epochs.carried(frames)
-      machine.deliver(frames)
-    })
+    port?.receive((frames) => this.#epochs.receive(frames))
     const primary =
       this.#primary ??
       (await startPrimary(this.#deps, this.#config, { fencing: lease.epoch, signal }))
@@ -240,7 +243,7 @@ export class ActiveVm {
   }
 
   setMaxDelay(ms: number | undefined): void {
-    this.#epochs.maxDelayMs = ms
+    this.#epochs.budget.maxDelayMs = ms
   }
 
   /** Sends page hashes with each checkpoint for the standbys to compare. This is slow. */
@@ -260,12 +263,10 @@ export class ActiveVm {
   /** Returns replication statistics, or undefined until memory tracking has started. */
   stats(): EndophyteStats | undefined {
     if (this.#primary === undefined) return undefined
-    const { epochs, lastEpochBytes, sentBytes, pages, encodedBytes, backlogPages } =
-      this.#primary.stats()
+    const { epochs, sentBytes, pages, encodedBytes, backlogPages } = this.#primary.stats()
     return {
       epochs,
-      epochBytes: lastEpochBytes,
-      sentBytes,
+      sentBytes: sentBytes - this.#epochs.savedBytes,
       pages,
       encodedBytes,
       backlogPages,

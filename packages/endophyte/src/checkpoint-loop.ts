@@ -8,6 +8,7 @@ import {
   type RamPrimary,
 } from '@mycelium/ram'
 import { PRECOPY_ROUNDS_MAX } from './constants.ts'
+import { checkpointCostOf } from './core/delay-meter.ts'
 import type { CapturedLines } from './core/output-gate.ts'
 import type { DeviceState } from './core/state-difference.ts'
 import type { DiskEpoch, DiskSource } from './disk/disk-source.ts'
@@ -17,6 +18,7 @@ import {
   type TakenCheckpoint,
 } from './checkpoint-taker.ts'
 import { NotInSyncError, NotMovedError } from './errors.ts'
+import { GuestBudget } from './guest-budget.ts'
 import { GuestPacing } from './guest-pacing.ts'
 import type { EndophyteEvents, EndophyteStats, EpochReport, VmConfig } from './host-types.ts'
 import type { Machine } from './machine.ts'
@@ -53,6 +55,9 @@ const ARRIVED = 'the epoch has arrived'
 
 /** Takes and sends the checkpoints of a running guest, one at a time, and reports them. */
 export class CheckpointLoop {
+  readonly budget: GuestBudget
+  /** The bytes of memory messages that packing has kept off the links. */
+  savedBytes = 0
   readonly #deps: CheckpointLoopDeps
   readonly #taker: CheckpointTaker
   readonly #pacing: GuestPacing
@@ -71,22 +76,24 @@ export class CheckpointLoop {
   /** True if the latest capture is the final one, so the guest was not resumed. */
   #isLast = false
   #wake: () => void = () => {}
-  /** The present value of {@link VmConfig.maxDelayMs}, which can change while the guest runs. */
-  maxDelayMs: number | undefined
 
   constructor(deps: CheckpointLoopDeps, config: VmConfig) {
     this.#deps = deps
-    this.maxDelayMs = config.maxDelayMs
     const { machine, clock, commit, lines, signal, emit } = deps
+    const deliver = (frames: Uint8Array): void => {
+      this.#pacing.carried(frames.length)
+      machine.deliver(frames)
+    }
+    this.budget = new GuestBudget({ clock, deliver, wake: () => this.wake() }, config)
     this.#taker = new CheckpointTaker({
       machine,
       clock,
       mayTake: () => !signal.aborted && !this.#isShutDown && !this.#isPausedByOther,
-      captured: (startedAt) => {
+      captured: (startedAt, pages) => {
         this.#captured = commit.capture()
         const isEnding = this.#leaving !== undefined && this.#leaving.to === undefined
         this.#capturedDisk = this.#disk?.capture(isEnding)
-        const mayGoOn = this.#pacing.captured(startedAt)
+        const mayGoOn = this.#pacing.captured(startedAt, pages)
         this.#isLast = this.#leaving !== undefined && this.#pacing.isConverged
         return mayGoOn && !this.#isLast
       },
@@ -103,6 +110,8 @@ export class CheckpointLoop {
         commit,
         lines,
         emit,
+        machine,
+        budget: this.budget,
         throttleables: [machine],
         pause: () => this.#taker.pause(),
         continue: async () => {
@@ -123,13 +132,22 @@ export class CheckpointLoop {
   /** Returns the pacing state and the measurements of the last acknowledged checkpoint. */
   stats(): Pick<
     EndophyteStats,
-    'pacing' | 'epochMs' | 'pauseMs' | 'lagMs' | 'dirtyPages' | 'lastAcknowledged'
+    | 'pacing'
+    | 'delay'
+    | 'epochBytes'
+    | 'epochMs'
+    | 'pauseMs'
+    | 'lagMs'
+    | 'dirtyPages'
+    | 'lastAcknowledged'
   > {
-    const { pacing } = this.#pacing
-    if (this.#last === undefined) return { pacing }
-    const { pauseMs, lagMs, dirtyPages, name } = this.#last
+    const { delay } = this.budget
+    const present = { pacing: this.#pacing.pacing, ...(delay && { delay }) }
+    if (this.#last === undefined) return { ...present, epochBytes: 0 }
+    const { pauseMs, lagMs, dirtyPages, name, bytes } = this.#last
     return {
-      pacing,
+      ...present,
+      epochBytes: bytes,
       ...(this.#epochMs !== undefined && { epochMs: this.#epochMs }),
       pauseMs,
       lagMs,
@@ -138,9 +156,15 @@ export class CheckpointLoop {
     }
   }
 
-  /** Reports frames to or from the guest. */
-  carried(frames: Uint8Array): void {
+  /** Reports frames from the guest. */
+  sent(frames: Uint8Array): void {
     this.#pacing.carried(frames.length)
+    this.budget.sent()
+  }
+
+  /** Passes frames to the guest, as soon as a checkpoint has room for them. */
+  receive(frames: Uint8Array): void {
+    this.budget.receive(frames, this.#pacing.isTransferring)
   }
 
   /** Makes the loop reconsider when the next checkpoint is due. */
@@ -261,11 +285,14 @@ export class CheckpointLoop {
   }
 
   async #epoch(primary: RamPrimary, isIdle: boolean): Promise<void> {
-    const taken = await this.#taker.take(primary, isIdle)
+    const taken = await this.#taker.take(primary, isIdle || this.#pacing.isPaused)
     const lines = this.#captured
     this.#captured = undefined
     if (taken === undefined) return this.#missing()
-    this.#pacing.taken(taken.startedAt, primary)
+    const compression = this.#pacing.taken(taken.startedAt, primary)
+    // References are found in whole pages, so a packed message is compressed after that.
+    if (compression)
+      primary.setCompression(this.#disk?.compress(compression !== 'none') ? 'none' : compression)
     const resumed = taken.measures.then(({ startedAt, pauseMs }) => {
       this.#pacing.resumed(startedAt, pauseMs)
     })
@@ -306,12 +333,13 @@ export class CheckpointLoop {
     if (this.#capturedDisk) await this.#disk?.send(this.#capturedDisk)
     const checkpoint = await seal().finally(() => this.#disk?.sealed())
     if (lines) this.#deps.commit.sealed(lines, checkpoint.name.counter)
-    return await this.#report(checkpoint, await measures, primary)
+    const sentAt = this.#deps.clock.now()
+    return await this.#report(checkpoint, { ...(await measures), sentAt }, primary)
   }
 
   async #report(
     { name, dirtyPages, acknowledged }: Checkpoint,
-    measured: CheckpointMeasures,
+    { sentAt, ...measured }: CheckpointMeasures & { readonly sentAt: MonotonicMs },
     primary: RamPrimary,
   ): Promise<CheckpointArrival | undefined> {
     let acknowledgement: Acknowledgement
@@ -321,13 +349,24 @@ export class CheckpointLoop {
       return undefined // replication was stopped
     }
     const { by, mismatchPages } = acknowledgement
+    const resumedAt = measured.startedAt + measured.pauseMs
+    const lagMs = this.#deps.clock.now() - resumedAt
+    const own = {
+      lagMs,
+      busyMs: Math.max(0, sentAt - resumedAt),
+      bytes: primary.stats().lastEpochBytes,
+    }
+    const costs = this.#disk?.arrived(lagMs) ?? []
+    for (const { savedBytes } of costs) this.savedBytes += savedBytes
     if (by.length === 0) return undefined // a standby is still syncing, or the last was lost
+    const cost = checkpointCostOf(own, costs)
+    this.budget.arrived(cost)
     const report: EpochReport = {
       ...measured,
       name: formatName(name),
       dirtyPages,
-      bytes: primary.stats().lastEpochBytes,
-      lagMs: this.#deps.clock.now() - measured.startedAt - measured.pauseMs,
+      bytes: Math.max(0, own.bytes - (costs[0]?.savedBytes ?? 0)),
+      lagMs,
       acknowledgedBy: by,
       ...(mismatchPages !== undefined && { mismatchPages }),
     }
@@ -354,8 +393,13 @@ export class CheckpointLoop {
       const isAwaited = isJoining || this.#leaving !== undefined || this.#taker.isHashing
       const at = this.#pacing.nextEpochAt(isAwaited)
       if (clock.now() >= at) break
+      const countAt = this.#isPausedByOther ? Infinity : this.#pacing.countAt(primary)
+      if (clock.now() >= countAt) {
+        await this.#pacing.count(primary)
+        continue
+      }
       const woken = this.#woken()
-      const cancel = clock.schedule(at, () => this.wake())
+      const cancel = clock.schedule(Math.min(at, countAt), () => this.wake())
       if (this.#pacing.isDueWhenIdle) unwatch ??= machine.whenIdle(idle)
       await woken
       cancel()

@@ -26,7 +26,7 @@ export interface CheckpointTakerDeps {
    *
    * @returns whether to resume the guest now. If not, {@link CheckpointTaker.continue} does.
    */
-  captured(startedAt: MonotonicMs): boolean
+  captured(startedAt: MonotonicMs, pages: number): boolean
   /** Called if the guest was not resumed, because it was paused externally or has shut down. */
   paused(): void
   /** Called if the guest was resumed externally during the capture, which is then discarded. */
@@ -134,9 +134,10 @@ export class CheckpointTaker {
       this.#deps.torn()
       return undefined
     }
-    // The checkpoint is valid even if the guest has since been paused externally or has shut down.
-    const continued = this.#deps.captured(startedAt) ? this.continue() : Promise.resolve()
     this.#pages = primary.stats().waitingPages
+    // The checkpoint is valid even if the guest has since been paused externally or has shut down.
+    const resumes = this.#deps.captured(startedAt, this.#pages)
+    const continued = resumes ? this.continue() : Promise.resolve()
     const attachment = this.#attachment(this.#head, tail, primary)
     return {
       startedAt,

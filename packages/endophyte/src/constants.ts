@@ -54,6 +54,10 @@ export const POLL_SHARE_MAX: number = 1 / 8
 /** The smallest change of throttle intensity that emits a `pacing` event. */
 export const INTENSITY_STEP = 0.05
 
+/** The default target delay, by the latency profile of a guest's standbys, and its bounds. */
+export const MAX_DELAY_MS = { low: 250, medium: 1_000, high: 4_000 } as const
+export const MAX_DELAY_RANGE = [50, 60_000] as const
+
 /** How long a guest may be throttled for a migration, by the latency profile of its standbys. */
 export const CONVERGE_MS = { low: 5_000, medium: 30_000, high: 30_000 } as const
 

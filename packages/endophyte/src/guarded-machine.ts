@@ -319,6 +319,10 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     return this.#watch?.whenIdle(callback) ?? (() => {})
   }
 
+  isComputing(): boolean {
+    return this.#watch?.isIdle() !== true
+  }
+
   async isHung(): Promise<boolean> {
     return await this.#hangCheck.isHung(this.#isDiskExported || this.disk?.isBusy === true)
   }

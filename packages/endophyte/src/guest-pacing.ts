@@ -20,8 +20,9 @@ import {
 import { Convergence } from './core/convergence.ts'
 import { IdleBackoff } from './core/idle-backoff.ts'
 import { TransferDetector } from './core/transfer-detector.ts'
+import type { GuestBudget } from './guest-budget.ts'
 import type { EndophyteEvents, VmConfig } from './host-types.ts'
-import type { Throttleable } from './machine.ts'
+import type { Machine, Throttleable } from './machine.ts'
 import type { OutputCommit } from './output-commit.ts'
 import { sleep } from './sleep.ts'
 import type { StatusLines } from './status-lines.ts'
@@ -41,6 +42,8 @@ export interface GuestPacingDeps {
   readonly clock: Clock
   readonly commit: OutputCommit
   readonly lines: StatusLines
+  readonly budget: GuestBudget
+  readonly machine: Pick<Machine, 'isComputing'>
   /** The parts of the guest to throttle, all with the same intensity. */
   readonly throttleables: readonly Throttleable[]
   /** Pauses the guest. Returns false if it was already paused externally. */
@@ -52,7 +55,8 @@ export interface GuestPacingDeps {
 
 /**
  * Throttles a guest while its standbys lag behind, and schedules its checkpoints. This is the I/O
- * shell around {@link Pacer}.
+ * shell around {@link Pacer}, which bounds the backlog in bytes. It also pauses the guest for the
+ * {@link GuestBudget}, which bounds it in time.
  *
  * If the vCPUs cannot be throttled, the guest instead stays paused after each capture, for as long
  * as the intensity requires or until the checkpoint has arrived.
@@ -102,6 +106,8 @@ export class GuestPacing {
   /** @param isAwaited - whether a joining standby, a migration or a hash comparison needs one */
   nextEpochAt(isAwaited: boolean): MonotonicMs {
     const { isWaiting, isHeld } = this.#deps.commit
+    // The guest first runs for as long as it was paused.
+    if (this.#deps.budget.isDue) return this.#ranSince + (this.#isPaused ? 0 : this.#pauseMs)
     const last = { resumedAt: this.#ranSince, pauseMs: this.#pauseMs }
     const transferAt = this.isDueWhenIdle ? this.#transfer.checkpointAt(last) : Infinity
     const at = Math.min(this.#pacer.checkpointAt(isWaiting), transferAt)
@@ -112,6 +118,11 @@ export class GuestPacing {
   /** True if the next checkpoint should be taken as soon as the guest is idle, when it is free. */
   get isDueWhenIdle(): boolean {
     return !this.#hasOutputInterval && this.#deps.commit.isAwaited
+  }
+
+  /** True while the guest is kept paused outside a capture. */
+  get isPaused(): boolean {
+    return this.#isPaused
   }
 
   get isTransferring(): boolean {
@@ -127,12 +138,14 @@ export class GuestPacing {
   converge(): MonotonicMs {
     const { profile } = this.pacing
     this.#convergence = new Convergence(this.#deps.clock.now(), CONVERGE_MS[profile])
+    this.#deps.budget.isLeaving = true
     return this.#convergence.endsAt
   }
 
   /** Ends the throttling for a migration. */
   relax(): void {
     this.#convergence = undefined
+    this.#deps.budget.isLeaving = false
   }
 
   /** True if little enough is left to send for the final pause, or if no migration is pending. */
@@ -141,8 +154,9 @@ export class GuestPacing {
   }
 
   /** Reports a capture. Returns whether the guest may resume at once. */
-  captured(startedAt: MonotonicMs): boolean {
+  captured(startedAt: MonotonicMs, pages: number): boolean {
     this.#transfer.captured()
+    this.#deps.budget.captured(pages, startedAt)
     const ranMs = startedAt - this.#ranSince
     const share = this.#canThrottle ? 0 : this.#peak
     this.#peak = this.pacing.intensity
@@ -156,19 +170,27 @@ export class GuestPacing {
     this.#ranSince = this.#deps.clock.now()
     this.#pauseMs = pauseMs
     this.#pacer.step({ type: 'checkpoint', startedAt, pauseMs }, this.#ranSince)
+    this.#noteRunning()
   }
 
-  /** Updates the profile and the compression for a checkpoint that is about to be encoded. */
-  taken(startedAt: MonotonicMs, primary: RamPrimary): void {
+  /**
+   * Updates the profile for a checkpoint that is about to be encoded.
+   * @returns the compression that suits it, or undefined to keep the present one
+   */
+  taken(startedAt: MonotonicMs, primary: RamPrimary): Compression | undefined {
     const now = this.#deps.clock.now()
     this.#idleBackoff?.taken(startedAt, primary.stats().waitingPages)
-    const trips = this.#awaited(primary).flatMap(({ roundTripMs }) => roundTripMs ?? [])
-    if (trips.length === 0) return
+    // The mean includes the queue of a full link, which would make a LAN seem a distant one.
+    const trips = this.#awaited(primary).flatMap(
+      ({ roundTripMs, roundTripLeastMs = roundTripMs }) => roundTripLeastMs ?? [],
+    )
+    if (trips.length === 0) return undefined
     // Output waits for the most distant standby.
     const { profile } = this.#pacer.step({ type: 'round-trip', ms: Math.max(...trips) }, now)
+    if (this.#compression !== undefined) return undefined
     const hasTime = this.#idleBackoff?.isWorthCompressing && !this.#transfer.isTransferring
-    const compression = hasTime ? 'zstd' : COMPRESSIONS[LATENCY_PROFILES[profile].compression]
-    if (this.#compression === undefined) primary.setCompression(compression)
+    if (hasTime || this.#deps.budget.isLinkLimited) return 'zstd'
+    return COMPRESSIONS[LATENCY_PROFILES[profile].compression]
   }
 
   /**
@@ -177,18 +199,32 @@ export class GuestPacing {
    */
   async watch(primary: RamPrimary, signal: AbortSignal): Promise<void> {
     const { clock } = this.#deps
-    // Where a scan reads all memory, it takes about as long as the last pause.
-    const scanMs = comparesContent(primary.tracker.tier) ? this.#pauseMs : 0
-    let pollMs = Math.max(POLL_INTERVAL_MS, scanMs / POLL_SHARE_MAX)
+    let pollMs = Math.max(POLL_INTERVAL_MS, this.#scanMs(primary) / POLL_SHARE_MAX)
     for (;;) {
       const pausedMs = this.#isPaused ? this.#pausedUntil - clock.now() : Infinity
-      await sleep(clock, pausedMs > 0 ? Math.min(pollMs, pausedMs) : pollMs, signal)
+      const countMs = this.countAt(primary) - clock.now()
+      await sleep(clock, Math.min(pollMs, countMs, pausedMs > 0 ? pausedMs : Infinity), signal)
       if (signal.aborted) return
       const polledAt = clock.now()
-      await primary.stage()
+      this.#deps.budget.counted(await primary.countDirty())
       pollMs = Math.max(POLL_INTERVAL_MS, (clock.now() - polledAt) / POLL_SHARE_MAX)
-      await this.#follow(primary)
+      await this.#follow(primary, !signal.aborted)
     }
+  }
+
+  /** Returns when the budget needs the dirty pages counted. */
+  countAt(primary: RamPrimary): MonotonicMs {
+    const { countAt, countedAt } = this.#deps.budget
+    return Math.max(countAt, countedAt + this.#scanMs(primary) / POLL_SHARE_MAX)
+  }
+
+  /** Counts the dirty pages between two checkpoints. */
+  async count(primary: RamPrimary): Promise<void> {
+    const { budget, machine } = this.#deps
+    // A burst that has ended cannot be slowed down any more.
+    const isIdle = !this.#isPaused && machine.isComputing?.() === false
+    budget.counted(isIdle ? 'idle' : await primary.countDirty())
+    if (this.#isPaused) await this.#follow(primary, false)
   }
 
   /**
@@ -198,7 +234,7 @@ export class GuestPacing {
   async arrived(primary: RamPrimary, pages = 0): Promise<void> {
     this.#convergence?.arrived((pages * PAGE_BYTES) / this.#pacer.bufferBytes)
     this.#pausedUntil = -Infinity
-    await this.#follow(primary)
+    await this.#follow(primary, false)
     if (!this.#isBehind || this.#peak > 0) return
     this.#isBehind = false
     for (const state of Object.keys(LINES)) this.#deps.lines.over(`pacing ${state}`)
@@ -208,6 +244,16 @@ export class GuestPacing {
   /** Reports that the guest was resumed externally. */
   continuedByOther(): void {
     this.#isPaused = false
+    this.#noteRunning()
+  }
+
+  /** Where a scan reads all memory, it takes about as long as the last pause. */
+  #scanMs(primary: RamPrimary): number {
+    return comparesContent(primary.tracker.tier) ? this.#pauseMs : 0
+  }
+
+  #noteRunning(): void {
+    this.#deps.budget.running(!this.#isPaused, this.pacing.intensity > 0)
   }
 
   /** Returns the standbys that output waits for. After a migration, those may still be joining. */
@@ -217,13 +263,16 @@ export class GuestPacing {
   }
 
   #mustPause(): boolean {
-    return this.pacing.state === 'paused' || this.#deps.clock.now() < this.#pausedUntil
+    const { clock, budget } = this.#deps
+    return this.pacing.state === 'paused' || clock.now() < this.#pausedUntil || budget.mustPause
   }
 
-  async #follow(primary: RamPrimary): Promise<void> {
-    const { clock, throttleables, commit } = this.#deps
+  /** @param isInFlight - false between checkpoints, when the budget needs a capture, not a pause */
+  async #follow(primary: RamPrimary, isInFlight: boolean): Promise<void> {
+    const { clock, throttleables, commit, budget } = this.#deps
     // The initial sync of a standby does not throttle the guest.
     const isAhead = this.#awaited(primary).length > 0
+    budget.profile = isAhead ? this.pacing.profile : undefined
     const bytes = isAhead ? primary.stats().waitingPages * PAGE_BYTES : 0
     const { intensity: needed, state } = this.#pacer.step({ type: 'backlog', bytes }, clock.now())
     const intensity = Math.max(needed, this.#convergence?.intensityAt(clock.now()) ?? 0)
@@ -233,14 +282,16 @@ export class GuestPacing {
       .every((works) => works)
     commit.isBestEffort = state === 'best-effort'
     this.#report()
-    if (this.#mustPause() === this.#isPaused) return
-    if (this.#isPaused) {
+    const mustPause = this.#mustPause()
+    const mayPause = isInFlight || state === 'paused'
+    if (this.#isPaused && !mustPause) {
       this.#isPaused = false
       this.#ranSince = clock.now()
       await this.#deps.continue()
-    } else {
+    } else if (mustPause && !this.#isPaused && mayPause) {
       this.#isPaused = await this.#deps.pause()
     }
+    this.#noteRunning()
   }
 
   #report(): void {

@@ -142,7 +142,7 @@ export interface EpochReport {
 
 /** What replication has cost a guest and its clients in the last 10 seconds. */
 export interface ReplicationDelay {
-  /** The longest time for which output has waited, or still waits, for the standbys. */
+  /** The longest time for which output to clients has waited, or still waits, for the standbys. */
   readonly delayMs: number
   /** The limit in force: see {@link VmConfig.maxDelayMs}. */
   readonly maxDelayMs: number

@@ -11,7 +11,7 @@ import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '@mycelium/lease/core'
 import { createBoottimeClock, createPacer } from '@mycelium/ram'
 import { BootingVmHost } from './booting/booting-host.ts'
 import type { BootingConfig, BootingHost, BootingHostDeps } from './booting/types.ts'
-import { INTERVAL_MS_MAX, INTERVAL_MS_MIN } from './constants.ts'
+import { INTERVAL_MS_MAX, INTERVAL_MS_MIN, MAX_DELAY_RANGE } from './constants.ts'
 import { GuardedMachines } from './guarded-machine.ts'
 import type { EndophyteHost, EndophyteHostDeps, VmConfig } from './host-types.ts'
 import { VmHost } from './host.ts'
@@ -162,7 +162,8 @@ export function createEndophyteHost(
   deps: Defaulted<EndophyteHostDeps>,
   config: VmConfig,
 ): EndophyteHost {
-  const { ttlMs } = config
+  const { ttlMs, maxDelayMs } = config
+  if (maxDelayMs !== undefined) checkRealRange('maxDelayMs', maxDelayMs, MAX_DELAY_RANGE)
   for (const name of ['intervalMs', 'outputIntervalMs'] as const) {
     const value = config[name]
     if (value !== undefined) checkRealRange(name, value, [INTERVAL_MS_MIN, INTERVAL_MS_MAX])

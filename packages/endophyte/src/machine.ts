@@ -83,6 +83,8 @@ export interface Machine extends EventSource<MachineEvents>, Throttleable, Async
   cont(): Promise<void>
   /** Calls back once when the guest is idle, possibly at once. Returns a cancel function. */
   whenIdle(callback: () => void): () => void
+  /** Returns false if the guest is known to be idle at this moment. */
+  isComputing?(): boolean
   /** Whether QEMU has been stuck for ten calls. Call it once a second, after {@link start}. */
   isHung(): Promise<boolean>
   /** Asks the guest to shut down. */

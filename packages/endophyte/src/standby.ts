@@ -112,7 +112,7 @@ export class StandbyVm {
     )
     await machine.start()
     this.#stopping.signal.throwIfAborted()
-    this.#disk = machine.disk?.follow(() => this.#replica?.applied !== undefined)
+    this.#disk = machine.disk?.follow(() => this.#replica?.applied !== undefined, machine.region)
     void this.#disk?.refusal.then((error) => this.#fail(error))
     // Replication starts after QEMU, so what QEMU wrote to RAM at start is part of the image.
     this.#replica = createStandby(

@@ -28,7 +28,7 @@ export class VcpuWatch implements Disposable {
   whenIdle(callback: () => void): () => void {
     let cancel = (): void => {}
     const poll = (polls: number): void => {
-      if (this.#isIdle()) return callback()
+      if (this.isIdle()) return callback()
       if (polls < FAST_POLLS_MAX) {
         const turn = setImmediate(() => {
           Atomics.wait(this.#sleepCell, 0, 0, FAST_POLL_MS)
@@ -48,7 +48,7 @@ export class VcpuWatch implements Disposable {
     for (const fd of this.#fds.splice(0)) closeSync(fd)
   }
 
-  #isIdle(): boolean {
+  isIdle(): boolean {
     try {
       return this.#fds.length > 0 && !this.#fds.some((fd) => this.#isRunning(fd))
     } catch {

@@ -42,13 +42,16 @@ const ZEROES: Buffer = Buffer.alloc(CHUNK_BYTES)
 
 /** Reads the current content of chunks. A chunk of zeroes has no `bytes`. */
 export async function readChunks(
-  volume: BlockVolume,
+  volume: Pick<BlockVolume, 'sizeBytes' | 'read' | 'extents'>,
   chunks: readonly number[],
 ): Promise<readonly DiskWrite[]> {
   return await Promise.all(chunks.map((chunk) => readUnlessEmpty(volume, chunk)))
 }
 
-async function readUnlessEmpty(volume: BlockVolume, chunk: number): Promise<DiskWrite> {
+async function readUnlessEmpty(
+  volume: Parameters<typeof readChunks>[0],
+  chunk: number,
+): Promise<DiskWrite> {
   const offset = chunk * CHUNK_BYTES
   const length = Math.min(CHUNK_BYTES, volume.sizeBytes - offset)
   const [extent] = await volume.extents(offset, length)
@@ -58,7 +61,7 @@ async function readUnlessEmpty(volume: BlockVolume, chunk: number): Promise<Disk
 
 /** Reads a chunk from the disk, whatever its extents say, because zeroes can be damaged too. */
 export async function readChunk(
-  volume: BlockVolume,
+  volume: Pick<BlockVolume, 'read'>,
   { offset, length }: DiskWrite,
 ): Promise<DiskWrite> {
   const bytes = Buffer.allocUnsafeSlow(length)

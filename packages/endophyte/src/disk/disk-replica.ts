@@ -2,6 +2,7 @@ import { diskRefusalOf } from '@mycelium/disk'
 import type { BulkChannel, FencingEpoch } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
+import type { Region } from '@mycelium/ram'
 import { chunksOf, groupChunks, sumOfChunk } from '@mycelium/storage'
 import type { DiskMap } from '@mycelium/storage/core'
 import {
@@ -11,7 +12,7 @@ import {
 } from '../core/disk-replica.ts'
 import { DiskError } from '../errors.ts'
 import type { DiskFolder } from './disk-folder.ts'
-import { SharedChannel } from './shared-channel.ts'
+import { PackedReceiver } from './packed-receiver.ts'
 import { sparseReader } from './sparse-reader.ts'
 import { decodeDiskMessage, type DiskMessage, encodeDiskMessage } from './wire.ts'
 
@@ -21,15 +22,23 @@ export class DiskReplica {
   readonly #core = new DiskReplicaCore()
   readonly #isMemoryWhole: () => boolean
   readonly #refusal = Promise.withResolvers<DiskError>()
+  readonly #region: Region | undefined
   #channel: BulkChannel | undefined
+  #receiver: PackedReceiver | undefined
+  /** True if a reference has failed, so that the next resync compares the whole disk. */
+  #isSuspect = false
   /** The fencing epoch of the connected active host. */
   #fencing: FencingEpoch = 0n
   /** Serialises all work, even across a change of channel. */
   readonly #serial = new Serial()
 
-  /** @param isMemoryWhole - returns whether the local memory is a complete checkpoint */
-  constructor(folder: DiskFolder, isMemoryWhole: () => boolean) {
+  /**
+   * @param isMemoryWhole - returns whether the local memory is a complete checkpoint
+   * @param region - that memory. Without it, the active host sends no references.
+   */
+  constructor(folder: DiskFolder, isMemoryWhole: () => boolean, region?: Region) {
     this.#folder = folder
+    this.#region = region
     this.#isMemoryWhole = isMemoryWhole
   }
 
@@ -46,17 +55,21 @@ export class DiskReplica {
   /** Switches to the active host at the other end. Returns the channel for memory messages. */
   attach(channel: BulkChannel): BulkChannel {
     this.#channel = channel
-    const { memory } = new SharedChannel(channel, (bytes) =>
+    const take = (bytes: Uint8Array): Promise<void> =>
       this.#serial.run(async () => {
         if (this.#channel === channel) await this.#receive(channel, bytes)
-      }),
-    )
-    return memory
+      })
+    const failed = (): void => void (this.#isSuspect ||= this.#channel === channel)
+    const [region, folder] = [this.#region, this.#folder]
+    this.#receiver = new PackedReceiver(channel, { region, folder, take, failed })
+    return this.#receiver.memory
   }
 
   /** Reports that the memory of `epoch` was applied. Resolves when that may be acknowledged. */
   async applied(epoch: number): Promise<void> {
+    const startedAt = performance.now()
     await this.#serial.run(() => this.#step({ type: 'applied', epoch }))
+    this.#receiver?.report(performance.now() - startedAt)
   }
 
   /** Stops replication for a takeover, leaving the disk at the last applied checkpoint. */
@@ -72,6 +85,7 @@ export class DiskReplica {
         return await this.#introduce(channel, message)
       case 'compare':
         await this.#step({ type: 'offered', fencing: this.#fencing })
+        this.#isSuspect = false
         // This runs concurrently, because the active host sends data before it has all checksums.
         this.#sendSums(channel, message.regions).catch((error: unknown) => abort(channel, error))
         return
@@ -89,6 +103,7 @@ export class DiskReplica {
       case 'snapshot':
         return await this.#step(message)
       case 'origin':
+      case 'report':
       case 'sums':
         throw new DiskError(`unexpected ${message.type} message from the active host`)
     }
@@ -96,7 +111,7 @@ export class DiskReplica {
 
   async #introduce(
     channel: BulkChannel,
-    { sizeBytes, ends }: Extract<DiskMessage, { type: 'offer' }>,
+    { sizeBytes, ends, packs: isOffered = false }: Extract<DiskMessage, { type: 'offer' }>,
   ): Promise<void> {
     const { volume } = this.#folder
     const last = ends.at(-1)
@@ -105,8 +120,9 @@ export class DiskReplica {
       throw new DiskError(text)
     }
     this.#fencing = last.fencing
-    const origin = this.#folder.origin(ends)
-    await channel.send(encodeDiskMessage({ type: 'origin', ...(origin && { origin }) }))
+    const origin = this.#isSuspect ? undefined : this.#folder.origin(ends)
+    const packs = isOffered && this.#receiver?.accept() === true
+    await channel.send(encodeDiskMessage({ type: 'origin', packs, ...(origin && { origin }) }))
   }
 
   async #sendSums(channel: BulkChannel, regions: DiskMap): Promise<void> {

@@ -10,12 +10,20 @@ import {
   SUM_BYTES,
 } from '@mycelium/storage/core'
 import { type DiskWrite, groupWrites, type SnapshotMark } from '../core/disk-write.ts'
+import { type DiskRead, unwrittenReads } from '../core/known-blocks.ts'
 import { DiskError } from '../errors.ts'
 import { ALL_EPOCHS } from './disk-folder.ts'
+import { type PackedCost, PackedSender, type PackingDeps } from './packed-sender.ts'
 import type { ServedDisk } from './served-disk.ts'
 import { SharedChannel } from './shared-channel.ts'
 import { type ChunkReader, sparseReader } from './sparse-reader.ts'
-import { decodeDiskMessage, encodeDiskMessage, HEAD_BYTES } from './wire.ts'
+import {
+  blockOffsetsOf,
+  decodeDiskMessage,
+  type DiskMessage,
+  encodeDiskMessage,
+  HEAD_BYTES,
+} from './wire.ts'
 
 /** A standby starts to get each checkpoint's writes once it lacks at most 64 chunks (4 MiB). */
 const REST_CHUNKS_MAX = 64
@@ -27,6 +35,9 @@ const ROUNDS_MAX = 8
 
 interface Follower {
   readonly channel: BulkChannel
+  readonly shared: SharedChannel
+  /** It is set if the standby accepts packed messages. */
+  packed?: PackedSender
   /**
    * The tail of the send queue. A chunk that was read must be sent before the guest's later writes.
    */
@@ -38,6 +49,7 @@ export interface DiskEpoch {
   readonly epoch: number
   readonly writes: readonly DiskWrite[]
   readonly snapshots: readonly SnapshotMark[]
+  readonly reads: readonly DiskRead[]
   /** True if the guest did not flush, so that no disk needs a sync for this checkpoint. */
   readonly isUnflushed: boolean
 }
@@ -47,6 +59,7 @@ export interface DiskEpoch {
  */
 export class DiskSource {
   readonly #disk: ServedDisk
+  readonly #packing: PackingDeps | undefined
   readonly #histories: readonly DiskHistory[]
   /** The standbys that get the writes of each checkpoint. */
   readonly #followers = new Map<NodeId, Follower>()
@@ -58,7 +71,12 @@ export class DiskSource {
   #flushedEpochs: readonly number[] = []
 
   /** @param histories - the known write histories of the disk. The last is the current lease's. */
-  constructor(disk: ServedDisk, histories: readonly [...DiskHistory[], DiskHistory]) {
+  constructor(
+    disk: ServedDisk,
+    histories: readonly [...DiskHistory[], DiskHistory],
+    packing?: PackingDeps,
+  ) {
+    this.#packing = packing
     this.#disk = disk
     this.#histories = histories
     this.#sealed.resolve()
@@ -73,15 +91,14 @@ export class DiskSource {
    */
   async join(channel: BulkChannel, onProgress?: (fraction: number) => void): Promise<BulkChannel> {
     const disk = this.#disk
-    const shared = share(channel)
+    const follower = followerOn(channel)
     const lacking = new DiskMap(disk.sizeBytes, CHUNK_BYTES)
     const listener = {
       written: (offset: number, length: number): void => lacking.add(offset, length),
     }
-    const follower: Follower = { channel, last: Promise.resolve() }
     disk.listeners.add(listener)
     try {
-      await this.#compare(shared, follower, await this.#agree(shared, follower), onProgress)
+      await this.#compare(follower, await this.#agree(follower), onProgress)
       for (let round = 0; round < ROUNDS_MAX && lacking.count > REST_CHUNKS_MAX; round++) {
         await this.#fill(follower, lacking)
       }
@@ -100,7 +117,7 @@ export class DiskSource {
     } finally {
       disk.listeners.delete(listener)
     }
-    return shared.memory
+    return follower.shared.memory
   }
 
   /** Keeps all writes for standbys that {@link continue}. Call it before the guest runs. */
@@ -114,16 +131,16 @@ export class DiskSource {
    * disk stays consistent throughout. Rejects if it differs, or after {@link endContinuation}.
    */
   async continue(channel: BulkChannel): Promise<BulkChannel> {
-    const shared = share(channel)
-    const origin = await this.#offer(shared, channel)
+    const follower = followerOn(channel)
+    const origin = await this.#offer(follower)
     const past = this.#histories.at(-2)
     if (!past || origin?.fencing !== past.fencing || origin.epoch !== past.epoch) {
       throw new DiskError('it lacks the checkpoint with which the guest moved here')
     }
     await channel.send(encodeDiskMessage({ type: 'continue' }))
     if (!this.#isContinuable) throw new DiskError('it is too late for the first checkpoint')
-    this.#follow({ channel, last: Promise.resolve() })
-    return shared.memory
+    this.#follow(follower)
+    return follower.shared.memory
   }
 
   /** Lets no further standby {@link continue}. Call it before the first capture. */
@@ -145,7 +162,9 @@ export class DiskSource {
     const disk = this.#disk
     const isUnflushed = !disk.captureFlush(isFinal)
     if (!isUnflushed) this.#flushedEpochs = [...this.#flushedEpochs.slice(-1), epoch]
-    return { epoch, isUnflushed, snapshots: disk.captureSnapshots(), writes: disk.capture() }
+    const [reads, snapshots] = [disk.captureReads(), disk.captureSnapshots()]
+    disk.isDigesting = this.#senders.some(({ refersToBlocks }) => refersToBlocks)
+    return { epoch, isUnflushed, reads, snapshots, writes: disk.capture() }
   }
 
   /**
@@ -157,22 +176,24 @@ export class DiskSource {
   }
 
   /** Sends a checkpoint's writes to all followers. Its memory must be sent after this resolves. */
-  async send({ epoch, writes, snapshots, isUnflushed }: DiskEpoch): Promise<void> {
+  async send({ epoch, writes, reads, snapshots, isUnflushed }: DiskEpoch): Promise<void> {
+    const unwritten = unwrittenReads(reads, writes)
+    for (const sender of this.#senders) sender.setReads(unwritten)
     if (writes.length === 0 && isUnflushed) return
-    const messages: Uint8Array[] = []
+    const messages: DiskMessage[] = []
     // A flush without writes still covers the earlier checkpoints.
-    if (writes.length === 0) messages.push(encodeDiskMessage({ type: 'writes', epoch, writes }))
+    if (writes.length === 0) messages.push({ type: 'writes', epoch, writes })
     const { blockBytes } = this.#disk
     const limits = { bytesMax: CHUNK_BYTES_MAX - HEAD_BYTES, blockBytes }
     let done = 0
     for (const { name, writeCount } of [...snapshots, { name: '', writeCount: writes.length }]) {
       for (const group of groupWrites(writes.slice(done, (done = writeCount)), limits))
-        messages.push(encodeDiskMessage({ type: 'writes', epoch, writes: group, isUnflushed }))
-      if (name !== '') messages.push(encodeDiskMessage({ type: 'snapshot', epoch, name }))
+        messages.push({ type: 'writes', epoch, writes: group, isUnflushed })
+      if (name !== '') messages.push({ type: 'snapshot', epoch, name })
     }
     const sent = [...this.#followers.values()].map((follower) =>
       this.#inTurn(follower, async () => {
-        for (const message of messages) await follower.channel.send(message)
+        for (const message of messages) await sendTo(follower, message)
       }).catch(() => this.#leave(follower)),
     )
     await Promise.all(sent)
@@ -183,9 +204,29 @@ export class DiskSource {
     this.#sealed.resolve()
   }
 
+  /**
+   * Sets whether packed messages are compressed. Returns false, and compresses none, if a standby
+   * gets plain messages. The memory's own compression then has to serve all.
+   */
+  compress(isOn: boolean): boolean {
+    const senders = this.#senders
+    const arePacked = senders.length > 0 && senders.length === this.#followers.size
+    for (const { packer } of senders) packer.isCompressing = isOn && arePacked
+    return arePacked
+  }
+
+  /** Returns what the checkpoint that has just arrived has cost each standby that unpacks. */
+  arrived(lagMs: number): readonly PackedCost[] {
+    return this.#senders.map((sender) => sender.arrived(lagMs))
+  }
+
   /** See {@link ServedDisk.unsettled}. */
   get unsettled(): Promise<void> | undefined {
     return this.#disk.unsettled
+  }
+
+  get #senders(): readonly PackedSender[] {
+    return [...this.#followers.values()].flatMap(({ packed }) => packed ?? [])
   }
 
   #follow(follower: Follower): void {
@@ -206,7 +247,8 @@ export class DiskSource {
 
   #endUnusedLog(): void {
     if (this.#followers.size > 0 || this.#isContinuable) return
-    this.#disk.isLogging = false
+    this.#disk.isLogging = this.#disk.isDigesting = false
+    this.#disk.captureReads()
     this.#disk.captureSnapshots()
     this.#disk.capture()
   }
@@ -218,31 +260,37 @@ export class DiskSource {
   }
 
   /** Offers the disk to a standby, and returns what that has, if it is usable. */
-  async #offer(shared: SharedChannel, channel: BulkChannel): Promise<DiskOrigin | undefined> {
+  async #offer(follower: Follower): Promise<DiskOrigin | undefined> {
+    const { shared, channel } = follower
     const { sizeBytes } = this.#disk
     const current = this.#histories.at(-1)
     const ends = this.#histories.map((history) => ({
       fencing: history.fencing,
       epoch: history === current ? ALL_EPOCHS : history.epoch,
     }))
-    await channel.send(encodeDiskMessage({ type: 'offer', sizeBytes, ends }))
+    // A packed message may be a little longer than its original.
+    const packing = channel.messageBytesMax >= 2 * CHUNK_BYTES_MAX ? this.#packing : undefined
+    await channel.send(encodeDiskMessage({ type: 'offer', sizeBytes, ends, packs: !!packing }))
     const message = decodeDiskMessage(await shared.next(), sizeBytes)
     if (message.type !== 'origin') throw new DiskError('the standby did not describe its disk')
+    if (packing && message.packs) {
+      follower.packed = new PackedSender(packing, channel)
+      shared.sendMemory = follower.packed.sendMemory
+    }
     return message.origin
   }
 
   /** Negotiates with the standby, and returns the regions in which its disk may differ. */
-  async #agree(shared: SharedChannel, { channel }: Follower): Promise<DiskMap> {
-    const origin = await this.#offer(shared, channel)
+  async #agree(follower: Follower): Promise<DiskMap> {
+    const origin = await this.#offer(follower)
     const regions =
       (origin && lackingAt(origin, this.#histories)) ??
       DiskMap.full(this.#disk.sizeBytes, REGION_BYTES)
-    await channel.send(encodeDiskMessage({ type: 'compare', regions }))
+    await follower.channel.send(encodeDiskMessage({ type: 'compare', regions }))
     return regions
   }
 
   async #compare(
-    shared: SharedChannel,
     follower: Follower,
     regions: DiskMap,
     onProgress?: (fraction: number) => void,
@@ -250,10 +298,10 @@ export class DiskSource {
     const { sizeBytes } = this.#disk
     const count = Math.ceil(Math.min(regions.count * REGION_BYTES, sizeBytes) / CHUNK_BYTES)
     // Writes that happen during the comparison are sent afterwards.
-    const read = sparseReader(this.#disk)
+    const read = sparseReader(this.#disk.aside)
     let first = 0
     for (const chunks of groupChunks(chunksOf(regions, sizeBytes))) {
-      const message = decodeDiskMessage(await shared.next(), sizeBytes)
+      const message = decodeDiskMessage(await follower.shared.next(), sizeBytes)
       const isNext = message.type === 'sums' && message.first === first
       if (!isNext || message.sums.length !== chunks.length * SUM_BYTES) {
         throw new DiskError('the standby sent checksums for the wrong chunks')
@@ -273,7 +321,7 @@ export class DiskSource {
     follower: Follower,
     chunks: readonly number[],
     sums?: Uint8Array,
-    read: ChunkReader = (all) => readChunks(this.#disk, all),
+    read: ChunkReader = (all) => readChunks(this.#disk.aside, all),
   ): Promise<void> {
     await this.#inTurn(follower, async () => {
       const found = await read(chunks)
@@ -287,10 +335,21 @@ export class DiskSource {
   }
 }
 
-function share(channel: BulkChannel): SharedChannel {
-  return new SharedChannel(
-    channel,
-    () => Promise.reject(new DiskError('unexpected disk message from a standby after its resync')),
-    { mayDelayAcknowledgments: true },
-  )
+function followerOn(channel: BulkChannel): Follower {
+  const take = async (bytes: Uint8Array): Promise<void> => {
+    const message = decodeDiskMessage(bytes, 0)
+    if (message.type === 'report' && follower.packed) return follower.packed.reported(message)
+    throw new DiskError('unexpected disk message from a standby after its resync')
+  }
+  const shared = new SharedChannel(channel, { take, mayDelayAcknowledgments: true })
+  const follower: Follower = { channel, shared, last: Promise.resolve() }
+  return follower
+}
+
+/** Sends a part of a checkpoint. It is encoded only now, so that the link need not wait for all. */
+async function sendTo({ channel, packed }: Follower, message: DiskMessage): Promise<void> {
+  const blockOffsets = message.type === 'writes' ? blockOffsetsOf(message.writes) : []
+  // The bytes are never modified again, so the channel need not copy them.
+  const options = { blockOffsets, onReleased: (): void => {} }
+  await (packed?.packer ?? channel).send(encodeDiskMessage(message), options)
 }

@@ -1,6 +1,7 @@
 import type { Duplex } from 'node:stream'
 import type { BlockVolume, FencingEpoch } from '@mycelium/interface'
 import { createNbdServer, type NbdServer } from '@mycelium/nbd'
+import type { Region } from '@mycelium/ram'
 import { DiskHistory, DiskMap, REGION_BYTES } from '@mycelium/storage/core'
 import type { DiskState } from '../core/disk-state.ts'
 import type { DiskInit } from '../core/qemu-command.ts'
@@ -9,6 +10,7 @@ import { DiskFolder } from './disk-folder.ts'
 import { DiskReplica } from './disk-replica.ts'
 import type { DiskSnapshots } from './disk-snapshots.ts'
 import { DiskSource } from './disk-source.ts'
+import type { PackingDeps } from './packed-sender.ts'
 import { type DiskUser, ServedDisk } from './served-disk.ts'
 import { writeDiskContent } from './write-image.ts'
 
@@ -116,21 +118,22 @@ export class GuestDisk {
   }
 
   /** Starts the standby role, in which this disk is a replica. */
-  follow(isMemoryWhole: () => boolean): DiskReplica {
-    return new DiskReplica(this.#opened(this.#folder), isMemoryWhole)
+  follow(isMemoryWhole: () => boolean, region?: Region): DiskReplica {
+    return new DiskReplica(this.#opened(this.#folder), isMemoryWhole, region)
   }
 
   /** Starts the active role. The guest's writes wait until the disk is marked as used. */
   use(
     fencing: FencingEpoch,
     commit: DiskCommit,
-    { failed, broken }: Pick<DiskUser, 'failed' | 'broken'>,
+    { failed, broken, budget }: Pick<DiskUser, 'failed' | 'broken' | 'budget'>,
+    packing?: PackingDeps,
   ): DiskSource {
     const folder = this.#opened(this.#folder)
     const served = this.#opened(this.#served)
     const { history: past, marks } = folder
     const current = new DiskHistory(fencing, served.sizeBytes)
-    const source = new DiskSource(served, past ? [past, current] : [current])
+    const source = new DiskSource(served, past ? [past, current] : [current], packing)
     const user: DiskUser = {
       admit: (offset, length) => {
         current.written(offset, length)
@@ -147,6 +150,7 @@ export class GuestDisk {
       isCovered: () => commit.isHeld,
       failed,
       broken,
+      budget,
     }
     const ready = folder.use(fencing)
     this.#marking = ready.catch(broken)

@@ -1,7 +1,10 @@
 import type { AbortOptions, BlockVolume, Bytes, FencingEpoch } from '@mycelium/interface'
+import { digestBlocks, PAGE_BYTES } from '@mycelium/ram'
 import { costOf, type DiskWrite, type SnapshotMark } from '../core/disk-write.ts'
 import { GuestFlushes } from '../core/guest-flushes.ts'
+import type { DiskRead } from '../core/known-blocks.ts'
 import { BACKLOG_MS } from '../core/write-back.ts'
+import type { ReadableVolume } from './sparse-reader.ts'
 
 /**
  * How much a guest may write in one checkpoint before it must wait for the next, which is then
@@ -9,6 +12,9 @@ import { BACKLOG_MS } from '../core/write-back.ts'
  * sooner. Requests pending at the pause come on top, because QEMU drains them to stop.
  */
 export const EPOCH_BYTES_MAX: number = 32 * 2 ** 20
+
+/** The most reads of one checkpoint that are recorded. Pages from later ones are sent in full. */
+const READS_MAX = 16_384
 
 type WriteOptions = Parameters<BlockVolume['write']>[2]
 type ZeroOptions = Parameters<BlockVolume['writeZeroes']>[2]
@@ -29,10 +35,18 @@ export interface DiskListener {
   written(offset: number, length: number): void
 }
 
+/** The limits on the guest's requests in one checkpoint. */
+export interface DiskBudget {
+  /** Returns false if such a request must wait for the next checkpoint. */
+  hasRoom(kind: 'reads' | 'writes'): boolean
+  add(kind: 'reads' | 'writes', bytes: number): void
+}
+
 /** The active host's policy for the disk while a guest uses it. */
 export interface DiskUser {
   /** Called before each write. If it returns a promise, the write waits and then asks again. */
   admit(offset: number, length: number): Promise<void> | undefined
+  readonly budget?: DiskBudget | undefined
   /** Called when the guest is blocked until the next checkpoint. */
   full(): void
   /** Returns true if output is buffered until the standbys have the preceding writes. */
@@ -52,6 +66,8 @@ export class ServedDisk implements BlockVolume {
   readonly listeners: Set<DiskListener> = new Set()
   /** True while writes are recorded for captures. */
   isLogging = false
+  /** True while reads are recorded too, with the digests of their blocks. */
+  isDigesting = false
   readonly #volume: GuestVolume
   readonly #now: () => number
   readonly #underWay = new Set<Promise<void>>()
@@ -59,6 +75,7 @@ export class ServedDisk implements BlockVolume {
   #current: DiskUser | undefined
   readonly #ended = Promise.withResolvers<never>()
   #writes: DiskWrite[] = []
+  #reads: DiskRead[] = []
   #snapshots: SnapshotMark[] = []
   /** Defined while writes must wait for a snapshot. It never rejects. */
   #snapshotting: Promise<void> | undefined
@@ -157,6 +174,13 @@ export class ServedDisk implements BlockVolume {
     return writes
   }
 
+  /** Returns the reads since the last call. The guest must be paused. */
+  captureReads(): readonly DiskRead[] {
+    const reads = this.#reads
+    this.#reads = []
+    return reads
+  }
+
   /** Returns the places of the snapshots among the writes that {@link capture} returns next. */
   captureSnapshots(): readonly SnapshotMark[] {
     return this.#snapshots.splice(0)
@@ -211,8 +235,25 @@ export class ServedDisk implements BlockVolume {
     this.#ended.reject(reason)
   }
 
-  async read(...args: Parameters<BlockVolume['read']>): Promise<void> {
-    await this.#attempt(() => this.#volume.read(...args))
+  /** The disk for a resync, whose reads are neither delayed nor recorded. */
+  get aside(): ReadableVolume {
+    return {
+      sizeBytes: this.sizeBytes,
+      read: (...args) => this.#attempt(() => this.#volume.read(...args)),
+      extents: (...args) => this.extents(...args),
+    }
+  }
+
+  async read(offset: number, target: Uint8Array, options?: AbortOptions): Promise<void> {
+    const user = this.#current
+    for (let room; user && (room = this.#roomFor(user, 'reads'));) await this.#waitFor(room)
+    user?.budget?.add('reads', target.length)
+    // A read that outlasts its checkpoint may have missed a write of that checkpoint.
+    const reads = this.#reads
+    await this.#attempt(() => this.#volume.read(offset, target, options))
+    const isRecorded = this.isDigesting && reads === this.#reads && reads.length < READS_MAX
+    if (!isRecorded || offset % PAGE_BYTES > 0) return
+    reads.push({ offset, length: target.length, digests: digestBlocks(target) })
   }
 
   async write(
@@ -323,7 +364,7 @@ export class ServedDisk implements BlockVolume {
       const obstacle =
         this.#flushing ??
         this.#snapshotting ??
-        this.#roomFor(user) ??
+        this.#roomFor(user, 'writes') ??
         user.admit(write.offset, write.length)
       if (obstacle === undefined) break
       await this.#waitFor(obstacle)
@@ -334,6 +375,7 @@ export class ServedDisk implements BlockVolume {
     if (this.isLogging) {
       this.#writes.push(write)
       this.#bytes += costOf(write)
+      user.budget?.add('writes', costOf(write))
     }
     const done = this.#attempt(execute)
     this.#underWay.add(done)
@@ -346,8 +388,10 @@ export class ServedDisk implements BlockVolume {
     }
   }
 
-  #roomFor(user: DiskUser): Promise<void> | undefined {
-    if (!this.isLogging || this.#bytes < EPOCH_BYTES_MAX || this.#isStopping) return undefined
+  #roomFor(user: DiskUser, kind: 'reads' | 'writes'): Promise<void> | undefined {
+    if (!this.isLogging || this.#isStopping) return undefined
+    const isFull = kind === 'writes' && this.#bytes >= EPOCH_BYTES_MAX
+    if (!isFull && user.budget?.hasRoom(kind) !== false) return undefined
     user.full()
     return this.#room.promise
   }

@@ -1,4 +1,5 @@
 import type { BulkChannel, BulkMessage, BulkReceiveOptions } from '@mycelium/interface'
+import type { Unpacker } from '@mycelium/ram'
 import { DiskError } from '../errors.ts'
 import { isDiskMessage } from './wire.ts'
 
@@ -7,6 +8,13 @@ import { isDiskMessage } from './wire.ts'
  * second would be the refusal of a standby that has no disk.
  */
 const EARLY_MAX = 1
+
+export interface SharedChannelInit extends BulkReceiveOptions {
+  /** Handles each disk message. The next message is read once it resolves. */
+  take(bytes: Uint8Array): Promise<void>
+  /** Restores each message before it is handled. It is disposed when the messages end. */
+  readonly unpacker?: Unpacker | undefined
+}
 
 /**
  * Multiplexes a VM's memory and disk over one channel, so that the messages of a checkpoint arrive
@@ -18,18 +26,20 @@ export class SharedChannel {
   readonly #messages: AsyncGenerator<BulkMessage, void, undefined>
   readonly #early: BulkMessage[] = []
 
-  /** @param take - handles each disk message. The next message is read once it resolves. */
-  constructor(
-    channel: BulkChannel,
-    take: (bytes: Uint8Array) => Promise<void>,
-    options?: BulkReceiveOptions,
-  ) {
+  /** Sends the messages of {@link memory}. By default the channel does. */
+  sendMemory: BulkChannel['send'] | undefined
+  /** The time spent on earlier messages, and when the present one arrived. */
+  #busyMs = 0
+  #busySince = 0
+
+  constructor(channel: BulkChannel, { take, unpacker, ...options }: SharedChannelInit) {
     this.#messages = channel.receive(options)
-    const receive = (): ReturnType<BulkChannel['receive']> => this.#receive(take)
+    const receive = (): ReturnType<BulkChannel['receive']> => this.#receive({ take, unpacker })
     // Other methods are bound to the real channel, whose fields are private.
     this.memory = new Proxy(channel, {
       get: (_, name) => {
         if (name === 'receive') return receive
+        if (name === 'send' && this.sendMemory) return this.sendMemory
         const value: unknown = Reflect.get(channel, name)
         return typeof value === 'function' ? value.bind(channel) : value
       },
@@ -47,13 +57,27 @@ export class SharedChannel {
     }
   }
 
-  async *#receive(
-    take: (bytes: Uint8Array) => Promise<void>,
-  ): AsyncGenerator<BulkMessage, void, undefined> {
+  /** Returns the time spent on messages since the last call. Call it while one is handled. */
+  takeBusyMs(): number {
+    const now = performance.now()
+    const busyMs = this.#busyMs + now - this.#busySince
+    this.#busyMs = 0
+    this.#busySince = now
+    return busyMs
+  }
+
+  async *#receive({
+    take,
+    unpacker,
+  }: SharedChannelInit): AsyncGenerator<BulkMessage, void, undefined> {
+    using _ = unpacker
     yield* this.#early.splice(0)
-    for await (const message of this.#messages) {
-      if (isDiskMessage(message.bytes)) await take(message.bytes)
-      else yield message
+    for await (const { priority, bytes: received } of this.#messages) {
+      this.#busySince = performance.now()
+      const bytes = unpacker ? await unpacker.unpack(received) : received
+      if (bytes && isDiskMessage(bytes)) await take(bytes)
+      else if (bytes) yield { priority, bytes }
+      this.#busyMs += performance.now() - this.#busySince
     }
   }
 }

@@ -5,13 +5,15 @@ import type { DiskWrite } from '../core/disk-write.ts'
 /** How far ahead one extent query looks. */
 const AHEAD_BYTES = 64 * 2 ** 20
 
+export type ReadableVolume = Pick<BlockVolume, 'sizeBytes' | 'read' | 'extents'>
+
 export type ChunkReader = (chunks: readonly number[]) => Promise<readonly DiskWrite[]>
 
 /**
  * Returns a `readChunks` for one ascending pass, which needs only one extent query for a long run
  * of empty chunks. It may miss writes made during the pass.
  */
-export function sparseReader(volume: BlockVolume): ChunkReader {
+export function sparseReader(volume: ReadableVolume): ChunkReader {
   let run = { end: 0, isEmpty: false }
   let hadData = false
   return async (chunks) => {

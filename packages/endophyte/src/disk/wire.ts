@@ -14,6 +14,7 @@
  * | 20 | 4 | CRC-32 of the payload and of bytes 0 to 19 |
  */
 import { crc32 } from 'node:zlib'
+import { PAGE_BYTES } from '@mycelium/ram'
 import {
   type DiskEnd,
   DiskMap,
@@ -24,14 +25,36 @@ import {
 import { type DiskWrite, WRITE_HEAD_BYTES } from '../core/disk-write.ts'
 import { DiskError } from '../errors.ts'
 
+/** What a standby has spent on one checkpoint. Times are whole milliseconds. */
+export interface StandbyWork {
+  /** The time in which it did not wait for the link. */
+  readonly busyMs: number
+  /** The part of that in which it waited for its disk. */
+  readonly diskMs: number
+  /** The part of that in which it read blocks that pages refer to, and their size. */
+  readonly readMs: number
+  readonly readBytes: number
+}
+
 export type DiskMessage =
   /**
    * Active to standby, first: offers a resync. `ends` lists the known earlier leases with their
-   * last checkpoints, and finally the current lease.
+   * last checkpoints, and finally the current lease. With `packs`, it can send the packed messages
+   * of `@mycelium/ram`.
    */
-  | { readonly type: 'offer'; readonly sizeBytes: number; readonly ends: readonly DiskEnd[] }
-  /** Standby to active: describes its copy. `origin` is absent if the copy is unusable. */
-  | { readonly type: 'origin'; readonly origin?: DiskOrigin }
+  | {
+      readonly type: 'offer'
+      readonly sizeBytes: number
+      readonly ends: readonly DiskEnd[]
+      readonly packs?: boolean
+    }
+  /**
+   * Standby to active: describes its copy. `origin` is absent if the copy is unusable. `packs`
+   * accepts packed messages, and announces reports.
+   */
+  | { readonly type: 'origin'; readonly origin?: DiskOrigin; readonly packs?: boolean }
+  /** Standby to active, just before it acknowledges a checkpoint. */
+  | ({ readonly type: 'report' } & StandbyWork)
   /** Active to standby: the regions in which the disks may differ. */
   | { readonly type: 'compare'; readonly regions: DiskMap }
   /**
@@ -60,7 +83,17 @@ export type DiskMessage =
 export const HEAD_BYTES = 24
 const VERSION = 1
 const MAGIC = 0x4b53444d // 'MDSK'
-const TYPES = ['offer', 'origin', 'compare', 'sums', 'writes', 'snapshot', 'continue'] as const
+const TYPES = [
+  'offer',
+  'origin',
+  'compare',
+  'sums',
+  'writes',
+  'snapshot',
+  'continue',
+  'report',
+] as const
+const WORK_FIELDS = ['busyMs', 'diskMs', 'readMs', 'readBytes'] as const
 /** The size of a `DiskEnd`: a fencing epoch and a checkpoint number. */
 const END_BYTES = 16
 /** Kinds of a write. */
@@ -68,6 +101,8 @@ const ZEROES = 0
 const DATA = 1
 /** The flag of a `writes` message with `isUnflushed`. */
 const UNFLUSHED = 1
+/** The flag of an `offer` or `origin` message with `packs`. */
+const PACKS = 1
 
 const viewOf = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
@@ -80,10 +115,11 @@ export function isDiskMessage(bytes: Uint8Array): boolean {
 export function encodeDiskMessage(message: DiskMessage): Uint8Array {
   switch (message.type) {
     case 'offer':
-      return encodeOffer(message.sizeBytes, message.ends)
+      return encodeOffer(message)
     case 'origin': {
       const { fencing, epoch, later } = message.origin ?? {}
       const bytes = pack(message.type, epoch ?? 0, later ? 8 + later.bytes.length : 0)
+      if (message.packs === true) viewOf(bytes).setUint16(6, PACKS, true)
       if (later === undefined) return seal(bytes)
       viewOf(bytes).setBigUint64(HEAD_BYTES, fencing ?? 0n, true)
       bytes.set(later.bytes, HEAD_BYTES + 8)
@@ -102,6 +138,13 @@ export function encodeDiskMessage(message: DiskMessage): Uint8Array {
     }
     case 'writes':
       return encodeWrites(message)
+    case 'report': {
+      const bytes = pack(message.type, 0, WORK_FIELDS.length * 4)
+      for (const [index, field] of WORK_FIELDS.entries()) {
+        viewOf(bytes).setUint32(HEAD_BYTES + index * 4, message[field], true)
+      }
+      return seal(bytes)
+    }
     case 'continue':
       return seal(pack(message.type, 0, 0))
     case 'snapshot': {
@@ -113,9 +156,14 @@ export function encodeDiskMessage(message: DiskMessage): Uint8Array {
   }
 }
 
-function encodeOffer(sizeBytes: number, ends: readonly DiskEnd[]): Uint8Array {
+function encodeOffer({
+  sizeBytes,
+  ends,
+  packs,
+}: Extract<DiskMessage, { type: 'offer' }>): Uint8Array {
   const bytes = pack('offer', sizeBytes, ends.length * END_BYTES)
   const view = viewOf(bytes)
+  if (packs === true) view.setUint16(6, PACKS, true)
   for (const [index, { fencing, epoch }] of ends.entries()) {
     const at = HEAD_BYTES + index * END_BYTES
     view.setBigUint64(at, fencing, true)
@@ -144,6 +192,19 @@ function encodeWrites({
     at += write.bytes.length
   }
   return seal(message)
+}
+
+/** Returns where the aligned blocks of these writes begin in their message. */
+export function blockOffsetsOf(writes: readonly DiskWrite[]): number[] {
+  const offsets: number[] = []
+  let at = HEAD_BYTES
+  for (const { offset, bytes } of writes) {
+    const end = at + WRITE_HEAD_BYTES + (bytes?.length ?? 0)
+    at += WRITE_HEAD_BYTES + ((PAGE_BYTES - (offset % PAGE_BYTES)) % PAGE_BYTES)
+    for (; at + PAGE_BYTES <= end; at += PAGE_BYTES) offsets.push(at)
+    at = end
+  }
+  return offsets
 }
 
 function pack(type: DiskMessage['type'], value: number, length: number): Uint8Array {
@@ -187,15 +248,21 @@ export function decodeDiskMessage(bytes: Uint8Array, sizeBytes: number): DiskMes
   }
   const value = Number(view.getBigUint64(8, true))
   const payload = bytes.subarray(HEAD_BYTES)
+  const packing = (view.getUint16(6, true) & PACKS) !== 0 && { packs: true }
   switch (type) {
     case 'offer':
-      return { type, sizeBytes: value, ends: decodeEnds(payload) }
+      return { type, sizeBytes: value, ends: decodeEnds(payload), ...packing }
     case 'origin': {
-      if (payload.length === 0) return { type }
+      if (payload.length === 0) return { type, ...packing }
       if (payload.length < 8) throw new DiskError('truncated origin message')
       const later = DiskMap.decode(payload.subarray(8), sizeBytes, REGION_BYTES, DiskError)
       const fencing = viewOf(payload).getBigUint64(0, true)
-      return { type, origin: { fencing, epoch: value, later } }
+      return { type, origin: { fencing, epoch: value, later }, ...packing }
+    }
+    case 'report': {
+      if (payload.length < WORK_FIELDS.length * 4) throw new DiskError('truncated report')
+      const at = (index: number): number => viewOf(payload).getUint32(index * 4, true)
+      return { type, busyMs: at(0), diskMs: at(1), readMs: at(2), readBytes: at(3) }
     }
     case 'compare':
       return { type, regions: DiskMap.decode(payload, sizeBytes, REGION_BYTES, DiskError) }

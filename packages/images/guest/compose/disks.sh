@@ -44,7 +44,16 @@ bind() {
   mkdir -p "$1" "$2" && mount --bind "$1" "$2" || fail "cannot mount $2"
 }
 
+# A checkpoint must wait for all requests that the guest has queued, and then send their data. So
+# the disk queues 1 MiB at most. Only a guest with checkpoints gets a device with a short queue.
+shorten_queue() {
+  [ "$(cat /sys/block/vda/mq/0/nr_tags)" -le 32 ] || return 0
+  { echo 128 > /sys/block/vda/queue/max_sectors_kb && echo 8 > /sys/block/vda/queue/nr_requests; } \
+    2> /run/check || say "cannot shorten the queue of its disk: $(tail -n 1 /run/check)"
+}
+
 mount_disks() {
+  shorten_queue
   ln -s /proc/mounts /etc/mtab
   mount_disk /dev/vda /data
   superblock /dev/vda 104 16 > /etc/machine-id
