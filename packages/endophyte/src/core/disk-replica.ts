@@ -3,8 +3,8 @@
  *
  * A standby takes over only if its memory and disk are of the same checkpoint. So the writes of a
  * checkpoint are buffered until its memory is applied, and then go to the disk atomically: see
- * `write-back.ts`. During a resync the disk is inconsistent and writes are applied at once. It becomes
- * consistent again with the first checkpoint whose memory is complete.
+ * `write-back.ts`. During a resync the disk is inconsistent and writes are applied at once. It
+ * becomes consistent again with the first checkpoint whose memory is complete.
  */
 import type { FencingEpoch } from '@mycelium/interface'
 import { DiskError } from '../errors.ts'

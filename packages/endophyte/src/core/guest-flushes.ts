@@ -8,9 +8,9 @@ import type { Firmware } from './firmware.ts'
 
 /**
  * Returns how often QEMU flushes the disk at least, to pause a guest and save its devices. Each of
- * the two commands calls `bdrv_flush_all`, which flushes the block node of every device, and the NBD
- * driver sends each flush even without writes. With UEFI, the flash is a second device. QEMU 7.2 then
- * also flushes the node that they share, so that each of its pauses counts as a guest's flush.
+ * the two commands calls `bdrv_flush_all`, which flushes the block node of every device, and the
+ * NBD driver sends each flush even without writes. With UEFI, the flash is a second device. QEMU
+ * 7.2 then also flushes the node that they share, so each of its pauses counts as a guest's flush.
  */
 export function flushesInPause(firmware: Firmware | undefined): number {
   return firmware === 'uefi' ? 4 : 2

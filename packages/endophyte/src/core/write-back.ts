@@ -2,7 +2,7 @@
  * Decides how the checkpoints that a standby has applied reach its disk, without I/O.
  *
  * They wait in memory, and are stored in batches. A batch is atomic: its entry in the journal
- * commits it. Data that replaces other data is part of that entry, and reaches the image afterwards.
+ * commits it. An overwrite is part of that entry, and reaches the image afterwards.
  * Long runs of data that replace zeroes go straight to the image, and are synced before the entry.
  * A mark in the journal precedes them, by which a recovery zeroes them unless they were committed.
  */
@@ -31,6 +31,8 @@ export interface StoredReplica {
 export type WriteBackStep =
   /** Append to the journal, durably. */
   | { readonly type: 'append'; readonly entry: JournalEntry }
+  /** Call {@link WriteBackCore.lighten}. */
+  | { readonly type: 'lighten'; readonly bytes: number }
   /** Call {@link WriteBackCore.committed}. */
   | { readonly type: 'committed' }
   /** Write to the image, in any order. */
@@ -57,7 +59,7 @@ export interface WriteBackLimits {
   readonly runBytesMin: number
   /** The size at which the journal is emptied. A larger one takes longer to recover. */
   readonly journalBytesMax: number
-  /** The time without direct writes after which the marks go, so that older versions can read it. */
+  /** The time without direct writes after which the marks go, which older versions refuse. */
   readonly quietMs: number
 }
 
@@ -104,6 +106,8 @@ export class WriteBackCore {
   #batch = new WriteMap()
   #batchEpoch: number
   #isCommitted = true
+  /** The work of the batch that still counts as backlog. */
+  #batchBytes = 0
   /** The ranges that a recovery would zero. */
   #marked = new WriteMap()
   #directAt: MonotonicMs = -Infinity
@@ -134,7 +138,7 @@ export class WriteBackCore {
   /** Returns true if the last checkpoint may be acknowledged. A flush covers all earlier ones. */
   mayAcknowledge(isUnflushed: boolean): boolean {
     const isDurable = !this.hasQueue && this.#isCommitted
-    const backlogBytes = workOf(this.#batch.writes) + workOf(this.#queue.writes)
+    const backlogBytes = this.#batchBytes + workOf(this.#queue.writes)
     return (isUnflushed || isDurable) && backlogBytes <= this.#backlogBytesMax
   }
 
@@ -149,6 +153,7 @@ export class WriteBackCore {
     this.#batchEpoch = this.#queueEpoch
     this.#queue = new WriteMap()
     this.#isCommitted = false
+    this.#batchBytes = workOf(this.#batch.writes)
     const runs = this.#longRuns(this.#batch.writes.filter(({ bytes }) => bytes))
     if (runs.reduce((sum, { length }) => sum + length, 0) < this.#limits.directBytesMin) return []
     return runsOf(
@@ -176,6 +181,11 @@ export class WriteBackCore {
     return this.#cachedBytes > cachedBytesMax ? [...steps, this.#sync()] : steps
   }
 
+  /** Reports that the image has synced a part of the batch, so the next checkpoint may come. */
+  lighten(bytes: number): void {
+    this.#batchBytes -= bytes
+  }
+
   /** Reports that the batch survives a power failure. */
   committed(): void {
     this.#isCommitted = true
@@ -189,6 +199,7 @@ export class WriteBackCore {
     const measured = ms > BACKLOG_MS ? bytes : Math.max(bytes, this.#backlogBytesMax)
     this.#backlogBytesMax = Math.min(Math.max(measured, backlogBytesMin), backlogBytesMax)
     this.#batch = new WriteMap()
+    this.#batchBytes = 0
   }
 
   /** Returns the steps that store a checkpoint with snapshots. No other writes may be pending. */
@@ -247,7 +258,7 @@ export class WriteBackCore {
       steps.push({ type: 'append', entry: { type: 'mark', ranges } })
       for (const range of ranges) this.#marked.put(range)
     }
-    return [...steps, this.#write(writes), this.#sync()]
+    return [...steps, this.#write(writes), this.#sync(), { type: 'lighten', bytes: workOf(writes) }]
   }
 
   #commit(writes: readonly DiskWrite[], direct: readonly DiskRange[]): WriteBackStep {

@@ -176,6 +176,9 @@ export class WriteBack {
     switch (step.type) {
       case 'append':
         return await deps.withRoom(() => deps.journal.append(step.entry))
+      case 'lighten':
+        this.#core.lighten(step.bytes)
+        return this.#notify()
       case 'committed':
         this.#core.committed()
         this.#notify()
