@@ -208,7 +208,7 @@ export const SUBJECTS: readonly Subject[] = [
     needs: ['root', 'qemu'],
     tests: systemTests('endophyte', 'ram', 'lease'),
     short: { covers: 'the active host and the standby, with real QEMUs' },
-    long: { covers: 'PostgreSQL through the loss of each host and of all' },
+    long: { covers: 'PostgreSQL through the loss of each host and of all, and 20 power cuts' },
   },
   {
     name: 'etcd',
@@ -399,10 +399,14 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'simulations',
-    packages: ['consensus', 'identity', 'processes', 'raft', 'rhizomorph', 'spores', 'storage'],
+    packages: [
+      ...['consensus', 'endophyte', 'identity', 'processes'],
+      ...['raft', 'rhizomorph', 'spores', 'storage'],
+    ],
     needs: [],
     tests: packageTests(
       'consensus/test/decisions.sim',
+      'endophyte/test/disk.sim',
       'identity/test/core/audit-checker.property',
       'identity/test/core/facts-state.property',
       'processes/test/processes.sim',

@@ -131,6 +131,8 @@ export interface NetworkKit extends AsyncDisposable {
   readonly host: string
   /** The command prefix that enters the namespace from which the guest is reachable. */
   readonly prefix: readonly string[]
+  /** Returns the directory in which a host keeps its copy of the guest's disk. */
+  diskFolderOf(id: string): string
   /** @param isForgetful - disables input replay, as a baseline in which clients must retransmit */
   startHost(id: string, role: HostRole, isForgetful?: boolean): NetworkHost
   /** @param argument - the requests in flight, or for PostgreSQL the number of earlier transfers */
@@ -157,10 +159,11 @@ export async function makeNetworkKit(
   const channelFolder = join(folder, 'channels')
   const { ready } = SERVICES[service]
   const { diskPath, ...machine } = await prepareMachine(service, leaseSocket)
+  const diskFolderOf = (id: string): string => join(folder, `disk-${id}`)
   const machineOf = (id: string): GuardedMachineInit => {
     if (diskPath === undefined) return machine
     const { size: sizeBytes } = statSync(diskPath)
-    const disk = { folder: join(folder, `disk-${id}`), sizeBytes, imagePath: diskPath }
+    const disk = { folder: diskFolderOf(id), sizeBytes, imagePath: diskPath }
     return { ...machine, disk }
   }
   const gateway = new Child<unknown>('gateway', [
@@ -184,6 +187,7 @@ export async function makeNetworkKit(
   return {
     host: GUEST_ADDRESS,
     prefix: enterOf(gateway),
+    diskFolderOf,
     startHost: (self, role, isForgetful = false) => {
       const config = { ...common, self, role, isForgetful, machine: machineOf(self) }
       return stack.use(new NetworkHost(config, ready))
