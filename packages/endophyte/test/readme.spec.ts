@@ -15,6 +15,7 @@ import {
 } from '../src/core/qemu-command.ts'
 import { STATE_BYTES_MAX } from '../src/core/state-difference.ts'
 import { IN_SYNC_MAX } from '../src/core/vm-record.ts'
+import { BACKLOG_MS, WRITE_BACK_LIMITS } from '../src/core/write-back.ts'
 import { EPOCH_BYTES_MAX } from '../src/disk/served-disk.ts'
 import { createEndophyteHost, type EndophyteHostDeps } from '../src/index.ts'
 
@@ -46,6 +47,12 @@ it('the limits in the README match the constants', () => {
       'disk writes in one checkpoint',
       `${EPOCH_BYTES_MAX / mebibyte} MiB, plus pending requests; ` +
         'more waits for the next one, which is taken early',
+    ],
+    [
+      'disk writes that a standby has acknowledged but not stored',
+      `${BACKLOG_MS} ms of its disk's speed, ` +
+        `from ${WRITE_BACK_LIMITS.backlogBytesMin / 1_024} KiB ` +
+        `to ${WRITE_BACK_LIMITS.backlogBytesMax / mebibyte} MiB`,
     ],
     [
       'output that waits for standbys',
