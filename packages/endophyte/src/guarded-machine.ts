@@ -3,21 +3,23 @@ import { Duplex } from 'node:stream'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { HeldLease } from '@mycelium/lease'
 import { createRegion, type Region } from '@mycelium/ram'
+import { cardLibrary } from './card-library.ts'
 import { cpuModelOf } from './core/qemu-probe.ts'
 import { deviceMemorySizes, SEPARATE_BLOCKS } from './core/firmware.ts'
 import { flushesInPause } from './core/guest-flushes.ts'
 import { withoutBlocks } from './core/head-pages.ts'
 import { guardDeadline } from './core/lease-request.ts'
 import { joinStream } from './core/migration-stream.ts'
-import type {
-  BootDevices,
-  DiskInit,
-  GuestHardware,
-  LocalDisk,
-  MemoryDisk,
-  NetworkCardInit,
-  QemuAccelerator,
-  QemuRole,
+import {
+  type BootDevices,
+  type DiskInit,
+  type GuestHardware,
+  hasOffloads,
+  type LocalDisk,
+  type MemoryDisk,
+  type NetworkCardInit,
+  type QemuAccelerator,
+  type QemuRole,
 } from './core/qemu-command.ts'
 import { DeviceMemory } from './device-memory.ts'
 import { GuestDisk } from './disk/guest-disk.ts'
@@ -174,6 +176,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   readonly #isDiskExported: boolean
   readonly #releasePath: string | undefined
   readonly #flushesInPause: number
+  readonly #cardLibrary: typeof cardLibrary | undefined
   #preload: Preload | undefined
   #guarded: GuardedProcess | undefined
   readonly #unbinding = new AbortController()
@@ -194,6 +197,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     const hardware = init.hardware ?? newestHardware(qemu, accelerator)
     this.machineType = hardware.machineType
     this.#releasePath = leaseSocket
+    if (hasOffloads({ ...init, ...hardware })) this.#cardLibrary = cardLibrary
     this.region = region ?? createRegion({ bytes: memoryBytes, name: 'mycelium-guest' })
     this.#page = createDeadlineRegion()
     const disk = role !== 'try' && init.disk ? new GuestDisk(init.disk) : undefined
@@ -422,7 +426,8 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
         this.#preload = preload
         const inherited = descriptors.map((one) => (one === 'socket' ? 'pipe' : one))
         const env = { ...process.env }
-        for (const library of [preload, this.deviceMemory]) {
+        // The last library passes no call on to another.
+        for (const library of [preload, this.#cardLibrary, this.deviceMemory]) {
           Object.assign(env, library?.environment(inherited.length, env))
           inherited.push(...(library?.descriptors ?? []))
         }

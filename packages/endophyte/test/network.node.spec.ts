@@ -1,8 +1,10 @@
 /** A client's connection to a guest survives the failure of the guest's hosts. */
 import { ONLY_LONG, shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, expect, test } from 'vitest'
+import { probeQemu } from '../src/index.ts'
 import type { ClockReport } from './programs/clock-client.ts'
 import { makeNetworkKit, whyNoTap } from './network/network-kit.ts'
+import { downloadThroughTakeovers } from './network/transfer.ts'
 
 const INTERVAL_MS = 50
 const CLOCK_CLIENT = new URL('programs/clock-client.ts', import.meta.url)
@@ -43,6 +45,11 @@ describe.skipIf(why !== '')(`a client of a guest${why && ` (not tried: ${why})`}
     const { answered, problems } = await client.readAll()
     expect(problems).toEqual([])
     expect(answered).toBeGreaterThanOrEqual(80 * standbys.length)
+  })
+
+  test('uploads, and downloads through a takeover, with offloads in the card', async () => {
+    const qemu = await probeQemu()
+    await downloadThroughTakeovers([qemu, qemu])
   })
 
   // In CI, the memory drill uses this tier, without a network card.

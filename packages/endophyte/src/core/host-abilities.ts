@@ -26,6 +26,8 @@ export interface HostAbilities {
   readonly kvm?: HostProcessor
   /** Why the host has no KVM, and how to fix it. Absent if it has KVM or does not report this. */
   readonly emulation?: { readonly reason: string; readonly fix: string }
+  /** Whether it can run guests with `deviceVersion: 2`. Absent if it does not report this. */
+  readonly hasOffloads?: boolean
   /** How the host finds dirty pages. Absent if it does not report this. */
   readonly tracking?: {
     /** The best tier that works. */
@@ -174,7 +176,7 @@ export function describePlatform({ accelerator, hardware }: GuestPlatform): stri
 
 /** Explains why a host cannot run a guest of this platform. Returns undefined if it can. */
 export function whyUnfit(
-  { architecture, machineTypes, kvm }: HostAbilities,
+  { architecture, machineTypes, kvm, hasOffloads }: HostAbilities,
   { accelerator, hardware }: GuestPlatform,
 ): string | undefined {
   const { machineType, cpuMaker = '', cpuFeatures = [], gicVersion } = hardware
@@ -182,6 +184,11 @@ export function whyUnfit(
     return `it is ${MACHINES[architecture]}, and the VM runs on ${MACHINES[hardware.architecture]}`
   }
   if (!machineTypes.includes(machineType)) return `its QEMU has no ${machineType}`
+  if (hardware.deviceVersion === 2 && !hasOffloads) {
+    return hasOffloads === undefined
+      ? "its mycelium is too old for the VM's network card: update it"
+      : "its QEMU cannot load network_card.so for the VM's network card: install your distribution's"
+  }
   if (accelerator === 'tcg') return undefined
   if (kvm === undefined) return 'it has no KVM, which the VM needs'
   if (kvm.maker !== cpuMaker) {

@@ -40,6 +40,13 @@ export interface GuestHardware {
    * @default QEMU's choice: 2 for up to 8 vCPUs, unless the host's KVM has only 3
    */
   readonly gicVersion?: GicVersion
+  /**
+   * The version of the virtio devices. With 2, the network card computes checksums and cuts TCP
+   * segments for the guest, and a replicated disk has one short queue. A host needs `hasOffloads`.
+   *
+   * @default 1
+   */
+  readonly deviceVersion?: 1 | 2
 }
 
 /** How a machine boots, and the kind of its disk. */
@@ -168,6 +175,20 @@ const RECONNECT_SECONDS = 365 * 86_400
 const SANDBOX = 'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny'
 
 /**
+ * The card offloads checksums and TCP over IPv4, and only for what the guest sends. QEMU omits the
+ * offloads for UDP by itself, because the library refuses them.
+ */
+const OFFLOADS =
+  'csum=on,host_tso4=on,host_tso6=off,host_ecn=off,gso=off,' +
+  'guest_csum=off,guest_tso4=off,guest_tso6=off,guest_ecn=off'
+
+/**
+ * Each pause waits for all requests in the queues of a replicated disk, and they all belong to its
+ * checkpoint. QEMU's default is a queue of 256 for each vCPU.
+ */
+const SHORT_QUEUE = 'num-queues=1,queue-size=32'
+
+/**
  * - `run`: boots the guest
  * - `wait`: belongs to a standby, and loads a state later
  * - `try`: only tests whether a state loads. Its memory is copy-on-write, and it has no real disk.
@@ -220,7 +241,7 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     '-serial',
     'chardev:console',
     ...notifierArguments(machine),
-    ...networkArguments(machine.networkCard),
+    ...networkArguments(machine),
     ...(machine.hasDisk === true ? diskArguments(machine, role) : []),
     ...(machine.diskExport === undefined ? [] : exportArguments(machine)),
     ...(machine.firmware ? firmwareArguments(machine.firmware) : []),
@@ -262,19 +283,27 @@ function notifierArguments({ accelerator, isMemoryPrivate }: QemuMachine): reado
   return isCheckpointed ? ['-global', 'virtio-blk-pci.ioeventfd=off'] : []
 }
 
+/** Whether the machine's card has offloads, for which QEMU must load `card-library.ts`. */
+export function hasOffloads({
+  deviceVersion,
+  networkCard: card,
+}: Pick<QemuMachine, 'deviceVersion' | 'networkCard'>): boolean {
+  return deviceVersion === 2 && card !== undefined && card.model !== 'e1000'
+}
+
 /**
- * This kind of socket has no header for offloads, so QEMU disables them and each frame is complete.
- * `romfile=` omits the boot ROM, since no guest boots from the network.
+ * The socket carries complete frames with either backend. `stream` has no header for offloads, so
+ * QEMU disables them. `romfile=` omits the boot ROM, since no guest boots from the network.
  */
-function networkArguments(card: NetworkCardInit | undefined): readonly string[] {
+function networkArguments(machine: QemuMachine): readonly string[] {
+  const { networkCard: card } = machine
   if (card === undefined) return []
-  const device = card.model === 'e1000' ? 'e1000' : 'virtio-net-pci'
-  return [
-    '-netdev',
-    `stream,id=network,addr.type=fd,addr.str=${DESCRIPTOR.network}`,
-    '-device',
-    `${device},netdev=network,mac=${card.mac},romfile=`,
-  ]
+  const model = card.model === 'e1000' ? 'e1000' : 'virtio-net-pci'
+  const device = `${model},netdev=network,mac=${card.mac},romfile=`
+  const socket = DESCRIPTOR.network
+  return hasOffloads(machine)
+    ? ['-netdev', `tap,id=network,fd=${socket}`, '-device', `${device},${OFFLOADS}`]
+    : ['-netdev', `stream,id=network,addr.type=fd,addr.str=${socket}`, '-device', device]
 }
 
 function diskDevice({ firmware, diskBus }: BootDevices): string {
@@ -290,7 +319,8 @@ function diskArguments(machine: QemuMachine, role: QemuRole): readonly string[] 
     role === 'try'
       ? `driver=null-co,${node},read-zeroes=on`
       : `driver=nbd,${node},server.type=fd,server.str=${DESCRIPTOR.disk}`
-  return ['-blockdev', disk, '-device', diskDevice(machine)]
+  const isShort = machine.deviceVersion === 2 && machine.diskBus !== 'sata'
+  return ['-blockdev', disk, '-device', diskDevice(machine) + (isShort ? `,${SHORT_QUEUE}` : '')]
 }
 
 /** The guest never sees an error: it waits for an unreachable server, and an error halts it. */

@@ -101,6 +101,24 @@ test('attaches the network card over a file descriptor, before other devices', (
   ])
 })
 
+test('version 2 gives the same offloads and short queue to each role, and only to virtio', () => {
+  const mac = '52:54:00:12:34:56'
+  const newer = { ...machine, deviceVersion: 2, networkCard: { mac }, hasDisk: true } as const
+  for (const role of ['run', 'wait', 'try'] as const) {
+    const args = buildQemuArguments(newer, role)
+    expect(args).toContain('tap,id=network,fd=10')
+    expect(args).toContain(
+      `virtio-net-pci,netdev=network,mac=${mac},romfile=,csum=on,host_tso4=on,host_tso6=off,` +
+        'host_ecn=off,gso=off,guest_csum=off,guest_tso4=off,guest_tso6=off,guest_ecn=off',
+    )
+    expect(args).toContain('virtio-blk-pci,drive=disk,num-queues=1,queue-size=32')
+  }
+  const others = { ...newer, networkCard: { mac, model: 'e1000' }, diskBus: 'sata' } as const
+  expect(buildQemuArguments(others, 'run')).toEqual(
+    buildQemuArguments({ ...others, deviceVersion: 1 }, 'run'),
+  )
+})
+
 test.each(['', '52:54:00:12:34', '53:54:00:12:34:56', '52:54:00:12:34:56,x=y'])(
   'rejects the MAC address %j',
   (mac) => {

@@ -134,7 +134,12 @@ export interface NetworkKit extends AsyncDisposable {
   /** Returns the directory in which a host keeps its copy of the guest's disk. */
   diskFolderOf(id: string): string
   /** @param isForgetful - disables input replay, as a baseline in which clients must retransmit */
-  startHost(id: string, role: HostRole, isForgetful?: boolean): NetworkHost
+  startHost(
+    id: string,
+    role: HostRole,
+    isForgetful?: boolean,
+    machine?: Partial<GuardedMachineInit>,
+  ): NetworkHost
   /** @param argument - the requests in flight, or for PostgreSQL the number of earlier transfers */
   startClient(argument: number): NetworkClient
   /** Starts a program that can reach the guest, and passes it the guest's address and port. */
@@ -188,8 +193,9 @@ export async function makeNetworkKit(
     host: GUEST_ADDRESS,
     prefix: enterOf(gateway),
     diskFolderOf,
-    startHost: (self, role, isForgetful = false) => {
-      const config = { ...common, self, role, isForgetful, machine: machineOf(self) }
+    startHost: (self, role, isForgetful = false, changes = {}) => {
+      const own = { ...machineOf(self), ...changes }
+      const config = { ...common, self, role, isForgetful, machine: own }
       return stack.use(new NetworkHost(config, ready))
     },
     startClient: (argument) => stack.use(startClient(gateway, service, argument)),

@@ -9,6 +9,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { joinStream } from '../../src/core/migration-stream.ts'
 import { probeQemu, type QemuProbe } from '../../src/qemu/probe.ts'
 import { makeGuestHosts, tickOf } from '../guest-hosts.ts'
+import { whyNoTap } from '../network/network-kit.ts'
+import { downloadThroughTakeovers } from '../network/transfer.ts'
 import { until } from '../process-kit.ts'
 import { copyMemory, makeGuest, prepareHost } from './guest-harness.ts'
 
@@ -58,6 +60,13 @@ describe('a guest with two vCPUs resumes', () => {
     // A line that the pause cut in two is complete on neither console.
     expect((resumed?.tick ?? 0) - (last?.tick ?? 0)).toBeOneOf([1, 2])
   })
+})
+
+test('a card with offloads resumes under a newer QEMU, and then an older', async ({ skip }) => {
+  if (other === undefined) return skip(why)
+  const whyNoNetwork = whyNoTap()
+  if (whyNoNetwork) return skip(whyNoNetwork)
+  await downloadThroughTakeovers([host.probe, other, host.probe])
 })
 
 test('a standby rejects the state of another machine type, and accepts a matching one', async ({

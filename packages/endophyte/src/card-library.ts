@@ -1,0 +1,56 @@
+/** The library that gives a guest's network card its offloads. `native/src/card` has its source. */
+import { fileURLToPath } from 'node:url'
+import type { AbortOptions } from '@mycelium/interface'
+import { pathOf } from './core/qemu-descriptors.ts'
+import { PinnedFile } from './pinned-file.ts'
+import { type QemuProbe, queryQemu } from './qemu/probe.ts'
+import { createProbeSpawner, type QemuSpawner } from './qemu/spawner.ts'
+import { qemuUser } from './qemu/user.ts'
+
+/** This path is right from src/, dist/ and a bundle's dist/. */
+const LIBRARY = `../prebuilds/linux-${process.arch}/network_card.so`
+
+let library: PinnedFile | undefined
+
+/** Loads the library into a QEMU. One that fails to load it refuses to start with such a card. */
+export const cardLibrary = {
+  /** The descriptors that QEMU must inherit. */
+  get descriptors(): readonly number[] {
+    library ??= new PinnedFile(fileURLToPath(new URL(LIBRARY, import.meta.url)))
+    return [library.fd]
+  },
+
+  /** Extends QEMU's environment, if its numbers for the descriptors begin with `first`. */
+  environment(first: number, { LD_PRELOAD: others }: NodeJS.ProcessEnv): { LD_PRELOAD: string } {
+    return { LD_PRELOAD: [...(others ? [others] : []), pathOf(first)].join(':') }
+  },
+}
+
+/**
+ * Tests whether this QEMU can run guests with `deviceVersion: 2`, in about 0.1 s. One that is linked
+ * statically cannot, for example. It rejects only if it is aborted.
+ */
+export async function probeOffloads(
+  { binary }: QemuProbe,
+  options: AbortOptions = {},
+): Promise<boolean> {
+  const user = qemuUser('tcg')
+  const spawn: QemuSpawner['spawn'] = async (command, args, descriptors, given) => {
+    const socket = descriptors.length
+    const { LD_PRELOAD } = cardLibrary.environment(socket + 1, process.env)
+    return await createProbeSpawner().spawn(
+      'env',
+      [`LD_PRELOAD=${LD_PRELOAD}`, command, ...args, '-netdev', `tap,id=network,fd=${socket}`],
+      [...descriptors, 'socket', ...cardLibrary.descriptors],
+      { ...given, ...(user && { user }) },
+    )
+  }
+  try {
+    const asking = { ...options, spawner: { spawn } }
+    await queryQemu(binary, 'tcg', asking, (qmp) => qmp.execute('query-status'))
+    return true
+  } catch {
+    options.signal?.throwIfAborted()
+    return false
+  }
+}
