@@ -27,8 +27,9 @@ export const cardLibrary = {
 }
 
 /**
- * Tests whether this QEMU can run guests with `deviceVersion: 2`, in about 0.1 s. One that is linked
- * statically cannot, for example. It rejects only if it is aborted.
+ * Tests whether this QEMU can run guests with `deviceVersion: 2`, in about 0.1 s. One that is
+ * linked statically cannot, for example. Rejects with `ERR_ENDOPHYTE_QEMU_START` if QEMU does not
+ * answer in time, which says nothing about the library.
  */
 export async function probeOffloads(
   { binary }: QemuProbe,
@@ -39,7 +40,7 @@ export async function probeOffloads(
     const socket = descriptors.length
     const { LD_PRELOAD } = cardLibrary.environment(socket + 1, process.env)
     return await createProbeSpawner().spawn(
-      'env',
+      '/usr/bin/env',
       [`LD_PRELOAD=${LD_PRELOAD}`, command, ...args, '-netdev', `tap,id=network,fd=${socket}`],
       [...descriptors, 'socket', ...cardLibrary.descriptors],
       { ...given, ...(user && { user }) },
@@ -49,8 +50,9 @@ export async function probeOffloads(
     const asking = { ...options, spawner: { spawn } }
     await queryQemu(binary, 'tcg', asking, (qmp) => qmp.execute('query-status'))
     return true
-  } catch {
+  } catch (error) {
     options.signal?.throwIfAborted()
+    if (((error as Error).cause as Error | undefined)?.name === 'TimeoutError') throw error
     return false
   }
 }

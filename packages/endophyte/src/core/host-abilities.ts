@@ -187,7 +187,7 @@ export function whyUnfit(
   if (hardware.deviceVersion === 2 && !hasOffloads) {
     return hasOffloads === undefined
       ? "its mycelium is too old for the VM's network card: update it"
-      : "its QEMU cannot load network_card.so for the VM's network card: install your distribution's"
+      : "its QEMU cannot load network_card.so for the VM's card: use the distribution's QEMU"
   }
   if (accelerator === 'tcg') return undefined
   if (kvm === undefined) return 'it has no KVM, which the VM needs'

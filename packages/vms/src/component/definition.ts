@@ -55,8 +55,8 @@ const definition = z.object({
    *   everything from 8.
    * - 10: it has `firmware`, `tuning`, `growsRoot`, or more than 60 `shutdownSeconds`. It may have
    *   everything from 9.
-   * - 11: it has `userData`, without which earlier releases would run it. It may have everything
-   *   from 10.
+   * - 11: it has `userData`, or its hardware has `deviceVersion`. Earlier releases would run it
+   *   without them. It may have everything from 10.
    */
   version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]),
   name: vmName,
@@ -237,7 +237,7 @@ export function isAppliance(vm: Partial<VmDefinition>): boolean {
  */
 export function versionOf(vm: Partial<VmDefinition>): VmDefinition['version'] {
   const { conversion, volumeId, folderId, unusedVolumeId, unusedFolderId } = vm
-  if (vm.userData) return 11
+  if (vm.userData || vm.hardware?.deviceVersion) return 11
   if (vm.firmware || vm.tuning || vm.growsRoot || (vm.shutdownSeconds ?? 0) > 60) return 10
   if (vm.namespace !== undefined) return 9
   if (vm.rules?.require) return 8

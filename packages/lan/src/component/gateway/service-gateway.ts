@@ -54,7 +54,7 @@ export interface ServiceGatewayDeps extends GuestFirewallsDeps {
   /** Accepts channels from host processes on this and other machines. */
   readonly channels: BulkChannelProvider
   /** Further details of the gateway's offer, such as the versions of definitions that it reads. */
-  readonly offerDetails?: Offer['details']
+  readonly offerDetails?: () => Offer['details']
 }
 
 interface ServiceGatewayInit {
@@ -114,7 +114,7 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
   /** The address conflict that keeps this node from serving VMs, if any. */
   #conflict: string | undefined
   readonly #logger: Logger
-  readonly #offerDetails: Offer['details']
+  readonly #offerDetails: ServiceGatewayDeps['offerDetails']
 
   /**
    * @throws {NotReadyError} neither a TAP interface nor passt is available; `fix` says what to do
@@ -179,7 +179,7 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
       service: GATEWAY_SERVICE,
       endpoints: [`/ip4/${hostOf(this.address)}/ipcidr/${this.#address.prefixLength}`],
       details: {
-        ...this.#offerDetails,
+        ...this.#offerDetails?.(),
         ...(traits.length > 0 && { traits }),
         subnets: clientSubnets(),
         ...(this.tunnel.subnet && { tunnel: [this.tunnel.subnet] }),

@@ -1,5 +1,6 @@
+import type { GuestHardware, GuestPlatform } from '@mycelium/endophyte'
 import { versionOf, type VmDefinition } from '../definition.ts'
-import { planPlatform, sharedPlatform } from '../placement/fit-hosts.ts'
+import { planPlatform, type PlatformPlan, sharedPlatform } from '../placement/fit-hosts.ts'
 import type { VmManager } from '../manager/vm-manager.ts'
 import { isUsable } from '../volume/describe-disk.ts'
 
@@ -26,8 +27,21 @@ export async function planBoot(vms: VmManager, vm: VmDefinition): Promise<Partia
   const isMoved = !hasHost && isUsable(await vms.volumes.show(vm))
   const wish = { ...vm, ...vms.placement.withDrains(vm), lost: new Set(isMoved ? vm.hosts : []) }
   const plan = planPlatform(known, wishes, wish)
-  const version = versionOf({ ...vm, ...plan?.platform })
-  return { ...plan?.platform, version, hosts: [...(plan ?? vm).hosts] }
+  const platform = plan && withDevicesOf(hardware, plan)
+  const version = versionOf({ ...vm, ...platform })
+  return { ...platform, version, hosts: [...(plan ?? vm).hosts] }
+}
+
+/** A VM that changes its platform keeps its devices, unless one of its hosts cannot offer them. */
+function withDevicesOf(
+  { deviceVersion }: GuestHardware,
+  { platform, hosts, candidates }: PlatformPlan,
+): GuestPlatform {
+  const lacks = candidates.some(
+    ({ node, abilities }) => hosts.includes(node) && !abilities?.hasOffloads,
+  )
+  if (deviceVersion === undefined || lacks) return platform
+  return { ...platform, hardware: { ...platform.hardware, deviceVersion } }
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Encodes and decodes the capabilities that nodes advertise as VM hosts and gateways. */
+import type { Releases } from '@mycelium/component'
 import type { ArmTraits, HostAbilities } from '@mycelium/endophyte'
 import type { ServiceDetails } from '@mycelium/spores'
 import * as z from 'zod'
@@ -11,6 +12,11 @@ import { hardwareName, machineArchitecture } from '../schemas/hardware.ts'
 const DEFINITIONS = ['1', '2', '3', '4', '5', '6', '7', '8', '9', '10', '11']
 
 export const READS_DEFINITIONS: ServiceDetails = { definitions: DEFINITIONS }
+
+/** Returns the details on what this node reads, and whether it may return to its former release. */
+export function readerDetails(releases: Pick<Releases, 'isInTry'> | undefined): ServiceDetails {
+  return { ...READS_DEFINITIONS, ...(releases?.isInTry && { triesRelease: [] }) }
+}
 
 /** Returns true if a node reads the definitions that new VMs get (version 2). */
 function knowsNewVms(details: ServiceDetails | undefined): boolean {
@@ -40,13 +46,14 @@ const hosting = z.object({
   kvmRegisters: z.tuple([numeral, z.string()]).exactOptional(),
   /** Why the host has no KVM, and the remedy. */
   emulation: z.tuple([z.string(), z.string()]).exactOptional(),
+  offloads: z.tuple([z.stringbool()]).exactOptional(),
   tier: z.tuple([z.string()]).exactOptional(),
   hashMsPerGibibyte: z.tuple([numeral]).exactOptional(),
 })
 
 /** Encodes a host's capabilities for its service offer. */
 export function detailsOf(abilities: HostAbilities): ServiceDetails {
-  const { architecture, machineTypes, kvm, emulation, tracking } = abilities
+  const { architecture, machineTypes, kvm, emulation, tracking, hasOffloads } = abilities
   const hashMs = tracking?.hashMsPerGibibyte
   return {
     ...READS_DEFINITIONS,
@@ -57,6 +64,7 @@ export function detailsOf(abilities: HostAbilities): ServiceDetails {
     machineTypes,
     ...(kvm && { kvmMaker: [kvm.maker], kvmFeatures: kvm.features }),
     ...(kvm?.arm && armDetailsOf(kvm.arm)),
+    ...(hasOffloads !== undefined && { offloads: [`${hasOffloads}`] }),
     ...(tracking && { tier: [tracking.tier] }),
     ...(hashMs !== undefined && { hashMsPerGibibyte: [`${Math.ceil(hashMs)}`] }),
     ...(emulation && {
@@ -90,6 +98,7 @@ export function abilitiesIn(details: ServiceDetails | undefined): HostAbilities 
     machineTypes,
     ...(kvmMaker && { kvm: { maker: kvmMaker[0], features, ...(arm && { arm }) } }),
     ...(emulation && { emulation: { reason: emulation[0], fix: emulation[1] } }),
+    ...(data.offloads && { hasOffloads: data.offloads[0] }),
     ...(data.tier && { tracking: { tier: data.tier[0], ...hashCost } }),
   }
 }

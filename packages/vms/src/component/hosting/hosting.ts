@@ -12,7 +12,7 @@ import {
 import { type HostAbilities, probeQemu, type QemuProbe } from '@mycelium/endophyte'
 import type { GuestImage } from '@mycelium/images'
 import type { ServiceDetails } from '@mycelium/spores'
-import { detailsOf } from './abilities.ts'
+import { detailsOf, readerDetails } from './abilities.ts'
 import { VMS_SERVICE } from '../../constants.ts'
 import { ProbeSchedule } from '../../core/probe-schedule.ts'
 import { FINDINGS } from '../findings.ts'
@@ -32,7 +32,7 @@ const ENABLE_KVM =
 /** The image name shown in progress messages while the probe's guest is downloaded. */
 const TEST_GUEST = 'a test guest'
 
-type HostingDeps = Pick<NodeContext, 'clock' | 'logger' | 'workload'>
+type HostingDeps = Pick<NodeContext, 'clock' | 'logger' | 'workload' | 'releases'>
 
 /** What a component gets with `HOSTING_SERVICE`. */
 export interface HostingOfNode {
@@ -104,7 +104,8 @@ export class Hosting implements AsyncDisposable {
     const reasons = { ...this.refusals.details, ...this.failures.details, ...this.untuned.details }
     const reports = { ...detailsOfReports(this.files), ...this.delays }
     const port = this.#portMbit && { portMbit: [`${this.#portMbit}`] }
-    const details = { ...detailsOf(this.abilities), ...reasons, ...reports, ...port }
+    const own = { ...detailsOf(this.abilities), ...readerDetails(this.#deps.releases) }
+    const details = { ...own, ...reasons, ...reports, ...port }
     // A demoted node keeps its offer, which the VMs that it still hosts depend on.
     const isDemoted = this.#deps.workload?.takesWork() === false
     return [{ service: VMS_SERVICE, details: { ...details, ...(isDemoted && { demoted: [] }) } }]
@@ -144,9 +145,11 @@ export class Hosting implements AsyncDisposable {
     if (!this.#schedule.isDue(identity, clock.now())) return
     const { abilities: accelerated, reason } = await this.#probeKvm(qemu.probe)
     const tracking = await this.#findTracking(qemu.probe, identity)
-    const abilities = { ...accelerated, ...(tracking && { tracking }) }
+    const { probeOffloads } = await import('./guest-probes.ts')
+    const hasOffloads = await probeOffloads(qemu.probe, { signal: this.#stopped.signal })
+    const abilities = { ...accelerated, hasOffloads, ...(tracking && { tracking }) }
     const isEmulated = abilities.kvm === undefined
-    const hasFailed = (isEmulated && device !== undefined) || tracking === undefined
+    const hasFailed = (isEmulated && device !== undefined) || tracking === undefined || !hasOffloads
     this.#schedule.record(identity, { hasFailed, now: clock.now() })
     if (isDeepStrictEqual(abilities, this.abilities)) return
     if (!isDeepStrictEqual(abilities.kvm, this.abilities?.kvm)) this.refusals.clear()
@@ -155,6 +158,7 @@ export class Hosting implements AsyncDisposable {
       isEmulated,
       reason,
       tier: tracking?.tier ?? 'unknown',
+      hasOffloads,
     })
   }
 

@@ -14,7 +14,7 @@ import {
 import type { GatewayOffer } from '@mycelium/lan/core'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
 import type { PairStanding } from '@mycelium/spores'
-import { READS_DEFINITIONS } from '../hosting/abilities.ts'
+import { readerDetails } from '../hosting/abilities.ts'
 import { UserData } from '../own-loader/user-data.ts'
 import { Consoles } from '../screen/consoles.ts'
 import { VMS_PREFIX } from '../../constants.ts'
@@ -32,6 +32,7 @@ import type { ImageManager } from '../images/image-manager.ts'
 import { LocalHosts } from '../reconciler/local-hosts.ts'
 import { HostRepair } from '../reconciler/repair.ts'
 import { MergedChannels } from '../channels/merged-channels.ts'
+import { withNewDevices } from '../placement/new-formats.ts'
 import { Placement, type VmToPlace } from '../placement/placement.ts'
 import { screenPurpose, snapshotsPurpose } from '../channels/purposes.ts'
 import { IdleDisks } from '../snapshots/idle-disks.ts'
@@ -85,8 +86,9 @@ export class VmManager implements AsyncDisposable {
     this.#near = createUnixChannels({ clock, random }, { local: DAEMON, folder, ...DAEMON_TIMES })
     const channels = new MergedChannels([this.#near, deps.channels])
     const reachesLan = (namespace: string): boolean => this.definitions.reachesLan(namespace)
+    const offerDetails = () => readerDetails(deps.releases)
     this.own = new OwnGateway(
-      { ...deps, channels, reachesLan, self: this.#self, offerDetails: READS_DEFINITIONS },
+      { ...deps, channels, reachesLan, self: this.#self, offerDetails },
       init,
     )
     this.images = deps.images
@@ -158,6 +160,11 @@ export class VmManager implements AsyncDisposable {
     const { clock, state } = this.#deps
     await state.range({ prefix: VMS_PREFIX }, { ...options, limit: 1 })
     await Promise.race([this.#definitions.whole, pause(OFFER_MS_MAX, this.#stopped.signal, clock)])
+  }
+
+  /** See {@link withNewDevices}. */
+  withNewDevices(vm: VmDefinition): VmDefinition {
+    return withNewDevices({ ...this.#deps, placement: this.placement }, vm)
   }
 
   /** The number of voters, or 0 if this node does not know it. */

@@ -1,9 +1,9 @@
-import { isFullNode, isReachable, type NodeContext } from '@mycelium/component'
+import { isFullNode, type NodeContext } from '@mycelium/component'
 import type { SecretDeps } from '@mycelium/component/records'
-import { publicKeyOf } from '@mycelium/identity'
-import type { MonotonicMs, NodeId } from '@mycelium/interface'
+import type { MonotonicMs } from '@mycelium/interface'
 import { withTimeout } from '@mycelium/interface/system'
 import type { VmDefinition } from '../definition.ts'
+import { isReadForGood } from '../placement/new-formats.ts'
 import type { Placement } from '../placement/placement.ts'
 import { openUserData, sealUserData, USER_DATA } from '../secret.ts'
 import type { VmStore } from '../store.ts'
@@ -76,18 +76,7 @@ export class UserData {
       )
   }
 
-  /** A node that is away may return with an older release, as after a failed upgrade. */
   #maySeal(vm: VmDefinition): boolean {
-    if (vm.cloudInit === undefined) return false
-    const { placement, membership } = this.#deps
-    const isGone = (node: NodeId): boolean =>
-      membership.state?.isNodeRevoked(publicKeyOf(node)) === true
-    const isHere = (node: NodeId): boolean =>
-      node === membership.node || isReachable(this.#deps, node)
-    return (
-      placement.isReadByAll(SEALED) &&
-      placement.unknownToRead(vm, SEALED).every(isGone) &&
-      vm.gateways.every((node) => isHere(node) || isGone(node))
-    )
+    return vm.cloudInit !== undefined && isReadForGood(this.#deps, vm, SEALED)
   }
 }

@@ -205,11 +205,24 @@ export class Placement {
     }))
   }
 
-  /** Returns true if all reachable hosts and gateways read definitions of this version. */
-  isReadByAll(version: VmDefinition['version']): boolean {
+  /**
+   * Returns true if all reachable hosts and gateways read definitions of this version. With
+   * `forGood`, one that only tries its release does not count as a reader.
+   */
+  isReadByAll(version: VmDefinition['version'], { forGood = false } = {}): boolean {
     return [VMS_SERVICE, GATEWAY_SERVICE]
       .flatMap((service) => this.#deps.offersOf(service))
-      .every(({ details }) => readsVersion(details, version))
+      .every(
+        ({ details }) => readsVersion(details, version) && !(forGood && details?.['triesRelease']),
+      )
+  }
+
+  /** Returns true if all of these hosts are reachable, and can give a guest's card offloads. */
+  haveOffloads(hosts: readonly NodeId[]): boolean {
+    const able = this.#deps
+      .offersOf(VMS_SERVICE)
+      .filter(({ details }) => abilitiesIn(details)?.hasOffloads)
+    return hosts.every((host) => able.some(({ node }) => node === host))
   }
 
   /** Returns the VM's hosts that are unreachable or do not read definitions of this version. */

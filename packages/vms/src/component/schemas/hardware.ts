@@ -15,6 +15,7 @@ export const guestHardware = z.object({
   cpuFeatures: z.array(hardwareName).max(64).readonly().exactOptional(),
   hasAcpi: z.boolean().exactOptional(),
   gicVersion: z.literal([2, 3]).exactOptional(),
+  deviceVersion: z.literal([1, 2]).exactOptional(),
 }) satisfies z.ZodType<GuestHardware>
 
 /** A guest's number of CPUs. */

@@ -75,9 +75,10 @@ it('KVM is probed when its device appears or changes, and again after a failure'
   expect(logged.filter((line) => line === 'VMs are hosted here')).toHaveLength(2)
 })
 
-it('a host advertises its best tier', async () => {
+it('a host advertises its best tier, and its offloads', async () => {
   const { hosting } = await startHost()
   const guests = { qemu: await probeQemu(), guest: await prepareGuestImage() }
   const { works } = await probeTiers({ guests })
   expect(abilitiesIn(hosting.offers[0]?.details)?.tracking?.tier).toBe(works[0])
+  expect(abilitiesIn(hosting.offers[0]?.details)?.hasOffloads).toBe(true)
 })

@@ -1,0 +1,107 @@
+import { createTestNetwork } from '@mycelium/component/testing'
+import type { HostAbilities } from '@mycelium/endophyte'
+import type { NodeId } from '@mycelium/interface'
+import { GATEWAY_SERVICE } from '@mycelium/lan/core'
+import { createVirtualClock } from '@mycelium/simulator'
+import type { KnownNode, ServiceDetails } from '@mycelium/spores'
+import { expect, it, onTestFinished } from 'vitest'
+import { decodeDefinition, encodeDefinition } from '../../../src/component/definition.ts'
+import { planBoot } from '../../../src/component/host/plan-boot.ts'
+import { detailsOf, readerDetails } from '../../../src/component/hosting/abilities.ts'
+import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
+import { withNewDevices } from '../../../src/component/placement/new-formats.ts'
+import { Placement, type PlacementDeps } from '../../../src/component/placement/placement.ts'
+import { someVm } from '../../some-vm.ts'
+
+const X86: HostAbilities = { architecture: 'x86_64', machineTypes: ['pc-q35-7.2'] }
+const CURRENT = detailsOf({ ...X86, hasOffloads: true })
+const UNABLE = detailsOf({ ...X86, hasOffloads: false })
+const RELEASED = { ...detailsOf(X86), definitions: ['1', '2', '3', '4', '10'] }
+const TRYING = { ...CURRENT, ...readerDetails({ isInTry: true }) }
+
+/** Starts a network with the two hosts of a VM, a spare host, and a gateway. */
+async function start() {
+  const clock = createVirtualClock()
+  const network = await createTestNetwork({ clock }, { components: [] })
+  onTestFinished(() => network[Symbol.asyncDispose]())
+  const context = await (await network.add('full')).contextWith([])
+  const add = async () => (await (await network.add('light')).contextWith([])).membership.node
+  const first = context.membership.node
+  const [second, spare, gateway] = [await add(), await add(), await add()]
+  const offers = new Map<NodeId, ServiceDetails>(
+    [first, second, spare, gateway].map((node) => [node, CURRENT]),
+  )
+  const placement = new Placement({
+    clock,
+    trust: { standingOf: () => ({}) },
+    fabric: { nodeId: first, roundTripMs: () => 1 },
+    directory: { node: () => undefined },
+    listLeases: () => ({ leases: [] }),
+    offersOf: (service: string) =>
+      [...offers]
+        .filter(([node]) => (node === gateway) === (service === GATEWAY_SERVICE))
+        .map(([node, details]) => ({ node, details })),
+    gateways: () => [],
+    definitions: () => [],
+    activeOf: () => undefined,
+  } as unknown as PlacementDeps)
+  const vm = someVm({ hosts: [first, second], gateways: [gateway] })
+  const renew = (version = context.version) =>
+    withNewDevices(
+      { ...context, placement, directory: { node: () => ({ version }) as KnownNode } },
+      vm,
+    )
+  return { nodes: { first, second, spare, gateway }, offers, placement, vm, renew }
+}
+
+it('a VM gets new devices in a definition that older releases do not read', async () => {
+  const { nodes, offers, renew } = await start()
+  offers.set(nodes.spare, UNABLE)
+  const stored = decodeDefinition(encodeDefinition(renew()))
+  expect(stored).toMatchObject({ version: 11, hardware: { deviceVersion: 2 } })
+})
+
+it.each([
+  ['a host runs an older release', 'second', RELEASED],
+  ['a gateway runs an older release', 'gateway', RELEASED],
+  ['a host may return to an older release', 'second', TRYING],
+  ['a gateway may return to an older release', 'gateway', TRYING],
+  ['a host cannot offer them', 'second', UNABLE],
+  ['a host is away', 'second', undefined],
+] as const)('a VM keeps its devices while %s', async (_, name, details) => {
+  const { nodes, offers, vm, renew } = await start()
+  if (details) offers.set(nodes[name], details)
+  else offers.delete(nodes[name])
+  expect(renew()).toBe(vm)
+})
+
+it('a VM keeps its devices while a full node runs another release', async () => {
+  const { vm, renew } = await start()
+  expect(renew('0.0.0-older')).toBe(vm)
+})
+
+it.each([
+  [UNABLE, /^its QEMU cannot load network_card.so/],
+  [RELEASED, /^its mycelium is too old/],
+])('a host that cannot offer new devices is unfit, with the reason', async (details, reason) => {
+  const { nodes, offers, placement, renew } = await start()
+  const vm = renew()
+  offers.set(nodes.spare, details).set(nodes.second, TRYING)
+  const candidates = await placement.candidates(vm)
+  expect(candidates.filter(({ unfit }) => unfit)).toMatchObject([
+    { node: nodes.spare, unfit: expect.stringMatching(reason) as string },
+  ])
+})
+
+it('a boot keeps new devices, unless that would cost a host', async () => {
+  const { nodes, offers, placement, renew } = await start()
+  const [vms, vm] = [{ placement } as VmManager, renew()]
+  expect(await planBoot(vms, vm)).toMatchObject({ version: 11, hardware: { deviceVersion: 2 } })
+  const kvm = { maker: 'GenuineIntel', features: [] }
+  for (const node of vm.hosts) offers.set(node, detailsOf({ ...X86, kvm, hasOffloads: true }))
+  const faster = await planBoot(vms, { ...vm, survive: 'disk' })
+  expect(faster).toMatchObject({ accelerator: 'kvm', hardware: { deviceVersion: 2 } })
+  offers.set(nodes.second, UNABLE)
+  const { hosts, hardware, version } = await planBoot(vms, vm)
+  expect([hosts, hardware?.deviceVersion, version]).toEqual([vm.hosts, undefined, 2])
+})
