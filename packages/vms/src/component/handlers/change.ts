@@ -50,7 +50,9 @@ export async function vmChange(
   const system = renewSystem
     ? await vms.images.findSystem(before.image.name, { ...options, renew: true })
     : undefined
-  await checkChange(vms, before, withChanges(before, input, system?.ref))
+  const apply = (vm: VmDefinition): VmDefinition =>
+    withChanges(system ? vms.withNewDevices(vm) : vm, input, system?.ref)
+  await checkChange(vms, before, apply(before))
   // This refuses if no host answers, since the guest may be serving behind a partition.
   if (!before.belongsTo) await vms.survey.isEnded(await vms.leases.lastGrant(name))
   if (system && system.ref.digest !== before.image.digest) await beforeNewSystem?.(system.ref)
@@ -61,7 +63,7 @@ export async function vmChange(
   const change = (now: VmDefinition): VmDefinition | undefined => {
     if (now.id !== before.id)
       throw new ConflictError(`${name} has just been replaced by another VM`)
-    const next = withChanges(now, input, system?.ref)
+    const next = apply(now)
     if (!isReshaped(now, next) && !isReboot) {
       const isChanged = isRetuned(now, next) || now.maxDelayMs !== next.maxDelayMs
       return input.ports || system || isChanged ? withVersion(next) : undefined
@@ -117,7 +119,7 @@ function shapeOf(vm: VmDefinition): unknown[] {
   const { memoryMebibytes, cpus, diskBus = 'virtio', networkModel = 'virtio', pacing } = vm
   const { selection: _, isDedicated: __, ...tuning } = vm.tuning ?? {}
   const devices = [memoryMebibytes, cpus, diskBytesOf(vm), diskBus, networkModel]
-  return [...devices, vm.image.digest, vm.isIsolated, pacing, tuning]
+  return [...devices, vm.hardware?.deviceVersion, vm.image.digest, vm.isIsolated, pacing, tuning]
 }
 
 const isReshaped = (before: VmDefinition, vm: VmDefinition): boolean =>

@@ -116,7 +116,7 @@ export async function defineVm(
   const way = input.network ? await networkFor(vms, input, { ...options, opens: true }) : undefined
   const { view } = await vms.leases.view(name)
   const kind = { ...survival, ...applianceOf(input), ...loader, ...platform, ...fields }
-  const planned = vms.userData.sealed({
+  const plain: VmDefinition = {
     ...kind,
     version: versionOf({ ...kind, rules, tuning }),
     name,
@@ -142,7 +142,8 @@ export async function defineVm(
     ...(sendMbitMax !== undefined && { sendMbitMax }),
     isNew: true,
     bootEpoch: String(view.epoch),
-  })
+  }
+  const planned = vms.userData.sealed(vms.withNewDevices(plain))
   checkKernelArguments(planned, found)
   vms.placement.checkReaders(planned)
   const elsewhere = async (taken: readonly string[]): Promise<VmDefinition> => ({

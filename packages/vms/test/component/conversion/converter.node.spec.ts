@@ -139,7 +139,7 @@ class Site {
       if (!isSo((await view()) as VmView)) this.epoch++
       return await view()
     }
-    const abilities = { architecture: 'x86_64', machineTypes: ['pc-q35-7.2'] }
+    const abilities = { architecture: 'x86_64', machineTypes: ['pc-q35-7.2'], hasOffloads: true }
     const hosts = () =>
       this.reached.map((node, index) => {
         const maker = this.makers[index]
@@ -159,6 +159,7 @@ class Site {
       },
       images: { findSystem: () => ({ ref: { name: 'compose', digest: 'e'.repeat(64) } }) },
       ensureImage: unused,
+      withNewDevices: (vm: VmDefinition) => vm,
     } as unknown as VmManager
   }
 
@@ -256,6 +257,23 @@ it('records that a system is still the newest, without a restart', async () => {
   await site.change({ renewSystem: true })
   expect(await site.vm()).toMatchObject({ image, isStopped: false })
   expect((await site.vm()).shape).toBe(before.shape)
+})
+
+it('restarts once for new devices, when a newer system is asked for', async () => {
+  const site = await siteWithVm()
+  const { image, shape = 0 } = await site.vm()
+  Object.assign(site.vms, {
+    images: { findSystem: () => ({ ref: image }) },
+    withNewDevices: (vm: VmDefinition) => ({
+      ...vm,
+      hardware: { ...vm.hardware, deviceVersion: 2 },
+    }),
+  })
+  expect(await site.change({ ports: [] })).toMatchObject({ isRestarted: false })
+  expect(await site.change({ renewSystem: true })).toMatchObject({ isRestarted: true })
+  expect(await site.change({ renewSystem: true })).toMatchObject({ isRestarted: false })
+  const renewed = { version: 11, hardware: { deviceVersion: 2 }, shape: shape + 1 }
+  expect(await site.vm()).toMatchObject({ ...renewed, isStopped: false })
 })
 
 it('copies only from a host that has all writes', async () => {
