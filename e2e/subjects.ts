@@ -349,6 +349,17 @@ export const SUBJECTS: readonly Subject[] = [
     long: { covers: 'lintian, and a daemon on emulated arm64', needs: ['lintian'] },
   },
   {
+    name: 'plugs',
+    packages: ['endophyte', 'ram', 'gateway', 'volume'],
+    needs: ['root', 'qemu'],
+    reads: ['packages/endophyte/test/{network,programs}/**'],
+    short: {
+      covers: 'three pulled plugs during uploads and copies, with memory and disk compared',
+      isExclusive: true,
+    },
+    long: { covers: '100 pulled plugs', isExclusive: true },
+  },
+  {
     name: 'pods',
     packages: ['kubernetes', 'cni', 'csi'],
     needs: ['root', 'pods', 'stock-programs'],

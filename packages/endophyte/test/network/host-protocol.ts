@@ -16,13 +16,26 @@ export interface NetworkHostConfig {
   readonly outputIntervalMs?: number
   /** Forces this tracking tier, and verifies every checkpoint page by page. */
   readonly verifiedTier?: TrackerTierName
+  /** If true, a takeover compares the loaded memory with its checkpoint. */
+  readonly verify?: boolean
+  /** How long the lease and the channels tolerate a stall, if that must be longer than usual. */
+  readonly stallMs?: number
   readonly machine: GuardedMachineInit
   /** If true, inbound frames that the guest may have missed are not replayed. */
   readonly isForgetful: boolean
 }
 
-/** Either the host's new peers, or the host to migrate the guest to. */
-export type NetworkHostCommand = readonly string[] | string
+/** Asks for the hash of a snapshot of the disk. The active host takes it, and both remove it. */
+export interface SnapshotCommand {
+  readonly snapshot: string
+}
+
+/** The host's new peers, the host to migrate the guest to, or a comparison of memory or disk. */
+export type NetworkHostCommand =
+  | readonly string[]
+  | string
+  | SnapshotCommand
+  | { readonly isHashing: boolean }
 
 /** Times are CLOCK_BOOTTIME in milliseconds. */
 export type NetworkHostEvent =
@@ -31,6 +44,8 @@ export type NetworkHostEvent =
   | { readonly type: 'printed'; readonly lines: readonly string[] }
   | { readonly type: 'machine'; readonly pid: number }
   | { readonly type: 'compared'; readonly mismatchPages: number }
+  | { readonly type: 'hashed'; readonly snapshot: string; readonly sha256: string }
+  | { readonly type: 'standby'; readonly phase: string; readonly reason?: string }
   | { readonly type: 'moved'; readonly stoodMs: number }
   | { readonly type: 'in-sync'; readonly members: readonly string[] }
   | {
@@ -39,4 +54,5 @@ export type NetworkHostEvent =
       readonly grantedAt: number
       readonly loadedAt: number
       readonly at: number
+      readonly mismatchPages?: number
     }

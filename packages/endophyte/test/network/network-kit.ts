@@ -13,6 +13,7 @@ import { type GuardedMachineInit, probeQemu } from '../../src/index.ts'
 import { Child } from './child.ts'
 import type { ClientCommand, ClientReport } from './client-protocol.ts'
 import type { HostRole, NetworkHostConfig, NetworkHostEvent } from './host-protocol.ts'
+import { prepareShellGuest, SHELL_PORT, SHELL_READY } from './shell-guest.ts'
 
 const VM = 'tested'
 const GUEST_ADDRESS = '10.77.0.2'
@@ -21,6 +22,7 @@ const GUEST_MAC = '52:54:00:77:00:02'
 const SERVICES = {
   redis: { port: 6_379, ready: 'Ready to accept connections', client: 'network-client' },
   postgres: { port: 5_432, ready: 'ready to accept connections', client: 'database-client' },
+  shell: { port: SHELL_PORT, ready: SHELL_READY, client: 'file-client' },
 } as const
 export type Service = keyof typeof SERVICES
 const UNSHARE = ['unshare', '--user', '--map-root-user', '--net']
@@ -106,6 +108,24 @@ export class NetworkHost extends Child<NetworkHostEvent> {
     return (await to.first('moved')).stoodMs
   }
 
+  /** Has each further checkpoint compared page by page, and waits until one has been. */
+  async compareMemory(): Promise<void> {
+    const before = this.told.length
+    this.process.send({ isHashing: true })
+    await this.until('comparison', (told) =>
+      told.slice(before).find(({ type }) => type === 'compared'),
+    )
+  }
+
+  /** Returns the hash of the disk at a snapshot, which the active host takes when it is asked. */
+  async hashDisk(snapshot: string): Promise<string> {
+    this.process.send({ snapshot })
+    return await this.until(`hash of ${snapshot}`, (told) => {
+      const found = told.find((event) => event.type === 'hashed' && event.snapshot === snapshot)
+      return found?.type === 'hashed' ? found.sha256 : undefined
+    })
+  }
+
   /** Kills the host process and its QEMU at once, like a power failure. */
   async kill(): Promise<void> {
     const { pid } = await this.first('machine')
@@ -163,7 +183,7 @@ export async function makeNetworkKit(
   const { socketPath: leaseSocket } = leases
   const channelFolder = join(folder, 'channels')
   const { ready } = SERVICES[service]
-  const { diskPath, ...machine } = await prepareMachine(service, leaseSocket)
+  const { diskPath, ...machine } = await prepareMachine(service, leaseSocket, folder)
   const diskFolderOf = (id: string): string => join(folder, `disk-${id}`)
   const machineOf = (id: string): GuardedMachineInit => {
     if (diskPath === undefined) return machine
@@ -186,6 +206,8 @@ export async function makeNetworkKit(
     vm: VM,
     leaseSocket,
     channelFolder,
+    // Its test compares memory, and counts every lost standby as a fault.
+    ...(service === 'shell' && { verify: true, stallMs: 30_000 }),
     ...interval,
     ...(verifiedTier && { verifiedTier }),
   }
@@ -238,8 +260,14 @@ export function startBare<Told>(program: URL): Child<Told> {
 async function prepareMachine(
   service: Service,
   leaseSocket: string,
+  folder: string,
 ): Promise<GuardedMachineInit & { readonly diskPath?: string }> {
-  const guest = await (service === 'redis' ? prepareRedisGuest() : preparePostgresGuest())
+  const prepare = {
+    redis: prepareRedisGuest,
+    postgres: preparePostgresGuest,
+    shell: () => prepareShellGuest(folder),
+  }
+  const guest = await prepare[service]()
   const diskPath: unknown = 'diskPath' in guest ? guest.diskPath : undefined
   const network = networkKernelArguments({ address: `${GUEST_ADDRESS}/24` })
   return {
@@ -247,7 +275,7 @@ async function prepareMachine(
     accelerator: 'tcg',
     guest,
     kernelArguments: `${guest.kernelArguments} nokaslr ${network}`,
-    memoryBytes: 256 * 2 ** 20,
+    memoryBytes: (service === 'shell' ? 128 : 256) * 2 ** 20,
     leaseSocket,
     networkCard: { mac: GUEST_MAC },
     ...(typeof diskPath === 'string' && { diskPath }),
