@@ -8,9 +8,11 @@
  * `BENCH_MBIT` and `BENCH_MEMORY_MIB` change the sizes, and `BENCH_TRACE=1` prints each checkpoint.
  * Both disks are in `TMPDIR`.
  */
+import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import type { NodeId } from '@mycelium/interface'
 import { createLeaseServer } from '@mycelium/lease'
 import { createBoottimeClock } from '@mycelium/ram'
@@ -32,6 +34,7 @@ const BLOCKS = benchNumber('BLOCKS', 3)
 const SECONDS = benchNumber('SECONDS', 10)
 const MEGABITS = benchNumber('MBIT', 1_000)
 const MEMORY_BYTES = benchNumber('MEMORY_MIB', 512) * 2 ** 20
+const SAMPLE_MS_MAX = (SECONDS + 120) * 1_000
 const DISK_BYTES = 4 * 2 ** 30
 const [ACTIVE, STANDBY] = ['active' as NodeId, 'standby' as NodeId]
 
@@ -56,11 +59,19 @@ async function withEnds(
   const endIn = ({ pid }: Namespace): End =>
     new NamespaceProcess({ program, namespace: `/proc/${pid}/ns/net`, env })
   const ends = [endIn(network.near), endIn(network.far)] as const
+  const ended = new AbortController()
+  const { signal } = ended
   try {
-    const sample = await Promise.race([measure(...ends), ...ends.map(({ exited }) => exited)])
-    if (sample === undefined) throw new Error('a host process has ended')
+    const failures = [
+      ...ends.map(({ exited }) => exited.then(() => 'a host process has ended')),
+      ...['SIGINT', 'SIGTERM'].map((name) => once(process, name, { signal }).then(() => name)),
+      delay(SAMPLE_MS_MAX, 'a sample did not end. To do: set BENCH_TRACE=1', { signal }),
+    ]
+    const sample = await Promise.race([measure(...ends), ...failures])
+    if (typeof sample === 'string') throw new Error(sample)
     return sample
   } finally {
+    ended.abort()
     await Promise.all(ends.map((one) => one.end()))
   }
 }
