@@ -112,6 +112,10 @@ export class WriterMachine extends TypedTarget<MachineEvents> implements Machine
     return this.#watch?.whenIdle(callback) ?? (() => {})
   }
 
+  isComputing(): boolean {
+    return this.#watch?.isIdle() !== true
+  }
+
   deliver(frames: Uint8Array): void {
     for (let at = 0; at < frames.length; at += SEGMENT_BYTES) {
       this.#requests.push(frames.subarray(at, at + SEGMENT_BYTES))
