@@ -6,6 +6,8 @@
 #include <string.h>
 
 #define VLAN_TAG_BYTES 4
+/* These bound the work that one frame causes. Linux's smallest segment has 48 bytes. */
+enum { VLAN_TAGS_MAX = 2, SEGMENTS_MAX = 2048 };
 /* The size of an IPv4 or TCP header without options. */
 #define HEAD_BYTES_MIN 20
 enum { IP_LENGTH_AT = 2, IP_ID_AT = 4, IP_PROTOCOL_AT = 9, IP_SUM_AT = 10, IP_ADDRESSES_AT = 12 };
@@ -58,6 +60,7 @@ struct layout {
 static bool read_layout(const uint8_t *frame, size_t bytes, struct layout *layout) {
   size_t ip_at = ETH_HLEN;
   for (;; ip_at += VLAN_TAG_BYTES) {
+    if (ip_at > ETH_HLEN + VLAN_TAGS_MAX * VLAN_TAG_BYTES) return false;
     if (ip_at + HEAD_BYTES_MIN > bytes) return false;
     const uint16_t type = get16(frame + ip_at - sizeof type);
     if (type == ETH_P_IP) break;
@@ -75,7 +78,7 @@ static bool read_layout(const uint8_t *frame, size_t bytes, struct layout *layou
 /* Rewrites the frame's headers for each segment in turn. */
 static void cut_segments(uint8_t *frame, size_t bytes, size_t segment_bytes, frame_sink *sink) {
   struct layout at;
-  if (segment_bytes == 0 || !read_layout(frame, bytes, &at)) return;
+  if (!read_layout(frame, bytes, &at) || bytes - at.data_at > segment_bytes * SEGMENTS_MAX) return;
   uint8_t *ip = frame + at.ip_at, *tcp = frame + at.tcp_at;
   uint8_t flags = tcp[TCP_FLAGS_AT];
   for (size_t from = at.data_at; from < bytes; from += segment_bytes) {

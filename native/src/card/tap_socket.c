@@ -126,6 +126,8 @@ static bool fill_incoming(void) {
 }
 
 static ssize_t receive_frame(uint8_t *into, size_t room) {
+  /* The host reads again, so what has stayed behind in a stall can leave. */
+  if (outgoing.end > 0) flush_outgoing();
   for (;;) {
     const size_t waiting = incoming.end - incoming.start;
     uint32_t length = 0;

@@ -15,6 +15,8 @@ namespace {
 constexpr size_t kPackedBlocksMin = 8;
 // A shorter repeat saves too little to interrupt a literal, which may be compressed later.
 constexpr size_t kRepeatBytesMin = 64;
+// Each anchor costs a cache miss, so fewer are used after this many blocks without a repeat.
+constexpr size_t kDenseBlocks = 1024;
 // An entry of the table of anchors has an offset in the window, and 8 more bits of its key.
 constexpr int kAnchorBits = 18;
 constexpr int kOffsetBits = std::countr_zero(kWindowBytes);
@@ -33,14 +35,17 @@ Value LoadUnaligned(const uint8_t* bytes) {
 
 // Returns the next anchor from `at` on, or `end`. Only the four bytes at a position decide whether
 // it is an anchor, so equal data has the same anchors at any alignment. Random data has one in 128.
-size_t FindAnchor(const uint8_t* bytes, size_t at, size_t end) {
+// With `is_sparse`, only an eighth of them count, which a fifth byte selects.
+size_t FindAnchor(const uint8_t* bytes, size_t at, size_t end, bool is_sparse) {
+  const uint8_t fifth_bits = is_sparse ? 7 : 0;
   for (; at + kAnchorReach <= end; at += sizeof(Bytes16)) {
     Bytes16 sum = LoadUnaligned<Bytes16>(bytes + at);
 #pragma GCC unroll 3
     for (size_t next = 1; next < 4; ++next) {
       sum = sum + sum + sum + LoadUnaligned<Bytes16>(bytes + at + next);
     }
-    const auto found = (sum & 0x7f) == 0x1d;
+    const auto found =
+        (((sum & 0x7f) ^ 0x1d) | (LoadUnaligned<Bytes16>(bytes + at + 4) & fifth_bits)) == 0;
     uint64_t halves[2];
     std::memcpy(halves, &found, sizeof halves);
     if (halves[0] != 0) return at + static_cast<size_t>(std::countr_zero(halves[0])) / 8;
@@ -168,10 +173,11 @@ size_t Packer::Write(std::span<const uint8_t> message, std::span<const Block> bl
 // entry of the table is only a hint, so it may be stale.
 void Packer::FindRepeats(Writer& writer, size_t begin, size_t end) {
   writer.Keep(begin);
+  const bool is_sparse = ++blocks_without_repeat_ > kDenseBlocks;
   const uint8_t* const bytes = writer.message();
   // SAFETY: a mapping is aligned to a page, and this one has kAnchorTableBytes.
   auto* const table = reinterpret_cast<uint32_t*>(anchors_.data());
-  for (size_t at = begin; (at = FindAnchor(bytes, at, end)) < end;) {
+  for (size_t at = begin; (at = FindAnchor(bytes, at, end, is_sparse)) < end;) {
     const uint64_t key = LoadUnaligned<uint64_t>(bytes + at) * 0x9e3779b97f4a7c15;
     uint32_t& entry = table[key >> (64 - kAnchorBits)];
     const auto tag = static_cast<uint8_t>(key >> (56 - kAnchorBits));
@@ -192,6 +198,7 @@ void Packer::FindRepeats(Writer& writer, size_t begin, size_t end) {
         const auto offset = static_cast<uint32_t>(source - before);
         writer.Refer(at - before, before + after, StepKind::kRepeat, offset);
         at += after;
+        blocks_without_repeat_ = 0;
         continue;
       }
     }

@@ -66,6 +66,7 @@ class Packer {
   std::vector<uint32_t> block_numbers_;
   Window window_;
   AnonymousMemory anchors_;  // see FindRepeats
+  size_t blocks_without_repeat_ = 0;
 };
 
 }  // namespace mycelium

@@ -105,6 +105,13 @@ size_t Source::Find() {
   return found_.Count();
 }
 
+size_t Source::CountDirty() {
+  Find();
+  size_t count = staging_.count();
+  found_.ForEach([&](size_t page) { count += staging_.Has(page) ? 0 : 1; });
+  return count;
+}
+
 size_t Source::Capture() {
   const size_t count = Find();
   if (count > 0) CopyFound();

@@ -70,6 +70,8 @@ class Source {
   // Scans for dirty pages. Returns the number found and not yet copied. Throws NotSeededError,
   // SystemFailure.
   size_t Find();
+  // Like Find, but returns the number of pages that are found or staged.
+  size_t CountDirty();
   // Copies the found pages to the staging area, replacing earlier copies. Throws SystemFailure; the
   // next call then copies the remaining pages, so none is lost.
   void CopyFound();

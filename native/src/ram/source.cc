@@ -94,6 +94,12 @@ Napi::Value SourceObject::Seed(const Napi::CallbackInfo& info) {
       });
 }
 
+Napi::Value SourceObject::CountDirty(const Napi::CallbackInfo& info) {
+  return Run(
+      info.Env(), [](Source& core) { return core.CountDirty(); }, CountToJs,
+      MayBlock() && ScansQuickly(*state_->core));
+}
+
 Napi::Value SourceObject::Capture(const Napi::CallbackInfo& info) {
   if (MayBlock() && ScansQuickly(*state_->core)) {
     std::optional<size_t> found;
@@ -205,6 +211,7 @@ void InitSource(Napi::Env env, Napi::Object exports) {
       {
           SourceObject::InstanceAccessor<&SourceObject::Root>("root"),
           SourceObject::InstanceMethod<&SourceObject::Seed>("seed"),
+          SourceObject::InstanceMethod<&SourceObject::CountDirty>("countDirty"),
           SourceObject::InstanceMethod<&SourceObject::Capture>("capture"),
           SourceObject::InstanceMethod<&SourceObject::StagedPages>("stagedPages"),
           SourceObject::InstanceMethod<&SourceObject::Encode>("encode"),

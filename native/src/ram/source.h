@@ -34,6 +34,7 @@ class SourceObject : public Napi::ObjectWrap<SourceObject> {
 
   Napi::Value Root(const Napi::CallbackInfo& info);
   Napi::Value Seed(const Napi::CallbackInfo& info);
+  Napi::Value CountDirty(const Napi::CallbackInfo& info);
   Napi::Value Capture(const Napi::CallbackInfo& info);
   Napi::Value StagedPages(const Napi::CallbackInfo& info);
   Napi::Value Encode(const Napi::CallbackInfo& info);

@@ -33,7 +33,8 @@ import type { Load } from './writer/writer-machine.ts'
 const BLOCKS = benchNumber('BLOCKS', 3)
 const SECONDS = benchNumber('SECONDS', 10)
 const MEGABITS = benchNumber('MBIT', 1_000)
-const MEMORY_BYTES = benchNumber('MEMORY_MIB', 512) * 2 ** 20
+/** The writer touches all of it during its onset. A first touch costs the standby a page fault. */
+const MEMORY_BYTES = benchNumber('MEMORY_MIB', 128) * 2 ** 20
 const SAMPLE_MS_MAX = (SECONDS + 120) * 1_000
 const DISK_BYTES = 4 * 2 ** 30
 const [ACTIVE, STANDBY] = ['active' as NodeId, 'standby' as NodeId]

@@ -176,6 +176,7 @@ export class CheckpointLoop {
   pausedByOther(): void {
     if (this.#isPausedByOther) return
     this.#isPausedByOther = true
+    this.#deps.machine.disk?.pausedByOther(true)
     this.#deps.lines.say('the guest was paused externally: no checkpoints until it resumes')
     this.wake()
   }
@@ -186,6 +187,7 @@ export class CheckpointLoop {
     this.#pacing.continuedByOther()
     if (!this.#isPausedByOther) return
     this.#isPausedByOther = false
+    this.#deps.machine.disk?.pausedByOther(false)
     this.#deps.lines.say('the guest was resumed')
     this.wake()
   }

@@ -4,7 +4,7 @@ import { encodeFullState, encodeStateChanges } from './core/state-attachment.ts'
 import type { DeviceState } from './core/state-difference.ts'
 import { QemuPausedError } from './errors.ts'
 import type { EpochReport } from './host-types.ts'
-import type { Machine } from './machine.ts'
+import type { Machine, StoppedState } from './machine.ts'
 import { comparesContent } from './tiers.ts'
 
 /** The number of pages that can be copied while QEMU saves its device state. */
@@ -62,6 +62,8 @@ export class CheckpointTaker {
   #gapMs = Infinity
   /** How often the guest was resumed externally. */
   #resumptions = 0
+  /** The result of {@link pause}, for as long as the guest has not run since. */
+  #paused: StoppedState | undefined
   /** Whether each checkpoint includes page hashes. */
   isHashing = false
 
@@ -77,6 +79,7 @@ export class CheckpointTaker {
   /** Reports that the guest was resumed externally. */
   resumed(): void {
     this.#resumptions++
+    this.#paused = undefined
   }
 
   /**
@@ -111,7 +114,8 @@ export class CheckpointTaker {
     const startedAt = clock.now()
     this.#gapMs = startedAt - this.#startedAt
     this.#startedAt = startedAt
-    const { stopped, state } = machine.stopAndSaveState()
+    const { stopped, state } = this.#paused ?? machine.stopAndSaveState()
+    this.#paused = undefined
     // Both are awaited below; this keeps an early failure from being an unhandled rejection.
     state.catch(() => {})
     try {
@@ -152,10 +156,12 @@ export class CheckpointTaker {
   /** Pauses the guest outside a capture. Returns false if it was already paused externally. */
   async pause(): Promise<boolean> {
     try {
-      // Saving the state is not needed, but costs little beside the pause.
-      await this.#deps.machine.stopAndSaveState().state
+      // The state serves the next capture, which then leaves the link idle for less time.
+      this.#paused = this.#deps.machine.stopAndSaveState()
+      await this.#paused.state
       return true
     } catch (error) {
+      this.#paused = undefined
       this.#expectPaused(error)
       return false
     }
@@ -171,6 +177,7 @@ export class CheckpointTaker {
   }
 
   async continue(): Promise<void> {
+    this.#paused = undefined
     try {
       await this.#deps.machine.cont()
     } catch (error) {

@@ -315,8 +315,9 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   }
 
   async cont(): Promise<void> {
-    await this.#qemu.cont()
+    // This process is busy with the checkpoint next, and the guest would run unchecked meanwhile.
     this.#quota?.restore()
+    await this.#qemu.cont()
   }
 
   whenIdle(callback: () => void): () => void {

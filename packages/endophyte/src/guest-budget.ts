@@ -74,9 +74,21 @@ export class GuestBudget implements DiskBudget {
     return facts !== undefined && (this.#isInputWaiting || this.#open.isDue(facts))
   }
 
+  /** True if a count has shown that the vCPUs must wait for the capture. */
+  get isFull(): boolean {
+    return this.#open.isCounted && this.mustPause
+  }
+
   get mustPause(): boolean {
     const facts = this.#facts
     return facts !== undefined && this.#open.mustPause(facts)
+  }
+
+  /** The share of time in which the vCPUs should not run, apart from their pauses. */
+  get intensity(): number {
+    const facts = this.#facts
+    const { max = 1 } = this.#config.throttle ?? {}
+    return facts === undefined ? 0 : Math.min(this.#open.intensity(facts), max)
   }
 
   /** When the dirty pages should be counted next. */
@@ -121,7 +133,7 @@ export class GuestBudget implements DiskBudget {
   }
 
   add(kind: 'reads' | 'writes', bytes: number): void {
-    this.#open.add(kind, bytes)
+    this.#open.add(kind, bytes, this.#isDiskWaiting)
   }
 
   /** @param pages - the result of `RamPrimary.countDirty`, or `idle` if no count was needed */
@@ -140,7 +152,7 @@ export class GuestBudget implements DiskBudget {
 
   /** Reports the capture of a checkpoint, for which the guest was paused at `pausedAt`. */
   captured(pages: number, pausedAt: MonotonicMs): void {
-    this.#open.captured(pages * PAGE_BYTES, pausedAt)
+    this.#open.captured(pages * PAGE_BYTES, pausedAt, this.#facts)
     this.#meter.captured()
     this.#isDiskWaiting = false
     this.#release(this.#frameRoom)

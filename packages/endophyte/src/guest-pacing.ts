@@ -74,6 +74,8 @@ export class GuestPacing {
   #reported: Pacing
   /** The highest intensity since the last capture. */
   #peak = 0
+  /** The intensity in force, which the budget may have raised. */
+  #intensity = 0
   #canThrottle = true
   /** True while this class keeps the guest paused outside a capture. */
   #isPaused = false
@@ -198,17 +200,24 @@ export class GuestPacing {
    * aborts.
    */
   async watch(primary: RamPrimary, signal: AbortSignal): Promise<void> {
-    const { clock } = this.#deps
-    let pollMs = Math.max(POLL_INTERVAL_MS, this.#scanMs(primary) / POLL_SHARE_MAX)
-    for (;;) {
-      const pausedMs = this.#isPaused ? this.#pausedUntil - clock.now() : Infinity
-      const countMs = this.countAt(primary) - clock.now()
-      await sleep(clock, Math.min(pollMs, countMs, pausedMs > 0 ? pausedMs : Infinity), signal)
+    const { clock, budget } = this.#deps
+    let stageAt = clock.now() + Math.max(POLL_INTERVAL_MS, this.#scanMs(primary) / POLL_SHARE_MAX)
+    for (let isEncoded = false; ;) {
+      const resumeAt =
+        this.#isPaused && this.#pausedUntil > clock.now() ? this.#pausedUntil : Infinity
+      await sleep(clock, Math.min(stageAt, this.countAt(primary), resumeAt) - clock.now(), signal)
       if (signal.aborted) return
       const polledAt = clock.now()
-      this.#deps.budget.counted(await primary.countDirty())
-      pollMs = Math.max(POLL_INTERVAL_MS, (clock.now() - polledAt) / POLL_SHARE_MAX)
+      if (polledAt >= stageAt) {
+        await primary.stage()
+        stageAt =
+          clock.now() + Math.max(POLL_INTERVAL_MS, (clock.now() - polledAt) / POLL_SHARE_MAX)
+      }
+      if (clock.now() >= this.countAt(primary)) budget.counted(await primary.countDirty())
       await this.#follow(primary, !signal.aborted)
+      if (isEncoded || !this.#isPaused || !budget.isFull) continue
+      isEncoded = true
+      await primary.encodeAhead()
     }
   }
 
@@ -224,7 +233,7 @@ export class GuestPacing {
     // A burst that has ended cannot be slowed down any more.
     const isIdle = !this.#isPaused && machine.isComputing?.() === false
     budget.counted(isIdle ? 'idle' : await primary.countDirty())
-    if (this.#isPaused) await this.#follow(primary, false)
+    if (this.#isPaused || this.#intensity > 0) await this.#follow(primary, false)
   }
 
   /**
@@ -253,7 +262,7 @@ export class GuestPacing {
   }
 
   #noteRunning(): void {
-    this.#deps.budget.running(!this.#isPaused, this.pacing.intensity > 0)
+    this.#deps.budget.running(!this.#isPaused, this.#intensity > 0)
   }
 
   /** Returns the standbys that output waits for. After a migration, those may still be joining. */
@@ -277,8 +286,9 @@ export class GuestPacing {
     const { intensity: needed, state } = this.#pacer.step({ type: 'backlog', bytes }, clock.now())
     const intensity = Math.max(needed, this.#convergence?.intensityAt(clock.now()) ?? 0)
     this.#peak = Math.max(this.#peak, intensity)
+    this.#intensity = Math.max(intensity, budget.intensity)
     this.#canThrottle = throttleables
-      .map((throttleable) => throttleable.throttle(intensity))
+      .map((throttleable) => throttleable.throttle(this.#intensity))
       .every((works) => works)
     commit.isBestEffort = state === 'best-effort'
     this.#report()

@@ -45,7 +45,7 @@ export interface Throttleable {
   throttle(intensity: number): boolean
 }
 
-/** One QEMU. Throttling affects only its vCPUs, and is lifted while pausing or resuming. */
+/** One QEMU. Throttling affects only its vCPUs, and is lifted to pause them. */
 export interface Machine extends EventSource<MachineEvents>, Throttleable, AsyncDisposable {
   /** Guest RAM. */
   readonly region: Region

@@ -170,6 +170,8 @@ export interface NativeSource {
    * results. Resolves to the number of pages that this call found.
    */
   capture(): Promise<number>
+  /** Resolves to the number of pages that are staged or dirty. It copies none. */
+  countDirty(): Promise<number>
   /** Returns the number of pages in the staging area. */
   stagedPages(): number
   /**

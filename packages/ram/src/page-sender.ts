@@ -4,7 +4,11 @@ import type { EpochName } from './core/epoch.ts'
 import type { PrimaryEffect } from './core/primary-steps.ts'
 import type { EpochWriter, OutgoingEpoch } from './epoch-writer.ts'
 import { FillSender } from './fill-sender.ts'
+import { freeBuffer } from './free-buffer.ts'
 import type { PageSource } from './page-source.ts'
+
+/** Smaller chunks are left to the garbage collector. */
+const FREED_BYTES_MIN = 256 * 1_024
 
 /**
  * Sends the fills and checkpoints of one source. Calls reject if the channel or the source fails.
@@ -13,6 +17,8 @@ export class PageSender {
   readonly #source: PageSource
   readonly #writer: EpochWriter
   readonly #fills = new FillSender()
+  /** How many use each chunk: the channels, and its checkpoint until that is over. */
+  readonly #readers = new WeakMap<Uint8Array, number>()
   #sentBytes = 0
 
   constructor(source: PageSource, writer: EpochWriter) {
@@ -52,23 +58,38 @@ export class PageSender {
     { base, pages }: Extract<PrimaryEffect, { type: 'send-epoch' }>,
   ): Promise<void> {
     let chunkCount = outgoing.chunks.length
-    if (pages === undefined) await this.send(channel, outgoing.chunks, true)
+    if (pages === undefined) await this.#sendChunks(channel, outgoing.chunks)
     else chunkCount = await this.#sendComplete(channel, outgoing.version.name, pages)
     const footer = this.#writer.footer(outgoing, chunkCount, base)
     await this.send(channel, [...this.#writer.hashes(outgoing), footer])
   }
 
-  /** @param mayWait - true if more messages follow at once, so they can share a system call */
-  async send(
-    channel: BulkChannel,
-    messages: readonly Uint8Array[],
-    mayWait = false,
-  ): Promise<void> {
+  async send(channel: BulkChannel, messages: readonly Uint8Array[]): Promise<void> {
     for (const message of messages) {
       this.#sentBytes += message.byteLength
       // The message is never modified again, so the channel need not copy it.
-      await channel.send(message, { onReleased: () => {}, mayWait })
+      await channel.send(message, { onReleased: () => {} })
     }
+  }
+
+  /** Frees the chunks of a checkpoint that is over, once no channel reads them any more. */
+  release({ chunks }: OutgoingEpoch): void {
+    for (const chunk of chunks) this.#drop(chunk)
+  }
+
+  async #sendChunks(channel: BulkChannel, chunks: readonly Uint8Array[]): Promise<void> {
+    for (const chunk of chunks) {
+      this.#sentBytes += chunk.byteLength
+      this.#readers.set(chunk, (this.#readers.get(chunk) ?? 1) + 1)
+      // More messages follow at once, so they can share a system call.
+      await channel.send(chunk, { onReleased: () => this.#drop(chunk), mayWait: true })
+    }
+  }
+
+  #drop(chunk: Uint8Array): void {
+    const readers = (this.#readers.get(chunk) ?? 1) - 1
+    this.#readers.set(chunk, readers)
+    if (readers === 0 && chunk.byteLength >= FREED_BYTES_MIN) freeBuffer(chunk)
   }
 
   /** Sends full pages. They stay pinned while the checkpoint is in flight. */

@@ -8,6 +8,7 @@ import type {
   RamAddon,
 } from './addon.ts'
 import { CHUNK_BYTES_MAX } from './constants.ts'
+import { unite } from './core/page-set.ts'
 import { MemoryError, RamClosedError } from './errors.ts'
 import type { PrimaryConfig } from './primary-config.ts'
 import type { EncodedBytes, EncodingStats, TrackerInfo } from './primary-types.ts'
@@ -17,6 +18,14 @@ import { nativeOf } from './region.ts'
 interface Native {
   readonly tracker: NativeTracker
   readonly source: NativeSource
+}
+
+interface Encoding {
+  readonly chunks: readonly EncodedChunk[]
+  readonly changed: Uint8Array
+  /** The number of pages. One that was encoded ahead and captured again counts twice. */
+  readonly dirtyPages: number
+  readonly root: bigint
 }
 
 /**
@@ -36,6 +45,8 @@ export class PageSource {
   #pages: EncodingStats = { zero: 0, equal: 0, words: 0, raw: 0, lz4: 0 }
   #encodedBytes: EncodedBytes = { zero: 0, words: 0, raw: 0, lz4: 0 }
   #stagedPages = 0
+  /** The first part of the next encoding. The shadow has its pages already. */
+  #ahead: Encoding | undefined
 
   constructor(addon: RamAddon, region: Region, config: PrimaryConfig) {
     nativeOf(region)
@@ -49,9 +60,9 @@ export class PageSource {
     return { pages: this.#pages, encodedBytes: this.#encodedBytes }
   }
 
-  /** The number of distinct pages in the staging area. */
+  /** The number of pages that are staged or encoded ahead. */
   get stagedPages(): number {
-    return this.#stagedPages
+    return this.#stagedPages + (this.#ahead?.dirtyPages ?? 0)
   }
 
   get tracker(): TrackerInfo {
@@ -131,22 +142,41 @@ export class PageSource {
     return this.#guarded(() => this.#region.hashPages())
   }
 
+  /** Resolves to the number of pages that the next encoding has so far. It copies none. */
+  countDirty(): Promise<number> {
+    return this.#guarded(
+      async ({ source }) => (await source.countDirty()) + (this.#ahead?.dirtyPages ?? 0),
+    )
+  }
+
   /** Encodes the captured pages as deltas against the shadow, and updates the shadow. */
-  async encode(): Promise<{
-    readonly chunks: readonly EncodedChunk[]
-    readonly changed: Uint8Array
-    /** The number of distinct pages captured. */
-    readonly dirtyPages: number
-    readonly root: bigint
-  }> {
-    const encoding = await this.#guarded(async ({ source }) => {
-      const made = await source.encode({ lz4: this.isLz4, chunkBytesMax: CHUNK_BYTES_MAX })
-      this.#stagedPages = 0
-      return made
+  encode(): Promise<Encoding> {
+    return this.#guarded(async ({ source }) => {
+      const encoding = await this.#encode(source)
+      this.#ahead = undefined
+      return encoding
     })
-    const { zero, equal, words, raw, lz4 } = encoding.counts
-    this.#count(encoding.counts)
-    return { ...encoding, dirtyPages: zero + equal + words + raw + lz4 }
+  }
+
+  /** Captures and encodes the dirty pages, and keeps the result for {@link encode}. */
+  encodeAhead(): Promise<void> {
+    return this.#guarded(async ({ source }) => {
+      await source.capture()
+      this.#ahead = await this.#encode(source)
+    })
+  }
+
+  async #encode(source: NativeSource): Promise<Encoding> {
+    const options = { lz4: this.isLz4, chunkBytesMax: CHUNK_BYTES_MAX }
+    const { chunks, changed, counts, root } = await source.encode(options)
+    this.#stagedPages = 0
+    this.#count(counts)
+    const dirtyPages = counts.zero + counts.equal + counts.words + counts.raw + counts.lz4
+    const ahead = this.#ahead
+    if (ahead === undefined) return { chunks, changed, dirtyPages, root }
+    unite(changed, ahead.changed)
+    const all = { chunks: [...ahead.chunks, ...chunks], dirtyPages: ahead.dirtyPages + dirtyPages }
+    return { ...all, changed, root }
   }
 
   /** Updates the shadow with the dirty pages, without encoding chunks. */
@@ -160,7 +190,11 @@ export class PageSource {
 
   /** Pins `pages` and all changed pages at the content of the next checkpoint. */
   hold(pages: Uint8Array): Promise<void> {
-    return this.#guarded(({ source }) => source.hold(pages))
+    return this.#guarded(({ source }) => {
+      const all = pages.slice()
+      if (this.#ahead) unite(all, this.#ahead.changed)
+      return source.hold(all)
+    })
   }
 
   /** Encodes as many full pages of `pages` as fit in one chunk. */

@@ -250,8 +250,13 @@ export interface RamPrimary extends Startable, TypedEvents<RamPrimaryEvents> {
    */
   stage(): Promise<void>
   /**
-   * Like `stage`, but also between checkpoints. Resolves to the number of pages that the next
-   * checkpoint has so far, or to `undefined` while one is being captured or encoded.
+   * Like `stage`, but also encodes the pages, so that the next checkpoint leaves sooner. A page that
+   * is written again is then sent twice, so call it while the writer is paused.
+   */
+  encodeAhead(): Promise<void>
+  /**
+   * Resolves to the number of pages that the next checkpoint has so far, or to `undefined` while
+   * one is being captured or encoded. It scans the region, but copies nothing.
    */
   countDirty(): Promise<number | undefined>
   /** Starts a checkpoint in steps, for a writer that is paused and resumed, such as a VM. */

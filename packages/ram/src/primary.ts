@@ -196,8 +196,13 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
 
   async countDirty(): Promise<number | undefined> {
     if (this.#isCapturing && this.#outgoing === undefined) return undefined
-    await this.#source.capture()
-    return this.#source.stagedPages
+    return await this.#source.countDirty()
+  }
+
+  async encodeAhead(): Promise<void> {
+    // A standby that joins is sent pages that the next encoding would no longer keep.
+    const isJoining = [...this.#core.standbys().values()].some(({ phase }) => phase === 'joining')
+    if (this.#outgoing !== undefined && !isJoining) await this.#source.encodeAhead()
   }
 
   async beginEpoch(): Promise<EpochCapture> {
@@ -393,6 +398,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   }
 
   #acknowledge(effect: Extract<PrimaryEffect, { type: 'acknowledged' }>): void {
+    if (this.#outgoing) this.#sender.release(this.#outgoing)
     this.#outgoing = undefined
     // `stop` detached the last standby, so this is not a real acknowledgement.
     if (this.#isStopped) return

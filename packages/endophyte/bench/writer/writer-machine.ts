@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { Region } from '@mycelium/ram'
+import { flushesInPause } from '../../src/core/guest-flushes.ts'
 import { GuestDisk } from '../../src/disk/guest-disk.ts'
 import { QemuClosedError } from '../../src/errors.ts'
 import type { DiskInit } from '../../src/index.ts'
@@ -95,13 +96,13 @@ export class WriterMachine extends TypedTarget<MachineEvents> implements Machine
     this.#quota?.lift()
     const stopped = this.#ask(PAUSE)
     const state = stopped.then(() => DEVICE_STATE)
-    this.disk?.stopping(state)
+    this.disk?.stopping(state, flushesInPause(undefined))
     return { stopped, state }
   }
 
   async cont(): Promise<void> {
-    await this.#ask(RESUME)
     this.#quota?.restore()
+    await this.#ask(RESUME)
   }
 
   throttle(intensity: number): boolean {

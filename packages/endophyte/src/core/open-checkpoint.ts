@@ -14,7 +14,7 @@ import {
  * The part of the target delay that one checkpoint may take. Output waits for the rest of the one
  * in flight and then for its own, and the remainder allows for mistakes.
  */
-const CYCLE_PART = 0.4
+const CYCLE_PART = 0.3
 /** Checkpoints may take this many times as long while the guest has no clients. */
 const UNWATCHED_FACTOR = 4
 /** The part of a limit at which input waits and the checkpoint is due. The vCPUs stop at 1. */
@@ -25,6 +25,15 @@ const FULL_LEVEL = 0.75
  */
 const COUNT_MS_MIN = 2
 const COUNT_MS_MAX = 25
+
+/**
+ * A guest that had to be paused gets so little CPU time that it runs for this part of a cycle. It
+ * then answers small requests sooner, and overshoots its limit by less.
+ */
+const RUNNING_PART = 0.6
+/** Its share of CPU time doubles in this time, unless a checkpoint shows that it must not. */
+const DOUBLING_MS = 250
+const SHARE_MIN = 0.1
 
 /** What the decisions depend on. */
 export interface BudgetFacts {
@@ -39,6 +48,12 @@ export class OpenCheckpoint {
   readonly #budget = new CheckpointBudget()
   #load = noLoad()
   #captured = noLoad()
+  /**
+   * What has come although there was no room, in this checkpoint and in the last. A pause takes
+   * time, and completes all queued disk requests. So room is kept for as much again.
+   */
+  #forced = noLoad()
+  #kept = noLoad()
   /** The bytes of the input since the pages were counted, each of which dirties memory. */
   #uncountedBytes = 0
   /** How long the guest has run in this checkpoint, as of the last change and of the last count. */
@@ -47,12 +62,18 @@ export class OpenCheckpoint {
   #runsSince: MonotonicMs | undefined
   /** The bytes of memory that the guest has lately dirtied in a millisecond of running. */
   #dirtyRate = 0
-  /** False while the pages cannot be counted, so that their growth is assumed. */
+  /** The share of CPU time that the guest last got, and when that was. */
+  #share = { part: 1, at: -Infinity }
   #isCounted = true
   #countedAt: MonotonicMs = -Infinity
 
   constructor(now: MonotonicMs) {
     this.#runsSince = now
+  }
+
+  /** False while the pages cannot be counted, so that their growth is assumed. */
+  get isCounted(): boolean {
+    return this.#isCounted
   }
 
   /** When the pages were last counted, or the guest resumed after the capture. */
@@ -62,25 +83,33 @@ export class OpenCheckpoint {
 
   /** Returns the bytes of input that the checkpoint has room for. It may be negative. */
   room(kind: Exclude<LoadKind, 'pages'>, facts: BudgetFacts): number {
-    const own = FULL_LEVEL * this.#limit(kind, facts) - this.#load[kind]
+    const own = FULL_LEVEL * this.#limit(kind, facts) - this.#load[kind] - this.#kept[kind]
     if (!facts.limitsPages || kind === 'writes') return own
     return Math.min(own, FULL_LEVEL * this.#limit('pages', facts) - this.#knownBytes)
   }
 
-  add(kind: Exclude<LoadKind, 'pages'>, bytes: number): void {
+  add(kind: Exclude<LoadKind, 'pages'>, bytes: number, isForced = false): void {
+    if (isForced) this.#forced[kind] += bytes
     this.#load[kind] += bytes
     if (kind !== 'writes') this.#uncountedBytes += bytes
   }
 
   /** True if the guest has dirtied so many pages that the checkpoint should be taken now. */
   isDue(facts: BudgetFacts): boolean {
-    return facts.limitsPages && this.#load.pages >= FULL_LEVEL * this.#limit('pages', facts)
+    const bytes = Math.min(FULL_LEVEL * this.#limit('pages', facts), this.#pauseBytes(facts))
+    return facts.limitsPages && this.#load.pages >= bytes
   }
 
   /** True if the vCPUs must wait for the capture. */
   mustPause(facts: BudgetFacts): boolean {
     const bytes = this.#isCounted ? this.#load.pages : this.#expectedBytes(facts.now)
-    return facts.limitsPages && bytes >= this.#limit('pages', facts)
+    return facts.limitsPages && bytes >= this.#pauseBytes(facts)
+  }
+
+  /** Returns the share of time in which the vCPUs should not run, apart from their pauses. */
+  intensity({ limitsPages, now }: BudgetFacts): number {
+    const { part, at } = this.#share
+    return limitsPages ? Math.max(0, 1 - part * 2 ** ((now - at) / DOUBLING_MS)) : 0
   }
 
   /** Returns when the pages should be counted next: when they may have reached their limit. */
@@ -88,7 +117,7 @@ export class OpenCheckpoint {
     if (!facts.limitsPages) return Infinity
     if (!this.#isCounted) return this.#countedAt + COUNT_MS_MIN
     if (this.#runsSince === undefined) return Infinity
-    const ms = (this.#limit('pages', facts) - this.#load.pages) / Math.max(this.#dirtyRate, 1)
+    const ms = (this.#pauseBytes(facts) - this.#load.pages) / Math.max(this.#dirtyRate, 1)
     return this.#countedAt + Math.min(Math.max(ms, COUNT_MS_MIN), COUNT_MS_MAX)
   }
 
@@ -121,10 +150,13 @@ export class OpenCheckpoint {
   }
 
   /** Begins the next checkpoint. The guest is paused until {@link running}. */
-  captured(pagesBytes: number, pausedAt: MonotonicMs): void {
+  captured(pagesBytes: number, pausedAt: MonotonicMs, facts: BudgetFacts | undefined): void {
     const ranMs = this.#ranUntil(pausedAt)
+    if (facts?.limitsPages) this.#restrain(pagesBytes, ranMs, facts)
     if (ranMs > 0) this.#dirtyRate = pagesBytes / ranMs
     this.#captured = { ...this.#load, pages: pagesBytes }
+    this.#kept = this.#forced
+    this.#forced = noLoad()
     this.#load = noLoad()
     this.#uncountedBytes = this.#ranMs = this.#countedMs = 0
     this.#runsSince = undefined
@@ -134,6 +166,23 @@ export class OpenCheckpoint {
   /** Records that the standbys have the last captured checkpoint. */
   arrived(time: CheckpointTime, facts: BudgetFacts): void {
     this.#budget.arrived(this.#captured, time, cycleMsOf(facts), facts.now)
+  }
+
+  /** Adapts the CPU time of a guest that has reached its limit, or that is still slowed down. */
+  #restrain(pagesBytes: number, ranMs: number, facts: BudgetFacts): void {
+    const wasPaused = this.#runsSince === undefined
+    const share = 1 - this.intensity(facts)
+    if (wasPaused) this.#forced.pages = Math.max(0, pagesBytes - this.#pauseBytes(facts))
+    if (!wasPaused && share === 1) return
+    const fullMs = (share * ranMs * this.#limit('pages', facts)) / Math.max(pagesBytes, 1)
+    const part = fullMs / (RUNNING_PART * cycleMsOf(facts))
+    this.#share = { part: Math.max(part, SHARE_MIN), at: facts.now }
+  }
+
+  /** Returns the dirty bytes at which the vCPUs are paused. */
+  #pauseBytes(facts: BudgetFacts): number {
+    const limit = this.#limit('pages', facts)
+    return Math.max(limit - this.#kept.pages, limit / 2)
   }
 
   get #knownBytes(): number {

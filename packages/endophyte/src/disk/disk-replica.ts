@@ -59,7 +59,11 @@ export class DiskReplica {
       this.#serial.run(async () => {
         if (this.#channel === channel) await this.#receive(channel, bytes)
       })
-    const failed = (): void => void (this.#isSuspect ||= this.#channel === channel)
+    const failed = (): void => {
+      if (this.#channel !== channel) return
+      this.#isSuspect = true
+      void this.#serial.run(() => this.#core.step({ type: 'failed' }))
+    }
     const [region, folder] = [this.#region, this.#folder]
     this.#receiver = new PackedReceiver(channel, { region, folder, take, failed })
     return this.#receiver.memory

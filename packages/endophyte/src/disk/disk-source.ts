@@ -349,7 +349,8 @@ function followerOn(channel: BulkChannel): Follower {
 /** Sends a part of a checkpoint. It is encoded only now, so that the link need not wait for all. */
 async function sendTo({ channel, packed }: Follower, message: DiskMessage): Promise<void> {
   const blockOffsets = message.type === 'writes' ? blockOffsetsOf(message.writes) : []
-  // The bytes are never modified again, so the channel need not copy them.
-  const options = { blockOffsets, onReleased: (): void => {} }
-  await (packed?.packer ?? channel).send(encodeDiskMessage(message), options)
+  const bytes = encodeDiskMessage(message)
+  // The channel need not copy the bytes, and the garbage collector need not find them.
+  const onReleased = (): void => void (bytes.buffer as ArrayBuffer).transfer(0)
+  await (packed?.packer ?? channel).send(bytes, { blockOffsets, onReleased })
 }

@@ -117,6 +117,11 @@ export class GuestDisk {
     )
   }
 
+  /** See {@link ServedDisk.pausedByOther}. */
+  pausedByOther(isPaused: boolean): void {
+    this.#served?.pausedByOther(isPaused)
+  }
+
   /** Starts the standby role, in which this disk is a replica. */
   follow(isMemoryWhole: () => boolean, region?: Region): DiskReplica {
     return new DiskReplica(this.#opened(this.#folder), isMemoryWhole, region)

@@ -82,6 +82,7 @@ export class ServedDisk implements BlockVolume {
   #bytes = 0
   #room = Promise.withResolvers<void>()
   #isStopping = false
+  #isPausedByOther = false
   /** The number of requests that wait for the files. */
   #waiting = 0
   #stop = Promise.withResolvers<void>()
@@ -128,6 +129,16 @@ export class ServedDisk implements BlockVolume {
     this.#isStopping = true
     this.#stop.resolve()
     this.#room.resolve()
+  }
+
+  /**
+   * Reports whether something else has paused the guest. QEMU then waits for all pending requests
+   * too, but no capture follows.
+   */
+  pausedByOther(isPaused: boolean): void {
+    this.#isPausedByOther = isPaused
+    this.#room.resolve()
+    this.#room = Promise.withResolvers()
   }
 
   /** Call this when QEMU has paused the guest, or has failed to. */
@@ -389,7 +400,7 @@ export class ServedDisk implements BlockVolume {
   }
 
   #roomFor(user: DiskUser, kind: 'reads' | 'writes'): Promise<void> | undefined {
-    if (!this.isLogging || this.#isStopping) return undefined
+    if (!this.isLogging || this.#isStopping || this.#isPausedByOther) return undefined
     const isFull = kind === 'writes' && this.#bytes >= EPOCH_BYTES_MAX
     if (!isFull && user.budget?.hasRoom(kind) !== false) return undefined
     user.full()

@@ -121,7 +121,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
       return { stopped: refused, state: refused }
     }
     this.#expects.stop = this.#paused === 'no'
-    const { stopped: stop, saved: save } = commands.stopAndSave()
+    const { stopped: stop, saved: save } = commands.stopAndSave(this.#paused === 'no')
     const stopped = stop.then(() => {
       this.#expects.stop = false
     })

@@ -28,9 +28,10 @@ export class RunCommands {
     for (const name of ['STOP', 'RESUME'] as const) qmp.addEventListener(name, () => this.#events++)
   }
 
-  stopAndSave(): StopAndSave {
+  /** @param isRunning - false for a paused guest, which the shim would refuse to stop */
+  stopAndSave(isRunning = true): StopAndSave {
     const qmp = this.#qmp
-    if (this.#shim === undefined) {
+    if (this.#shim === undefined || !isRunning) {
       const [stopped, saved] = qmp.pipeline([
         { execute: 'stop' },
         { execute: 'xen-save-devices-state', arguments: SAVE },
