@@ -2,6 +2,7 @@
  * Simulates the time budget of a guest in steps of a millisecond. The real {@link GuestBudget}
  * decides; the guest, the link, the standby's disk and the checkpoint loop are models. The guest
  * goes through loads of different kinds, each faster than its standby, with pauses between them.
+ * The speeds of the link and the disk change in those pauses.
  *
  * Delay: once a load has settled, output and small requests wait at most the target. Its onset may
  * cost a bounded multiple. Speed: the bottleneck is mostly busy, input is slowed before the vCPUs
@@ -23,7 +24,7 @@ const [LOAD_MS, SETTLED_MS, IDLE_MS] = [4_000, 1_500, 8_000]
 const FIXED_MS = 10
 const REQUEST_BYTES = 128 * 1_024
 /** The disk requests that the guest has queued, and that each pause completes. */
-const QUEUED_BYTES = 4 * REQUEST_BYTES
+const QUEUED_BYTES = 8 * REQUEST_BYTES
 const WINDOW_BYTES = 3 * 2 ** 20
 const UPLOAD = Buffer.concat(Array.from({ length: 32 }, () => segmentOf({ from: 1, data: 1_448 })))
 const REQUEST = segmentOf({ from: 2, data: 100 })
@@ -34,11 +35,14 @@ type Load = (typeof LOADS)[number] | 'idle'
 /** What a checkpoint holds, in bytes. */
 const emptyContent = () => ({ pages: 0, link: 0, disk: 0, frames: 0, outputAt: Infinity })
 
+/** The longest wait of output, and the time with a delayed request, a pause, and a busy standby. */
+const nothingSeen = () => ({ delayMs: 0, inputMs: 0, pausedMs: 0, busyMs: 0 })
+
 class Host {
   readonly #world: World
   readonly #budget: GuestBudget
   /** Bytes per millisecond. */
-  readonly #rates: { readonly link: number; readonly disk: number; readonly guest: number }
+  #rates = { link: 1, disk: 1, guest: 1 }
   #load: Load = 'idle'
   #open = emptyContent()
   #flight: (ReturnType<typeof emptyContent> & { at: number; lagMs: number }) | undefined
@@ -46,13 +50,11 @@ class Host {
   #isPaused = false
   #isDiskWaiting = false
   #askedAt: number | undefined
-  #seen = { delayMs: 0, inputMs: 0, pausedMs: 0, busyMs: 0 }
+  #seen = nothingSeen()
 
   constructor(world: World) {
     this.#world = world
-    const { clock, random } = world
-    const link = [12_000, 117_000][random.below(2)] ?? 0
-    this.#rates = { link, disk: 10_000 + random.below(30_000), guest: link * (4 + random.below(5)) }
+    const { clock } = world
     const deliver = (frames: Uint8Array): void => this.#delivered(frames)
     const config = { vm: 'simulated', self: 'a' as NodeId, peers: [], ttlMs: 1_000 }
     this.#budget = new GuestBudget({ clock, deliver, wake: () => {} }, config)
@@ -60,8 +62,10 @@ class Host {
   }
 
   run(load: Load): void {
-    const { coverage, trace } = this.#world
+    const { coverage, random, trace } = this.#world
     this.#advance('idle', load === 'batch' ? CLIENTS_KEPT_MS : IDLE_MS, load !== 'batch')
+    const link = [12_000, 117_000][random.below(2)] ?? 0
+    this.#rates = { link, disk: 10_000 + random.below(30_000), guest: link * (4 + random.below(5)) }
     const onset = this.#advance(load, SETTLED_MS, load !== 'batch')
     const steady = this.#advance(load, LOAD_MS, load !== 'batch')
     const text = `${load} at ${JSON.stringify(this.#rates)}: ${JSON.stringify({ onset, steady })}`
@@ -75,10 +79,10 @@ class Host {
     assert(load === 'rewrite' || steady.pausedMs === 0, `the vCPUs were paused: ${text}`)
   }
 
-  #advance(load: Load, ms: number, hasClients: boolean): Host['seen'] {
+  #advance(load: Load, ms: number, hasClients: boolean): ReturnType<typeof nothingSeen> {
     const { clock } = this.#world
     this.#load = load
-    this.#seen = { delayMs: 0, inputMs: 0, pausedMs: 0, busyMs: 0 }
+    this.#seen = nothingSeen()
     // The backlog of a job without clients is the first request's to wait for.
     for (let step = 0; step < ms || (load === 'idle' && this.#flight?.pages); step++) {
       clock.advanceSync(1)
@@ -87,10 +91,6 @@ class Host {
       else this.#work()
       this.#replicate(clock.now())
     }
-    return this.seen
-  }
-
-  get seen(): { delayMs: number; inputMs: number; pausedMs: number; busyMs: number } {
     return this.#seen
   }
 

@@ -4,7 +4,8 @@
  * changes. The seed decides what happens, and the files are real.
  *
  * Safety: after each checkpoint the standby has the guest's memory and disk. A wrong reference
- * would be caught by its checksum, so no channel may end by itself either.
+ * would be caught by its checksum, so no channel may end by itself either, and no checkpoint be
+ * refused for its content.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -14,6 +15,7 @@ import type { BulkChannel } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createMemoryChannelPair } from '@mycelium/interface/testing'
 import {
+  type AppliedEpoch,
   createPrimary,
   createRegion,
   createStandby,
@@ -54,6 +56,8 @@ class Pair {
   readonly #diskContent = Buffer.alloc(BYTES)
   #channel: BulkChannel | undefined
   #refuses = false
+  /** The standby applies a checkpoint only once this resolves. */
+  #applying = Promise.resolve()
   #fault: Error | undefined
 
   constructor(world: World, active: Host, other: Host) {
@@ -64,11 +68,15 @@ class Pair {
     this.#source = active.disk.use(1n, COMMIT, NO_FAULTS, { region: active.region, clock })
     this.primary = createPrimary({ region: active.region }, { tier: 'shadow', mayBlock: true })
     this.#replica = other.disk.follow(() => this.standby.applied !== undefined, other.region)
-    const onApplied = async ({ version }: { version: { name: { counter: number } } }) => {
+    const onApplied = async ({ version }: AppliedEpoch): Promise<void> => {
+      await this.#applying
       if (this.#refuses) throw new Error('the device state does not load')
       await this.#replica.applied(version.name.counter)
     }
     this.standby = createStandby({ region: other.region }, { onApplied, mayBlock: true })
+    this.standby.addEventListener('refused', ({ detail }) => {
+      if (detail.code !== 'ERR_RAM_REJECTED') this.#fault = new Error(detail.text)
+    })
     this.primary.addEventListener('backup:lost', ({ detail }) => {
       if (this.#channel) this.#fault = detail.reason
     })
@@ -98,16 +106,21 @@ class Pair {
     const epoch = await this.primary.beginEpoch()
     await epoch.capture()
     await this.#source.send(this.#source.capture())
+    const captured = [Buffer.from(this.#active.region.buffer), Buffer.from(this.#diskContent)]
+    const applying = Promise.withResolvers<void>()
+    this.#applying = applying.promise
     const { acknowledged } = await epoch.seal().finally(() => this.#source.sealed())
     // The guest runs on, so a resync sends pages that no checkpoint has had.
-    if (this.#refuses) await this.#work()
+    if (this.#refuses || random.below(3) === 0) await this.#work()
+    if (random.below(2) === 0) await this.primary.encodeAhead()
+    applying.resolve()
     const { by } = await acknowledged
     const [cost] = this.#source.arrived(1)
     assert.ifError(this.#fault)
     if (this.#refuses) coverage.hit('a checkpoint was refused')
     if (by.length === 0) return await this.#untilReady()
     if ((cost?.savedBytes ?? 0) > RUN_BYTES / 2) coverage.hit('pages were not sent')
-    await this.#compare()
+    await this.#compare(captured)
   }
 
   /** Waits until the standby can join with the next checkpoint, so that timing decides nothing. */
@@ -117,12 +130,11 @@ class Pair {
     while (!isReady()) await new Promise((resolve) => setImmediate(resolve))
   }
 
-  async #compare(): Promise<void> {
+  async #compare([memory, content]: readonly Buffer[]): Promise<void> {
     const disk = Buffer.alloc(BYTES)
     await this.#other.disk.volume.read(0, disk)
-    assert(disk.equals(this.#diskContent), 'the disks differ')
-    const isEqual = Buffer.compare(this.#active.region.buffer, this.#other.region.buffer) === 0
-    assert(isEqual, 'the memories differ')
+    assert(content?.equals(disk), 'the disks differ')
+    assert(memory?.equals(this.#other.region.buffer), 'the memories differ')
   }
 
   /** Does one thing that a guest does. */

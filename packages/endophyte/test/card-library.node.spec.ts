@@ -163,6 +163,13 @@ test('a packet is dropped if it is too long, or asks for what the card cannot do
   expect(frames.map(({ length }) => length)).toEqual([STREAM_FRAME_BYTES_MAX - HEADER_BYTES])
 })
 
+test('a packet is dropped if cutting it would take unreasonable work', async () => {
+  const segment = { options: [0, 0], id: 1, sequence: 1, flags: ACK } as const
+  const packetOf = (tags: number, bytes: number) =>
+    build({ ...segment, tags, data: Buffer.alloc(bytes) }, 1).packet
+  expect(await send([packetOf(3, 10), packetOf(0, 2_049), packetOf(2, 2_048)])).toHaveLength(2_048)
+})
+
 test('a host process that reads nothing loses whole frames, and does not block QEMU', async () => {
   const { input, socket, exited } = start('send')
   const packet = Buffer.concat([Buffer.alloc(HEADER_BYTES), randomBytes(60_000)])

@@ -40,6 +40,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   heirs: Heirs | undefined
   /** The numbers of the frames that the guest has received. */
   readonly delivered: number[] = []
+  onDeliver: (frames: Uint8Array) => void = (frames) => this.delivered.push(...numbersIn(frames))
   onSaveHead: () => void = () => {}
   /** Awaited whenever the state is saved. */
   onSave: () => Promise<void> | undefined = () => undefined
@@ -186,7 +187,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   }
 
   deliver(frames: Uint8Array): void {
-    this.delivered.push(...numbersIn(frames))
+    this.onDeliver(frames)
   }
 
   async saveHead(): Promise<Uint8Array> {

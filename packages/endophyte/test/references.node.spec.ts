@@ -31,6 +31,12 @@ const BUGS = [
     'this.#blocks.clear()',
     'void 0',
   ],
+  [
+    'a standby that returns lacks the pages that were encoded ahead',
+    'ram/src/page-source.ts',
+    'unite(changed, ahead.changed)',
+    '',
+  ],
 ] as const
 
 test(`the standby has the guest's memory and disk, over ${SEEDS} seeds`, async () => {

@@ -127,7 +127,7 @@ export class RoleNode {
       },
       (role, region) => {
         if (role === 'try') return this.#tryOut(region)
-        return (this.#machine = new MemoryMachine(world.diskOf(id), region))
+        return (this.#machine = new MemoryMachine(world.diskOf(id), region ?? world.newRegion()))
       },
     )
     for (const name of EVENTS) {
@@ -296,6 +296,9 @@ export class RoleWorld {
     this.folder = folder
     this.server = server
   }
+
+  /** The memory of hosts that are created from now on, if it is larger than the guest's pages. */
+  newRegion: () => Region | undefined = () => undefined
 
   /** Returns the configuration of the guest's disk on a host. */
   diskOf(id: string): DiskInit | undefined {

@@ -20,7 +20,7 @@ export function segmentOf({ from, to = 80, data = 0, protocol, vlan }: SegmentIn
   ip.writeUInt16BE(ip.length + ports.length + payload.length, 2)
   ip[9] = protocol === 'udp' ? 17 : 6
   const tag = vlan === undefined ? [] : [0x81, 0, 0, vlan]
-  const ethernet = Buffer.from([0x52, ...Buffer.alloc(11), ...tag, 0x08, 0])
+  const ethernet = Buffer.from([0x52, 0x54, 0, 0, 0, 1, ...Buffer.alloc(6), ...tag, 0x08, 0])
   // A short frame is padded, as on a real network.
   const padding = Buffer.alloc(payload.length === 0 ? 6 : 0)
   const frame = Buffer.concat([Buffer.alloc(4), ethernet, ip, ports, payload, padding])

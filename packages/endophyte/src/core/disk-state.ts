@@ -29,8 +29,8 @@ const MARKED_REPLICA = 'marked-replica'
 export function encodeDiskState(state: DiskState): Uint8Array {
   const fencing = state.kind === 'incomplete' ? {} : { fencing: `${state.fencing}` }
   const kind = state.kind === 'replica' && state.isMarked === true ? MARKED_REPLICA : state.kind
-  const stored = { version: 1, ...state, ...fencing, kind, isMarked: undefined }
-  return new TextEncoder().encode(JSON.stringify(stored))
+  const text = JSON.stringify({ version: 1, ...state, ...fencing, kind, isMarked: undefined })
+  return new TextEncoder().encode(text)
 }
 
 /**

@@ -33,6 +33,45 @@ async function isDone(work: Promise<unknown>): Promise<boolean> {
   return await Promise.race([settled, turn])
 }
 
+describe('the disk of a guest with a budget', () => {
+  function serveFull() {
+    const budget = { hasRoom: () => false, add: vi.fn() }
+    const { served } = serve({ budget })
+    served.isLogging = served.isDigesting = true
+    return { served, budget }
+  }
+
+  test.each([
+    ['a checkpoint', (served: ServedDisk) => served.stopping()],
+    ['an external pause', (served: ServedDisk) => served.pausedByOther(true)],
+  ])('delays requests until %s, for which QEMU waits for them', async (_, pause) => {
+    const { served, budget } = serveFull()
+    await served.flush()
+    const requests = [served.read(0, block(0)), served.write(BLOCK, block(1))]
+    expect(await isDone(Promise.race(requests))).toBe(false)
+    pause(served)
+    await Promise.all(requests)
+    expect(budget.add.mock.calls.map(([kind]) => kind)).toEqual(['reads', 'writes'])
+    expect(served.captureReads()).toMatchObject([{ offset: 0, length: BLOCK }])
+  })
+
+  test('neither delays nor records the reads of a resync', async () => {
+    const { served } = serveFull()
+    await served.flush()
+    await served.aside.read(0, block(0))
+    expect(served.captureReads()).toEqual([])
+  })
+
+  test('does not record a read that outlasts its checkpoint', async () => {
+    const { served } = serve()
+    served.isDigesting = true
+    const read = served.read(0, block(0))
+    served.captureReads()
+    await read
+    expect(served.captureReads()).toEqual([])
+  })
+})
+
 describe('the disk of a guest', () => {
   test('delays writes until the disk is marked as used, but serves reads', async () => {
     const disk = createMemoryDisk({ sizeBytes: SIZE_BYTES })

@@ -35,6 +35,15 @@ const message: fc.Arbitrary<DiskMessage> = fc.oneof(
     ends: fc.array(fc.record({ fencing, epoch })),
   }),
   fc.constant({ type: 'origin' as const }),
+  fc.constant({ type: 'origin' as const, packs: true }),
+  fc.constant({ type: 'offer' as const, sizeBytes: 1, ends: [], packs: true }),
+  fc.record({
+    type: fc.constant('report' as const),
+    busyMs: fc.nat(),
+    diskMs: fc.nat(),
+    readMs: fc.nat(),
+    readBytes: fc.nat(),
+  }),
   fc.constant({ type: 'continue' as const }),
   fc.record({
     type: fc.constant('origin' as const),

@@ -6,6 +6,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { DESCRIPTOR } from '../../src/core/qemu-descriptors.ts'
 import { Preload } from '../../src/preload.ts'
 import { openNamelessFile } from '../../src/qemu/nameless-file.ts'
+import { PauseClient } from '../../src/qemu/pause-client.ts'
 import { probeQemu } from '../../src/qemu/probe.ts'
 import { RunCommands } from '../../src/qemu/run-commands.ts'
 import { connectQmp } from '../../src/qmp/client.ts'
@@ -78,6 +79,18 @@ test('QMP carries out what the shim declines or fails to do', async () => {
   await commands.stopAndSave().saved // It is paused already.
   expect(sent().slice(2)).toEqual(['stop', 'xen-save-devices-state'])
   expect(events).toEqual(['STOP'])
+})
+
+test('a guest that is known to be paused is saved only once', async () => {
+  const { commands, state, sent } = await start()
+  await commands.stopAndSave().saved
+  await state.truncate()
+  const byShim = vi.spyOn(PauseClient.prototype, 'stopAndSave')
+  onTestFinished(() => byShim.mockRestore())
+  await commands.stopAndSave(false).saved
+  expect(byShim).not.toHaveBeenCalled()
+  expect(sent()).toEqual(['stop', 'xen-save-devices-state'])
+  expect((await state.stat()).size).toBeGreaterThan(0)
 })
 
 test('requests fail with the error of QMP when QEMU is killed', async () => {

@@ -45,10 +45,10 @@ bind() {
 }
 
 # A checkpoint must wait for all requests that the guest has queued, and then send their data. So
-# the disk queues 1 MiB at most. Only a guest with checkpoints gets a device with a short queue.
+# the disk queues 512 KiB at most. Only a guest with checkpoints gets a device with a short queue.
 shorten_queue() {
   [ "$(cat /sys/block/vda/mq/0/nr_tags)" -le 32 ] || return 0
-  { echo 128 > /sys/block/vda/queue/max_sectors_kb && echo 8 > /sys/block/vda/queue/nr_requests; } \
+  { echo 64 > /sys/block/vda/queue/max_sectors_kb && echo 8 > /sys/block/vda/queue/nr_requests; } \
     2> /run/check || say "cannot shorten the queue of its disk: $(tail -n 1 /run/check)"
 }
 
