@@ -22,7 +22,8 @@ if (reason === undefined) {
   const files = globSync(
     [
       'native/{src,test}/**/*.{c,cc,h}',
-      'packages/{images/guest,cni/shim,storage/fuse,node/bench/{processes,load},endophyte/bench/writer}/*.{c,h}',
+      'packages/{images/guest,cni/shim,storage/fuse}/*.{c,h}',
+      'packages/{node/bench/{processes,load},endophyte/bench/writer}/*.{c,h}',
     ],
     {
       cwd: root,

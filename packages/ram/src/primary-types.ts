@@ -250,8 +250,8 @@ export interface RamPrimary extends Startable, TypedEvents<RamPrimaryEvents> {
    */
   stage(): Promise<void>
   /**
-   * Like `stage`, but also encodes the pages, so that the next checkpoint leaves sooner. A page that
-   * is written again is then sent twice, so call it while the writer is paused.
+   * Like `stage`, but also encodes the pages, so that the next checkpoint leaves sooner. A page
+   * that is written again is then sent twice, so call it while the writer is paused.
    */
   encodeAhead(): Promise<void>
   /**

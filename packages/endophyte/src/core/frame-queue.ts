@@ -8,7 +8,7 @@ import { takeFrames } from './frame-stream.ts'
 /** Beyond this, frames are dropped. The card takes as much at once, and Linux's window is less. */
 export const QUEUED_BYTES_MAX: number = 4 * 2 ** 20
 /** What each connection may add to a full checkpoint, and what all of them may add together. */
-export const OVERTAKING_BYTES = 8_192
+const OVERTAKING_BYTES = 8_192
 const OVERTAKING_BYTES_MAX = 32 * OVERTAKING_BYTES
 const LENGTH_BYTES = 4
 

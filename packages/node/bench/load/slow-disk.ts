@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runCompiler } from '@mycelium/test-support/compiler'
 
-export const SLOW_DISK = { bytesPerSecond: 10e6, syncSeconds: 0.03 } as const
+const SLOW_DISK = { bytesPerSecond: 10e6, syncSeconds: 0.03 } as const
 
 /** The layout of `struct control` in `slow-disk.c`. */
 const [WRITTEN_AT, SYNCS_AT, FOLDER_AT, CONTROL_BYTES] = [16, 24, 32, 32 + 1_024]
