@@ -10,6 +10,8 @@ import { takeFrames } from './frame-stream.ts'
 export const CLIENTS_KEPT_MS = 30_000
 /** The first byte of a TLS record with a handshake message, such as the one with ALPN names. */
 const TLS_HANDSHAKE = 0x16
+/** How much of such a segment is searched for the operator's name. */
+const EXAMINED_BYTES = 1_500
 /** The operator's TLS connections that are remembered. */
 const OWN_FLOWS_MAX = 64
 
@@ -21,14 +23,14 @@ export interface OwnTraffic {
 
 export class ClientWatch {
   readonly #ownPorts: readonly number[]
-  readonly #ownProtocol: Buffer | undefined
+  readonly #ownProtocol: string | undefined
   /** Oldest first. */
   readonly #ownFlows = new Set<number>()
   #heardAt: MonotonicMs = -Infinity
 
   constructor({ ownPorts = [], ownProtocol }: OwnTraffic) {
     this.#ownPorts = ownPorts
-    this.#ownProtocol = ownProtocol ? Buffer.from(ownProtocol) : undefined
+    this.#ownProtocol = ownProtocol
   }
 
   hasClients(now: MonotonicMs): boolean {
@@ -54,8 +56,8 @@ export class ClientWatch {
   }
 
   #examineHandshake(key: number, data: Uint8Array): void {
-    const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength)
-    if (this.#ownProtocol === undefined || !bytes.includes(this.#ownProtocol)) return
+    const name = this.#ownProtocol
+    if (!name || !String.fromCharCode(...data.subarray(0, EXAMINED_BYTES)).includes(name)) return
     const [oldest = key] = this.#ownFlows
     if (this.#ownFlows.add(key).size > OWN_FLOWS_MAX) this.#ownFlows.delete(oldest)
   }
