@@ -23,7 +23,6 @@ const BUGS = [
     "type === 'chunk' ? isOpaque || message.length < 32_768 :",
   ],
   ['a standby that is not in sync gets references', PACKER, 'if (!this.#hasBase) return', ''],
-  ['the pages are remembered after a refusal', PACKER, "type === 'offer' || isOpaque", 'isOpaque'],
   ['a compressed chunk changes no page', PACKER, "'offer' || isOpaque", "'offer'"],
   [
     'blocks are kept beyond their checkpoint',

@@ -83,6 +83,17 @@ describe('a packer', () => {
     expect(await pass(gone, offsetsIn(gone))).toBeGreaterThan(1)
   })
 
+  test('refers to no page after an offer, since a fill may then overwrite any', async () => {
+    const { clock, region, pass } = connect()
+    const content = randomBytes(RUN)
+    await pass(chunkOf(content))
+    await clock.advance(2_000)
+    await pass(FOOTER)
+    await pass(encodeMessage({ type: 'offer', ...ADDRESS, mode: 'fill', regionBytes: 1 }, hash64))
+    region.buffer.fill(1)
+    expect(await pass(content, offsetsIn(content))).toBeGreaterThan(1)
+  })
+
   test('finds the segments of an upload again in the pages of its file', async () => {
     const { pass } = connect()
     const file = randomBytes(RUN)
