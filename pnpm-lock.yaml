@@ -116,6 +116,18 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  examples:
+    devDependencies:
+      '@mycelium/consensus':
+        specifier: workspace:^
+        version: link:../packages/consensus
+      '@mycelium/ram':
+        specifier: workspace:^
+        version: link:../packages/ram
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../packages/spores
+
   native:
     devDependencies:
       lz4:

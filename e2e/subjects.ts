@@ -219,6 +219,14 @@ export const SUBJECTS: readonly Subject[] = [
     long: { covers: 'its history under kills and partitions', steps: [exitCode('etcd-faults')] },
   },
   {
+    name: 'examples',
+    packages: ['spores', 'raft', 'lease', 'consensus', 'ram', 'rhizomorph'],
+    needs: [],
+    reads: ['examples/**'],
+    short: { covers: 'the example projects through kills', steps: [tap('check:examples')] },
+    long: { covers: '20 kills of each', steps: [tap('check:examples', '--kills', '20')] },
+  },
+  {
     name: 'health',
     packages: ['events', 'traces', 'drills', 'node', 'management'],
     needs: ['root'],
