@@ -54,7 +54,7 @@ export const ABORT_OPTIONS = { signal: 'signal?' } as const
 const SECRET = /secret|pass|token|private|seed/i
 /** The most characters of a string that a message shows. */
 const SHOWN_MAX = 40
-/** The most warnings that a process gets. It bounds the memory of `warned`. */
+/** The number of warnings that are remembered, so that they are not repeated. */
 const WARNINGS_MAX = 256
 const warned = new Set<string>()
 
@@ -136,9 +136,10 @@ export function checkFactory<Deps, Init>(
 /** The code of a warning about an option, or about any other mistake that does no harm. */
 export type WarningCode = 'MYCELIUM_UNKNOWN_OPTION' | 'MYCELIUM_MISUSE'
 
-/** Emits a process warning, unless this message has been emitted before. */
+/** Emits a process warning, unless its message is among the recent ones. */
 export function warnOnce(code: WarningCode, message: string): void {
-  if (warned.has(message) || warned.size >= WARNINGS_MAX) return
+  if (warned.has(message)) return
+  if (warned.size === WARNINGS_MAX) warned.clear()
   warned.add(message)
   process.emitWarning(message, { code })
 }
