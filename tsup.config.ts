@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { defineConfig, type Options } from 'tsup'
+import { VERSION_CHECK, withLateBuiltins } from './scripts/build/node-version.ts'
 import { embedThread, THREAD_ENTRY_PATH } from './scripts/build/program-thread.ts'
 
 /** The libraries. Each is bundled from its own sources, and imports of packages stay external. */
@@ -69,7 +70,8 @@ const WITH_SSH2: Options = {
   skipNodeModulesBundle: false,
   external: [/^@mycelium\//, 'commander', 'zod', 'cpu-features', /\.node$/],
   banner: {
-    js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url);",
+    js: `${VERSION_CHECK}
+const require = process.getBuiltinModule('module').createRequire(import.meta.url);`,
   },
 }
 
@@ -96,6 +98,9 @@ export default defineConfig(
     entry: entries(name),
     outDir: `packages/${name}/dist`,
     skipNodeModulesBundle: true,
+    // `traces` is no library for other programs, and does not depend on `interface`.
+    ...(name !== 'traces' && { banner: { js: VERSION_CHECK } }),
+    plugins: [{ name: 'late-builtins', renderChunk: (code) => ({ code: withLateBuiltins(code) }) }],
     ...(name === 'ssh' && WITH_SSH2),
     ...(name === 'processes' && WITH_PROGRAM_THREAD),
   })),

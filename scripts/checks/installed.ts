@@ -47,8 +47,7 @@ export class Installed {
     const options = ['--prefer-offline', '--no-audit', '--no-fund']
     runTool('npm', ['install', ...options, ...named], this.#packages)
     this.link(['@types/node'], this.programs)
-    makePackage(this.#oldest)
-    runTool('pnpm', ['add', `node-linux-${process.arch}@${oldestNode()}`], this.#oldest)
+    installNode(oldestNode(), this.#oldest)
   }
 
   /** Makes these packages, and no other installed ones, resolvable for programs below `folder`. */
@@ -94,6 +93,13 @@ export class Installed {
   remove(): void {
     rmSync(this.folder, { recursive: true })
   }
+}
+
+/** Installs a version of Node from the registry into a new directory, and returns its program. */
+export function installNode(version: string, folder: string): string {
+  makePackage(folder)
+  runTool('pnpm', ['add', `node-linux-${process.arch}@${version}`], folder)
+  return join(folder, 'node_modules/.bin/node')
 }
 
 function makePackage(folder: string): void {

@@ -18,7 +18,7 @@ import { dirname, join, relative } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { build } from 'esbuild'
 import { published } from '../release/tarballs.ts'
-import { Installed } from './installed.ts'
+import { Installed, installNode } from './installed.ts'
 import { type Program, readReadmes, readSessions } from './readmes.ts'
 import { root } from '../../test-support/system.ts'
 import { typeErrorsBelow } from './user-types.ts'
@@ -180,6 +180,28 @@ test('bundled with those external that the docs name, every face can be imported
   const stdin = { contents: importFaces.code, resolveDir: cwd }
   await build({ stdin, outfile, external, bundle: true, format: 'esm', platform: 'node' })
   await installed.run(installed.node, [outfile], { cwd })
+})
+
+test('on Node 20, the import of every face names the version that it needs', async () => {
+  const needed = published[0]?.engines.node.slice('>='.length)
+  const message = `the @mycelium libraries need Node ${needed} or newer, this is 20.0.0`
+  // That entry is a part of the node, and imports none of our libraries.
+  const checked = faces.filter((face) => face !== '@mycelium/traces')
+  const code = `import assert from 'node:assert'
+for (const face of ${JSON.stringify(checked)}) {
+  await assert.rejects(import(face), { message: '${message}' }, face)
+}`
+  const node = installNode('20.0.0', join(folder, 'node-20'))
+  const cwd = join(installed.programs, own.name)
+  await installed.run(node, ['--input-type=module', '--eval', code], { cwd })
+})
+
+test('require() loads every face, on the oldest Node and on the pinned one', async () => {
+  const code = `for (const face of ${JSON.stringify(faces)}) require(face)`
+  const cwd = join(installed.programs, own.name)
+  for (const node of [installed.node, process.execPath]) {
+    await installed.run(node, ['--input-type=commonjs', '--eval', code], { cwd })
+  }
 })
 
 for (const name of BEGUN_WITH) {
