@@ -3,20 +3,28 @@ import { compareVersions } from './core/versions.ts'
 import { NotReadyError } from './errors.ts'
 import type { NodeContext, SharedState } from './node-context.ts'
 
-/** Returns a member that is not a client and runs an earlier release than this node, if any. */
+/**
+ * Returns a member that is not a client and runs an earlier release than this node, if any.
+ * @param since - the first version with the feature in question. Members that have it are left out.
+ */
 export function findEarlierMember(
   context: Pick<NodeContext & SharedState, 'members' | 'directory' | 'version'>,
+  since: string = context.version,
 ): string | undefined {
   const { members, directory, version } = context
   return members().find(({ node, nodeType }) => {
     const theirs = directory.node(node as NodeId)?.version ?? version
-    return nodeType !== 'hypha' && compareVersions(theirs, version) < 0
+    return nodeType !== 'hypha' && [version, since].every((one) => compareVersions(theirs, one) < 0)
   })?.node
 }
 
-/** @throws {NotReadyError} a member that is not a client runs an earlier release than this node */
-export function checkReleases({ members, directory, version }: NodeContext & SharedState): void {
-  const older = findEarlierMember({ members, directory, version })
+/**
+ * Refuses a feature that a member lacks.
+ * @param since - the first version with the feature, by default that of this node
+ * @throws {NotReadyError} a member that is not a client runs an earlier release
+ */
+export function checkReleases(context: NodeContext & SharedState, since?: string): void {
+  const older = findEarlierMember(context, since)
   if (older === undefined) return
   throw new NotReadyError(`${older} runs an earlier release`, { fix: 'update it first' })
 }

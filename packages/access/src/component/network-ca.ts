@@ -114,6 +114,9 @@ function signServer(context: Context, ca: CaRecord, init: ServerInit): string {
   return own + (ca.intermediate ?? '')
 }
 
+/** The first version that reads a CA with an intermediate. */
+export const INTERMEDIATE_SINCE = '0.2.0'
+
 /**
  * Creates a CA that no node has known. Some clients ignore the constraints of a root, so the key
  * that is kept is that of an intermediate (ADR 127). An earlier release can use only a root.
@@ -122,7 +125,7 @@ export function createCa(context: Context): CaRecord {
   const { publicKey, privateKey } = newKeyPair()
   const own = { ...AUTHORITY, subject: ISSUER, publicKey }
   const sealed = (record: CaRecord) => CA_SECRET.seal(context, record, privateKey.export(KEY_FORM))
-  if (findEarlierMember(context) !== undefined) {
+  if (findEarlierMember(context, INTERMEDIATE_SINCE) !== undefined) {
     const certificate = buildCertificate({ ...own, issuer: ISSUER, issuerKey: privateKey })
     return sealed({ version: 1, certificate, copies: {} })
   }

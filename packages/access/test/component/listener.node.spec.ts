@@ -117,7 +117,7 @@ it('a replacement reaches every listener, and ends what a former node could know
 })
 
 it('with a node of an earlier release, the CA has the form that it can use', async () => {
-  let version = '9.0.0'
+  let version = '0.1.0'
   const access = accessWith(({ directory }) => {
     const node: typeof directory.node = (id) => ({ ...directory.node(id)!, version })
     return { version: '9.1.0', directory: { ...directory, node } }
@@ -128,7 +128,8 @@ it('with a node of an earlier release, the CA has the form that it can use', asy
   await shakeHands(port, ca)
   expect(await one.call('ca.show')).toMatchObject({ certificate: ca, hasIntermediate: false })
   await expect(one.call('ca.replace')).rejects.toThrow('runs an earlier release')
-  version = '9.1.0'
+  await one.call('namespace.create', { name: 'known' }) // That release has namespaces.
+  version = '0.2.0'
   expect(await one.call('ca.replace')).toMatchObject({ hasIntermediate: true })
   await vi.waitFor(() => expect(shakeHands(port, ca)).rejects.toThrow('certificate'))
 })

@@ -41,7 +41,7 @@ export async function create(
 ): Result<'network.create'> {
   const [{ name }, namespace] = [input, namespaceOf(input, options)]
   // A gateway of an earlier release drops the frames of private networks.
-  checkReleases(context)
+  checkReleases(context, '0.1.0')
   const lan = await callerOf<typeof LAN_COMMANDS>(context)('house.list', {}, options)
   const added = (now: readonly PrivateNetwork[]): PrivateNetwork[] => {
     if (now.some((one) => one.name === name))

@@ -5,7 +5,7 @@ import type { Accounts, Renewal } from '../../core/accounts.ts'
 import { withDueRenewals } from '../../core/renewals.ts'
 import type { HandlersOf } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { createCa } from '../network-ca.ts'
+import { createCa, INTERMEDIATE_SINCE } from '../network-ca.ts'
 import type { CaRecord } from '../store.ts'
 
 /** Returns the handlers of the `ca` commands. */
@@ -19,7 +19,7 @@ export function caHandlers(context: Context): HandlersOf<'ca'> {
     },
     'ca.replace': async (_, options) => {
       // A node of an earlier release could not read the new CA, and would close its ports.
-      checkReleases(context)
+      checkReleases(context, INTERMEDIATE_SINCE)
       const ca = createCa(context)
       return { ...viewOf(ca), ...renewalsOf(await store.replaceCa(ca, options)) }
     },

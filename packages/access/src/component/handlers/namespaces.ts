@@ -23,7 +23,7 @@ export function namespaceHandlers(context: Context): HandlersOf<'namespace'> {
     'namespace.create': async (input, options) => {
       const { name } = input
       // An earlier release cannot read the guests of a namespace, and would not back them up.
-      checkReleases(context)
+      checkReleases(context, '0.1.0')
       const value = changed({ ...DEFAULT, name, reachesLan: false }, input)
       const decide = async (now: NamespaceRecord | undefined) => {
         if (now) throw new ConflictError(`there is a namespace ${name} already`)
