@@ -220,11 +220,14 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'examples',
-    packages: ['spores', 'raft', 'lease', 'consensus', 'ram', 'rhizomorph'],
-    needs: [],
-    reads: ['examples/**'],
-    short: { covers: 'the example projects through kills', steps: [tap('check:examples')] },
-    long: { covers: '20 kills of each', steps: [tap('check:examples', '--kills', '20')] },
+    packages: ['spores', 'raft', 'lease', 'consensus', 'ram', 'rhizomorph', 'storage', 'node'],
+    needs: ['root', 'qemu', 'arm64'],
+    reads: ['examples/**', 'packages/*/package.json', 'scripts/build/**'],
+    short: {
+      covers: 'publishing to Verdaccio, and the libraries, the demo and the examples from there',
+      steps: [tap('check:examples')],
+    },
+    long: { covers: 'the whole demo, and 20 kills of each example' },
   },
   {
     name: 'health',

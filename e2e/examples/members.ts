@@ -19,6 +19,8 @@ const TRANSCRIPT_CHARACTERS_MAX = 1_500
 export interface Project {
   /** The directory that contains `main.ts`. */
   readonly directory: string
+  /** The program of Node, by default the one that runs the test. */
+  readonly node?: string
   /** The options of Node that come before `main.ts`. */
   readonly nodeArguments: readonly string[]
   /** How often the test kills a member. */
@@ -70,9 +72,9 @@ export class Member {
   /** Starts a process, which the kernel kills if the test ends first. */
   start(): void {
     assert.equal(this.#child, undefined, 'the member is already running')
-    const { directory, nodeArguments } = this.#project
+    const { directory, node = process.execPath, nodeArguments } = this.#project
     const { args = [], env } = this.#init
-    const command = [process.execPath, ...nodeArguments, join(directory, 'main.ts'), ...args]
+    const command = [node, ...nodeArguments, join(directory, 'main.ts'), ...args]
     const child = spawn('setpriv', ['--pdeathsig', 'KILL', '--', ...command], {
       cwd: this.directory,
       env: { ...environment(), ...env },

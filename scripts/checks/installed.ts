@@ -108,7 +108,7 @@ function makePackage(folder: string): void {
 }
 
 /** Returns the oldest Node version that the packages support. All must name the same one. */
-function oldestNode(): string {
+export function oldestNode(): string {
   const promises = new Set(published.map(({ engines }) => engines.node))
   const [, version] = /^>=(\d+[.]\d+)$/.exec([...promises].join()) ?? []
   if (version === undefined) throw new Error(`packages differ in engines: ${[...promises].join()}`)

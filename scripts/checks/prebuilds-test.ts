@@ -8,6 +8,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { aboveFloor, isNewer, newestSymbols } from '../build/symbol-versions.ts'
+import { ARCHITECTURES, PREBUILDS } from '../release/prebuilds.ts'
 import { pack, published, shortName } from '../release/tarballs.ts'
 import { root } from '../../test-support/system.ts'
 
@@ -39,31 +40,6 @@ function listTarball(name: string): readonly string[] {
   return list.trim().split('\n')
 }
 
-const expected: Readonly<Record<string, readonly string[]>> = {
-  ram: ['ram.node', 'uffd_shim.so'],
-  rhizomorph: ['links.node'],
-  endophyte: ['device_memory.so', 'hole_log.so', 'network_card.so', 'mycelium-guard'],
-  images: ['mycelium-init', 'mycelium-load', 'mycelium-reserve'],
-  gateway: ['tap.node'],
-  storage: ['storage.node', 'mycelium-fuse'],
-  cni: ['mycelium-cni'],
-  node: [
-    'ram.node',
-    'links.node',
-    'tap.node',
-    'storage.node',
-    'uffd_shim.so',
-    'device_memory.so',
-    'hole_log.so',
-    'network_card.so',
-    'mycelium-guard',
-    'mycelium-init',
-    'mycelium-load',
-    'mycelium-reserve',
-    'mycelium-cni',
-    'mycelium-fuse',
-  ],
-}
 const {
   header: { glibcVersionRuntime },
 } = process.report.getReport() as { readonly header: { readonly glibcVersionRuntime: string } }
@@ -71,11 +47,11 @@ const skip = isNewer(glibcVersionRuntime, GLIBC_OF_RELEASES)
   ? `built with glibc ${glibcVersionRuntime}; releases are built with ${GLIBC_OF_RELEASES}`
   : undefined
 
-for (const [name, files] of Object.entries(expected)) {
+for (const [name, files] of Object.entries(PREBUILDS)) {
   const packed = listTarball(name)
   const hasNotices = packed.some((entry) => entry.endsWith(' package/THIRD-PARTY-NOTICES.txt'))
   check(`packages/${name} is packed with its notices`, hasNotices ? [] : ['not packed'])
-  for (const arch of ['x64', 'arm64']) {
+  for (const arch of ARCHITECTURES) {
     const folder = `packages/${name}/prebuilds/linux-${arch}`
     if (arch !== process.arch && !existsSync(join(root, folder))) {
       check(folder, [], `not built here: node scripts/build/prebuild.ts ${arch}`)

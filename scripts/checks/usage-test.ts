@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { root } from '../../test-support/system.ts'
 
-for (const name of ['sim', 'bench', 'pack', 'package']) {
+for (const name of ['sim', 'bench', 'pack', 'package', 'publish']) {
   const run = (...args: readonly string[]) => {
     const command = ['--conditions=@mycelium/source', join(root, 'scripts', `${name}.ts`), ...args]
     const { status, stdout, stderr } = spawnSync(process.execPath, command, { encoding: 'utf8' })

@@ -13,6 +13,7 @@ export interface Manifest {
   readonly scripts?: Readonly<Record<string, string>>
   readonly dependencies?: Readonly<Record<string, string>>
   readonly private?: boolean
+  readonly publishConfig?: Readonly<Record<string, unknown>>
 }
 
 /** The prefix of the names of all published packages. */
