@@ -38,6 +38,7 @@ const programs = {
   guard: ['mycelium-guard', 'g++ -std=c++20 -static guard/guard.cc'],
   init: ['mycelium-init', 'gcc -std=gnu17 -static guest/init.c'],
   load: ['mycelium-load', 'gcc -std=gnu17 -static guest/load.c'],
+  memory: ['mycelium-memory', 'gcc -std=gnu17 -static guest/memory.c guest/reclaim.c'],
   reserve: ['mycelium-reserve', 'gcc -std=gnu17 -static guest/reserve.c'],
   cni: ['mycelium-cni', 'gcc -std=gnu17 -static shim/shim.c shim/conntrack.c'],
   fuse: ['mycelium-fuse', 'gcc -std=gnu17 -static fuse/fuse.c'],
@@ -123,14 +124,14 @@ write('rhizomorph', [nodeAddonApi])
 write('gateway', [nodeAddonApi])
 write('storage', [nodeAddonApi, cLibraryIn('fuse')])
 write('endophyte', [cLibraryIn('guard')])
-write('images', [cLibraryIn('init', 'load', 'reserve')])
+write('images', [cLibraryIn('init', 'load', 'memory', 'reserve')])
 write('cni', [cLibraryIn('cni')])
 write('ssh', bundled('packages/ssh/dist'))
 const ofPage = bundled('packages/page/build')
 write('page', ofPage)
 write('node', [
   ...compiled,
-  cLibraryIn('guard', 'init', 'load', 'reserve', 'cni', 'fuse'),
+  cLibraryIn('guard', 'init', 'load', 'memory', 'reserve', 'cni', 'fuse'),
   ...bundled('packages/node/dist/parts'),
   ...ofPage,
 ])

@@ -3,6 +3,7 @@
  * every address, so both come from one description and differ only in `-incoming defer`.
  */
 import { type Firmware, firmwareArguments, guestDiskNode } from './firmware.ts'
+import { mappedDisksOf, memorySlots, nvdimmArguments } from './mapped-disks.ts'
 import { DESCRIPTOR, DESCRIPTOR_COUNT, pathOf } from './qemu-descriptors.ts'
 
 export type QemuArchitecture = 'x86_64' | 'aarch64'
@@ -42,8 +43,8 @@ export interface GuestHardware {
   readonly gicVersion?: GicVersion
   /**
    * The version of the virtio devices. With 2, the network card computes checksums and cuts TCP
-   * segments for the guest, a replicated disk has one short queue, and there is a balloon. A host
-   * needs `hasOffloads`.
+   * segments for the guest, a replicated disk has one short queue, there is a balloon, and local
+   * disks can be mapped. A host needs `hasOffloads`.
    *
    * @default 1
    */
@@ -155,6 +156,11 @@ export interface LocalDisk {
    * @default false
    */
   readonly isCdrom?: boolean
+  /**
+   * The file's size, if the guest may map this read-only disk. On x86-64 with `deviceVersion: 2`,
+   * a file of whole 2 MiB is then an NVDIMM too, whose pages all guests of a host share.
+   */
+  readonly mappedBytes?: number
 }
 
 /** A small read-only disk that is in no file. Its content must be the same on all hosts. */
@@ -212,6 +218,7 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
   checkMachine(machine)
   const share = role === 'try' ? 'off' : 'on'
   const mebibytes = `${machine.memoryBytes / MEMORY_BYTES_STEP}M`
+  const mapped = mappedDisksOf(machine)
   return [
     '-nodefaults',
     '-no-user-config',
@@ -223,6 +230,7 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     // suppress-vmdesc: the joined stream has no trailing description, so QEMU must not expect one.
     '-machine',
     `${machine.machineType},memory-backend=mem,suppress-vmdesc=on` +
+      (mapped.length > 0 ? ',nvdimm=on' : '') +
       (machine.hasAcpi === false ? ',acpi=off' : '') +
       (machine.gicVersion === undefined ? '' : `,gic-version=${machine.gicVersion}`),
     '-accel',
@@ -230,7 +238,7 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     '-cpu',
     describeCpu(machine),
     '-m',
-    mebibytes,
+    mebibytes + memorySlots(machine.memoryBytes, mapped),
     '-smp',
     `${machine.vcpus}`,
     // This is not memory-backend-memfd: since QEMU 8.1, x-ignore-shared skips only named files.
@@ -254,6 +262,7 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     ...(machine.diskExport === undefined ? [] : exportArguments(machine)),
     ...(machine.firmware ? firmwareArguments(machine.firmware) : []),
     ...(machine.localDisks ?? []).flatMap(localDiskArguments),
+    ...mapped.flatMap(nvdimmArguments),
     ...machine.deviceArguments,
     ...balloonArguments(machine),
     // QEMU must outlive a guest that shuts down, because its exit would trigger a takeover.

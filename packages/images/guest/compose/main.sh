@@ -36,7 +36,7 @@ write_boot_files() {
 }
 
 prepare_system() {
-  mount -t ext4 -o ro /dev/vdb /usr || fail 'cannot mount the system disk'
+  mount -t ext4 -o ro /dev/vdb1 /usr || fail 'cannot mount the system disk'
   mount -t tmpfs -o mode=755 tmpfs /run
   mount -t cgroup2 cgroup2 /sys/fs/cgroup
   mount --make-rshared /
@@ -81,6 +81,7 @@ wait_for_power_button() {
 
 prepare_system
 fix_addresses
+map_system
 report_free_pages
 # A power button press during startup is handled once the disks are mounted.
 (wait_for_power_button || { say 'has no power button' && sleep 3650d; }) &
@@ -92,7 +93,7 @@ say 'disks are mounted'
 keep_reserve
 [ ! -b /dev/vdc ] || place_volumes
 make_identity
-watch_memory &
+/etc/guest/memory &
 start_engine
 start_project &
 project=$!

@@ -1,6 +1,7 @@
 import { chmod, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { guestEntries, programKernelArguments } from '../core/guest.ts'
+import { MAPPED_STEP_BYTES, mappedDiskHeader } from '../core/mapped-disk.ts'
 import { treeOfFolder } from '../guest/folder-tree.ts'
 import { readKernel } from '../guest/kernel.ts'
 import {
@@ -19,7 +20,10 @@ import { folderEntry } from './root-folder.ts'
 export interface ComposeGuest extends GuestImage {
   /** The first disk, a blank data disk. The guest accepts any size from 256 MiB. */
   readonly diskPath: string
-  /** The second disk, read-only. It holds the engine and the modules for this exact kernel. */
+  /**
+   * The second disk, read-only. It holds the engine and the modules for this exact kernel. If the
+   * machine has the same file as an NVDIMM too, the guest maps it instead of caching it.
+   */
   readonly systemDiskPath: string
   /** When its packages were last known to be Debian's newest, in milliseconds since 1970. */
   readonly checkedAt?: number
@@ -35,6 +39,8 @@ const KERNEL_SETTINGS = [
   // Checkpoints make round trips vary. HyStart takes that for congestion, and would end TCP's slow
   // start at a window of about 60 segments (ADR 112).
   'tcp_cubic.hystart=0',
+  // An NVDIMM lies above 4 GiB, so the kernel would fill 64 MiB of bounce buffers. Virtio needs none.
+  'swiotlb=noforce',
 ]
 
 /**
@@ -56,12 +62,14 @@ export async function prepareComposeGuest(init: ComposeGuestInit = {}): Promise<
   const parts = { init: await staticProgram('init', build), program, modules: await modules() }
   const busybox = await readFile(join(system, 'tree/usr/bin/busybox'))
   const reserve = await staticProgram('reserve', build)
+  const memory = await staticProgram('memory', build)
   const initrdPath = await packInitramfs(build, 'compose', [
     ...guestEntries(parts),
     ...rootEntries().map((entry) => ({ ...entry, path: `root/${entry.path}` })),
     { type: 'file', path: 'root/usr/bin/busybox', mode: 0o755, content: busybox },
     folderEntry('root/etc/guest'),
     { type: 'file', path: 'root/etc/guest/reserve', mode: 0o755, content: reserve },
+    { type: 'file', path: 'root/etc/guest/memory', mode: 0o755, content: memory },
     ...(await readTree(join(SOURCES_FOLDER, 'compose'), 'root/etc/guest')),
   ])
   return {
@@ -79,7 +87,9 @@ async function prepareDisks(system: string, build: BuildContext): Promise<string
   const name = `compose-disks-${build.architecture}-${system.split('-').at(-1)}`
   return await build.cache.getOrBuild(name, async (folder) => {
     const files = await treeOfFolder(join(system, 'tree/usr'), () => ({ uid: 0, gid: 0 }))
-    await packDisk({ folder, freeBytes: Number.MAX_SAFE_INTEGER, build }, files, BLANK_BYTES)
+    const workspace = { folder, freeBytes: Number.MAX_SAFE_INTEGER, build }
+    const path = await packDisk(workspace, files, BLANK_BYTES, MAPPED_STEP_BYTES)
+    await writeFile(path, mappedDiskHeader((await stat(path)).size), { flag: 'r+' })
     await writeFile(join(folder, 'blank'), new Uint8Array(BLANK_BYTES))
     for (const file of ['disk', 'blank']) await chmod(join(folder, file), 0o644)
   })

@@ -24,7 +24,7 @@ import {
 } from './root-folder.ts'
 
 /** The version of the cached directory. Increase it when the content changes. */
-const FORMAT = 2
+const FORMAT = 3
 
 /** The packages to unpack. Their libraries are added automatically. */
 const PACKAGES = [
@@ -42,7 +42,7 @@ const UNUSED = [
   'lib/systemd',
 ]
 /** The driver directories to keep. The others are for hardware that the guest lacks. */
-const DRIVERS = new Set(['acpi', 'block', 'char', 'input', 'net', 'virtio'])
+const DRIVERS = new Set(['acpi', 'block', 'char', 'input', 'net', 'nvdimm', 'virtio'])
 const OWN = 'usr/lib/mycelium'
 
 const ENGINE_SETTINGS = {

@@ -54,34 +54,42 @@ const BYTES_PER_FILE = 16_384
  * Packs a root file system as an ext4 disk without a partition table.
  *
  * @param spareBytes - the free space for the guest's writes
+ * @param headerBytes - the space before the file system. The disk's size is a multiple of it.
  * @returns the path of the file
  */
 export async function packDisk(
   workspace: Workspace,
   { root, pathOf }: Pick<Container, 'root' | 'pathOf'>,
   spareBytes: number,
+  headerBytes = 0,
 ): Promise<string> {
   const path = join(workspace.folder, 'disk')
-  const { bytes, files } = measure(root, spareBytes)
-  checkRoom(workspace, bytes)
+  const { bytes, files } = measure(root, spareBytes, headerBytes || BLOCK_BYTES)
+  checkRoom(workspace, headerBytes + bytes)
   await writeFile(path, '')
-  await truncate(path, bytes)
+  await truncate(path, headerBytes + bytes)
   await run(workspace, [
     ...['mkfs.ext4', '-q', '-F', '-b', `${BLOCK_BYTES}`, '-I', `${INODE_BYTES}`],
     ...['-N', `${files}`, '-m', '0'],
     // Initialize everything now, so that the guest need not do it on its first boot.
-    ...['-E', 'lazy_itable_init=0,lazy_journal_init=0,nodiscard', path],
+    ...['-E', `lazy_itable_init=0,lazy_journal_init=0,nodiscard,offset=${headerBytes}`],
+    ...[path, `${bytes / BLOCK_BYTES}`],
   ])
   const script = join(workspace.folder, 'script')
   const lines = Array.from(ext4Script(root, pathOf), (line) => encodePath(`${line}\n`))
   await writeFile(script, Buffer.concat(lines))
   // debugfs echoes every command that it reads.
-  await run(workspace, ['sh', '-c', 'exec debugfs -w -f "$0" "$1" >/dev/null', script, path])
+  const device = headerBytes === 0 ? path : `${path}?offset=${headerBytes}`
+  await run(workspace, ['sh', '-c', 'exec debugfs -w -f "$0" "$1" >/dev/null', script, device])
   await rm(script)
   return path
 }
 
-function measure(root: FolderNode, spareBytes: number): { bytes: number; files: number } {
+function measure(
+  root: FolderNode,
+  spareBytes: number,
+  stepBytes: number,
+): { bytes: number; files: number } {
   let blocks = 0
   let files = Math.ceil(spareBytes / BYTES_PER_FILE)
   for (const { node } of walkTree(root)) {
@@ -91,7 +99,7 @@ function measure(root: FolderNode, spareBytes: number): { bytes: number; files: 
   const content = blocks * BLOCK_BYTES + files * INODE_BYTES
   // Add 1 % for the extent maps of large files.
   const bytes = TABLES_BYTES + spareBytes + Math.ceil(content * 1.01)
-  return { bytes: Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES, files }
+  return { bytes: Math.ceil(bytes / stepBytes) * stepBytes, files }
 }
 
 /** Runs an e2fsprogs tool. debugfs exits with 0 even after errors, so its error output decides. */

@@ -1,10 +1,11 @@
 /** The types and machine settings that the memory role and the disk role share. */
-import { open } from 'node:fs/promises'
+import { open, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { openPrivateFolder } from '@mycelium/disk'
 import {
   type EndophyteHost,
   type EndophyteHostDeps,
+  type LocalDisk,
   type MemoryDisk,
   type NetworkCardInit,
   probeProcessor,
@@ -89,7 +90,7 @@ export async function machineOf(
     ...(mac !== undefined && { networkCard: networkCardOf(mac, setup) }),
     ...(disk && { disk }),
     localDisks: [
-      ...(systemDiskPath ? [{ path: systemDiskPath }] : []),
+      ...(systemDiskPath ? [await systemDiskOf(systemDiskPath)] : []),
       ...(cdromPath ? [{ path: cdromPath, isCdrom: true }] : []),
       ...seedDisksOf(setup),
       ...(scratch ? [{ path: await makeScratch(scratch), isWritable: true }] : []),
@@ -102,6 +103,10 @@ async function hardwareOf(setup: HostSetup, qemu: QemuProbe): Promise<HostSetup[
   const { accelerator, hardware, cpus } = setup
   if (hardware === undefined || !hasOwnCpu(setup)) return hardware
   return withOwnCpu({ accelerator, hardware }, await probeProcessor({ qemu }), cpus).hardware
+}
+
+async function systemDiskOf(path: string): Promise<LocalDisk> {
+  return { path, mappedBytes: (await stat(path)).size }
 }
 
 /** The seed is on the bus of the VM's disk, since kernels for clouds have no driver for SATA. */
