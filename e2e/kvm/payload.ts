@@ -3,7 +3,10 @@ import { copyFileSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'no
 import { basename, dirname, join } from 'node:path'
 import { build } from 'rolldown'
 import type { GuestFiles } from '../../packages/endophyte/src/index.ts'
-import { compilePageReporter } from '../../packages/endophyte/test/page-reporter.ts'
+import {
+  compilePageReporter,
+  writeMappedDisk,
+} from '../../packages/endophyte/test/page-reporter.ts'
 import {
   openImageStore,
   prepareFirmware,
@@ -39,6 +42,7 @@ export async function makePayload(plan: Plan, directory: string): Promise<string
   compileStatic('qemu-without-vme.c', join(files, 'qemu-without-vme'))
   assemblePageToucher(files)
   await compilePageReporter(files)
+  writeMappedDisk(join(files, 'mapped-disk'))
   makeDisk('block-server', directory)
   if (plan.parts.includes('vendors')) makeDisk('cpu-reporter', directory)
   if (plan.parts.includes('notifiers')) await makeGuest('disk-reader', directory)

@@ -1,6 +1,6 @@
 /** Replicates a guest that keeps reporting free pages, and compares its memory page by page. */
 import assert from 'node:assert/strict'
-import { fstatSync } from 'node:fs'
+import { fstatSync, statSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { cpuModelOf } from '../../../packages/endophyte/src/core/qemu-probe.ts'
 import { createGuardedMachine } from '../../../packages/endophyte/src/guarded-machine.ts'
@@ -35,7 +35,8 @@ async function replicateReporter(tier: TrackerTierName): Promise<void> {
   const cpuModel = cpuModelOf(architecture, accelerator)
   const hardware = { architecture, machineType, cpuModel, deviceVersion: 2 } as const
   const guest = { kernelPath: kernel, initrdPath: kernel }
-  const init = { qemu, accelerator, hardware, guest, kernelArguments: '' }
+  const localDisks = [{ path: '/opt/mapped-disk', mappedBytes: statSync('/opt/mapped-disk').size }]
+  const init = { qemu, accelerator, hardware, guest, kernelArguments: '', localDisks }
   await using machine = createGuardedMachine({ ...init, memoryBytes: MEMORY_BYTES }, 'run')
   let line = ''
   machine.addEventListener('console', ({ detail }) => (line = detail.lines.at(-1) ?? line))
@@ -61,7 +62,7 @@ async function replicateReporter(tier: TrackerTierName): Promise<void> {
     if (by.length === 0) continue
     assert.equal(mismatchPages, 0)
     const bytes = fstatSync(region.fd).blocks * 512
-    if (wasFull && bytes < 6 * MEBIBYTE) return
+    if (wasFull && bytes < 6 * MEBIBYTE) return assert.match(line, / err 0 /)
     wasFull ||= bytes > 12 * MEBIBYTE
   }
   const fault = wasFull ? 'has freed no memory' : 'has got no ballast'

@@ -2,8 +2,9 @@
  * A Multiboot kernel for x86 that keeps giving pages to its balloon and using them again. It boots
  * at once, and reports thousands of times as often as Linux does.
  *
- * It writes and reports random runs of a pool, and fills and reports a ballast in turn. Its lines
- * are those of the test guest: the errors count pages in use that have lost their content.
+ * It writes and reports random runs of a pool, and fills and reports a ballast in turn. It also
+ * tries to overwrite its NVDIMM. Its lines are those of the test guest: the errors count pages in
+ * use that have lost their content, and words of the NVDIMM that are not the file's.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -12,6 +13,8 @@ enum { PAGE_BYTES = 4096, WORDS = PAGE_BYTES / 4 };
 /* The pool has 2 MiB from 16 MiB on, and the ballast the next 12 MiB. */
 enum { FIRST_PAGE = 4096, POOL_PAGES = 512, BALLAST_PAGES = 3072 };
 enum { RUN_PAGES_MAX = 16, RUNS_PER_TICK = 64, TICKS_PER_TURN = 32 };
+/* The NVDIMM lies at 4 GiB, and is mapped to this address. Each of its words holds its index. */
+enum { NVDIMM = 0x40000000, NVDIMM_WORDS = (2 << 20) / 4 };
 enum { SERIAL = 0x3f8, PCI_ADDRESS = 0xcf8, PCI_DATA = 0xcfc };
 enum { BALLOON_IDS = 0x10021af4, BUS_MASTER = 1 << 2 };
 /* The legacy interface of virtio 1.2, 4.1.4.10, and the balloon of 5.5. */
@@ -67,6 +70,19 @@ static void start_balloon(void) {
   OUT(uint8_t, balloon + STATUS, IS_READY);
 }
 
+/* Maps pages of 4 MiB, whose entries have the address bits from 32 on in their bits from 13 on. */
+static void start_paging(void) {
+  enum { LARGE_PAGE = 0x83, SHIFT = 22, CR4_LARGE_PAGES = 1 << 4 };
+  static _Alignas(PAGE_BYTES) volatile uint32_t directory[WORDS];
+  for (uint32_t at = 0; at < WORDS; at++) directory[at] = at << SHIFT | LARGE_PAGE;
+  directory[NVDIMM >> SHIFT] = 1 << 13 | LARGE_PAGE;
+  __asm__ volatile(
+      "mov %0, %%cr3; mov %1, %%cr4; mov %%cr0, %%eax; bts $31, %%eax; mov %%eax, %%cr0" ::"r"(
+          directory),
+      "r"(CR4_LARGE_PAGES)
+      : "eax", "memory");
+}
+
 /* Marsaglia's xorshift, which never returns 0. */
 static uint32_t next_random(void) {
   random_state ^= random_state << 13;
@@ -99,6 +115,13 @@ static void change(uint32_t first, uint32_t count, bool is_freed) {
   while (*used_count != *available_count) continue;
 }
 
+static void overwrite_nvdimm(void) {
+  volatile uint32_t *words = (volatile uint32_t *)NVDIMM;
+  const uint32_t at = next_random() % NVDIMM_WORDS;
+  words[at] = ~at;
+  if (words[at] != at) errors++;
+}
+
 static void print(const char *text, uint32_t number) {
   while (*text != '\0') OUT(uint8_t, SERIAL, *text++);
   if (number >= 10) print("", number / 10);
@@ -106,6 +129,7 @@ static void print(const char *text, uint32_t number) {
 }
 
 void run(void) {
+  start_paging();
   start_balloon();
   for (uint32_t tick = 0;; tick++) {
     if (tick % TICKS_PER_TURN == 0) change(POOL_PAGES, BALLAST_PAGES, tick / TICKS_PER_TURN % 2);
@@ -114,6 +138,7 @@ void run(void) {
       const uint32_t pages = 1 + next_random() % RUN_PAGES_MAX;
       change(first, pages, next_random() % 2);
     }
+    overwrite_nvdimm();
     print("tick ", tick);
     print(" err ", errors);
     print(" pages ", written);

@@ -1,4 +1,4 @@
-import { chmodSync } from 'node:fs'
+import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runCompiler } from '@mycelium/test-support/compiler'
 import { root } from '@mycelium/test-support/system'
@@ -7,7 +7,19 @@ import { root } from '@mycelium/test-support/system'
 export const WHY_NO_REPORTER: string | undefined =
   process.arch === 'x64' ? undefined : 'the guest that reports pages is written for x86'
 
-/** Makes the kernel `page-reporter` in `directory`, and returns its path. It needs 64 MiB. */
+/** The content of the disk that the guest maps. */
+export const MAPPED_CONTENT: Uint8Array = new Uint8Array(
+  Uint32Array.from({ length: 2 ** 19 }, (_, index) => index).buffer,
+)
+
+/** Writes that disk. Everybody may write to it, so that only the mapping protects it. */
+export function writeMappedDisk(path: string): { path: string; mappedBytes: number } {
+  writeFileSync(path, MAPPED_CONTENT)
+  chmodSync(path, 0o666)
+  return { path, mappedBytes: MAPPED_CONTENT.length }
+}
+
+/** Makes the kernel `page-reporter` in `directory`, and returns its path. It needs 64 MiB, and that disk. */
 export async function compilePageReporter(directory: string): Promise<string> {
   const kernel = join(directory, 'page-reporter')
   await runCompiler('gcc', [

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, statSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TrackerTierName } from '@mycelium/ram'
@@ -7,7 +7,7 @@ import { emulatedPlatform } from '../src/core/host-abilities.ts'
 import { DESCRIPTOR } from '../src/core/qemu-descriptors.ts'
 import type { EpochReport, QemuProbe } from '../src/index.ts'
 import { type GuestHost, makeGuestHosts, MEBIBYTE, tickOf } from './guest-hosts.ts'
-import { compilePageReporter } from './page-reporter.ts'
+import { compilePageReporter, MAPPED_CONTENT, writeMappedDisk } from './page-reporter.ts'
 import { until } from './process-kit.ts'
 
 /** The guest is emulated, and the machine may be busy. */
@@ -24,6 +24,10 @@ export async function makeReportingHosts(
   const folder = mkdtempSync(join(tmpdir(), 'mycelium-reporter-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const kernel = await compilePageReporter(folder)
+  const disk = writeMappedDisk(join(folder, 'mapped'))
+  onTestFinished(() => {
+    expect(readFileSync(disk.path).equals(MAPPED_CONTENT), 'the mapped file is intact').toBe(true)
+  })
   return await makeGuestHosts({
     ids: qemus.map((_, index) => `host-${index}`),
     config: { ...(tier && { tier }) },
@@ -32,6 +36,7 @@ export async function makeReportingHosts(
       hardware: { ...emulatedPlatform('x86_64').hardware, deviceVersion: 2 },
       guest: { kernelPath: kernel, initrdPath: kernel },
       kernelArguments: '',
+      localDisks: [disk],
       memoryBytes: 64 * MEBIBYTE,
     }),
   })

@@ -22,8 +22,10 @@ uint64_t reclaim_step(struct reclaim *state, struct cache_sample sample) {
   state->needed += 2 * refaults;
   if (state->needed > sample.size) state->needed = sample.size;
 
-  if (is_used) state->idle_steps = 0;
-  else if (state->idle_steps < IDLE_STEPS_MIN + DOUBLINGS) state->idle_steps++;
+  if (is_used)
+    state->idle_steps = 0;
+  else if (state->idle_steps < IDLE_STEPS_MIN + DOUBLINGS)
+    state->idle_steps++;
 
   const uint64_t kept = KEPT_MIN + state->needed;
   if (state->idle_steps < IDLE_STEPS_MIN || sample.size < kept + EXCESS_MIN) return 0;
