@@ -19,7 +19,7 @@ export function writeMappedDisk(path: string): { path: string; mappedBytes: numb
   return { path, mappedBytes: MAPPED_CONTENT.length }
 }
 
-/** Makes the kernel `page-reporter` in `directory`, and returns its path. It needs 64 MiB, and that disk. */
+/** Returns the path of a new kernel `page-reporter`, which needs 64 MiB and that disk. */
 export async function compilePageReporter(directory: string): Promise<string> {
   const kernel = join(directory, 'page-reporter')
   await runCompiler('gcc', [

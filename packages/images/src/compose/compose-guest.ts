@@ -39,7 +39,7 @@ const KERNEL_SETTINGS = [
   // Checkpoints make round trips vary. HyStart takes that for congestion, and would end TCP's slow
   // start at a window of about 60 segments (ADR 112).
   'tcp_cubic.hystart=0',
-  // An NVDIMM lies above 4 GiB, so the kernel would fill 64 MiB of bounce buffers. Virtio needs none.
+  // With an NVDIMM above 4 GiB, the kernel would fill 64 MiB of bounce buffers. Virtio needs none.
   'swiotlb=noforce',
 ]
 

@@ -26,7 +26,7 @@ function writePartitionTable(sector: Uint8Array, dataBytes: number): void {
   view.setUint16(510, 0xaa55, true)
 }
 
-/** The offsets of the fields of `struct nd_pfn_sb`, version 1.2, in Linux's drivers/nvdimm/pfn.h. */
+/** The offsets in `struct nd_pfn_sb`, version 1.2, in Linux's drivers/nvdimm/pfn.h. */
 const INFO = { major: 52, minor: 54, dataOffset: 56, pages: 64, mode: 72, align: 84, sum: 4_088 }
 /** In this mode the kernel keeps its page descriptors in RAM, and writes nothing to the device. */
 const MODE_RAM = 1
