@@ -6,7 +6,7 @@ const OF_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   ram: ['ram.node', 'uffd_shim.so'],
   rhizomorph: ['links.node'],
   endophyte: ['device_memory.so', 'hole_log.so', 'network_card.so', 'mycelium-guard'],
-  images: ['mycelium-init', 'mycelium-load', 'mycelium-reserve'],
+  images: ['mycelium-init', 'mycelium-load', 'mycelium-memory', 'mycelium-reserve'],
   gateway: ['tap.node'],
   storage: ['storage.node', 'mycelium-fuse'],
   cni: ['mycelium-cni'],
