@@ -1467,6 +1467,9 @@ importers:
       '@mycelium/raft':
         specifier: workspace:^
         version: link:../raft
+      '@mycelium/rhizomorph':
+        specifier: workspace:^
+        version: link:../rhizomorph
     devDependencies:
       '@mycelium/component':
         specifier: workspace:^

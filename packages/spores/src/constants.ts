@@ -34,6 +34,9 @@ export const LEASES_OPENED_KEY = 'primary/leases'
 /** The operators' pins of replicas: promoted, demoted or removed. */
 export const MEMBERS_PREFIX = 'members/'
 
+/** The prefixes of the keys that only the leader writes, in key order. */
+export const INTERNAL_PREFIXES: readonly string[] = [LEASES_PREFIX, MEMBERS_PREFIX, 'primary/']
+
 // ---- group membership
 
 /** The largest lag, in entries, at which a learner may be promoted. The next appends close it. */
@@ -315,6 +318,9 @@ export const WATCH_BURST_BATCHES = 256
 
 /** The maximum size of the keys and values buffered for one watch's reader. */
 export const WATCH_UNREAD_BYTES_MAX: number = 16 * 2 ** 20
+
+/** The most voters that a caller can wait for. */
+export const VOTERS_LIMIT = 7
 
 /** The default maximum number of voters. Five tolerate the loss of two. */
 export const VOTERS_MAX = 5

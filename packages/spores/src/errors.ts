@@ -59,3 +59,34 @@ export class NotKeeperError extends KnownError<typeof NotKeeperError> {
     super('this node is not a replica of the shared state')
   }
 }
+
+/** Another open store uses the directory. */
+export class StoreInUseError extends KnownError<typeof StoreInUseError> {
+  static readonly kind = { name: 'StoreInUseError', code: 'ERR_SPORES_IN_USE' } as const
+  readonly directory: string
+
+  constructor(directory: string) {
+    super(`another open store uses the directory ${directory}`)
+    this.directory = directory
+  }
+}
+
+/** The directory holds the replica of a node with another key or address. */
+export class ForeignDirectoryError extends KnownError<typeof ForeignDirectoryError> {
+  static readonly kind = {
+    name: 'ForeignDirectoryError',
+    code: 'ERR_SPORES_FOREIGN_DIRECTORY',
+  } as const
+  readonly directory: string
+  /** The node that wrote it. */
+  readonly owner: string
+
+  constructor(
+    directory: string,
+    { owner, self }: { readonly owner: string; readonly self: string },
+  ) {
+    super(`the directory ${directory} holds the replica of ${owner}, but this node is ${self}`)
+    this.directory = directory
+    this.owner = owner
+  }
+}

@@ -3,12 +3,13 @@ import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { lockFolder, makeFolders, syncFolder } from '@mycelium/disk'
 import type { NodeId, Random, Revision } from '@mycelium/interface'
+import { checkFactory, checkType } from '@mycelium/interface/arguments'
 import { createSystemRandom } from '@mycelium/interface/system'
 import { type Entry, openDiskLog } from '@mycelium/raft'
 import { GENERATION_MAX } from './constants.ts'
 import { PrimaryState } from './core/primary-state.ts'
 import { NotKeeperError, PrimaryExistsError, SporesWireError } from './errors.ts'
-import { findGroup, generationOf, type GroupName, newGroupName } from './group.ts'
+import { findGroup, generationOf, type GroupName, markSolo, newGroupName } from './group.ts'
 import { encodeCommand } from './wire.ts'
 
 export interface FoundInit {
@@ -18,6 +19,8 @@ export interface FoundInit {
   readonly self: NodeId
 }
 
+const FOUND_INIT = { folder: 'string', self: 'string' } as const
+
 /** The name of a group's directory until it is complete. */
 const UNFINISHED = 'unfinished'
 
@@ -26,14 +29,17 @@ const START = { term: 1, index: 1 } as const
 
 /**
  * Creates a network's first group. The founding node calls it once. A node that later loses its
- * directory never creates a group by itself, because that would split the state.
+ * directory must not call it again: its new group yields to the old one when they meet, and what it
+ * has acknowledged until then is lost. `openStore` makes this decision by itself.
  *
  * @throws {PrimaryExistsError} `ERR_SPORES_EXISTS` if the directory already holds one
  */
 export async function foundGroup(
   deps: { readonly random?: Random },
-  { folder, self }: FoundInit,
+  init: FoundInit,
 ): Promise<GroupName> {
+  checkFactory('foundGroup', [deps, { random: 'object?' }], [init, FOUND_INIT])
+  const { folder, self } = init
   return await alone(folder, async () => {
     const found = await findGroup(folder)
     if (found !== undefined) throw new PrimaryExistsError(folder, found)
@@ -56,6 +62,8 @@ export async function restoreGroup(
   deps: { readonly random?: Random },
   init: FoundInit & { readonly state: Uint8Array; readonly generation: number },
 ): Promise<{ readonly group: GroupName; readonly revision: Revision }> {
+  const shape = { ...FOUND_INIT, state: 'bytes', generation: 'number' } as const
+  checkFactory('restoreGroup', [deps, { random: 'object?' }], [init, shape])
   const { folder, self, state: data, generation } = init
   // Reject it now, not at the first start, where Raft would take no bytes for the empty state.
   if (data.length === 0) throw new SporesWireError('the captured state is empty')
@@ -87,6 +95,7 @@ function checkGeneration(generation: number): number {
  * @throws {NotKeeperError} `ERR_SPORES_NOT_KEEPER` if the node has no replica
  */
 export async function readOwnState(folder: string): Promise<Uint8Array> {
+  checkType('folder', folder, 'string')
   const group = await findGroup(folder)
   if (group === undefined) throw new NotKeeperError()
   await using log = await openDiskLog({ folder: join(folder, group) })
@@ -142,6 +151,7 @@ async function begin(
       log.append({ hardState, snapshot, entries }, true, resolve)
     })
   }
+  await markSolo(unfinished, true)
   await rename(unfinished, join(folder, group))
   await syncFolder(folder)
   return group

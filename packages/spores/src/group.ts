@@ -5,7 +5,7 @@
  */
 import { readdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
-import { syncFolder } from '@mycelium/disk'
+import { removeFile, replaceFile, syncFolder } from '@mycelium/disk'
 import type { Random } from '@mycelium/interface'
 import { GENERATION_MAX } from './constants.ts'
 
@@ -13,6 +13,11 @@ const NAME = /^(0|[1-9][0-9]{0,9})\.([0-9a-f]{16})$/
 const ID_BYTES = 8
 /** The suffix of a log directory that has been moved aside. */
 const ASIDE = /\.aside-[0-9a-f]+$/
+/**
+ * A file in the founder's log directory, for as long as the group has only ever had one voter.
+ * Groups of releases that did not write it count as having had more.
+ */
+const SOLO_FILE = 'solo'
 
 /** A group's name: `<generation>.<16 hexadecimal digits>`. */
 export type GroupName = string
@@ -40,14 +45,44 @@ export function generationOf(name: GroupName): number | undefined {
   return generation <= GENERATION_MAX ? generation : undefined
 }
 
-/**
- * Returns whether `one` replaces `other`. Within a generation, the greater name wins on every node.
- */
+/** Returns whether `one` replaces `other`, which takes a higher generation. */
 export function supersedes(one: GroupName, other: GroupName): boolean {
   const [ours, theirs] = [generationOf(one), generationOf(other)]
-  if (ours === undefined) return false
-  if (theirs === undefined || ours > theirs) return true
-  return ours === theirs && one > other
+  return ours !== undefined && (theirs === undefined || ours > theirs)
+}
+
+/** Returns whether two different groups have the same generation. See `rival-groups.ts`. */
+export function areRivals(one: GroupName, other: GroupName | undefined): boolean {
+  return other !== undefined && one !== other && generationOf(one) === generationOf(other)
+}
+
+/** Durably records whether the group of a log directory has only ever had one voter. */
+export async function markSolo(logFolder: string, isSolo: boolean): Promise<void> {
+  const file = join(logFolder, SOLO_FILE)
+  await (isSolo ? replaceFile(file, new Uint8Array()) : removeFile(file))
+}
+
+export async function isMarkedSolo(logFolder: string): Promise<boolean> {
+  return (await readdir(logFolder)).includes(SOLO_FILE)
+}
+
+/**
+ * Durably renames all directories of a group's generation to `NAME.yielded-ID`, so that
+ * {@link findGroup} no longer finds them. The group's own is the last, in case of a crash.
+ */
+export async function retireGeneration(
+  { random }: { readonly random: Random },
+  { folder, group }: { readonly folder: string; readonly group: GroupName },
+): Promise<string> {
+  const suffix = `.yielded-${Buffer.from(random.bytes(ID_BYTES)).toString('hex')}`
+  const others = (await readdir(folder)).filter(
+    (name) => name !== group && generationOf(name.replace(ASIDE, '')) === generationOf(group),
+  )
+  for (const name of [...others, group]) {
+    await rename(join(folder, name), join(folder, name + suffix))
+    await syncFolder(folder)
+  }
+  return join(folder, group + suffix)
 }
 
 /**
@@ -81,7 +116,7 @@ export async function putAside(
 
 /**
  * Returns the newest group in a directory, even if its log was moved aside. Older groups stay until
- * an operator deletes them.
+ * an operator deletes them. Of two of one generation, earlier releases used the greater name.
  */
 export async function findGroup(folder: string): Promise<GroupName | undefined> {
   const names = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
@@ -91,8 +126,8 @@ export async function findGroup(folder: string): Promise<GroupName | undefined> 
   return names
     .map((name) => name.replace(ASIDE, ''))
     .filter((name) => generationOf(name) !== undefined)
-    .reduce<string | undefined>(
-      (best, name) => (best === undefined || supersedes(name, best) ? name : best),
-      undefined,
-    )
+    .reduce<string | undefined>((best, name) => {
+      if (best === undefined) return name
+      return (areRivals(name, best) ? name > best : supersedes(name, best)) ? name : best
+    }, undefined)
 }

@@ -1,10 +1,14 @@
 /**
  * Discovery of nodes and services in three tiers: the shared state of a network, which is a
  * replicated key-value store with watches, leases and a write policy; signed seed files; and
- * gossip. In names, "Primary" means the shared state and "place" means a witness.
+ * gossip. Start with `openStore`. In names, "Primary" means the shared state and "place" means a
+ * witness.
  *
  * @packageDocumentation
  */
+export { openStore } from './store/open-store.ts'
+export type { Store, StoreChange, StoreOptions } from './store/store-types.ts'
+export type { FencedCalls, FencedLock, FencedWork, FencedWrites } from './fenced-writes.ts'
 export type {
   Candidate,
   ChangeBatch,
@@ -97,6 +101,8 @@ export { isInSpaceRange } from './core/spaces/space.ts'
 export type { PrimaryDeps, PrimaryInit } from './primary-init.ts'
 export type { Primary, WithKeySpaces } from './primary.ts'
 export type { ProbeElections, WatchMachine } from './peer-probes.ts'
+export type { ReadyOptions } from './primary-types.ts'
+export type { RivalGroup } from './rival-groups.ts'
 export type { PrimaryStatus } from './primary-status.ts'
 export {
   putRecord,
@@ -138,12 +144,14 @@ export { createPrimaryTransports, type TransportSource } from './transports.ts'
 export { createWritePolicy, factKey, OPEN_POLICY, type WritePolicyDeps } from './write-policy.ts'
 export {
   BackupDamagedError,
+  ForeignDirectoryError,
   NotKeeperError,
   NotKeeperError as NotReplicaError,
   PrimaryExistsError,
   PrimaryRefusedError,
   SporesRecordError,
   SporesWireError,
+  StoreInUseError,
 } from './errors.ts'
 export {
   decodeAnswers,

@@ -1,4 +1,10 @@
 import type { AbortOptions, FencingEpoch, FencingLease, FencingLeases } from '@mycelium/interface'
+import {
+  ABORT_OPTIONS,
+  checkReleasedOptions,
+  checkType,
+  type Shape,
+} from '@mycelium/interface/arguments'
 
 /** The default TTL. Renewed after a third of it, a lease survives several elections of 1 to 2 s. */
 const LOCK_TTL_MS = 10_000
@@ -18,6 +24,12 @@ export interface LockOptions extends AbortOptions {
   readonly wait?: boolean
 }
 
+export const LOCK_OPTIONS: Shape<LockOptions> = {
+  ...ABORT_OPTIONS,
+  ttlMs: 'number?',
+  wait: 'boolean?',
+}
+
 export interface HeldLock {
   /** Aborts when the lease ends, the caller aborts, or the work has settled. */
   readonly signal: AbortSignal
@@ -35,9 +47,13 @@ export async function withLock<T>(
   leases: FencingLeases,
   name: string,
   work: LockWork<T>,
-  { ttlMs = LOCK_TTL_MS, wait = true, ...options }: LockOptions = {},
+  lockOptions: LockOptions = {},
 ): Promise<T> {
-  if (typeof work !== 'function') throw new TypeError(`work must be a function, got ${typeof work}`)
+  checkType('name', name, 'string')
+  checkType('work', work, 'function')
+  checkReleasedOptions('lock', lockOptions, LOCK_OPTIONS)
+  const { ttlMs = LOCK_TTL_MS, wait = true } = lockOptions
+  const options = lockOptions.signal ? { signal: lockOptions.signal } : {}
   const lease = await leases.acquire(name, { ttlMs, wait, record: new Uint8Array() }, options)
   const settled = new AbortController()
   const signal = AbortSignal.any([lease.lost, settled.signal].concat(options.signal ?? []))

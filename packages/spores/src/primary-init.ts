@@ -1,6 +1,21 @@
-/** The arguments of `createPrimary`. */
-import type { Clock, Logger, MessageTransport, NodeId, Random } from '@mycelium/interface'
+/** The arguments of `createPrimary`, and their checks. */
+import {
+  checkRange,
+  type Clock,
+  type Logger,
+  type MessageTransport,
+  type NodeId,
+  type Random,
+} from '@mycelium/interface'
+import {
+  checkFactory,
+  checkFields,
+  checkType,
+  type Shape,
+  warnOnce,
+} from '@mycelium/interface/arguments'
 import type { LeaseTransport } from './client/ports.ts'
+import { VOTERS_MAX } from './constants.ts'
 import type { WritePolicy } from './core/primary-server.ts'
 import type { WatchMachine } from './peer-probes.ts'
 import type { ThirdDeps } from './witness-types.ts'
@@ -60,6 +75,12 @@ export interface PrimaryInit {
    */
   readonly votersMax?: number
   /**
+   * While it leads fewer voters, this node accepts no write and does not start to grant leases.
+   * With 3 on every node, nothing is acknowledged that only the founder has.
+   * @default 1
+   */
+  readonly votersMin?: number
+  /**
    * How long a voter may be unreachable before it is replaced, in ms.
    * @default 60_000
    */
@@ -80,4 +101,45 @@ export interface PrimaryInit {
    * @default 24
    */
   readonly pollsMax?: number
+}
+
+const DEPS: Shape<PrimaryDeps> = {
+  clock: 'object?',
+  random: 'object?',
+  logger: 'object?',
+  transports: 'object',
+  policy: 'object?',
+  third: 'object?',
+  hasDiskFault: 'function?',
+  isDrained: 'function?',
+  watchMachine: 'function?',
+}
+
+const INIT: Shape<PrimaryInit> = {
+  folder: 'string?',
+  replacesDamagedLog: 'boolean?',
+  maySteer: 'boolean?',
+  votersMax: 'number?',
+  votersMin: 'number?',
+  replaceAfterMs: 'number?',
+  tickMs: 'number?',
+  electionTicks: 'number?',
+  pollsMax: 'number?',
+}
+
+/** @throws {TypeError} if an argument of `createPrimary` has a wrong type */
+export function checkPrimaryArguments(deps: Partial<PrimaryDeps>, init: PrimaryInit): void {
+  checkFactory('createPrimary', [deps, DEPS], [init, INIT])
+  const sends = ['send', 'peers', 'addEventListener']
+  checkFields('transports', deps.transports, { raft: 'object?', primary: sends, leases: sends })
+  checkRange('votersMin', init.votersMin ?? 1, [1, Math.max(1, init.votersMax ?? VOTERS_MAX)])
+  if (init.folder !== undefined) return checkReplicaArguments(deps, init.folder)
+  if (deps.policy === undefined) warnOnce('MYCELIUM_MISUSE', 'policy of createPrimary is missing')
+}
+
+/** Checks what only a replica needs. */
+export function checkReplicaArguments(deps: Partial<PrimaryDeps>, folder: string): void {
+  checkType('folder', folder, 'string')
+  checkType('policy', deps.policy, ['refusal'])
+  checkType('raft', deps.transports?.raft, ['send', 'peers', 'addEventListener'])
 }

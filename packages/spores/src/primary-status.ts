@@ -1,4 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
+import { nodeOf } from './core/leader-membership.ts'
 import type { MembersView } from './core/model.ts'
 import type { PairStanding } from './core/pair-standing.ts'
 import { pairWords, describeQuorum } from './core/status-words.ts'
@@ -6,6 +7,7 @@ import { addressOf, isWitness } from './core/witness-names.ts'
 import type { GroupName } from './group.ts'
 import type { ProbeElections } from './peer-probes.ts'
 import type { Replica } from './replica.ts'
+import type { RivalGroup } from './rival-groups.ts'
 
 /** This node's view of the shared state and of its own role. */
 export interface PrimaryStatus {
@@ -32,14 +34,28 @@ export interface PrimaryStatus {
   readonly logFault?: 'hung' | 'missing'
   /** The counts since this replica started. Absent if it has no means to probe. */
   readonly probeElections?: ProbeElections
+  /**
+   * Other groups of this generation that peers belong to. Neither side yields, so they hold
+   * different data until an operator restores one, or deletes the directories of the other.
+   */
+  readonly rivals?: readonly RivalGroup[]
   /** The cause of the phase `failed`. */
   readonly error?: Error
   /** A summary for people. */
   readonly message: string
 }
 
+/** Returns the member that had this replica's disk under another key, if there is one. */
+export function formerSelfOf(replica: Replica): NodeId | undefined {
+  const { id, membership } = replica.raft.status()
+  const disk = id.slice(nodeOf(id).length)
+  const members = [...membership.voters, ...membership.learners]
+  const former = members.find((member) => member !== id && member.endsWith(disk))
+  return former === undefined ? undefined : nodeOf(former)
+}
+
 /** Returns the status of a node whose replica is running. */
-export function statusOf(replica: Replica): PrimaryStatus {
+export function statusOf(replica: Replica, rivals: readonly RivalGroup[]): PrimaryStatus {
   const view = replica.view()
   const isMember = view.members.some(({ raftId }) => raftId === replica.raft.id)
   const { group, leader } = view
@@ -47,6 +63,14 @@ export function statusOf(replica: Replica): PrimaryStatus {
   const pair = isMember ? replica.witnesses?.standing() : undefined
   const { voters, votersOutgoing } = replica.raft.status().membership
   const witnesses = [...voters, ...votersOutgoing].filter(isWitness)
+  const formerSelf = formerSelfOf(replica)
+  const summary = [
+    pair === undefined
+      ? describeQuorum(view, phase, (node) => replica.isFaulty(node))
+      : pairWords(pair),
+    ...(formerSelf && !isMember ? [`its directory was written by the node ${formerSelf}`] : []),
+    ...rivals.map((rival) => `the rival group ${rival.group} is on ${rival.nodes.join(', ')}`),
+  ]
   return {
     phase,
     group,
@@ -57,9 +81,7 @@ export function statusOf(replica: Replica): PrimaryStatus {
     ...(witnesses.length > 0 && { votingPlaces: witnesses.map((id) => addressOf(id).place) }),
     ...(replica.isDiskHung && { logFault: 'hung' }),
     ...(replica.probes && { probeElections: replica.probes.elections }),
-    message:
-      pair === undefined
-        ? describeQuorum(view, phase, (node) => replica.isFaulty(node))
-        : pairWords(pair),
+    ...(rivals.length > 0 && { rivals }),
+    message: summary.join('; '),
   }
 }

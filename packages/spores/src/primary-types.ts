@@ -5,16 +5,25 @@ import type { MembersChange, MembersView } from './core/model.ts'
 import type { KeySpace } from './key-spaces.ts'
 import type { PrimaryStatus } from './primary-status.ts'
 
-/** One node's handle on the shared state (the "Primary Spore"). */
+export interface ReadyOptions extends AbortOptions {
+  /**
+   * Also waits until the group has this many voters. With three, what is acknowledged from then on
+   * survives the loss of any one disk. The vote of a disk that this node has lost does not count.
+   */
+  readonly voters?: number
+}
+
+/** One node's handle on the shared state (the "Primary Spore"). It can be started only once. */
 export interface Primary extends Startable {
   readonly state: KeyValueState
   readonly leases: PrimaryLeases
   /**
    * Resolves when `state` and `leases` respond. Unlike their own calls, it waits without a timeout
    * until this node is connected and a majority has a leader. Rejects with `signal.reason`, or with
-   * `ERR_KV_CLOSED` or `ERR_LEASE_CLOSED` when the node is stopped.
+   * `ERR_KV_CLOSED` or `ERR_LEASE_CLOSED` when the node is stopped, or with
+   * `ERR_SPORES_FOREIGN_DIRECTORY` if only a node with another key could lead.
    */
-  ready(options?: AbortOptions): Promise<void>
+  ready(options?: ReadyOptions): Promise<void>
   status(): PrimaryStatus
   /**
    * Has both machines test the witness now, to update `status`. Otherwise an unreachable witness is

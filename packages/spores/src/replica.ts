@@ -13,6 +13,7 @@ import type {
 import {
   createRaftMember,
   type MemberLog,
+  type MembershipChange,
   type RaftMember,
   type SnapshotInit,
 } from '@mycelium/raft'
@@ -37,6 +38,7 @@ import type { GroupName } from './group.ts'
 import type { LeaseLoop } from './lease-loop.ts'
 import { LeaseSwitch } from './lease-switch.ts'
 import { PeerProbes, type WatchMachine } from './peer-probes.ts'
+import type { OwnGroup } from './rival-groups.ts'
 import type { ThirdDeps } from './witness-types.ts'
 import { WitnessVoters, type WitnessVotersDeps } from './witness/witness-voters.ts'
 import { encodeCommand } from './wire.ts'
@@ -64,6 +66,11 @@ export interface ReplicaDeps {
   /** If absent, only timeouts and ended connections reveal that a machine is down. */
   readonly watchMachine?: WatchMachine | undefined
   /**
+   * Given while the group has only ever had one voter. It durably records that this has ended, and
+   * is called before a second voter is proposed.
+   */
+  readonly endSolo?: (() => Promise<void>) | undefined
+  /**
    * The same as for the Raft member.
    * @default `setImmediate`
    */
@@ -73,6 +80,7 @@ export interface ReplicaDeps {
 export interface ReplicaInit {
   readonly group: GroupName
   readonly votersMax: number
+  readonly votersMin?: number | undefined
   readonly replaceAfterMs: number
   readonly tickMs: number
   readonly electionTicks: number
@@ -96,6 +104,8 @@ export class Replica implements LocalServer, AsyncDisposable {
   readonly #ends: (() => void)[] = []
   readonly #stall = new Stall()
   #voters: readonly NodeId[] = []
+  #endSolo: ReplicaDeps['endSolo']
+  #isGrowing = false
   #lastKey = 0
   #isFlushDue = false
   #planAt = 0
@@ -107,6 +117,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     const { clock, logger, policy } = deps
     this.#deps = deps
     this.group = init.group
+    this.#endSolo = deps.endSolo
     this.state = new PrimaryState(init.state)
     this.witnesses = this.#createWitnessVoters(init)
     this.raft = this.#createMember(init)
@@ -170,7 +181,7 @@ export class Replica implements LocalServer, AsyncDisposable {
   }
 
   #createMembership(
-    { group, votersMax, replaceAfterMs }: ReplicaInit,
+    { group, votersMax, votersMin, replaceAfterMs }: ReplicaInit,
     spaces: LeaderSpaces,
   ): LeaderMembership {
     const { logger, isDrained } = this.#deps
@@ -184,15 +195,24 @@ export class Replica implements LocalServer, AsyncDisposable {
       {
         change: (change, why) => {
           logger.log('info', 'changing the Raft members', { why, changes: change.changes })
-          this.raft.proposeChange(change).catch((error: unknown) => {
+          this.#proposeChange(change).catch((error: unknown) => {
             // The next plan may find another way.
             logger.log('debug', 'members not changed', { error: String(error) })
           })
         },
         handOver: (to) => this.raft.transferLeadership(to),
       },
-      { votersMax, replaceAfterMs },
+      { votersMax, votersMin, replaceAfterMs },
     )
+  }
+
+  async #proposeChange(change: MembershipChange): Promise<void> {
+    if (this.#endSolo !== undefined && change.changes.some(({ type }) => type === 'add-voter')) {
+      this.#isGrowing = true
+      await this.#endSolo()
+      this.#endSolo = undefined
+    }
+    await this.raft.proposeChange(change)
   }
 
   #createLeaderSpaces(): LeaderSpaces {
@@ -304,6 +324,15 @@ export class Replica implements LocalServer, AsyncDisposable {
     return this.#server.isInCharge
   }
 
+  /** True if this replica founded the group, and has never proposed a second voter. */
+  get isSolo(): boolean {
+    return this.#endSolo !== undefined && !this.#isGrowing
+  }
+
+  get ownGroup(): OwnGroup {
+    return { group: this.group, isSolo: this.isSolo, raft: this.raft.status() }
+  }
+
   view(): MembersView {
     return this.#members.view()
   }
@@ -359,15 +388,19 @@ export class Replica implements LocalServer, AsyncDisposable {
     const key = ++this.#lastKey
     const waiting = Promise.withResolvers<readonly PrimaryAnswer[]>()
     const abort = (): void => {
-      this.#waiting.delete(key)
       this.#server.cancel(key)
       waiting.reject(signal.reason)
     }
     this.#waiting.set(key, waiting)
     signal.addEventListener('abort', abort)
-    this.#server.request(key, from, requests, this.#deps.clock.now())
     try {
+      this.#server.request(key, from, requests, this.#deps.clock.now())
       return await waiting.promise
+    } catch (error) {
+      // The policy may have thrown.
+      this.#waiting.delete(key)
+      this.#server.cancel(key)
+      throw error
     } finally {
       signal.removeEventListener('abort', abort)
     }

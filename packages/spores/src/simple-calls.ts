@@ -3,15 +3,25 @@ import type {
   AbortOptions,
   FencingLeases,
   KeyValueState,
+  Mutation,
   ReadOptions,
   Revision,
 } from '@mycelium/interface'
+import {
+  ABORT_OPTIONS,
+  checkFields,
+  checkReleasedOptions,
+  checkType,
+  type Shape,
+} from '@mycelium/interface/arguments'
 import { type LockOptions, type LockWork, withLock } from './lock.ts'
 
 export interface PutOptions extends AbortOptions {
   /** A lease from `state.grant`. The key is deleted when that lease ends. */
   readonly leaseId?: bigint
 }
+
+export const PUT_OPTIONS: Shape<PutOptions> = { ...ABORT_OPTIONS, leaseId: 'bigint|number?' }
 
 /** Guarantees, limits and errors are those of `KeyValueState` and `FencingLeases`. */
 export interface SimpleCalls {
@@ -43,12 +53,15 @@ export interface SimpleCallsDeps {
 /**
  * Creates the shortcuts for any state and leases. The result of `createPrimary` already has them.
  */
-export function createSimpleCalls({ state, leases }: SimpleCallsDeps): SimpleCalls {
+export function createSimpleCalls(deps: SimpleCallsDeps): SimpleCalls {
+  checkFields('deps', deps, { state: 'object?', leases: 'object?' })
+  const { state, leases } = deps
   return {
-    put: async (key, value, { leaseId, ...options } = {}) => {
-      const lease = leaseId === undefined ? {} : { leaseId }
-      const put = { type: 'put', key, value: bytesOf(value), ...lease } as const
-      return (await state.transact({ compare: [], success: [put] }, options)).revision
+    put: async (key, value, options = {}) => {
+      checkReleasedOptions('put', options, PUT_OPTIONS)
+      const { leaseId, signal } = options
+      const success = [putOf(key, value, leaseId)]
+      return (await state.transact({ compare: [], success }, signal ? { signal } : {})).revision
     },
     get: async (key, options) => {
       const found = await state.get(key, options)
@@ -63,16 +76,18 @@ export function createSimpleCalls({ state, leases }: SimpleCallsDeps): SimpleCal
   }
 }
 
-function bytesOf(value: unknown): Uint8Array {
-  if (value instanceof Uint8Array) return value
-  if (typeof value !== 'string') {
-    throw new TypeError(`value must be a string or a Uint8Array, got ${typeof value}`)
-  }
+export function putOf(key: string, value: string | Uint8Array, leaseId?: bigint): Mutation {
+  return { type: 'put', key, value: bytesOf(value), ...(leaseId !== undefined && { leaseId }) }
+}
+
+function bytesOf(value: string | Uint8Array): Uint8Array {
+  checkType('value', value, 'string|bytes')
+  if (typeof value !== 'string') return value
   if (value.isWellFormed()) return new TextEncoder().encode(value)
   throw new RangeError('value must be well-formed text, got half of a surrogate pair')
 }
 
-function textOf(key: string, value: Uint8Array): string {
+export function textOf(key: string, value: Uint8Array): string {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(value)
   } catch (cause) {

@@ -10,6 +10,8 @@ const samples: readonly CodedError[] = [
   new api.BackupDamagedError('x'),
   new api.PrimaryRefusedError('x'),
   new api.NotKeeperError(),
+  new api.StoreInUseError('/folder'),
+  new api.ForeignDirectoryError('/folder', { owner: 'a', self: 'b' }),
 ]
 
 it('all error classes are exported, with their names and codes', () => {
@@ -28,6 +30,8 @@ it('all error classes are exported, with their names and codes', () => {
     'ERR_SPORES_BACKUP_DAMAGED',
     'ERR_SPORES_REFUSED',
     'ERR_SPORES_NOT_KEEPER',
+    'ERR_SPORES_IN_USE',
+    'ERR_SPORES_FOREIGN_DIRECTORY',
   ])
   for (const error of samples) expect(error).toBeInstanceOf(CodedError)
 })

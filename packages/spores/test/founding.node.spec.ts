@@ -13,7 +13,7 @@ import {
   MESSAGE_BYTES_MAX,
   REVISIONS_PER_GENERATION,
 } from '../src/constants.ts'
-import { findGroup, generationOf } from '../src/group.ts'
+import { findGroup, generationOf, markSolo } from '../src/group.ts'
 import {
   createPrimary,
   foundGroup,
@@ -267,6 +267,8 @@ describe('a damaged directory', () => {
   ): Promise<readonly unknown[]> {
     const group = await found()
     const codes: unknown[] = []
+    // The marker of a lone founder is no part of the log.
+    await markSolo(join(folder, group), false)
     for (const name of await readdir(join(folder, group))) {
       const file = join(folder, group, name)
       const bytes = await readFile(file)

@@ -6,7 +6,7 @@ import {
   GENERATION_MAX,
   REVISIONS_PER_GENERATION,
 } from '../src/constants.ts'
-import { generationOf, newGeneration, newGroupName, supersedes } from '../src/group.ts'
+import { areRivals, generationOf, newGeneration, newGroupName, supersedes } from '../src/group.ts'
 
 const ID = '0123456789abcdef'
 
@@ -95,19 +95,11 @@ describe('the group that supersedes another', () => {
     expect(supersedes(`10.${ID}`, `9.${ID}`)).toBe(true)
   })
 
-  it('is unambiguous in any set of groups', () => {
+  it('does not exist within a generation, where different groups are rivals', () => {
     fc.assert(
-      fc.property(fc.uniqueArray(group, { minLength: 2, maxLength: 6 }), (groups) => {
-        const firsts = groups.filter((one) =>
-          groups.every((other) => other === one || supersedes(one, other)),
-        )
-        expect(firsts).toHaveLength(1)
-        for (const one of groups) {
-          for (const other of groups) {
-            const either = Number(supersedes(one, other)) + Number(supersedes(other, one))
-            expect(either).toBe(one === other ? 0 : 1)
-          }
-        }
+      fc.property(group, group, (one, other) => {
+        const relations = [supersedes(one, other), supersedes(other, one), areRivals(one, other)]
+        expect(relations.filter(Boolean)).toHaveLength(one === other ? 0 : 1)
       }),
     )
   })

@@ -17,6 +17,25 @@ import {
   VALUE_BYTES_MAX,
   type WatchOptions,
 } from '@mycelium/interface'
+import {
+  ABORT_OPTIONS,
+  checkFields,
+  checkReleasedOptions,
+  checkType,
+  type Shape,
+  warnOnce,
+} from '@mycelium/interface/arguments'
+import type { MembersChange } from '../core/model.ts'
+
+export const READ_OPTIONS: Shape<ReadOptions> = {
+  ...ABORT_OPTIONS,
+  consistency: 'string?',
+  revision: 'bigint|number?',
+  limit: 'number?',
+}
+
+const PUT = { type: 'any', key: 'any', value: 'any', leaseId: 'any' } as const
+const TRANSACTION: Shape<Transaction> = { compare: 'array', success: 'array', failure: 'array?' }
 
 /** The largest id or revision that can be encoded. */
 const UINT64_MAX = 2n ** 64n - 1n
@@ -41,6 +60,7 @@ export function checkKey(key: string): number {
  * {@link checkKey}.
  */
 export function checkKeyRange(range: KeyRange): number {
+  checkType('range', range, 'object')
   if ('key' in range) return checkKey(range.key)
   if ('prefix' in range) return checkText('prefix', range.prefix, KEY_BYTES_MAX)
   const startBytes = checkText('start', range.start, RANGE_BOUND_BYTES_MAX)
@@ -48,7 +68,12 @@ export function checkKeyRange(range: KeyRange): number {
 }
 
 /** @throws {RangeError} if the limit or revision is out of range */
-export function checkReadOptions({ limit, revision }: ReadOptions): void {
+export function checkReadOptions(options: ReadOptions): void {
+  checkReleasedOptions('a read', options, READ_OPTIONS)
+  const { limit, revision, consistency = 'stale' } = options
+  if (!['linearizable', 'stale'].includes(consistency)) {
+    warnOnce('MYCELIUM_MISUSE', `consistency must be linearizable or stale, got ${consistency}`)
+  }
   if (limit !== undefined && !(Number.isInteger(limit) && limit >= 1 && limit <= RANGE_LIMIT_MAX)) {
     throw new RangeError(`limit must be an integer in 1..${RANGE_LIMIT_MAX}, got ${limit}`)
   }
@@ -56,15 +81,26 @@ export function checkReadOptions({ limit, revision }: ReadOptions): void {
 }
 
 /** @throws {RangeError} if the revision is out of range */
-export function checkWatchOptions({ from }: WatchOptions): void {
+export function checkWatchOptions(options: WatchOptions): void {
+  checkReleasedOptions('watch', options, { ...ABORT_OPTIONS, from: 'bigint|number?' })
+  const { from } = options
   if (from !== undefined) checkNumber('from', from, 1n)
 }
 
 /** @throws {RangeError} if the TTL is out of range */
 export function checkTtl(ttlMs: number): void {
+  checkType('ttlMs', ttlMs, 'number')
   if (!(Number.isInteger(ttlMs) && ttlMs >= KV_TTL_MS_MIN && ttlMs <= KV_TTL_MS_MAX)) {
     const bounds = `${KV_TTL_MS_MIN}..${KV_TTL_MS_MAX}`
     throw new RangeError(`ttlMs must be an integer in ${bounds}, got ${ttlMs}`)
+  }
+}
+
+/** @throws {TypeError} if the change is malformed */
+export function checkMembersChange(change: MembersChange): void {
+  checkFields('change', change, { type: 'string', node: 'string' })
+  if (!['add', 'promote', 'demote', 'remove'].includes(change.type)) {
+    throw new TypeError(`type must be add, promote, demote or remove, got ${change.type}`)
   }
 }
 
@@ -78,11 +114,10 @@ export function isLeaseId(leaseId: bigint): boolean {
  * @returns a deep copy, so the caller may reuse its values
  * @throws {RangeError} as {@link checkKey} does; `ERR_KV_TOO_LARGE`
  */
-export function checkTransaction({
-  compare,
-  success,
-  failure = [],
-}: Transaction): CheckedTransaction {
+export function checkTransaction(transaction: Transaction): CheckedTransaction {
+  checkType('transaction', transaction, 'object')
+  checkReleasedOptions('transact', transaction, TRANSACTION)
+  const { compare, success, failure = [] } = transaction
   checkMax('compares', compare.length, TRANSACTION_COMPARES_MAX)
   checkMax('mutations', success.length, TRANSACTION_MUTATIONS_MAX)
   checkMax('mutations', failure.length, TRANSACTION_MUTATIONS_MAX)
@@ -102,6 +137,7 @@ export function checkTransaction({
 }
 
 function checkCompare(compare: Compare): number {
+  checkType('compare', compare, 'object')
   const keyBytes = checkKey(compare.key)
   if ('value' in compare) return keyBytes + checkValue(compare.value)
   checkNumber('modRevision', compare.modRevision, 0n)
@@ -109,16 +145,21 @@ function checkCompare(compare: Compare): number {
 }
 
 function checkMutation(mutation: Mutation): number {
+  checkFields('mutation', mutation, { type: 'string' })
   switch (mutation.type) {
     case 'put':
+      checkReleasedOptions('a put', mutation, PUT)
       if (mutation.leaseId !== undefined) checkNumber('leaseId', mutation.leaseId, 0n)
       return checkKey(mutation.key) + checkValue(mutation.value)
     case 'delete':
       return checkKeyRange(mutation.range)
+    default:
+      throw new TypeError(`type must be put or delete, got ${(mutation as Mutation).type}`)
   }
 }
 
 function checkText(name: string, text: string, bytesMax: number): number {
+  checkType(name, text, 'string')
   if (!text.isWellFormed()) {
     throw new RangeError(`${name} must be well-formed text, got ${JSON.stringify(text)}`)
   }
@@ -127,9 +168,13 @@ function checkText(name: string, text: string, bytesMax: number): number {
   return bytes
 }
 
-function checkValue({ length }: Uint8Array): number {
-  checkMax('value', length, VALUE_BYTES_MAX)
-  return length
+function checkValue(value: Uint8Array): number {
+  // Releases stored an array of bytes correctly.
+  if (Array.isArray(value) && value.every((byte) => byte === (byte & 0xff))) {
+    warnOnce('MYCELIUM_MISUSE', 'value must be a Uint8Array, got an array')
+  } else checkType('value', value, 'bytes')
+  checkMax('value', value.length, VALUE_BYTES_MAX)
+  return value.length
 }
 
 function checkMax(what: KeyValueTooLargeError['what'], got: number, max: number): void {
@@ -137,6 +182,7 @@ function checkMax(what: KeyValueTooLargeError['what'], got: number, max: number)
 }
 
 function checkNumber(name: string, value: bigint, min: bigint): void {
+  checkType(name, value, 'bigint|number')
   if (value < min || value > UINT64_MAX) {
     throw new RangeError(`${name} must be in ${min}n..2^64-1, got ${value}`)
   }
@@ -145,13 +191,13 @@ function checkNumber(name: string, value: bigint, min: bigint): void {
 /** Copies a comparison, so that later changes by the caller have no effect. */
 function ownCompare(compare: Compare): Compare {
   const { key } = compare
-  if ('value' in compare) return { key, value: compare.value.slice() }
+  if ('value' in compare) return { key, value: new Uint8Array(compare.value) }
   return { key, modRevision: compare.modRevision }
 }
 
 function ownMutation(mutation: Mutation): Mutation {
   if (mutation.type === 'delete') return { type: 'delete', range: { ...mutation.range } }
   const { type, key, leaseId } = mutation
-  const value = mutation.value.slice()
+  const value = new Uint8Array(mutation.value)
   return leaseId === undefined ? { type, key, value } : { type, key, value, leaseId }
 }

@@ -184,6 +184,11 @@ export class GroupCaller implements LeaderSource {
     this.#pump()
   }
 
+  /** See `ClientSession.abandon`. */
+  abandonSession(): void {
+    this.#session.abandon()
+  }
+
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
@@ -379,7 +384,7 @@ export class GroupCaller implements LeaderSource {
 
   async #askForNews(node: NodeId, signal: AbortSignal): Promise<GroupNews | undefined> {
     const answer = await this.askOne(node, { type: 'members' }, signal)
-    if (answer.type !== 'members') return undefined
+    if (answer.type !== 'members' || this.#deps.isRival?.(answer.view.group)) return undefined
     const { leader, members } = answer.view
     const voters = members.filter(({ role }) => role !== 'learner').map((member) => member.node)
     const news = { members: members.map((member) => member.node), voters }

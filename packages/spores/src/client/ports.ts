@@ -46,6 +46,11 @@ export interface PrimaryClientDeps {
    * @default those that the last leader search found
    */
   readonly voters?: () => readonly NodeId[] | undefined
+  /**
+   * Returns whether a group must not be used, because this node belongs to another.
+   * @default false
+   */
+  readonly isRival?: (group: string) => boolean
   readonly local?: LocalServer
   /**
    * Returns whether `local` is in use, on a node that can start or stop being a replica.

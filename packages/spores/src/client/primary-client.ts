@@ -3,6 +3,7 @@ import {
   type Defaulted,
   type KeyRange,
   type KeyValue,
+  KeyValueCompactedError,
   KeyValueLeaseNotFoundError,
   KeyValueUnavailableError,
   RANGE_LIMIT_DEFAULT,
@@ -14,6 +15,7 @@ import {
   type WatchBatch,
   type WatchOptions,
 } from '@mycelium/interface'
+import { ABORT_OPTIONS, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { MEMBER_NAME_BYTES_MAX, POLLS_UNDER_WAY, WATCHES_MAX } from '../constants.ts'
 import type { Operation, OperationResult, PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
@@ -90,6 +92,7 @@ export class GroupClient implements PrimaryClient {
   }
 
   async transact(transaction: Transaction, options: AbortOptions = {}): Promise<TransactionResult> {
+    checkReleasedOptions('transact', options, ABORT_OPTIONS)
     const { transaction: own, bytes } = checkTransaction(transaction)
     const parts = own.compare.length + own.success.length + (own.failure?.length ?? 0)
     const operation: Operation = { type: 'transact', transaction: own }
@@ -102,12 +105,15 @@ export class GroupClient implements PrimaryClient {
 
   async grant(ttlMs: number, options: AbortOptions = {}): Promise<{ readonly leaseId: bigint }> {
     checkTtl(ttlMs)
+    checkReleasedOptions('grant', options, ABORT_OPTIONS)
     const result = await this.execute({ type: 'grant', ttlMs }, 0, options)
     if (result.type !== 'granted') throw unexpected(result)
     return { leaseId: result.leaseId }
   }
 
   async keepAlive(leaseId: bigint, options: AbortOptions = {}): Promise<void> {
+    checkType('leaseId', leaseId, 'bigint|number')
+    checkReleasedOptions('keepAlive', options, ABORT_OPTIONS)
     this.#caller.throwIfClosed()
     options.signal?.throwIfAborted()
     if (!isLeaseId(leaseId)) throw new KeyValueLeaseNotFoundError(leaseId)
@@ -121,6 +127,8 @@ export class GroupClient implements PrimaryClient {
   }
 
   async revoke(leaseId: bigint, options: AbortOptions = {}): Promise<void> {
+    checkType('leaseId', leaseId, 'bigint|number')
+    checkReleasedOptions('revoke', options, ABORT_OPTIONS)
     this.#caller.throwIfClosed()
     options.signal?.throwIfAborted()
     if (!isLeaseId(leaseId)) return
@@ -178,6 +186,13 @@ export class GroupClient implements PrimaryClient {
       takesFailures: true,
       signal: options.signal,
     })
+  }
+
+  /** Forgets the session and the revisions of a group whose history the next one does not have. */
+  forgetGroup(): void {
+    for (const feed of this.#watches) feed.abort(new KeyValueCompactedError(this.#seen, 0n))
+    this.#seen = 0n
+    this.#caller.abandonSession()
   }
 
   async close(): Promise<void> {

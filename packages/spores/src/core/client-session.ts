@@ -81,6 +81,11 @@ export class ClientSession {
     this.#open.clear()
   }
 
+  /** Gives up the session, whose id may mean another session in the group that follows. */
+  abandon(): void {
+    this.#id = undefined
+  }
+
   /** Prepares an attempt. A retry keeps the number of the earlier attempts. */
   depart(ticket: Ticket): Departure {
     if (ticket.number !== undefined && ticket.number.session !== this.#id) {

@@ -10,13 +10,14 @@ import {
   encodeLeaseEntry,
   forgettableNames,
   LEASE_NAMES_MAX,
+  LEASE_TTL_MS_MAX,
   type LeaseClientFrame,
   type LeaseEntry,
   type LeaseReply,
   LeaseTable,
   type LeaseTableEffect,
 } from '@mycelium/lease/core'
-import { LEASE_CLIENTS_MAX, LEASES_PREFIX } from '../constants.ts'
+import { EPOCHS_PER_GENERATION, LEASE_CLIENTS_MAX, LEASES_PREFIX } from '../constants.ts'
 import type { Operation } from './model.ts'
 
 export interface LeaderLeasesPorts {
@@ -67,6 +68,8 @@ export class LeaderLeases {
   readonly #epochFloor: bigint
   /** The applied entry of each name. */
   readonly #written = new Map<string, Uint8Array>()
+  /** The names whose applied value is no entry, because a client of an older release wrote it. */
+  readonly #damaged = new Set<string>()
   readonly #writing = new Map<string, Writing>()
   readonly #clients = new Map<NodeId, Client>()
   readonly #keys = new Map<number, Asked>()
@@ -87,9 +90,12 @@ export class LeaderLeases {
     this.#ports = ports
     this.#epochFloor = epochFloor
     const leases: LeaseEntry[] = []
-    for (const { key, value } of entries) {
-      leases.push(this.#entryOf(value))
-      this.#written.set(key.slice(LEASES_PREFIX.length), value)
+    for (const item of entries) {
+      const name = item.key.slice(LEASES_PREFIX.length)
+      this.#written.set(name, item.value)
+      const entry = this.#validEntryOf(name, item.value)
+      if (entry === undefined) this.#damaged.add(name)
+      leases.push(entry ?? standInFor(name, item, epochFloor))
     }
     this.#table = new LeaseTable(leases, now, { epochFloor })
   }
@@ -208,7 +214,8 @@ export class LeaderLeases {
     const change: Mutation = value
       ? { type: 'put', key, value }
       : { type: 'delete', range: { key } }
-    const transaction = { compare: [compare], success: [change] }
+    // A damaged value may have a TTL lease, and so may disappear at any time.
+    const transaction = { compare: this.#damaged.has(name) ? [] : [compare], success: [change] }
     this.#ports.propose({ type: 'transact', transaction }, (isApplied) => {
       const { next } = writing
       if (!isApplied) {
@@ -219,6 +226,7 @@ export class LeaderLeases {
         this.#retries.add(name)
         return
       }
+      this.#damaged.delete(name)
       if (value) this.#written.set(name, value)
       else this.#written.delete(name)
       this.#writing.delete(name)
@@ -230,9 +238,21 @@ export class LeaderLeases {
 
   #forgetNames(): void {
     if (this.#written.size - this.#writing.size < LEASE_NAMES_MAX + FORGET_BATCH) return
-    const quiet = [...this.#written].filter(([name]) => !this.#writing.has(name))
+    const quiet = [...this.#written].filter(
+      ([name]) => !this.#writing.has(name) && !this.#damaged.has(name),
+    )
     const names = forgettableNames(quiet.map(([, value]) => this.#entryOf(value)))
     for (const name of names) this.#write(name, undefined, [])
+  }
+
+  #validEntryOf(name: string, value: Uint8Array): LeaseEntry | undefined {
+    try {
+      const entry = this.#entryOf(value)
+      return entry.name === name ? entry : undefined
+    } catch (error) {
+      if ((error as { readonly code?: unknown }).code === 'ERR_LEASE_FRAME') return undefined
+      throw error
+    }
   }
 
   /** Decodes an entry. After a restore, versions continue above all earlier ones, as epochs do. */
@@ -283,6 +303,28 @@ export class LeaderLeases {
     if (asked === undefined) return
     if (isLast) this.#forget(key)
     this.#ports.reply(asked.client, { id: asked.id, reply })
+  }
+}
+
+/**
+ * Returns the entry that takes the place of a damaged one. The damage may have overwritten a grant,
+ * so the lease counts as held for the longest TTL, and its numbers continue in the upper half of
+ * the generation's range. The revision keeps them growing if the same key is damaged again.
+ */
+function standInFor(name: string, { modRevision }: KeyValue, epochFloor: bigint): LeaseEntry {
+  const half = EPOCHS_PER_GENERATION / 2n
+  const epoch = epochFloor + half + (modRevision % (half / 2n))
+  const [record, token] = [new Uint8Array(), new Uint8Array()]
+  const holder = 'unknown' as NodeId
+  return {
+    name,
+    epoch,
+    version: epoch,
+    holder,
+    ttlMs: LEASE_TTL_MS_MAX,
+    record,
+    token,
+    sequence: 0,
   }
 }
 

@@ -60,6 +60,8 @@ export interface MembersPorts {
 export interface MembersInit {
   /** The maximum number of voters: 1, 3, 5 or 7. */
   readonly votersMax: number
+  /** The fewest voters with which the group accepts writes. */
+  readonly votersMin?: number | undefined
   /** How long a voter may be unreachable before it is replaced. */
   readonly replaceAfterMs: number
 }
@@ -88,6 +90,14 @@ export class LeaderMembership {
 
   get group(): string {
     return this.#deps.group
+  }
+
+  /** During a joint change both sets of voters count, because each can block the group. */
+  get lacksVoters(): boolean {
+    const { votersMin = 1 } = this.#init
+    if (votersMin === 1) return false
+    const { voters, votersOutgoing } = this.#deps.status().membership
+    return [voters, votersOutgoing].some(({ length }) => length > 0 && length < votersMin)
   }
 
   attach(from: NodeId, candidate: Candidate, now: MonotonicMs): void {

@@ -2,7 +2,7 @@
  * A replica's side of the client protocol, without I/O. It proposes requests, waits until they are
  * applied or a quorum confirms its leadership, and responds. While it leads, it also times leases.
  */
-import type { KeyRange, KeyValue, MonotonicMs, NodeId, Revision } from '@mycelium/interface'
+import type { KeyRange, MonotonicMs, NodeId, Revision } from '@mycelium/interface'
 import {
   LEASES_OPENED_KEY,
   LEASES_PREFIX,
@@ -11,10 +11,10 @@ import {
   SERVER_TICK_MS,
 } from '../constants.ts'
 import { LEASE_TTL_MS_MAX, type LeaseClientFrame } from '@mycelium/lease/core'
+import { allowedOperation, type WritePolicy } from './allowed-operation.ts'
 import { LeaderLeases, type LeaderLeasesPorts } from './leader-leases.ts'
 import type {
   Candidate,
-  ChangeBatch,
   Command,
   CommandResult,
   LeaseId,
@@ -27,49 +27,17 @@ import type {
 import { commandBytesOf } from '../wire.ts'
 import { type CommandOutcome, failed, FAILURES, isWritten, NOT_REPLICA } from './outcomes.ts'
 import { Pollers } from './pollers.ts'
+import type { ServedState } from './served-state.ts'
 import type { LeaderSpaces } from './spaces/leader-spaces.ts'
 import { TtlClocks } from './ttl-clocks.ts'
 
-/** What the server reads from the locally applied state. */
-export interface ServedState {
-  readonly revision: Revision
-  readonly compactRevision: Revision
-  readonly epochFloor: bigint
-  readonly stateBytes: number
-  readonly quotaBytes: number
-  /** Reads a page. The server requests only revisions that exist. */
-  range(
-    range: KeyRange,
-    options: { readonly revision?: Revision; readonly limit: number },
-  ): { readonly items: readonly KeyValue[]; readonly more: boolean }
-  changesFrom(
-    range: KeyRange,
-    from: Revision,
-  ): { readonly batches: readonly ChangeBatch[]; readonly next: Revision }
-  includes(range: KeyRange, key: string): boolean
-  /** Returns the keys that `revision` changed. */
-  changedKeys(revision: Revision): readonly string[]
-  leases(): Iterable<readonly [LeaseId, number]>
-  ttlMsOf(leaseId: LeaseId): number | undefined
-  isLeaseOfAnother(leaseId: LeaseId, node: NodeId): boolean
-}
-
-/** Decides who may write what. */
-export interface WritePolicy {
-  /** Returns why `from` may not do this, or `undefined` if it may. It checks record signatures. */
-  refusal(from: NodeId, operation: Operation): string | undefined
-  /** The same for membership changes. */
-  membersRefusal(from: NodeId, change: MembersChange): string | undefined
-  /**
-   * Returns whether a node may be a replica.
-   * @default every network member may
-   */
-  mayKeep?(node: NodeId): boolean
-}
+export type { ServedState, WritePolicy }
 
 /** The group's membership and its changes. See `leader-membership.ts`. */
 export interface MembersPort {
   readonly group: string
+  /** True while the group has too few voters to accept writes. */
+  readonly lacksVoters?: boolean
   view(): MembersView
   /** Records a node's offer to be a replica. Leader only. */
   attach(from: NodeId, candidate: Candidate, now: MonotonicMs): void
@@ -130,6 +98,8 @@ export class PrimaryServer {
   #leases: LeaderLeases | undefined
   /** After a restore, the time before which no lease is granted. */
   #leasesFrom: MonotonicMs | undefined
+  /** True from taking charge until the group has enough voters to grant leases. */
+  #awaitsVoters = false
   #revision: Revision
 
   constructor(
@@ -171,6 +141,7 @@ export class PrimaryServer {
     this.#spaces?.lost()
     this.#ttl = undefined
     this.#leasesFrom = undefined
+    this.#awaitsVoters = false
     if (this.#leases === undefined) return
     this.#leases = undefined
     this.#ports.inCharge(false)
@@ -222,6 +193,12 @@ export class PrimaryServer {
     const isThere = (id: LeaseId): boolean => this.#state.ttlMsOf(id) !== undefined
     this.#ttl = new TtlClocks(this.#state.leases(), now, isThere)
     this.#spaces?.takeCharge(now)
+    this.#beginLeases(now)
+  }
+
+  #beginLeases(now: MonotonicMs): void {
+    this.#awaitsVoters = this.#members.lacksVoters === true
+    if (this.#awaitsVoters) return
     const { epochFloor } = this.#state
     // After a restore, a lease that the backup does not know of may be held until it expires.
     if (epochFloor > 0n && !this.#isOpened(epochFloor)) this.#leasesFrom = now + LEASE_TTL_MS_MAX
@@ -305,9 +282,12 @@ export class PrimaryServer {
       case 'execute': {
         // A follower may lack the facts that decide who may write.
         if (!this.#leadership.isLeader) return answer(this.#notLeader())
-        const reason = this.#policy.refusal(from, request.operation)
-        if (reason !== undefined) return answer(failed({ code: 'denied', reason }))
-        return this.#propose({ ...request, type: 'client', node: from }, bytes, answer)
+        const operation = allowedOperation(this.#policy, from, request.operation)
+        if (typeof operation === 'string')
+          return answer(failed({ code: 'denied', reason: operation }))
+        if (this.#members.lacksVoters) return answer(failed({ code: 'busy' }))
+        const command = { ...request, operation, type: 'client', node: from } as const
+        return this.#propose(command, operation === request.operation ? bytes : undefined, answer)
       }
       case 'range':
         if (!request.isLinearizable) return answer(this.#range(request))
@@ -462,6 +442,7 @@ export class PrimaryServer {
 
   /** Runs the timers. Call it at {@link nextDeadline}. */
   tick(now: MonotonicMs): void {
+    if (this.#awaitsVoters) this.#beginLeases(now)
     this.#openLater(now)
     this.#leases?.tick(now)
     this.#endLeases(now)

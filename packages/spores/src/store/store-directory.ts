@@ -1,0 +1,45 @@
+/** The directory of a store's member: its replica in `state`, and its address in `member`. */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { lockFolder, makeFolders, replaceFile } from '@mycelium/disk'
+import type { NodeId } from '@mycelium/interface'
+import { ForeignDirectoryError, StoreInUseError } from '../errors.ts'
+import { findGroup } from '../group.ts'
+
+export interface StoreDirectory extends AsyncDisposable {
+  /** The directory of the replica. */
+  readonly folder: string
+  readonly isEmpty: boolean
+}
+
+/**
+ * Creates and locks the directory.
+ *
+ * @throws {StoreInUseError} `ERR_SPORES_IN_USE`
+ * @throws {ForeignDirectoryError} `ERR_SPORES_FOREIGN_DIRECTORY`
+ */
+export async function openStoreDirectory(directory: string, self: NodeId): Promise<StoreDirectory> {
+  await makeFolders(directory)
+  const release = await lockFolder(directory, 'mycelium-spores-store')
+  if (release === undefined) throw new StoreInUseError(directory)
+  try {
+    const [folder, file] = [join(directory, 'state'), join(directory, 'member')]
+    const isEmpty = (await findGroup(folder)) === undefined
+    const owner = isEmpty ? undefined : await readOwner(file)
+    if (owner === undefined) await replaceFile(file, Buffer.from(`${self}\n`))
+    else if (owner !== self) throw new ForeignDirectoryError(directory, { owner, self })
+    return { folder, isEmpty, [Symbol.asyncDispose]: release }
+  } catch (error) {
+    await release()
+    throw error
+  }
+}
+
+async function readOwner(file: string): Promise<string | undefined> {
+  try {
+    return (await readFile(file, 'utf8')).trim()
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    throw error
+  }
+}
