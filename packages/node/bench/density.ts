@@ -1,7 +1,7 @@
 /**
  * Measures what one more idle project adds to two machines in namespaces: the difference between
- * their totals with and without it. So files that projects share count once. A project is nginx
- * with a volume and no limits. It needs root, gcc and curl.
+ * their totals with and without it. The mapped system counts once for each machine, so it is
+ * printed apart. A project is nginx with a volume and no limits. It needs root, gcc and curl.
  *
  * `BENCH_SECONDS` is the wait before each measurement, `BENCH_MIB` the size of all files that pass,
  * `BENCH_PROJECTS` the number of projects, and `BENCH_CODE_MIB` the limit on translated code.
@@ -59,6 +59,12 @@ function memoryFigures(title: string, { before, after, nodes }: Addition): objec
   })
 }
 
+function systemFigure({ after: { bytes, activeMachineCount } }: Addition): object {
+  const mebibytes = bytes.active.system / activeMachineCount / MIB
+  const guests = bytes.active.guest / PROJECTS / MIB
+  return figure('the mapped system, once for each machine', 'MiB', [mebibytes], 'a guest', [guests])
+}
+
 function rateFigures({ before, after }: Addition): object[] {
   const rate = (name: string, unit: string, of: (use: IdleUse) => readonly number[]): object => {
     const added = of(after).map((value) => value - median(of(before)))
@@ -91,6 +97,7 @@ async function measure(lan: DrillLan, { folder }: LanFiles): Promise<object[]> {
   return [
     ...memoryFigures('idle', idle),
     ...memoryFigures('after files', await measureAddition()),
+    systemFigure(idle),
     ...rateFigures(idle),
   ]
 }

@@ -12,17 +12,22 @@ export type Role = (typeof ROLES)[number]
 
 /** The processes of one project on one machine. */
 interface Host {
+  readonly node: DrillNode
   readonly role: Role
   readonly host: number
   readonly qemu: number
 }
 
 /** The bytes that all hosts of one role use, on both machines. */
-export type HostBytes = Readonly<Record<'guest' | 'qemu' | 'host' | 'translated', number>>
+export type HostBytes = Readonly<
+  Record<'guest' | 'qemu' | 'host' | 'translated' | 'system', number>
+>
 
 /** What both machines use while all their projects are idle. A rate has a value for each block. */
 export interface IdleUse {
   readonly bytes: Readonly<Record<Role, HostBytes>>
+  /** How many of the machines run a guest. */
+  readonly activeMachineCount: number
   /** The bytes of each machine's daemon, and of its other processes that are no host or QEMU. */
   readonly daemonBytes: ReadonlyMap<DrillNode, number>
   /** The kB/s that a machine sends and receives, as the mean of both. */
@@ -59,9 +64,10 @@ export async function measureIdle(
   const [traffic = [], host = [], qemu = [], daemon = []] = counts.map((_, index) =>
     blocks.map((rates) => rates[index] ?? Number.NaN),
   )
-  const bytesAs = (role: Role): HostBytes => bytesOf(hosts.filter((one) => one.role === role))
+  const hostsAs = (role: Role): readonly Host[] => hosts.filter((one) => one.role === role)
   return {
-    bytes: { active: bytesAs('active'), standby: bytesAs('standby') },
+    bytes: { active: bytesOf(hostsAs('active')), standby: bytesOf(hostsAs('standby')) },
+    activeMachineCount: new Set(hostsAs('active').map(({ node }) => node)).size,
     daemonBytes: new Map(lan.nodes.map((node) => [node, bytesBeside(hosts, node)])),
     traffic,
     processor: { host, qemu, daemon },
@@ -75,7 +81,7 @@ async function hostsOf(lan: DrillLan, names: readonly string[]): Promise<readonl
     for (const node of lan.nodes) {
       const [host, qemu] = await pidsOf(node, name)
       if (!host || !qemu) throw new Error(`${name} has no QEMU on ${node.name}`)
-      hosts.push({ role: node === runner ? 'active' : 'standby', host, qemu })
+      hosts.push({ node, role: node === runner ? 'active' : 'standby', host, qemu })
     }
   }
   return hosts
@@ -85,8 +91,9 @@ function bytesOf(hosts: readonly Host[]): HostBytes {
   const emulators = hosts.map(({ qemu }) => memoryOf(qemu))
   return {
     guest: sumOf(hosts, ({ host }) => guestBytesOf(host)),
-    qemu: sumOf(emulators, ({ all, translated }) => all - translated),
+    qemu: sumOf(emulators, ({ all, translated, system }) => all - translated - system),
     host: sumOf(hosts, ({ host }) => memoryOf(host).all),
+    system: sumOf(emulators, ({ system }) => system),
     translated: sumOf(emulators, ({ translated }) => translated),
   }
 }

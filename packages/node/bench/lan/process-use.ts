@@ -7,6 +7,8 @@ const GUEST_FILE = 'mycelium-guest'
 export interface ProcessMemory {
   /** The emulator's translated code: the anonymous executable mappings of a QEMU. */
   readonly translated: number
+  /** The guest's system, which all QEMUs of a machine map shared and read-only. */
+  readonly system: number
   /** All mappings except the guest's memory. A standby writes most of that without mapping it. */
   readonly all: number
 }
@@ -17,6 +19,7 @@ export function memoryOf(pid: number): ProcessMemory {
     some.reduce((sum, mapping) => sum + kibibytesIn(mapping, 'Pss') * 1_024, 0)
   return {
     translated: bytesOf(mappings.filter((mapping) => /^\S+ rwx. \S+ 00:00 /.test(mapping))),
+    system: bytesOf(mappings.filter((mapping) => /^\S+ r--s .*\/[\da-f]{64}\n/.test(mapping))),
     all: bytesOf(mappings.filter((mapping) => !mapping.includes(GUEST_FILE))),
   }
 }
