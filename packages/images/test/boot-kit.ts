@@ -1,6 +1,7 @@
 /** Boots an image under emulation, as any user of QEMU would. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { statSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { Duplex } from 'node:stream'
 import { hostArchitecture } from '../src/architecture.ts'
@@ -44,6 +45,8 @@ export interface BootInit {
   readonly architecture?: GuestArchitecture
   /** Additional drives, in the syntax of QEMU's `-drive`. */
   readonly drives?: readonly string[]
+  /** A file that the guest gets as a read-only NVDIMM. */
+  readonly mapped?: string | undefined
 }
 
 function spawnQemu(
@@ -53,6 +56,7 @@ function spawnQemu(
     memory = 256,
     restart = 'no',
     drives = [],
+    mapped,
     architecture = hostArchitecture(),
   }: BootInit,
 ): ChildProcess {
@@ -72,10 +76,20 @@ function spawnQemu(
         ? []
         : ['-drive', `file=${image.diskPath},format=raw,if=virtio,snapshot=on`]),
       ...drives.flatMap((drive) => ['-drive', `${drive},format=raw,if=virtio`]),
+      ...(mapped === undefined ? [] : nvdimmArguments(mapped)),
       ...['-chardev', 'socket,fd=3,id=monitor', '-mon', 'monitor,mode=readline'],
     ],
     { stdio: ['ignore', 'pipe', 'inherit', 'pipe'] },
   )
+}
+
+function nvdimmArguments(path: string): readonly string[] {
+  const file = `mem-path=${path},size=${statSync(path).size},share=on,readonly=on`
+  return [
+    ...['-machine', 'nvdimm=on', '-m', 'slots=1,maxmem=2G'],
+    ...['-object', `memory-backend-file,id=mapped,${file}`],
+    ...['-device', 'nvdimm,memdev=mapped,unarmed=on'],
+  ]
 }
 
 export function boot(image: BootImage, init: BootInit = {}): BootedGuest {

@@ -14,4 +14,6 @@ map_system() {
 report_free_pages() {
   /run/bin/modprobe virtio_balloon
   echo 2 > /sys/module/page_reporting/parameters/page_reporting_order
+  # The free pages that a CPU keeps for itself are not reported. By default they reach tens of MiB.
+  echo 1024 > /proc/sys/vm/percpu_pagelist_high_fraction
 }

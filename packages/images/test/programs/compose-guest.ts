@@ -66,21 +66,30 @@ async function firstBoot(): Promise<string | undefined> {
 }
 
 async function secondBoot(fingerprint: string | undefined): Promise<void> {
-  await using guest = start()
+  const isMapped = architecture === 'x86_64'
+  await using guest = start(isMapped ? image.systemDiskPath : undefined)
   const engine = { ...(await ready(guest)), fingerprint }
   await guest.line(/project is up/, PATIENCE_MS)
   assert.deepEqual(JSON.parse(await ask(engine, '/containers/json?all=1')), [])
   console.log('ok: the key stays, and containers of another scratch disk are gone')
   assert.match(await output(engine, 'ls -1 /srv; df -m /srv'), /booted[^]*ended[^]*vda +9\d\d /)
   console.log('ok: containers were asked to end, the disk is mended and grown, the project is up')
+  const mount = await output(engine, 'grep " /usr " /proc/mounts')
+  assert.match(mount, isMapped ? /pmem0 \/usr ext4 .*dax=always/ : /vdb1 \/usr ext4/)
+  console.log(`ok: the system is ${isMapped ? 'mapped' : 'read from its disk'}`)
+  const cached = "awk '/ctive.file/ { sum += $2 } END { print int(sum / 1024) }' /proc/meminfo"
+  const fill = `dd if=/dev/zero of=/srv/file bs=1M count=100; sync; echo "cached $(${cached}) MiB"`
+  const shrink = `until [ $(${cached}) -lt 60 ]; do sleep 5; done; echo reclaimed`
+  assert.match(await output(engine, `${fill}; ${shrink}`), /cached [1-9]\d\d MiB[^]*reclaimed/)
+  console.log('ok: idle page cache is reclaimed')
 }
 
-function start(): BootedGuest {
+function start(mapped?: string): BootedGuest {
   const { kernelPath, initrdPath, systemDiskPath } = image
   const files = { 'ca.pem': owner.slice(owner.indexOf('-----BEGIN CERT')) }
   const kernelArguments = `${image.kernelArguments} ${images.guestSettingArguments({ files })}`
   const drives = [`file=${data}`, `file=${systemDiskPath},readonly=on`, `file=${scratch}`]
-  const init = { architecture, drives, memory: 512, guestPort: images.ENGINE_PORT }
+  const init = { architecture, drives, mapped, memory: 512, guestPort: images.ENGINE_PORT }
   return boot({ kernelPath, initrdPath, kernelArguments }, init)
 }
 
