@@ -219,7 +219,7 @@ function tagOf(value: unknown): string {
 
 function isObject(value: unknown): value is Record<string, unknown> {
   if (typeof value !== 'object' || value === null) return false
-  return !Array.isArray(value) && !(value instanceof Promise)
+  return !Array.isArray(value) && !ArrayBuffer.isView(value) && !(value instanceof Promise)
 }
 
 function hasMethods(value: unknown, methods: readonly PropertyKey[]): boolean {

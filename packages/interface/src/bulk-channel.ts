@@ -35,6 +35,8 @@ export interface BulkReceiveOptions {
    * @default false
    */
   readonly mayDelayAcknowledgments?: boolean
+  /** Ends the loop with its reason. No message is lost, and `receive` may be called again. */
+  readonly signal?: AbortSignal
 }
 /**
  * A reliable message session between two processes. While both run, each accepted message is

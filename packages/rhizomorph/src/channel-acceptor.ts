@@ -1,5 +1,7 @@
 import type { Duplex } from 'node:stream'
 import type { AbortOptions, Clock, NodeId, Random } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
+import { signalOf } from './arguments.ts'
 import type { ChannelConfig, ChannelDeps } from './channel-config.ts'
 import { ChannelLink, type FramePacer } from './channel-link.ts'
 import { encodeRefusal, type Hello } from './channel-wire.ts'
@@ -86,18 +88,17 @@ export class ChannelAcceptor {
   }
 
   /** See {@link BulkChannelProvider.accept}. Listens from the call on, until left or aborted. */
-  accept(
-    prefix: string,
-    options: AbortOptions = {},
-  ): AsyncGenerator<LinkedChannel, void, undefined> {
+  accept(prefix: string, options?: AbortOptions): AsyncGenerator<LinkedChannel, void, undefined> {
+    checkType('prefix', prefix, 'string')
+    const signal = signalOf('accept', options)
     const listener = new ChannelListener(prefix, () => {
       this.#listeners.delete(listener)
-      options.signal?.removeEventListener('abort', abort)
+      signal?.removeEventListener('abort', abort)
     })
-    const abort = (): void => listener.fail(options.signal?.reason)
+    const abort = (): void => listener.fail(signal?.reason)
     this.#listeners.add(listener)
-    if (options.signal?.aborted === true) abort()
-    else options.signal?.addEventListener('abort', abort)
+    if (signal?.aborted === true) abort()
+    else signal?.addEventListener('abort', abort)
     if (this.#isStopped) listener.stop()
     return listener
   }

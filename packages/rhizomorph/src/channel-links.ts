@@ -5,6 +5,7 @@ import type { ChannelLink } from './channel-link.ts'
 import { encodeFrame, encodeHello } from './channel-wire.ts'
 import type { Session } from './core/session.ts'
 import type { LinkFrame, LinkRank } from './core/session-types.ts'
+import { PeerKeyError } from './errors.ts'
 import type { SendTicket } from './send-ticket.ts'
 
 /** How long a closed channel waits until the peer has read its last frame. */
@@ -35,6 +36,8 @@ export class ChannelLinks {
   readonly #identity: ChannelIdentity
   readonly #links = new Map<number, ChannelLink>()
   readonly #connecting = new Map<number, AbortController>()
+  /** Why an attempt to connect failed: a wrong key if there was one, or else the last reason. */
+  failure: Error | undefined
 
   constructor(identity: ChannelIdentity) {
     this.#identity = identity
@@ -126,6 +129,7 @@ export class ChannelLinks {
       (error: unknown) => {
         if (abort.signal.aborted) return
         this.#connecting.delete(number)
+        if (!(this.failure instanceof PeerKeyError)) this.failure = errorOf(error)
         on.failed(errorOf(error))
       },
     )

@@ -23,6 +23,7 @@ export async function openChannel(
   init: OpenChannelInit,
   options: AbortOptions,
 ): Promise<DuplexChannel> {
+  options.signal?.throwIfAborted()
   const { local, remote, purpose, config, paths, opened } = init
   checkName('remote', remote, NODE_ID_BYTES_MAX)
   checkName('purpose', purpose, PURPOSE_BYTES_MAX)

@@ -1,7 +1,6 @@
 import {
   type AbortOptions,
   BulkClosedError,
-  BulkConsumedError,
   type BulkMessage,
   BulkQueueFullError,
   type BulkReceiveOptions,
@@ -10,9 +9,12 @@ import {
   type Bytes,
   type NodeId,
 } from '@mycelium/interface'
+import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
+import { checkSend, checkSource, RECEIVE_OPTIONS, signalOf } from './arguments.ts'
 import type { ChannelConfig, ChannelDeps } from './channel-config.ts'
+import { ChannelConsumer } from './channel-consumer.ts'
 import { ChannelLink } from './channel-link.ts'
 import { type ChannelIdentity, ChannelLinks, type ChannelPath } from './channel-links.ts'
 import type { Hello, WireFrame } from './channel-wire.ts'
@@ -41,6 +43,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   readonly #deps: ChannelDeps
   readonly #session: Session<SendTicket>
   readonly #queue: ReceiveQueue
+  readonly #consumer: ChannelConsumer
   readonly #pool: MessagePool
   readonly #opened = Promise.withResolvers<void>()
   readonly #over = Promise.withResolvers<void>()
@@ -60,7 +63,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   #abortReason: Error | undefined
   #sendingEnded = false
   #wasOpen = false
-  #consumer: 'none' | 'active' | 'gone' = 'none'
+  #hasSent = false
 
   constructor(
     deps: ChannelDeps,
@@ -85,6 +88,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
       this.#performAll(this.#session.step({ type: 'consumed', priority, bytes }, now))
       this.#advanceSoon()
     })
+    this.#consumer = new ChannelConsumer(this, this.#queue, () => this.#sendingEnded)
     this.#opened.promise.catch(() => {}) // there may be no waiter; `closed` reports it
     this.#over.promise.catch(() => {})
   }
@@ -171,6 +175,8 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   }
 
   async send(message: Bytes, options: BulkSendOptions = {}): Promise<void> {
+    checkSend(options, !this.#hasSent)
+    this.#hasSent = true
     let ticket: SendTicket
     try {
       ticket = new SendTicket(message, options)
@@ -193,49 +199,23 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     await ticket.accepted
   }
 
-  async flush(options: AbortOptions = {}): Promise<void> {
-    const { signal } = options
+  async flush(options?: AbortOptions): Promise<void> {
+    const signal = signalOf('flush', options)
     signal?.throwIfAborted()
     if (this.#end !== undefined) throw this.#refusal ?? new BulkClosedError(this.purpose)
     await this.#flushes.wait(signal)
   }
 
-  receive(options: BulkReceiveOptions = {}): AsyncGenerator<BulkMessage, void, undefined> {
-    const second = this.#consumer !== 'none'
-    if (!second) {
-      this.#consumer = 'active'
-      this.#session.mayDelayAcknowledgments = options.mayDelayAcknowledgments ?? false
+  receive(options?: BulkReceiveOptions): AsyncGenerator<BulkMessage, void, undefined> {
+    checkReleasedOptions('receive', options, RECEIVE_OPTIONS)
+    if (this.#consumer.state === 'none') {
+      this.#session.mayDelayAcknowledgments = options?.mayDelayAcknowledgments ?? false
     }
-    return this.#consume(second)
-  }
-
-  async *#consume(second: boolean): AsyncGenerator<BulkMessage, void, undefined> {
-    if (second) throw new BulkConsumedError(this.purpose)
-    let left = true
-    try {
-      for (;;) {
-        const message = this.#queue.shift()
-        if (message !== undefined) {
-          const { byteLength } = message.bytes
-          yield message
-          this.#queue.consumed(message.priority, byteLength)
-        } else if (this.#queue.ended !== undefined) {
-          left = false
-          const { error } = this.#queue.ended
-          if (error !== undefined) throw error
-          if (this.#sendingEnded) await this.close()
-          return
-        } else {
-          await this.#queue.changed()
-        }
-      }
-    } finally {
-      this.#consumer = 'gone'
-      if (left) await this.close()
-    }
+    return this.#consumer.claim(options?.signal)
   }
 
   recycle(bytes: Uint8Array): void {
+    if (!bytes) checkType('bytes', bytes, 'bytes')
     this.#pool.give(bytes)
   }
 
@@ -247,6 +227,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   }
 
   async sink(source: AsyncIterable<Bytes> | Iterable<Bytes>): Promise<void> {
+    checkSource(source)
     try {
       for await (const message of source) await this.send(message)
       await this.flush()
@@ -257,11 +238,11 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     this.#refusal ??= new BulkClosedError(this.purpose)
     this.#sendingEnded = true
     this.#step({ type: 'end' })
-    if (this.#consumer === 'gone') await this.close()
+    if (this.#consumer.state === 'gone') await this.close()
   }
 
-  async close(options: AbortOptions = {}): Promise<void> {
-    const { signal } = options
+  async close(options?: AbortOptions): Promise<void> {
+    const signal = signalOf('close', options)
     if (this.#end !== undefined) return
     const abort = (): void =>
       this.abort(signal?.reason instanceof Error ? signal.reason : new Error('close was aborted'))
@@ -269,7 +250,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     else signal?.addEventListener('abort', abort)
     this.#refusal ??= new BulkClosedError(this.purpose)
     this.#step({ type: 'close' })
-    if (this.#consumer !== 'active') this.#queue.discard()
+    if (this.#consumer.state !== 'active') this.#queue.discard()
     try {
       await this.#over.promise
     } finally {
@@ -444,7 +425,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   // ---- the end
 
   #finish(end: SessionEnd, unreleased: readonly SendTicket[]): void {
-    const error = endErrorOf(end, this, this.#wasOpen)
+    const error = endErrorOf(end, this, this.#wasOpen, this.#links.failure)
     this.#end = end
     const failed = end.by === 'loss' || end.by === 'refusal' || end.by === 'peer-abort'
     const refusal = failed ? error : undefined

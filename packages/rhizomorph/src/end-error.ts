@@ -12,10 +12,11 @@ export function endErrorOf(
   end: SessionEnd,
   { remote, purpose }: { readonly remote: NodeId; readonly purpose: string },
   wasOpen: boolean,
+  cause: Error | undefined,
 ): Error | undefined {
   switch (end.by) {
     case 'loss':
-      if (!wasOpen) return new BulkUnreachableError(remote, end.why)
+      if (!wasOpen) return new BulkUnreachableError(remote, end.why, cause && { cause })
       return new BulkSessionLostError(remote, purpose, end.why)
     case 'refusal':
       return new BulkRefusedError(remote, purpose, end.reason)

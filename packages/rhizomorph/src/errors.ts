@@ -59,3 +59,14 @@ export class NotIntroducedError extends CodedError<NotIntroducedCode> {
     this.code = code
   }
 }
+
+/** A key file holds something other than a private Ed25519 key. It is left as it is. */
+export class KeyFileError extends KnownError<typeof KeyFileError> {
+  static readonly kind = { name: 'KeyFileError', code: 'ERR_RHIZOMORPH_KEY_FILE' } as const
+  readonly path: string
+
+  constructor(path: string, options?: ErrorOptions) {
+    super(`${path} does not hold a private Ed25519 key as PEM`, options)
+    this.path = path
+  }
+}

@@ -1,10 +1,20 @@
 /**
  * Channels between two processes: messages arrive exactly once and in order, with back-pressure,
  * over up to 16 links at once, through every gap that is shorter than the grace time. Between
- * machines over TLS 1.3, on one machine over unix sockets.
+ * machines over TLS 1.3, on one machine over unix sockets. Begin with {@link listen} and
+ * {@link connect}.
  *
  * @packageDocumentation
  */
+export type { Channel, Message } from './pinned/channel.ts'
+export { loadOrCreateKey } from './pinned/key-file.ts'
+export {
+  type ChannelServer,
+  connect,
+  type ConnectOptions,
+  listen,
+  type ListenOptions,
+} from './pinned/listen-connect.ts'
 export type { ChannelInit } from './channel-config.ts'
 export type { FramePacer } from './channel-link.ts'
 export type { Strategy } from './core/link-scheduler.ts'
@@ -12,20 +22,21 @@ export type { LinkReport } from './core/session-types.ts'
 export {
   FrameError,
   IntroductionError,
+  KeyFileError,
   LinkProofError,
   type NotIntroducedCode,
   NotIntroducedError,
   PeerKeyError,
   SocketFolderError,
 } from './errors.ts'
-export {
-  createNodeChannels,
-  type LinkTrust,
-  type NodeChannels,
-  type NodeChannelsDeps,
-  type NodeChannelsInit,
-  type NodeOpenOptions,
-} from './node-channels.ts'
+export { createNodeChannels } from './node-channels.ts'
+export type {
+  LinkTrust,
+  NodeChannels,
+  NodeChannelsDeps,
+  NodeChannelsInit,
+  NodeOpenOptions,
+} from './node-types.ts'
 export type { WebSocketsInit } from './link-listeners.ts'
 export type { NodeKeys } from './link-peer.ts'
 export type { TlsCredentials, TlsEngine } from './tls-sockets.ts'

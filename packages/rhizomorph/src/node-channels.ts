@@ -1,23 +1,24 @@
 import type { LinkSocket } from './link-socket.ts'
 import {
   type AbortOptions,
-  type BulkChannelProvider,
   BulkRefusedError,
   BulkUnreachableError,
   checkRealRange,
-  type Clock,
   type Defaulted,
-  type Logger,
-  type MessageTransport,
   type NodeId,
-  type Random,
-  type Startable,
   TransportRefusedError,
 } from '@mycelium/interface'
-import { type ConnectionFailures, dialableHosts } from '@mycelium/interface/net'
+import {
+  ABORT_OPTIONS,
+  checkFields,
+  checkReleasedOptions,
+  checkType,
+} from '@mycelium/interface/arguments'
+import { dialableHosts } from '@mycelium/interface/net'
 import { withClockAndRandom } from '@mycelium/interface/system'
+import { checkOpen, CREDENTIALS } from './arguments.ts'
 import { ChannelAcceptor } from './channel-acceptor.ts'
-import { type ChannelConfig, type ChannelInit, resolveChannelConfig } from './channel-config.ts'
+import { type ChannelConfig, resolveChannelConfig } from './channel-config.ts'
 import type { ChannelPath } from './channel-links.ts'
 import { openChannel } from './channel-opener.ts'
 import { TOKEN_MS } from './core/introductions.ts'
@@ -36,13 +37,21 @@ import {
   type IntroductionRequest,
 } from './introduction-wire.ts'
 import { exporterOf, type LinkProof, readLinkProof } from './link-proof.ts'
-import { identifyPeer, type LinkPeer, type NodeKeys } from './link-peer.ts'
-import { LinkListeners, type WebSocketsInit } from './link-listeners.ts'
+import { identifyPeer, type LinkPeer } from './link-peer.ts'
+import { LinkListeners } from './link-listeners.ts'
 import { LinkRelays } from './link-relays.ts'
 import type { LinkedChannel, LinkStats } from './linked-channel.ts'
+import { checkNodeChannels } from './node-arguments.ts'
+import type {
+  NodeChannels,
+  NodeChannelsDeps,
+  NodeChannelsInit,
+  NodeOpenOptions,
+} from './node-types.ts'
+import { ProviderState } from './provider-state.ts'
 import { SessionDialler, type SessionDiallerInit } from './session-dialler.ts'
 import { spareAmong } from './spare-addresses.ts'
-import { refuse, type TlsCredentials, type TlsEngine, type TlsInit } from './tls-sockets.ts'
+import { refuse, type TlsCredentials, type TlsInit } from './tls-sockets.ts'
 
 /** The interval at which peers' authorization is rechecked, because certificates expire. */
 const RECHECK_MS = 5_000
@@ -54,100 +63,6 @@ const LINKS_DEFAULT = 4
  * SYN, which TCP repeats after 1 s. The first link's token must stay valid for longer.
  */
 const PATIENCE_SHARE = 4
-
-/** Identifies nodes and decides which may have links. */
-export interface LinkTrust extends NodeKeys {
-  /** Returns true if the node is a member with a currently valid certificate. */
-  mayLink(node: NodeId): boolean
-}
-
-export interface NodeChannelsDeps {
-  readonly clock: Clock
-  readonly random: Random
-  /** Carries introductions, and must reach only members. The provider takes over its handler. */
-  readonly transport: MessageTransport
-  readonly trust: LinkTrust
-  readonly logger?: Logger
-  /**
-   * Returns those of this machine's addresses whose links carry messages only while no other works.
-   * @default the addresses on Wi-Fi, tunnels and container bridges
-   */
-  readonly spareAmong?: (addresses: readonly string[]) => readonly string[]
-  /** Learns of each node that gives a token, but whose addresses cannot be reached. */
-  readonly failures?: ConnectionFailures
-}
-
-export interface NodeChannelsInit extends ChannelInit {
-  /** The result of `certifyNodeKey`, or a delegate's key with a `delegateLinks` certificate. */
-  readonly credentials: TlsCredentials
-  /** The addresses to listen on, all with one port. Port 0 picks a free one. */
-  readonly listen: { readonly hosts: readonly string[]; readonly port: number }
-  /**
-   * The ports to try, in order, if that of `listen` is taken. 0 picks a free one.
-   * @default none
-   */
-  readonly fallbackPorts?: readonly number[]
-  /** Hosts under which peers reach this node now. */
-  readonly reachable: () => readonly string[]
-  /**
-   * The maximum number of direct links per channel, 1 to 16. As many again may go to the peer's
-   * spare addresses.
-   * @default 4
-   */
-  readonly linksMax?: number
-  /**
-   * The least number of direct links per channel, up to `linksMax`. If there are fewer paths, they
-   * get several connections each, which a bonded interface can spread over its cables.
-   * @default 1
-   */
-  readonly linksMin?: number
-  /**
-   * Returns the current source addresses, from which links go to each address of a peer. The
-   * routing table decides the interface. If empty, the system chooses the address.
-   *
-   * @default none
-   */
-  readonly localAddresses?: () => readonly string[]
-  /**
-   * Returns the nodes through which to add relayed links.
-   * @default none
-   */
-  readonly relays?: (remote: NodeId) => readonly NodeId[]
-  /**
-   * Whether this node relays connections for others.
-   * @default false
-   */
-  readonly isRelay?: boolean
-  /**
-   * The TLS implementation. The two interoperate.
-   * @default 'native' where the addon loads
-   */
-  readonly engine?: TlsEngine
-  /** Enables WebSocket links. Without it, peers that cannot connect directly need relays. */
-  readonly webSockets?: WebSocketsInit
-}
-
-export interface NodeOpenOptions extends AbortOptions {
-  /** Restricts the channel to the path with this name, as reported by `links()`. */
-  readonly link?: string
-}
-
-/** Channels between members of a network. Listens between `start` and `stop`. */
-export interface NodeChannels extends BulkChannelProvider, Startable {
-  /** Where it listens; undefined before `start` and after `stop`. */
-  readonly port: number | undefined
-  /** The port for WebSocket links, if enabled. */
-  readonly webSocketPort: number | undefined
-  /** All channels that have not ended, both opened and accepted. */
-  readonly channels: readonly LinkedChannel[]
-  /** Opens a channel over every path to the peer. Rejects as BulkChannelProvider specifies. */
-  open(remote: NodeId, purpose: string, options?: NodeOpenOptions): Promise<LinkedChannel>
-  accept(prefix: string, options?: AbortOptions): AsyncIterable<LinkedChannel>
-  /** Uses these credentials for new links. Existing links are unaffected. */
-  renew(credentials: TlsCredentials): void
-  /** Ends all channels, relays and tokens of a node at once, for example after a revocation. */
-  drop(node: NodeId, reason: Error): void
-}
 
 /**
  * Creates a provider of channels over TLS 1.3, authenticated by node keys.
@@ -163,6 +78,7 @@ export function createNodeChannels(
   deps: Defaulted<NodeChannelsDeps>,
   init: NodeChannelsInit,
 ): NodeChannels {
+  checkNodeChannels(deps, init)
   return new IntroducedChannels(withClockAndRandom(deps), init)
 }
 
@@ -179,8 +95,8 @@ class IntroducedChannels implements NodeChannels {
   readonly #listeners: LinkListeners
   readonly #attempts: DirectAttempts
   readonly #ends = new AbortController()
+  readonly #state = new ProviderState()
   #proofs = 0
-  #stopping: Promise<void> | undefined
 
   constructor(deps: NodeChannelsDeps, init: NodeChannelsInit) {
     const {
@@ -226,7 +142,9 @@ class IntroducedChannels implements NodeChannels {
     })
   }
 
-  renew({ certificate, privateKey }: TlsCredentials): void {
+  renew(credentials: TlsCredentials): void {
+    checkFields('credentials', credentials, CREDENTIALS)
+    const { certificate, privateKey } = credentials
     Object.assign(this.#tls, { certificate, privateKey })
   }
 
@@ -249,8 +167,11 @@ class IntroducedChannels implements NodeChannels {
   // ---- lifecycle
 
   /** Rejects with the system's error when there is a port on which it cannot listen at all. */
-  async start(options: AbortOptions = {}): Promise<void> {
-    options.signal?.throwIfAborted()
+  async start(options?: AbortOptions): Promise<void> {
+    await this.#state.start(options, () => this.#listen())
+  }
+
+  async #listen(): Promise<void> {
     await this.#listeners.listen()
     const { signal } = this.#ends
     if (signal.aborted) return
@@ -267,8 +188,7 @@ class IntroducedChannels implements NodeChannels {
   }
 
   async stop(): Promise<void> {
-    this.#stopping ??= this.#stop()
-    await this.#stopping
+    await this.#state.stop(() => this.#stop())
   }
 
   async #stop(): Promise<void> {
@@ -286,6 +206,7 @@ class IntroducedChannels implements NodeChannels {
   }
 
   drop(node: NodeId, reason: Error): void {
+    checkType('node', node, 'string')
     this.#introducer.drop(node)
     this.#relays.drop(node)
     for (const channel of [...this.#opened, ...this.#acceptor.channels]) {
@@ -308,11 +229,11 @@ class IntroducedChannels implements NodeChannels {
 
   // ---- the opening side
 
-  async open(
-    remote: NodeId,
-    purpose: string,
-    options: NodeOpenOptions = {},
-  ): Promise<LinkedChannel> {
+  async open(remote: NodeId, purpose: string, given?: NodeOpenOptions): Promise<LinkedChannel> {
+    checkOpen(remote, purpose)
+    checkReleasedOptions('open', given, { ...ABORT_OPTIONS, link: 'string?' })
+    const options = given ?? {}
+    this.#state.opening()
     const { random, trust, clock } = this.#deps
     if (!trust.mayLink(remote)) await this.#meet(remote, options)
     if (!trust.mayLink(remote)) throw new BulkRefusedError(remote, purpose, 'it is not a member')

@@ -1,4 +1,5 @@
 import { networkInterfaces } from 'node:os'
+import { checkFields, checkType } from '@mycelium/interface/arguments'
 import { guestSubnetTest } from '@mycelium/interface/net'
 import type { ProbeTarget } from './watch-machine.ts'
 
@@ -13,6 +14,9 @@ export function targetsElsewhere(
   targets: readonly ProbeTarget[],
   own: readonly string[] = ownAddresses(),
 ): readonly ProbeTarget[] {
+  checkType('targets', targets, 'array')
+  for (const target of targets) checkFields('each of targets', target, { host: 'string' })
+  checkType('own', own, 'array')
   const isOfGuests = guestSubnetTest()
   const usable = targets.filter(({ host }) => !isOfGuests(host))
   const foreign = usable.filter(({ host }) => !host.startsWith('127.') && !own.includes(host))

@@ -52,10 +52,12 @@ export class ReceiveQueue {
     return this.#end
   }
 
-  /** Resolves at the next {@link push} or {@link end}. For one waiter. */
-  async changed(): Promise<void> {
+  /** Resolves at the next {@link push}, {@link end} or abort. For one waiter. */
+  async changed(signal: AbortSignal | undefined): Promise<void> {
     await new Promise<void>((resolve) => {
       this.#wake = resolve
+      signal?.addEventListener('abort', this.#wake)
     })
+    signal?.removeEventListener('abort', this.#wake)
   }
 }

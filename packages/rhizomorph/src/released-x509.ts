@@ -4,6 +4,7 @@
  */
 import type { KeyObject } from 'node:crypto'
 import * as x509 from '@mycelium/identity/x509'
+import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 
 /** `CertificateInit` of `@mycelium/identity/x509` describes these fields. */
 export interface CertificateInit {
@@ -20,5 +21,17 @@ export interface CertificateInit {
 
 /** Calls `buildCertificate` of `@mycelium/identity/x509`, which new programs should import. */
 export function buildCertificate(init: CertificateInit): string {
+  checkType('init', init, 'object')
+  checkReleasedOptions('buildCertificate', init, {
+    subject: 'string',
+    organization: 'string?',
+    issuer: 'string',
+    publicKey: ['export'],
+    issuerKey: ['export'],
+    validity: 'object?',
+    isAuthority: 'boolean?',
+    usage: 'string?',
+    hosts: 'array?',
+  })
   return x509.buildCertificate(init)
 }

@@ -8,6 +8,7 @@ import {
 } from 'node:crypto'
 import { buildCertificate } from '@mycelium/identity/x509'
 import type { NodeId } from '@mycelium/interface'
+import { checkFields, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 
 /** A node's TLS certificate and its private key. */
 export interface NodeCertificate {
@@ -38,6 +39,8 @@ export const DELEGATION_MS_MAX: number = 24 * 3_600_000
 /** The PKCS #8 prefix before the 32 bytes of an Ed25519 key (RFC 8410, section 7). */
 const PRIVATE_KEY_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex')
 export const SEED_BYTES = 32
+/** The form of a fingerprint. */
+export const FINGERPRINT: RegExp = /^[0-9a-f]{64}$/
 
 /**
  * Creates an Ed25519 key and a self-signed certificate without expiry or extensions (RFC 5280).
@@ -60,6 +63,7 @@ export function certifyNodeKey(name: string, seed: Uint8Array): NodeCertificate 
 }
 
 function privateKeyOf(seed: Uint8Array): KeyObject {
+  checkType('seed', seed, 'bytes')
   if (seed.byteLength !== SEED_BYTES) {
     throw new RangeError(`seed must have ${SEED_BYTES} bytes, got ${seed.byteLength}`)
   }
@@ -73,7 +77,9 @@ export function publicKeyIn({ publicKey }: X509Certificate): Uint8Array | undefi
   return publicKey.export({ type: 'spki', format: 'der' }).subarray(-SEED_BYTES)
 }
 
-function certify(name: string, privateKey: KeyObject): NodeCertificate {
+/** Returns the self-signed certificate of a private key. */
+export function certify(name: string, privateKey: KeyObject): NodeCertificate {
+  checkType('name', name, 'string')
   const publicKey = createPublicKey(privateKey)
   const certificate = buildCertificate({
     subject: name,
@@ -98,9 +104,14 @@ function certify(name: string, privateKey: KeyObject): NodeCertificate {
  * @throws {TypeError} the key is not an Ed25519 key
  */
 export function delegateLinks(
-  { node, seed }: { readonly node: NodeId; readonly seed: Uint8Array },
+  issuer: { readonly node: NodeId; readonly seed: Uint8Array },
   init: DelegationInit,
 ): string {
+  checkFields('issuer', issuer, { node: 'string' })
+  checkType('init', init, 'object')
+  const shape = { publicKey: 'object', purpose: 'string', from: 'number', until: 'number' } as const
+  checkReleasedOptions('delegateLinks', init, shape)
+  const { node, seed } = issuer
   const { publicKey, purpose, from, until } = init
   if (publicKey.asymmetricKeyType !== 'ed25519') throw new TypeError('publicKey must be Ed25519')
   if (!(until > from && until - from <= DELEGATION_MS_MAX)) {
@@ -117,6 +128,8 @@ export function delegateLinks(
 
 /** SHA-256 of the public key (SubjectPublicKeyInfo, DER), so that a new certificate may keep it. */
 export function fingerprintOf(certificate: X509Certificate): string {
+  checkType('certificate', certificate, 'object')
+  checkType('certificate.publicKey', certificate.publicKey, ['export'])
   const spki = certificate.publicKey.export({ type: 'spki', format: 'der' })
   return createHash('sha256').update(spki).digest('hex')
 }

@@ -1,4 +1,5 @@
 import type { BulkPriority, BulkSendOptions, Bytes } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 import type { OutgoingMessage } from './core/session-types.ts'
 
 /** One call of `send`, from the call to the release of its memory. */
@@ -75,7 +76,9 @@ export class SendTicket implements OutgoingMessage {
 }
 
 function partsOf(message: Bytes): readonly Uint8Array[] {
-  const parts = message instanceof Uint8Array ? [message] : [...message]
+  if (message instanceof Uint8Array) return [message]
+  if (typeof message?.[Symbol.iterator] !== 'function') checkType('message', message, 'bytes')
+  const parts = [...message]
   for (const part of parts) {
     if (!(part instanceof Uint8Array)) {
       throw new TypeError(`message must be Bytes, got ${typeof part}`)

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
+import { checkFields, checkType } from '@mycelium/interface/arguments'
 
 /** Ethernet, InfiniBand and loopback: the `ARPHRD_` numbers of linux/if_arp.h. */
 const WIRED_TYPES: ReadonlySet<string> = new Set(['1', '32', '772'])
@@ -24,6 +25,8 @@ export function spareAmong(
   addresses: readonly string[],
   own: MachineInterfaces = { addresses: networkInterfaces(), folder: '/sys/class/net' },
 ): string[] {
+  checkType('addresses', addresses, 'array')
+  checkFields('own', own, { addresses: 'object', folder: 'string' })
   return Object.entries(own.addresses).flatMap(([label, all = []]) => {
     const found = addresses.filter((wanted) => all.some(({ address }) => address === wanted))
     // A further address of an interface may have a label such as `eth0:1`.

@@ -11,7 +11,9 @@ import type {
   Startable,
 } from '@mycelium/interface'
 import { BulkRefusedError, BulkUnreachableError } from '@mycelium/interface'
+import { checkReleasedOptions, checkType, type Shape } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
+import { CHANNEL_INIT, checkOpen, checkProvider, CREDENTIALS, signalOf } from './arguments.ts'
 import { ChannelAcceptor, GREETING_MAX } from './channel-acceptor.ts'
 import { type ChannelConfig, type ChannelInit, resolveChannelConfig } from './channel-config.ts'
 import type { FramePacer } from './channel-link.ts'
@@ -21,7 +23,8 @@ import { LINKS_MAX } from './core/session-constants.ts'
 import type { DuplexChannel } from './duplex-channel.ts'
 import { PeerKeyError } from './errors.ts'
 import type { LinkedChannel } from './linked-channel.ts'
-import { fingerprintOf } from './self-signed-certificate.ts'
+import { ProviderState } from './provider-state.ts'
+import { FINGERPRINT, fingerprintOf, type NodeCertificate } from './self-signed-certificate.ts'
 import { pathNameOf, type TlsAddress } from './tls-address.ts'
 import {
   closeServer,
@@ -32,7 +35,22 @@ import {
   type TlsEngine,
 } from './tls-sockets.ts'
 
-const FINGERPRINT = /^[0-9a-f]{64}$/
+const INIT: Shape<TlsChannelsInit & NodeCertificate> = {
+  local: 'string',
+  ...CREDENTIALS,
+  fingerprint: 'any', // It comes along when a whole certificate is spread into the options.
+  peers: 'array',
+  listen: 'object?',
+  engine: 'string?',
+  ...CHANNEL_INIT,
+}
+const PEER: Shape<TlsPeer> = { node: 'string', fingerprint: 'string', paths: 'array?' }
+const PATH: Shape<TlsPath> = {
+  host: 'string?',
+  port: 'number',
+  localAddress: 'string?',
+  weight: 'number?',
+}
 
 export interface TlsChannelsDeps {
   readonly clock: Clock
@@ -113,6 +131,11 @@ export function createTlsChannels(
   deps: Defaulted<TlsChannelsDeps>,
   init: TlsChannelsInit,
 ): TlsChannels {
+  checkProvider<typeof deps, TlsChannelsInit>('createTlsChannels', [deps, {}], [init, INIT])
+  if (init.listen !== undefined) {
+    checkType('listen', init.listen, 'object')
+    checkReleasedOptions('listen', init.listen, { host: 'string?', port: 'number' })
+  }
   return new PinnedTls(withClockAndRandom(deps), init)
 }
 
@@ -124,8 +147,8 @@ class PinnedTls implements TlsChannels {
   #nodes = new Map<string, NodeId>()
   #peers = new Map<NodeId, TlsPeer>()
   readonly #opened = new Set<DuplexChannel>()
+  readonly #state = new ProviderState()
   #server: Server | undefined
-  #stopping: Promise<void> | undefined
 
   constructor(deps: TlsChannelsDeps, init: TlsChannelsInit) {
     this.#deps = deps
@@ -146,7 +169,11 @@ class PinnedTls implements TlsChannels {
 
   setPeers(peers: readonly TlsPeer[]): void {
     const nodes = new Map<string, NodeId>()
-    for (const { node, fingerprint, paths = [] } of peers) {
+    checkType('peers', peers, 'array')
+    for (const peer of peers) {
+      checkType('each of peers', peer, 'object')
+      checkReleasedOptions('a peer', peer, PEER)
+      const { node, fingerprint, paths = [] } = peer
       if (!FINGERPRINT.test(fingerprint)) {
         throw new TypeError(`fingerprint of ${node} must be 64 hex digits, got ${fingerprint}`)
       }
@@ -167,8 +194,11 @@ class PinnedTls implements TlsChannels {
   }
 
   /** Rejects with the system's error when the address cannot be listened on. */
-  async start(options: AbortOptions = {}): Promise<void> {
-    options.signal?.throwIfAborted()
+  async start(options?: AbortOptions): Promise<void> {
+    await this.#state.start(options, () => this.#listen())
+  }
+
+  async #listen(): Promise<void> {
     const { listen } = this.#init
     if (listen === undefined) return
     const server = createTlsServer(
@@ -181,7 +211,7 @@ class PinnedTls implements TlsChannels {
     )
     this.#server = server
     await listenOn(server, listen)
-    if (this.#stopping !== undefined) server.close()
+    if (this.#state.isStopped) server.close()
   }
 
   /** Accepts a connection if its key, which the TLS handshake has proven, is pinned. */
@@ -198,8 +228,7 @@ class PinnedTls implements TlsChannels {
   }
 
   async stop(): Promise<void> {
-    this.#stopping ??= this.#stop()
-    await this.#stopping
+    await this.#state.stop(() => this.#stop())
   }
 
   async #stop(): Promise<void> {
@@ -214,17 +243,22 @@ class PinnedTls implements TlsChannels {
     await this.stop()
   }
 
-  async open(remote: NodeId, purpose: string, options: AbortOptions = {}): Promise<LinkedChannel> {
+  async open(remote: NodeId, purpose: string, options?: AbortOptions): Promise<LinkedChannel> {
+    checkOpen(remote, purpose)
+    const signal = signalOf('open', options)
+    signal?.throwIfAborted()
+    this.#state.opening()
     const peer = this.#peers.get(remote)
     if (peer === undefined) throw new BulkRefusedError(remote, purpose, 'it is not a peer')
     const paths = this.#pathsOf(peer)
     if (paths.length === 0) throw new BulkUnreachableError(remote, 'its address is not known')
     const init = { local: this.#init.local, remote, purpose, paths }
     const rest = { config: this.#config, opened: this.#opened }
-    return await openChannel(this.#deps, { ...init, ...rest }, options)
+    return await openChannel(this.#deps, { ...init, ...rest }, { ...(signal && { signal }) })
   }
 
   setPaths(node: NodeId, paths: readonly TlsPath[]): void {
+    checkType('node', node, 'string')
     const peer = this.#peers.get(node)
     if (peer === undefined) throw new TypeError(`node must be a peer, got ${node}`)
     checkPaths(paths)
@@ -257,10 +291,14 @@ class PinnedTls implements TlsChannels {
 }
 
 function checkPaths(paths: readonly TlsPath[]): void {
+  checkType('paths', paths, 'array')
   if (paths.length > LINKS_MAX) {
     throw new RangeError(`paths must be at most ${LINKS_MAX}, got ${paths.length}`)
   }
-  for (const { weight = 1 } of paths) {
+  for (const path of paths) {
+    checkType('each of paths', path, 'object')
+    checkReleasedOptions('a path', path, PATH)
+    const { weight = 1 } = path
     if (!(weight > 0 && weight < Infinity)) {
       throw new RangeError(`weight must be above 0, got ${weight}`)
     }

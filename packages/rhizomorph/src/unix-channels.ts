@@ -10,7 +10,9 @@ import type {
   Random,
   Startable,
 } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
+import { CHANNEL_INIT, checkOpen, checkProvider, signalOf } from './arguments.ts'
 import { ChannelAcceptor } from './channel-acceptor.ts'
 import { type ChannelConfig, type ChannelInit, resolveChannelConfig } from './channel-config.ts'
 import { openChannel } from './channel-opener.ts'
@@ -18,6 +20,7 @@ import type { DuplexChannel } from './duplex-channel.ts'
 import { SocketFolderError } from './errors.ts'
 import { InPlaceSocket, READ_BYTES } from './in-place-socket.ts'
 import type { LinkedChannel } from './linked-channel.ts'
+import { ProviderState } from './provider-state.ts'
 
 /** Linux's `sun_path` has 108 bytes including the final zero. Longer paths are cut silently. */
 const SOCKET_PATH_BYTES_MAX = 107
@@ -56,6 +59,8 @@ export function createUnixChannels(
   deps: Defaulted<UnixChannelsDeps>,
   init: UnixChannelsInit,
 ): UnixChannels {
+  const shape = { local: 'string', folder: 'string', ...CHANNEL_INIT } as const
+  checkProvider('createUnixChannels', [deps, {}], [init, shape])
   return new SocketFolder(withClockAndRandom(deps), init)
 }
 
@@ -67,8 +72,8 @@ class SocketFolder implements UnixChannels {
   readonly #acceptor: ChannelAcceptor
   readonly #opened = new Set<DuplexChannel>()
   readonly #readBuffer = Buffer.allocUnsafeSlow(READ_BYTES)
+  readonly #state = new ProviderState()
   #server: Server | undefined
-  #stopping: Promise<void> | undefined
 
   constructor(deps: UnixChannelsDeps, { local, folder, ...init }: UnixChannelsInit) {
     this.#deps = deps
@@ -80,6 +85,7 @@ class SocketFolder implements UnixChannels {
   }
 
   socketPath(node: NodeId): string {
+    checkType('node', node, 'string')
     if (!FILE_NAME.test(node)) throw new TypeError(`node must be a file name, got ${node}`)
     const path = join(this.#folder, `${node}.sock`)
     const bytes = Buffer.byteLength(path)
@@ -95,22 +101,24 @@ class SocketFolder implements UnixChannels {
    * Rejects `ERR_RHIZOMORPH_SOCKET_FOLDER`: the folder is open to others, or another process
    * listens.
    */
-  async start(options: AbortOptions = {}): Promise<void> {
-    options.signal?.throwIfAborted()
+  async start(options?: AbortOptions): Promise<void> {
+    await this.#state.start(options, () => this.#listen(options?.signal))
+  }
+
+  async #listen(signal: AbortSignal | undefined): Promise<void> {
     await checkFolder(this.#folder)
     const path = this.socketPath(this.#local)
     await removeStale(path, this.#folder)
-    options.signal?.throwIfAborted()
+    signal?.throwIfAborted()
     const server = createServer((socket) => this.#acceptor.handle(socket, path))
     this.#server = server
     await listen(server, path, this.#folder)
     await chmod(path, 0o600)
-    if (this.#stopping !== undefined) await closeServer(server)
+    if (this.#state.isStopped) await closeServer(server)
   }
 
   async stop(): Promise<void> {
-    this.#stopping ??= this.#stop()
-    await this.#stopping
+    await this.#state.stop(() => this.#stop())
   }
 
   async #stop(): Promise<void> {
@@ -125,14 +133,17 @@ class SocketFolder implements UnixChannels {
     await this.stop()
   }
 
-  async open(remote: NodeId, purpose: string, options: AbortOptions = {}): Promise<LinkedChannel> {
+  async open(remote: NodeId, purpose: string, options?: AbortOptions): Promise<LinkedChannel> {
+    checkOpen(remote, purpose)
+    const given = signalOf('open', options)
+    this.#state.opening()
     const key = this.socketPath(remote)
     const connect = async ({ signal }: Signal): Promise<Socket> =>
       await connectTo(new InPlaceSocket(this.#readBuffer), key, signal)
     const path = { key, connect }
     const init = { local: this.#local, remote, purpose, paths: [path] }
     const rest = { config: this.#config, opened: this.#opened }
-    return await openChannel(this.#deps, { ...init, ...rest }, options)
+    return await openChannel(this.#deps, { ...init, ...rest }, { ...(given && { signal: given }) })
   }
 
   accept(prefix: string, options: AbortOptions = {}): AsyncIterable<LinkedChannel> {

@@ -1,5 +1,6 @@
 import { connect } from 'node:net'
 import type { Clock, Defaulted, MonotonicMs } from '@mycelium/interface'
+import { checkFactory, checkType } from '@mycelium/interface/arguments'
 import { withClock } from '@mycelium/interface/system'
 import { ProbeDetector, type ProbeDetectorInit } from './core/probe-detector.ts'
 
@@ -36,7 +37,14 @@ export interface WatchMachineInit extends ProbeDetectorInit {
  * accepts connections. Neither is one that no probe has ever reached.
  */
 export function watchMachine(deps: Defaulted<WatchMachineDeps>, init: WatchMachineInit): void {
+  checkFactory(
+    'watchMachine',
+    [deps, { targets: 'function', heardAt: 'function?', changed: 'function' }],
+    [init, { quietMs: 'number', probes: 'number', losses: 'object?', signal: 'signal' }],
+  )
+  if (init.losses) checkType('losses', init.losses, ['countAt'])
   const { clock } = withClock(deps)
+  checkType('clock', clock, ['now', 'schedule'])
   const { signal } = init
   const detector = new ProbeDetector(init)
   let wasDown = false

@@ -5,7 +5,8 @@ import { createMemoryTransports } from '@mycelium/interface/testing'
 import { createSystemRandom } from '@mycelium/identity'
 import { afterEach, describe, expect, it } from 'vitest'
 import { linkPeerIn, type NodeKeys } from '../src/link-peer.ts'
-import { createNodeChannels, type NodeChannels } from '../src/node-channels.ts'
+import { createNodeChannels } from '../src/node-channels.ts'
+import type { NodeChannels } from '../src/node-types.ts'
 import {
   certifyNodeKey,
   delegateLinks,

@@ -28,6 +28,24 @@ const closing = [
     assert.equal(opener.state, 'closed')
     assert.equal(acceptor.state, 'closed')
   }),
+  caseOf('an abort ends a receive loop, and the next one goes on', async ({ opener, acceptor }) => {
+    const [waiting, busy] = [new AbortController(), new AbortController()]
+    const first = acceptor.receive({ signal: waiting.signal }).next()
+    waiting.abort(new Error('while it waits'))
+    await assert.rejects(first, /while it waits/)
+    for (const number of range(0, 3)) await opener.send(numbered(number))
+    await opener.close()
+    const numbers: number[] = []
+    await assert.rejects(async () => {
+      for await (const { bytes } of acceptor.receive({ signal: busy.signal })) {
+        numbers.push(numberOf(bytes))
+        busy.abort(new Error('between messages'))
+      }
+    }, /between messages/)
+    assert.deepEqual(numbers, [0])
+    for await (const { bytes } of acceptor.receive()) numbers.push(numberOf(bytes))
+    assert.deepEqual(numbers, range(0, 3))
+  }),
   caseOf('close is idempotent, at both ends, at once', async ({ opener, acceptor }) => {
     await opener.send(numbered(1))
     await acceptor.send(numbered(2))

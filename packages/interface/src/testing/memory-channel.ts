@@ -3,6 +3,7 @@ import type {
   BulkChannel,
   BulkChannelEvents,
   BulkMessage,
+  BulkReceiveOptions,
   BulkPriority,
   BulkSendOptions,
   BulkStats,
@@ -111,17 +112,20 @@ export class MemoryChannel extends TypedTarget<BulkChannelEvents> implements Bul
     await this.#outbox.flush(options.signal)
   }
 
-  receive(): AsyncGenerator<BulkMessage, void, undefined> {
+  receive(options?: BulkReceiveOptions): AsyncGenerator<BulkMessage, void, undefined> {
     const second = this.#consumer !== 'none'
     if (!second) this.#consumer = 'active'
-    return this.#consume(second)
+    return this.#consume(second, options?.signal)
   }
 
-  async *#consume(second: boolean): AsyncGenerator<BulkMessage, void, undefined> {
+  async *#consume(
+    second: boolean,
+    signal?: AbortSignal,
+  ): AsyncGenerator<BulkMessage, void, undefined> {
     if (second) throw new BulkConsumedError(this.purpose)
     let left = true
     try {
-      for (;;) {
+      while (!signal?.aborted) {
         const message = this.#inbox.shift()
         if (message !== undefined) {
           const { byteLength } = message.bytes
@@ -133,13 +137,16 @@ export class MemoryChannel extends TypedTarget<BulkChannelEvents> implements Bul
           if (this.#inbox.ended.error !== undefined) throw this.#inbox.ended.error
           return
         } else {
-          await this.#inbox.changed()
+          await this.#inbox.changed(signal)
         }
       }
+      left = false
     } finally {
       this.#consumer = 'gone'
       if (left) await this.close()
     }
+    this.#consumer = 'none' // An abort ends only this loop, so another may follow.
+    throw signal.reason
   }
 
   // `pipe()` reads this property to recognise a duplex, so only iteration claims the consumer.

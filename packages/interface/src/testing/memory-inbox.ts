@@ -57,10 +57,12 @@ export class MemoryInbox {
     return this.#end
   }
 
-  /** Resolves at the next {@link push} or {@link end}. It supports only one waiter. */
-  async changed(): Promise<void> {
+  /** Resolves at the next {@link push}, {@link end} or abort. It supports only one waiter. */
+  async changed(signal: AbortSignal | undefined): Promise<void> {
     await new Promise<void>((resolve) => {
       this.#wake = resolve
+      signal?.addEventListener('abort', this.#wake)
     })
+    signal?.removeEventListener('abort', this.#wake)
   }
 }

@@ -6,7 +6,7 @@ import {
   type UnixSeconds,
 } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
-import type { LinkTrust } from '../node-channels.ts'
+import type { LinkTrust } from '../node-types.ts'
 
 /**
  * Decides which nodes may have links. A member that has authenticated to this node is authorized

@@ -8,7 +8,7 @@ import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
 import type { BulkChannel, BulkChannelProvider, NodeId, Random } from '@mycelium/interface'
 import { listenOnOne, portOf, type PortRange, portsToTry } from '@mycelium/interface/net'
 import type { LinkedChannel } from '../linked-channel.ts'
-import type { NodeChannels } from '../node-channels.ts'
+import type { NodeChannels } from '../node-types.ts'
 import { NetBenchError } from './errors.ts'
 
 const PURPOSE = 'bench/net'

@@ -36,7 +36,7 @@ export interface NodeWatchInit extends WatchMachineInit {
 /** Asks a node where it accepts links, and watches its machine by probing that port. */
 export function watchNode(deps: NodeWatchDeps, node: NodeId, init: NodeWatchInit): void {
   const { clock, transport, changed } = deps
-  const { signal, heardAt } = init
+  const { signal, heardAt, ...times } = init
   let watch = { key: '', ended: new AbortController() }
   let isDown = false
   let asked = 0
@@ -66,7 +66,7 @@ export function watchNode(deps: NodeWatchDeps, node: NodeId, init: NodeWatchInit
     if (targets.length === 0 || signal.aborted) return
     watchMachine(
       { clock, targets: () => targets, changed: report, ...(heardAt && { heardAt }) },
-      { ...init, signal: watch.ended.signal },
+      { ...times, signal: watch.ended.signal },
     )
   }
 
