@@ -1385,6 +1385,9 @@ importers:
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
+      '@mycelium/lease':
+        specifier: workspace:^
+        version: link:../lease
       '@mycelium/rhizomorph':
         specifier: workspace:^
         version: link:../rhizomorph
@@ -1400,6 +1403,9 @@ importers:
 
   packages/rhizomorph:
     dependencies:
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../disk
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity

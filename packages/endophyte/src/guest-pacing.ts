@@ -5,6 +5,7 @@ import {
   createPacer,
   LATENCY_PROFILES,
   type Pacer,
+  type PacerInit,
   PAGE_BYTES,
   type Pacing,
   type RamPrimary,
@@ -94,7 +95,7 @@ export class GuestPacing {
     const busy = this.#hasOutputInterval
       ? {}
       : { outputPausesMin: BUSY_PAUSES, outputIntervalMsMax: BUSY_MS_MAX }
-    this.#pacer = createPacer({ ...config, ...busy })
+    this.#pacer = createPacer({ ...pacerInitOf(config), ...busy })
     this.#compression = config.compression
     this.#idleBackoff = config.intervalMs === undefined ? new IdleBackoff() : undefined
     this.#reported = this.#pacer.pacing
@@ -322,4 +323,20 @@ export class GuestPacing {
     this.#reported = pacing
     this.#deps.emit('pacing', pacing)
   }
+}
+
+const PACER_SETTINGS: ReadonlySet<string> = new Set<keyof PacerInit>([
+  'bufferBytes',
+  'throttle',
+  'emergencyPause',
+  'outputCommit',
+  'intervalMs',
+  'outputIntervalMs',
+  'outputPausesMin',
+  'outputIntervalMsMax',
+])
+
+/** Returns the pacer's part of a VM's settings. The pacer would warn of the others. */
+export function pacerInitOf(config: VmConfig): PacerInit {
+  return Object.fromEntries(Object.entries(config).filter(([name]) => PACER_SETTINGS.has(name)))
 }

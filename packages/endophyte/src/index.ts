@@ -13,6 +13,7 @@ import { BootingVmHost } from './booting/booting-host.ts'
 import type { BootingConfig, BootingHost, BootingHostDeps } from './booting/types.ts'
 import { INTERVAL_MS_MAX, INTERVAL_MS_MIN, MAX_DELAY_RANGE } from './constants.ts'
 import { GuardedMachines } from './guarded-machine.ts'
+import { pacerInitOf } from './guest-pacing.ts'
 import type { EndophyteHost, EndophyteHostDeps, VmConfig } from './host-types.ts'
 import { VmHost } from './host.ts'
 
@@ -170,7 +171,7 @@ export function createEndophyteHost(
     if (value !== undefined) checkRealRange(name, value, [INTERVAL_MS_MIN, INTERVAL_MS_MAX])
   }
   checkRealRange('ttlMs', ttlMs, [LEASE_TTL_MS_MIN, LEASE_TTL_MS_MAX])
-  createPacer(config) // validates the pacing settings now, not at a takeover
+  createPacer(pacerInitOf(config)) // validates the pacing settings now, not at a takeover
   const machines = new GuardedMachines(deps.machine)
   const host = new VmHost(withClock(deps, createBoottimeClock), config, (role, region) =>
     machines.create(role, region),

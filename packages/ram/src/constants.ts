@@ -1,6 +1,9 @@
 /** The page size used on the wire and in all counts, whatever the machine's page size. */
 export const PAGE_BYTES = 4096
 
+/** The default name of a replicated region. */
+export const REGION_NAME = 'region'
+
 /** The size of every message header. The native encoder reserves it in its chunks. */
 export const HEAD_BYTES = 64
 

@@ -1,3 +1,4 @@
+import { checkType, warnOnce } from '@mycelium/interface/arguments'
 import type { EncodedChunk } from './addon.ts'
 import { compress } from './compression.ts'
 import { ATTACHMENT_BYTES_MAX, HASHES_PER_MESSAGE, HEAD_BYTES } from './constants.ts'
@@ -117,6 +118,9 @@ export function differenceBytes({ chunks, difference }: OutgoingEpoch): number {
 export function attachmentsOf(
   attachment: EpochAttachment | undefined,
 ): Pick<OutgoingEpoch, 'full' | 'difference'> {
+  if (attachment && attachment.full === undefined) {
+    warnOnce('MYCELIUM_MISUSE', 'attachment must be { full, difference }, got no full')
+  }
   const full = attachmentOf('full', attachment?.full)
   const difference = attachment?.difference
   return {
@@ -127,6 +131,7 @@ export function attachmentsOf(
 
 function attachmentOf(kind: 'full' | 'difference', bytes: Uint8Array | undefined): Attachment {
   if (bytes === undefined) return NO_ATTACHMENT
+  checkType(`attachment.${kind}`, bytes, 'bytes')
   if (bytes.byteLength > ATTACHMENT_BYTES_MAX) {
     throw new RangeError(
       `attachment must be at most ${ATTACHMENT_BYTES_MAX} bytes, got ${bytes.byteLength}`,

@@ -1,3 +1,4 @@
+import type { NodeId } from '@mycelium/interface'
 import { KnownError } from '@mycelium/interface/errors'
 
 /** The native addon could not be loaded. `cause` is the loader's error. */
@@ -71,4 +72,35 @@ export class RefusedError extends KnownError<typeof RefusedError> {
 /** Native memory, tracking or encoding failed; `cause` is the system's error. */
 export class MemoryError extends KnownError<typeof MemoryError> {
   static readonly kind = { name: 'MemoryError', code: 'ERR_RAM_MEMORY' } as const
+}
+
+/** The call cannot be served now, because others are running or waiting. */
+export class BusyError extends KnownError<typeof BusyError> {
+  static readonly kind = { name: 'BusyError', code: 'ERR_RAM_BUSY' } as const
+}
+
+/** This member is not the primary, and the call has changed nothing. */
+export class NotPrimaryError extends KnownError<typeof NotPrimaryError> {
+  static readonly kind = { name: 'NotPrimaryError', code: 'ERR_RAM_NOT_PRIMARY' } as const
+  /** The member that is probably the primary, if one is known. */
+  readonly primary: NodeId | undefined
+
+  constructor(name: string, primary: NodeId | undefined) {
+    super(`this member is not the primary of ${name}${primary ? `; try ${primary}` : ''}`)
+    this.primary = primary
+  }
+}
+
+/** The primary ended while an update was on its way. It has happened entirely or not at all. */
+export class OutcomeUnknownError extends KnownError<typeof OutcomeUnknownError> {
+  static readonly kind = { name: 'OutcomeUnknownError', code: 'ERR_RAM_OUTCOME_UNKNOWN' } as const
+}
+
+/** Every process that held a replicated memory has ended. */
+export class MemoryLostError extends KnownError<typeof MemoryLostError> {
+  static readonly kind = { name: 'MemoryLostError', code: 'ERR_RAM_LOST' } as const
+
+  constructor(name: string) {
+    super(`all holders of the memory ${name} have ended; whenLost: 'reset' starts it with zeros`)
+  }
 }

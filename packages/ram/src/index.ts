@@ -1,12 +1,13 @@
 /**
  * Replicated memory. A program or VM writes to a region like any other memory. The primary sends
  * checkpoints of it ("epochs" in the API) to standbys, and a standby can be promoted to
- * the last checkpoint that it holds.
+ * the last checkpoint that it holds. {@link replicate} does all of that under a lease.
  *
  * @packageDocumentation
  */
 import type { CodedError, Defaulted } from '@mycelium/interface'
 import { withClock } from '@mycelium/interface/system'
+import { checkPrimary, checkStandby } from './arguments.ts'
 import type { RamStandby, RamStandbyDeps, RamStandbyInit } from './standby-types.ts'
 import { StandbyReplica } from './standby.ts'
 import type { RamPrimary, RamPrimaryDeps, RamPrimaryInit } from './primary-types.ts'
@@ -14,6 +15,16 @@ import { PrimaryReplicator } from './primary.ts'
 import type { AdoptInit, Region, RegionInit } from './region-types.ts'
 import { makeRegion, mapRegion } from './region.ts'
 
+export { replicate } from './replicated/member.ts'
+export type {
+  Draft,
+  MemoryCluster,
+  MemoryRole,
+  ReplicatedMemory,
+  ReplicatedMemoryEvents,
+  ReplicateOptions,
+  ViewType,
+} from './replicated/types.ts'
 export { createBoottimeClock } from './boottime-clock.ts'
 export { reapInheritedChildren } from './inherited-children.ts'
 export { shimPath } from './shim.ts'
@@ -47,12 +58,16 @@ export {
 export {
   AddonMissingError,
   BaseError,
+  BusyError,
   FencedError,
   FrameError,
   ImageError,
   MemoryError,
+  MemoryLostError,
+  NotPrimaryError,
   NotPromotableError,
   OrderError,
+  OutcomeUnknownError,
   RamClosedError,
   RefusedError,
   RegionError,
@@ -108,7 +123,7 @@ export function createRegion(init: RegionInit): Region {
 
 /** Maps an existing memory file, such as the RAM of a VM. */
 export function adoptRegion(init: AdoptInit): Region {
-  return mapRegion(init.fd, init.bytes, init.writable ?? true)
+  return mapRegion(init)
 }
 
 /**
@@ -119,6 +134,7 @@ export function createPrimary(
   deps: Defaulted<RamPrimaryDeps>,
   init: RamPrimaryInit = {},
 ): RamPrimary {
+  checkPrimary(deps, init)
   return new PrimaryReplicator(withClock(deps), init)
 }
 
@@ -127,6 +143,7 @@ export function createPrimary(
  * @throws {AddonMissingError} `ERR_RAM_NO_ADDON`
  */
 export function createStandby(deps: RamStandbyDeps, init: RamStandbyInit = {}): RamStandby {
+  checkStandby(deps, init)
   return new StandbyReplica(deps, init)
 }
 

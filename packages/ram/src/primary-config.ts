@@ -1,4 +1,5 @@
 import type { TrackerTierName } from './addon.ts'
+import { REGION_NAME } from './constants.ts'
 import type { RamPrimaryInit } from './primary-types.ts'
 
 /** A primary's validated settings, with defaults filled in. */
@@ -44,7 +45,7 @@ export function resolvePrimaryInit(init: RamPrimaryInit): PrimaryConfig {
       throw new RangeError(`writer.pid must be the number of a process, got ${writer.pid}`)
     }
   }
-  const name = resolveName(init.name)
+  const name = init.name ?? REGION_NAME
   const { base } = init
   if (base !== undefined && fencing <= base.version.name.fencing) {
     throw new RangeError(`fencing must be above that of base.version, got ${fencing}`)
@@ -55,17 +56,6 @@ export function resolvePrimaryInit(init: RamPrimaryInit): PrimaryConfig {
 /** @throws {RangeError} if the compression is unknown */
 export function checkCompression(compression: string): void {
   checkOneOf('compression', compression, COMPRESSIONS)
-}
-
-/**
- * Returns the region's name or its default.
- * @throws {TypeError} if `name` is not a string
- */
-export function resolveName(name: string | undefined): string {
-  if (name !== undefined && typeof name !== 'string') {
-    throw new TypeError(`name must be a string, got ${typeof name}`)
-  }
-  return name ?? 'region'
 }
 
 function checkOneOf(

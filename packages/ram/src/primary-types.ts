@@ -1,5 +1,6 @@
 /** The public interface of a primary, the sending side of replication. */
 import type {
+  AbortOptions,
   BulkChannel,
   Clock,
   FencingEpoch,
@@ -110,6 +111,8 @@ export interface CheckpointInit {
    * channel's message limit.
    */
   readonly attachment?: EpochAttachment
+  /** Gives up a checkpoint that is not being sent yet. Its pages become part of the next. */
+  readonly signal?: AbortSignal
 }
 
 /**
@@ -126,7 +129,7 @@ export interface Checkpoint {
   readonly name: EpochName
   /** The number of pages that the tracker found dirty, without those that are holes. */
   readonly dirtyPages: number
-  /** Resolves when every in-sync standby holds the checkpoint. */
+  /** Resolves when every in-sync standby holds the checkpoint, so also if there is none. */
   readonly acknowledged: Promise<Acknowledgement>
 }
 
@@ -266,6 +269,8 @@ export interface RamPrimary extends Startable, TypedEvents<RamPrimaryEvents> {
   countDirty(): Promise<number | undefined>
   /** Starts a checkpoint in steps, for a writer that is paused and resumed, such as a VM. */
   beginEpoch(): Promise<EpochCapture>
+  /** The signal ends the wait for the previous checkpoint's acknowledgement. */
+  beginEpoch(options: AbortOptions): Promise<EpochCapture>
   /** Changes the compression of future pages. Standbys accept every kind. */
   setCompression(compression: Compression): void
   stats(): RamPrimaryStats

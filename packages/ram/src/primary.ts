@@ -1,7 +1,8 @@
 import type { AbortOptions, BulkChannel, MonotonicMs, NodeId } from '@mycelium/interface'
+import { ABORT_OPTIONS, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
-import { withTimeout } from '@mycelium/interface/system'
+import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import { loadAddon, type RamAddon } from './addon.ts'
 import { Barriers } from './barriers.ts'
 import {
@@ -36,12 +37,8 @@ import type {
   RamPrimaryStats,
   TrackerInfo,
 } from './primary-types.ts'
+import { warnIfClosed } from './region.ts'
 import { decodeMessage, type RamMessage } from './wire.ts'
-
-interface Settlers {
-  resolve(acknowledgement: Acknowledgement): void
-  reject(reason: Error): void
-}
 
 /** The I/O shell around {@link PrimaryCore}. */
 export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements RamPrimary {
@@ -58,7 +55,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   readonly #barriers: Barriers
   #counter = 0
   #outgoing: OutgoingEpoch | undefined
-  #settlers: Settlers | undefined
+  #settlers: PromiseWithResolvers<Acknowledgement> | undefined
   /** Resolves when the last checkpoint is acknowledged or abandoned. It never rejects. */
   #lastSettled: Promise<unknown> = Promise.resolve()
   #isStopped = false
@@ -99,7 +96,9 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     return this.#source.tracker
   }
 
-  async start({ signal }: AbortOptions = {}): Promise<void> {
+  async start(options?: AbortOptions): Promise<void> {
+    checkReleasedOptions('start', options, ABORT_OPTIONS)
+    const signal = options?.signal
     signal?.throwIfAborted()
     try {
       await this.#source.open()
@@ -123,6 +122,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   }
 
   attach(channel: BulkChannel): void {
+    checkType('channel', channel, ['send', 'receive', 'abort'])
     if (this.#isStopped) throw new RamClosedError('the primary is stopped')
     this.#source.checkOpen()
     const id = channel.remote
@@ -142,6 +142,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   }
 
   async detach(id: NodeId): Promise<void> {
+    checkType('id', id, 'string')
     const channel = this.#channels.get(id)
     if (channel === undefined) return
     const reason = new RamClosedError('detached')
@@ -172,9 +173,13 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     })
   }
 
-  async checkpoint({ attachment }: CheckpointInit = {}): Promise<Checkpoint> {
-    const epoch = await this.beginEpoch()
+  async checkpoint(init?: CheckpointInit): Promise<Checkpoint> {
+    if (init) checkReleasedOptions('checkpoint', init, { ...ABORT_OPTIONS, attachment: 'object?' })
+    const { attachment, signal } = init ?? {}
+    const epoch = await this.beginEpoch(signal && { signal })
     await epoch.capture()
+    if (signal?.aborted) epoch.abandon()
+    signal?.throwIfAborted()
     return await epoch.seal(attachment)
   }
 
@@ -208,9 +213,11 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     if (this.#outgoing !== undefined && !isJoining) await this.#source.encodeAhead()
   }
 
-  async beginEpoch(): Promise<EpochCapture> {
-    await this.#lastSettled
+  async beginEpoch(options?: AbortOptions): Promise<EpochCapture> {
+    if (options) checkReleasedOptions('beginEpoch', options, ABORT_OPTIONS)
+    await (options?.signal ? unlessAborted(this.#lastSettled, options.signal) : this.#lastSettled)
     this.#source.checkOpen()
+    warnIfClosed(this.#deps.region, 'a primary')
     if (this.#isCapturing) throw new OrderError('another checkpoint is being captured')
     this.#isCapturing = true
     try {
@@ -255,9 +262,8 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     const name: EpochName = { fencing: this.#config.fencing, counter: ++this.#counter }
     const version: Version = { name, root }
     const chunks = await this.#writer.chunks(encoded, name)
-    const acknowledged = new Promise<Acknowledgement>((resolve, reject) => {
-      this.#settlers = { resolve, reject }
-    })
+    this.#settlers = Promise.withResolvers()
+    const acknowledged = this.#settlers.promise
     this.#lastSettled = acknowledged.catch(() => {})
     if (this.#isStopped) this.#settlers?.reject(new RamClosedError('the primary is stopped'))
     this.#outgoing = { version, dirtyPages, chunks, ...attachments, ...(hashes && { hashes }) }

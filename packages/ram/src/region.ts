@@ -1,7 +1,8 @@
+import { checkReleasedOptions, checkType, warnOnce } from '@mycelium/interface/arguments'
 import { loadAddon, type NativeMemory } from './addon.ts'
 import { PAGE_BYTES, REGION_BYTES_MAX } from './constants.ts'
 import { RamClosedError } from './errors.ts'
-import type { Region, RegionInit } from './region-types.ts'
+import type { AdoptInit, Region, RegionInit } from './region-types.ts'
 
 /** The implementation of {@link Region}, which exposes its native object within this package. */
 export class MemoryRegion implements Region {
@@ -36,6 +37,11 @@ export class MemoryRegion implements Region {
     return this.#native
   }
 
+  /** @internal */
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
   hashPages(): Promise<Uint8Array> {
     return this.#native.hashPages()
   }
@@ -55,21 +61,27 @@ function checkBytes(bytes: number): void {
   const { hostPageBytes } = loadAddon()
   const unit = Math.max(hostPageBytes, PAGE_BYTES)
   if (!Number.isSafeInteger(bytes) || bytes <= 0 || bytes % unit !== 0) {
-    throw new RangeError(`bytes must be a positive multiple of ${unit}, got ${bytes}`)
+    throw new RangeError(`bytes must be a positive multiple of ${unit}, got ${String(bytes)}`)
   }
   if (bytes > REGION_BYTES_MAX) {
     throw new RangeError(`bytes must be at most ${REGION_BYTES_MAX}, got ${bytes}`)
   }
 }
 
-export function makeRegion({ bytes, name = 'mycelium-region' }: RegionInit): MemoryRegion {
+export function makeRegion(init: RegionInit): MemoryRegion {
+  checkType('init', init, 'object')
+  checkReleasedOptions('createRegion', init, { bytes: 'any', name: 'string?' })
+  const { bytes, name = 'mycelium-region' } = init
   checkBytes(bytes)
   return new MemoryRegion(loadAddon().createMemory(bytes, name))
 }
 
-export function mapRegion(fd: number, bytes: number, writable: boolean): MemoryRegion {
+export function mapRegion(init: AdoptInit): MemoryRegion {
+  checkType('init', init, 'object')
+  checkReleasedOptions('adoptRegion', init, { fd: 'number', bytes: 'any', writable: 'boolean?' })
+  const { fd, bytes, writable } = init
   checkBytes(bytes)
-  return new MemoryRegion(loadAddon().adoptMemory(fd, bytes, writable))
+  return new MemoryRegion(loadAddon().adoptMemory(fd, bytes, writable ?? true))
 }
 
 /**
@@ -81,4 +93,10 @@ export function nativeOf(region: Region): NativeMemory {
     throw new TypeError('region must come from createRegion or adoptRegion')
   }
   return region.native
+}
+
+/** Warns that `caller` works on a closed region. Its memory stays mapped, but out of reach. */
+export function warnIfClosed(region: Region, caller: string): void {
+  if (!(region instanceof MemoryRegion && region.isClosed)) return
+  warnOnce('MYCELIUM_MISUSE', `${caller} uses a closed region: call stop() before region.close()`)
 }

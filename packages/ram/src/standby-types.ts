@@ -4,7 +4,10 @@ import type { Attachment, Version } from './core/epoch.ts'
 import type { Region } from './region-types.ts'
 
 export interface RamStandbyDeps {
-  /** The region that holds the image. Nothing else may write to it before promotion. */
+  /**
+   * The region that holds the image. Nothing else may write to it before promotion, because such a
+   * write stays unnoticed in the image.
+   */
   readonly region: Region
 }
 

@@ -1,4 +1,5 @@
 import type { BulkChannel, FencingEpoch } from '@mycelium/interface'
+import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { errorOf, messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { Serial } from '@mycelium/interface/serial'
@@ -11,7 +12,7 @@ import type {
   RamStandbyEvents,
   RamStandbyInit,
 } from './standby-types.ts'
-import { CHUNK_BYTES_MAX, HASHES_PER_MESSAGE, PAGE_BYTES } from './constants.ts'
+import { CHUNK_BYTES_MAX, HASHES_PER_MESSAGE, PAGE_BYTES, REGION_NAME } from './constants.ts'
 import { StandbyCore, type StandbyEffect, type StandbyInput } from './core/standby.ts'
 import type { Version } from './core/epoch.ts'
 import { countDiffering } from './core/page-set.ts'
@@ -22,10 +23,9 @@ import {
   RamClosedError,
   RejectedError,
 } from './errors.ts'
-import { resolveName } from './primary-config.ts'
 import { recycleBuffer } from './free-buffer.ts'
 import { ImageFiller } from './image-filler.ts'
-import { nativeOf } from './region.ts'
+import { nativeOf, warnIfClosed } from './region.ts'
 import { decompressPayload } from './compression.ts'
 import { type Address, decodeMessage, encodeMessage } from './wire.ts'
 
@@ -56,7 +56,7 @@ export class StandbyReplica extends TypedTarget<RamStandbyEvents> implements Ram
     super()
     this.#deps = deps
     this.#init = init
-    const name = resolveName(init.name)
+    const name = init.name ?? REGION_NAME
     this.#addon = loadAddon()
     this.#image = this.#addon.createImage(nativeOf(deps.region), {
       mayBlock: init.mayBlock ?? false,
@@ -79,7 +79,9 @@ export class StandbyReplica extends TypedTarget<RamStandbyEvents> implements Ram
   }
 
   async attach(channel: BulkChannel): Promise<void> {
+    checkType('channel', channel, ['send', 'receive', 'abort'])
     this.#checkOpen()
+    warnIfClosed(this.#deps.region, 'a standby')
     if (channel.messageBytesMax < CHUNK_BYTES_MAX) {
       const { messageBytesMax } = channel
       throw new RangeError(
@@ -104,8 +106,11 @@ export class StandbyReplica extends TypedTarget<RamStandbyEvents> implements Ram
     this.#isOpen = true
   }
 
-  async promote({ staysMapped, staysAttached }: PromoteOptions = {}): Promise<Version> {
+  async promote(options?: PromoteOptions): Promise<Version> {
+    checkReleasedOptions('promote', options, { staysMapped: 'boolean?', staysAttached: 'boolean?' })
+    const { staysMapped, staysAttached } = options ?? {}
     this.#checkOpen()
+    warnIfClosed(this.#deps.region, 'a standby')
     this.#isStopped = true
     if (staysAttached) await this.#work.run(() => this.#step({ type: 'detached' }))
     else await this.#detach(new RamClosedError('the standby was promoted'))

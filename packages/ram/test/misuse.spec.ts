@@ -1,4 +1,5 @@
 /** Tests the errors for invalid arguments and for calls in the wrong order. */
+import { once } from 'node:events'
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair } from '@mycelium/interface/testing'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -13,7 +14,15 @@ import {
   type RamPrimaryInit,
   type Region,
 } from '../src/index.ts'
-import { channelPair, makeStandby, PAGE, startPrimary } from './kit/cluster.ts'
+import {
+  bringInSync,
+  channelPair,
+  connect,
+  makeStandby,
+  PAGE,
+  replicate,
+  startPrimary,
+} from './kit/cluster.ts'
 
 const BYTES = 16 * PAGE
 const open: AsyncDisposable[] = []
@@ -79,7 +88,7 @@ describe('a primary', () => {
     using region = createRegion({ bytes: BYTES })
     const clock = createBoottimeClock()
     const wrong: readonly (readonly [unknown, new (text: string) => Error, string])[] = [
-      [{ fencing: 1 }, TypeError, 'fencing must be a bigint, got number'],
+      [{ fencing: 1 }, TypeError, 'fencing must be a bigint, got 1'],
       [{ fencing: -1n }, RangeError, 'fencing must be 0..2^64-1, got -1'],
       [{ fencing: 2n ** 64n }, RangeError, `fencing must be 0..2^64-1, got ${2n ** 64n}`],
       [
@@ -88,7 +97,7 @@ describe('a primary', () => {
         'tier must be one of async, sync, log, hash, shadow, got fast',
       ],
       [{ compression: 'gzip' }, RangeError, 'compression must be one of none, lz4, zstd, got gzip'],
-      [{ name: 5 }, TypeError, 'name must be a string, got number'],
+      [{ name: 5 }, TypeError, 'name must be a string, got 5'],
       [{ writer: { pid: 0 } }, RangeError, 'writer.pid must be the number of a process, got 0'],
       [
         { writer: { pid: 1, method: 'magic' } },
@@ -102,7 +111,7 @@ describe('a primary', () => {
     }
     expect(() => createPrimary({ region, clock }, { fencing: 2n ** 64n - 1n })).not.toThrow()
     expect(() => createStandby({ region }, { name: 5 as unknown as string })).toThrow(
-      new TypeError('name must be a string, got number'),
+      new TypeError('name must be a string, got 5'),
     )
   })
 
@@ -161,6 +170,35 @@ describe('a primary', () => {
     const reason = new Error('not wanted any more')
     await expect(primary.start({ signal: AbortSignal.abort(reason) })).rejects.toBe(reason)
     await primary.stop()
+  })
+
+  it('gives up a checkpoint at an abort, and the next one has its pages', async () => {
+    const side = keep(await startPrimary(BYTES))
+    const mayAcknowledge = Promise.withResolvers<void>()
+    let held: Promise<void> | undefined
+    const other = keep(makeStandby('b', BYTES, { onApplied: () => held }))
+    await connect(side, other)
+    await bringInSync(side)
+    held = mayAcknowledge.promise
+    await side.primary.checkpoint()
+    side.region.buffer[0] = 7
+    const stop = new AbortController()
+    const waiting = side.primary.checkpoint({ signal: stop.signal })
+    stop.abort(new Error('enough'))
+    await expect(waiting).rejects.toThrow('enough')
+    mayAcknowledge.resolve()
+    await replicate(side)
+    expect(other.region.buffer[0]).toBe(7)
+  })
+
+  it('refuses the promise of a channel, and warns of a closed region', async () => {
+    const { primary, region } = keep(await startPrimary(BYTES))
+    const promise = Promise.resolve(channelPair('b').opener) as unknown as BulkChannel
+    expect(() => primary.attach(promise)).toThrow('is an await missing?')
+    region.close()
+    const warned = once(process, 'warning')
+    await primary.checkpoint()
+    expect(await warned).toMatchObject([{ message: expect.stringContaining('a closed region') }])
   })
 
   it('can be started repeatedly without effect', async () => {

@@ -24,7 +24,7 @@ const region = { bytes: 4096 }
 await attempt('createRegion', () => ram.createRegion({ bytes: 4096 }))
 await attempt('adoptRegion', () => ram.adoptRegion({ fd: 0, bytes: 4096 }))
 await attempt('createBoottimeClock', () => ram.createBoottimeClock())
-await attempt('createPrimary', () => ram.createPrimary({ region, clock: {} }))
+await attempt('createPrimary', () => ram.createPrimary({ region }))
 await attempt('createStandby', () => ram.createStandby({ region }))
 const name = ram.formatName({ fencing: 7n, counter: 1 })
 console.log(JSON.stringify({ exports: Object.keys(ram), codes, name }))

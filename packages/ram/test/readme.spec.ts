@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest'
 import * as constants from '../src/constants.ts'
 import * as errors from '../src/errors.ts'
 import * as ram from '../src/index.ts'
+import { CALLS_WAITING_MAX, UPDATE_PAGES_MAX } from '../src/replicated/constants.ts'
 
 const read = (file: string): string => readFileSync(new URL(`../${file}`, import.meta.url), 'utf8')
 const readme = read('README.md')
@@ -40,14 +41,24 @@ describe('the errors', () => {
       return `${error.code} ${name}`
     })
     const rows = tableOf('Errors').map(([code, name]) => `${bare(code)} ${bare(name)}`)
-    expect(rows.sort()).toEqual(codes.sort())
+    // The addon throws this one, which has no class.
+    expect(rows.sort()).toEqual([...codes, 'ERR_RAM_READ_ONLY '].sort())
     expect(new Set(rows).size).toBe(rows.length)
+  })
+
+  it('that the public types name are in the table', () => {
+    const files = ['index', 'primary-types', 'standby-types', 'packing/types', 'replicated/types']
+    const named = files.flatMap((file) => read(`src/${file}.ts`).match(/ERR_RAM_\w+/g) ?? [])
+    expect(named).toContain('ERR_RAM_BUSY')
+    expect(tableOf('Errors').map(([code]) => bare(code))).toEqual(expect.arrayContaining(named))
   })
 })
 
 describe('the events', () => {
   it('in the README table match the types', () => {
-    const source = read('src/primary-types.ts') + read('src/standby-types.ts')
+    const source = ['primary-types', 'standby-types', 'replicated/types']
+      .map((file) => read(`src/${file}.ts`))
+      .join('')
     const eventsOf = (name: string): string[] => {
       const [, rest = ''] = source.split(`export interface ${name} {`)
       const [body = ''] = rest.split('\n}')
@@ -61,14 +72,14 @@ describe('the events', () => {
         .map(([, event]) => bare(event))
     expect(table('primary')).toEqual(eventsOf('RamPrimaryEvents'))
     expect(table('standby')).toEqual(eventsOf('RamStandbyEvents'))
-    expect(table('primary').length + table('standby').length).toBe(6)
+    expect(table('memory')).toEqual(eventsOf('ReplicatedMemoryEvents'))
+    expect(tableOf('Events')).toHaveLength(8)
   })
 })
 
 describe('the exports', () => {
   it('that are functions are in the README table', () => {
-    const [, text = ''] = readme.split('\n## API\n')
-    const [api = ''] = text.split('\n## ')
+    const api = readme.slice(readme.indexOf('\n## Use\n'), readme.indexOf('\n## Events\n'))
     const functions = Object.entries(ram)
       .filter(([, value]) => typeof value === 'function')
       .map(([name]) => name)
@@ -80,7 +91,7 @@ describe('the exports', () => {
 describe('the latency profiles', () => {
   it('match the README table', () => {
     const row = (name: string): readonly string[] =>
-      tableOf('API')
+      tableOf('Advanced use')
         .filter(([first]) => first === name)
         .flatMap(([, ...cells]) => cells)
     const profiles = Object.values(ram.LATENCY_PROFILES)
@@ -101,6 +112,8 @@ describe('the limits', () => {
   it('in the README match the constants', () => {
     const limits = tableOf('Limits').map((cells) => cells.join(' '))
     const expected = [
+      `changes ${UPDATE_PAGES_MAX.toLocaleString('en')}`,
+      `\`read\` ${CALLS_WAITING_MAX.toLocaleString('en')}`,
       `${constants.REGION_BYTES_MAX / 2 ** 40} TiB`,
       `${constants.STANDBYS_MAX}, and ${constants.LOST_STANDBYS_MAX} more`,
       `attachment ${constants.MESSAGE_BYTES_MAX / 2 ** 20} MiB - 4 KiB`,

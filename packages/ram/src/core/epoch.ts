@@ -1,5 +1,6 @@
 /** The identity of a checkpoint. The API calls a checkpoint an "epoch". */
 import type { FencingEpoch } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 
 /**
  * The name of a checkpoint. The counter restarts at 1 with each fencing epoch, so it is unique only
@@ -36,5 +37,6 @@ export function sameVersion(one: Version | undefined, other: Version | undefined
 
 /** Formats a checkpoint's name: `7.123` is counter 123 under fencing epoch 7. */
 export function formatName(name: EpochName): string {
-  return `${name.fencing}.${name.counter}`
+  checkType('name', name, 'object')
+  return [name.fencing, name.counter].map(String).join('.')
 }

@@ -3,9 +3,10 @@
  * when the next checkpoint is due. It does no I/O.
  */
 import type { MonotonicMs } from '@mycelium/interface'
+import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { LATENCY_PROFILES, type LatencyClass, LatencySwitch } from './latency-profile.ts'
 import { Overflow, type OverflowConfig, type OverflowState } from './overflow.ts'
-import { checkThrottle, type ThrottleConfig, throttleIntensity } from './throttle.ts'
+import { checkThrottle, intensityAt, type ThrottleConfig } from './throttle.ts'
 
 /** The pacer's settings. Omitted ones follow the current latency profile. */
 export interface PacerInit extends Partial<OverflowConfig> {
@@ -92,6 +93,17 @@ const PAUSES = 7
  * @throws {RangeError} starting with the name of the invalid setting
  */
 export function createPacer(init: PacerInit = {}): Pacer {
+  checkType('init', init, 'object')
+  checkReleasedOptions('createPacer', init, {
+    bufferBytes: 'number?',
+    throttle: 'object?',
+    emergencyPause: 'boolean?',
+    outputCommit: 'string?',
+    intervalMs: 'number?',
+    outputIntervalMs: 'number?',
+    outputPausesMin: 'number?',
+    outputIntervalMsMax: 'number?',
+  })
   checkThrottle(init.throttle ?? {})
   for (const name of [
     'bufferBytes',
@@ -179,7 +191,7 @@ class CheckpointPacer implements Pacer {
     const { threshold, curve } = profile
     return {
       level,
-      intensity: throttleIntensity(level, { threshold, curve, max: THROTTLE_MAX, ...throttle }),
+      intensity: intensityAt(level, { threshold, curve, max: THROTTLE_MAX, ...throttle }),
       state: this.#overflow.step(level, { emergencyPause, outputCommit }),
       profile: name,
       intervalMs: Math.max(intervalMs, INTERVAL_PAUSES_MIN * this.#pauseMs),

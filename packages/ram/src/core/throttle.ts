@@ -4,6 +4,7 @@
  * The level is the backlog as a fraction of the buffer. Up to the threshold there is no throttling.
  * From there to a full buffer, the intensity follows a curve up to its maximum.
  */
+import { checkFields, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 
 /**
  * A point of a curve: x from 0 (threshold) to 1 (full), and a fraction of the maximum intensity.
@@ -42,10 +43,16 @@ const EXPONENT = 3
 export const THROTTLE_POINTS_MAX = 64
 
 /** Returns the fraction of time to pause the writer: 0 to `max`, non-decreasing in `level`. */
-export function throttleIntensity(
-  level: number,
-  { threshold, max, curve }: ThrottleConfig,
-): number {
+export function throttleIntensity(level: number, config: ThrottleConfig): number {
+  checkType('level', level, 'number')
+  checkType('config', config, 'object')
+  checkTypes(config)
+  checkType('curve', config.curve, 'object')
+  return intensityAt(level, config)
+}
+
+/** Works like {@link throttleIntensity} for settings that have been checked. */
+export function intensityAt(level: number, { threshold, max, curve }: ThrottleConfig): number {
   if (level <= threshold) return 0
   // A threshold of 1 would divide by zero.
   const x = threshold < 1 ? Math.min((level - threshold) / (1 - threshold), 1) : 1
@@ -73,13 +80,24 @@ function shareAt(x: number, curve: ThrottleCurve): number {
  * Validates throttle settings.
  * @throws {RangeError} starting with the name of the invalid one
  */
-export function checkThrottle({ threshold, max, curve }: Partial<ThrottleConfig>): void {
+export function checkThrottle(config: Partial<ThrottleConfig>): void {
+  checkTypes(config)
+  const { threshold, max, curve } = config
   if (threshold !== undefined) checkPart('throttle.threshold', threshold)
   if (max !== undefined) checkPart('throttle.max', max)
   if (curve?.type === 'custom') checkPoints(curve.points)
   if (curve?.type !== 'exponential' || curve.exponent === undefined) return
   if (curve.exponent > 0 && curve.exponent < Infinity) return
   throw new RangeError(`throttle.curve.exponent must be more than 0, got ${curve.exponent}`)
+}
+
+function checkTypes(config: Partial<ThrottleConfig>): void {
+  checkReleasedOptions('throttle', config, { threshold: 'number?', max: 'number?', curve: 'any' })
+  if (config.curve === undefined) return
+  checkFields('curve', config.curve, { type: 'string' })
+  if (config.curve.type !== 'custom') return
+  checkType('points', config.curve.points, 'array')
+  for (const point of config.curve.points) checkType('each of points', point, 'array')
 }
 
 function checkPart(name: string, value: number): void {

@@ -1,4 +1,5 @@
 import type { Defaulted, MonotonicMs } from '@mycelium/interface'
+import { checkFields, checkType } from '@mycelium/interface/arguments'
 import { Serial } from '@mycelium/interface/serial'
 import { withClock } from '@mycelium/interface/system'
 import { loadAddon, type NativePacker } from '../addon.ts'
@@ -31,6 +32,8 @@ export function digestBlocks(bytes: Uint8Array): Uint8Array {
 
 /** Creates the sending side of packing for one channel. Its standby needs an `Unpacker`. */
 export function createPacker(deps: Defaulted<PackerDeps>): Packer {
+  checkFields('deps', deps, { channel: ['send'], region: 'object' })
+  if (deps.clock !== undefined) checkType('clock', deps.clock, ['now'])
   return new ChannelPacker(withClock(deps))
 }
 

@@ -1,3 +1,4 @@
+import { checkFields } from '@mycelium/interface/arguments'
 import { loadAddon, type NativeUnpacker } from '../addon.ts'
 import { decompress } from '../compression.ts'
 import { FrameError, ImageError } from '../errors.ts'
@@ -10,6 +11,12 @@ import { PACKED_HEAD_BYTES, readPackedHead } from './wire.ts'
 
 /** Creates the receiving side of packing for one channel. */
 export function createUnpacker(deps: UnpackerDeps): Unpacker {
+  checkFields('deps', deps, {
+    channel: 'object?',
+    region: 'object',
+    readDisk: 'function?',
+    diskBytes: 'number?',
+  })
   return new ChannelUnpacker(deps)
 }
 
