@@ -1,4 +1,6 @@
 /** Tracks the pending calls of `approve`. */
+import { checkType } from '@mycelium/interface/arguments'
+import { errorOf } from '@mycelium/interface/errors'
 import type { ConsensusDeps, Proposal } from './consensus-types.ts'
 import type { Hash } from './wire.ts'
 
@@ -10,8 +12,11 @@ export class ApproveCalls {
     this.#approve = approve
   }
 
-  /** Calls `approve`. It never rejects, and does not call `answer` after `cancel`. */
-  async ask(proposal: Proposal, answer: (isApproved: boolean) => void): Promise<void> {
+  /**
+   * Calls `approve`, and passes its verdict or its error to `answer`. It never rejects, and does
+   * not call `answer` after `cancel`.
+   */
+  async ask(proposal: Proposal, answer: (verdict: boolean | Error) => void): Promise<void> {
     const { id } = proposal
     const asking = new AbortController()
     this.#open.set(id, asking)
@@ -21,15 +26,16 @@ export class ApproveCalls {
         return asking.signal
       },
     }
-    let isApproved: boolean
+    let verdict: boolean | Error
     try {
-      isApproved = (await this.#approve?.(proposal, options)) === true
-    } catch {
-      isApproved = false
+      verdict = (await this.#approve?.(proposal, options)) || false
+      checkType('the result of approve', verdict, 'boolean')
+    } catch (error) {
+      verdict = errorOf(error)
     }
     if (this.#open.get(id) !== asking) return
     this.#open.delete(id)
-    answer(isApproved)
+    answer(verdict)
   }
 
   cancel(id: Hash): void {

@@ -22,7 +22,7 @@ export interface ConsensusDeps extends VerifierDeps {
   /**
    * Decides whether this member approves a change, including its own. It may take days without
    * blocking anything else. `signal` aborts when the answer is no longer needed. It is called again
-   * after a restart, and throwing rejects the change.
+   * after a restart, and throwing rejects the change with the event `approve:error`.
    *
    * @default rejects every change
    */
@@ -135,8 +135,16 @@ export interface ConsensusEvents {
    * are replayed at startup.
    */
   height: ConsensusStatus
-  /** This node has stopped, because its disk failed or with `ERR_CONSENSUS_DIVERGED`. */
+  /**
+   * This node has stopped, because its store failed or with `ERR_CONSENSUS_DIVERGED`. Without a
+   * listener, this is a process warning.
+   */
   error: Error
+  /**
+   * `approve` threw this error, so this member rejects the change. Without a listener, the first
+   * one is a process warning.
+   */
+  'approve:error': Error
 }
 
 /** A member of a BFT replicated log, or a follower, which does everything except vote. */

@@ -1,14 +1,14 @@
 /** The promise-based API of a member, on top of its driver and its verifier. */
-import { createCrypto, type Crypto } from '@mycelium/identity'
+import type { Crypto } from '@mycelium/identity'
+import { type AbortOptions, checkRange, type NodeId, type UnixMs } from '@mycelium/interface'
 import {
-  type AbortOptions,
-  checkRange,
-  type Defaulted,
-  type NodeId,
-  type UnixMs,
-} from '@mycelium/interface'
-import { TypedTarget } from '@mycelium/interface/events'
-import { withClockAndRandom } from '@mycelium/interface/system'
+  ABORT_OPTIONS,
+  checkFields,
+  checkReleasedOptions,
+  checkType,
+  warnOnce,
+} from '@mycelium/interface/arguments'
+import { errorOf } from '@mycelium/interface/errors'
 import type * as Api from './consensus-types.ts'
 import {
   CONSENSUS_MESSAGE_BYTES,
@@ -16,8 +16,9 @@ import {
   KEY_CHARS_MAX,
   PROPOSAL_MS_DEFAULT,
   PROPOSAL_MS_MAX,
+  VIEW_MS_DEFAULT,
+  VIEW_MS_MAX,
 } from './constants.ts'
-import { SNAPSHOT_HEIGHTS, VIEW_MS_DEFAULT, VIEW_MS_MAX } from './constants.ts'
 import { certificateOf, leafOf } from './core/batch.ts'
 import { DECISION_CERTIFICATE, type DecisionCertificate, type Vote } from './core/certificate.ts'
 import type { Item } from './core/claim.ts'
@@ -42,35 +43,20 @@ import {
 } from './errors.ts'
 import { decisionOf, proposalOf } from './history.ts'
 import { ApproveCalls } from './approve-calls.ts'
-import type { VerifyOptions } from './verifier-types.ts'
-import { PeerVerifier, type Finality } from './verifier.ts'
+import { Reporter } from './reporter.ts'
+import type { Resolved, VerifyOptions } from './verifier-types.ts'
+import { PeerVerifier, WAIT_OPTIONS, type Finality } from './verifier.ts'
 import { Waiters } from './waiters.ts'
-import { encode } from './wire.ts'
+import { encode, type Hash } from './wire.ts'
 
-type Dropped = Extract<News, { type: 'dropped' }>
+type Dropped = Extract<News, { type: 'dropped' }> & { readonly cause: Error | undefined }
 type Outcome = DecisionCertificate | Dropped
 
-/**
- * Creates a member of the log that `init.genesis` founds. It is a follower while the log does not
- * name it.
- *
- * @throws {RangeError} the signer is not the transport's, or its message limit is too small
- * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`: a founder has not signed its seat
- */
-export function createConsensus(
-  deps: Defaulted<Api.ConsensusDeps>,
-  init: Api.ConsensusInit,
-): Api.Consensus {
-  const platform = {
-    crypto: createCrypto(),
-    defer: setImmediate,
-    snapshotHeights: SNAPSHOT_HEIGHTS,
-  }
-  return new Member(withClockAndRandom(deps), init, platform)
-}
+/** A height has always been accepted as a number too. */
+const HEIGHT = 'bigint|number?'
 
-export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Consensus {
-  readonly #deps: Api.ConsensusDeps
+export class Member extends Reporter<Api.ConsensusEvents> implements Api.Consensus {
+  readonly #deps: Resolved<Api.ConsensusDeps>
   readonly #crypto: Crypto
   readonly #genesis: LogGenesis
   readonly #driver: Driver
@@ -78,6 +64,8 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
   readonly #approveCalls: ApproveCalls
   readonly #entries = new Waiters<Outcome>()
   readonly #readers = new Waiters<void>()
+  /** What `approve` threw for this node's own pending changes. */
+  readonly #approveErrors = new Map<Hash, Error>()
   #state: 'new' | 'running' | 'stopped' = 'new'
   #starting: Promise<void> | undefined
   #failure: ErrorOptions | undefined
@@ -87,7 +75,7 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
    */
   #lastExpiry = 0
 
-  constructor(deps: Api.ConsensusDeps, init: Api.ConsensusInit, platform: Platform) {
+  constructor(deps: Resolved<Api.ConsensusDeps>, init: Api.ConsensusInit, platform: Platform) {
     super()
     const { genesis, viewMs = VIEW_MS_DEFAULT } = init
     const { messageBytesMax } = deps.transport
@@ -114,20 +102,18 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
     return this.#driver.status
   }
 
-  async start({ signal }: AbortOptions = {}): Promise<void> {
-    signal?.throwIfAborted()
-    if (this.#state === 'new') {
-      await (this.#starting ??= this.#driver.start())
-      await this.#verifier.start()
-    }
-    if (this.#state === 'new') this.#state = 'running'
+  async start(options?: AbortOptions): Promise<void> {
+    checkReleasedOptions('start', options, ABORT_OPTIONS)
+    options?.signal?.throwIfAborted()
+    if (this.#state === 'running') warnOnce('MYCELIUM_MISUSE', 'a consensus peer was started twice')
+    if (this.#state === 'new') await (this.#starting ??= this.#start())
     this.#checkRunning()
   }
 
   async stop(): Promise<void> {
     this.#state = 'stopped'
     this.#approveCalls.cancelAll()
-    this.#entries.rejectAll(new ConsensusClosedError(this.#failure))
+    this.#entries.rejectAll(this.#closedError())
     this.#readers.resolve('height', () => {})
     await Promise.allSettled([this.#driver.stop(), this.#verifier.stop(), this.#starting])
   }
@@ -136,8 +122,11 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
     await this.stop()
   }
 
-  async decide(change: Change, options: Api.DecideOptions = {}): Promise<Api.Decision> {
+  async decide(change: Change, given?: Api.DecideOptions): Promise<Api.Decision> {
+    checkFields('change', change, { key: 'string', data: 'bytes' })
+    checkReleasedOptions('decide', given, { ...ABORT_OPTIONS, after: HEIGHT, expiresAt: 'number?' })
     this.#checkRunning()
+    const options = given ?? {}
     const entry = this.#entryOf(change, options)
     let item: Item
     try {
@@ -150,7 +139,7 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
     if (outcome.reason === 'superseded' && options.expiresAt !== undefined) {
       // A resumed proposal may have been superseded by its own decision.
       const since = { ...options, after: BigInt(entry.after), until: this.status.height }
-      for await (const decision of this.decisions(since)) {
+      for await (const decision of this.#decisions(since)) {
         if (decision.id === item.id) return decision
         if (decision.key === entry.key) break
       }
@@ -159,7 +148,12 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
     throw droppedProposalError(outcome, entry.key)
   }
 
-  async *decisions(options: Api.DecisionsOptions = {}): AsyncGenerator<Api.Decision> {
+  async *decisions(options?: Api.DecisionsOptions): AsyncGenerator<Api.Decision> {
+    checkReleasedOptions('decisions', options, { ...ABORT_OPTIONS, after: HEIGHT, until: HEIGHT })
+    yield* this.#decisions(options ?? {})
+  }
+
+  async *#decisions(options: Api.DecisionsOptions): AsyncGenerator<Api.Decision> {
     const { after = 0n, until = Infinity, signal } = options
     this.#checkRunning()
     checkRange('after', Number(after), [0, Infinity])
@@ -168,7 +162,7 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
       if (height > this.status.height) await this.#readers.wait('height', signal)
       else yield* await this.#driver.history.decisionsAt(height++)
     }
-    if (this.#failure !== undefined) throw new ConsensusClosedError(this.#failure)
+    if (this.#failure !== undefined) throw this.#closedError()
   }
 
   pending(): Api.PendingChange[] {
@@ -181,38 +175,46 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
   }
 
   async verify(task: Task, options: VerifyOptions): Promise<VerifiedResult> {
+    this.#checkRunning()
     return await this.#verifier.verify(task, options)
   }
 
-  async verifyFinally(task: Task, options: Api.FinalOptions = {}): Promise<VerifiedResult> {
+  async verifyFinally(task: Task, options?: Api.FinalOptions): Promise<VerifiedResult> {
+    checkReleasedOptions('verifyFinally', options, { ...WAIT_OPTIONS, peers: 'array?' })
+    this.#checkRunning()
     const { log, height, liarsMax } = this.status
-    const asked = { ...options, liarsMax, peers: this.#workers(options.peers) }
+    const asked = { ...options, liarsMax, peers: this.#workers(options?.peers) }
     const result = await this.#verifier.ask(task, asked, { log, height: Number(height) + 1 })
     this.#offer({ type: 'result', data: encode(RESULT_CERTIFICATE, result.certificate) })
     return result
   }
 
-  async report(evidence: Evidence, options: AbortOptions = {}): Promise<boolean> {
+  async report(evidence: Evidence, options?: AbortOptions): Promise<boolean> {
+    checkReleasedOptions('report', options, ABORT_OPTIONS)
     this.#checkRunning()
+    options?.signal?.throwIfAborted()
     const item = this.#prove({ type: 'evidence', data: encodeEvidence(evidence) })
-    const outcome = await this.#submit(item, options)
+    const outcome = await this.#submit(item, options ?? {})
     if ('reason' in outcome && outcome.reason === 'busy')
       throw droppedProposalError(outcome, MEMBERS_KEY)
     return !('reason' in outcome)
   }
 
   trustOf(node: NodeId): number | undefined {
+    checkType('node', node, 'string')
     const { members, trust } = this.#ledger
     return members.includes(node) ? trust.standingOf(node)?.trust : undefined
   }
 
   barredUntil(node: NodeId): UnixMs | undefined {
+    checkType('node', node, 'string')
     const standing = this.#ledger.trust.standingOf(node)
     const until = standing === undefined ? 0 : barredUntilOf(standing)
     return until > this.#time ? until : undefined
   }
 
   async explainTrust(node: NodeId): Promise<Api.TrustPoint[]> {
+    checkType('node', node, 'string')
     const explained: Api.TrustPoint[] = []
     for (const point of this.#ledger.trust.pointsOf(node)) {
       while (this.#state === 'running' && point.height > this.status.height) {
@@ -225,16 +227,20 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
   }
 
   lineage(): Lineage {
+    this.#warnIfNew('lineage')
     return { genesis: this.#genesis, changes: [...this.#ledger.changes] }
   }
 
   lastState(): LastState {
+    this.#warnIfNew('lastState')
     const { roster, height, value, trust } = this.#ledger
     const standings = trust.snapshot().pages.map(([standing]) => standing)
     return { log: roster.log, height, value, standings }
   }
 
   async votesAt(height: bigint): Promise<Signed<Vote>[]> {
+    checkReleasedOptions('votesAt', { height }, { height: 'bigint|number' })
+    this.#warnIfNew('votesAt')
     checkRange('height', Number(height), [1, Infinity])
     return await this.#driver.history.votesAt(Number(height))
   }
@@ -247,15 +253,24 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
     return this.#ledger.timeAt(this.#deps.clock.unixMs())
   }
 
+  async #start(): Promise<void> {
+    try {
+      await this.#driver.start()
+    } catch (cause) {
+      this.#failure = { cause: errorOf(cause) }
+      await this.#driver.stop()
+      throw cause
+    }
+    await this.#verifier.start()
+    if (this.#state === 'new') this.#state = 'running'
+  }
+
   #entryOf({ key, data }: Change, options: Api.DecideOptions): ChangeEntry {
     const time = this.#time
     const aheadMs = this.#lastExpiry + 1 - (time + PROPOSAL_MS_DEFAULT)
     this.#lastExpiry = time + PROPOSAL_MS_DEFAULT + (Math.max(aheadMs, 0) % HOUR_MS)
     const { expiresAt = this.#lastExpiry } = options
     const after = Number(options.after ?? this.status.height)
-    if (typeof key !== 'string' || !(data instanceof Uint8Array)) {
-      throw new TypeError(`change must have text and bytes, got ${typeof key} and ${typeof data}`)
-    }
     checkRange('change.key.length', key.length, [0, KEY_CHARS_MAX])
     checkRange('after', after, [0, Number.MAX_SAFE_INTEGER])
     checkRange('expiresAt', expiresAt, [0, time + PROPOSAL_MS_MAX])
@@ -270,6 +285,9 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
   #workers(preferred: readonly NodeId[] | undefined): NodeId[] {
     const { random, transport, compute } = this.#deps
     const { members, liarsMax } = this.status
+    if (preferred?.some((peer) => typeof peer !== 'string')) {
+      warnOnce('MYCELIUM_MISUSE', 'peers of verifyFinally must be strings, and others are ignored')
+    }
     const able = preferred ?? [...transport.peers(), ...(compute ? [transport.self] : [])]
     const drawn = members
       .map((node) => ({ node, lot: random.below(2 ** 31) + (able.includes(node) ? 0 : 2 ** 31) }))
@@ -314,17 +332,23 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
   #execute(news: News): void {
     switch (news.type) {
       case 'consider':
-        return void this.#approveCalls.ask(proposalOf(news.id, news.entry), (isApproved) =>
-          this.#driver.step({ type: 'opinion', id: news.id, isApproved }),
-        )
+        return void this.#approveCalls.ask(proposalOf(news.id, news.entry), (verdict) => {
+          this.#driver.step({ type: 'opinion', id: news.id, isApproved: verdict === true })
+          if (typeof verdict === 'boolean') return
+          const isOwn = news.entry.proposer === this.#deps.transport.self
+          if (isOwn) this.#approveErrors.set(news.id, verdict)
+          this.emitOrWarn('approve:error', verdict)
+        })
       case 'decided':
         return news.decided.batch.leaves.forEach(({ id }, index) => {
           this.#approveCalls.cancel(id)
+          this.#approveErrors.delete(id)
           this.#entries.resolve(id, () => certificateOf(news.decided, index))
         })
       case 'dropped':
         this.#approveCalls.cancel(news.id)
-        return this.#entries.resolve(news.id, () => news)
+        this.#entries.resolve(news.id, () => ({ ...news, cause: this.#approveErrors.get(news.id) }))
+        return void this.#approveErrors.delete(news.id)
       case 'evidence':
         return this.emit('evidence', news.evidence)
     }
@@ -333,20 +357,31 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
   #fail(cause: Error): void {
     this.#failure = { cause }
     void this.stop()
-    this.emit('error', cause)
+    this.emitOrWarn('error', cause)
   }
 
   #checkRunning(): void {
-    if (this.#state !== 'running') throw new ConsensusClosedError(this.#failure)
+    if (this.#state !== 'running') throw this.#closedError()
+  }
+
+  #closedError(): ConsensusClosedError {
+    const state = this.#state === 'new' ? 'not started: await start() first' : 'stopped'
+    const message = this.#failure === undefined ? `the member is ${state}` : 'the member has failed'
+    return new ConsensusClosedError(this.#failure, message)
+  }
+
+  #warnIfNew(method: string): void {
+    if (this.#state !== 'new' || this.#starting !== undefined) return
+    warnOnce('MYCELIUM_MISUSE', `${method}() of a member knows only the genesis before start()`)
   }
 }
 
-function droppedProposalError({ reason, rejectedBy }: Dropped, key: string): Error {
+function droppedProposalError({ reason, rejectedBy, cause }: Dropped, key: string): Error {
   switch (reason) {
     case 'superseded':
       return new SupersededError(key)
     case 'rejected':
-      return new RejectedError(key, rejectedBy)
+      return new RejectedError(key, rejectedBy, cause && { cause })
     case 'expired':
       return new ExpiredError('no decision in time: too few members are there, or have approved')
     case 'busy':

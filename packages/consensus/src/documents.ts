@@ -1,12 +1,14 @@
 /** Creates, encodes, decodes and verifies documents, without a network. */
 import { createCrypto, nodeIdOf, type Signer } from '@mycelium/identity'
 import type { NodeId, UnixMs } from '@mycelium/interface'
+import { checkFields, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { ENTRY_BYTES_MAX, GENESIS_DATA_BYTES_MAX, MEMBER_CHANGES_MAX } from './constants.ts'
 import {
   DECISION_CERTIFICATE,
   proveDecision,
   type DecisionCertificate,
   type Roster,
+  VOTE,
   type Vote,
 } from './core/certificate.ts'
 import type { Entry } from './core/entry.ts'
@@ -27,24 +29,33 @@ import {
   type ProvenResult,
   type ResultCertificate,
 } from './core/results/certificate.ts'
-import { hashOf, sign, type Signed } from './core/signed.ts'
+import { hashOf, sign, signed, type Signed } from './core/signed.ts'
+import { signerOf } from './peer-arguments.ts'
+import type { Libp2pKey } from './verifier-types.ts'
 import type { VoteStore } from './vote-store.ts'
-import { decode, encode, nested, union, type Hash } from './wire.ts'
+import { checked, decode, encode, nested, struct, union, type Hash } from './wire.ts'
 
 const GENESIS_BYTES_MAX = 2 * GENESIS_DATA_BYTES_MAX
 const LINEAGE_BYTES_MAX = GENESIS_BYTES_MAX + MEMBER_CHANGES_MAX * 8_192
+
+/** Checks the types of a roster, but not of each seat, of which it can have 100,000. */
+function checkedRoster(roster: Roster): Roster {
+  checkFields('roster', roster, { log: 'string', epochs: 'array' })
+  for (const epoch of roster.epochs) checkFields('epoch', epoch, { from: 'number', seats: 'array' })
+  return roster
+}
 
 /**
  * Creates a node's seat: its signed vote key, which is public. Give it to the log's founder, or to
  * whoever proposes the node as a member.
  */
-export function createSeat({
-  signer,
-  votes,
-}: {
-  readonly signer: Signer
+export function createSeat(deps: {
+  readonly signer: Signer | Libp2pKey
   readonly votes: Pick<VoteStore, 'signer'>
 }): Seat {
+  checkFields('deps', deps, { votes: 'object' })
+  const [signer, { votes }] = [signerOf('signer', deps.signer), deps]
+  checkType('votes.signer.publicKey', votes.signer?.publicKey, 'bytes')
   const author = { node: nodeIdOf(signer.publicKey), signer }
   return sign(author, SEAT_BODY, { voteKey: votes.signer.publicKey })
 }
@@ -74,9 +85,19 @@ export interface FoundLogInit {
  * @throws {RangeError} a limit is exceeded, or a founder is listed twice or has not signed
  */
 export function foundLog(init: FoundLogInit): LogGenesis {
-  const { name, foundedAt = Date.now(), previous, data = new Uint8Array() } = init
+  checkReleasedOptions('foundLog', init, {
+    name: 'string',
+    founders: 'array',
+    foundedAt: 'number?',
+    previous: 'object?',
+    data: 'bytes?',
+  })
+  const { name, previous } = init
+  const [foundedAt, data] = [init.foundedAt ?? Date.now(), init.data ?? new Uint8Array()]
   const founders = sortSeats(
-    init.founders.map((it) => (typeof it === 'string' ? vacantSeatOf(it) : it)),
+    init.founders.map((it) =>
+      typeof it === 'string' ? vacantSeatOf(it) : checked('founder', SEAT, it),
+    ),
   )
   try {
     const genesis = decodeLogGenesis(
@@ -96,7 +117,8 @@ export function foundLog(init: FoundLogInit): LogGenesis {
  *
  * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`
  */
-export const checkLineage = (lineage: Lineage): Roster => proveLineage(createCrypto(), lineage)
+export const checkLineage = (lineage: Lineage): Roster =>
+  proveLineage(createCrypto(), checked('lineage', LINEAGE, lineage))
 
 /**
  * Returns the entry that a certificate proves to be decided and in effect.
@@ -104,32 +126,38 @@ export const checkLineage = (lineage: Lineage): Roster => proveLineage(createCry
  * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`
  */
 export function checkDecisionCertificate(certificate: DecisionCertificate, roster: Roster): Entry {
-  proveDecision(createCrypto(), roster, certificate)
+  proveDecision(
+    createCrypto(),
+    checkedRoster(roster),
+    checked('certificate', DECISION_CERTIFICATE, certificate),
+  )
   return certificate.entry.body
 }
 
-export const encodeSeat = (seat: Seat): Uint8Array => encode(SEAT, seat)
+export const encodeSeat = (seat: Seat): Uint8Array => encode(SEAT, checked('seat', SEAT, seat))
 /** @throws {MalformedError} `ERR_CONSENSUS_MALFORMED` */
 export const decodeSeat = (bytes: Uint8Array): Seat => decode(SEAT, bytes, ENTRY_BYTES_MAX)
 
-export const encodeLogGenesis = (genesis: LogGenesis): Uint8Array => encode(GENESIS, genesis)
+export const encodeLogGenesis = (genesis: LogGenesis): Uint8Array =>
+  encode(GENESIS, checked('genesis', GENESIS, genesis))
 /** @throws {MalformedError} `ERR_CONSENSUS_MALFORMED` */
 export const decodeLogGenesis = (bytes: Uint8Array): LogGenesis =>
   decode(GENESIS, bytes, GENESIS_BYTES_MAX)
 
-export const encodeLineage = (lineage: Lineage): Uint8Array => encode(LINEAGE, lineage)
+export const encodeLineage = (lineage: Lineage): Uint8Array =>
+  encode(LINEAGE, checked('lineage', LINEAGE, lineage))
 /** @throws {MalformedError} `ERR_CONSENSUS_MALFORMED` */
 export const decodeLineage = (bytes: Uint8Array): Lineage =>
   decode(LINEAGE, bytes, LINEAGE_BYTES_MAX)
 
 export const encodeDecisionCertificate = (certificate: DecisionCertificate): Uint8Array =>
-  encode(DECISION_CERTIFICATE, certificate)
+  encode(DECISION_CERTIFICATE, checked('certificate', DECISION_CERTIFICATE, certificate))
 /** @throws {MalformedError} `ERR_CONSENSUS_MALFORMED` */
 export const decodeDecisionCertificate = (bytes: Uint8Array): DecisionCertificate =>
   decode(DECISION_CERTIFICATE, bytes, 2 * ENTRY_BYTES_MAX)
 
 export const encodeResultCertificate = (certificate: ResultCertificate): Uint8Array =>
-  encode(RESULT_CERTIFICATE, certificate)
+  encode(RESULT_CERTIFICATE, checked('certificate', RESULT_CERTIFICATE, certificate))
 /** @throws {MalformedError} `ERR_CONSENSUS_MALFORMED` */
 export const decodeResultCertificate = (bytes: Uint8Array): ResultCertificate =>
   decode(RESULT_CERTIFICATE, bytes, ENTRY_BYTES_MAX)
@@ -144,7 +172,11 @@ export function checkResultCertificate(
   roster?: Roster,
 ): ProvenResult {
   const crypto = createCrypto()
-  return proveResult(crypto, certificate, roster && finalityIn(crypto, roster))
+  return proveResult(
+    crypto,
+    checked('certificate', RESULT_CERTIFICATE, certificate),
+    roster && finalityIn(crypto, checkedRoster(roster)),
+  )
 }
 
 /**
@@ -154,10 +186,15 @@ export function checkResultCertificate(
  * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`: it proves nothing
  */
 export const checkEvidence = (evidence: Evidence, roster?: Roster): NodeId[] =>
-  proveEvidence(createCrypto(), evidence, roster)
+  proveEvidence(
+    createCrypto(),
+    checked('evidence', EVIDENCE, evidence),
+    roster ? checkedRoster(roster) : undefined,
+  )
 
 /** Returns the hash that identifies a piece of evidence. */
-export const evidenceIdOf = (evidence: Evidence): Hash => hashOf(createCrypto(), EVIDENCE, evidence)
+export const evidenceIdOf = (evidence: Evidence): Hash =>
+  hashOf(createCrypto(), EVIDENCE, checked('evidence', EVIDENCE, evidence))
 
 /**
  * Returns evidence against each member that equivocated among these votes. If a height ever has two
@@ -165,7 +202,9 @@ export const evidenceIdOf = (evidence: Evidence): Hash => hashOf(createCrypto(),
  * faulty.
  */
 export function findEquivocations(votes: Iterable<Signed<Vote>>, roster: Roster): Evidence[] {
-  return equivocationsAmong(createCrypto(), roster, votes)
+  checkType('votes', votes, 'iterable')
+  const all = Array.from(votes, (vote) => checked('vote', signed(VOTE), vote))
+  return equivocationsAmong(createCrypto(), checkedRoster(roster), all)
 }
 
 /** Evidence bundled with everything that a third party needs to verify it. */
@@ -174,12 +213,12 @@ export interface Dossier {
   readonly evidence: Evidence
 }
 
-const DOSSIER = union<Dossier & { readonly type: 'dossier/1' }>({
-  'dossier/1': { lineage: LINEAGE, evidence: nested(EVIDENCE, ENTRY_BYTES_MAX) },
-})
+const DOSSIER_FIELDS = { lineage: LINEAGE, evidence: nested(EVIDENCE, ENTRY_BYTES_MAX) }
+const DOSSIER_BODY = struct<Dossier>(DOSSIER_FIELDS)
+const DOSSIER = union<Dossier & { readonly type: 'dossier/1' }>({ 'dossier/1': DOSSIER_FIELDS })
 
 export const encodeDossier = (dossier: Dossier): Uint8Array =>
-  encode(DOSSIER, { ...dossier, type: 'dossier/1' })
+  encode(DOSSIER, { ...checked('dossier', DOSSIER_BODY, dossier), type: 'dossier/1' })
 
 /** @throws {MalformedError} `ERR_CONSENSUS_MALFORMED` */
 export function decodeDossier(bytes: Uint8Array): Dossier {
@@ -193,10 +232,11 @@ export function decodeDossier(bytes: Uint8Array): Dossier {
  *
  * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`
  */
-export function checkDossier({ lineage, evidence }: Dossier): {
+export function checkDossier(dossier: Dossier): {
   readonly log: Hash
   readonly culprits: readonly NodeId[]
 } {
+  const { lineage, evidence } = checked('dossier', DOSSIER_BODY, dossier)
   const roster = checkLineage(lineage)
   return { log: roster.log, culprits: checkEvidence(evidence, roster) }
 }

@@ -21,7 +21,8 @@ import { RESULT_MARK } from './core/results/messages.ts'
 import { unlessRefused } from './core/signed.ts'
 import { VoteFolderError } from './errors.ts'
 import { History } from './history.ts'
-import type { StoredRecord } from './vote-store.ts'
+import type { Resolved } from './verifier-types.ts'
+import type { StoredRecord, VoteStore } from './vote-store.ts'
 
 /** The parts that a simulation replaces. */
 export interface Platform {
@@ -29,6 +30,8 @@ export interface Platform {
   /** Calls back once the currently due inputs have arrived, so they share a write and a batch. */
   readonly defer: (callback: () => void) => void
   readonly snapshotHeights: number
+  /** The last user of each store. Two running members with one key would contradict each other. */
+  readonly storesInUse?: WeakMap<VoteStore, Driver>
 }
 
 export type News = Exclude<Effect, { type: 'note' | 'send' | 'serve' }>
@@ -44,7 +47,7 @@ export class Driver {
   /** The status as of the last durable turn. */
   status: ConsensusStatus
   readonly history: History
-  readonly #deps: ConsensusDeps
+  readonly #deps: Resolved<ConsensusDeps>
   readonly #platform: Platform
   readonly #listener: Listener
   readonly #config: ReplicaConfig
@@ -62,7 +65,7 @@ export class Driver {
   #bytesSinceSnapshot = 0
 
   constructor(
-    deps: ConsensusDeps,
+    deps: Resolved<ConsensusDeps>,
     { genesis, viewMs }: Required<ConsensusInit>,
     platform: Platform,
     listener: Listener,
@@ -80,8 +83,13 @@ export class Driver {
   }
 
   async start(): Promise<void> {
+    const { transport, votes } = this.#deps
+    const user = this.#platform.storesInUse?.get(votes)
+    if (user !== undefined && !user.#stopping.signal.aborted) {
+      throw new VoteFolderError('the vote store is in use: stop its other member')
+    }
+    this.#platform.storesInUse?.set(votes, this)
     await this.#restore()
-    const { transport } = this.#deps
     const { signal } = this.#stopping
     if (signal.aborted) return
     transport.addEventListener(

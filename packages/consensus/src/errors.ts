@@ -1,5 +1,9 @@
 import type { NodeId } from '@mycelium/interface'
-import { KnownError } from '@mycelium/interface/errors'
+import { KnownError, messageOf } from '@mycelium/interface/errors'
+
+/** Appends the message of the cause, because most programs print only the outermost error. */
+const withCause = (message: string, options: ErrorOptions | undefined): string =>
+  options?.cause === undefined ? message : `${message}: ${messageOf(options.cause)}`
 
 /** The bytes are not the canonical encoding of the expected type, or exceed a limit. */
 export class MalformedError extends KnownError<typeof MalformedError> {
@@ -15,8 +19,8 @@ export class UnprovenError extends KnownError<typeof UnprovenError> {
 export class ConsensusClosedError extends KnownError<typeof ConsensusClosedError> {
   static readonly kind = { name: 'ConsensusClosedError', code: 'ERR_CONSENSUS_CLOSED' } as const
 
-  constructor(options?: ErrorOptions) {
-    super('not started, or stopped', options)
+  constructor(options?: ErrorOptions, state = 'not started, or stopped') {
+    super(withCause(state, options), options)
   }
 }
 
@@ -34,13 +38,17 @@ export class SupersededError extends KnownError<typeof SupersededError> {
   }
 }
 
-/** So many members rejected the change that the others cannot form a quorum. */
+/**
+ * So many members rejected the change that the others cannot form a quorum. `cause` is set if this
+ * node's `approve` threw.
+ */
 export class RejectedError extends KnownError<typeof RejectedError> {
   static readonly kind = { name: 'RejectedError', code: 'ERR_CONSENSUS_REJECTED' } as const
   readonly rejectedBy: readonly NodeId[]
 
-  constructor(key: string, rejectedBy: readonly NodeId[]) {
-    super(`the change of ${JSON.stringify(key)} is rejected by ${rejectedBy.join(', ')}`)
+  constructor(key: string, rejectedBy: readonly NodeId[], options?: ErrorOptions) {
+    const message = `the change of ${JSON.stringify(key)} is rejected by ${rejectedBy.join(', ')}`
+    super(withCause(message, options), options)
     this.rejectedBy = rejectedBy
   }
 }
@@ -54,11 +62,11 @@ export class ExpiredError extends KnownError<typeof ExpiredError> {
 export class DivergedError extends KnownError<typeof DivergedError> {
   static readonly kind = { name: 'DivergedError', code: 'ERR_CONSENSUS_DIVERGED' } as const
 
-  constructor(height: number) {
-    super(
+  constructor(height: number, options?: ErrorOptions) {
+    const message =
       `a quorum has another state before height ${height} than this node: ` +
-        'compare the versions of the members, and keep their directories as evidence of faults',
-    )
+      'compare the versions of the members, and keep their directories as evidence of faults'
+    super(withCause(message, options), options)
   }
 }
 

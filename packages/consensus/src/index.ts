@@ -57,8 +57,16 @@ export type { Commitment, OfSpec, Opening, Seal, Spec, Task } from './core/resul
 export type { ResultEvidence } from './core/results/evidence.ts'
 export { NoResultError, type WorkerOutcome } from './errors.ts'
 export { createVerifier } from './verifier.ts'
-export type { Verifier, VerifierDeps, VerifierEvents, VerifyOptions } from './verifier-types.ts'
-export { createConsensus } from './consensus.ts'
+export type {
+  Libp2pKey,
+  OneWayTransport,
+  PeerArguments,
+  Verifier,
+  VerifierDeps,
+  VerifierEvents,
+  VerifyOptions,
+} from './verifier-types.ts'
+export { createConsensus } from './create-consensus.ts'
 export type {
   Consensus,
   ConsensusDeps,

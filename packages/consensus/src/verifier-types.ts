@@ -2,6 +2,7 @@ import type { Signer } from '@mycelium/identity'
 import type {
   AbortOptions,
   Clock,
+  Defaulted,
   MessageTransport,
   NodeId,
   Random,
@@ -18,8 +19,8 @@ export interface VerifierDeps {
   /** A signer with the key of `transport.self`. It must be deterministic, as RFC 8032 specifies. */
   readonly signer: Signer
   /**
-   * A transport for messages of 32 KiB or more. For libp2p, use `fabric.transport('verifier')` of
-   * `@mycelium/fabric`.
+   * A transport for messages of 32 KiB or more. For libp2p, use the service `peerTransport`, or
+   * `fabric.transport('verifier')` of `@mycelium/fabric`.
    */
   readonly transport: MessageTransport
   /**
@@ -29,6 +30,25 @@ export interface VerifierDeps {
    */
   readonly compute?: (task: Task, options: AbortOptions) => Promise<Uint8Array>
 }
+
+/** The part of a `MessageTransport` that this package uses: messages, but no requests. */
+export type OneWayTransport = Omit<MessageTransport, 'request' | 'handle'>
+
+/** A `PrivateKey` of libp2p. Its type must be Ed25519. */
+export interface Libp2pKey {
+  readonly type: string
+  readonly raw: Uint8Array
+  readonly publicKey: unknown
+}
+
+/** Dependencies as a factory takes them. `signer` may be the private key of a libp2p host. */
+export type PeerArguments<Deps> = Omit<Defaulted<Deps>, 'signer' | 'transport'> & {
+  readonly signer: Signer | Libp2pKey
+  readonly transport: MessageTransport | OneWayTransport
+}
+
+/** Dependencies as the implementation gets them. */
+export type Resolved<Deps> = Omit<Deps, 'transport'> & { readonly transport: OneWayTransport }
 
 export interface VerifyOptions extends AbortOptions {
   /**

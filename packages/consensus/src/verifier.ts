@@ -1,8 +1,14 @@
 /** Connects the requester's and the worker's cores to a transport, timers and promises. */
 import { createCrypto, nodeIdOf, publicKeyIn, type Crypto } from '@mycelium/identity'
-import { type AbortOptions, checkRange, type Defaulted, type NodeId } from '@mycelium/interface'
+import { type AbortOptions, checkRange, type NodeId } from '@mycelium/interface'
+import {
+  ABORT_OPTIONS,
+  checkFields,
+  checkReleasedOptions,
+  checkType,
+  warnOnce,
+} from '@mycelium/interface/arguments'
 import { TypedTarget } from '@mycelium/interface/events'
-import { withClockAndRandom } from '@mycelium/interface/system'
 import { HOUR_MS } from './constants.ts'
 import {
   AskerCore,
@@ -32,7 +38,15 @@ import {
 import { WorkerCore, type WorkerInput } from './core/results/worker.ts'
 import { hashOfBytes, unlessRefused, type Signed } from './core/signed.ts'
 import { ConsensusBusyError, ConsensusClosedError, NoResultError } from './errors.ts'
-import type { Verifier, VerifierDeps, VerifierEvents, VerifyOptions } from './verifier-types.ts'
+import { resolveDeps } from './peer-arguments.ts'
+import type {
+  PeerArguments,
+  Resolved,
+  Verifier,
+  VerifierDeps,
+  VerifierEvents,
+  VerifyOptions,
+} from './verifier-types.ts'
 import type { Hash } from './wire.ts'
 
 /** The hooks that a member of a group supplies for final results. */
@@ -51,6 +65,13 @@ const TIMEOUT_MS_DEFAULT = 60_000
 const PATIENCE_MS_DEFAULT = 2_000
 const WAITING_MAX = 1_024
 
+/** The options that `verify` and `verifyFinally` have in common. */
+export const WAIT_OPTIONS = {
+  signal: 'signal?',
+  timeoutMs: 'number?',
+  patienceMs: 'number?',
+} as const
+
 interface Call extends PromiseWithResolvers<VerifiedResult> {
   readonly question: Omit<Question, 'spec'> & { readonly spec: Omit<Spec, 'expiresAt'> }
   /** The call's state machine, which is absent while it is queued. */
@@ -64,12 +85,12 @@ interface Call extends PromiseWithResolvers<VerifiedResult> {
  *
  * @throws {RangeError} the signer is not the transport's, or its message limit is too small
  */
-export function createVerifier(deps: Defaulted<VerifierDeps>): Verifier {
-  return new PeerVerifier(withClockAndRandom(deps))
+export function createVerifier(deps: PeerArguments<VerifierDeps>): Verifier {
+  return new PeerVerifier(resolveDeps<VerifierDeps>(deps))
 }
 
 export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifier {
-  readonly #deps: VerifierDeps
+  readonly #deps: Resolved<VerifierDeps>
   readonly #peer: PeerDeps
   readonly #finality: Finality | undefined
   readonly #worker: WorkerCore
@@ -80,7 +101,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
   #isRunning = false
   #cancelWorkerTimer: (() => void) | undefined
 
-  constructor(deps: VerifierDeps, finality?: Finality, crypto: Crypto = createCrypto()) {
+  constructor(deps: Resolved<VerifierDeps>, finality?: Finality, crypto: Crypto = createCrypto()) {
     super()
     const { signer, transport } = deps
     const node = nodeIdOf(signer.publicKey)
@@ -96,11 +117,12 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     this.#worker = new WorkerCore(this.#peer, finality?.isFinal)
   }
 
-  async start(options: AbortOptions = {}): Promise<void> {
+  async start(options?: AbortOptions): Promise<void> {
     const { signal } = this.#stopping
-    options.signal?.throwIfAborted()
-    if (signal.aborted) throw new ConsensusClosedError()
-    if (this.#isRunning) return
+    checkReleasedOptions('start', options, ABORT_OPTIONS)
+    options?.signal?.throwIfAborted()
+    if (signal.aborted) throw this.#closedError()
+    if (this.#isRunning) return warnOnce('MYCELIUM_MISUSE', 'a consensus peer was started twice')
     this.#isRunning = true
     this.#deps.transport.addEventListener(
       'message',
@@ -114,7 +136,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     this.#isRunning = false
     this.#stopping.abort()
     this.#cancelWorkerTimer?.()
-    const closed = new ConsensusClosedError()
+    const closed = this.#closedError()
     for (const call of [...this.#waiting, ...this.#open.values()]) call.reject(closed)
     for (const computing of this.#computing.values()) computing.abort(closed)
     await Promise.allSettled(Array.from(this.#open.values(), ({ promise }) => promise))
@@ -125,13 +147,19 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
   }
 
   async verify(task: Task, options: VerifyOptions): Promise<VerifiedResult> {
+    checkReleasedOptions('verify', options, {
+      ...WAIT_OPTIONS,
+      peers: 'iterable',
+      liarsMax: 'number?',
+    })
     return await this.ask(task, options, undefined)
   }
 
   /** Works like `verify`. With a group, which decides the seal, the result is final. */
   async ask(task: Task, options: VerifyOptions, group: Spec['group']): Promise<VerifiedResult> {
     const { signal } = options
-    if (!this.#isRunning) throw new ConsensusClosedError()
+    checkFields('task', task, { program: 'string', input: 'bytes' })
+    if (!this.#isRunning) throw this.#closedError()
     signal?.throwIfAborted()
     if (this.#waiting.size >= WAITING_MAX) {
       throw new ConsensusBusyError(`${WAITING_MAX} tasks wait already: ask for fewer at once`)
@@ -173,6 +201,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     if (workers.length <= liarsMax) {
       throw new RangeError(`peers must be more than liarsMax (${liarsMax}), got ${workers.length}`)
     }
+    for (const worker of workers) checkType('each of peers', worker, 'string')
     const keyless = workers.find((node) => publicKeyIn(node) === undefined)
     if (keyless !== undefined) throw new RangeError(`peers must have Ed25519 keys, got ${keyless}`)
     const spec = {
@@ -283,6 +312,11 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     const bytes = encodeResultMessage(effect.message)
     if (effect.to === transport.self) queueMicrotask(() => this.#receive(effect.to, bytes))
     else transport.send(effect.to, bytes)
+  }
+
+  #closedError(): ConsensusClosedError {
+    const state = this.#stopping.signal.aborted ? 'stopped' : 'not started: await start() first'
+    return new ConsensusClosedError(undefined, `the verifier is ${state}`)
   }
 
   #at(time: number, callback: () => void): (() => void) | undefined {

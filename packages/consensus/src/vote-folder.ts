@@ -18,6 +18,8 @@ import {
   writeAll,
 } from '@mycelium/disk'
 import type { Signer } from '@mycelium/identity'
+import { checkRange } from '@mycelium/interface'
+import { checkFields, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { Serial } from '@mycelium/interface/serial'
 import { ConsensusClosedError, VoteFolderError } from './errors.ts'
@@ -25,6 +27,7 @@ import { damaged, HEAD_BYTES, Journal, newHead, readAt } from './journal.ts'
 import type { StoredRecord, VoteStore } from './vote-store.ts'
 
 const OFFSET_BYTES = 6
+const HEIGHT_MAX = 2 ** 48 - 1
 const SNAPSHOT_HEAD_BYTES = 48
 const SNAPSHOT_BYTES_MAX = 2 ** 30
 
@@ -41,6 +44,7 @@ export interface VoteFolder extends VoteStore, AsyncDisposable {
  * Rejects with `ERR_CONSENSUS_FOLDER`, `ERR_DISK_UNSAFE_PATH`, or a system error.
  */
 export async function openVoteFolder(init: { readonly folder: string }): Promise<VoteFolder> {
+  checkReleasedOptions('openVoteFolder', init, { folder: 'string' })
   const folder = await openPrivateFolder(init.folder)
   const release = await lockFolder(folder, 'mycelium-votes')
   if (release === undefined) throw new VoteFolderError(`${folder} is in use: stop its other user`)
@@ -57,9 +61,7 @@ export async function openVoteFolder(init: { readonly folder: string }): Promise
       (await openPrivateFile(indexPath, { access: 'write' })) ??
         (await createWholeFile(indexPath, new Uint8Array())),
     )
-    const opened = new Folder(folder, journal, index, held)
-    await opened.recover()
-    return opened
+    return await Folder.open(folder, journal, index, held)
   } catch (error) {
     await held.disposeAsync()
     throw error
@@ -79,7 +81,20 @@ class Folder implements VoteFolder {
   /** Set once closed, or after a failed write, whose effect on disk only the next open can tell. */
   #ended: ErrorOptions | undefined
 
-  constructor(folder: string, journal: Journal, index: FileHandle, held: AsyncDisposableStack) {
+  static async open(
+    ...parts: [string, Journal, FileHandle, AsyncDisposableStack]
+  ): Promise<Folder> {
+    const folder = new Folder(...parts)
+    await folder.#recover()
+    return folder
+  }
+
+  private constructor(
+    folder: string,
+    journal: Journal,
+    index: FileHandle,
+    held: AsyncDisposableStack,
+  ) {
     this.signer = journal.signer
     this.#snapshotPath = join(folder, 'snapshot')
     this.#journal = journal
@@ -88,7 +103,7 @@ class Folder implements VoteFolder {
   }
 
   /** Reads the journal from the snapshot's position on. */
-  async recover(): Promise<void> {
+  async #recover(): Promise<void> {
     const journal = this.#journal
     const snapshot = await this.#snapshot()
     let offset = snapshot?.readUIntLE(36, OFFSET_BYTES) ?? HEAD_BYTES
@@ -96,7 +111,7 @@ class Folder implements VoteFolder {
     this.#indexedCount = snapshot?.readUIntLE(42, OFFSET_BYTES) ?? 0
     if ((await this.#index.stat()).size < this.#indexedCount * OFFSET_BYTES) {
       await removeFile(this.#snapshotPath)
-      return await this.recover()
+      return await this.#recover()
     }
     for (let frame; (frame = await journal.frameAt(offset)) !== undefined; offset = frame.end) {
       this.#list(frame.records, offset)
@@ -105,6 +120,11 @@ class Folder implements VoteFolder {
   }
 
   async append(records: readonly StoredRecord[]): Promise<void> {
+    checkType('records', records, 'array')
+    for (const record of records) {
+      checkFields('record', record, { height: 'number', data: 'bytes' })
+      checkRange('height', record.height, [0, HEIGHT_MAX])
+    }
     if (records.length === 0) return
     await this.#write(async () => {
       const offset = this.#journal.sizeBytes
@@ -114,6 +134,8 @@ class Folder implements VoteFolder {
   }
 
   async read(height: number): Promise<Uint8Array[]> {
+    checkType('height', height, 'number')
+    checkRange('height', height, [0, Infinity])
     this.#checkOpen()
     const journal = this.#journal
     const found: Uint8Array[] = []
@@ -130,6 +152,7 @@ class Folder implements VoteFolder {
   }
 
   async writeSnapshot(state: Uint8Array): Promise<void> {
+    checkType('snapshot', state, 'bytes')
     await this.#write(async () => {
       const offsets = Buffer.alloc(this.#offsets.length * OFFSET_BYTES)
       this.#offsets.forEach((it, at) => offsets.writeUIntLE(it, at * OFFSET_BYTES, OFFSET_BYTES))
@@ -196,6 +219,8 @@ class Folder implements VoteFolder {
   }
 
   #checkOpen(): void {
-    if (this.#ended !== undefined) throw new ConsensusClosedError(this.#ended)
+    if (this.#ended === undefined) return
+    const state = 'cause' in this.#ended ? 'has failed' : 'is closed'
+    throw new ConsensusClosedError(this.#ended, `the vote store ${this.#journal.path} ${state}`)
   }
 }

@@ -4,6 +4,7 @@
  */
 import { decodeCanonical, encodeCanonical, type CborValue } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
+import { checkType, type ArgumentType } from '@mycelium/interface/arguments'
 import { MalformedError } from './errors.ts'
 
 /** A SHA-256 hash in lower-case hexadecimal. It takes 32 bytes on the wire. */
@@ -20,6 +21,20 @@ export interface Codec<Value> {
   write(value: Value): CborValue
   /** @throws {MalformedError} */
   read(cbor: CborValue | undefined): Value
+  /**
+   * Checks the types, but not the bounds, of all parts of the argument `name`.
+   * @throws {TypeError} one is wrong
+   */
+  check?(name: string, value: Value): void
+}
+
+/**
+ * Returns an argument of a public function after checking the types of all its parts.
+ * @throws {TypeError} one is wrong
+ */
+export function checked<Value>(name: string, codec: Codec<Value>, value: Value): Value {
+  codec.check?.(name, value)
+  return value
 }
 
 export function encode<Value>(codec: Codec<Value>, value: Value): Uint8Array {
@@ -30,6 +45,7 @@ export function encode<Value>(codec: Codec<Value>, value: Value): Uint8Array {
 export function decode<Value>(codec: Codec<Value>, input: Uint8Array, bytesMax: number): Value {
   let cbor: CborValue
   try {
+    checkType('bytes', input, 'bytes')
     cbor = decodeCanonical(input, {
       bytesMax,
       itemsMax: Math.ceil(bytesMax / ITEM_BYTES) + ITEMS_FREE,
@@ -45,32 +61,47 @@ function expected(what: string): never {
 }
 
 function plain<Value extends CborValue>(
+  type: ArgumentType,
   what: string,
   fits: (cbor: unknown) => boolean,
 ): Codec<Value> {
   return {
     write: (value) => value,
     read: (cbor) => (fits(cbor) ? (cbor as Value) : expected(what)),
+    check: (name, value) => checkType(name, value, type),
   }
 }
 
 export const integer = (min = 0, max: number = Number.MAX_SAFE_INTEGER): Codec<number> =>
-  plain(`an integer of ${min} to ${max}`, (it) => typeof it === 'number' && it >= min && it <= max)
+  plain(
+    'number',
+    `an integer of ${min} to ${max}`,
+    (it) => typeof it === 'number' && it >= min && it <= max,
+  )
 
 export const bytes = (min: number, max: number = min): Codec<Uint8Array> =>
   plain(
+    'bytes',
     `${min} to ${max} bytes`,
     (it) => it instanceof Uint8Array && it.length >= min && it.length <= max,
   )
 
 export const text = (charsMax: number): Codec<string> =>
-  plain(`at most ${charsMax} characters`, (it) => typeof it === 'string' && it.length <= charsMax)
+  plain(
+    'string',
+    `at most ${charsMax} characters`,
+    (it) => typeof it === 'string' && it.length <= charsMax,
+  )
 
 export const oneOf = <const Value extends string | number | boolean>(
   ...values: Value[]
-): Codec<Value> => plain(values.join(' or '), (it) => values.includes(it as Value))
+): Codec<Value> =>
+  plain(typeof values[0] as 'string' | 'number' | 'boolean', values.join(' or '), (it) =>
+    values.includes(it as Value),
+  )
 
 export const NODE: Codec<NodeId> = plain(
+  'string',
   'the id of a node',
   (it) => typeof it === 'string' && /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/.test(it),
 )
@@ -97,6 +128,7 @@ export const HASH: Codec<Hash> = {
     }
     return String.fromCharCode(...codes)
   },
+  check: (name, hash) => checkType(name, hash, 'string'),
 }
 
 function itemsOf(cbor: CborValue | undefined, min: number, max: number): readonly CborValue[] {
@@ -107,6 +139,10 @@ function itemsOf(cbor: CborValue | undefined, min: number, max: number): readonl
 export const list = <Item>(item: Codec<Item>, max: number, min = 0): Codec<readonly Item[]> => ({
   write: (items) => items.map((it) => item.write(it)),
   read: (cbor) => itemsOf(cbor, min, max).map((it) => item.read(it)),
+  check(name, items) {
+    checkType(name, items, 'array')
+    for (const [index, it] of items.entries()) item.check?.(`${name}[${index}]`, it)
+  },
 })
 
 export const pair = <A, B>(first: Codec<A>, second: Codec<B>): Codec<readonly [A, B]> => ({
@@ -115,17 +151,24 @@ export const pair = <A, B>(first: Codec<A>, second: Codec<B>): Codec<readonly [A
     const [a, b] = itemsOf(cbor, 2, 2)
     return [first.read(a), second.read(b)]
   },
+  check(name, both) {
+    checkType(name, both, 'array')
+    first.check?.(`${name}[0]`, both[0])
+    second.check?.(`${name}[1]`, both[1])
+  },
 })
 
 export const optional = <Value>(codec: Codec<Value>): Codec<Value | undefined> => ({
-  write: (value) => (value === undefined ? null : codec.write(value)),
+  write: (value) => (value === undefined || value === null ? null : codec.write(value)),
   read: (cbor) => (cbor === null ? undefined : codec.read(cbor)),
+  check: (name, value) => value === undefined || value === null || codec.check?.(name, value),
 })
 
 /** Embeds a value as a byte string, because canonical CBOR limits how deep lists nest. */
 export const nested = <Value>(codec: Codec<Value>, bytesMax: number): Codec<Value> => ({
   write: (value) => encode(codec, value),
   read: (cbor) => decode(codec, bytes(0, bytesMax).read(cbor), bytesMax),
+  check: (name, value) => codec.check?.(name, value),
 })
 
 type Fields<Value> = { readonly [Name in keyof Value]-?: Codec<Value[Name]> }
@@ -139,6 +182,10 @@ export function struct<Value>(fields: Fields<Value>): Codec<Value> {
       const value = {} as Value
       names.forEach((name, index) => (value[name] = fields[name].read(items[index])))
       return value
+    },
+    check(path, value) {
+      checkType(path, value, 'object')
+      for (const name of names) fields[name].check?.(`${path}.${String(name)}`, value[name])
     },
   }
 }
@@ -159,5 +206,10 @@ export function union<Value extends { readonly type: string }>(cases: Cases<Valu
   return {
     write: (value) => codecOf(value.type).write(value),
     read: (cbor) => codecOf(Array.isArray(cbor) ? cbor[0] : undefined).read(cbor),
+    check(name, value) {
+      checkType(name, value, 'object')
+      checkType(`${name}.type`, value.type, 'string')
+      codecOf(value.type).check?.(name, value)
+    },
   }
 }

@@ -1,5 +1,5 @@
 /** Tests decisions and membership changes through the public API. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { DAY_MS, HOUR_MS, TURN_MESSAGES_MAX } from '../src/constants.ts'
 import { decodeMessage, encodeMessage, type Message } from '../src/core/messages.ts'
 import * as api from '../src/index.ts'
@@ -89,6 +89,7 @@ describe('decisions', () => {
     const group = await new Group(4).start()
     group.machines[1]!.approve = async () => false
     group.machines[2]!.approve = () => Promise.reject(new Error('broken'))
+    group.at(2).addEventListener('approve:error', () => {})
     await expect(group.run(group.at(0).decide(change('a')))).rejects.toMatchObject({
       ...code('REJECTED'),
       rejectedBy: [group.node(1), group.node(2)],
@@ -178,6 +179,59 @@ describe('decisions', () => {
     transport.send(group.node(0), encodeMessage({ type: 'ask', height: 1 }))
     await group.clock.advance(0)
     expect(answers).toHaveLength(count)
+  })
+})
+
+describe('errors', () => {
+  function catchWarnings(): () => unknown[] {
+    const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    onTestFinished(() => spy.mockRestore())
+    return () => spy.mock.calls.map(([message]) => message)
+  }
+
+  test('what approve throws is the cause of the rejection, and an event or a warning', async () => {
+    const warnings = catchWarnings()
+    const group = await new Group(2).start()
+    const cause = new Error('broken')
+    const heard: Error[] = []
+    for (const machine of group.machines) machine.approve = () => Promise.reject(cause)
+    group.at(0).addEventListener('approve:error', ({ detail }) => heard.push(detail))
+    await expect(group.run(group.at(0).decide(change('a')))).rejects.toMatchObject({
+      ...code('REJECTED'),
+      message: expect.stringMatching(/: broken$/) as string,
+      cause,
+    })
+    await expect(group.run(group.at(0).decide(change('b')))).rejects.toMatchObject({ cause })
+    expect(heard).toEqual([cause, cause])
+    expect(warnings()).toEqual(['nothing listens to the consensus event "approve:error": broken'])
+  })
+
+  test('a failure that nobody listens to is a warning, and every later call names it', async () => {
+    const warnings = catchWarnings()
+    const group = await new Group(1).start()
+    group.machines[0]!.votes.beforeWrite = () => Promise.reject(new Error('full'))
+    const task = { program: 'p', input: new Uint8Array() }
+    const message = 'the member has failed: full'
+    await expect(group.run(group.at(0).decide(change('a')))).rejects.toThrow(message)
+    await expect(group.at(0).verifyFinally(task)).rejects.toThrow(message)
+    await expect(group.at(0).start()).rejects.toThrow(message)
+    expect(warnings()).toEqual(['nothing listens to the consensus event "error": full'])
+  })
+
+  test('a member says that it is not started, and refuses the store of a running one', async () => {
+    const warnings = catchWarnings()
+    const { machines, genesis } = new Group(1)
+    const create = (): api.Consensus => api.createConsensus(machines[0]!, { genesis })
+    const [first, second] = [create(), create()]
+    await expect(first.decide(change('a'))).rejects.toThrow('not started: await start() first')
+    first.lastState()
+    expect(warnings()).toEqual(['lastState() of a member knows only the genesis before start()'])
+    await first.start()
+    await expect(second.start()).rejects.toThrow('the vote store is in use')
+    await first.stop()
+    await using third = create()
+    await third.start()
+    expect(await third.decide(change('a'))).toMatchObject({ height: 1n })
   })
 })
 

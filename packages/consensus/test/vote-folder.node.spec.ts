@@ -55,7 +55,10 @@ test('persists key, records and snapshot, locked and private to the user', async
     await expect(openVoteFolder({ folder })).rejects.toThrow(/in use/)
     return votes
   })
-  await expect(append(closed, '3a')).rejects.toMatchObject(code('CLOSED'))
+  await expect(append(closed, '3a')).rejects.toMatchObject({
+    ...code('CLOSED'),
+    message: `the vote store ${path('journal')} is closed`,
+  })
   for (const name of await readdir(folder)) expect((await stat(path(name))).mode & 0o77).toBe(0)
 })
 

@@ -4,7 +4,7 @@ import { codeOf, type NodeContext, NotReadyError, type ReconcileLoop } from '@my
 import { createCrypto, type MandatedState, mandatedOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import type { Consensus, Decision, Proposal as Asked } from '../consensus-types.ts'
-import { createConsensus } from '../consensus.ts'
+import { createConsensus } from '../create-consensus.ts'
 import { CONSENSUS_MESSAGE_BYTES, HOUR_MS, MEMBERS_MAX } from '../constants.ts'
 import { Absences } from '../core/absences.ts'
 import type { Change } from '../core/entry.ts'
@@ -119,6 +119,9 @@ export class Reconciler implements AsyncDisposable {
     )
     this.consensus.addEventListener('height', () => deps.loop.wake())
     this.consensus.addEventListener('error', ({ detail }) => (this.failure = detail))
+    this.consensus.addEventListener('approve:error', ({ detail: error }) =>
+      deps.context.logger.log('debug', 'not approved', { error }),
+    )
   }
 
   get deciders(): readonly NodeId[] {

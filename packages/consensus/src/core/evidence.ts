@@ -2,7 +2,7 @@
 import type { Crypto } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
 import { ENTRY_BYTES_MAX } from '../constants.ts'
-import { decode, encode, pair, union } from '../wire.ts'
+import { checked, decode, encode, pair, union } from '../wire.ts'
 import { isVoteOf, VOTE, type Roster, type Vote } from './certificate.ts'
 import { finalityIn } from './finality.ts'
 import {
@@ -26,7 +26,8 @@ export const EVIDENCE: Kind<Evidence> = kind(
   }),
 )
 
-export const encodeEvidence = (evidence: Evidence): Uint8Array => encode(EVIDENCE, evidence)
+export const encodeEvidence = (evidence: Evidence): Uint8Array =>
+  encode(EVIDENCE, checked('evidence', EVIDENCE, evidence))
 /** @throws {MalformedError} `ERR_CONSENSUS_MALFORMED` */
 export const decodeEvidence = (bytes: Uint8Array): Evidence =>
   decode(EVIDENCE, bytes, ENTRY_BYTES_MAX)

@@ -1,8 +1,9 @@
 /** The voting members, the quorum size, and membership changes. */
 import type { Crypto } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
+import { checkFields } from '@mycelium/interface/arguments'
 import { ENTRY_BYTES_MAX, MEMBERS_MAX } from '../constants.ts'
-import { bytes, decode, encode, NODE, struct, union, type Codec } from '../wire.ts'
+import { bytes, checked, decode, encode, NODE, struct, union, type Codec } from '../wire.ts'
 import type { Change } from './entry.ts'
 import { demand, isSigned, kind, signed, type Kind, type Signed } from './signed.ts'
 
@@ -52,7 +53,7 @@ export const MEMBERS_KEY = 'consensus/members'
 
 /** Encodes a membership change for `decide`. It applies from the height after its decision. */
 export function encodeMemberChange(change: MemberChange): Change {
-  return { key: MEMBERS_KEY, data: encode(MEMBER_CHANGE, change) }
+  return { key: MEMBERS_KEY, data: encode(MEMBER_CHANGE, checked('change', MEMBER_CHANGE, change)) }
 }
 
 /**
@@ -60,7 +61,9 @@ export function encodeMemberChange(change: MemberChange): Change {
  *
  * @throws {MalformedError} `ERR_CONSENSUS_MALFORMED`; never for a change passed to `approve`
  */
-export function decodeMemberChange({ key, data }: Change): MemberChange | undefined {
+export function decodeMemberChange(change: Change): MemberChange | undefined {
+  checkFields('change', change, { key: 'string' })
+  const { key, data } = change
   return key === MEMBERS_KEY ? decode(MEMBER_CHANGE, data, ENTRY_BYTES_MAX) : undefined
 }
 

@@ -3,6 +3,7 @@
  * the log's time.
  */
 import type { NodeId, UnixMs } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 import { DAY_MS } from '../constants.ts'
 import { integer, NODE, struct, type Codec } from '../wire.ts'
 
@@ -104,4 +105,7 @@ export function standingAfter(
 }
 
 /** Converts trust to the scale of `TrustSource` in `@mycelium/identity`. */
-export const identityScoreOf = (trust: number): number => (trust === 0 ? 0 : 500 + (trust >> 1))
+export function identityScoreOf(trust: number): number {
+  checkType('trust', trust, 'number')
+  return trust === 0 ? 0 : 500 + (trust >> 1)
+}
