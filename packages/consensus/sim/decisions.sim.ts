@@ -2,7 +2,8 @@
  * Simulates 2 to 7 whole members, f of them Byzantine, with message loss, partitions, crashes
  * between any two writes, and clock jumps. After the faults end, it expects three more heights,
  * every call settled, and one state everywhere. In every tenth seed more than f are Byzantine, and
- * a fork must then prove f+1 of them faulty.
+ * a fork must then prove f+1 of them faulty. In every twentieth, honest members lose their
+ * directories one after another, beside a Byzantine member.
  */
 import { areEqual } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
@@ -52,7 +53,7 @@ const FAULTS = [
 
 export async function simulate(seed: number): Promise<SimulationResult> {
   const world = createWorld({ seed })
-  await new Scenario(world, seed % 10 === 0).run()
+  await new Scenario(world, { isOverrun: seed % 10 === 0, hasLosses: seed % 20 === 3 }).run()
   return world.result()
 }
 
@@ -69,14 +70,18 @@ class Scenario implements Site {
   readonly #machines: readonly Machine[]
   readonly #voting: VotingLiars
   readonly #working: WorkingLiars
+  readonly #hasLosses: boolean
   #isWild = true
   #areLiarsSilent: boolean
 
-  constructor(world: World, isOverrun: boolean) {
+  constructor(world: World, { isOverrun, hasLosses }: Record<'isOverrun' | 'hasLosses', boolean>) {
     const { random, clock } = world
-    const count = isOverrun ? 4 : [2, 3, 4, 4, 4, 4, 4, 4, 5, 5, 6, 7][random.below(12)]!
+    const counts = hasLosses ? [4, 6] : [2, 3, 4, 4, 4, 4, 4, 4, 5, 5, 6, 7]
+    const count = isOverrun ? 4 : counts[random.below(counts.length)]!
+    this.#hasLosses = hasLosses
     this.#world = world
-    this.#faults = chooseSwarm(world, isOverrun ? (['cuts', 'crashes'] as const) : FAULTS)
+    const faults = FAULTS.filter((fault) => !hasLosses || fault !== 'members')
+    this.#faults = chooseSwarm(world, isOverrun ? (['cuts', 'crashes'] as const) : faults)
     const keys = Array.from({ length: count + Number(this.#faults.has('members')) }, () => ({
       ...authorOf(random.below(2 ** 32)),
       voteSigner: authorOf(random.below(2 ** 32)).signer,
@@ -132,7 +137,10 @@ class Scenario implements Site {
     network.heal()
     network.setFaults(RELIABLE_NETWORK)
     await this.#until('all start', () => this.#machines.every(({ member }) => member !== undefined))
+    // With four members, the Byzantine one can now withhold the quorum, so only safety is promised.
+    if (this.#hasLosses && this.genesis.founders.length === 4) return await this.#offerSeats()
     for (const machine of this.#machines) this.#reseat(machine)
+    if (this.#hasLosses) await this.#loseInTurn()
     for (const key of ['first', 'second', 'third']) {
       let isDecided = false
       const options = { expiresAt: oracle.time + DAY_MS }
@@ -204,9 +212,36 @@ class Scenario implements Site {
         for (const { process } of this.#machines) process.setWallClock(oracle.leaptMs)
       })
     }
-    if (this.nodes.length !== 3 || faults.has('members')) return
+    if (!this.#hasLosses && (this.nodes.length !== 3 || faults.has('members'))) return
     coverage.hit('folder lost')
-    this.#sometime((one) => one.loseFolder(authorOf(random.below(2 ** 32)).signer))
+    this.#sometime((one) => this.#loseFolder(one))
+  }
+
+  #loseFolder(machine: Machine): void {
+    this.oracle.seeLoss(machine.keys.node)
+    machine.loseFolder(authorOf(this.#world.random.below(2 ** 32)).signer)
+  }
+
+  /** Lets the emptied member ask for its seat for a while, whether or not it is decided. */
+  async #offerSeats(): Promise<void> {
+    const { clock } = this.#world
+    for (const machine of this.#machines) this.#reseat(machine)
+    let isOver = false
+    clock.schedule(clock.now() + WILD_MS, () => (isOver = true))
+    await this.#until('time passes', () => isOver)
+  }
+
+  /** Empties two more directories, each after the one before has its vote again. */
+  async #loseInTurn(): Promise<void> {
+    const machines = this.#machines
+    for (const next of [...machines.slice(0, 2), undefined]) {
+      await this.#until('the emptied member votes again', () => {
+        for (const one of machines) if (one.openCalls.size === 0) this.#reseat(one)
+        return machines.every(({ member }) => member?.status.role === 'member')
+      })
+      if (next !== undefined) this.#loseFolder(next)
+    }
+    this.#world.coverage.hit('folders lost in turn')
   }
 
   /** This keeps the number of Byzantine members at or below f. */

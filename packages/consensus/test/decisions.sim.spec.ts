@@ -21,7 +21,15 @@ test(`${SEEDS} seeds: one decision per height, no honest node convicted`, async 
     ...['admitted', 'agreed', 'contradicted', 'lied', 'idle', 'pardoned'].map(
       (it) => `trust: ${it}`,
     ),
-    ...['all crashed', 'folder lost', 'want', 'ask', 'height of several views', 'a fork convicts'],
+    ...[
+      'all crashed',
+      'folder lost',
+      'folders lost in turn',
+      'want',
+      'ask',
+      'height of several views',
+      'a fork convicts',
+    ],
   ]
   assertReached(coverage, rare)
 })

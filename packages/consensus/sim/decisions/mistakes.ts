@@ -19,6 +19,14 @@ export const MISTAKES: readonly Mistake[] = [
     firstSeed: 4,
   },
   {
+    name: 'an emptied member votes before its new key is decided',
+    file: 'core/round',
+    right: ' && areEqual(body.voteKey, voteSigner.publicKey)',
+    wrong: '',
+    foundAs: 'S5: a vote where the member may have voted',
+    firstSeed: 123,
+  },
+  {
     name: 'proofs are not kept',
     file: 'core/round',
     right: 'void this.#quorums.set(placeOf(kind, view), note.quorum)',

@@ -38,6 +38,8 @@ export class Oracle {
   readonly #values = new Map<number, Vote>()
   readonly #keys = new Map<string, number>()
   readonly #seals = new Map<Hash, Hash>()
+  /** For each member that has lost its directory, the height that was open then. */
+  readonly #lostAt = new Map<NodeId, number>()
   readonly #decided = new Set<Hash>()
   /** The true time of each height. */
   readonly #times: UnixMs[]
@@ -78,9 +80,15 @@ export class Oracle {
     )
   }
 
+  /** Records that a member has lost its directory. It may have voted at every height so far. */
+  seeLoss(node: NodeId): void {
+    this.#lostAt.set(node, this.ledger.height + 1)
+  }
+
   /** Records and checks a vote. Returns false if it was seen before. */
   seeVote(by: NodeId, { vote, signature }: Ballot): boolean {
     const { height, view, kind, value } = vote
+    this.demand(height > (this.#lostAt.get(by) ?? 0), 'S5: a vote where the member may have voted')
     for (const { by: other, vote: earlier } of this.castsAt(height)) {
       if (other !== by || earlier.view !== view) continue
       if (earlier.kind === kind && earlier.value === value) return false
