@@ -118,6 +118,18 @@ importers:
 
   examples:
     devDependencies:
+      '@libp2p/crypto':
+        specifier: 5.1.23
+        version: 5.1.23
+      '@libp2p/tcp':
+        specifier: 11.0.28
+        version: 11.0.28
+      '@libp2p/tls':
+        specifier: 3.1.10
+        version: 3.1.10
+      '@libp2p/yamux':
+        specifier: 8.0.3
+        version: 8.0.3
       '@mycelium/consensus':
         specifier: workspace:^
         version: link:../packages/consensus
@@ -127,6 +139,9 @@ importers:
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../packages/spores
+      libp2p:
+        specifier: 3.3.11
+        version: 3.3.11
 
   native:
     devDependencies:
@@ -405,6 +420,12 @@ importers:
 
   packages/consensus:
     dependencies:
+      '@libp2p/interface':
+        specifier: ^3.3.0
+        version: 3.3.0
+      '@multiformats/multiaddr':
+        specifier: ^13.0.3
+        version: 13.0.3
       '@mycelium/disk':
         specifier: workspace:^
         version: link:../disk
@@ -418,6 +439,15 @@ importers:
       '@libp2p/crypto':
         specifier: 5.1.23
         version: 5.1.23
+      '@libp2p/tcp':
+        specifier: 11.0.28
+        version: 11.0.28
+      '@libp2p/tls':
+        specifier: 3.1.10
+        version: 3.1.10
+      '@libp2p/yamux':
+        specifier: 8.0.3
+        version: 8.0.3
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
@@ -430,6 +460,9 @@ importers:
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
+      libp2p:
+        specifier: 3.3.11
+        version: 3.3.11
       zod:
         specifier: 4.6.7
         version: 4.6.7

@@ -428,6 +428,7 @@ export const SUBJECTS: readonly Subject[] = [
     needs: [],
     tests: packageTests(
       'consensus/test/decisions.sim',
+      'consensus/test/founding.sim',
       'endophyte/test/disk.sim',
       'identity/test/core/audit-checker.property',
       'identity/test/core/facts-state.property',

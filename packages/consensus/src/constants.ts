@@ -65,3 +65,17 @@ export const SNAPSHOT_HEIGHTS = 1_024
 export const SNAPSHOT_BYTES = 4_194_304
 /** How many messages of one peer are read during one write. Further ones are dropped. */
 export const TURN_MESSAGES_MAX = 1_024
+
+/** The maximum size of a command as JSON, and of all commands in one change, which is an entry. */
+export const COMMAND_BYTES_MAX = 60_000
+/** The maximum number of calls that wait in a service. */
+export const SUBMISSIONS_MAX = 1_024
+/** The maximum size of a service's state as JSON. Each change copies and hashes all of it. */
+export const STATE_BYTES_MAX = 4_194_304
+/** How deep a command or a state may nest. No member's stack may decide whether it is valid. */
+export const JSON_DEPTH_MAX = 64
+/** After how many heights a service saves its state. A restart applies at most this many again. */
+export const STATE_SAVE_HEIGHTS = 128
+/** The bounds of the send queue for one peer of `peerTransport`. Further messages are dropped. */
+export const SEND_QUEUE_MAX = 4_096
+export const SEND_QUEUE_BYTES_MAX: number = 4 * CONSENSUS_MESSAGE_BYTES

@@ -66,6 +66,22 @@ export type {
   VerifierEvents,
   VerifyOptions,
 } from './verifier-types.ts'
+export { consensus } from './service/consensus-service.ts'
+export {
+  peerTransport,
+  type PeerTransport,
+  type PeerTransportInit,
+} from './service/peer-transport.ts'
+export type { HostComponents, PeerAddress } from './service/host.ts'
+export type {
+  CommandContext,
+  ConsensusService,
+  ConsensusServiceEvents,
+  ConsensusServiceInit,
+  ConsensusServiceStatus,
+  Receipt,
+  StateChange,
+} from './service/service-types.ts'
 export { createConsensus } from './create-consensus.ts'
 export type {
   Consensus,

@@ -32,8 +32,25 @@ test('the log limits in the README match the constants', () => {
   )
 })
 
-test('the README example that detects a Byzantine peer has at most 30 lines', () => {
-  const [, program = ''] = /^```ts run\n(.*?)\n```$/ms.exec(readme) ?? []
-  expect(program).toContain('createVerifier(')
-  expect(program.split('\n').length).toBeLessThanOrEqual(30)
+test('the service limits in the README match the constants', () => {
+  const table = readme.slice(0, readme.indexOf('## Advanced use'))
+  expect(table.match(/(?<=\| )[\d,]+(?= \|)/g)).toEqual(
+    [
+      limits.COMMAND_BYTES_MAX,
+      limits.STATE_BYTES_MAX,
+      limits.JSON_DEPTH_MAX,
+      limits.SUBMISSIONS_MAX,
+      limits.SEND_QUEUE_MAX,
+      limits.MEMBER_CHANGES_MAX,
+    ].map((limit) => limit.toLocaleString('en')),
+  )
+})
+
+test.each([
+  [0, 'consensus(', 15],
+  [1, 'createVerifier(', 30],
+])('example %i of the README calls %s in at most %i lines', (index, call, linesMax) => {
+  const [, program = ''] = [...readme.matchAll(/^```ts run\n(.*?)\n```$/gms)][index] ?? []
+  expect(program).toContain(call)
+  expect(program.split('\n').length).toBeLessThanOrEqual(linesMax)
 })

@@ -2,12 +2,15 @@
 import type { Simulation } from '@mycelium/simulator'
 import { importPatched } from '@mycelium/test-support/patched-sources'
 import { MISTAKES as DECISIONS } from '../../sim/decisions/mistakes.ts'
+import { MISTAKES as FOUNDING } from '../../sim/founding/mistakes.ts'
 import { MISTAKES as RESULTS } from '../../sim/results/mistakes.ts'
 
 const SEEDS_MAX = 400
 const simulation = process.argv[2]
 const [mistakes, folder] =
-  simulation === 'results' ? [RESULTS, 'src/core/results'] : [DECISIONS, 'src']
+  simulation === 'results'
+    ? [RESULTS, 'src/core/results']
+    : [simulation === 'founding' ? FOUNDING : DECISIONS, 'src']
 const entry = `consensus/sim/${simulation}.sim.ts`
 
 for (const { name, file, right, wrong, firstSeed = 1 } of mistakes) {

@@ -1,0 +1,313 @@
+/**
+ * One run of a member of a replicated state machine. It founds or learns the log, applies its
+ * decisions, proposes the waiting commands, and asks for a new seat after a lost directory.
+ */
+import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
+import { pause } from '@mycelium/interface/system'
+import type { ConsensusDeps, Decision, Proposal } from '../consensus-types.ts'
+import { Member } from '../consensus.ts'
+import { STATE_BYTES_MAX, STATE_SAVE_HEIGHTS } from '../constants.ts'
+import type { Change } from '../core/entry.ts'
+import type { Lineage, LogGenesis } from '../core/lineage.ts'
+import { encodeMemberChange } from '../core/members.ts'
+import { unlessRefused } from '../core/signed.ts'
+import { createSeat } from '../documents.ts'
+import type { Platform } from '../driver.ts'
+import {
+  ConsensusClosedError,
+  DivergedError,
+  ExpiredError,
+  RejectedError,
+  SupersededError,
+} from '../errors.ts'
+import type { Resolved } from '../verifier-types.ts'
+import { Waiters } from '../waiters.ts'
+import { decode, encode, integer, pair, text } from '../wire.ts'
+import { checkNewSeat } from './new-seat.ts'
+import { Founder, type Files } from './founder.ts'
+import type { ConsensusServiceEvents, ConsensusServiceStatus, Receipt } from './service-types.ts'
+import { decodeTransition, hashOfState, STATE_KEY, type StateMachine } from './state-machine.ts'
+import { Submissions, type Submission } from './submissions.ts'
+import { Turns } from './turns.ts'
+
+/** The file `state`: the height of a change, and the state after it. */
+const SAVED_STATE = pair(integer(1), text(STATE_BYTES_MAX))
+
+type Events = ConsensusServiceEvents<unknown>
+export type ReplicaEvent = {
+  [Type in keyof Events]: [type: Type, detail: Events[Type]]
+}[keyof Events]
+
+export interface StateReplicaDeps extends Resolved<Omit<ConsensusDeps, 'approve' | 'compute'>> {
+  readonly files: Files
+  readonly platform: Platform
+  readonly emit: (...event: ReplicaEvent) => void
+}
+
+export interface StateReplicaInit {
+  /** The genesis with vacant seats. */
+  readonly draft: LogGenesis
+  readonly machine: StateMachine
+  readonly viewMs: number
+}
+
+export class StateReplica {
+  /** The state after `#height`, as JSON. */
+  state: string
+  readonly #deps: StateReplicaDeps
+  readonly #init: StateReplicaInit
+  readonly #stopping = new AbortController()
+  readonly #submissions = new Submissions()
+  readonly #progress = new Waiters<void>()
+  readonly #turns: Turns
+  #founder: Founder | undefined
+  #member: Member | undefined
+  #height = 0n
+  #savedHeight = 0n
+  /** Whether the log in the directory has been applied. */
+  #isOpen = false
+  #work: Promise<unknown> | undefined
+
+  constructor(deps: StateReplicaDeps, init: StateReplicaInit) {
+    this.#deps = deps
+    this.#init = init
+    this.#turns = new Turns({ ...deps, signal: this.#stopping.signal }, init.viewMs)
+    this.state = init.machine.initial
+  }
+
+  get status(): ConsensusServiceStatus {
+    const unreachable = Object.fromEntries(this.#founder?.problems ?? [])
+    return { phase: this.#phase, height: this.#height, unreachable }
+  }
+
+  /** Resolves when the directory has been read. It waits for no other member. */
+  async start(): Promise<void> {
+    const { signal } = this.#stopping
+    const founderDeps = { ...this.#deps, crypto: this.#deps.platform.crypto, signal }
+    const founder = await Founder.open(founderDeps, this.#init.draft, createSeat(this.#deps))
+    this.#founder = founder
+    const wasFounded = founder.isFounded
+    const opened = founder.found().then((genesis) => this.#open(genesis))
+    if (wasFounded) await opened
+    const run = async (member: Member): Promise<unknown> => {
+      const loops = [this.#follow(member), this.#propose(member), this.#reseat(member)]
+      return await Promise.all(loops.map((loop) => loop.catch(this.#fail)))
+    }
+    this.#work = opened.then(run, this.#fail)
+  }
+
+  /** Stops the replica. It must not overlap with `start`. */
+  async stop(): Promise<void> {
+    this.#end(new ConsensusClosedError(undefined, 'the service is stopped'))
+    await Promise.all([this.#member?.stop(), this.#work])
+  }
+
+  async ready(options: AbortOptions): Promise<void> {
+    await this.#until(() => this.#phase === 'voting', options.signal)
+    await this.submit(undefined, options)
+  }
+
+  /** @param command - as JSON. Without one, the call only waits for a decision. */
+  async submit(
+    command: string | undefined,
+    { signal }: AbortOptions = {},
+  ): Promise<Receipt<unknown>> {
+    this.#stopping.signal.throwIfAborted()
+    const receipt = this.#submissions.add(command, signal)
+    this.#notify()
+    return await receipt
+  }
+
+  lineage(): Lineage {
+    this.#stopping.signal.throwIfAborted()
+    if (this.#isOpen && this.#member !== undefined) return this.#member.lineage()
+    throw new ConsensusClosedError(undefined, 'the log is not founded yet: await ready() first')
+  }
+
+  get #phase(): ConsensusServiceStatus['phase'] {
+    const { signal } = this.#stopping
+    if (signal.aborted) return (signal.reason as Error).cause === undefined ? 'stopped' : 'failed'
+    if (!this.#isOpen) return 'founding'
+    return this.#member?.status.role === 'member' ? 'voting' : 'rejoining'
+  }
+
+  async #open(genesis: LogGenesis): Promise<Member> {
+    const { platform, emit } = this.#deps
+    this.#stopping.signal.throwIfAborted()
+    const approve: ConsensusDeps['approve'] = (proposal, { signal }) =>
+      this.#approve(proposal, signal)
+    const member = new Member(
+      { ...this.#deps, approve },
+      { genesis, viewMs: this.#init.viewMs },
+      platform,
+    )
+    this.#member = member
+    member.addEventListener('height', () => this.#notify())
+    member.addEventListener('error', ({ detail }) => this.#fail(detail))
+    member.addEventListener('evidence', ({ detail }) => emit('evidence', detail))
+    member.addEventListener('approve:error', ({ detail }) => emit('approve:error', detail))
+    await member.start()
+    const { height } = member.status
+    await this.#restore(member)
+    await this.#applyUpTo(member, height)
+    this.#isOpen = true
+    this.#notify()
+    return member
+  }
+
+  /** Takes the saved state if the log confirms it. It only saves time, so any other is ignored. */
+  async #restore(member: Member): Promise<void> {
+    const bytes = await this.#deps.files.read('state')
+    const saved = bytes && unlessRefused(() => decode(SAVED_STATE, bytes, bytes.length))
+    if (saved === undefined || saved[0] > member.status.height) return
+    const [height, state] = [BigInt(saved[0]), saved[1]]
+    for await (const { key, data } of member.decisions({ after: height - 1n, until: height })) {
+      if (key !== STATE_KEY || decodeTransition(data).state !== hashOfState(state)) continue
+      this.state = state
+      this.#height = this.#savedHeight = height
+    }
+  }
+
+  async #follow(member: Member): Promise<never> {
+    for (;;) {
+      await this.#until(() => member.status.height > this.#height)
+      await this.#applyUpTo(member, member.status.height)
+    }
+  }
+
+  async #applyUpTo(member: Member, until: bigint): Promise<void> {
+    const { signal } = this.#stopping
+    for await (const decision of member.decisions({ after: this.#height, until, signal })) {
+      if (decision.key === STATE_KEY) await this.#apply(decision)
+    }
+    // A stopped member ends its decisions early.
+    signal.throwIfAborted()
+    this.#height = until
+    this.#notify()
+  }
+
+  async #apply(decision: Decision): Promise<void> {
+    const { height, proposer, certificate, data } = decision
+    try {
+      this.state = this.#init.machine.run(this.state, decision, 'decided')
+    } catch (cause) {
+      throw new DivergedError(Number(height) + 1, { cause })
+    }
+    this.#height = height
+    this.#turns.served(proposer, Number(height))
+    const { commands } = decodeTransition(data)
+    if (this.#isOpen && commands.length > 0) {
+      this.#deps.emit('change', { height, proposer, commands, certificate })
+    }
+    if (height - this.#savedHeight < STATE_SAVE_HEIGHTS) return
+    this.#savedHeight = height
+    await this.#deps.files.write('state', encode(SAVED_STATE, [Number(height), this.state]))
+  }
+
+  /**
+   * Approves a change or throws. If the state has changed since `proposal.after`, the change is
+   * superseded, and the member has cancelled this call and ignores its answer.
+   */
+  async #approve(proposal: Proposal, signal: AbortSignal): Promise<true> {
+    await this.#until(() => this.#isOpen && this.#height >= proposal.after, signal)
+    if (proposal.key === STATE_KEY) await this.#turns.wait(proposal.proposer, signal)
+    signal.throwIfAborted()
+    if (proposal.key === STATE_KEY) this.#init.machine.run(this.state, proposal, 'proposed')
+    else checkNewSeat(proposal, this.lineage())
+    return true
+  }
+
+  async #propose(member: Member): Promise<never> {
+    const { clock } = this.#deps
+    for (;;) {
+      await this.#until(() => !this.#submissions.isEmpty)
+      // The calls of one tick share a change.
+      await pause(0, this.#stopping.signal, clock)
+      const batch = this.#submissions.oldest()
+      if (batch.length > 0) await this.#proposeBatch(member, batch)
+    }
+  }
+
+  /**
+   * Proposes the commands that the state allows. The others are rejected only when that change is
+   * decided, even if it is empty, because only this shows that the state was the latest.
+   */
+  async #proposeBatch(member: Member, batch: readonly Submission[]): Promise<void> {
+    const self: NodeId = this.#deps.transport.self
+    const commands = batch.flatMap(({ command }) => command ?? [])
+    const { data, outcomes } = this.#init.machine.draft(this.state, commands, self)
+    const decision = await this.#decide(member, { key: STATE_KEY, data }).catch(errorOf)
+    this.#stopping.signal.throwIfAborted()
+    if (decision === undefined) return this.#turns.claim(Number(this.#height))
+    let index = 0
+    for (const submission of batch) {
+      const outcome = submission.command === undefined ? { result: undefined } : outcomes[index++]
+      if (outcome === undefined) continue
+      if (decision instanceof Error) this.#submissions.settle(submission, decision)
+      else if (outcome instanceof Error) {
+        this.#submissions.settle(
+          submission,
+          new RejectedError(STATE_KEY, [self], { cause: outcome }),
+        )
+      } else {
+        const { height, certificate } = decision
+        this.#submissions.settle(submission, { height, certificate, ...outcome })
+      }
+    }
+  }
+
+  /**
+   * Has the members decide this directory's vote key, unless they know it. The key votes from the
+   * height after that decision on. That decision is newer than the key, so the lost directory had
+   * not applied it, and cannot have voted above its height.
+   */
+  async #reseat(member: Member): Promise<never> {
+    const change = encodeMemberChange({ type: 'seat', seat: createSeat(this.#deps) })
+    for (;;) {
+      await this.#until(() => member.status.role !== 'member')
+      await this.#decide(member, change).catch((error: unknown) => {
+        if (!(error instanceof ExpiredError)) throw error
+      })
+    }
+  }
+
+  /** Resolves when a change is applied here, or with `undefined` when one that came first is. */
+  async #decide(member: Member, change: Change): Promise<Decision | undefined> {
+    const after = this.#height
+    const decision = await member.decide(change, { after }).catch((error: unknown) => {
+      if (error instanceof SupersededError) return undefined
+      throw error
+    })
+    const height = decision?.height ?? member.status.height
+    await this.#until(() => this.#height >= height && this.#height > after)
+    return decision
+  }
+
+  async #until(holds: () => boolean, signal?: AbortSignal): Promise<void> {
+    for (;;) {
+      this.#stopping.signal.throwIfAborted()
+      if (holds()) return
+      await this.#progress.wait('progress', signal)
+    }
+  }
+
+  #notify(): void {
+    this.#progress.resolve('progress', () => {})
+  }
+
+  readonly #fail = (error: unknown): void => {
+    if (this.#stopping.signal.aborted) return
+    // The member rejects its calls with this wrapper before it emits the error itself.
+    const cause = errorOf(error instanceof ConsensusClosedError ? (error.cause ?? error) : error)
+    this.#end(new ConsensusClosedError({ cause }, 'the service has failed'))
+    void this.#member?.stop()
+    this.#deps.emit('error', cause)
+  }
+
+  #end(reason: Error): void {
+    this.#stopping.abort(reason)
+    this.#submissions.rejectAll(reason)
+    this.#notify()
+  }
+}
