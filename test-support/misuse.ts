@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
-import { readdir, readFile } from 'node:fs/promises'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { namesCause, Observer, type Outcome } from './misuse/attempt.ts'
@@ -74,12 +74,13 @@ export async function checkMisuse(fixture: Fixture): Promise<void> {
   assert(faults.length === 0, `${faults.length} faults:\n${faults.join('\n')}`)
 }
 
-/** Returns the hash of each file below a directory, for {@link Fixture.stored}. */
-export async function filesIn(directory: string): Promise<Record<string, string>> {
+/** Returns the hashes of the files below a directory whose paths match, for `Fixture.stored`. */
+export async function filesIn(directory: string, pattern = /./): Promise<Record<string, string>> {
   const hashes: Record<string, string> = {}
-  for (const entry of await readdir(directory, { recursive: true, withFileTypes: true })) {
+  // This runs after every call, and synchronous reads take a fraction of the time.
+  for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath, entry.name)
-    if (entry.isFile()) hashes[path] = hash('sha256', await readFile(path))
+    if (entry.isFile() && pattern.test(path)) hashes[path] = hash('sha256', readFileSync(path))
   }
   return hashes
 }
@@ -92,6 +93,8 @@ class Trial {
   readonly #observer: Observer
   readonly #hangMs: number
   #isClosed = false
+  /** What was stored after the last call, if that was read. */
+  #stored: unknown
 
   constructor(fixture: Fixture, observer: Observer) {
     this.#fixture = fixture
@@ -164,6 +167,7 @@ class Trial {
       if (outcome.type === 'pending') this.#fault(String(name), 'hangs')
       if (outcome.type === 'failed') this.#fault(String(name), `fails: ${String(outcome.error)}`)
     }
+    this.#stored = undefined
     this.#isClosed = closers.length > 0
     return this.#isClosed
   }
@@ -181,7 +185,8 @@ class Trial {
     const { label, key = label } = init
     const fault = (what: string): void => this.#fault(label, what, key)
     const isCompared = init.mayChange !== true
-    const before = isCompared && (await this.#fixture.stored?.(this.#isClosed))
+    const before = isCompared && (this.#stored ?? (await this.#fixture.stored?.(this.#isClosed)))
+    this.#stored = undefined
     const stop = new AbortController()
     const args = init.args.map((arg) => (isAborted(arg) ? arg : withSignal(arg, stop.signal)))
     const hasSignal = args.some((arg, index) => arg !== init.args[index])
@@ -192,8 +197,8 @@ class Trial {
     }
     for (const crash of this.#observer.crashes.splice(0)) fault(`crashes: ${String(crash)}`)
     if (isCompared && (outcome.type === 'failed' || this.#isClosed)) {
-      const after = await this.#fixture.stored?.(this.#isClosed)
-      if (!isDeepStrictEqual(before, after)) fault('changes stored data')
+      this.#stored = await this.#fixture.stored?.(this.#isClosed)
+      if (!isDeepStrictEqual(before, this.#stored)) fault('changes stored data')
     }
     return outcome
   }

@@ -94,7 +94,14 @@ async function split(slices: readonly Slice[]): Promise<readonly OutputChunk[]> 
     preserveEntrySignatures: 'allow-extension',
     plugins: [polyfillInPlace, withoutSshAddons, withProgramThread],
     external: ['bufferutil', 'utf-8-validate'],
-    transform: { target, define: { 'import.meta.url': URL_NAME, 'process.dlopen': DLOPEN_NAME } },
+    transform: {
+      target,
+      define: {
+        'import.meta.url': URL_NAME,
+        'process.dlopen': DLOPEN_NAME,
+        IS_MYCELIUM_COMMAND: 'true',
+      },
+    },
     output: {
       dir: join(dist, PARTS_FOLDER),
       cleanDir: true,

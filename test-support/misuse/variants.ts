@@ -65,18 +65,19 @@ function variantsAt(path: readonly string[], valid: unknown): Variant[] {
   )
 }
 
-/** Returns the parts of data. A nested object with methods is a collaborator, and stays whole. */
+/** Returns the parts of data. A collaborator, which has methods, stays whole. */
 function fieldsOf(value: unknown, depth: number): [string, unknown][] {
   if (Array.isArray(value)) return Object.entries(value).slice(0, 1)
-  if (!isPlain(value)) return []
+  if (!isPlain(value) || Symbol.asyncDispose in value) return []
   const hasMethods = Object.values(value).some((field) => typeof field === 'function')
   return depth > 1 && hasMethods ? [] : Object.entries(value)
 }
 
 function replacing(path: readonly string[], wrong: unknown): Variant {
+  const shown = wrong instanceof Promise ? 'a promise' : inspect(wrong, { compact: true })
   return {
     path: path.join('.'),
-    description: `${path.join('.')} = ${wrong instanceof Promise ? 'a promise' : inspect(wrong)}`,
+    description: `${path.join('.')} = ${shown}`,
     mayBeValid: wrong === undefined || wrong === null || isPlain(wrong),
     apply: (valid) => replaced(valid, path, wrong) as unknown[],
   }

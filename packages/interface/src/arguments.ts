@@ -9,6 +9,12 @@
 // Cores are compiled without the types of Node.
 declare const process: { emitWarning(message: string, options: { code: string }): void }
 
+/**
+ * This is defined only in the bundle of the command `mycelium`. Its components pass whole contexts
+ * as options, and its operator could not act on a warning about that.
+ */
+declare const IS_MYCELIUM_COMMAND: true | undefined
+
 /** The kinds of values, each with its name in messages and its test. */
 const KINDS: Record<Kind, readonly [words: string, test: (value: unknown) => boolean]> = {
   any: ['anything', () => true],
@@ -22,9 +28,10 @@ const KINDS: Record<Kind, readonly [words: string, test: (value: unknown) => boo
   object: ['an object', (value) => isObject(value)],
   signal: ['an AbortSignal', (value) => hasMethods(value, ['throwIfAborted'])],
   string: ['a string', (value) => typeof value === 'string'],
+  strings: ['an array of strings', (value) => Array.isArray(value) && value.every(KINDS.string[1])],
 }
 
-/** `object` excludes arrays and promises, and `iterable` excludes strings. */
+/** `object` excludes arrays, bytes and promises, and `iterable` excludes strings. */
 type Kind =
   | 'any'
   | 'array'
@@ -37,6 +44,7 @@ type Kind =
   | 'object'
   | 'signal'
   | 'string'
+  | 'strings'
 
 /**
  * What an argument must be: a kind such as `'string'`, either of two as in `'string|bytes'`, or an
@@ -110,6 +118,19 @@ export function checkReleasedOptions<Fields>(
   inspectOptions(caller, options, shape, warnOnce)
 }
 
+/** Calls {@link checkReleasedOptions}, and returns the options that have a value. */
+export function givenOptions<Fields extends object>(
+  caller: string,
+  options: Fields | undefined,
+  shape: Shape<Fields>,
+): Fields {
+  checkReleasedOptions<Fields | undefined>(caller, options, shape)
+  const entries = Object.keys(shape).map((name) => [name, options?.[name as keyof Fields]])
+  return Object.fromEntries(
+    entries.filter(([, value]) => value !== undefined && value !== null),
+  ) as Fields
+}
+
 /**
  * Checks the arguments of a released factory `caller(deps, init)`: `deps` as {@link checkFields}
  * does, and `init` as {@link checkReleasedOptions} does.
@@ -138,7 +159,7 @@ export type WarningCode = 'MYCELIUM_UNKNOWN_OPTION' | 'MYCELIUM_MISUSE'
 
 /** Emits a process warning, unless its message is among the recent ones. */
 export function warnOnce(code: WarningCode, message: string): void {
-  if (warned.has(message)) return
+  if (typeof IS_MYCELIUM_COMMAND !== 'undefined' || warned.has(message)) return
   if (warned.size === WARNINGS_MAX) warned.clear()
   warned.add(message)
   process.emitWarning(message, { code })
@@ -158,7 +179,8 @@ function inspectOptions(
   if ('throwIfAborted' in given) {
     onDoubt('MYCELIUM_MISUSE', `options of ${caller} must be { signal }, got the signal itself`)
   }
-  for (const name of Object.keys(given)) {
+  const isSilent = typeof IS_MYCELIUM_COMMAND !== 'undefined' && onDoubt === warnOnce
+  for (const name of isSilent ? [] : Object.keys(given)) {
     if (Object.hasOwn(shape, name) || given[name] === undefined) continue
     const known = Object.keys(shape).join(', ')
     onDoubt('MYCELIUM_UNKNOWN_OPTION', `${name} is not an option of ${caller}, which has ${known}`)
@@ -202,6 +224,10 @@ function complaintOf(name: string, value: unknown, type: ArgumentType): string {
 function describe(value: unknown, isSecret: boolean): string {
   if (value === undefined || value === null) return String(value)
   if (typeof value === 'function') return 'a function'
+  if (Array.isArray(value)) {
+    const kinds = new Set(value.map((item) => typeof item))
+    return kinds.size === 0 ? 'an empty array' : `an array of type ${[...kinds].join(' and ')}`
+  }
   if (typeof value === 'object') {
     const tag = tagOf(value)
     if (tag === 'Promise') return 'a Promise (is an await missing?)'

@@ -54,6 +54,10 @@ export interface Logger {
 export interface AbortOptions {
   readonly signal?: AbortSignal
 }
+/** Something that holds resources. `close` is idempotent, and does what disposing does. */
+export interface Closable extends AsyncDisposable {
+  close(): Promise<void>
+}
 /** A service with an explicit start and stop. */
 export interface Startable extends AsyncDisposable {
   start(options?: AbortOptions): Promise<void>

@@ -1,3 +1,4 @@
+import { ABORT_OPTIONS, checkReleasedOptions, checkType } from './arguments.ts'
 import type { AbortOptions, Bytes, FencingEpoch } from './base.ts'
 import type { FencingLease } from './fencing-leases.ts'
 
@@ -63,6 +64,7 @@ export interface BlockVolumeProvider {
 /**
  * Validates an offset and a length, for implementations of the contract.
  *
+ * @throws {TypeError} if one of them is no number
  * @throws {RangeError} if the range does not consist of whole blocks of the volume
  */
 export function checkBlockRange(
@@ -70,6 +72,8 @@ export function checkBlockRange(
   offset: number,
   length: number,
 ): void {
+  checkType('offset', offset, 'number')
+  checkType('length', length, 'number')
   const isWhole = (value: number): boolean => value >= 0 && value % blockBytes === 0
   if (isWhole(offset) && isWhole(length) && offset + length <= sizeBytes) return
   const [name, value, max] =
@@ -77,4 +81,16 @@ export function checkBlockRange(
       ? ['length', length, sizeBytes - offset]
       : ['offset', offset, sizeBytes]
   throw new RangeError(`${name} must be a multiple of ${blockBytes} in 0..${max}, got ${value}`)
+}
+
+/** One shape serves all operations, because layers pass the options of one on to another. */
+const BLOCK_OPTIONS = { ...ABORT_OPTIONS, fua: 'boolean?', unmap: 'boolean?' } as const
+
+/**
+ * Validates the options of an operation, for implementations of the contract.
+ *
+ * @throws {TypeError} if `signal` is no signal
+ */
+export function checkBlockOptions(options: AbortOptions | undefined): void {
+  if (options !== undefined) checkReleasedOptions('a block operation', options, BLOCK_OPTIONS)
 }

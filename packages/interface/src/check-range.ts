@@ -8,7 +8,7 @@ export type NumberRange = readonly [min: number, max: number]
  */
 export function checkRange(name: string, value: number, [min, max]: NumberRange): void {
   if (Number.isInteger(value) && value >= min && value <= max) return
-  throw new RangeError(`${name} must be an integer in ${min}..${max}, got ${value}`)
+  throw new RangeError(`${name} must be an integer in ${min}..${max}, got ${String(value)}`)
 }
 
 /**
@@ -18,5 +18,5 @@ export function checkRange(name: string, value: number, [min, max]: NumberRange)
  */
 export function checkRealRange(name: string, value: number, [min, max]: NumberRange): void {
   if (value >= min && value <= max) return
-  throw new RangeError(`${name} must be ${min} to ${max}, got ${value}`)
+  throw new RangeError(`${name} must be ${min} to ${max}, got ${String(value)}`)
 }
