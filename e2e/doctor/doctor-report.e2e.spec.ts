@@ -29,7 +29,7 @@ const toAnn = () => ({ paths: { socket: place.path('ann/mycelium.sock') } })
 const vmNames = async () => (await carryOut('vm.list', {}, toAnn())).vms.map(({ name }) => name)
 
 function startReport(file: string, env: NodeJS.ProcessEnv = {}) {
-  const args = [BUNDLE, 'doctor', '--report', place.path(file), ...at()]
+  const args = [BUNDLE, 'doctor', '--download', '--report', place.path(file), ...at()]
   const child = spawn(process.execPath, args, { env: { ...process.env, ...env } })
   onTestFinished(() => void child.kill())
   const run = { child, output: '', ended: once(child, 'close') }

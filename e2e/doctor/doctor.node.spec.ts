@@ -70,6 +70,17 @@ test('doctor and demo report an unusable temporary directory in the same words',
   }
 })
 
+test('without a terminal, it says what it would download, and contacts no server', async () => {
+  await using mirror = await startStallingMirror()
+  vi.stubEnv('APT_CONFIG', mirror.aptConfig).stubEnv('XDG_CACHE_HOME', mirror.cacheFolder)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  let output = ''
+  const stdout = { write: (text: string) => (output += text) }
+  expect(await run(['doctor'], { stdout, stderr: stdout }), output).toBe(0)
+  expect(output).toMatch(/^warn +guest image .* download of a Linux kernel .* doctor --download$/m)
+  expect(await Promise.race([mirror.requested, Promise.resolve('nobody')])).toBe('nobody')
+})
+
 // The timeout is three times the 15 s that are promised.
 test('offline, it announces its download, warns, and passes', { timeout: 45_000 }, async () => {
   await using mirror = await startStallingMirror()
@@ -79,7 +90,7 @@ test('offline, it announces its download, warns, and passes', { timeout: 45_000 
   onTestFinished(() => void vi.unstubAllEnvs())
   let output = ''
   const stdout = { write: (text: string) => (output += text) }
-  expect(await run(['doctor'], { stdout, stderr: stdout }), output).toBe(0)
+  expect(await run(['doctor', '--download'], { stdout, stderr: stdout }), output).toBe(0)
   expect(output).toMatch(/^downloading for guests: /m)
   expect(output).toMatch(/^warn +guest image +this machine seems to be offline/m)
 })

@@ -10,5 +10,10 @@ export const drillsComponent: Component = defineComponent({
   cli: (program, act) => {
     for (const add of [addDoctor, addDemo, addDrill, addInternal]) add(program, act)
   },
-  support: { 'doctor.json': async (init) => await (await import('./doctor.ts')).doctor(init) },
+  support: {
+    'doctor.json': async (init) => {
+      const { doctor } = await import('./doctor.ts')
+      return await doctor({ ...init, mayDownload: async () => false })
+    },
+  },
 })

@@ -21,10 +21,18 @@ export interface DoctorOptions extends AbortOptions {
   readonly onProgress?: (line: string) => void
   /** The status of the node that runs here. */
   readonly node?: DoctorFacts['node']
+  /**
+   * Decides whether `what` may be downloaded. It is called only if the guest is not in the cache.
+   * @default it may
+   */
+  readonly mayDownload?: (what: string) => Promise<boolean>
 }
 
 /** The wait for the first byte of a download. It lets `doctor` end within 15 s when offline. */
 const PATIENCE_MS = 7_000
+const DOWNLOAD =
+  'a Linux kernel for a test guest (about 30 MB) and, if they are outdated, ' +
+  "the lists of packages (10 to 40 MB) from apt's servers"
 /** CAP_SYS_PTRACE of linux/capability.h. */
 const CAP_SYS_PTRACE = 19n
 /** The flag for an unnamed file, as used for QEMU's device state. Node has no constant for it. */
@@ -33,8 +41,8 @@ const O_TMPFILE = 0o20_000_000 | constants.O_DIRECTORY
 const MACHINES: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' }
 
 /**
- * Examines this machine. It installs nothing, but it builds the demo guest's image into the cache,
- * since only that proves that it can be built. Rejects only on abort.
+ * Examines this machine. It installs nothing, but it builds the demo guest's image into the cache
+ * if it may, since only that proves that it can be built. Rejects only on abort.
  */
 export async function doctor(options: DoctorOptions = {}): Promise<DoctorReport> {
   options.signal?.throwIfAborted()
@@ -45,15 +53,25 @@ export async function doctor(options: DoctorOptions = {}): Promise<DoctorReport>
   return examine({ ...guest, ...system, guestPath, node: options.node })
 }
 
-type GuestFacts = Pick<DoctorFacts, 'qemu' | 'guestImage' | 'isOffline' | 'accelerator' | 'tiers'>
+type GuestFacts = Pick<
+  DoctorFacts,
+  'qemu' | 'guestImage' | 'isOffline' | 'isDeclined' | 'accelerator' | 'tiers'
+>
 
 /** Finds QEMU, the test guest, the accelerator and the tiers. */
 export async function findGuest(options: DoctorOptions): Promise<GuestFacts> {
-  const { signal, onProgress } = options
+  const { signal, onProgress, mayDownload } = options
   const abortable = signal ? { signal } : {}
   const qemu = await attempt(() => probeQemu(abortable))
   const init = { ...abortable, ...(onProgress && { onProgress }), patienceMs: PATIENCE_MS }
-  const preparing = prepareGuestImage(init)
+  let isDeclined = false
+  const beforeDownload = async (): Promise<void> => {
+    isDeclined = (await mayDownload?.(DOWNLOAD)) === false
+    if (!isDeclined) return
+    const reason = `it needs a download of ${DOWNLOAD}`
+    throw new GuestImageError({ reason, fix: 'mycelium doctor --download' })
+  }
+  const preparing = prepareGuestImage({ ...init, beforeDownload })
   const image = await attempt(() => preparing)
   const isOffline = await preparing.then(
     () => false,
@@ -71,6 +89,7 @@ export async function findGuest(options: DoctorOptions): Promise<GuestFacts> {
     ),
     guestImage: map(image, ({ kernelPackage }) => kernelPackage),
     isOffline,
+    isDeclined,
     accelerator: accelerator && {
       name: accelerator.accelerator,
       reason: accelerator.reason,

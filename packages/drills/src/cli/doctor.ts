@@ -3,6 +3,7 @@ import {
   type AddCommand,
   addPlaceOptions,
   type CommandContext,
+  confirm,
   type NodeOptions,
   pathsOf,
 } from '@mycelium/component/cli'
@@ -13,7 +14,8 @@ export const addDoctor: AddCommand = (program, act) => {
     program
       .command('doctor')
       .description('Check whether this machine can host VMs')
-      .option('--report [file]', 'measure for up to three minutes, and write a file to share'),
+      .option('--report [file]', 'measure for up to three minutes, and write a file to share')
+      .option('--download', 'download a kernel for the test guest without asking'),
   ).action(
     act((options: DoctorCommandOptions, context) =>
       (options.report === undefined ? runDoctor : runReport)(options, context),
@@ -23,7 +25,17 @@ export const addDoctor: AddCommand = (program, act) => {
 
 interface DoctorCommandOptions extends NodeOptions {
   readonly report?: string | true
+  readonly download?: true
 }
+
+/** Allows a download with `--download`, or if the user agrees at a terminal. */
+const permissionOf =
+  ({ download }: DoctorCommandOptions, context: CommandContext) =>
+  async (what: string): Promise<boolean> =>
+    download ??
+    (context.isLive &&
+      process.stdin.isTTY === true &&
+      (await confirm(`Download ${what}?`, context)))
 
 async function runReport(
   { report: file, ...options }: DoctorCommandOptions,
@@ -32,17 +44,22 @@ async function runReport(
   const startedAt = performance.now()
   const { writeReport } = await import('../report/write-report.ts')
   const node = await statusOf(options, context.signal)
-  return await writeReport({ options, node, startedAt }, context, file === true ? undefined : file)
+  const mayDownload = permissionOf(options, context)
+  return await writeReport(
+    { options, node, startedAt, mayDownload },
+    context,
+    file === true ? undefined : file,
+  )
 }
 
 /** With `-o json` the result is `{schema, ok, checks: [{name, status, detail, fix?}]}`. */
-async function runDoctor(options: NodeOptions, context: CommandContext): Promise<number> {
+async function runDoctor(options: DoctorCommandOptions, context: CommandContext): Promise<number> {
   const { signal, progress, result } = context
   const { doctor, renderReport } = await import('../doctor.ts')
   const node = await statusOf(options, signal)
   const { portChecks } = await import('../port-checks.ts')
   const [machine, ports] = await Promise.all([
-    doctor({ signal, node, onProgress: progress }),
+    doctor({ signal, node, onProgress: progress, mayDownload: permissionOf(options, context) }),
     node ? portChecks(pathsOf(options), signal) : [],
   ])
   const report = { ...machine, checks: [...machine.checks, ...ports] }

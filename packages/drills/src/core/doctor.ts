@@ -27,6 +27,8 @@ export interface DoctorFacts {
   readonly guestImage: Finding<string>
   /** True if the guest image is missing because no package server sent anything. */
   readonly isOffline?: boolean
+  /** True if the guest image is missing because its download was not allowed. */
+  readonly isDeclined?: boolean
   /** The result of the KVM probe. Undefined if QEMU or the guest image is missing. */
   readonly accelerator:
     | { readonly name: 'kvm' | 'tcg'; readonly reason: string; readonly fix?: string | undefined }
@@ -182,10 +184,11 @@ function checkQemu({ qemu }: DoctorFacts): DoctorCheck {
   return 'problem' in qemu ? failed(name, qemu) : { name, status: 'ok', detail: qemu.value }
 }
 
-function checkGuestImage({ guestImage, isOffline }: DoctorFacts): DoctorCheck {
+function checkGuestImage({ guestImage, isOffline, isDeclined }: DoctorFacts): DoctorCheck {
   const name = GUEST_IMAGE
   if ('value' in guestImage)
     return { name, status: 'ok', detail: `${guestImage.value}, load program` }
+  if (isDeclined) return { ...failed(name, guestImage), status: 'warn' }
   if (!isOffline) return failed(name, guestImage)
   const detail = `this machine seems to be offline, so there is ${guestImage.problem}`
   return { ...failed(name, guestImage), status: 'warn', detail }

@@ -13,7 +13,7 @@ import {
 } from '../core/hardware-report.ts'
 import { DEFAULT_GUEST } from '../demo/options.ts'
 import { drillMemory } from '../demo/run-demo.ts'
-import { findGuest } from '../doctor.ts'
+import { type DoctorOptions, findGuest } from '../doctor.ts'
 import { DrillFailedError } from '../drill/until.ts'
 import { carryOut } from '../node-client.ts'
 import { measureDisk } from './disk.ts'
@@ -39,6 +39,7 @@ export interface MeasureInit {
   readonly node: NodeStatus | undefined
   /** When the command began, as `performance.now()`. */
   readonly startedAt: number
+  readonly mayDownload: NonNullable<DoctorOptions['mayDownload']>
 }
 
 /**
@@ -46,7 +47,7 @@ export interface MeasureInit {
  * Rejects on abort, and if the data directory cannot be written.
  */
 export async function measureHardware(
-  { options, node, startedAt }: MeasureInit,
+  { options, node, startedAt, mayDownload }: MeasureInit,
   context: CommandContext,
 ): Promise<HardwareReport> {
   const { signal, progress: note } = context
@@ -55,7 +56,9 @@ export async function measureHardware(
   const totalMs = startedAt + TOTAL_MS - performance.now()
   const schedule = new Schedule({ signal, totalMs, cleanupMs: CLEANUP_MS, note })
   note('checking QEMU, KVM and page tracking')
-  const guests = await schedule.run('guests', MS_MAX.guests, (part) => findGuests(part, note))
+  const guests = await schedule.run('guests', MS_MAX.guests, (part) =>
+    findGuests({ signal: part.signal, onProgress: note, mayDownload }),
+  )
   note("measuring the sync of the data directory's disk")
   const disk = await schedule.run('disk', MS_MAX.disk, (part) =>
     measureDisk(folder.path, part.signal),
@@ -88,14 +91,14 @@ export async function measureHardware(
   })
 }
 
-async function findGuests(
-  { signal }: { readonly signal: AbortSignal },
-  onProgress: (line: string) => void,
-): Promise<Guests> {
-  const { qemu, guestImage, accelerator, tiers } = await findGuest({ signal, onProgress })
-  signal.throwIfAborted()
+async function findGuests(options: DoctorOptions): Promise<Guests> {
+  const { qemu, guestImage, accelerator, tiers } = await findGuest(options)
+  options.signal?.throwIfAborted()
   if ('problem' in qemu) throw new UnmeasurableError('no-guest', qemu.problem)
-  if ('problem' in guestImage) throw new UnmeasurableError('no-guest', guestImage.problem)
+  if ('problem' in guestImage) {
+    const fix = guestImage.fix === undefined ? '' : `. To do: ${guestImage.fix}`
+    throw new UnmeasurableError('no-guest', guestImage.problem + fix)
+  }
   if ('problem' in tiers) throw new DrillFailedError(tiers.problem)
   return {
     qemu: qemu.value.split(' ').at(-1) ?? null,

@@ -14,6 +14,8 @@ export interface AptInit extends AbortOptions {
    * @default apt's own timeouts and retries
    */
   readonly patienceMs?: number
+  /** Called before a download begins. If it rejects, so does the build. */
+  readonly beforeDownload?: () => Promise<void>
   /** Returns a sources.list(5) to replace the system's. `folder` is for files that it refers to. */
   readonly sources?: (folder: string) => Promise<string>
 }
@@ -135,6 +137,7 @@ class Apt implements AptDownloads {
 
   async download(what: string, folder: string, choose: Chooser): Promise<AptDownload> {
     await this.#check()
+    await this.#init.beforeDownload?.()
     let complaint = `apt does not know ${what}`
     for (let attempt = 0; attempt < 2; attempt++) {
       for (const names of await choose(this.#queries)) {

@@ -46,6 +46,8 @@ export interface GuestImageInit extends AbortOptions {
    * @default apt's own timeouts and retries, which add up to minutes
    */
   readonly patienceMs?: number
+  /** Called before a package is downloaded. If it rejects, so does the build. */
+  readonly beforeDownload?: () => Promise<void>
 }
 
 /** The context of a guest build. */
