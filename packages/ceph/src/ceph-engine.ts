@@ -13,11 +13,13 @@ import type {
   Random,
   Startable,
 } from '@mycelium/interface'
+import { checkFactory } from '@mycelium/interface/arguments'
 import { createUptimeClock, withClockAndRandom, withTimeout } from '@mycelium/interface/system'
 import {
   type AcquireOptions,
   type OpenOptions,
   type ReplicaSnapshots,
+  type EmbeddedEngine,
   type SnapshotEngine,
   StorageBusyError,
   StorageClosedError,
@@ -76,7 +78,11 @@ export interface CephEngineInit {
  * An engine that stores each volume as an RBD image. It ignores all arguments about replicas, and
  * `scrub` and `moveTo` reject. It lists snapshots under this node's id.
  */
-export interface CephEngine extends SnapshotEngine, Startable {}
+export interface CephEngine
+  extends
+    Omit<SnapshotEngine, 'open' | 'attach'>,
+    Pick<EmbeddedEngine, 'open' | 'attach'>,
+    Startable {}
 
 /**
  * Creates an engine for an existing cluster. `start` does not contact the cluster.
@@ -85,8 +91,14 @@ export interface CephEngine extends SnapshotEngine, Startable {}
  */
 export function createCephEngine(
   deps: Defaulted<CephEngineDeps>,
-  { self, folder, cluster }: CephEngineInit,
+  init: CephEngineInit,
 ): CephEngine {
+  checkFactory(
+    'createCephEngine',
+    [deps, { leases: 'object' }],
+    [init, { self: 'string', folder: 'string', cluster: 'object' }],
+  )
+  const { self, folder, cluster } = init
   return new RbdEngine(
     { ...withClockAndRandom(deps, createUptimeClock), self },
     new CephClient(folder, cluster),
@@ -243,7 +255,7 @@ export class RbdEngine implements CephEngine {
     id: string,
     writer: FencingLease,
     options?: OpenOptions,
-  ): ReturnType<SnapshotEngine['attach']> {
+  ): ReturnType<CephEngine['attach']> {
     const isEncrypted = blockKeyOf(id, await this.status(id, options), options?.key) !== undefined
     const volume = await this.open(id, { writer }, options)
     const close = (): Promise<void> => volume[Symbol.asyncDispose]()
@@ -252,21 +264,27 @@ export class RbdEngine implements CephEngine {
       const path = join(this.#sockets, socketNameOf(volume))
       await volume.driver.publish(path)
       const address = nbdAddressOf({ path, exportName: '' })
-      return { ...address, volume, continuity: volume.continuity, [Symbol.asyncDispose]: close }
+      return {
+        ...address,
+        volume,
+        continuity: volume.continuity,
+        close,
+        [Symbol.asyncDispose]: close,
+      }
     } catch (error) {
       await close()
       throw error
     }
   }
 
-  async #serveEncrypted(volume: OwnedVolume<ImageOwner>): ReturnType<SnapshotEngine['attach']> {
+  async #serveEncrypted(volume: OwnedVolume<ImageOwner>): ReturnType<CephEngine['attach']> {
     const attachment = await attachByNbd(volume, { folder: this.#sockets, uid: volume.uid })
     this.#attachments.add(attachment)
     const dispose = async (): Promise<void> => {
       await attachment[Symbol.asyncDispose]()
       this.#attachments.delete(attachment)
     }
-    return { ...attachment, [Symbol.asyncDispose]: dispose }
+    return { ...attachment, close: dispose, [Symbol.asyncDispose]: dispose }
   }
 
   get #sockets(): string {

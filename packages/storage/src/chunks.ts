@@ -1,6 +1,7 @@
 /** Splits disks into chunks, the unit in which they are hashed, compared and sent. */
 import { hash } from 'node:crypto'
 import type { BlockVolume } from '@mycelium/interface'
+import { checkFields, checkType } from '@mycelium/interface/arguments'
 import { REGION_BYTES } from './core/disk-history.ts'
 import type { DiskMap } from './core/disk-map.ts'
 import type { DiskWrite } from './core/disk-write.ts'
@@ -17,6 +18,8 @@ const GROUP_CHUNKS = 15
 
 /** Yields the numbers of the chunks in these regions, in ascending order. */
 export function* chunksOf(regions: DiskMap, sizeBytes: number): Generator<number, void, undefined> {
+  checkType('regions', regions, 'iterable')
+  checkType('sizeBytes', sizeBytes, 'number')
   const end = Math.ceil(sizeBytes / CHUNK_BYTES)
   for (const region of regions) {
     const first = region * CHUNKS_PER_REGION
@@ -28,6 +31,7 @@ export function* chunksOf(regions: DiskMap, sizeBytes: number): Generator<number
 export function* groupChunks(
   chunks: Iterable<number>,
 ): Generator<readonly number[], void, undefined> {
+  checkType('chunks', chunks, 'iterable')
   let group: number[] = []
   for (const chunk of chunks) {
     group.push(chunk)
@@ -45,6 +49,9 @@ export async function readChunks(
   volume: Pick<BlockVolume, 'sizeBytes' | 'read' | 'extents'>,
   chunks: readonly number[],
 ): Promise<readonly DiskWrite[]> {
+  checkType('volume', volume, ['read', 'extents'])
+  checkType('chunks', chunks, 'array')
+  for (const chunk of chunks) checkType('a chunk', chunk, 'number')
   return await Promise.all(chunks.map((chunk) => readUnlessEmpty(volume, chunk)))
 }
 
@@ -73,7 +80,9 @@ export async function readChunk(
  * Returns a chunk's truncated hash. Hosts trust each other, so it only has to make accidental
  * collisions unlikely.
  */
-export function sumOfChunk({ bytes }: DiskWrite): Uint8Array {
+export function sumOfChunk(chunk: DiskWrite): Uint8Array {
+  checkFields('chunk', chunk, { bytes: 'bytes?' })
+  const { bytes } = chunk
   const sum = new Uint8Array(SUM_BYTES)
   return bytes ? hash('sha256', bytes, 'buffer').subarray(0, SUM_BYTES) : sum
 }

@@ -2,37 +2,36 @@ import { join, resolve } from 'node:path'
 import { lockFolder, openPrivateFolder } from '@mycelium/disk'
 import {
   type AbortOptions,
-  type BulkChannelProvider,
-  type Clock,
+  type Closable,
   type Defaulted,
   type FencingLease,
-  type FencingLeases,
-  type Logger,
   type NodeId,
-  type Random,
   type Startable,
   type TypedEvents,
   VolumeClosedError,
 } from '@mycelium/interface'
-import type { ConnectionFailures } from '@mycelium/interface/net'
+import {
+  ABORT_OPTIONS,
+  checkReleasedOptions,
+  checkType,
+  warnOnce,
+} from '@mycelium/interface/arguments'
 import { TypedTarget } from '@mycelium/interface/events'
 import { createUptimeClock, withClockAndRandom, withTimeout } from '@mycelium/interface/system'
 import { openSnapshotVolume } from '@mycelium/volume'
-import { readBootId } from './boot-id.ts'
+import { ACQUIRE_OPTIONS, LEASE, OPEN_OPTIONS, SPEC } from './argument-shapes.ts'
 import { ChannelPath, type ChannelPathDeps } from './channel-path.ts'
 import { choosePath } from './choose-path.ts'
 import { blockKeyOf } from './cipher.ts'
-import { SLOW_MS } from './constants.ts'
-import type { OpenBlocks } from './copy-folder.ts'
 import type { VolumeRecord, VolumeSpec } from './core/record.ts'
 import { createVolume, type OperationDeps, removeVolume } from './create-and-remove.ts'
+import { askOnce, copyName, type DataPath, type DataPathChoice } from './data-path.ts'
 import {
-  askOnce,
-  copyName,
-  type DataPath,
-  type DataPathChoice,
-  type LanesInit,
-} from './data-path.ts'
+  type Config,
+  type EmbeddedEngineDeps,
+  type EmbeddedEngineInit,
+  resolveConfig,
+} from './engine-config.ts'
 import {
   StorageBusyError,
   StorageClosedError,
@@ -46,7 +45,7 @@ import { type EmbeddedEngineEvents, OwnerDriver } from './owner-driver.ts'
 import { OwnedVolume, type ReplicatedVolume } from './replicated-volume.ts'
 import { Reserve } from './reserve.ts'
 import { EngineSnapshots } from './snapshots/engine-snapshots.ts'
-import type { ReplicaSnapshots } from './snapshots/types.ts'
+import type { ReplicaSnapshots, SnapshotDisk } from './snapshots/types.ts'
 import type {
   AcquireOptions,
   OpenOptions,
@@ -62,70 +61,9 @@ import {
   readAsHolder,
   recordIn,
 } from './volume-leases.ts'
-import { WORD } from './wire.ts'
 
-export interface EmbeddedEngineDeps {
-  /**
-   * Any node that can open a channel for `storage/` can read, write and erase every local replica.
-   */
-  readonly channels: BulkChannelProvider
-  readonly leases: FencingLeases
-  /** The clock of `leases`, against which `validUntil` is checked. Both have the same default. */
-  readonly clock: Clock
-  readonly random: Random
-  /** @default openSnapshotVolume */
-  readonly openBlocks?: OpenBlocks
-  readonly logger?: Logger
-  /** Learns of each node that offers a lane, but whose addresses cannot be reached. */
-  readonly laneFailures?: ConnectionFailures
-}
-
-export interface EmbeddedEngineInit {
-  /** This node's id in `channels` and `leases`. */
-  readonly self: NodeId
-  /** The directory for replicas and sockets. It is created with mode 0700. */
-  readonly folder: string
-  /**
-   * The timeout after which an unresponsive replica is dropped from the in-sync set, from 100 to
-   * 600,000. With a shorter one, writes wait less for a failed replica. With a longer one, a busy
-   * replica has to catch up less often.
-   *
-   * @default 5_000
-   */
-  readonly slowMs?: number
-  /**
-   * An id that changes whenever the directory may have lost unflushed writes.
-   * @default the kernel's boot id
-   */
-  readonly boot?: string
-  /**
-   * `auto` uses the native path if it is available. With `native`, `start` rejects if it is not.
-   * @default 'auto'
-   */
-  readonly dataPath?: 'auto' | DataPathChoice['kind']
-  /**
-   * Without lanes, owners on other nodes reach this node's replicas only by the TypeScript path.
-   */
-  readonly lanes?: LanesInit
-  /**
-   * The space that the file `reserve` holds back, so volumes can open and discard on a full disk; 0
-   * to 64 MiB. It takes at most a sixteenth of the file system.
-   *
-   * @default 0
-   */
-  readonly reserveBytes?: number
-}
-
-type Config = EmbeddedEngineInit & { readonly slowMs: number; readonly boot: string }
-
-/**
- * A volume engine that stores replicas for all nodes between `start` and `stop`. Stopping ends open
- * volumes at once.
- */
-export interface EmbeddedEngine extends VolumeEngine, Startable, TypedEvents<EmbeddedEngineEvents> {
-  readonly dataPath: DataPathChoice
-  /** The number of NBD requests that the native thread has served without JavaScript. */
-  readonly nativeRequests: number
+/** An engine whose volumes have snapshots. A node needs this of each of its engines. */
+export interface SnapshotEngine extends VolumeEngine {
   readonly snapshots: ReplicaSnapshots
   open(
     id: string,
@@ -137,6 +75,28 @@ export interface EmbeddedEngine extends VolumeEngine, Startable, TypedEvents<Emb
     writer: FencingLease,
     options?: OpenOptions,
   ): Promise<VolumeAttachment<ReplicatedVolume>>
+}
+
+/**
+ * A volume engine that stores replicas for all nodes between `start` and `stop`. Stopping ends open
+ * volumes at once.
+ */
+export interface EmbeddedEngine
+  extends SnapshotEngine, Startable, TypedEvents<EmbeddedEngineEvents> {
+  readonly dataPath: DataPathChoice
+  /** The number of NBD requests that the native thread has served without JavaScript. */
+  readonly nativeRequests: number
+  readonly snapshots: ReplicaSnapshots<SnapshotDisk & Closable>
+  open(
+    id: string,
+    init: { readonly writer?: FencingLease },
+    options?: OpenOptions,
+  ): Promise<ReplicatedVolume & Closable>
+  attach(
+    id: string,
+    writer: FencingLease,
+    options?: OpenOptions,
+  ): Promise<VolumeAttachment<ReplicatedVolume> & Closable>
   /**
    * Lets an owner refill this node's replica of a volume. It closes files that were deleted while
    * they were open, and erases a replica that lacks some of its files. An intact replica is left
@@ -144,9 +104,6 @@ export interface EmbeddedEngine extends VolumeEngine, Startable, TypedEvents<Emb
    */
   discardBrokenCopy(id: string, options?: AbortOptions): Promise<void>
 }
-
-/** An engine whose volumes have snapshots. A node needs this of each of its engines. */
-export type SnapshotEngine = Pick<EmbeddedEngine, keyof VolumeEngine | 'snapshots'>
 
 /**
  * Creates an engine that needs no external storage: each node keeps full replicas in a directory.
@@ -157,17 +114,9 @@ export function createEmbeddedEngine(
   deps: Defaulted<EmbeddedEngineDeps>,
   init: EmbeddedEngineInit,
 ): EmbeddedEngine {
-  const { slowMs = SLOW_MS, boot = readBootId(), reserveBytes = 0 } = init
-  if (!(slowMs >= 100 && slowMs <= 600_000))
-    throw new RangeError(`slowMs must be in 100..600000, got ${slowMs}`)
-  if (boot === '' || !WORD.test(boot))
-    throw new RangeError(`boot must be 1 to 36 letters, digits, _ and -, got ${boot}`)
-  if (![undefined, 'auto', 'native', 'typescript'].includes(init.dataPath))
-    throw new RangeError(`dataPath must be auto, native or typescript, got ${init.dataPath}`)
-  if (!(Number.isInteger(reserveBytes) && reserveBytes >= 0 && reserveBytes <= 2 ** 26))
-    throw new RangeError(`reserveBytes must be in 0..${2 ** 26}, got ${reserveBytes}`)
+  const config = resolveConfig(deps, init)
   const clock = deps.clock ?? createUptimeClock()
-  return new Engine(withClockAndRandom({ ...deps, clock }), { ...init, slowMs, boot })
+  return new Engine(withClockAndRandom({ ...deps, clock }), config)
 }
 
 /** The timeout for creating, erasing and closing. `slowMs` applies instead if it is longer. */
@@ -214,6 +163,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
   }
 
   async start(options?: AbortOptions): Promise<void> {
+    checkReleasedOptions('engine.start', options, ABORT_OPTIONS)
     options?.signal?.throwIfAborted()
     this.#stopped.signal.throwIfAborted()
     await (this.#starting ??= this.#start())
@@ -262,35 +212,42 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     await this.#running?.unlock()
   }
 
-  create(
+  async create(
     id: string,
     spec: VolumeSpec,
     on: readonly NodeId[],
     options?: AbortOptions,
   ): Promise<void> {
-    return this.#call(options, (signal) =>
+    checkReleasedOptions('a volume', spec, SPEC)
+    checkType('nodes', on, 'strings')
+    checkReleasedOptions('engine.create', options, ABORT_OPTIONS)
+    return await this.#call(options, (signal) =>
       createVolume(this.#operationDeps, { id, spec, on }, signal),
     )
   }
 
-  remove(id: string, options?: AbortOptions): Promise<void> {
-    return this.#call(options, (signal) => removeVolume(this.#operationDeps, id, signal))
+  async remove(id: string, options?: AbortOptions): Promise<void> {
+    checkReleasedOptions('engine.remove', options, ABORT_OPTIONS)
+    return await this.#call(options, (signal) => removeVolume(this.#operationDeps, id, signal))
   }
 
-  status(id: string, options?: AbortOptions): Promise<VolumeRecord> {
-    return this.#call(options, async (signal) =>
+  async status(id: string, options?: AbortOptions): Promise<VolumeRecord> {
+    checkReleasedOptions('engine.status', options, ABORT_OPTIONS)
+    return await this.#call(options, async (signal) =>
       recordIn(id, await this.#deps.leases.read(leaseNameOf(id), { signal })),
     )
   }
 
-  discardBrokenCopy(id: string, options?: AbortOptions): Promise<void> {
-    return this.#call(options, async (signal) =>
+  async discardBrokenCopy(id: string, options?: AbortOptions): Promise<void> {
+    checkReleasedOptions('engine.discardBrokenCopy', options, ABORT_OPTIONS)
+    return await this.#call(options, async (signal) =>
       this.#path.discardBroken(copyName(id, await this.status(id, { signal })), signal),
     )
   }
 
-  acquire(id: string, options?: AcquireOptions): Promise<FencingLease> {
-    return this.#call(options, async (signal) => {
+  async acquire(id: string, options?: AcquireOptions): Promise<FencingLease> {
+    checkReleasedOptions('engine.acquire', options, ACQUIRE_OPTIONS)
+    return await this.#call(options, async (signal) => {
       const { lease } = await acquireUnchanged(this.#deps.leases, id, recordIn, {
         ...options,
         signal,
@@ -299,12 +256,19 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     })
   }
 
-  open(
+  async open(
     id: string,
-    { writer }: { readonly writer?: FencingLease },
+    init: { readonly writer?: FencingLease },
     options?: OpenOptions,
   ): Promise<OwnedVolume<OwnerDriver>> {
-    return this.#call(options, async (signal) => {
+    checkType('init', init, 'object')
+    if ('epoch' in init)
+      warnOnce('MYCELIUM_MISUSE', 'init must be { writer }, got the lease itself')
+    else checkReleasedOptions('init of engine.open', init, { writer: 'object?' })
+    const { writer } = init
+    if (writer !== undefined) checkType('writer', writer, LEASE)
+    checkReleasedOptions('engine.open', options, OPEN_OPTIONS)
+    return await this.#call(options, async (signal) => {
       const lease = writer ?? (await this.acquire(id, { signal, wait: false }))
       const driver = await this.#own(id, lease, signal, {
         ...options,
@@ -337,12 +301,14 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     })
   }
 
-  attach(
+  async attach(
     id: string,
     writer: FencingLease,
     options?: OpenOptions,
-  ): Promise<VolumeAttachment<ReplicatedVolume>> {
-    return this.#call(options, async (signal) => {
+  ): Promise<VolumeAttachment<ReplicatedVolume> & Closable> {
+    checkType('writer', writer, LEASE)
+    checkReleasedOptions('engine.attach', options, OPEN_OPTIONS)
+    return await this.#call(options, async (signal) => {
       blockKeyOf(id, await this.status(id, { signal }), options?.key)
       const volume = await this.open(id, { writer }, options)
       const place = { folder: resolve(this.#init.folder, 'nbd'), uid: volume.uid }
@@ -359,7 +325,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
         await attachment[Symbol.asyncDispose]()
         this.#opened.delete(attachment)
       }
-      return { ...attachment, [Symbol.asyncDispose]: dispose }
+      return { ...attachment, close: dispose, [Symbol.asyncDispose]: dispose }
     })
   }
 

@@ -29,12 +29,8 @@ export type {
 export type { CopyRecord as ReplicaRecord, CopyState as ReplicaState } from './core/record.ts'
 export type { DataPathChoice, LanesInit } from './data-path.ts'
 export { createEmbeddedEngine } from './embedded-engine.ts'
-export type {
-  EmbeddedEngine,
-  EmbeddedEngineDeps,
-  EmbeddedEngineInit,
-  SnapshotEngine,
-} from './embedded-engine.ts'
+export type { EmbeddedEngine, SnapshotEngine } from './embedded-engine.ts'
+export type { EmbeddedEngineDeps, EmbeddedEngineInit } from './engine-config.ts'
 export {
   StorageBusyError,
   StorageClosedError,
@@ -49,6 +45,7 @@ export {
   StorageSnapshotError,
   StorageWritesLostError,
 } from './errors.ts'
+export type { StorageVolume, StorageVolumeEvents } from './held-volume.ts'
 export type { EmbeddedEngineEvents } from './owner-driver.ts'
 export { RegionMarks } from './region-marks.ts'
 export type { MoveOptions, ReplicatedVolume } from './replicated-volume.ts'
@@ -58,6 +55,14 @@ export type {
   SnapshotDisk,
   VolumeSnapshot,
 } from './snapshots/types.ts'
+export { openStorage } from './storage.ts'
+export type {
+  NewVolume,
+  Storage,
+  StorageCluster,
+  StorageOpenOptions,
+  StorageOptions,
+} from './storage.ts'
 export type {
   AcquireOptions,
   OpenOptions,

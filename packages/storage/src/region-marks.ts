@@ -1,5 +1,6 @@
 import type { FileHandle } from 'node:fs/promises'
 import { createWholeFile, openPrivateFile, readAll, writeAll } from '@mycelium/disk'
+import { checkType } from '@mycelium/interface/arguments'
 import { REGION_BYTES } from './core/disk-history.ts'
 import { DiskMap, type Refusal } from './core/disk-map.ts'
 
@@ -24,6 +25,9 @@ export class RegionMarks {
    * @throws a `Refused` if the file belongs to a larger disk
    */
   static async open(path: string, sizeBytes: number, Refused: Refusal): Promise<RegionMarks> {
+    checkType('path', path, 'string')
+    checkType('sizeBytes', sizeBytes, 'number')
+    checkType('Refused', Refused, 'function')
     const none = new DiskMap(sizeBytes, REGION_BYTES)
     const file =
       (await openPrivateFile(path, { access: 'write-through' })) ??
@@ -49,6 +53,7 @@ export class RegionMarks {
    * @param regions - called when no other change is running; it gives up ownership of the map
    */
   async change(regions: () => DiskMap): Promise<void> {
+    checkType('regions', regions, 'function')
     this.#next ??= this.#running.then(async () => {
       this.#next = undefined
       const wanted = regions()

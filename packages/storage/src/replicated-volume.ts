@@ -3,6 +3,7 @@ import {
   type AbortOptions,
   type BlockVolume,
   type Bytes,
+  checkBlockOptions,
   checkBlockRange,
   type FencingEpoch,
   type NodeId,
@@ -10,6 +11,14 @@ import {
   VolumeCorruptError,
   VolumeReadOnlyError,
 } from '@mycelium/interface'
+import {
+  ABORT_OPTIONS,
+  checkFields,
+  checkReleasedOptions,
+  checkType,
+  type Shape,
+} from '@mycelium/interface/arguments'
+import { REPLICA_OPTIONS, SNAPSHOT } from './argument-shapes.ts'
 import { blockKeyOf, decrypt, encrypt } from './cipher.ts'
 import { BLOCK_BYTES, PIECE_BYTES, ZEROES_BYTES } from './constants.ts'
 import { partsOf } from './core/messages.ts'
@@ -96,6 +105,15 @@ export interface OwnedVolumeInit<Driver extends VolumeDriver> {
   readonly close: () => Promise<void>
 }
 
+const MOVE_OPTIONS: Shape<MoveOptions> = {
+  ...ABORT_OPTIONS,
+  renamed: 'object?',
+  scrubsSnapshots: 'boolean?',
+}
+
+const abortableOf = (options: AbortOptions | undefined): AbortOptions =>
+  options?.signal ? { signal: options.signal } : {}
+
 type WriteOptions = AbortOptions & { readonly fua?: boolean }
 type Ask = (operation: Operation) => Promise<Outcome>
 
@@ -148,6 +166,7 @@ export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolum
       }
     }
     return this.#run(options, async (ask) => {
+      checkType('target', target, 'bytes')
       checkBlockRange(this, offset, target.length)
       const key = this.requireBlockKey()
       await fill(ask, offset, target.length, PIECE_BYTES)
@@ -157,6 +176,7 @@ export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolum
 
   write(offset: number, source: Bytes, options?: WriteOptions): Promise<void> {
     return this.#change(options, async (ask) => {
+      checkType('source', source, 'bytes|iterable')
       const all = source instanceof Uint8Array ? source : Buffer.concat([...source])
       checkBlockRange(this, offset, all.length)
       const key = this.requireBlockKey()
@@ -211,20 +231,25 @@ export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolum
 
   resize(sizeBytes: number, options?: AbortOptions): Promise<void> {
     return this.#change(options, async (ask) => {
+      checkType('sizeBytes', sizeBytes, 'number')
       checkSize(sizeBytes, this.sizeBytes)
       await ask({ type: 'grow', sizeBytes })
     })
   }
 
   async scrub(options?: AbortOptions): Promise<ScrubResult> {
+    checkReleasedOptions('volume.scrub', options, ABORT_OPTIONS)
+    const abortable = abortableOf(options)
     const outcome = await this.#init.driver.run({ type: 'scrub' }, options?.signal)
     assert(outcome.type === 'scrubbed')
-    const ofSnapshots = await this.#init.scrubSnapshots?.(options)
+    const ofSnapshots = await this.#init.scrubSnapshots?.(abortable)
     const repairedBytes = outcome.repairedBytes + (ofSnapshots?.repairedBytes ?? 0)
     return { ...ofSnapshots, repairedBytes, lostBytes: outcome.lostBytes }
   }
 
   async moveTo(nodes: readonly NodeId[], options?: MoveOptions): Promise<void> {
+    checkType('nodes', nodes, 'strings')
+    checkReleasedOptions('volume.moveTo', options, MOVE_OPTIONS)
     const { driver } = this.#init
     if (this.writer === undefined) throw new VolumeReadOnlyError(this.id)
     checkNodes(nodes, driver.record.copiesMin)
@@ -233,7 +258,8 @@ export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolum
     const dropsSource = driver.record.copies.some(
       (copy) => isInSync(copy) && !copy.isLeaving && !nodes.includes(copy.node),
     )
-    if (options?.scrubsSnapshots && dropsSource) await this.#init.scrubSnapshots?.(options)
+    if (options?.scrubsSnapshots && dropsSource)
+      await this.#init.scrubSnapshots?.(abortableOf(options))
     const outcome = count === this.#movesCount ? await driver.run(move, options?.signal) : undefined
     if (outcome?.type !== 'done') throw new StorageBusyError(`volume ${this.id}, by another move,`)
   }
@@ -253,22 +279,31 @@ export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolum
     })
   }
 
-  rollBack(...[target, options]: Parameters<ReplicatedVolume['rollBack']>): Promise<void> {
-    return this.#change(options, async (ask) => {
+  async rollBack(...[target, options]: Parameters<ReplicatedVolume['rollBack']>): Promise<void> {
+    checkFields('snapshot', target, SNAPSHOT)
+    checkReleasedOptions('volume.rollBack', options, { ...REPLICA_OPTIONS, undo: 'string?' })
+    const abortable = abortableOf(options)
+    await this.#change(abortable, async (ask) => {
       await using snapshot = this.#init.readSnapshot(target, options)
       const end = Math.min(target.sizeBytes, this.sizeBytes)
       const changes =
-        options?.undo === undefined ? undefined : await snapshot.changesSince(options.undo, options)
+        options?.undo === undefined
+          ? undefined
+          : await snapshot.changesSince(options.undo, abortable)
       const grown = { offset: end, length: this.sizeBytes - end }
       await ask({ type: 'end-continuity' })
       const ranges = [...(changes ?? [{ offset: 0, length: end }]), grown]
-      await writeBack({ snapshot, ask, options }, ranges)
+      await writeBack({ snapshot, ask, options: abortable }, ranges)
       await ask({ type: 'flush' })
     })
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  async close(): Promise<void> {
     await (this.#closing ??= Promise.allSettled(this.#underWay).then(this.#init.close))
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close()
   }
 
   #change(options: WriteOptions | undefined, work: (ask: Ask) => Promise<void>): Promise<void> {
@@ -283,6 +318,7 @@ export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolum
     options: AbortOptions | undefined,
     work: (ask: Ask) => Promise<Result>,
   ): Promise<Result> {
+    checkBlockOptions(options)
     if (this.#closing !== undefined) throw new VolumeClosedError(this.id)
     options?.signal?.throwIfAborted()
     const working = work((operation) => this.#init.driver.run(operation, options?.signal))

@@ -8,6 +8,7 @@ import {
   type NodeId,
   VolumeFencedError,
 } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 import { TTL_MS } from './constants.ts'
 import { decodeRecord, type VolumeRecord } from './core/record.ts'
 import { StorageFormatError, StorageNotFoundError } from './errors.ts'
@@ -27,7 +28,8 @@ const TRIES_MAX = 1_000_000
  * @throws {RangeError}
  */
 export function leaseNameOf(id: string): string {
-  if (typeof id === 'string' && /^[\w-]{1,64}$/.test(id)) return LEASE_NAME_PREFIX + id
+  checkType('id', id, 'string')
+  if (/^[\w-]{1,64}$/.test(id)) return LEASE_NAME_PREFIX + id
   throw new RangeError(`id must be 1 to 64 letters, digits, _ and -, got ${JSON.stringify(id)}`)
 }
 
@@ -47,7 +49,7 @@ export function embeddedRecordIn(id: string, view: LeaseView): VolumeRecord {
 export function checkLeaseName(id: string, lease: FencingLease): void {
   const name = leaseNameOf(id)
   if (lease.name !== name)
-    throw new RangeError(`writer must be the lease ${name}, got ${lease.name}`)
+    throw new RangeError(`writer must be the lease ${name}, got ${String(lease.name)}`)
 }
 
 /** Reads a volume's lease. Rejects with `ERR_VOLUME_FENCED` unless `lease` is the current one. */
@@ -79,7 +81,12 @@ export async function acquireUnchanged<Found>(
   for (let tries = 1; ; tries++) {
     const view = await leases.read(name, { signal })
     const found = inspect(id, view)
-    const init = { ttlMs, wait, record: view.record, expectVersion: view.version }
+    const init = {
+      ttlMs: Number(ttlMs),
+      wait: Boolean(wait),
+      record: view.record,
+      expectVersion: view.version,
+    }
     try {
       return { lease: await leases.acquire(name, init, { signal }), found }
     } catch (error) {

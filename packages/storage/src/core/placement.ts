@@ -1,4 +1,5 @@
 import type { NodeId, Random } from '@mycelium/interface'
+import { checkFields, checkType } from '@mycelium/interface/arguments'
 import { COPIES_MAX } from '../constants.ts'
 import { StoragePlacementError } from '../errors.ts'
 import { checkSize } from './record.ts'
@@ -75,6 +76,17 @@ export function placeCopies(
   candidates: readonly StorageCandidate[],
   trust: StorageTrust,
 ): NodeId[] {
+  checkFields('wish', wish, {
+    sizeBytes: 'number',
+    copies: 'number?',
+    dataClass: 'string?',
+    keep: 'array?',
+    prefer: 'array?',
+  })
+  checkType('candidates', candidates, 'array')
+  for (const one of candidates)
+    checkFields('a candidate', one, { node: 'string', freeBytes: 'number' })
+  checkType('trust', trust, ['scoreOf'])
   const { sizeBytes, copies: needed = 1, dataClass = 'standard' } = wish
   const chosen = chooseFit(wish, candidates, trust)
   if (chosen.length >= needed) return chosen

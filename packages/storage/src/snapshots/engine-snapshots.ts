@@ -1,5 +1,7 @@
 import type { AbortOptions, Clock, NodeId } from '@mycelium/interface'
+import { checkFields, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { withTimeout } from '@mycelium/interface/system'
+import { REPLICA_OPTIONS, SNAPSHOT } from '../argument-shapes.ts'
 import { blockKeyOf } from '../cipher.ts'
 import { isFault, type Reply, type SnapshotRequest } from '../core/messages.ts'
 import type { VolumeRecord } from '../core/record.ts'
@@ -9,7 +11,7 @@ import { WORD } from '../wire.ts'
 import { ReplicaClient } from './replica-client.ts'
 import { scrubSnapshots, type SnapshotScrub } from './scrub-snapshots.ts'
 import { SnapshotReader } from './snapshot-reader.ts'
-import type { ReplicaOptions, ReplicaSnapshots, SnapshotDisk, VolumeSnapshot } from './types.ts'
+import type { ReplicaOptions, ReplicaSnapshots, VolumeSnapshot } from './types.ts'
 
 /** How long a replica may take for a read, in units of `slowMs`. Comparing tables takes longest. */
 const READ_PATIENCE = 4
@@ -31,21 +33,23 @@ interface EngineSnapshotsDeps {
 
 /** @throws {RangeError} */
 export function checkSnapshotId(id: string): void {
-  if (typeof id === 'string' && id !== '' && WORD.test(id)) return
+  checkType('snapshot', id, 'string')
+  if (id !== '' && WORD.test(id)) return
   throw new RangeError(`snapshot must be 1 to 36 letters, digits, _ and -, got ${id}`)
 }
 
 /** Reaches the snapshots of replicas without an owner. */
-export class EngineSnapshots implements ReplicaSnapshots {
+export class EngineSnapshots implements ReplicaSnapshots<SnapshotReader> {
   readonly #deps: EngineSnapshotsDeps
 
   constructor(deps: EngineSnapshotsDeps) {
     this.#deps = deps
   }
 
-  list(id: string, options?: ReplicaOptions): ReturnType<ReplicaSnapshots['list']> {
+  async list(id: string, options?: ReplicaOptions): ReturnType<ReplicaSnapshots['list']> {
+    checkReleasedOptions('snapshots.list', options, REPLICA_OPTIONS)
     const { clock, slowMs: ms } = this.#deps
-    return this.#deps.withRecord(id, options, async (record, signal) => {
+    return await this.#deps.withRecord(id, options, async (record, signal) => {
       const asking = this.#nodesOf(record, options).map(async (node) => {
         const reply = await withTimeout({ clock, ms, signal }, (until) =>
           this.#ask(node, copyName(id, record), { type: 'snapshot-list' }, until),
@@ -56,14 +60,19 @@ export class EngineSnapshots implements ReplicaSnapshots {
     })
   }
 
-  open(...[id, snapshot, options]: Parameters<ReplicaSnapshots['open']>): Promise<SnapshotDisk> {
-    return this.#deps.withRecord(id, options, async (record) =>
+  async open(
+    ...[id, snapshot, options]: Parameters<ReplicaSnapshots['open']>
+  ): Promise<SnapshotReader> {
+    checkFields('snapshot', snapshot, SNAPSHOT)
+    checkReleasedOptions('snapshots.open', options, { ...REPLICA_OPTIONS, key: 'bytes?' })
+    return await this.#deps.withRecord(id, options, async (record) =>
       this.read({ id, record }, snapshot, options, blockKeyOf(id, record, options?.key)),
     )
   }
 
-  remove(id: string, snapshot: string, options?: ReplicaOptions): Promise<void> {
-    return this.#deps.withRecord(id, options, async (record, signal) => {
+  async remove(id: string, snapshot: string, options?: ReplicaOptions): Promise<void> {
+    checkReleasedOptions('snapshots.remove', options, REPLICA_OPTIONS)
+    return await this.#deps.withRecord(id, options, async (record, signal) => {
       checkSnapshotId(snapshot)
       const request = { type: 'snapshot-remove', snapshot } as const
       const asking = this.#nodesOf(record, options).map(async (node) => {
@@ -84,7 +93,7 @@ export class EngineSnapshots implements ReplicaSnapshots {
     snapshot: VolumeSnapshot,
     options: ReplicaOptions | undefined,
     blockKey?: Uint8Array,
-  ): SnapshotDisk {
+  ): SnapshotReader {
     const { clock, slowMs, opened, connect } = this.#deps
     checkSnapshotId(snapshot.id)
     // New replicas get no old snapshots, so these nodes are all that can ever have it.

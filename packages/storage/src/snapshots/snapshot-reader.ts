@@ -1,10 +1,12 @@
 import {
   type AbortOptions,
+  checkBlockOptions,
   checkBlockRange,
   VolumeClosedError,
   VolumeCorruptError,
   VolumeReadOnlyError,
 } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 import { pause } from '@mycelium/interface/system'
 import { SnapshotNotFoundError } from '@mycelium/volume'
 import { CHUNK_BYTES } from '../chunks.ts'
@@ -57,6 +59,7 @@ export class SnapshotReader implements SnapshotDisk {
 
   async read(offset: number, target: Uint8Array, options?: AbortOptions): Promise<void> {
     const { snapshot, blockKey } = this.#init
+    checkType('target', target, 'bytes')
     checkBlockRange(this, offset, target.length)
     for (const part of partsOf({ offset, length: target.length }, PIECE_BYTES)) {
       const request = { type: 'snapshot-read', snapshot: snapshot.id, ...part } as const
@@ -81,6 +84,7 @@ export class SnapshotReader implements SnapshotDisk {
   }
 
   async changesSince(since: string, options?: AbortOptions): Promise<readonly Range[] | undefined> {
+    checkType('id', since, 'string')
     const snapshot = this.#init.snapshot.id
     const ranges: { readonly offset: number; length: number }[] = []
     for (const part of partsOf({ offset: 0, length: this.sizeBytes }, CHANGES_BYTES)) {
@@ -103,18 +107,29 @@ export class SnapshotReader implements SnapshotDisk {
   readonly discard: SnapshotDisk['discard'] = this.#refuse
   readonly resize: SnapshotDisk['resize'] = this.#refuse
 
-  async flush(): Promise<void> {}
+  async flush(options?: AbortOptions): Promise<void> {
+    this.#signalOf(options).throwIfAborted()
+  }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.close()
+  }
+
+  async close(): Promise<void> {
     this.#closed.abort(new VolumeClosedError(this.id))
     for (const replica of this.#replicas) replica.close()
     this.#init.onClosed()
   }
 
+  #signalOf(options: AbortOptions | undefined): AbortSignal {
+    checkBlockOptions(options)
+    const closed = this.#closed.signal
+    return options?.signal ? AbortSignal.any([closed, options.signal]) : closed
+  }
+
   /** Returns the first reply that is no fault, or else the fault that leaves the most hope. */
   async #ask(request: RangeRequest, options: AbortOptions | undefined): Promise<Reply> {
-    const closed = this.#closed.signal
-    const signal = options?.signal ? AbortSignal.any([closed, options.signal]) : closed
+    const signal = this.#signalOf(options)
     for (let round = 1; ; round++) {
       const faults = new Set<Fault>()
       for (const replica of this.#replicas) {

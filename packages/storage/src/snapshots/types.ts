@@ -34,7 +34,7 @@ export interface SnapshotDisk extends BlockVolume {
  * The snapshots that replicas have. These methods need no lease, and do not disturb the volume's
  * user. `ReplicatedVolume` takes snapshots and rolls back.
  */
-export interface ReplicaSnapshots {
+export interface ReplicaSnapshots<Disk extends SnapshotDisk = SnapshotDisk> {
   /** Returns the ids that each node has, oldest first. A node that does not respond is left out. */
   list(id: string, options?: ReplicaOptions): Promise<ReadonlyMap<NodeId, readonly string[]>>
   /** Opens a snapshot. An encrypted volume needs its `key`, or rejects with `ERR_STORAGE_KEY`. */
@@ -42,7 +42,7 @@ export interface ReplicaSnapshots {
     id: string,
     snapshot: VolumeSnapshot,
     options?: ReplicaOptions & { readonly key?: Uint8Array },
-  ): Promise<SnapshotDisk>
+  ): Promise<Disk>
   /**
    * Removes a snapshot from the replicas that have it, and resolves when its space is free. Rejects
    * with `ERR_STORAGE_SNAPSHOT` if a node does not confirm that.
