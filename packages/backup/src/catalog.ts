@@ -1,5 +1,6 @@
 /** Lists and loads backups. Each is a restic snapshot with our tag, and its name as the host. */
 import type { AbortOptions } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 import type { BlobIndex, BlobType } from './blob-index.ts'
 import { FORMAT_TAG } from './constants.ts'
 import { decodeTree, type DiskTree, MISSING } from './disk-tree.ts'
@@ -44,6 +45,7 @@ export async function listBackups(
 
 /** @throws {RangeError} if the argument `name` cannot be the id of a backup */
 export function checkId(name: string, id: string): void {
+  checkType(name, id, 'string')
   if (isId(id)) return
   throw new RangeError(`${name} must be the 64 digits of a backup's id, got ${JSON.stringify(id)}`)
 }

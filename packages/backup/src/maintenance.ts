@@ -1,5 +1,7 @@
 /** The two tasks that delete data, and that restic therefore takes part in. */
+import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { openFileStore } from '@mycelium/places'
+import { PRUNE_INIT } from './argument-shapes.ts'
 import { type IndexedPack, loadIndex } from './blob-index.ts'
 import { BlobTable } from './blob-table.ts'
 import { CLEANUP_MS_MAX } from './constants.ts'
@@ -17,10 +19,12 @@ import type { PruneInit, RepairInit } from './types.ts'
  * Frees the space of removed backups with `restic prune`. Rejects as `openRepository` does, and
  * with `ERR_BACKUP_NO_RESTIC`, `ERR_BACKUP_LOCKED` or `ERR_BACKUP_RESTIC`.
  */
-export function pruneRepository(url: string, init: PruneInit): Promise<void> {
+export async function pruneRepository(url: string, init: PruneInit): Promise<void> {
+  checkType('url', url, 'string')
+  checkReleasedOptions('pruneRepository', init, PRUNE_INIT)
   const { repackBytesMax } = init
   const flags = repackBytesMax === undefined ? [] : [`--max-repack-size=${repackBytesMax}`]
-  return maintain(url, init, (restic) => restic('prune', flags))
+  await maintain(url, init, (restic) => restic('prune', flags))
 }
 
 /**
@@ -29,6 +33,8 @@ export function pruneRepository(url: string, init: PruneInit): Promise<void> {
  * {@link pruneRepository} does, and must then be repeated.
  */
 export async function repairRepository(url: string, init: RepairInit): Promise<void> {
+  checkType('url', url, 'string')
+  checkReleasedOptions('repairRepository', init, { ...PRUNE_INIT, packs: 'strings' })
   const { packs, signal = new AbortController().signal } = init
   const wrong = packs.find((id) => !isId(id))
   if (wrong !== undefined) throw new RangeError(`packs must be ids, got ${JSON.stringify(wrong)}`)

@@ -4,10 +4,12 @@ import {
   type AbortOptions,
   type BlockVolume,
   checkBlockRange,
+  type Closable,
   VolumeClosedError,
   VolumeIoError,
   VolumeReadOnlyError,
 } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 import { BLOCK_BYTES } from './constants.ts'
 
 export interface VolumeSource {
@@ -22,7 +24,7 @@ export interface VolumeSource {
 }
 
 /** Returns a volume with the content of `source`, padded with zeroes to whole blocks. */
-export function createReadOnlyVolume(source: VolumeSource): BlockVolume {
+export function createReadOnlyVolume(source: VolumeSource): BlockVolume & Closable {
   const { id, contentBytes } = source
   const sizeBytes = Math.ceil(contentBytes / BLOCK_BYTES) * BLOCK_BYTES
   let isClosed = false
@@ -32,6 +34,10 @@ export function createReadOnlyVolume(source: VolumeSource): BlockVolume {
     checkBlockRange({ sizeBytes, blockBytes: BLOCK_BYTES }, offset, length)
   }
   const refuse = (): Promise<never> => Promise.reject(new VolumeReadOnlyError(id))
+  const close = async (): Promise<void> => {
+    isClosed = true
+    await source.close?.()
+  }
   return {
     ...{ id, sizeBytes, blockBytes: BLOCK_BYTES },
     ...{ write: refuse, writeZeroes: refuse, discard: refuse, resize: refuse },
@@ -46,15 +52,14 @@ export function createReadOnlyVolume(source: VolumeSource): BlockVolume {
       return length === 0 ? [] : (source.extents?.(offset, length) ?? [{ length, kind: 'data' }])
     },
     flush: async (options = {}) => check(0, 0, options),
-    [Symbol.asyncDispose]: async () => {
-      isClosed = true
-      await source.close?.()
-    },
+    close,
+    [Symbol.asyncDispose]: close,
   }
 }
 
 /** Returns a read-only volume over `bytes`, padded with zeroes. The bytes are not copied. */
 export function bytesAsVolume(bytes: Uint8Array): BlockVolume {
+  checkType('bytes', bytes, 'bytes')
   return createReadOnlyVolume({
     id: 'bytes',
     contentBytes: bytes.length,
@@ -68,7 +73,8 @@ export function bytesAsVolume(bytes: Uint8Array): BlockVolume {
  */
 export async function openFileAsVolume(
   path: string,
-): Promise<BlockVolume & { readonly fileBytes: number }> {
+): Promise<BlockVolume & Closable & { readonly fileBytes: number }> {
+  checkType('path', path, 'string')
   const file = await open(path)
   try {
     const stats = await file.stat()

@@ -1,4 +1,6 @@
+import { ABORT_OPTIONS, checkType, givenOptions } from '@mycelium/interface/arguments'
 import { type FileStore, openFileStore } from '@mycelium/places'
+import { CHECK_OPTIONS, REPOSITORY_INIT, SAVE_OPTIONS, UNLOCK_OPTIONS } from './argument-shapes.ts'
 import { checkId, listBackups } from './catalog.ts'
 import { checkRepository } from './check-repository.ts'
 import { checkPresent } from './documents.ts'
@@ -38,10 +40,16 @@ export function openRepository(
 
 async function connect(
   where: string | FileStore,
-  { passphrase, login, restServer, isKnownToWork, clock, ...options }: RepositoryInit,
+  init: RepositoryInit,
   findMasterKey: typeof unlock,
 ): Promise<Repository> {
-  if (typeof passphrase !== 'string') throw new TypeError('passphrase must be a string')
+  if (typeof where !== 'string')
+    checkType('target, unless it is a string,', where, ['read', 'write'])
+  const { passphrase, login, restServer, isKnownToWork, clock, ...options } = givenOptions(
+    'a repository',
+    init,
+    REPOSITORY_INIT,
+  )
   const store =
     typeof where === 'string'
       ? openFileStore(where, { login, restServer, isKnownToWork, clock })
@@ -63,25 +71,40 @@ async function connect(
     locking.add(running)
     return running.finally(() => locking.delete(running))
   }
+  const close = async (): Promise<void> => {
+    closed.abort(new BackupTargetError('unavailable', `the repository ${target.url} was closed`))
+    // Running calls still need the store, to remove their locks.
+    await Promise.allSettled(locking)
+    await store[Symbol.asyncDispose]()
+  }
   return {
     url: target.url,
-    save: (name, volume, options = {}) =>
-      track(options.signal, (signal) => saveBackup(unlocked, name, volume, { ...options, signal })),
-    check: (options = {}) =>
-      track(options.signal, (signal) => checkRepository(unlocked, { ...options, signal })),
-    removeStaleLocks: (options = {}) => removeStaleLocks(unlocked, options),
-    list: (options = {}) => listBackups(unlocked, options),
-    open: (id, options = {}) => openBackup(unlocked, id, options),
-    remove: async (id, options = {}) => {
+    save: async (name, volume, given) => {
+      checkType('name', name, 'string')
+      checkType('volume', volume, ['read', 'extents'])
+      const options = givenOptions('save', given, SAVE_OPTIONS)
+      return await track(options.signal, (signal) =>
+        saveBackup(unlocked, name, volume, { ...options, signal }),
+      )
+    },
+    check: async (given) => {
+      const options = givenOptions('check', given, CHECK_OPTIONS)
+      return await track(options.signal, (signal) =>
+        checkRepository(unlocked, { ...options, signal }),
+      )
+    },
+    removeStaleLocks: async (given) =>
+      await removeStaleLocks(unlocked, givenOptions('removeStaleLocks', given, UNLOCK_OPTIONS)),
+    list: async (given) => await listBackups(unlocked, givenOptions('list', given, ABORT_OPTIONS)),
+    open: async (id, given) =>
+      await openBackup(unlocked, id, givenOptions('open', given, ABORT_OPTIONS)),
+    remove: async (id, given) => {
       checkId('id', id)
+      const options = givenOptions('remove', given, ABORT_OPTIONS)
       await checkPresent(unlocked, options)
       await target.remove(pathOf('snapshots', id), options)
     },
-    [Symbol.asyncDispose]: async () => {
-      closed.abort(new BackupTargetError('unavailable', `the repository ${target.url} was closed`))
-      // Running calls still need the store, to remove their locks.
-      await Promise.allSettled(locking)
-      await store[Symbol.asyncDispose]()
-    },
+    close,
+    [Symbol.asyncDispose]: close,
   }
 }

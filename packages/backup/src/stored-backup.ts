@@ -2,6 +2,8 @@
 import { hash } from 'node:crypto'
 import { open } from 'node:fs/promises'
 import { type AbortOptions, type BlockVolume, checkRange } from '@mycelium/interface'
+import { checkType, givenOptions } from '@mycelium/interface/arguments'
+import { READ_OPTIONS, RESTORE_OPTIONS } from './argument-shapes.ts'
 import { createBackupVolume } from './backup-volume.ts'
 import { loadIndex } from './blob-index.ts'
 import { BlobSource } from './blob-source.ts'
@@ -46,17 +48,27 @@ export async function openBackup(
     ...infoOf(id, snapshot),
     sizeBytes,
     manifest: JSON.parse(manifestBytes.toString()),
-    verify: (options = {}) => readDisk(options, async () => {}),
+    verify: async (given) =>
+      await readDisk(givenOptions('verify', given, READ_OPTIONS), async () => {}),
     asVolume: () =>
       createBackupVolume(id, tree, async (blob, signal) => {
         for await (const bytes of source.read(Int32Array.of(blob), { signal })) return bytes
         throw incompleteIndex(repository, index)
       }),
-    restoreToFile: async (path, fileBytes, options = {}) => {
+    restoreToFile: async (path, fileBytes, given) => {
+      checkType('path', path, 'string')
+      checkType('fileBytes', fileBytes, 'number')
+      const options = givenOptions('restoreToFile', given, READ_OPTIONS)
       checkRange('fileBytes', fileBytes, [0, sizeBytes])
       await createAtomically(path, (staged) => writeFile(staged, fileBytes, readDisk, options))
     },
-    restoreTo: async (volume, { overwrite = false, resume = false, ...options } = {}) => {
+    restoreTo: async (volume, given) => {
+      checkType('volume', volume, ['write', 'extents'])
+      const { overwrite, resume, onProgress, ...options } = givenOptions(
+        'restoreTo',
+        given,
+        RESTORE_OPTIONS,
+      )
       checkFit(volume, sizeBytes)
       if (pieces.includes(MISSING)) throw incompleteIndex(repository, index)
       if (overwrite) await volume.writeZeroes(0, volume.sizeBytes, options)
@@ -67,7 +79,7 @@ export async function openBackup(
         source,
         tree,
         lacking,
-      )(options, async (offset, bytes) => {
+      )({ ...options, ...(onProgress && { onProgress }) }, async (offset, bytes) => {
         await volume.write(offset, bytes, options)
         unflushedBytes += bytes.length
         if (unflushedBytes < UNFLUSHED_BYTES_MAX) return

@@ -100,6 +100,8 @@ export interface Repository extends AsyncDisposable {
   check(options?: CheckOptions): Promise<CheckResult>
   /** Removes the locks that are 30 minutes old, or whose process on this machine has ended. */
   removeStaleLocks(options?: UnlockOptions): Promise<void>
+  /** Ends running backups and checks, as disposing does. Later calls give `ERR_BACKUP_TARGET`. */
+  close(): Promise<void>
 }
 
 export interface UnlockOptions extends AbortOptions {

@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:tls'
 import type { AbortOptions, Clock } from '@mycelium/interface'
+import { checkReleasedOptions } from '@mycelium/interface/arguments'
 import { messageOf } from '@mycelium/interface/errors'
 import { createSystemClock, withTimeout } from '@mycelium/interface/system'
 import { fingerprintOf } from '@mycelium/rhizomorph'
@@ -36,9 +37,11 @@ export interface AcceptedInvitation {
  * Rejects with `ERR_BRIDGE_TOKEN`, `ERR_BRIDGE_INVITATION` or `ERR_BRIDGE_UNREACHABLE`.
  */
 export async function acceptInvitation(
-  { token, key }: { readonly token: string; readonly key: Uint8Array },
+  init: { readonly token: string; readonly key: Uint8Array },
   { signal = new AbortController().signal }: AbortOptions = {},
 ): Promise<AcceptedInvitation> {
+  checkReleasedOptions('acceptInvitation', init, { token: 'string', key: 'bytes' })
+  const { token, key } = init
   const { contents, temporaryKey } = decodeToken(token)
   const { fingerprint, addresses, expiresAt } = contents
   const clock = createSystemClock()

@@ -9,6 +9,7 @@ import {
   type StreamRequest,
 } from '@mycelium/endpoints'
 import type { AbortOptions, BulkChannel, Defaulted } from '@mycelium/interface'
+import { checkFactory } from '@mycelium/interface/arguments'
 import { errorOf, messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClock, withTimeout } from '@mycelium/interface/system'
@@ -31,6 +32,15 @@ import {
   STREAM_ID_BYTES,
 } from './wire.ts'
 
+const INIT = {
+  key: 'bytes',
+  dial: 'array?',
+  listen: 'object?',
+  peer: 'string?',
+  invitation: 'object?',
+  onPaired: 'function?',
+} as const
+
 /**
  * Creates one side of a bridge. It exports nothing until `setExports` is called.
  *
@@ -38,6 +48,7 @@ import {
  * @throws {RangeError} the key does not have 32 bytes, or there are too many addresses
  */
 export function createBridge(deps: Defaulted<BridgeDeps>, init: BridgeInit): Bridge {
+  checkFactory('createBridge', [deps, {}], [init, INIT])
   return new BridgeSide(withClock(deps), init)
 }
 

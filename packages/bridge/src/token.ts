@@ -5,6 +5,7 @@
  */
 import { createHash } from 'node:crypto'
 import { checkRange, type UnixMs } from '@mycelium/interface'
+import { checkReleasedOptions } from '@mycelium/interface/arguments'
 import { type BridgeAddress, checkAddresses } from './addresses.ts'
 import { KEY_BYTES } from './constants.ts'
 import { BridgeTokenError } from './errors.ts'
@@ -47,10 +48,16 @@ export interface TokenContents {
  * @throws {RangeError} the key, the expiry or the number of addresses is out of range
  * @throws {TypeError} an address is malformed
  */
-export function createInvitation({ key, addresses, expiresAt }: InvitationInit): {
+export function createInvitation(init: InvitationInit): {
   readonly token: string
   readonly invitation: Invitation
 } {
+  checkReleasedOptions('createInvitation', init, {
+    key: 'bytes',
+    addresses: 'array',
+    expiresAt: 'number',
+  })
+  const { key, addresses, expiresAt } = init
   checkAddresses(addresses)
   checkRange('expiresAt', expiresAt, [0, 2 ** (8 * EXPIRY_BYTES) - 1])
   const temporaryKey = createBridgeKey()

@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 import type { Defaulted } from '@mycelium/interface'
+import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { withClock } from '@mycelium/interface/system'
 import type { PodNetwork, PodNetworkDeps, PodNetworkInit } from './pod-network-types.ts'
 import { KernelPodNetwork } from './pod-network.ts'
@@ -33,6 +34,15 @@ export type {
   RuntimeInit,
 } from './pod-network-types.ts'
 
+const POD_NETWORK_INIT: Shape<PodNetworkInit> = {
+  self: 'string',
+  folder: 'string',
+  clusterRange: 'string',
+  serviceRange: 'string?',
+  pluginFolder: 'string?',
+  configFolder: 'string?',
+}
+
 /**
  * Creates a pod network. From `start` on, it changes the network namespace of this process.
  *
@@ -42,5 +52,6 @@ export function createPodNetwork(
   deps: Defaulted<PodNetworkDeps>,
   init: PodNetworkInit,
 ): PodNetwork {
+  checkFactory('createPodNetwork', [deps, { channels: 'object' }], [init, POD_NETWORK_INIT])
   return new KernelPodNetwork(withClock(deps), init)
 }

@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 import type { Defaulted } from '@mycelium/interface'
+import { checkFields, checkReleasedOptions, type Shape } from '@mycelium/interface/arguments'
 import { withClock } from '@mycelium/interface/system'
 import type { NodePlugin, Provisioner } from './driver-types.ts'
 import { KubeletPlugin, type NodePluginInit } from './node-plugin.ts'
@@ -28,16 +29,26 @@ export type { NodePluginInit } from './node-plugin.ts'
 export type { ProvisionerDeps } from './provisioner.ts'
 export type { SnapshotStore, StoredSnapshot, VolumeStore } from './volume-store.ts'
 
+const NODE_PLUGIN_INIT: Shape<NodePluginInit> = {
+  nodeName: 'string',
+  kubeletFolder: 'string?',
+  folder: 'string',
+  command: 'array?',
+  dataFolder: 'string?',
+}
+
 /**
  * Creates the CSI node plugin. It must run as root, in the kubelet's mount namespace.
  *
  * @throws {RangeError} `kubeletFolder` is too long for a socket path
  */
 export function createNodePlugin(init: NodePluginInit): NodePlugin {
+  checkReleasedOptions('createNodePlugin', init, NODE_PLUGIN_INIT)
   return new KubeletPlugin(init)
 }
 
 /** Creates a provisioner. Only one may run in a cluster at a time. */
 export function createProvisioner(deps: Defaulted<ProvisionerDeps>): Provisioner {
+  checkFields('deps', deps, { api: 'object', volumes: 'object' })
   return new TaskProvisioner(withClock(deps))
 }

@@ -7,6 +7,7 @@ import type {
   NodeId,
   Startable,
 } from '@mycelium/interface'
+import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { withClock } from '@mycelium/interface/system'
 import { type Instance, InstanceTable, type InstanceView } from './core/instance-table.ts'
 import {
@@ -57,6 +58,20 @@ export interface Endpoint extends Startable {
   stats(): EndpointStats
 }
 
+const ENDPOINT_INIT: Shape<EndpointInit> = {
+  service: 'string',
+  listen: 'object',
+  protocol: 'string?',
+  instances: 'array?',
+  strategy: 'string?',
+  policy: 'object?',
+  purposePrefix: 'string?',
+  connectMs: 'number?',
+  connectionsMax: 'number?',
+  waitingMax: 'number?',
+  bodyBytesMax: 'number?',
+}
+
 /**
  * Creates an endpoint. Clients that connect to its address reach a healthy instance of the service
  * over a channel, which survives the loss of its links.
@@ -65,6 +80,7 @@ export interface Endpoint extends Startable {
  * @throws {RangeError} a limit in `init` is out of range
  */
 export function createEndpoint(deps: Defaulted<EndpointDeps>, init: EndpointInit): Endpoint {
+  checkFactory('createEndpoint', [deps, { channels: 'object' }], [init, ENDPOINT_INIT])
   return new VirtualEndpoint(withClock(deps), init)
 }
 

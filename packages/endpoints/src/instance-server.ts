@@ -10,6 +10,7 @@ import {
   type NodeId,
   type Startable,
 } from '@mycelium/interface'
+import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { withClock } from '@mycelium/interface/system'
 import { PURPOSE_PREFIX_DEFAULT, STREAMS_MAX } from './constants.ts'
 import { checkService } from './check-arguments.ts'
@@ -74,6 +75,17 @@ export interface InstanceServer extends Startable {
   readonly streamCount: number
 }
 
+const INSTANCE_SERVER_INIT: Shape<InstanceServerInit> = {
+  services: 'object',
+  targetOf: 'function?',
+  streamTo: 'function?',
+  mayUse: 'function?',
+  rights: 'object?',
+  purposePrefix: 'string?',
+  channelsMax: 'number?',
+  connectMs: 'number?',
+}
+
 /**
  * Serves the instances of this node: connects each stream that an endpoint of a member opens to
  * the service that its channel names.
@@ -85,6 +97,7 @@ export function serveInstances(
   deps: Defaulted<InstanceServerDeps>,
   init: InstanceServerInit,
 ): InstanceServer {
+  checkFactory('serveInstances', [deps, { channels: 'object' }], [init, INSTANCE_SERVER_INIT])
   return new ChannelInstances(withClock(deps), init)
 }
 

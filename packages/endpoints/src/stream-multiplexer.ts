@@ -1,6 +1,7 @@
 /** Labelled byte streams over one channel, for protocols other than that of endpoints. */
 import type { Duplex } from 'node:stream'
 import { type BulkChannel, checkRange } from '@mycelium/interface'
+import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { DATA_BYTES_MAX, FRAME_HEADER_BYTES, LABEL_BYTES_MAX, STREAMS_MAX } from './constants.ts'
 import type { MuxFrame } from './core/mux-types.ts'
 import { MuxConnection, type MuxConnectionInit } from './mux-connection.ts'
@@ -67,6 +68,8 @@ export interface StreamOpener extends StreamMultiplexer {
  * @throws {RangeError} the channel's limits leave no room for a full frame
  */
 export function openStreams(channel: BulkChannel, init: MultiplexerInit = {}): StreamOpener {
+  checkType('channel', channel, ['send', 'receive'])
+  checkReleasedOptions('openStreams', init, { onFrames: 'function?' })
   const role = { role: 'opener', streamsMax: STREAMS_MAX } as const
   const connection = new MuxConnection(channel, { ...sharedInit(channel, init), ...role })
   return {
@@ -88,6 +91,8 @@ export function acceptStreams(
   channel: BulkChannel,
   init: MultiplexerInit & { readonly onRequest: (request: StreamRequest) => void },
 ): StreamMultiplexer {
+  checkType('channel', channel, ['send', 'receive'])
+  checkReleasedOptions('acceptStreams', init, { onFrames: 'function?', onRequest: 'function' })
   const connection: MuxConnection = new MuxConnection(channel, {
     ...sharedInit(channel, init),
     role: 'acceptor',

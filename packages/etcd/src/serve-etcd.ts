@@ -4,7 +4,8 @@ import { createServer as createHttpServer } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import { createServer, type TLSSocket } from 'node:tls'
 import { serveGrpc } from '@mycelium/grpc'
-import type { Clock } from '@mycelium/interface'
+import type { Clock, Closable } from '@mycelium/interface'
+import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { createSystemClock } from '@mycelium/interface/system'
 import type { KeySpace } from '@mycelium/spores'
 import type { Credentials } from './authority.ts'
@@ -57,8 +58,17 @@ export interface EtcdServer extends AsyncDisposable {
   review(): void
 }
 
+const ETCD_INIT: Shape<EtcdInit> = {
+  credentials: 'object',
+  host: 'string?',
+  port: 'number?',
+  self: 'string?',
+  cluster: 'string?',
+}
+
 /** Serves a key space to etcd clients over TLS. Rejects if it cannot listen. */
-export async function serveEtcd(deps: EtcdDeps, init: EtcdInit): Promise<EtcdServer> {
+export async function serveEtcd(deps: EtcdDeps, init: EtcdInit): Promise<EtcdServer & Closable> {
+  checkFactory('serveEtcd', [deps, { space: 'object' }], [init, ETCD_INIT])
   const { space, clock = createSystemClock(), admits = () => true, others = () => [] } = deps
   const { credentials, host = '127.0.0.1', port = 0, self = 'self', cluster = 'mycelium' } = init
   const store = new Store(space, { cluster, self })
@@ -96,15 +106,17 @@ export async function serveEtcd(deps: EtcdDeps, init: EtcdInit): Promise<EtcdSer
   })
   await once(server.listen(port, host), 'listening')
   server.on('error', () => {}) // one connection could not be accepted; its client retries
+  const close = async (): Promise<void> => {
+    const closed = new Promise((resolve) => server.close(resolve))
+    for (const socket of [...clients.keys(), ...sockets]) socket.destroy()
+    await closed
+  }
   return {
     port: (server.address() as AddressInfo).port,
     review: () => {
       for (const [socket, client] of clients) if (!admits(client)) socket.destroy()
     },
-    [Symbol.asyncDispose]: async () => {
-      const closed = new Promise((resolve) => server.close(resolve))
-      for (const socket of [...clients.keys(), ...sockets]) socket.destroy()
-      await closed
-    },
+    close,
+    [Symbol.asyncDispose]: close,
   }
 }

@@ -3,6 +3,7 @@ import type { MulticastDNSInit } from '@libp2p/mdns'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { NodeType } from '@mycelium/identity'
 import { checkRange, type NodeId } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 import type { Libp2pInit } from 'libp2p'
 import {
   ADDRESS_CHARS_MAX,
@@ -123,6 +124,10 @@ export function resolveConfig(init: FabricInit): FabricConfig {
     throw new TypeError(`privateKey must be Ed25519, got ${init.privateKey.type}`)
   }
   const nodeType = init.nodeType ?? 'sclerotium-dedicated'
+  if (!Object.hasOwn(NODE_PRESETS, nodeType)) {
+    const types = Object.keys(NODE_PRESETS).join(', ')
+    throw new TypeError(`nodeType must be one of ${types}, got ${nodeType}`)
+  }
   const preset = NODE_PRESETS[nodeType]
   const heartbeatMs = init.heartbeatMs ?? preset.heartbeatMs
   const pingTimeoutMs = init.pingTimeoutMs ?? PING_TIMEOUT_MS
@@ -134,7 +139,10 @@ export function resolveConfig(init: FabricInit): FabricConfig {
   const announce = init.announce ?? []
   checkAddresses('listen', listen)
   checkAddresses('announce', announce)
-  for (const { addresses } of init.peers ?? []) checkAddresses('peers', addresses)
+  for (const peer of init.peers ?? []) {
+    checkType('each of peers', peer, 'object')
+    checkAddresses('peers', peer.addresses)
+  }
   const { mdns = false } = init
   return Object.freeze({
     privateKey: init.privateKey,
@@ -175,6 +183,7 @@ export function validAddresses(addresses: readonly string[]): string[] {
 }
 
 export function checkAddresses(name: string, addresses: readonly string[]): void {
+  checkType(name, addresses, 'strings')
   if (addresses.length > ADDRESSES_MAX) {
     throw new RangeError(
       `${name} must have at most ${ADDRESSES_MAX} addresses, got ${addresses.length}`,

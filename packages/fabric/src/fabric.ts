@@ -1,11 +1,34 @@
 import type { Libp2p } from '@libp2p/interface'
 import type { AbortOptions, Defaulted, NodeId } from '@mycelium/interface'
+import {
+  ABORT_OPTIONS,
+  checkFactory,
+  givenOptions,
+  type Shape,
+} from '@mycelium/interface/arguments'
 import { type FabricConfig, type FabricInit, resolveConfig } from './config.ts'
 import { STOP_TIMEOUT_MS } from './constants.ts'
 import { Deadline } from './deadline.ts'
 import { FabricListenError, FabricStoppedError } from './errors.ts'
 import { Mesh } from './mesh.ts'
 import type { Fabric, FabricDeps } from './types.ts'
+
+const FABRIC_INIT: Shape<FabricInit> = {
+  privateKey: 'object',
+  nodeType: 'string?',
+  connectionEncrypters: 'array?',
+  listen: 'array?',
+  announce: 'array?',
+  peers: 'array?',
+  mayConnect: 'function?',
+  mdns: 'boolean|object?',
+  quietMdns: 'object?',
+  relay: 'boolean?',
+  services: 'object?',
+  heartbeatMs: 'number?',
+  pingTimeoutMs: 'number?',
+  dialDelayMsMax: 'number?',
+}
 
 /**
  * Creates a fabric with its own libp2p host.
@@ -14,6 +37,7 @@ import type { Fabric, FabricDeps } from './types.ts'
  * @throws {TypeError} a key or address in `init` is invalid
  */
 export function createFabric(deps: Defaulted<FabricDeps>, init: FabricInit): Fabric {
+  checkFactory('createFabric', [deps, { logger: 'object?' }], [init, FABRIC_INIT])
   return new HostingFabric(deps, resolveConfig(init))
 }
 
@@ -34,8 +58,8 @@ class HostingFabric extends Mesh implements Fabric {
     return this.#host
   }
 
-  async start({ signal }: AbortOptions = {}): Promise<void> {
-    signal?.throwIfAborted()
+  async start(options: AbortOptions = {}): Promise<void> {
+    givenOptions('start', options, ABORT_OPTIONS).signal?.throwIfAborted()
     if (this.#stopping !== undefined) throw new FabricStoppedError()
     this.#starting ??= this.#start()
     await this.#starting

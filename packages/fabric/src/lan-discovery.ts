@@ -1,6 +1,7 @@
 /** Finds nodes on the LAN by a name, and lets them find this one. It executes `MdnsSchedule`. */
 import { networkInterfaces } from 'node:os'
 import type { Clock, Defaulted, Logger, NodeId, Random } from '@mycelium/interface'
+import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { type MdnsEffect, type MdnsInput, MdnsSchedule } from './core/mdns-schedule.ts'
 import { lanInterfaces, portAt } from './lan-interfaces.ts'
@@ -41,6 +42,15 @@ export interface LanDiscoveryInit {
 export interface LanDiscovery extends Disposable {
   /** A connected node asks once an hour. Any other, as at the start, asks with backoff. */
   setConnected(isConnected: boolean): void
+  /** Does what disposing does. */
+  stop(): void
+}
+
+const LAN_DISCOVERY_INIT: Shape<LanDiscoveryInit> = {
+  listen: 'array',
+  asksFor: 'string?',
+  found: 'function?',
+  answers: 'object?',
 }
 
 /** Starts mDNS. If its port cannot be opened, it logs a warning and keeps trying. */
@@ -48,6 +58,7 @@ export async function startLanDiscovery(
   deps: Defaulted<LanDiscoveryDeps>,
   init: LanDiscoveryInit,
 ): Promise<LanDiscovery> {
+  checkFactory('startLanDiscovery', [deps, {}], [init, LAN_DISCOVERY_INIT])
   const { MdnsSocket } = await import('./mdns-socket.ts')
   return new Discovery({ ...withClockAndRandom(deps), Socket: MdnsSocket }, init)
 }
@@ -79,6 +90,10 @@ class Discovery implements LanDiscovery {
   }
 
   [Symbol.dispose](): void {
+    this.stop()
+  }
+
+  stop(): void {
     this.#isStopped = true
     this.#cancelPoll()
     this.#cancelTick()

@@ -1,6 +1,7 @@
 import type { Connection, IdentifyResult, PeerInfo, Stream } from '@libp2p/interface'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
+import { checkType } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import type { AbortOptions, Defaulted, Logger, NodeId } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
@@ -195,6 +196,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   }
 
   learn(peer: NodeId, addresses: readonly string[]): void {
+    checkType('peer', peer, 'string')
     checkAddresses('addresses', addresses)
     if (peer === this.nodeId || !this.mayConnect(peer)) return
     this.#dialler.step({ type: 'learn', peer, addresses })
@@ -207,12 +209,14 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   }
 
   forget(peer: NodeId): void {
+    checkType('peer', peer, 'string')
     this.#notOpened(peer)
     this.#dialler.step({ type: 'forget', peer })
     this.#clocks.forget(peer)
   }
 
   drop(peer: NodeId, reason: string): void {
+    checkType('peer', peer, 'string')
     this.deps.logger.log('info', 'peer dropped', { peer, reason })
     this.#dropped.add(peer)
     for (const oldest of this.#dropped) {

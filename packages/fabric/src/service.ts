@@ -20,6 +20,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { HANDSHAKE_PROTOCOL, MEMBERSHIP_PROTOCOL } from '@mycelium/identity'
 import type { Defaulted } from '@mycelium/interface'
+import { checkReleasedOptions, type Shape } from '@mycelium/interface/arguments'
 import { type FabricInit, resolveConfig } from './config.ts'
 import type { MeshHost } from './mesh-host.ts'
 import { Mesh } from './mesh.ts'
@@ -54,6 +55,18 @@ export interface FabricComponents {
   readonly identify?: Identify
 }
 
+const FABRIC_SERVICE_INIT: Shape<FabricServiceInit> = {
+  logger: 'object?',
+  clock: 'object?',
+  random: 'object?',
+  peers: 'array?',
+  nodeType: 'string?',
+  mayConnect: 'function?',
+  heartbeatMs: 'number?',
+  pingTimeoutMs: 'number?',
+  dialDelayMsMax: 'number?',
+}
+
 /**
  * Creates a service for `services` of `createLibp2p`. It uses only connections on which membership
  * was proven.
@@ -65,6 +78,7 @@ export interface FabricComponents {
 export function fabric(
   init: FabricServiceInit = {},
 ): (components: FabricComponents) => FabricService {
+  checkReleasedOptions('fabric', init, FABRIC_SERVICE_INIT)
   return (components) => new GuestFabric(components, init)
 }
 

@@ -1,4 +1,5 @@
 import { checkRange } from '@mycelium/interface'
+import { checkType, givenOptions } from '@mycelium/interface/arguments'
 import {
   HANDLERS_DEFAULT,
   MESSAGE_BYTES_DEFAULT,
@@ -54,8 +55,16 @@ const QUEUE_BYTES_MAX = 2 ** 26
  */
 export function resolveTransport(
   name: string,
-  init: TransportInit,
+  given: TransportInit,
 ): { readonly protocols: readonly string[]; readonly lanes: LaneConfig } {
+  checkType('name', name, 'string')
+  const init = givenOptions('transport', given, {
+    versions: 'strings?',
+    messageBytesMax: 'number?',
+    handlersMax: 'number?',
+    queueBytesMax: 'number?',
+    queueMax: 'number?',
+  })
   const { versions = ['1.0'], queueMax = QUEUE_MAX } = init
   if (!NAME.test(name)) throw new TypeError(`name must match ${NAME}, got ${name}`)
   if (versions.length < 1 || versions.length > VERSIONS_MAX) {

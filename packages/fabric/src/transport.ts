@@ -12,6 +12,7 @@ import {
   TransportUnreachableError,
   type TypedEvents,
 } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 import { TypedTarget } from '@mycelium/interface/events'
 import { REQUEST_LIMIT_MS, STREAM_OPEN_TIMEOUT_MS } from './constants.ts'
 import { Deadline } from './deadline.ts'
@@ -119,6 +120,7 @@ export class ProtocolTransport
   }
 
   handle(handler: Handler): () => void {
+    checkType('handler', handler, 'function')
     if (this.#handler !== undefined) throw new TypeError('handler must be the only one')
     const own: Handler = (...question) => handler(...question)
     this.#handler = own

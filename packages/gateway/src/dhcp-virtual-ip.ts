@@ -1,4 +1,5 @@
 import type { Clock, Defaulted, Random } from '@mycelium/interface'
+import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { type Binding, DhcpClient, type DhcpLease, endOfDhcpLease } from './core/dhcp-client.ts'
 import { addressOf } from './core/packet.ts'
@@ -47,6 +48,16 @@ export interface DhcpVirtualIp {
   release(): void
 }
 
+const DHCP_VIRTUAL_IP_INIT: Shape<DhcpVirtualIpInit> = {
+  hostName: 'string',
+  known: 'object?',
+  link: 'object',
+  mac: 'string',
+  lease: 'object',
+  lasts: 'object?',
+  wasHeld: 'boolean?',
+}
+
 /**
  * Opens a virtual IP that gets its address by DHCP and keeps it renewed. It sends nothing once the
  * fencing lease has ended. It uses no UDP socket, and so coexists with the machine's own client.
@@ -58,6 +69,11 @@ export function openDhcpVirtualIp(
   deps: Defaulted<DhcpVirtualIpDeps>,
   init: DhcpVirtualIpInit,
 ): DhcpVirtualIp {
+  checkFactory(
+    'openDhcpVirtualIp',
+    [deps, { virtualIps: 'object', assigned: 'function' }],
+    [init, DHCP_VIRTUAL_IP_INIT],
+  )
   return new CardDhcpVirtualIp(withClockAndRandom(deps), init)
 }
 

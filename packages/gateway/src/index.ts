@@ -6,6 +6,7 @@
  * @packageDocumentation
  */
 import type { Defaulted } from '@mycelium/interface'
+import { checkFactory } from '@mycelium/interface/arguments'
 import { withClock } from '@mycelium/interface/system'
 import { ChannelVmPort } from './channel-vm-port.ts'
 import type { Gateway, GatewayDeps, GatewayInit } from './gateway-types.ts'
@@ -104,6 +105,11 @@ export type {
  * @throws {RangeError} an address is malformed, a VM is listed twice, or there are too many VMs
  */
 export function createGateway(deps: Defaulted<GatewayDeps>, init: GatewayInit): Gateway {
+  checkFactory(
+    'createGateway',
+    [deps, { channels: 'object', segment: 'object' }],
+    [init, { vms: 'array', mac: 'string?' }],
+  )
   return new SegmentGateway(withClock(deps), init)
 }
 
@@ -114,6 +120,11 @@ export function createGateway(deps: Defaulted<GatewayDeps>, init: GatewayInit): 
  * @throws {RangeError} `init.gateways` is empty
  */
 export function createVmPort(deps: Defaulted<VmPortDeps>, init: VmPortInit): GatewaysVmPort {
+  checkFactory(
+    'createVmPort',
+    [deps, { channels: 'object' }],
+    [init, { vm: 'string', gateways: 'array' }],
+  )
   return new ChannelVmPort(withClock(deps), init)
 }
 

@@ -1,5 +1,6 @@
 import { createServer, type Server, type Socket } from 'node:net'
 import type { Clock } from '@mycelium/interface'
+import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { pause, withClock } from '@mycelium/interface/system'
 import { loadAddon, type NativeTap, type TapAddon } from './addon.ts'
 import type { ClaimState } from './core/address-claim.ts'
@@ -34,6 +35,18 @@ export interface ListeningVirtualIp extends VirtualIp {
   hangUp(): Promise<void>
 }
 
+const LISTENING_VIRTUAL_IP_INIT: Shape<ListeningVirtualIpInit> = {
+  ports: 'array',
+  accept: 'function',
+  link: 'object',
+  address: 'string',
+  mac: 'string',
+  lease: 'object',
+  lasts: 'object?',
+  wasHeld: 'boolean?',
+  endsAt: 'function?',
+}
+
 /**
  * Opens a virtual IP whose TCP connections this process accepts. Its sockets are in a private
  * network namespace, so the machine's own listeners and firewall do not affect them. Throws the
@@ -43,6 +56,7 @@ export function openListeningVirtualIp(
   deps: { readonly clock?: Clock },
   init: ListeningVirtualIpInit,
 ): ListeningVirtualIp {
+  checkFactory('openListeningVirtualIp', [deps, {}], [init, LISTENING_VIRTUAL_IP_INIT])
   return new IsolatedVirtualIp(withClock(deps).clock, init)
 }
 
@@ -84,9 +98,10 @@ class IsolatedVirtualIp implements ListeningVirtualIp {
     const deliver = (frames: Uint8Array): void => {
       if (!this.#hasHungUp) this.#deliver(frames)
     }
-    this.#card = openRawVirtualIp({ clock }, { ...init, deliver })
+    const { ports, accept: _accept, ...claim } = init
+    this.#card = openRawVirtualIp({ clock }, { ...claim, deliver })
     try {
-      this.#tap = this.#open(init.ports)
+      this.#tap = this.#open(ports)
     } catch (error) {
       this.#card.close()
       throw error

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import type { Defaulted } from '@mycelium/interface'
+import { checkFactory } from '@mycelium/interface/arguments'
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import { withClock } from '@mycelium/interface/system'
 import { askedInArp, ipv4Target, isTo, parseMac, SOURCE_AT } from './core/ethernet.ts'
@@ -39,6 +40,7 @@ function ownAddresses(): ReadonlySet<string> {
  * @throws {RangeError} a value of `init` is malformed
  */
 export function openPasst(deps: Defaulted<PasstDeps>, init: PasstInit): PasstWay {
+  checkFactory('openPasst', [deps, {}], [init, { address: 'string', mac: 'string' }])
   const version = passtVersion()
   if (version === undefined) throw new PasstMissingError()
   return new PasstGateway(withClock(deps), init, corruptsAfterHalfClose(version))

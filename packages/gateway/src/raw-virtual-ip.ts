@@ -1,4 +1,5 @@
 import type { Clock } from '@mycelium/interface'
+import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { withClock } from '@mycelium/interface/system'
 import { framesIn } from './core/frame-batch.ts'
 import { answerTo } from './core/icmp.ts'
@@ -26,11 +27,25 @@ export interface RawVirtualIp extends VirtualIp {
   send(frames: Uint8Array): void
 }
 
+const RAW_VIRTUAL_IP_INIT: Shape<RawVirtualIpInit> = {
+  udpPort: 'number?',
+  deliver: 'function',
+  link: 'object',
+  address: 'string',
+  mac: 'string',
+  lease: 'object',
+  lasts: 'object?',
+  wasHeld: 'boolean?',
+  endsAt: 'function?',
+}
+
 /** Opens a virtual IP. Throws the system's error in the cases that `whyNoVirtualIp` reports. */
 export function openRawVirtualIp(
   deps: { readonly clock?: Clock },
-  { udpPort, deliver, ...init }: RawVirtualIpInit,
+  options: RawVirtualIpInit,
 ): RawVirtualIp {
+  checkFactory('openRawVirtualIp', [deps, {}], [options, RAW_VIRTUAL_IP_INIT])
+  const { udpPort, deliver, ...init } = options
   const nat: VirtualIpDeps['nat'] = {
     fromLan: (packet) => {
       const { protocol, part, to, frame } = packet

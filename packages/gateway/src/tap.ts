@@ -1,3 +1,4 @@
+import { checkReleasedOptions } from '@mycelium/interface/arguments'
 import { loadAddon, type NativeTap } from './addon.ts'
 import { TapError } from './errors.ts'
 
@@ -52,6 +53,7 @@ export const MTU_DEFAULT = 1_500
  * @throws {RangeError} a value of `init` is out of its range
  */
 export function openTap(init: TapInit = {}): Tap {
+  checkReleasedOptions('openTap', init, { name: 'string?', address: 'string?', mtu: 'number?' })
   const { name = 'mycelium%d', address, mtu = MTU_DEFAULT } = init
   const { host, prefixLength } = parseAddress(address)
   const addon = loadAddon()

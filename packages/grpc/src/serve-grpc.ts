@@ -6,6 +6,7 @@ import {
   type ServerHttp2Stream,
 } from 'node:http2'
 import type { Duplex } from 'node:stream'
+import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { GrpcError, malformed, STATUSES } from './errors.ts'
 import { frameOf, FrameReader } from './frames.ts'
 import type { Method, Methods } from './method.ts'
@@ -42,6 +43,9 @@ const OK = { 'grpc-status': '0' } as const
 
 /** Serves the calls of one connection until it ends. Destroying the socket aborts them all. */
 export function serveGrpc(socket: Duplex, methods: Methods, init: ServeInit = {}): void {
+  checkType('socket', socket, ['on'])
+  checkType('methods', methods, 'object')
+  checkReleasedOptions('serveGrpc', init, { requestBytesMax: 'number?' })
   const { requestBytesMax = REQUEST_BYTES_MAX } = init
   const session = performServerHandshake(socket, {
     maxSessionMemory: WAITING_MEGABYTES_MAX,

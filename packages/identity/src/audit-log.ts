@@ -9,6 +9,7 @@ import {
   writeAll,
 } from '@mycelium/disk'
 import type { Clock, Defaulted, Logger, Random } from '@mycelium/interface'
+import { checkFactory } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { AUDIT_HEAD_NAME, AUDIT_SEGMENT_BYTES_MAX, segmentPath } from './audit-files.ts'
 import { findTail } from './audit-tail.ts'
@@ -106,6 +107,11 @@ export async function createAuditLog(
   given: Defaulted<AuditLogDeps>,
   init: AuditLogInit,
 ): Promise<AuditLog> {
+  checkFactory(
+    'createAuditLog',
+    [given, { signer: 'object' }],
+    [init, { folder: 'string', bytesMax: 'number?', segmentBytes: 'number?' }],
+  )
   const deps = withClockAndRandom(given)
   const { bytesMax = BYTES_MAX, segmentBytes = SEGMENT_BYTES } = init
   if (segmentBytes > AUDIT_SEGMENT_BYTES_MAX) {

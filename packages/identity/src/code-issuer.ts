@@ -2,6 +2,7 @@
 import { timingSafeEqual } from 'node:crypto'
 import type { ConnectionEncrypter, MessageStream } from '@libp2p/interface'
 import type { Clock, Defaulted, Logger, Random } from '@mycelium/interface'
+import { checkFields } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import {
   type CodeChannel,
@@ -74,6 +75,7 @@ type Hello = Extract<CodeMessage, { kind: 'hello' }>
 const TOKEN_TTL_MS_MIN = 1_000
 
 export function createCodeIssuer(deps: Defaulted<CodeIssuerDeps>): CodeIssuer {
+  checkFields('deps', deps, { membership: 'object' })
   return new Issuer(withClockAndRandom(deps))
 }
 

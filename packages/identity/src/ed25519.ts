@@ -13,6 +13,7 @@
  * checks run first. TLS and libp2p verify by their own rules.
  */
 import { createPrivateKey, createPublicKey, sign, verify, type KeyObject } from 'node:crypto'
+import { checkType } from '@mycelium/interface/arguments'
 import { KEY_BYTES, PUBLIC_KEYS_CACHED_MAX, SIGNATURE_BYTES } from './constants.ts'
 import type { Signer } from './core/model.ts'
 
@@ -107,6 +108,7 @@ export class StrictVerifier {
  * @throws {RangeError} `seed` has another length
  */
 export function createSigner(seed: Uint8Array): Signer {
+  checkType('seed', seed, 'bytes')
   if (seed.byteLength !== KEY_BYTES) {
     throw new RangeError(`seed: must be ${KEY_BYTES} bytes (got ${seed.byteLength})`)
   }

@@ -14,7 +14,8 @@ import {
   removeUnfinished,
   replaceFile,
 } from '@mycelium/disk'
-import type { AbortOptions } from '@mycelium/interface'
+import type { AbortOptions, Closable } from '@mycelium/interface'
+import { checkReleasedOptions } from '@mycelium/interface/arguments'
 import { FrameLog } from './disk/frame-log.ts'
 import type { FrameLogRecovery } from './disk/frame-log.ts'
 import { openPrivateFolder, readPrivateFile } from './disk/private-paths.ts'
@@ -66,7 +67,12 @@ export interface FileStore extends IdentityStore {
  * @throws {IdentityDamagedError} the facts are damaged
  * @throws {IdentityWriteError} the lock file cannot be written
  */
-export async function createFileStore(init: FileStoreInit): Promise<FileStore> {
+export async function createFileStore(init: FileStoreInit): Promise<FileStore & Closable> {
+  checkReleasedOptions('createFileStore', init, {
+    folder: 'string',
+    isReadOnly: 'boolean?',
+    onDropped: 'function?',
+  })
   const folder = await openPrivateFolder(init.folder)
   const { isReadOnly = false } = init
   const release = isReadOnly ? () => Promise.resolve() : await lock(folder)
@@ -173,6 +179,10 @@ class FolderStore implements FileStore {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  close(): Promise<void> {
     return this.#calls.close(async () => {
       try {
         await this.#log.close()

@@ -369,6 +369,10 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.close()
+  }
+
+  async close(): Promise<void> {
     await this.#service?.stop()
     await this.#renewal.replacing
     await this.#serial.run(() => Promise.resolve())

@@ -1,3 +1,5 @@
+import { type Closable } from '@mycelium/interface'
+import { checkFactory } from '@mycelium/interface/arguments'
 import { createSystemClock, createSystemRandom } from '@mycelium/interface/system'
 import { createCrypto } from './crypto.ts'
 import { createMandated, type Mandated } from './mandated.ts'
@@ -11,7 +13,12 @@ import type { Recovery } from './recovery.ts'
 export async function createMembership(
   deps: MembershipDeps,
   init: MembershipInit = {},
-): Promise<Membership> {
+): Promise<Membership & Closable> {
+  checkFactory(
+    'createMembership',
+    [deps, { store: 'object' }],
+    [init, { passphrase: 'string?', versions: 'object?', approve: 'function?' }],
+  )
   const { store, clock = createSystemClock(), random = createSystemRandom() } = deps
   const crypto = createCrypto()
   const { passphrase } = init

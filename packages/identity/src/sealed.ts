@@ -15,6 +15,7 @@ import {
   type KeyObject,
   randomBytes,
 } from 'node:crypto'
+import { checkFields, checkType } from '@mycelium/interface/arguments'
 import { KEY_BYTES } from './constants.ts'
 import { publicKeyOf } from './core/ids.ts'
 import { DocumentError } from './errors.ts'
@@ -56,6 +57,8 @@ export function openSealed(
   sealed: Uint8Array,
   by: { readonly seed: Uint8Array; readonly purpose: string },
 ): Uint8Array {
+  checkType('sealed', sealed, 'bytes')
+  checkFields('by', by, { seed: 'bytes', purpose: 'string' })
   // The X25519 key is the node's signing scalar (RFC 8032, section 5.1.5).
   const own = privateKeyOf(createHash('sha512').update(by.seed).digest().subarray(0, KEY_BYTES))
   const [head, rest] = [sealed.subarray(0, HEADER_BYTES), sealed.subarray(HEADER_BYTES)]

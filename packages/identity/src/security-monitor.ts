@@ -1,4 +1,5 @@
 import type { Clock, Defaulted } from '@mycelium/interface'
+import { checkFields } from '@mycelium/interface/arguments'
 import { withClock } from '@mycelium/interface/system'
 import type { AuditEntry, AuditSink } from './core/audit-entry.ts'
 import { ALL_SOURCES, SecurityMonitorCore, securityCauseOf } from './core/security-monitor.ts'
@@ -26,6 +27,7 @@ export interface SecurityMonitor extends AuditSink {
 }
 
 export function createSecurityMonitor(deps: Defaulted<SecurityMonitorDeps>): SecurityMonitor {
+  checkFields('deps', deps, { audit: 'object' })
   return new EntryMonitor(withClock(deps))
 }
 

@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import type { AbortOptions } from '@mycelium/interface'
+import { checkReleasedOptions, type Shape } from '@mycelium/interface/arguments'
 import { ANSWER_BYTES_MAX } from './constants.ts'
 import { type KubernetesObject, pathOf } from './core/objects.ts'
 import { KubernetesRefusedError, KubernetesUnreachableError, statusOf } from './errors.ts'
@@ -66,11 +67,21 @@ export interface KubernetesClient extends Disposable {
   stream<Line>(path: string, options?: AbortOptions): AsyncIterable<Line>
 }
 
+const CLIENT_INIT: Shape<ClientInit> = {
+  server: 'string',
+  ca: 'string|bytes?',
+  cert: 'string|bytes?',
+  key: 'string|bytes?',
+  token: 'function?',
+  manager: 'string?',
+}
+
 /**
  * Creates a client.
  * @throws {TypeError} if `server` is not an HTTPS URL
  */
-export function createKubernetesClient(init: ClientInit): KubernetesClient {
+export function createKubernetesClient(init: ClientInit): KubernetesClient & { close(): void } {
+  checkReleasedOptions('createKubernetesClient', init, CLIENT_INIT)
   if (!URL.canParse(init.server) || !init.server.startsWith('https://')) {
     throw new TypeError(`server must be like https://HOST:PORT, got ${init.server}`)
   }
@@ -137,6 +148,10 @@ class HttpsClient implements KubernetesClient {
   }
 
   [Symbol.dispose](): void {
+    this.close()
+  }
+
+  close(): void {
     this.#agent.destroy()
   }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { lockFolder, openPrivateFolder } from '@mycelium/disk'
 import type { BlockVolume, Logger, Startable } from '@mycelium/interface'
+import { checkReleasedOptions, type Shape } from '@mycelium/interface/arguments'
 import {
   Connection,
   type ConnectionHost,
@@ -251,11 +252,21 @@ function listen(server: Server, path: string): Promise<void> {
   })
 }
 
+const NBD_SERVER_INIT: Shape<NbdServerInit> = {
+  exports: 'array?',
+  folder: 'string?',
+  connectionsMax: 'number?',
+  handshakeTimeoutMs: 'number?',
+  logger: 'object?',
+  interpose: 'function?',
+}
+
 /**
  * Creates a server that serves volumes over the NBD protocol.
  *
  * @throws {TypeError | RangeError} as {@link NbdServer.setExports} does, or `folder` is too long
  */
 export function createNbdServer(init: NbdServerInit = {}): ReleasingNbdServer {
+  checkReleasedOptions('createNbdServer', init, NBD_SERVER_INIT)
   return new VolumeServer(init)
 }

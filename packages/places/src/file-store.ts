@@ -4,7 +4,9 @@ import {
   checkRange,
   checkRealRange,
   type Clock,
+  type Closable,
 } from '@mycelium/interface'
+import { checkReleasedOptions, checkType, type Shape } from '@mycelium/interface/arguments'
 import { createSystemClock } from '@mycelium/interface/system'
 import { Connection } from './connection.ts'
 import {
@@ -69,13 +71,24 @@ export interface FileStoreInit {
   readonly restServer?: string | undefined
 }
 
+const FILE_STORE_INIT: Shape<FileStoreInit> = {
+  login: 'object?',
+  timeoutMs: 'number?',
+  retryMs: 'number?',
+  isKnownToWork: 'boolean?',
+  clock: 'object?',
+  restServer: 'string?',
+}
+
 /**
  * Opens a directory, an S3 bucket or a WebDAV directory as a store for large files. It takes the
  * URLs of `openPlace`, and does no I/O before the first call.
  *
  * @throws {RangeError} `url` or a value of `init` is invalid
  */
-export function openFileStore(url: string, init: FileStoreInit = {}): FileStore {
+export function openFileStore(url: string, init: FileStoreInit = {}): FileStore & Closable {
+  checkType('url', url, 'string')
+  checkReleasedOptions('openFileStore', init, FILE_STORE_INIT)
   const { login, restServer, timeoutMs = STORE_TIMEOUT_MS_DEFAULT } = init
   const { retryMs = STORE_RETRY_MS_DEFAULT, isKnownToWork = false } = init
   const { clock = createSystemClock() } = init
@@ -91,6 +104,10 @@ export function openFileStore(url: string, init: FileStoreInit = {}): FileStore 
   ): Promise<Result> => {
     checkPlaceCall(path)
     return await retries.run(() => connection.run(work, options), options)
+  }
+  const close = async (): Promise<void> => {
+    connection.close()
+    closing.abort()
   }
   return {
     url: connection.url,
@@ -110,9 +127,7 @@ export function openFileStore(url: string, init: FileStoreInit = {}): FileStore 
       // This leaves out unfinished files, and those that no path can name.
       return names.filter((name) => /^[\w.-]+$/.test(name))
     },
-    [Symbol.asyncDispose]: async () => {
-      connection.close()
-      closing.abort()
-    },
+    close,
+    [Symbol.asyncDispose]: close,
   }
 }

@@ -1,4 +1,5 @@
-import { checkPlaceCall } from '@mycelium/interface'
+import { checkPlaceCall, type Closable } from '@mycelium/interface'
+import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { Connection } from './connection.ts'
 import { TIMEOUT_MS_DEFAULT } from './constants.ts'
 import type { OpenedPlace, PlaceInit } from './types.ts'
@@ -11,7 +12,9 @@ import type { OpenedPlace, PlaceInit } from './types.ts'
  * `davs://nas/garden` (`dav:` without TLS), or the read-only `https://host/garden`
  * @throws {RangeError} `url` or a value of `init` is invalid
  */
-export function openPlace(url: string, init: PlaceInit = {}): OpenedPlace {
+export function openPlace(url: string, init: PlaceInit = {}): OpenedPlace & Closable {
+  checkType('url', url, 'string')
+  checkReleasedOptions('openPlace', init, { login: 'object?', timeoutMs: 'number?' })
   const { login, timeoutMs = TIMEOUT_MS_DEFAULT } = init
   const connection = new Connection(url, login, timeoutMs)
   const { backend } = connection
@@ -36,6 +39,7 @@ export function openPlace(url: string, init: PlaceInit = {}): OpenedPlace {
       await connection.run((signal) => backend.remove(path, signal), options)
     },
     isServedHere: (options) => connection.run((signal) => backend.isServedHere(signal), options),
+    close: async () => connection.close(),
     [Symbol.asyncDispose]: async () => connection.close(),
   }
 }

@@ -2,6 +2,7 @@
 import { readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { openPrivateFile, openPrivateFolder, readAll, replaceFile } from '@mycelium/disk'
+import { checkType } from '@mycelium/interface/arguments'
 import { type DiskLog, LogCorruptError, LogIncompleteError, openDiskLog } from '@mycelium/raft'
 import { BLOB_NAME, PROCESS_ID } from './constants.ts'
 import type { ProcessStorage, ReplicaFiles } from './host-deps.ts'
@@ -11,6 +12,7 @@ const SEGMENT_BYTES = 4 * 2 ** 20
 
 /** Creates the storage of a host in a directory, which is created when it is needed. */
 export function createDiskStorage(folder: string): ProcessStorage {
+  checkType('folder', folder, 'string')
   return {
     filesOf: (id) => filesIn(join(folder, id)),
     list: async () => (await namesIn(folder)).filter((name) => PROCESS_ID.test(name)),

@@ -7,6 +7,14 @@ import {
   type NodeId,
   type Startable,
 } from '@mycelium/interface'
+import {
+  ABORT_OPTIONS,
+  checkFactory,
+  checkReleasedOptions,
+  checkType,
+  givenOptions,
+  type Shape,
+} from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { Attachment, type AttachOptions } from './client/attach.ts'
 import { Connection } from './client/connection.ts'
@@ -71,8 +79,14 @@ export interface ProcessHost extends Startable {
  */
 export function createProcessHost(
   deps: Defaulted<ProcessHostDeps>,
-  { replaceAfterMs = 15_000, replicasMax = REPLICAS_PER_NODE_MAX }: ProcessHostInit = {},
+  init: ProcessHostInit = {},
 ): ProcessHost {
+  checkFactory(
+    'createProcessHost',
+    [deps, { transport: 'object', table: 'object', storage: 'object' }],
+    [init, { replaceAfterMs: 'number?', replicasMax: 'number?' }],
+  )
+  const { replaceAfterMs = 15_000, replicasMax = REPLICAS_PER_NODE_MAX } = init
   checkRange('transport.messageBytesMax', deps.transport.messageBytesMax, [2 ** 16, 2 ** 32])
   checkRange('replaceAfterMs', replaceAfterMs, [1, 2 ** 32])
   checkRange('replicasMax', replicasMax, [0, REPLICAS_PER_NODE_MAX])
@@ -108,7 +122,8 @@ export function createProcessHost(
     await Promise.all([managing, replicas.reconcile()])
   }
   return {
-    start: async () => {
+    start: async (options) => {
+      givenOptions('start', options, ABORT_OPTIONS).signal?.throwIfAborted()
       signal.throwIfAborted()
       if (managing) return
       network.listen({ receive, respond }, signal)
@@ -118,17 +133,76 @@ export function createProcessHost(
     },
     stop,
     [Symbol.asyncDispose]: stop,
-    run: (spec, options = {}) => operations.run(spec, options),
-    list: () => Promise.all(definitions.all.map((one) => manager.inspect(one))),
-    connect: (name) => new Connection(gateway, definitions.named(name)),
-    attach: async (name, options) =>
-      await new Attachment(gateway, definitions.named(name), options).run(),
-    logs: (name, options) => readLogs(context, name, options),
-    pipe: (name, spec, options = {}) => operations.pipe(name, spec, options),
-    move: (name, move, options = {}) => operations.move(name, move, options),
-    setComputeLimit: (name, ms, options = {}) => operations.setComputeLimit(name, ms, options),
-    kill: (name, options = {}) => operations.kill(name, options),
+    ...commandsOf({ context, gateway, manager, operations }),
     replicaOf: (id) => replicas.running.get(id)?.status(),
+  }
+}
+
+/** Returns the methods that act on processes. Each checks its arguments, and that the host runs. */
+function commandsOf({
+  context,
+  gateway,
+  manager,
+  operations,
+}: {
+  readonly context: HostContext
+  readonly gateway: Gateway
+  readonly manager: Manager
+  readonly operations: Operations
+}): Omit<ProcessHost, keyof Startable | 'replicaOf'> {
+  const { definitions } = context
+  const checked = <Options extends AbortOptions>(
+    method: string,
+    name: string,
+    given: Options | undefined,
+    shape: Shape<Options>,
+  ): Options => {
+    checkType('name', name, 'string')
+    const options = givenOptions(method, given, shape)
+    options.signal?.throwIfAborted()
+    context.signal.throwIfAborted()
+    return options
+  }
+  const output = { ...ABORT_OPTIONS, output: 'function' } as const
+  return {
+    run: async (spec, options) => {
+      checkType('spec', spec, 'object')
+      return await operations.run(spec, checked('run', spec.name, options, ABORT_OPTIONS))
+    },
+    list: async () => {
+      context.signal.throwIfAborted()
+      return await Promise.all(definitions.all.map((one) => manager.inspect(one)))
+    },
+    connect: (name) => {
+      checkType('name', name, 'string')
+      return new Connection(gateway, definitions.named(name))
+    },
+    attach: async (name, given) => {
+      const options = checked('attach', name, given, { ...output, input: 'any', atEnd: 'string?' })
+      return await new Attachment(gateway, definitions.named(name), options).run()
+    },
+    logs: async (name, given) =>
+      await readLogs(
+        context,
+        name,
+        checked('logs', name, given, { ...output, follows: 'boolean?' }),
+      ),
+    pipe: async (name, spec, options) => {
+      checkReleasedOptions('a pipe', spec, { to: 'string', closes: 'boolean?' })
+      await operations.pipe(name, spec, checked('pipe', name, options, ABORT_OPTIONS))
+    },
+    move: async (name, move, options) => {
+      checkReleasedOptions('a move', move, { from: 'string', to: 'string?' })
+      return await operations.move(name, move, checked('move', name, options, ABORT_OPTIONS))
+    },
+    setComputeLimit: async (name, ms, options) =>
+      await operations.setComputeLimit(
+        name,
+        ms,
+        checked('setComputeLimit', name, options, ABORT_OPTIONS),
+      ),
+    kill: async (name, options) =>
+      await operations.kill(name, checked('kill', name, options, ABORT_OPTIONS)),
   }
 }
 

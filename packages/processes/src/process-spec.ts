@@ -1,4 +1,5 @@
 import { checkRange, type NodeId } from '@mycelium/interface'
+import { checkReleasedOptions, type Shape } from '@mycelium/interface/arguments'
 import {
   ARGUMENT_CHARS_MAX,
   ARGUMENTS_MAX,
@@ -44,8 +45,23 @@ export interface ProcessSpec {
   readonly pipe?: PipeSpec | undefined
 }
 
+const SPEC: Shape<ProcessSpec> = {
+  name: 'string',
+  module: 'bytes',
+  args: 'strings?',
+  env: 'strings?',
+  files: 'array?',
+  listens: 'boolean?',
+  address: 'object?',
+  memoryBytesMax: 'number?',
+  computeMsMax: 'number?',
+  nodes: 'strings?',
+  pipe: 'object?',
+}
+
 /** @throws {RangeError} if a field is out of its range */
 export function checkSpec(spec: ProcessSpec): void {
+  checkReleasedOptions('a process', spec, SPEC)
   const { name, args = [], env = [], files = [], nodes = [] } = spec
   if (!PROCESS_NAME.test(name)) {
     throw new RangeError(`name must be 1 to 63 of a-z, 0-9 and -, got ${name}`)

@@ -1,4 +1,5 @@
 import type { Random } from '@mycelium/interface'
+import { checkFields } from '@mycelium/interface/arguments'
 import type { Coverage } from './coverage.ts'
 import { DiskFullError } from './errors.ts'
 
@@ -85,7 +86,9 @@ function durable(bytes: Uint8Array): File {
   return file
 }
 
-export function createDisk({ random, coverage }: DiskDeps): SimulatedDisk {
+export function createDisk(deps: DiskDeps): SimulatedDisk {
+  checkFields('deps', deps, { random: 'object', coverage: 'object' })
+  const { random, coverage } = deps
   const files = new Map<string, File>()
   const used = (): number => [...files.values()].reduce((sum, { bytes }) => sum + bytes.length, 0)
   const take = (disk: SimulatedDisk, bytes: number): void => {

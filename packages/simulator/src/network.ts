@@ -1,4 +1,5 @@
 import { checkRange, type Clock, type Random } from '@mycelium/interface'
+import { checkFactory } from '@mycelium/interface/arguments'
 import type { Coverage } from './coverage.ts'
 import type { Trace } from './trace.ts'
 
@@ -71,6 +72,20 @@ export interface NetworkDeps {
  * @throws {RangeError} if a delay or a rate is out of range
  */
 export function createNetwork(deps: NetworkDeps, init: Partial<NetworkFaults> = {}): Network {
+  checkFactory(
+    'createNetwork',
+    [deps, { clock: 'object', random: 'object', trace: 'object', coverage: 'object' }],
+    [
+      init,
+      {
+        delayMsMin: 'number?',
+        delayMsMax: 'number?',
+        lossPerMille: 'number?',
+        duplicationPerMille: 'number?',
+        reorders: 'boolean?',
+      },
+    ],
+  )
   return new SeededNetwork(deps, init)
 }
 

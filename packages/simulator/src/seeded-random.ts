@@ -1,4 +1,5 @@
 import type { Random } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 
 const WORDS = 4
 const BOUND_MAX: number = 2 ** 32
@@ -14,6 +15,8 @@ const BOUND_MAX: number = 2 ** 32
  * @throws {RangeError} if `seed` is not an integer in 0..2^53 - 1
  */
 export function createSeededRandom(seed: number, name = ''): Random {
+  checkType('seed', seed, 'number')
+  checkType('name', name, 'string')
   if (!Number.isSafeInteger(seed) || seed < 0) {
     throw new RangeError(`seed must be an integer in 0..2^53 - 1, got ${seed}`)
   }

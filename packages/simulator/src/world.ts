@@ -1,4 +1,5 @@
 import type { Clock, MonotonicMs, Random } from '@mycelium/interface'
+import { checkReleasedOptions } from '@mycelium/interface/arguments'
 import { type Coverage, createCoverage } from './coverage.ts'
 import { createNetwork, type Network, type NetworkFaults } from './network.ts'
 import type { SimulationResult } from './run-seeds.ts'
@@ -75,7 +76,13 @@ export interface World {
 }
 
 /** Creates the simulated environment for a seed. */
-export function createWorld({ seed, network = {}, keepTrace = 0 }: WorldInit): World {
+export function createWorld(init: WorldInit): World {
+  checkReleasedOptions('createWorld', init, {
+    seed: 'number',
+    network: 'object?',
+    keepTrace: 'number?',
+  })
+  const { seed, network = {}, keepTrace = 0 } = init
   const clock = createVirtualClock()
   const random = createSeededRandom(seed)
   const trace = createTrace({ keep: keepTrace })

@@ -6,6 +6,7 @@ import {
   type Defaulted,
   type NodeId,
 } from '@mycelium/interface'
+import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClock } from '@mycelium/interface/system'
@@ -122,6 +123,16 @@ const TIMEOUT_MS_DEFAULT = 10_000
 const DEADLINE_MS_DEFAULT = 60_000
 const DEADLINE_MS_MAX = 86_400_000
 
+const TASK_DISPATCHER_INIT: Shape<TaskDispatcherInit> = {
+  tasksMax: 'number?',
+  tasksBytesMax: 'number?',
+  workersMax: 'number?',
+  attemptsMax: 'number?',
+  pingMs: 'number?',
+  silenceMs: 'number?',
+  outputBytesMax: 'number?',
+}
+
 /**
  * Creates a dispatcher without workers.
  * @throws {RangeError} a value of `init` is out of bounds
@@ -130,6 +141,7 @@ export function createTaskDispatcher(
   deps: Defaulted<TaskDispatcherDeps> = {},
   init: TaskDispatcherInit = {},
 ): TaskDispatcher {
+  checkFactory('createTaskDispatcher', [deps, {}], [init, TASK_DISPATCHER_INIT])
   return new ChannelDispatcher(withClock(deps), resolveDispatcherConfig(init))
 }
 

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { checkType } from '@mycelium/interface/arguments'
 import { inspectModule, type ModuleDemands } from './core/inspect-module.ts'
 
 /** A module that was checked to be a valid task. Only {@link loadTaskModule} creates one. */
@@ -45,6 +46,7 @@ class LoadedModule implements TaskModule {
  * @throws {TaskModuleError} `ERR_TASKS_MODULE`, with the reason
  */
 export function loadTaskModule(bytes: Uint8Array): TaskModule {
+  checkType('bytes', bytes, 'bytes')
   const own = Uint8Array.from(bytes)
   return new LoadedModule(own, inspectModule(own))
 }

@@ -1,4 +1,5 @@
 import { type AbortOptions, checkRange, type Clock, type Defaulted } from '@mycelium/interface'
+import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClock } from '@mycelium/interface/system'
 import { COMPILED_MODULES_MAX, REASON_CHARS_MAX } from './constants.ts'
@@ -72,6 +73,17 @@ interface Job extends PromiseWithResolvers<Uint8Array> {
   kill?: (reason: unknown) => void
 }
 
+const TASK_RUNNER_INIT: Shape<TaskRunnerInit> = {
+  threadsMax: 'number?',
+  queueMax: 'number?',
+  queueBytesMax: 'number?',
+  memoryPagesMax: 'number?',
+  inputBytesMax: 'number?',
+  outputBytesMax: 'number?',
+  timeoutMsMax: 'number?',
+  cacheBytesMax: 'number?',
+}
+
 /**
  * Creates a runner.
  * @throws {RangeError} a value of `init` is out of bounds
@@ -80,6 +92,7 @@ export function createTaskRunner(
   deps: Defaulted<TaskRunnerDeps> = {},
   init: TaskRunnerInit = {},
 ): TaskRunner {
+  checkFactory('createTaskRunner', [deps, {}], [init, TASK_RUNNER_INIT])
   return new ThreadRunner(withClock(deps), resolveRunnerConfig(init))
 }
 

@@ -1,4 +1,5 @@
 import { type BulkChannel, checkRange } from '@mycelium/interface'
+import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import {
   CAPABILITIES_MAX,
   CAPABILITY_NAME_BYTES_MAX,
@@ -55,11 +56,23 @@ export interface TaskService extends AsyncDisposable {
 const CHANNELS_MAX_DEFAULT = 64
 const CHANNELS_MAX = 1_024
 
+const TASK_SERVICE_INIT: Shape<TaskServiceInit> = {
+  capabilities: 'array?',
+  specialties: 'array?',
+  slots: 'number?',
+  channelsMax: 'number?',
+}
+
 /**
  * Makes this process a worker.
  * @throws {RangeError} a value of `init` is out of bounds
  */
 export function serveTasks(deps: TaskServiceDeps, init: TaskServiceInit = {}): TaskService {
+  checkFactory(
+    'serveTasks',
+    [deps, { runner: 'object', channels: 'object|iterable' }],
+    [init, TASK_SERVICE_INIT],
+  )
   return new RunnerService(deps, init)
 }
 

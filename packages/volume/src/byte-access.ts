@@ -1,4 +1,5 @@
 import type { AbortOptions, BlockVolume } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 import { RangeQueue } from './range-queue.ts'
 
 /**
@@ -128,5 +129,6 @@ class VolumeBytes implements ByteAccess {
 
 /** Creates byte-level access to a volume. All writers of the volume must share one. */
 export function createByteAccess(volume: BlockVolume): ByteAccess {
+  checkType('volume', volume, ['read'])
   return new VolumeBytes(volume)
 }

@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { AbortOptions, BlockVolume } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 
 /** The size of one read and write. */
 const COPY_BYTES = 2 ** 20
@@ -29,6 +30,8 @@ export async function copyData(
   target: BlockVolume,
   { onProgress, onFlushed, fromBytes = 0, ...options }: CopyOptions = {},
 ): Promise<void> {
+  checkType('source', source, ['read', 'extents'])
+  checkType('target', target, ['write'])
   const { sizeBytes } = source
   if (target.sizeBytes < sizeBytes)
     throw new RangeError(`target must have ${sizeBytes} bytes or more, got ${target.sizeBytes}`)

@@ -2,6 +2,7 @@ import {
   type AbortOptions,
   type BlockVolume,
   type Bytes,
+  checkBlockOptions,
   checkBlockRange,
   type FencingEpoch,
   type FencingLease,
@@ -11,6 +12,7 @@ import {
   VolumeFencedError,
   VolumeReadOnlyError,
 } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 import { matchesSum, HOLE, LOST, sumOf, ZERO } from './block-sums.ts'
 import {
   BLOCK_BYTES,
@@ -93,6 +95,7 @@ export class FileVolume implements BlockVolume {
   }
 
   async read(offset: number, target: Uint8Array, options?: AbortOptions): Promise<void> {
+    checkType('target', target, 'bytes')
     await this.#run(options, false, async () => {
       const range = this.#blocksOf(offset, target.length)
       await this.#blocks.run(range, false, () =>
@@ -110,6 +113,7 @@ export class FileVolume implements BlockVolume {
   }
 
   async write(offset: number, source: Bytes, options?: WriteOptions): Promise<void> {
+    checkType('source', source, 'bytes|iterable')
     const bytes = source instanceof Uint8Array ? source : Buffer.concat([...source])
     await this.#run(options, true, async () => {
       const range = this.#blocksOf(offset, bytes.length)
@@ -198,6 +202,7 @@ export class FileVolume implements BlockVolume {
   }
 
   async resize(sizeBytes: number, options?: AbortOptions): Promise<void> {
+    checkType('sizeBytes', sizeBytes, 'number')
     await this.#run(options, true, async () => {
       const resizing = this.#resizing.then(async () => {
         if (!(sizeBytes >= this.#sizeBytes && sizeBytes % BLOCK_BYTES === 0)) {
@@ -229,6 +234,10 @@ export class FileVolume implements BlockVolume {
 
   /** Closes the volume and saves the checksums, so that the next open can trust them. */
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.close()
+  }
+
+  async close(): Promise<void> {
     await (this.#closing ??= this.#close())
   }
 
@@ -253,6 +262,7 @@ export class FileVolume implements BlockVolume {
     isChange: boolean,
     operation: () => Promise<T>,
   ): Promise<T> {
+    checkBlockOptions(options)
     if (this.#closing !== undefined) throw new VolumeClosedError(this.id)
     options?.signal?.throwIfAborted()
     const { writer } = this.#init

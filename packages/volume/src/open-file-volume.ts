@@ -8,7 +8,8 @@ import {
   readPrivateFile,
   replaceFile,
 } from '@mycelium/disk'
-import { type BlockVolume, VolumeFencedError } from '@mycelium/interface'
+import { type BlockVolume, type Closable, VolumeFencedError } from '@mycelium/interface'
+import { checkFields, checkType, givenOptions } from '@mycelium/interface/arguments'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { BLOCK_BYTES, PAGE_BYTES, REGION_BYTES } from './constants.ts'
 import { VolumeFormatError, VolumeLockedError, VolumeNotFoundError } from './errors.ts'
@@ -51,8 +52,10 @@ const LOCK_PURPOSE = 'mycelium-volume'
  */
 export async function openFileVolume(
   folder: string,
-  options: FileVolumeOptions = {},
-): Promise<BlockVolume> {
+  given: FileVolumeOptions = {},
+): Promise<BlockVolume & Closable> {
+  checkType('folder', folder, 'string')
+  const options = givenOptions('openFileVolume', given, { sizeBytes: 'number?', writer: 'object?' })
   await using stack = new AsyncDisposableStack()
   const volume = stack.use(new FileVolume(await openVolumeFiles(folder, options)))
   const { entries = [], rollback } = (await snapshotFilesIn(folder).readCatalog()) ?? {}
@@ -92,6 +95,8 @@ export async function openVolumeFiles(
   folder: string,
   { sizeBytes, writer }: FileVolumeOptions,
 ): Promise<FileVolumeInit> {
+  if (writer !== undefined)
+    checkFields('writer', writer, { epoch: 'bigint|number', lost: 'signal?' })
   if (sizeBytes !== undefined && !(sizeBytes >= 0 && sizeBytes % BLOCK_BYTES === 0)) {
     throw new RangeError(`sizeBytes must be a multiple of ${BLOCK_BYTES}, got ${sizeBytes}`)
   }

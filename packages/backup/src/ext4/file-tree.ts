@@ -1,6 +1,7 @@
 /** Reads single files from a disk with ext4, without mounting it and without trusting it. */
 import { posix } from 'node:path'
 import type { AbortOptions, BlockVolume } from '@mycelium/interface'
+import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { BLOCK_BYTES } from '../constants.ts'
 import { BackupNoPathError } from '../errors.ts'
 import type { FileEntry, FileTree } from '../types.ts'
@@ -20,6 +21,8 @@ const SHOWN_NAMES_MAX = 30
  * volume is only read, and must stay open. Rejects with `ERR_BACKUP_FILE_SYSTEM`.
  */
 export async function openExt4(volume: BlockVolume, options: AbortOptions = {}): Promise<FileTree> {
+  checkType('volume', volume, ['read'])
+  checkReleasedOptions('openExt4', options, { signal: 'signal?' })
   const disk = await openDisk(volume, options)
   return {
     list: async (path, options = {}) => {

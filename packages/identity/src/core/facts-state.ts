@@ -1,6 +1,7 @@
 /**
  * Implements `NetworkState`: sorts incoming facts into kept and held, and applies those that count.
  */
+import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import {
   AUTHORITY_FACTS_MAX,
   CLOCK_SKEW_S,
@@ -39,6 +40,13 @@ import type {
   NetworkStateInit,
 } from './network-state.ts'
 
+const NETWORK_STATE_INIT: Shape<NetworkStateInit> = {
+  genesis: 'bytes',
+  rotations: 'array?',
+  facts: 'array?',
+  areFactsVerified: 'boolean?',
+}
+
 /**
  * Builds the state of a network from its genesis and facts.
  *
@@ -47,6 +55,7 @@ import type {
  * signed
  */
 export function createNetworkState(deps: NetworkStateDeps, init: NetworkStateInit): NetworkState {
+  checkFactory('createNetworkState', [deps, { crypto: 'object' }], [init, NETWORK_STATE_INIT])
   return new FactNetworkState(deps, init)
 }
 

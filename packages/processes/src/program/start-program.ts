@@ -1,4 +1,5 @@
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads'
+import { checkFields, checkType } from '@mycelium/interface/arguments'
 import type {
   ProgramFailure,
   ProgramInput,
@@ -30,6 +31,8 @@ const SEED_BYTES = 32
  * @throws {RangeError} if the seed does not have 32 bytes
  */
 export const startProgram: StartProgram = (init, observer) => {
+  checkFields('init', init, { seed: 'bytes' })
+  checkType('observer', observer, 'object')
   if (init.seed.length !== SEED_BYTES) {
     throw new RangeError(`seed must have ${SEED_BYTES} bytes, got ${init.seed.length}`)
   }

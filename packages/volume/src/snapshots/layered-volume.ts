@@ -2,6 +2,7 @@ import {
   type AbortOptions,
   type BlockVolume,
   type Bytes,
+  checkBlockOptions,
   checkBlockRange,
   type FencingEpoch,
   VolumeClosedError,
@@ -10,6 +11,7 @@ import {
   VolumeIoError,
   VolumeReadOnlyError,
 } from '@mycelium/interface'
+import { ABORT_OPTIONS, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { errorOf } from '@mycelium/interface/errors'
 import {
   CHUNK_BYTES,
@@ -138,10 +140,11 @@ export class LayeredVolume implements SnapshotVolume {
     return this.#run('shared', options, () => this.#live.resize(sizeBytes, options))
   }
 
-  write(offset: number, source: Bytes, options?: WriteOptions): Promise<void> {
-    if (this.#mayBypass) return this.#bypass.pass(this.#live.write(offset, source, options))
+  async write(offset: number, source: Bytes, options?: WriteOptions): Promise<void> {
+    if (this.#mayBypass) return await this.#bypass.pass(this.#live.write(offset, source, options))
+    checkType('source', source, 'bytes|iterable')
     const bytes = source instanceof Uint8Array ? source : Buffer.concat([...source])
-    return this.#change(offset, bytes.length, options, async () => {
+    return await this.#change(offset, bytes.length, options, async () => {
       await this.#parts.saver.beforeWrite(offset, bytes.length)
       await this.#live.write(offset, bytes, options)
     })
@@ -161,14 +164,16 @@ export class LayeredVolume implements SnapshotVolume {
     })
   }
 
-  #change(
+  async #change(
     offset: number,
     length: number,
     options: AbortOptions | undefined,
     work: () => Promise<void>,
   ): Promise<void> {
+    checkType('offset', offset, 'number')
+    checkType('length', length, 'number')
     const inTurn = (): Promise<void> => this.#changeWithRoom(offset, length, options, work)
-    return this.#bypass.closedDuring(() => this.#order.run([offset, offset + length], true, inTurn))
+    await this.#bypass.closedDuring(() => this.#order.run([offset, offset + length], true, inTurn))
   }
 
   get #mayBypass(): boolean {
@@ -231,6 +236,7 @@ export class LayeredVolume implements SnapshotVolume {
     return this.#run('alone', undefined, async () => {
       await this.#bypass.drained()
       this.#checkWriter()
+      checkType('name', name, 'string')
       if (!isSnapshotName(name)) {
         const rule = '1 to 64 letters, digits, ".", "_" and "-"'
         throw new RangeError(`name must have ${rule}, got ${JSON.stringify(name)}`)
@@ -254,8 +260,10 @@ export class LayeredVolume implements SnapshotVolume {
 
   async changesSince(
     from: string,
-    { to, ...options }: AbortOptions & { readonly to?: string } = {},
+    given?: AbortOptions & { readonly to?: string },
   ): ReturnType<SnapshotVolume['changesSince']> {
+    checkReleasedOptions('changesSince', given, { ...ABORT_OPTIONS, to: 'string?' })
+    const { to, ...options } = given ?? {}
     const [first, last] = [this.#find(from), to === undefined ? undefined : this.#find(to)]
     if (last && last.number < first.number)
       throw new RangeError(`to must be no older than ${from}, got ${last.name}`)
@@ -271,6 +279,7 @@ export class LayeredVolume implements SnapshotVolume {
   }
 
   async checkSnapshot(name: string, from: number): ReturnType<SnapshotVolume['checkSnapshot']> {
+    checkType('offset', from, 'number')
     const link = this.#find(name)
     const withLayers: WithLayers = (options, work) =>
       this.#run('shared', options, () => work(this.#chain.ownLayersOf(this.#same(link))))
@@ -281,6 +290,8 @@ export class LayeredVolume implements SnapshotVolume {
     return this.#run('alone', undefined, async () => {
       this.#checkWriter()
       const link = this.#find(name)
+      checkType('offset', offset, 'number')
+      checkType('bytes', bytes, 'bytes')
       await repairLayers(this.#chain.ownLayersOf(link), { ...link, offset }, bytes)
     })
   }
@@ -342,8 +353,12 @@ export class LayeredVolume implements SnapshotVolume {
     })
   }
 
-  /** Closes the volume. A merge that is still running continues at the next open. */
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.close()
+  }
+
+  /** Closes the volume. A merge that is still running continues at the next open. */
+  async close(): Promise<void> {
     await (this.#closing ??= this.#gate.run([0, 1], true, async () => {
       await this.#chain.close().finally(() => this.#live[Symbol.asyncDispose]())
     }))
@@ -354,6 +369,7 @@ export class LayeredVolume implements SnapshotVolume {
     options: AbortOptions | undefined,
     work: () => Promise<Result>,
   ): Promise<Result> {
+    checkBlockOptions(options)
     if (this.#closing !== undefined) throw new VolumeClosedError(this.id)
     options?.signal?.throwIfAborted()
     return await this.#gate.run([0, 1], use === 'alone', async () => {
@@ -377,6 +393,7 @@ export class LayeredVolume implements SnapshotVolume {
   }
 
   #find(name: string): Link {
+    checkType('name', name, 'string')
     const link = this.#chain.find(name)
     if (link === undefined) throw new SnapshotNotFoundError(this.id, name)
     return link

@@ -1,3 +1,5 @@
+import type { Closable } from '@mycelium/interface'
+import { checkType, givenOptions } from '@mycelium/interface/arguments'
 import { FileVolume } from '../file-volume.ts'
 import { type FileVolumeOptions, openVolumeFiles } from '../open-file-volume.ts'
 import { LayeredVolume } from './layered-volume.ts'
@@ -18,8 +20,14 @@ export interface SnapshotVolumeOptions extends FileVolumeOptions {
  */
 export async function openSnapshotVolume(
   folder: string,
-  options: SnapshotVolumeOptions = {},
-): Promise<SnapshotVolume> {
+  given: SnapshotVolumeOptions = {},
+): Promise<SnapshotVolume & Closable> {
+  checkType('folder', folder, 'string')
+  const options = givenOptions('openSnapshotVolume', given, {
+    onDropped: 'function?',
+    sizeBytes: 'number?',
+    writer: 'object?',
+  })
   const { writer, onDropped } = options
   const live = new FileVolume(await openVolumeFiles(folder, options))
   const files = snapshotFilesIn(folder)
