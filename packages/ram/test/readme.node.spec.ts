@@ -76,3 +76,27 @@ it('three of them count on through kills of the primary', { timeout: 480_000 }, 
     runs[at] = startAt(at)
   }
 })
+
+it(
+  'a primary that was stopped answers nothing new, and rejoins',
+  { timeout: 480_000 },
+  async () => {
+    const [start, addresses] = [await createProject(), await freeAddresses(3)]
+    const runs = addresses.map((_, at) =>
+      start([...addresses.slice(at), ...addresses.slice(0, at)]),
+    )
+    const counting = (among: readonly Run[]): Promise<Run> =>
+      vi.waitUntil(() => among.find(({ counts }) => counts.length > 10), PATIENCE)
+    const paused = await counting(runs)
+    paused.child.kill('SIGSTOP')
+    const successor = await counting(runs.filter((run) => run !== paused))
+    paused.child.kill('SIGCONT')
+    // The remaining two can only count together.
+    await kill(successor)
+    const highest = successor.counts.at(-1) ?? Infinity
+    const hasGoneOn = ({ counts }: Run): boolean => (counts.at(-1) ?? 0) > highest
+    await vi.waitUntil(() => runs.some(hasGoneOn), PATIENCE)
+    const all = runs.flatMap(({ counts }) => counts)
+    expect(new Set(all).size).toBe(all.length)
+  },
+)
