@@ -74,6 +74,7 @@ export function simulate(seed: number): SimulationResult {
     ),
   )
   changePaths(world, opener.end, pathCount)
+  changeIdleTimes(world, [opener, acceptor])
   opener.begin()
   acceptor.begin()
   if (crashes) {
@@ -89,6 +90,27 @@ export function simulate(seed: number): SimulationResult {
   deliver(world, [opener, acceptor], connections)
   finish(world, opener, acceptor, connections)
   return world.result()
+}
+
+/**
+ * On some seeds, lets idle links ping rarely. A long interval may delay a report that was lost on
+ * a dead link, so only a short one outlasts the faults.
+ */
+function changeIdleTimes({ clock, random, coverage }: World, users: readonly SimUser[]): void {
+  const own = random.fork('idle times')
+  if (own.below(3) !== 0) return
+  const lasting = [undefined, 1.5 * TIMES.keepAliveMs]
+  const set = (at: number, user: SimUser, among: readonly (number | undefined)[]): void => {
+    const ms = among[own.below(among.length)]
+    clock.schedule(at, () => {
+      if (ms !== undefined) coverage.hit('idle time set')
+      user.end?.step({ type: 'idle-keep-alive', ms })
+    })
+  }
+  for (const user of users) {
+    for (let at = 0; at < FAULTS_END_MS; at += own.below(800)) set(at, user, [...lasting, 5_000])
+    set(FAULTS_END_MS, user, lasting)
+  }
 }
 
 /** On some seeds, removes a path and adds it back, or adds a new one. */

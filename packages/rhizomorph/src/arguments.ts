@@ -53,6 +53,7 @@ export function checkProvider<Deps extends Defaulted<ChannelDeps>, Init>(
 ): void {
   checkFactory(caller, [deps, depsShape], init)
   checkType('paceFrames', deps.paceFrames, 'function?')
+  checkType('idleKeepAlive', deps.idleKeepAlive, 'function?')
   if (deps.clock !== undefined) checkType('clock', deps.clock, ['now', 'schedule'])
   if (deps.random !== undefined) checkType('random', deps.random, ['bytes', 'below'])
 }

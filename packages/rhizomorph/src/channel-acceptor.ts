@@ -33,6 +33,7 @@ export class ChannelAcceptor {
   readonly #clock: Clock
   readonly #random: Random
   readonly #paceFrames: FramePacer | undefined
+  readonly #idleKeepAlive: ChannelDeps['idleKeepAlive']
   readonly #local: NodeId
   readonly #config: ChannelConfig
   readonly #greeting = new Set<ChannelLink>()
@@ -46,6 +47,7 @@ export class ChannelAcceptor {
     this.#clock = deps.clock
     this.#random = deps.random
     this.#paceFrames = deps.paceFrames
+    this.#idleKeepAlive = deps.idleKeepAlive
     this.#local = local
     this.#config = config
   }
@@ -179,7 +181,7 @@ export class ChannelAcceptor {
       messageBytesMax: Math.min(this.#config.messageBytesMax, hello.messageBytesMax),
       bufferBytesMax: Math.min(this.#config.bufferBytesMax, hello.bufferBytesMax),
     }
-    const deps = { clock: this.#clock, random: this.#random }
+    const deps = { clock: this.#clock, random: this.#random, idleKeepAlive: this.#idleKeepAlive }
     return new DuplexChannel(deps, { local: this.#local, remote, purpose, sessionId }, config)
   }
 }

@@ -1,14 +1,27 @@
-import { checkRealRange, type Clock, type Random } from '@mycelium/interface'
+import { checkRealRange, type Clock, type NodeId, type Random } from '@mycelium/interface'
 import type { FramePacer } from './channel-link.ts'
 import { STRATEGIES, type Strategy } from './core/link-scheduler.ts'
 import { windowBytes } from './core/session-lanes.ts'
 import { BUFFER_BYTES_MIN } from './core/session-constants.ts'
+
+/**
+ * Returns for how many milliseconds a link of a channel may be silent before it is pinged, or
+ * undefined for a ping every `keepAliveMs`. It suits peers whose machines are watched otherwise.
+ *
+ * Below `silenceMs`, a silent link is dropped as soon as without it. From `silenceMs` on, the time
+ * counts from the first ping. A message without an acknowledgment causes a ping at once.
+ */
+export type IdleKeepAliveRule = (channel: {
+  readonly remote: NodeId
+  readonly purpose: string
+}) => number | undefined
 
 /** What a channel gets from its provider. */
 export interface ChannelDeps {
   readonly clock: Clock
   readonly random: Random
   readonly paceFrames?: FramePacer
+  readonly idleKeepAlive?: IdleKeepAliveRule | undefined
 }
 
 /** The limits and timeouts of a channel. Both ends use the smaller of their size limits. */

@@ -7,6 +7,7 @@ import {
   type BulkSendOptions,
   type BulkStats,
   type Bytes,
+  checkRealRange,
   type NodeId,
 } from '@mycelium/interface'
 import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
@@ -56,6 +57,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   /** The opener's paths, by the session's path number. */
   readonly #paths = new Map<number, ChannelPath>()
   #acceptedLinks = 0
+  #idleKeepAliveMs: number | undefined
   #timer: { readonly at: number; readonly cancel: () => void } | undefined
   /** The error with which `send` rejects. The first cause sets it. */
   #refusal: Error | undefined
@@ -91,6 +93,16 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     this.#consumer = new ChannelConsumer(this, this.#queue, () => this.#sendingEnded)
     this.#opened.promise.catch(() => {}) // there may be no waiter; `closed` reports it
     this.#over.promise.catch(() => {})
+    this.followIdleKeepAlive()
+  }
+
+  /** Applies the provider's current rule for pings on idle links. */
+  followIdleKeepAlive(): void {
+    const ms = this.#deps.idleKeepAlive?.(this)
+    if (ms === this.#idleKeepAliveMs) return
+    if (ms !== undefined) checkRealRange('idle keep-alive', ms, [1, 2 ** 31 - 1])
+    this.#idleKeepAliveMs = ms
+    this.#step({ type: 'idle-keep-alive', ms })
   }
 
   /**

@@ -15,7 +15,7 @@ export {
   listen,
   type ListenOptions,
 } from './pinned/listen-connect.ts'
-export type { ChannelInit } from './channel-config.ts'
+export type { ChannelInit, IdleKeepAliveRule } from './channel-config.ts'
 export type { FramePacer } from './channel-link.ts'
 export type { Strategy } from './core/link-scheduler.ts'
 export type { LinkReport } from './core/session-types.ts'
@@ -75,6 +75,7 @@ export { type MachineInterfaces, spareAmong } from './spare-addresses.ts'
 export { targetsElsewhere } from './probe-targets.ts'
 export {
   type ProbeTarget,
+  type MachineWatch,
   watchMachine,
   type WatchMachineDeps,
   type WatchMachineInit,

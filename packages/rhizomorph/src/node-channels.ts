@@ -18,7 +18,7 @@ import { dialableHosts } from '@mycelium/interface/net'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { checkOpen, CREDENTIALS } from './arguments.ts'
 import { ChannelAcceptor } from './channel-acceptor.ts'
-import { type ChannelConfig, resolveChannelConfig } from './channel-config.ts'
+import { type ChannelConfig, type IdleKeepAliveRule, resolveChannelConfig } from './channel-config.ts'
 import type { ChannelPath } from './channel-links.ts'
 import { openChannel } from './channel-opener.ts'
 import { TOKEN_MS } from './core/introductions.ts'
@@ -96,6 +96,8 @@ class IntroducedChannels implements NodeChannels {
   readonly #attempts: DirectAttempts
   readonly #ends = new AbortController()
   readonly #state = new ProviderState()
+  #idleRule: IdleKeepAliveRule | undefined
+  readonly #idleKeepAlive: IdleKeepAliveRule = (channel) => this.#idleRule?.(channel)
   #proofs = 0
 
   constructor(deps: NodeChannelsDeps, init: NodeChannelsInit) {
@@ -127,7 +129,11 @@ class IntroducedChannels implements NodeChannels {
       { ...deps, onSocket },
       { ...init, tls: this.#tls, handshakeMs: connectMs, sessionsMax },
     )
-    this.#acceptor = new ChannelAcceptor(deps, deps.transport.self, this.#config)
+    this.#acceptor = new ChannelAcceptor(
+      { ...deps, idleKeepAlive: this.#idleKeepAlive },
+      deps.transport.self,
+      this.#config,
+    )
     this.#introducer = new Introducer({
       spareAmong,
       ...deps,
@@ -146,6 +152,13 @@ class IntroducedChannels implements NodeChannels {
     checkFields('credentials', credentials, CREDENTIALS)
     const { certificate, privateKey } = credentials
     Object.assign(this.#tls, { certificate, privateKey })
+  }
+
+  setIdleKeepAlive(rule: IdleKeepAliveRule): void {
+    checkType('rule', rule, 'function')
+    this.#idleRule = rule
+    for (const channel of [...this.#opened, ...this.#acceptor.channels])
+      channel.followIdleKeepAlive()
   }
 
   get port(): number | undefined {
@@ -249,7 +262,8 @@ class IntroducedChannels implements NodeChannels {
     const init = { local: this.#local, remote, purpose, sessionId: session, paths }
     try {
       const rest = { config: this.#config, opened: this.#opened }
-      const channel = await openChannel({ clock, random }, { ...init, ...rest }, options)
+      const deps = { clock, random, idleKeepAlive: this.#idleKeepAlive }
+      const channel = await openChannel(deps, { ...init, ...rest }, options)
       dialler.established()
       this.#deps.failures?.clear(remote)
       this.#watch(channel, answer, pathsOf)

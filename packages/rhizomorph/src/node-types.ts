@@ -10,7 +10,7 @@ import type {
   Startable,
 } from '@mycelium/interface'
 import type { ConnectionFailures } from '@mycelium/interface/net'
-import type { ChannelInit } from './channel-config.ts'
+import type { ChannelInit, IdleKeepAliveRule } from './channel-config.ts'
 import type { WebSocketsInit } from './link-listeners.ts'
 import type { NodeKeys } from './link-peer.ts'
 import type { LinkedChannel } from './linked-channel.ts'
@@ -108,4 +108,6 @@ export interface NodeChannels extends BulkChannelProvider, Startable {
   renew(credentials: TlsCredentials): void
   /** Ends all channels, relays and tokens of a node at once, for example after a revocation. */
   drop(node: NodeId, reason: Error): void
+  /** Sets the rule for all present and later channels. Set it again when its results change. */
+  setIdleKeepAlive(rule: IdleKeepAliveRule): void
 }

@@ -14,7 +14,12 @@ import { checkType } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { CHANNEL_INIT, checkOpen, checkProvider, signalOf } from './arguments.ts'
 import { ChannelAcceptor } from './channel-acceptor.ts'
-import { type ChannelConfig, type ChannelInit, resolveChannelConfig } from './channel-config.ts'
+import {
+  type ChannelConfig,
+  type ChannelInit,
+  type IdleKeepAliveRule,
+  resolveChannelConfig,
+} from './channel-config.ts'
 import { openChannel } from './channel-opener.ts'
 import type { DuplexChannel } from './duplex-channel.ts'
 import { SocketFolderError } from './errors.ts'
@@ -30,6 +35,8 @@ const FILE_NAME = /^[A-Za-z0-9_-][A-Za-z0-9._-]*$/
 export interface UnixChannelsDeps {
   readonly clock: Clock
   readonly random: Random
+  /** Lets idle channels ping less often. */
+  readonly idleKeepAlive?: IdleKeepAliveRule
 }
 
 export interface UnixChannelsInit extends ChannelInit {

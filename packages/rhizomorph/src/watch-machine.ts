@@ -31,12 +31,23 @@ export interface WatchMachineInit extends ProbeDetectorInit {
   readonly signal: AbortSignal
 }
 
+export interface MachineWatch {
+  /**
+   * Says whether something else, such as a keep-alive that several processes share, has heard the
+   * machine within `quietMs`. While it has, the silence of the watched process starts no probes.
+   */
+  setHeardElsewhere(isHeard: boolean): void
+}
+
 /**
  * Reports within a fraction of a second that another process has lost its machine, its network or
  * its life. A process that is only busy or paused is never reported, because its kernel still
  * accepts connections. Neither is one that no probe has ever reached.
  */
-export function watchMachine(deps: Defaulted<WatchMachineDeps>, init: WatchMachineInit): void {
+export function watchMachine(
+  deps: Defaulted<WatchMachineDeps>,
+  init: WatchMachineInit,
+): MachineWatch {
   checkFactory(
     'watchMachine',
     [deps, { targets: 'function', heardAt: 'function?', changed: 'function' }],
@@ -74,6 +85,14 @@ export function watchMachine(deps: Defaulted<WatchMachineDeps>, init: WatchMachi
   }
   signal.addEventListener('abort', () => cancelTimer(), { once: true })
   tick(clock.now())
+  return {
+    setHeardElsewhere(isHeard) {
+      checkType('isHeard', isHeard, 'boolean')
+      if (isHeard === detector.isHeardElsewhere) return
+      detector.isHeardElsewhere = isHeard
+      settle()
+    },
+  }
 }
 
 /** Connects to all targets, and calls `answered` once if any accepts. It sends no data. */

@@ -30,6 +30,7 @@ it(`${SEEDS} seeds: no message lost, duplicated, reordered or corrupt; windows h
     ['disconnect: refused: unknown-session', 15],
     ['cut while it closes', 17],
     ['connect too late', 50],
+    ['idle time set', 200],
     ['path added', 7],
     ['path changed', 12],
     ['acknowledged while a copy is still written', 450],

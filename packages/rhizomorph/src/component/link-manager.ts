@@ -3,6 +3,7 @@ import { type Finding, isReachable, type NodeContext, PortError } from '@myceliu
 import { DEFAULT_PORTS, parsePortRange, SHARED_FINDINGS } from '@mycelium/component/core'
 import type { MessageTransport, NodeId } from '@mycelium/interface'
 import { ConnectionFailures, type FailingConnection, type PortRange } from '@mycelium/interface/net'
+import type { IdleKeepAliveRule } from '../channel-config.ts'
 import type { LinkedChannel } from '../linked-channel.ts'
 import { createNodeChannels } from '../node-channels.ts'
 import type { NodeChannels } from '../node-types.ts'
@@ -125,6 +126,11 @@ export class LinksPart implements AsyncDisposable {
    */
   watchMachine(node: NodeId, init: NodeWatchInit, changed: (isDown: boolean) => void): void {
     watchNode({ clock: this.#deps.clock, transport: this.#transport, changed }, node, init)
+  }
+
+  /** See {@link NodeChannels.setIdleKeepAlive}. There is one rule for the whole daemon. */
+  setIdleKeepAlive(rule: IdleKeepAliveRule): void {
+    this.channels.setIdleKeepAlive(rule)
   }
 
   /** The hosts on which this node listens, and those at which others reach it. */

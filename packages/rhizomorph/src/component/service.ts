@@ -3,7 +3,10 @@ import type { LinksPart } from './link-manager.ts'
 
 /** Channels, and what a child process needs for its own links. */
 export interface NodeLinks extends Links {
-  readonly links: Pick<LinksPart, 'ask' | 'hosts' | 'portRange' | 'standings' | 'watchMachine'>
+  readonly links: Pick<
+    LinksPart,
+    'ask' | 'hosts' | 'portRange' | 'setIdleKeepAlive' | 'standings' | 'watchMachine'
+  >
 }
 
 /** The links of this node, with what a child process needs for its own. */

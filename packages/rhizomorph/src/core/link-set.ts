@@ -27,6 +27,7 @@ export class LinkSet {
   #attempt = 0
   /** On the acceptor: the newest attempt number of each path. */
   readonly #attempts = new Map<number, number>()
+  #idleMs: number | undefined
 
   constructor(init: LinkSetInit, paths: SessionPaths) {
     this.#init = init
@@ -97,6 +98,7 @@ export class LinkSet {
     const unreliableUntil = this.#history.unreliableUntil(path)
     const init = { number, path, weight, unreliableUntil, fragmentBytes }
     const link = new SessionLink(init, now + connectMs)
+    link.setIdle(this.#idleMs, this.#init, now)
     this.#links.set(number, link)
     this.#changed()
     return link
@@ -110,6 +112,13 @@ export class LinkSet {
     if (attempt <= (this.#attempts.get(path) ?? 0)) return false
     this.#attempts.set(path, attempt)
     return true
+  }
+
+  /** Sets or removes the idle interval. The acceptor waits longer, so that only one end pings. */
+  setIdle(idleMs: number | undefined, now: MonotonicMs): void {
+    const { role, keepAliveMs } = this.#init
+    this.#idleMs = idleMs !== undefined && role === 'acceptor' ? idleMs + keepAliveMs : idleMs
+    for (const link of this.#all) link.setIdle(this.#idleMs, this.#init, now)
   }
 
   /** Marks a link as ready for messages. */

@@ -42,6 +42,8 @@ export class ProbeDetector {
   /** The latest round trips. Without any, a firewall may be dropping the probes. */
   #roundTripsMs: number[] = []
   #isDown = false
+  /** True while something else hears the machine, so that the peer's silence starts no probes. */
+  isHeardElsewhere = false
 
   constructor(init: ProbeDetectorInit) {
     this.#init = init
@@ -72,7 +74,8 @@ export class ProbeDetector {
   nextDeadline(): MonotonicMs {
     if (!this.#isJudging) return this.#probedAt + RETRY_MS
     if (this.#round.length === 0) {
-      return Math.min(this.#aliveAt + this.#init.quietMs, this.#probedAt + MEASURE_MS)
+      const quietAt = this.isHeardElsewhere ? Infinity : this.#aliveAt + this.#init.quietMs
+      return Math.min(quietAt, this.#probedAt + MEASURE_MS)
     }
     const lastWaitMs = this.#isRoundOver ? ROUND_TRIPS * Math.min(...this.#roundTripsMs) : 0
     return this.#probedAt + PROBE_MS + lastWaitMs

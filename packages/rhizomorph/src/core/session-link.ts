@@ -57,7 +57,13 @@ export class SessionLink implements Choosable {
   /** The deadline for becoming `ready`. */
   readyBy: MonotonicMs
   #heardAt: MonotonicMs = 0
-  pingAt: MonotonicMs = 0
+  #pingAt: MonotonicMs = 0
+  /** If set, the link sends no ping until it has been silent for this long. */
+  #idleMs: number | undefined
+  /** The message bytes in both directions at the last ping. */
+  #bytesAtPing = 0
+  /** After a long idle interval, silence counts from this time instead of the last frame. */
+  #expectedAt: MonotonicMs | undefined
   /** When the first ping since the last received frame was issued. */
   #askedAt: MonotonicMs | undefined
   /** True if its path has a new address. The link continues, and the path may get another. */
@@ -143,19 +149,47 @@ export class SessionLink implements Choosable {
   heard(now: MonotonicMs): void {
     this.#heardAt = now
     this.#askedAt = undefined
+    this.#expectedAt = undefined
+  }
+
+  /** When the next ping is due. A link with trouble or with load is never idle. */
+  get pingAt(): MonotonicMs {
+    const isUnsure = this.#askedAt !== undefined || this.roundTripMs === undefined
+    const hasLoad = this.#sentBytes + this.#receivedBytes - this.#bytesAtPing >= this.#fragmentBytes
+    if (this.#idleMs === undefined || isUnsure || hasLoad || !this.isMoving) return this.#pingAt
+    return Math.max(this.#pingAt, this.#heardAt + this.#idleMs)
+  }
+
+  /** Sets or removes the idle interval. */
+  setIdle(idleMs: number | undefined, patience: Patience, now: MonotonicMs): void {
+    if (idleMs === this.#idleMs) return
+    if (this.#idleMs !== undefined && this.#askedAt === undefined) {
+      this.#expect(patience, now)
+      // The interval often returns at once, and then no ping was needed.
+      this.#pingAt = Math.min(this.pingAt, now + patience.keepAliveMs)
+    }
+    this.#idleMs = idleMs
+    if (idleMs !== undefined && this.#askedAt === undefined) this.#expectedAt = undefined
   }
 
   /** Schedules a ping now, and restarts the time that the peer has to answer. */
   restartPing(now: MonotonicMs): void {
-    this.pingAt = now
+    this.#pingAt = now
     this.#askedAt = undefined
   }
 
   /** Queues a ping, and schedules the next one after `keepAliveMs`. */
-  ask(keepAliveMs: number, now: MonotonicMs): void {
-    this.pingAt = now + keepAliveMs
+  ask(patience: Patience, now: MonotonicMs): void {
+    this.#expect(patience, now)
+    this.#pingAt = now + patience.keepAliveMs
+    this.#bytesAtPing = this.#sentBytes + this.#receivedBytes
     this.owesPing = true
     this.#askedAt ??= now
+  }
+
+  /** Gives the peer as long to answer as if the link had been pinged all along. */
+  #expect({ keepAliveMs, silenceMs }: Patience, now: MonotonicMs): void {
+    if ((this.#idleMs ?? 0) >= silenceMs) this.#expectedAt ??= now - keepAliveMs
   }
 
   /** True if message data has crossed this link in either direction. */
@@ -198,7 +232,7 @@ export class SessionLink implements Choosable {
   begin(now: MonotonicMs): void {
     this.phase = 'ready'
     this.heard(now)
-    this.pingAt = now
+    this.#pingAt = now
     this.owesState = true
   }
 
@@ -309,7 +343,9 @@ export class SessionLink implements Choosable {
 
   /** Returns when the link will be dropped for silence. */
   silentAt({ silenceMs, keepAliveMs }: Patience): MonotonicMs {
-    return Math.max(this.#heardAt + silenceMs, this.#answersBy(keepAliveMs))
+    if (this.#idleMs !== undefined && this.#askedAt === undefined) return Infinity
+    const since = Math.max(this.#heardAt, this.#expectedAt ?? -Infinity)
+    return Math.max(since + silenceMs, this.#answersBy(keepAliveMs))
   }
 
   /** Returns the ping deadline. A peer is silent only if it was pinged and had time to answer. */

@@ -103,6 +103,8 @@ export type SessionInput<Message extends OutgoingMessage> =
   | { readonly type: 'end' }
   | { readonly type: 'close' }
   | { readonly type: 'abort' }
+  /** Sets or removes the interval of pings on idle links. See `IdleKeepAliveRule`. */
+  | { readonly type: 'idle-keep-alive'; readonly ms: number | undefined }
   /** The shell has made the connection that a `connect` effect requested. */
   | ({ readonly type: 'connected'; readonly link: number } & Partial<LinkRank>)
   /** On the acceptor: the opener has made a new connection. `state` is from its hello. */

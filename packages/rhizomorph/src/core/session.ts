@@ -213,6 +213,8 @@ export class Session<Message extends OutgoingMessage> {
         if (link !== undefined) this.#frame(link, input.frame, now)
         return
       }
+      case 'idle-keep-alive':
+        return this.#links.setIdle(input.ms, now)
       case 'tick':
         return this.#tick(now)
     }
@@ -364,7 +366,7 @@ export class Session<Message extends OutgoingMessage> {
       link.owesState = true
     }
     if (now >= link.pingAt) {
-      link.ask(this.#config.keepAliveMs, now)
+      link.ask(this.#config, now)
       // A report over another link may have been lost, so every link repeats it periodically.
       if (this.#links.ready.length > 1) link.owesState = link.owesEnd = true
     }

@@ -108,3 +108,24 @@ test.each([
   path.run(1_000)
   expect(path.cut()).toBe(INIT.quietMs + (INIT.probes + one.extraProbes) * PROBE_MS)
 })
+
+test('a machine that is heard elsewhere is not probed, and is found down as soon', () => {
+  const path = new Path()
+  path.detector.isHeardElsewhere = true
+  expect(path.run(60_000)).toBeUndefined()
+  expect(path.probes).toBeLessThanOrEqual(7)
+  path.run(1_000)
+  const cutAt = path.now
+  path.delayMs = () => undefined
+  path.run(INIT.quietMs)
+  path.detector.isHeardElsewhere = false
+  expect(path.run(60_000)).toBe(cutAt + INIT.quietMs + INIT.probes * PROBE_MS)
+})
+
+test('a machine that is no longer heard elsewhere is not down while its kernel answers', () => {
+  const path = new Path()
+  for (const isHeard of [true, false, true, false]) {
+    path.detector.isHeardElsewhere = isHeard
+    expect(path.run(60_000)).toBeUndefined()
+  }
+})
