@@ -1,7 +1,12 @@
 import type { Clock, MonotonicMs, NodeId, Random } from '@mycelium/interface'
 import type { LeaseClientFrame, LeaseServerFrame } from '@mycelium/lease/core'
 import type { LeaseLink, LeaseLinkHandlers } from '@mycelium/lease'
-import { LEASE_BEAT_MS, LEASE_LINK_TIMEOUT_MS, LEASE_WELCOME_MS } from '../constants.ts'
+import {
+  LEASE_BEAT_MS,
+  LEASE_GREETING_MS,
+  LEASE_LINK_TIMEOUT_MS,
+  LEASE_WELCOME_MS,
+} from '../constants.ts'
 import type { LeaseLoop } from '../lease-loop.ts'
 import {
   decodeLeaseMessage,
@@ -19,6 +24,8 @@ export interface LeaderLinkDeps {
   readonly transport: LeaseTransport
   readonly leaders: LeaderSource
   readonly loop: LeaseLoop | undefined
+  /** If true, hellos are rare while every frame gets a response. */
+  readonly isReliable?: boolean | undefined
 }
 
 /** One session of the link, starting with its first hello. */
@@ -30,6 +37,7 @@ interface LinkSession {
   sentBefore: number
   sent: number
   received: number
+  helloAt: MonotonicMs
   beatAt: MonotonicMs
   /** When the session expires, unless the node is heard from first. */
   until: MonotonicMs
@@ -69,6 +77,9 @@ export class LeaderLink implements LeaseLink {
       { signal },
     )
     transport.addEventListener('peer:down', ({ detail }) => this.#lost(detail.peer), { signal })
+    // A voter that has restarted must know this client before the next hello.
+    const greet = (): void => this.#session && this.#greetVoters(deps.clock.now())
+    if (deps.isReliable) transport.addEventListener('peer:up', greet, { signal })
     this.#endLoop = loop?.listenAsClient((message) => receive(transport.self, message))
   }
 
@@ -90,6 +101,9 @@ export class LeaderLink implements LeaseLink {
     if (!this.#transmit(session.node, { type: 'client', link: session.link, frame })) {
       this.#later(() => this.#failed(session))
     }
+    if (!this.#deps.isReliable) return
+    session.beatAt = Math.min(session.beatAt, this.#deps.clock.now() + LEASE_BEAT_MS)
+    this.#arm()
   }
 
   async close(): Promise<void> {
@@ -131,6 +145,7 @@ export class LeaderLink implements LeaseLink {
       sentBefore: 0,
       sent: 0,
       received: 0,
+      helloAt: now,
       beatAt: now,
       until: now + LEASE_WELCOME_MS,
     }
@@ -141,7 +156,9 @@ export class LeaderLink implements LeaseLink {
   #hello(session: LinkSession, now: MonotonicMs): void {
     session.beat++
     session.sentBefore = session.sent
+    session.helloAt = now
     session.beatAt = now + LEASE_BEAT_MS
+    if (session.until === Infinity) session.until = now + LEASE_LINK_TIMEOUT_MS - LEASE_BEAT_MS
     const isSent = this.#transmit(session.node, {
       type: 'hello',
       link: session.link,
@@ -209,7 +226,7 @@ export class LeaderLink implements LeaseLink {
       // The sender has started to grant leases, and knows this node from an earlier hello.
       if (isNewLeader || session === undefined || welcome.link !== GREETING_LINK) this.#turnTo(from)
     } else {
-      session.until = now + LEASE_LINK_TIMEOUT_MS
+      this.#heard(session, welcome.beat === session.beat && session.sent === session.sentBefore)
       const isLost = welcome.received !== session.sentBefore || welcome.sent !== session.received
       if (welcome.beat === session.beat && isLost) this.#beginAnew(session)
     }
@@ -219,8 +236,17 @@ export class LeaderLink implements LeaseLink {
     const session = this.#session
     if (session?.node !== from || session.link !== link) return
     session.received++
-    session.until = this.#deps.clock.now() + LEASE_LINK_TIMEOUT_MS
+    this.#heard(session, true)
     this.#handlers.onFrame(frame)
+  }
+
+  /** @param isAnswered - false if something was sent to which this cannot be the response */
+  #heard(session: LinkSession, isAnswered: boolean): void {
+    session.until = this.#deps.clock.now() + LEASE_LINK_TIMEOUT_MS
+    if (!this.#deps.isReliable || !isAnswered) return
+    session.until = Infinity
+    session.beatAt = session.helloAt + LEASE_GREETING_MS
+    this.#arm()
   }
 
   #refused(from: NodeId, leader: NodeId | undefined): void {

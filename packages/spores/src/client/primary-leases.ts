@@ -32,6 +32,13 @@ export interface PrimaryLeasesInit {
    * @default 5_000
    */
   readonly unavailableAfterMs?: number
+  /**
+   * Says that the transport loses messages only to a peer that it reports as down. The leader is
+   * then greeted every 3 s instead of twice a second, unless a request goes unanswered.
+   *
+   * @default false
+   */
+  readonly isTransportReliable?: boolean
 }
 
 /** A client for the fencing leases that the leader grants. This node holds what it acquires. */
@@ -44,10 +51,10 @@ export type PrimaryLeases = LeaseClient
  */
 export function createPrimaryLeases(
   deps: Defaulted<PrimaryLeasesDeps>,
-  init: PrimaryLeasesInit = {},
+  { isTransportReliable: isReliable, ...init }: PrimaryLeasesInit = {},
 ): PrimaryLeases {
   const { clock, random, transport, leaders, loop } = withClockAndRandom(deps, createUptimeClock)
-  const link = { clock, random: random.fork('link'), transport, leaders, loop }
+  const link = { clock, random: random.fork('link'), transport, leaders, loop, isReliable }
   return createLeaseClientOver(
     { clock, random: random.fork('tokens'), link: (handlers) => new LeaderLink(link, handlers) },
     { ...init, self: transport.self },

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import {
   LEASE_BEAT_MS,
+  LEASE_GREETING_MS,
   LEASE_LINK_TIMEOUT_MS,
   LEASE_SILENT_MS,
   LEASE_WELCOME_MS,
@@ -210,5 +211,35 @@ describe('a link from a member to itself', () => {
     scene.leaders.find(SELF)
     await scene.elapse(1)
     expect(scene.leaders.told.at(-1)).toBe('self failed')
+  })
+})
+
+describe('a link over a reliable transport', () => {
+  it('greets the leader rarely while its requests are answered', async () => {
+    await using scene = await Scene.linked(true)
+    await scene.elapse(LEASE_GREETING_MS)
+    scene.own.sentCount = 0
+    for (let id = 0; id < 30; id++) {
+      scene.ask(id)
+      await scene.elapse(1)
+      scene.a.end.reply(SELF, reply(id))
+      await scene.elapse(999)
+    }
+    expect(scene.own.sentCount).toBe(30 + 30_000 / LEASE_GREETING_MS)
+    expect(scene.log).not.toContain('down')
+  })
+
+  it.each([
+    { isAsked: true, downMs: LEASE_LINK_TIMEOUT_MS },
+    { isAsked: false, downMs: LEASE_GREETING_MS + LEASE_LINK_TIMEOUT_MS - LEASE_BEAT_MS },
+  ])('goes down $downMs ms after its member stops responding', async ({ isAsked, downMs }) => {
+    await using scene = await Scene.linked(true)
+    await scene.elapse(LEASE_BEAT_MS)
+    scene.theirs.isLossy = true
+    if (isAsked) scene.ask(1)
+    await scene.elapse(downMs - 10)
+    expect(scene.log).toEqual([])
+    await scene.elapse(20)
+    expect(scene.log).toEqual(['down'])
   })
 })

@@ -73,6 +73,7 @@ function describeFrame(frame: LeaseClientFrame): string {
 class LossyTransport implements LeaseTransport {
   readonly #inner: LeaseTransport
   isLossy = false
+  sentCount = 0
 
   constructor(inner: LeaseTransport) {
     this.#inner = inner
@@ -91,6 +92,7 @@ class LossyTransport implements LeaseTransport {
   }
 
   send(to: NodeId, message: Uint8Array): boolean {
+    this.sentCount++
     return this.isLossy || this.#inner.send(to, message)
   }
 
@@ -111,7 +113,7 @@ export class Scene implements AsyncDisposable {
   readonly link: LeaderLink
   readonly log: string[] = []
 
-  constructor(loop?: LeaseLoop) {
+  constructor(loop?: LeaseLoop, isReliable?: boolean) {
     const { clock, leaders } = this
     this.network = createMemoryTransports({ clock }, [SELF, A, B])
     const [own, a, b] = this.network.transports
@@ -122,7 +124,7 @@ export class Scene implements AsyncDisposable {
     this.b = new Member(clock, b)
     const random = createSeededRandom(1)
     this.link = new LeaderLink(
-      { clock, random, leaders, transport: this.own, loop },
+      { clock, random, leaders, transport: this.own, loop, isReliable },
       {
         onUp: () => this.log.push('up'),
         onDown: () => this.log.push('down'),
@@ -132,8 +134,8 @@ export class Scene implements AsyncDisposable {
   }
 
   /** Returns a scene whose link to `a` is up. */
-  static async linked(): Promise<Scene> {
-    const scene = new Scene()
+  static async linked(isReliable?: boolean): Promise<Scene> {
+    const scene = new Scene(undefined, isReliable)
     scene.a.end.inCharge(true)
     scene.leaders.leader = A
     scene.link.want()
