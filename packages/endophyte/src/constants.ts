@@ -71,7 +71,7 @@ export const CONVERGE_MS = { low: 5_000, medium: 30_000, high: 30_000 } as const
  * An active host with missing disk files ends after this many consecutive checks with a standby in
  * sync. By then the standby has checked its own files, which may have been removed too.
  */
-export const PROTECTED_CHECKS_MIN = 4
+export const PROTECTED_CHECKS_MIN = 6
 
 /** How long before the deadline the guard kills a guest: `kKillLead` in guard.cc. */
 export const GUARD_LEAD_MS = 5

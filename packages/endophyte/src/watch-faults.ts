@@ -5,6 +5,11 @@ import type { Machine } from './machine.ts'
 import { sleep } from './sleep.ts'
 
 const CHECK_MS = 1_000
+/** The intervals while a fault is absent. The check of a disk takes four calls on other threads. */
+const HEALTHY_MS: Readonly<Record<MachineFault, number>> = {
+  'disk-missing': 3 * CHECK_MS,
+  'qemu-hung': CHECK_MS,
+}
 
 export interface WatchFaultsDeps {
   readonly machine: Pick<Machine, 'disk' | 'isHung'>
@@ -20,7 +25,7 @@ const REASONS: Readonly<Record<MachineFault, () => Error>> = {
   'qemu-hung': () => new GuestEndedError('QEMU hung, and was ended'),
 }
 
-/** Checks a started machine once a second until `signal` aborts. */
+/** Checks a started machine until `signal` aborts. A fault is checked once a second. */
 export function watchFaults(deps: WatchFaultsDeps): void {
   const { machine } = deps
   const { disk } = machine
@@ -36,7 +41,9 @@ async function watch(
 ): Promise<void> {
   let wasPresent = false
   for (;;) {
-    await sleep(clock, CHECK_MS, signal)
+    // Whole seconds let the periodic work of a process share one wake-up.
+    const ms: number = wasPresent ? CHECK_MS : HEALTHY_MS[name]
+    await sleep(clock, ms - (clock.now() % CHECK_MS), signal)
     const isPresent = !signal.aborted && (await check())
     if (signal.aborted) return
     if (isPresent !== wasPresent) emit('fault', { name, isPresent })

@@ -1,25 +1,34 @@
 /**
  * Lengthens the checkpoint interval of a guest that writes little. This is safe because output
  * triggers a checkpoint at once. Each checkpoint costs a pause, and the pages that any kernel keeps
- * rewriting. ADR 38 has the measurement.
+ * rewriting. ADRs 38 and 135 have the reasons.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 
 /** The longest interval. Longer saves traffic. Shorter loses less and notices a burst sooner. */
 export const QUIET_MS_MAX = 4_000
+/** The same after a small checkpoint, which has little but the pages that any kernel rewrites. */
+export const IDLE_MS_MAX = 10_000
 /** The target size of a checkpoint, 16 MiB. The next output has to wait until that much is sent. */
 export const QUIET_PAGES_MAX = 4_096
 /** Checkpoints at least this far apart are worth the milliseconds that compression takes. */
 const SELDOM_MS = 200
+/**
+ * The share of the interval that is left after a small checkpoint that output has brought forward.
+ * So a probe of a quiet guest leaves it quiet, and some dozens of responses do not.
+ */
+const KEPT_SHARE = 0.9
+/** The size up to which a checkpoint is small, 4 MiB. */
+const SMALL_PAGES_MAX = QUIET_PAGES_MAX / 4
 
 export class IdleBackoff {
   #startedAt: MonotonicMs | undefined
-  #until: MonotonicMs = -Infinity
+  #intervalMs = 0
   #isWorthCompressing = false
 
   /** The time before which no checkpoint is needed, unless something waits for one. */
   get until(): MonotonicMs {
-    return this.#until
+    return (this.#startedAt ?? -Infinity) + this.#intervalMs
   }
 
   /** True if the last checkpoint is worth compressing. */
@@ -31,7 +40,10 @@ export class IdleBackoff {
   taken(startedAt: MonotonicMs, pages: number): void {
     const gapMs = startedAt - (this.#startedAt ?? startedAt)
     this.#startedAt = startedAt
-    this.#until = startedAt + Math.min(QUIET_MS_MAX, gapMs * Math.min(2, QUIET_PAGES_MAX / pages))
-    this.#isWorthCompressing = gapMs >= SELDOM_MS && pages <= QUIET_PAGES_MAX
+    const isSmall = pages <= SMALL_PAGES_MAX
+    const keptMs = isSmall ? KEPT_SHARE * this.#intervalMs : 0
+    const grownMs = gapMs * Math.min(2, QUIET_PAGES_MAX / pages)
+    this.#intervalMs = Math.min(isSmall ? IDLE_MS_MAX : QUIET_MS_MAX, Math.max(keptMs, grownMs))
+    this.#isWorthCompressing = Math.max(gapMs, keptMs / 2) >= SELDOM_MS && pages <= QUIET_PAGES_MAX
   }
 }

@@ -1,5 +1,10 @@
 import { expect, it } from 'vitest'
-import { IdleBackoff, QUIET_MS_MAX, QUIET_PAGES_MAX } from '../../src/core/idle-backoff.ts'
+import {
+  IDLE_MS_MAX,
+  IdleBackoff,
+  QUIET_MS_MAX,
+  QUIET_PAGES_MAX,
+} from '../../src/core/idle-backoff.ts'
 
 function after(gapMs: number, pages: number): [restMs: number, isWorthCompressing: boolean] {
   const quiet = new IdleBackoff()
@@ -11,10 +16,24 @@ function after(gapMs: number, pages: number): [restMs: number, isWorthCompressin
 it('doubles the interval of small checkpoints up to a limit, and compresses rare ones', () => {
   expect(after(20, 0)).toEqual([40, false])
   expect(after(400, 100)).toEqual([800, true])
-  expect(after(QUIET_MS_MAX, 100)).toEqual([QUIET_MS_MAX, true])
+  expect(after(QUIET_MS_MAX, QUIET_PAGES_MAX / 2)).toEqual([QUIET_MS_MAX, true])
+  expect(after(IDLE_MS_MAX, 100)).toEqual([IDLE_MS_MAX, true])
 })
 
 it('shortens the interval immediately for a write-heavy guest', () => {
   expect(after(1_000, QUIET_PAGES_MAX)).toEqual([1_000, true])
   expect(after(1_000, 10 * QUIET_PAGES_MAX)).toEqual([100, false])
+})
+
+it('keeps a long interval through a few responses, but not through many or large ones', () => {
+  const restAfter = (responses: number, pages: number): [number, boolean] => {
+    const quiet = new IdleBackoff()
+    quiet.taken(-IDLE_MS_MAX, 100)
+    quiet.taken(0, 100)
+    for (let count = 1; count <= responses; count++) quiet.taken(10 * count, pages)
+    return [Math.round(quiet.until - 10 * responses), quiet.isWorthCompressing]
+  }
+  expect(restAfter(3, 100)).toEqual([7_290, true])
+  expect(restAfter(70, 100)).toEqual([20, false])
+  expect(restAfter(1, QUIET_PAGES_MAX)).toEqual([10, false])
 })
