@@ -25,6 +25,7 @@ import { update, wouldUpdate } from './update.ts'
 import { currentSource } from './versions.ts'
 import { listVolumes, type ProjectVolume, removeVolume } from './volumes.ts'
 import { servicesWithRestarts, watchServices } from './service-watch.ts'
+import { Probe } from './probe.ts'
 import { measureRoom, measureUsage } from './usage.ts'
 
 export interface ProjectEngineDeps {
@@ -157,6 +158,7 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
   const closed = new AbortController()
   const whole = new EngineApi(connections, closed.signal)
   const api = ({ signal }: EngineOptions = {}): EngineApi => (signal ? whole.until(signal) : whole)
+  const probe = new Probe(whole)
   const progress = ({ onProgress = () => {} }: ProgressOptions = {}) => onProgress
   return {
     ping: async (options) => void (await api(options).call('GET /_ping')),
@@ -165,8 +167,8 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
       apply(api(options), { ...options, source, onProgress: progress(options) }),
     prepareBridge: (source, options) => prepareBridge(api(options), source),
     services: (options) => servicesWithRestarts(api(options)),
-    usage: (options) => measureUsage(api(options)),
-    room: (options) => measureRoom(api(options)),
+    usage: (options) => measureUsage(api(options), probe),
+    room: (options) => measureRoom(api(options), probe),
     watch: (options) => watchServices(api(options)),
     logs: (request = {}) => logs(api(request), request),
     exec: (request) => exec(api(request), request),
@@ -200,7 +202,7 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     awaitHealthy: (options) => awaitHealthy(api(options), progress(options)),
     previewRevert: (options) => previewRevert(api(options)),
     revert: (options) => revert(api(options), progress(options)),
-    sync: (options) => syncDisks(api(options)),
+    sync: (options) => syncDisks(api(options), probe),
     close() {
       closed.abort(new EngineUnreachableError('its client is closed'))
       connections.destroy()

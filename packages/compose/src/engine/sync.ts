@@ -4,14 +4,16 @@ import { ComposeFailedError } from '../errors.ts'
 import { listContainers, serviceOf } from './containers.ts'
 import { type EngineApi, unless } from './engine-api.ts'
 import { exec } from './exec.ts'
-import { runInProbe } from './probe.ts'
+import type { Probe } from './probe.ts'
 
-export async function syncDisks(api: EngineApi): Promise<void> {
-  const lines = await runInProbe(api, 'sync -f /disk /volumes 2>&1').catch((error: unknown) => {
-    const isFull =
-      error instanceof ComposeFailedError && /no space left|quota exceeded/i.test(error.message)
-    if (!isFull) throw error
-  })
+export async function syncDisks(api: EngineApi, probe: Probe): Promise<void> {
+  const lines = await probe
+    .run('sync -f /disk /volumes 2>&1', api.signal)
+    .catch((error: unknown) => {
+      const isFull =
+        error instanceof ComposeFailedError && /no space left|quota exceeded/i.test(error.message)
+      if (!isFull) throw error
+    })
   if (lines === undefined) return await syncInService(api)
   if (lines.length === 0) return
   const said = lines.join(' ')

@@ -2,7 +2,7 @@
 import { SHARES_PROBE, silentSharesIn } from '../core/shares/silent-shares.ts'
 import { parseProbe, PROBE_SCRIPT, type ProjectRoom, type ProjectUsage } from '../core/usage.ts'
 import { type EngineApi, unless } from './engine-api.ts'
-import { runInProbe } from './probe.ts'
+import type { Probe } from './probe.ts'
 
 interface Stats {
   readonly memory_stats: {
@@ -12,14 +12,15 @@ interface Stats {
 }
 
 export async function measureRoom(
-  api: EngineApi,
+  { signal }: EngineApi,
+  probe: Probe,
 ): Promise<ProjectRoom & Pick<ProjectUsage, 'memory'>> {
-  const lines = await runInProbe(api, `${PROBE_SCRIPT}; ${SHARES_PROBE}`)
+  const lines = await probe.run(`${PROBE_SCRIPT}; ${SHARES_PROBE}`, signal)
   return { ...parseProbe(lines), silentShares: silentSharesIn(lines) }
 }
 
-export async function measureUsage(api: EngineApi): Promise<ProjectUsage> {
-  const room = await measureRoom(api)
+export async function measureUsage(api: EngineApi, probe: Probe): Promise<ProjectUsage> {
+  const room = await measureRoom(api, probe)
   const { LayersSize } = await api.json<{ LayersSize: number }>('GET /system/df', {
     query: { type: 'image' },
   })

@@ -1,6 +1,6 @@
 /** Tests what a project uses and leaves behind, against the guest's engine run natively. */
 import { stat } from 'node:fs/promises'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { conditionOf } from '../../src/core/project-health.ts'
 import type { ComposeService, ProjectSource } from '../../src/core/project-source.ts'
 import { EngineApi, EngineConnections } from '../../src/engine/engine-api.ts'
@@ -56,6 +56,23 @@ describe.skipIf(lack)(`what a project uses${lack}`, { timeout: 300_000 }, () => 
     expect(after.memory.usedBytes).toBeLessThan(after.memory.totalBytes)
     expect(after.containerMemoryBytes[db!.containerId]).toBeGreaterThan(0)
     expect(after.volumesDisk).toBeUndefined()
+  })
+
+  it('stays attached to its probe between measurements, and survives its end', async () => {
+    const since = `${Date.now() / 1000}`
+    const own = createProjectEngine(native)
+    onTestFinished(() => own.close())
+    for (let count = 0; count < 3; count++) await own.room()
+    const filters = JSON.stringify({ label: ['mycelium-usage'] })
+    const [probe] = await api.json<{ Id: string }[]>('GET /containers/json', { query: { filters } })
+    const query = { since, until: `${Date.now() / 1000 + 1}`, filters: '{"event":["attach"]}' }
+    expect(
+      String(await api.call('GET /events', { query }))
+        .trim()
+        .split('\n'),
+    ).toHaveLength(1)
+    await api.call(`POST /containers/${probe!.Id}/stop`)
+    expect((await own.room()).disk.totalBytes).toBeGreaterThan(0)
   })
 
   it('flushes a full disk, and starts a service that exited meanwhile', async () => {
