@@ -5,6 +5,7 @@ import { CONVERSION_JOBS } from './conversion/peer-rpc.ts'
 import { DISK_COPIES } from './health/disk-copies.ts'
 import { HOLDINGS } from './reconciler/host-survey.ts'
 import { INTRODUCTIONS } from './channels/introductions.ts'
+import { KEEP_ALIVES } from './channels/shared-keep-alive.ts'
 import { RENEWALS } from './renewal/peer-rpc.ts'
 import { SCREENS } from './screen/screens.ts'
 import { DISK_REQUESTS } from './snapshots/peer-rpc.ts'
@@ -14,6 +15,7 @@ export const PEERS: readonly PeerDeclaration[] = [
   CONSOLES,
   HOLDINGS,
   INTRODUCTIONS,
+  KEEP_ALIVES,
   RENEWALS,
   DISK_COPIES,
   CONVERSION_JOBS,

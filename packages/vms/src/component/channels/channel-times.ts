@@ -1,4 +1,5 @@
 /** The keep-alive intervals and timeouts of the channels of a VM's host process. */
+import { partsOf } from './purposes.ts'
 
 /**
  * The times between two hosts. A standby whose kernel answers is dropped after one second of
@@ -6,8 +7,24 @@
  */
 export const PEER_TIMES = { keepAliveMs: 100, silenceMs: 1_000, graceMs: 1_000 } as const
 
+/** The silence after which a peer's kernel is probed: a little more than a keep-alive interval. */
+export const QUIET_MS: number = PEER_TIMES.keepAliveMs + 20
+
 /**
- * The times between a host and a daemon. These keep-alives are most of an idle VM's cost, and no
- * takeover waits for them. A link tolerates a stall of the difference of the first two times.
+ * The times between a host and a daemon. No takeover waits for them. A link tolerates a stall of
+ * the difference of the first two times.
  */
 export const DAEMON_TIMES = { keepAliveMs: 500, silenceMs: 1_300, graceMs: 1_000 } as const
+
+/** The idle time of a channel whose silence finds a hung host. It is found no later for it. */
+export const WATCHED_IDLE_MS: number = PEER_TIMES.silenceMs / 2
+/** The idle time of a channel on which a hung peer matters only once something is sent to it. */
+export const UNWATCHED_IDLE_MS = 10_000
+
+const TO_DAEMONS: ReadonlySet<string> = new Set(['control', 'leases', 'port'])
+
+/** Returns the idle time of a channel between a host and a daemon whose machine is heard. */
+export function idleKeepAliveOf({ purpose }: { readonly purpose: string }): number | undefined {
+  const isOfHost = purpose.startsWith('vm/') && TO_DAEMONS.has(partsOf(purpose).what)
+  return isOfHost ? UNWATCHED_IDLE_MS : undefined
+}

@@ -83,6 +83,8 @@ const fromHost = z.discriminatedUnion('type', [
     publicKey: z.string(),
     /** The version of the daemon that started it. Earlier releases name none. */
     release: z.string().exactOptional(),
+    /** True if it understands `heard`. */
+    sharesKeepAlive: z.boolean().exactOptional(),
   }),
   z.object({ type: z.literal('state'), state: hostState }),
   z.object({
@@ -203,6 +205,8 @@ export type Surroundings = z.output<typeof surroundings>
 const toHost = z.discriminatedUnion('type', [
   z.object({ type: z.literal('setup'), setup }),
   z.object({ type: z.literal('surroundings'), surroundings }),
+  /** The nodes whose machines the daemon hears now. It holds until the next one. */
+  z.object({ type: z.literal('heard'), nodes: z.array(node).readonly() }),
   z.object({ type: z.literal('asked'), id: z.int(), from: node, question: base64 }),
   z.object({ type: z.literal('answer'), id: z.int(), answer: base64 }),
   z.object({ type: z.literal('refusal'), id: z.int(), failure }),

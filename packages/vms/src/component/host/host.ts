@@ -10,7 +10,7 @@ import { ConnectionFailures, portsToTry } from '@mycelium/interface/net'
 import { createBoottimeClock } from '@mycelium/ram'
 import { createNodeChannels, createUnixChannels, type NodeChannels } from '@mycelium/rhizomorph'
 import { createPrimaryLeases } from '@mycelium/spores'
-import { DAEMON_TIMES, PEER_TIMES } from '../channels/channel-times.ts'
+import { DAEMON_TIMES, idleKeepAliveOf, PEER_TIMES } from '../channels/channel-times.ts'
 import {
   DAEMON,
   decodeToHost,
@@ -38,7 +38,7 @@ import { hostWithMemory } from './memory-role.ts'
 import { RelayedTransport } from './relayed-transport.ts'
 import { serveSnapshots } from './serve-snapshots.ts'
 import { LeaseRelease } from './lease-release.ts'
-import { createWatchPeer } from './watch-peer.ts'
+import { PeerWatches } from './peer-watches.ts'
 
 /** A standby or a daemon whose process has died is dropped at once. */
 const CHANNEL_TIMES = { ...DAEMON_TIMES, isRefusalFinal: true } as const
@@ -71,7 +71,7 @@ export async function runVmHost(init: VmHostInit, signal: AbortSignal): Promise<
   const clock = createBoottimeClock()
   const random = createSystemRandom()
   await using near = createUnixChannels(
-    { clock, random },
+    { clock, random, idleKeepAlive: idleKeepAliveOf },
     { local: hostSocketName(init.vm), folder: init.folder, ...CHANNEL_TIMES },
   )
   await near.start() // fails if another host process of this VM runs
@@ -96,6 +96,7 @@ class HostProcess implements AsyncDisposable {
   readonly #ended = new AbortController()
   readonly #parts = new AsyncDisposableStack()
   readonly #reporter: StateReporter
+  readonly #watches: PeerWatches
   #control: BulkChannel | undefined
   #setup: HostSetup | undefined
   #surroundings: Surroundings | undefined
@@ -121,6 +122,7 @@ class HostProcess implements AsyncDisposable {
     this.#deps = deps
     this.#vm = vm
     this.#release = release
+    this.#watches = new PeerWatches(deps.clock)
     this.#reporter = new StateReporter((message) => this.#tell(message))
   }
 
@@ -143,6 +145,7 @@ class HostProcess implements AsyncDisposable {
         // The daemon is down, which does not affect the guest.
       }
       this.#control = undefined
+      this.#watches.setHeard([])
       this.#verifying?.abort()
       for (const one of Object.values(this.#transports ?? {})) one.daemonLost()
       await pause(REDIAL_MS, signal, clock)
@@ -166,7 +169,8 @@ class HostProcess implements AsyncDisposable {
     try {
       const publicKey = this.#key.publicKey.export({ type: 'spki', format: 'pem' }).toString()
       const release = this.#release
-      this.#tell({ type: 'hello', pid: process.pid, publicKey, ...(release && { release }) })
+      const own = { pid: process.pid, publicKey, sharesKeepAlive: true }
+      this.#tell({ type: 'hello', ...own, ...(release && { release }) })
       this.#reporter.tellAll()
       for await (const { bytes } of channel.receive()) this.#told(decodeToHost(bytes))
     } finally {
@@ -196,6 +200,9 @@ class HostProcess implements AsyncDisposable {
       case 'surroundings':
         this.#surround(message.surroundings)
         this.#begin()
+        break
+      case 'heard':
+        this.#watches.setHeard(message.nodes)
         break
       case 'answer':
       case 'refusal':
@@ -351,7 +358,10 @@ class HostProcess implements AsyncDisposable {
     )
     this.#parts.use(voters)
     this.#voters = voters
-    const leases = createPrimaryLeases({ clock, random, transport: voters, leaders: voters })
+    const leases = createPrimaryLeases(
+      { clock, random, transport: voters, leaders: voters },
+      { isTransportReliable: true },
+    )
     this.#parts.use(leases)
     const leaseRelease = new LeaseRelease(
       { clock, channels: hosts },
@@ -373,7 +383,7 @@ class HostProcess implements AsyncDisposable {
         : undefined
     this.#port = port
     const machine = await machineOf(setup, this.#deps.near.socketPath('release' as NodeId))
-    const watchPeer = createWatchPeer(clock, leaseRelease)
+    const watchPeer = this.#watches.detectorOver(leaseRelease)
     const deps = { clock, leases, channels: hosts, machine, watchPeer, ...(port && { port }) }
     this.#surround(this.#surroundings ?? surroundings)
     if (this.#ended.signal.aborted) return undefined
@@ -393,7 +403,7 @@ class HostProcess implements AsyncDisposable {
   }
 
   async #openLinks(
-    { self, certificate, tuning }: HostSetup,
+    { self, certificate, tuning, survive }: HostSetup,
     { listen, portRange }: Surroundings,
   ): Promise<{ readonly daemons: DaemonChannels; readonly hosts: NodeChannels }> {
     const { clock, random, near } = this.#deps
@@ -434,6 +444,7 @@ class HostProcess implements AsyncDisposable {
     this.#parts.use(far)
     this.#parts.use(hosts)
     this.#links = [far, hosts]
+    this.#watches.slowDown(this.#links, { hasMemory: survive === undefined })
     await hosts.start()
     return { daemons: new DaemonChannels({ self, near, far }), hosts }
   }

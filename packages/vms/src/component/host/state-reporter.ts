@@ -153,7 +153,9 @@ export class StateReporter {
   async followDelay(host: Pick<EndophyteHost, 'ended' | 'stats'>, clock: Clock): Promise<void> {
     const end = new AbortController()
     void host.ended.then(() => end.abort())
-    for (; !end.signal.aborted; await pause(FIGURES_MS, end.signal, clock)) {
+    // The host checks for faults at whole seconds too, so both share a wake-up.
+    const nextSecond = () => pause(FIGURES_MS - (clock.now() % FIGURES_MS), end.signal, clock)
+    for (; !end.signal.aborted; await nextSecond()) {
       const now = host.stats()?.delay
       const delay = now && { ...now, delayMs: Math.round(now.delayMs) }
       if (!isDeepStrictEqual(delay, this.#state.delay)) this.#change({ delay })

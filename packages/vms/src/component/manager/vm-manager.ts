@@ -29,7 +29,8 @@ import { VmHealth } from '../health/vm-health.ts'
 import { acceptHosts } from '../channels/host-channels.ts'
 import { listenForReleases } from '../reconciler/host-folder.ts'
 import { HostSurvey } from '../reconciler/host-survey.ts'
-import { DAEMON_TIMES } from '../channels/channel-times.ts'
+import { DAEMON_TIMES, idleKeepAliveOf } from '../channels/channel-times.ts'
+import { SharedKeepAlive } from '../channels/shared-keep-alive.ts'
 import { DAEMON, hostSocketName } from '../channels/host-wire.ts'
 import type { ImageManager } from '../images/image-manager.ts'
 import { LocalHosts } from '../reconciler/local-hosts.ts'
@@ -91,7 +92,7 @@ export class VmManager implements AsyncDisposable {
     this.#loop = new SettlingLoop(deps, { name: 'VMs', ...timing, signal: this.#stopped.signal })
     const folder = hostFolderOf(paths.socket)
     const near = { local: DAEMON, folder, sessionsMax: NEAR_CHANNELS_MAX, ...DAEMON_TIMES }
-    this.#near = createUnixChannels({ clock, random }, near)
+    this.#near = createUnixChannels({ clock, random, idleKeepAlive: idleKeepAliveOf }, near)
     const channels = new MergedChannels([this.#near, deps.channels])
     const reachesLan = (namespace: string): boolean => this.definitions.reachesLan(namespace)
     const offerDetails = () => readerDetails(deps.releases)
@@ -212,7 +213,8 @@ export class VmManager implements AsyncDisposable {
     this.#definitions = this.#ends.use(definitions)
     await this.#near.start()
     this.#ends.use(this.#near)
-    const hosts = this.#createHosts(definitions, changed)
+    const keepAlive = this.#startKeepAlive()
+    const hosts = this.#createHosts(definitions, keepAlive, changed)
     this.#hosts = this.#ends.use(hosts)
     this.#deps.hosting.hosts = hosts.byVm
     this.#ends.defer(async () => {
@@ -231,6 +233,7 @@ export class VmManager implements AsyncDisposable {
       idleDisks,
       own,
       userData,
+      keepAlive,
       nodes: this.#nodes,
     }
     const reconciler = new VmReconciler(this.#deps, parts)
@@ -301,7 +304,18 @@ export class VmManager implements AsyncDisposable {
     return this.#near.open(hostSocketName(vm), screenPurpose(vm), { signal })
   }
 
-  #createHosts(definitions: VmStore, changed: () => void): LocalHosts {
+  #startKeepAlive(): SharedKeepAlive {
+    const changed = (): void => {
+      for (const host of this.#hosts?.all ?? []) host.tellHeard()
+      this.#deps.links.setIdleKeepAlive((channel) =>
+        keepAlive.isHeard(channel.remote) ? idleKeepAliveOf(channel) : undefined,
+      )
+    }
+    const keepAlive = new SharedKeepAlive({ ...this.#deps, changed }, this.#stopped.signal)
+    return keepAlive
+  }
+
+  #createHosts(definitions: VmStore, keepAlive: SharedKeepAlive, changed: () => void): LocalHosts {
     const { logger, links, hosting, paths } = this.#deps
     const folder = hostFolderOf(paths.socket)
     return new LocalHosts(
@@ -309,6 +323,7 @@ export class VmManager implements AsyncDisposable {
         ...this.#deps,
         near: this.#near,
         askNode: (to, question) => links.ask(to, question),
+        isHeard: (node) => keepAlive.isHeard(node),
         leaseListener: this.#deps.leaseDoor,
         serveDisk: (channel) => serveDisk(this.#deps, channel),
         ttlMsMin: () => this.pair?.leaseTtlMs ?? 0,

@@ -7,6 +7,7 @@ import type { VmStore } from '../store.ts'
 import { DelayReports } from '../health/delay-reports.ts'
 import { nextCheckAt, type VmHealth } from '../health/vm-health.ts'
 import type { Surroundings } from '../channels/host-wire.ts'
+import type { SharedKeepAlive } from '../channels/shared-keep-alive.ts'
 import type { LocalHosts } from '../reconciler/local-hosts.ts'
 import type { HostRepair } from '../reconciler/repair.ts'
 import type { IdleDisks } from '../snapshots/idle-disks.ts'
@@ -26,6 +27,7 @@ export interface ReconciledParts {
   readonly own: OwnGateway<VmDefinition>
   readonly nodes: KnownNodes
   readonly userData: UserData
+  readonly keepAlive: Pick<SharedKeepAlive, 'setPartners'>
 }
 
 /** Moves this node's host processes, disks and gateway towards the definitions of the VMs. */
@@ -76,6 +78,7 @@ export class VmReconciler {
       (one) => one.hosts.includes(membership.node) || hosts.get(one.name)?.state.role === 'active',
     )
     health.reconcile(hosted)
+    this.#parts.keepAlive.setPartners(hosted.flatMap((vm) => (vm.isStopped ? [] : vm.hosts)))
     void this.#tuning.reconcile(hosted, hosts)
     hosting.files = health.reports
     hosting.delays = this.#delays.follow(hosted, (name) => hosts.get(name)?.state)

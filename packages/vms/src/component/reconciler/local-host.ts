@@ -17,6 +17,8 @@ const QUESTIONS_MAX = 64
 
 export interface LocalHostDeps {
   readonly changed: (message: FromHost) => void
+  /** Returns true if the keep-alives of a node's daemon arrive in time. */
+  readonly isHeard: (node: NodeId) => boolean
   /** Relays the host's request to another node. Rejects like `MessageTransport.request`. */
   readonly ask: (message: Extract<FromHost, { readonly type: 'ask' }>) => Promise<Uint8Array>
 }
@@ -29,6 +31,9 @@ export class LocalHost {
   #verifying: (PromiseWithResolvers<MemoryComparison> & { readonly id: number }) | undefined
   #lastId = 0
   #surroundings = ''
+  #sharesKeepAlive = false
+  #peers: readonly NodeId[] = []
+  #heard = ''
   state: HostState = { role: 'starting', text: 'starting' }
   /** The host's public key in PEM, once it has sent `hello`. */
   publicKey: string | undefined
@@ -87,6 +92,16 @@ export class LocalHost {
     if (text === this.#surroundings) return
     this.#surroundings = text
     this.tell({ type: 'surroundings', surroundings })
+    this.#peers = surroundings.peers
+    this.tellHeard()
+  }
+
+  /** Tells the host which machines of its peers are heard, if that has changed. */
+  tellHeard(): void {
+    const nodes = this.#peers.filter(this.#deps.isHeard)
+    if (!this.#sharesKeepAlive || nodes.join() === this.#heard) return
+    this.#heard = nodes.join()
+    this.tell({ type: 'heard', nodes })
   }
 
   /** Relays a request from a peer's host process. Rejects with the local host's error code. */
@@ -133,6 +148,8 @@ export class LocalHost {
         this.pid = message.pid
         this.publicKey = message.publicKey
         this.release = message.release
+        this.#sharesKeepAlive = message.sharesKeepAlive === true
+        this.tellHeard()
         break
       case 'ask':
         void this.#ask(message)

@@ -50,6 +50,8 @@ export interface LocalHostsDeps extends PeerRequestDeps {
   readonly near: UnixChannels
   /** Asks the daemon of another node for an introduction. */
   readonly askNode: (to: NodeId, question: Uint8Array) => Promise<Uint8Array>
+  /** Returns true if the keep-alives of a node's daemon arrive in time. */
+  readonly isHeard: (node: NodeId) => boolean
   readonly leaseListener: PrimaryState['leaseDoor']
   /** Serves a VM's volume over the channel. Never rejects. */
   readonly serveDisk: (channel: BulkChannel) => Promise<void>
@@ -323,6 +325,7 @@ export class LocalHosts implements AsyncDisposable {
     const { logger } = this.#deps
     let known = ''
     const host: LocalHost = new LocalHost(channel, {
+      isHeard: this.#deps.isHeard,
       changed: (message) => {
         this.#changed(vm, message)
         // The figures in its state change every second, and no pass reads them.

@@ -41,7 +41,11 @@ beforeEach(() => {
   })
   answer = async ({ to, of, question }) =>
     await Promise.resolve(Buffer.from(`${to} ${of} ${Buffer.from(question).toString()}`))
-  daemon = new LocalHost(acceptor, { changed: () => {}, ask: async (message) => answer(message) })
+  daemon = new LocalHost(acceptor, {
+    changed: () => {},
+    isHeard: () => false,
+    ask: async (message) => answer(message),
+  })
   served = daemon.serve()
   serveHost(opener).catch(() => {}) // It rejects when the channel closes.
 })

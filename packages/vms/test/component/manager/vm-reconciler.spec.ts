@@ -20,6 +20,7 @@ it('starts no host for a test copy that was running before this daemon', () => {
   }
   const parts = {
     definitions: { isWhole: true, all },
+    keepAlive: { setPartners: () => {} },
     hosts: {
       ...{ vms: [], get: () => undefined, isHosting: (name: string) => wanted.has(name) },
       want: ({ name }: VmDefinition) => wanted.add(name),

@@ -77,6 +77,7 @@ beforeEach(() => {
         near,
         ...peerDepsOf(),
         transport: () => vmLinks,
+        isHeard: () => true,
         leaseListener,
         logger,
         refusals: (refused = new FailedStarts(clock)),
@@ -111,6 +112,19 @@ async function next(messages: ReturnType<BulkChannel['receive']>): Promise<ToHos
   if (!value) throw new Error('the channel has ended')
   return decodeToHost(value.bytes)
 }
+
+it('tells a host which peers are heard, if its release understands that', async () => {
+  const channel = come(controlPurpose('db'))
+  const messages = channel.receive()
+  await channel.send(encodeControl({ type: 'hello', pid: 7, publicKey: '', sharesKeepAlive: true }))
+  await vi.waitFor(() => expect(hosts.get('db')?.pid).toBe(7))
+  for (const peers of [[OTHER], []]) {
+    hosts.get('db')?.surround({ ...surroundings, peers })
+    hosts.get('db')?.tellHeard()
+    expect(await next(messages)).toMatchObject({ type: 'surroundings' })
+    expect(await next(messages)).toEqual({ type: 'heard', nodes: peers })
+  }
+})
 
 it('a host that connects is set up once, gets updates, and is told to exit', async () => {
   const channel = come(controlPurpose('db'))

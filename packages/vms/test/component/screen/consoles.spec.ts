@@ -23,6 +23,7 @@ class Guest {
     this.#channel = pair.opener
     this.host = new LocalHost(pair.acceptor, {
       changed: () => this.#printed.resolve(),
+      isHeard: () => false,
       ask: async () => await Promise.reject(new Error('nobody asks')),
     })
     void this.host.serve()

@@ -1,0 +1,91 @@
+/**
+ * The keep-alive between two machines that host the same VMs, without I/O. The node with the lower
+ * id pings and the other responds, so that both notice a cut at the same moment.
+ */
+import type { MonotonicMs, NodeId } from '@mycelium/interface'
+
+/** So a ping may be late by a third of the quiet time. More pings tolerate more, and cost more. */
+const PINGS_PER_QUIET = 1.5
+/** The interval for a node that has not responded for this long. It may be of an older release. */
+export const RETRY_MS = 1_000
+
+interface Partner {
+  heardAt: MonotonicMs
+  pingedAt: MonotonicMs
+  isHeard: boolean
+}
+
+export class KeepAlives {
+  readonly #self: NodeId
+  readonly #quietMs: number
+  readonly #partners = new Map<NodeId, Partner>()
+
+  /** @param quietMs - the silence after which a node no longer counts as heard */
+  constructor(self: NodeId, quietMs: number) {
+    this.#self = self
+    this.#quietMs = quietMs
+  }
+
+  isHeard(node: NodeId): boolean {
+    return this.#partners.get(node)?.isHeard === true
+  }
+
+  /** Replaces the nodes to watch. Returns true if one that was heard is gone. */
+  setPartners(nodes: readonly NodeId[]): boolean {
+    const wanted = new Set(nodes)
+    wanted.delete(this.#self)
+    let isChanged = false
+    for (const [node, { isHeard }] of this.#partners) {
+      if (wanted.delete(node)) continue
+      this.#partners.delete(node)
+      isChanged ||= isHeard
+    }
+    for (const node of wanted) {
+      this.#partners.set(node, { heardAt: -Infinity, pingedAt: -Infinity, isHeard: false })
+    }
+    return isChanged
+  }
+
+  /** Reports a ping or a response. Returns true if the node was not heard until now. */
+  heard(node: NodeId, now: MonotonicMs): boolean {
+    const partner = this.#partners.get(node)
+    if (partner === undefined) return false
+    const { isHeard } = partner
+    Object.assign(partner, { heardAt: now, isHeard: true })
+    return !isHeard
+  }
+
+  /** Returns when `tick` is due next, or infinity. */
+  nextDeadline(): MonotonicMs {
+    let at = Infinity
+    for (const [node, partner] of this.#partners) {
+      at = Math.min(at, this.#pingAt(node, partner), this.#quietAt(partner))
+    }
+    return at
+  }
+
+  /** Advances time. Returns the nodes to ping, and whether one is no longer heard. */
+  tick(now: MonotonicMs): { readonly pings: readonly NodeId[]; readonly isChanged: boolean } {
+    const pings: NodeId[] = []
+    let isChanged = false
+    for (const [node, partner] of this.#partners) {
+      if (now >= this.#quietAt(partner)) {
+        partner.isHeard = false
+        isChanged = true
+      }
+      if (now < this.#pingAt(node, partner)) continue
+      partner.pingedAt = now
+      pings.push(node)
+    }
+    return { pings, isChanged }
+  }
+
+  #quietAt({ isHeard, heardAt }: Partner): MonotonicMs {
+    return isHeard ? heardAt + this.#quietMs : Infinity
+  }
+
+  #pingAt(node: NodeId, { heardAt, pingedAt }: Partner): MonotonicMs {
+    if (node < this.#self) return Infinity
+    return pingedAt + (pingedAt < heardAt + RETRY_MS ? this.#quietMs / PINGS_PER_QUIET : RETRY_MS)
+  }
+}
