@@ -37,6 +37,11 @@ it('rebalance moves a standby and a guest', { timeout: 600_000 }, async ({ skip 
   await run(`vm create box ${SMALL_GUEST} --prefer ann --avoid cat`)
   await until(layout, 'on ann, in sync bob, 2 hosts')
   expect(await run('capacity')).toContain('the others can carry all its work')
+  // Both this node and the other one report their load.
+  for (const host of ['ann', 'bob']) {
+    const used = new RegExp(`MiB used, \\d+ MiB reserved on ${host}`)
+    await vi.waitFor(async () => expect(await run('vm show box')).toMatch(used), PATIENCE)
+  }
 
   await run('vm rules box --require ann --require cat --avoid=')
   const seen = await rebalance('A standby of the VM box moves from bob to cat')

@@ -41,6 +41,8 @@ interface HostingDeps extends Pick<NodeContext, 'clock' | 'logger' | 'workload' 
 /** What a component gets with `HOSTING_SERVICE`. */
 export interface HostingOfNode {
   readonly hosting: Hosting
+  /** The transports of that component, through which alone others can send its requests. */
+  readonly hostingTransport: NodeContext['transport']
 }
 
 export function createHosting(
@@ -59,7 +61,7 @@ export function createHosting(
   return {
     ...(vms && { start: () => hosting.start() }),
     handlers: {},
-    provides: { hosting },
+    provides: { hosting, hostingTransport: context.transport },
     isBusy: () => vms,
     offers: () => hosting.offers,
     findings: ({ isPoll }) => (isPoll ? [] : hosting.findings),

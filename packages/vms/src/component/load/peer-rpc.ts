@@ -1,7 +1,7 @@
 /** Asks machines for their load. It changes too often to be kept in the shared state. */
 import type { Directory } from '@mycelium/component'
 import { PeerRequest, type PeerRequestDeps } from '@mycelium/component/peers'
-import type { MonotonicMs, NodeId } from '@mycelium/interface'
+import type { Logger, MonotonicMs, NodeId } from '@mycelium/interface'
 import * as z from 'zod'
 import { VMS_SERVICE } from '../../constants.ts'
 import type { Loads, MachineLoad } from '../../core/machine-load.ts'
@@ -35,6 +35,7 @@ export const LOADS = new PeerRequest<object, MachineLoad>({
 })
 
 export interface LoadSurveyDeps extends PeerRequestDeps {
+  readonly logger: Logger
   readonly directory: Pick<Directory, 'offersOf'>
 }
 
@@ -60,7 +61,10 @@ export class LoadSurvey {
       .map(async ({ node }) => {
         const asked = this.#asked.get(node) ?? {
           at: now,
-          load: LOADS.ask(this.#deps, node, {}).catch(() => undefined),
+          load: LOADS.ask(this.#deps, node, {}).catch((error: unknown) => {
+            this.#deps.logger.log('debug', 'no report of load', { node, error: String(error) })
+            return undefined
+          }),
         }
         this.#asked.set(node, asked)
         const load = await asked.load

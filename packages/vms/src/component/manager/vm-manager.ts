@@ -101,7 +101,7 @@ export class VmManager implements AsyncDisposable {
       init,
     )
     this.images = deps.images
-    this.loads = new LoadSurvey(deps)
+    this.loads = new LoadSurvey({ ...deps, transport: deps.hostingTransport })
     this.idleDisks = this.#ends.use(new IdleDisks(clock, diskFolderOf(paths.dataFolder)))
     this.leases = new VmLeases(deps, this.#stopped.signal)
     this.survey = this.#ends.use(
