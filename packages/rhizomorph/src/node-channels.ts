@@ -18,7 +18,11 @@ import { dialableHosts } from '@mycelium/interface/net'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { checkOpen, CREDENTIALS } from './arguments.ts'
 import { ChannelAcceptor } from './channel-acceptor.ts'
-import { type ChannelConfig, type IdleKeepAliveRule, resolveChannelConfig } from './channel-config.ts'
+import {
+  type ChannelConfig,
+  type IdleKeepAliveRule,
+  resolveChannelConfig,
+} from './channel-config.ts'
 import type { ChannelPath } from './channel-links.ts'
 import { openChannel } from './channel-opener.ts'
 import { TOKEN_MS } from './core/introductions.ts'

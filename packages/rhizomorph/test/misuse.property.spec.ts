@@ -126,6 +126,7 @@ it('channels between members', async () => {
     calls: {
       ...callsTo(two.channels, two.node),
       drop: { args: [two.node, new Error('it is dropped')], accepts: ['1'] },
+      setIdleKeepAlive: { args: [() => undefined] },
       renew: { args: [{ certificate, privateKey }], accepts: [''] },
     },
   })

@@ -51,12 +51,13 @@ export type PrimaryLeases = LeaseClient
  */
 export function createPrimaryLeases(
   deps: Defaulted<PrimaryLeasesDeps>,
-  { isTransportReliable: isReliable, ...init }: PrimaryLeasesInit = {},
+  init: PrimaryLeasesInit = {},
 ): PrimaryLeases {
   const { clock, random, transport, leaders, loop } = withClockAndRandom(deps, createUptimeClock)
+  const { isTransportReliable: isReliable, ...times } = init
   const link = { clock, random: random.fork('link'), transport, leaders, loop, isReliable }
   return createLeaseClientOver(
     { clock, random: random.fork('tokens'), link: (handlers) => new LeaderLink(link, handlers) },
-    { ...init, self: transport.self },
+    { ...times, self: transport.self },
   )
 }
