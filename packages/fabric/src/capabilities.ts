@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto'
 import { access, constants, readFile, statfs } from 'node:fs/promises'
-import { arch, availableParallelism, freemem, release, totalmem } from 'node:os'
+import { arch, availableParallelism, release } from 'node:os'
 import { createSystemClock } from '@mycelium/interface/system'
 import type { AbortOptions, Clock } from '@mycelium/interface'
 import { FabricCapabilitiesError } from './errors.ts'
+import { measureMemory } from './machine-memory.ts'
 
 /** A machine's measured capabilities. It is sent as JSON; all numbers are non-negative integers. */
 export interface CapabilityRecord {
@@ -57,7 +58,7 @@ export async function measureCapabilities(
   const disk = await statfs(folder)
   const cores = availableParallelism()
   const hashMibPerSecond = await measureHash(clock, processorMs, signal)
-  const [quotaPerMille, memory, hasKvm] = await Promise.all([cpuQuota(), measureMemory(), kvm()])
+  const [quotaPerMille, hasKvm] = await Promise.all([cpuQuota(), kvm()])
   return {
     version: 1,
     measuredAtUnixMs: Math.floor(clock.unixMs()),
@@ -69,7 +70,7 @@ export async function measureCapabilities(
       hashMibPerSecond,
       hasKvm,
     },
-    memory,
+    memory: measureMemory(),
     disk: { totalBytes: disk.blocks * disk.bsize, availableBytes: disk.bavail * disk.bsize },
   }
 }
@@ -95,21 +96,6 @@ async function measureHash(
   return Math.floor((blocks * 1_000) / Math.max(spentMs, 1))
 }
 
-async function measureMemory(): Promise<CapabilityRecord['memory']> {
-  const limit = await numberIn(`${CGROUP}/memory.max`)
-  const used = await numberIn(`${CGROUP}/memory.current`)
-  const totalBytes = Math.min(totalmem(), limit ?? Infinity)
-  const free = limit === undefined || used === undefined ? Infinity : Math.max(limit - used, 0)
-  return { totalBytes, availableBytes: Math.min(await availableMemory(), free, totalBytes) }
-}
-
-/** Returns the kernel's estimate of available memory, which includes reclaimable caches. */
-async function availableMemory(): Promise<number> {
-  const text = await textOf('/proc/meminfo')
-  const [, kib] = /^MemAvailable:\s+(\d+) kB$/m.exec(text) ?? []
-  return kib === undefined ? freemem() : Number(kib) * 1_024
-}
-
 /** Returns the cgroup's CPU quota in thousandths of a core, or `undefined` without a limit. */
 async function cpuQuota(): Promise<number | undefined> {
   const [, quota, period] = /^(\d+) (\d+)$/m.exec(await textOf(`${CGROUP}/cpu.max`)) ?? []
@@ -124,11 +110,6 @@ async function kvm(): Promise<boolean> {
   } catch {
     return false
   }
-}
-
-async function numberIn(path: string): Promise<number | undefined> {
-  const text = (await textOf(path)).trim()
-  return /^\d+$/.test(text) ? Number(text) : undefined
 }
 
 /** Reads a file, or returns an empty string if it cannot, for example without cgroups. */

@@ -25,6 +25,7 @@ export type { FabricTransport } from './transport.ts'
 export type { TransportInit } from './transport-config.ts'
 export { measureCapabilities, parseCapabilities } from './capabilities.ts'
 export type { CapabilityRecord, MeasureInit } from './capabilities.ts'
+export { type MachineMemory, measureMemory } from './machine-memory.ts'
 export { measureConditions } from './conditions.ts'
 export type { MeasureConditionsInit } from './conditions.ts'
 export {
