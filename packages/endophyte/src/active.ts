@@ -11,7 +11,13 @@ import type { DiskSource } from './disk/disk-source.ts'
 import { CheckpointLoop, type FinalCheckpoint } from './checkpoint-loop.ts'
 import { GuestEndedError, QmpLostError } from './errors.ts'
 import { giveBack, handOver } from './give-back.ts'
-import type { EndophyteEvents, EndophyteStats, VmConfig, WatchPeer } from './host-types.ts'
+import type {
+  EndophyteEvents,
+  EndophyteStats,
+  MemoryLimits,
+  VmConfig,
+  WatchPeer,
+} from './host-types.ts'
 import type { Machine } from './machine.ts'
 import { OutputCommit } from './output-commit.ts'
 import { forwardFrames } from './forward-frames.ts'
@@ -244,6 +250,10 @@ export class ActiveVm {
 
   setMaxDelay(ms: number | undefined): void {
     this.#epochs.budget.maxDelayMs = ms
+  }
+
+  limitMemory(limits: MemoryLimits): void {
+    this.#epochs.limitMemory(limits)
   }
 
   /** Sends page hashes with each checkpoint for the standbys to compare. This is slow. */

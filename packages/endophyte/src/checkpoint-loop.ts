@@ -21,7 +21,13 @@ import {
 import { NotInSyncError, NotMovedError } from './errors.ts'
 import { GuestBudget } from './guest-budget.ts'
 import { GuestPacing } from './guest-pacing.ts'
-import type { EndophyteEvents, EndophyteStats, EpochReport, VmConfig } from './host-types.ts'
+import type {
+  EndophyteEvents,
+  EndophyteStats,
+  EpochReport,
+  MemoryLimits,
+  VmConfig,
+} from './host-types.ts'
 import type { Machine } from './machine.ts'
 import type { OutputCommit } from './output-commit.ts'
 import type { StatusLines } from './status-lines.ts'
@@ -166,6 +172,11 @@ export class CheckpointLoop {
   /** Passes frames to the guest, as soon as a checkpoint has room for them. */
   receive(frames: Uint8Array): void {
     this.budget.receive(frames, this.#pacing.isTransferring)
+  }
+
+  limitMemory(limits: MemoryLimits): void {
+    this.#pacing.limits = limits
+    this.wake()
   }
 
   /** Makes the loop reconsider when the next checkpoint is due. */

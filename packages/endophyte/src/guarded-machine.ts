@@ -36,6 +36,7 @@ import { HoleLog } from './hole-log.ts'
 import { PinnedFile } from './pinned-file.ts'
 import type { Heirs, UnreplicatedMachine, Machine, MachineEvents, StoppedState } from './machine.ts'
 import { pinnedShim, Preload } from './preload.ts'
+import { QemuBalloon } from './qemu/balloon.ts'
 import { HangCheck } from './qemu/hang-check.ts'
 import type { QemuProbe } from './qemu/probe.ts'
 import { createQemu } from './qemu/qemu.ts'
@@ -175,6 +176,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   readonly machineType: string
   readonly disk: GuestDisk | undefined
   readonly deviceMemory: DeviceMemory | undefined
+  readonly balloon: QemuBalloon | undefined
   /** The memory, shared with the guard, that holds QEMU's deadline. */
   readonly #page: Region
   readonly #qemu: Qemu
@@ -247,6 +249,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
         },
       },
     )
+    if (this.#holeLog) this.balloon = new QemuBalloon(this.#qemu, this.region)
     this.#hangCheck = new HangCheck(this.#qemu)
     this.#isDiskExported = exported !== undefined
     this.#forward()

@@ -22,7 +22,7 @@ import { Convergence } from './core/convergence.ts'
 import { IdleBackoff } from './core/idle-backoff.ts'
 import { TransferDetector } from './core/transfer-detector.ts'
 import type { GuestBudget } from './guest-budget.ts'
-import type { EndophyteEvents, VmConfig } from './host-types.ts'
+import type { EndophyteEvents, MemoryLimits, VmConfig } from './host-types.ts'
 import type { Machine, Throttleable } from './machine.ts'
 import type { OutputCommit } from './output-commit.ts'
 import { sleep } from './sleep.ts'
@@ -63,6 +63,7 @@ export interface GuestPacingDeps {
  * as the intensity requires or until the checkpoint has arrived.
  */
 export class GuestPacing {
+  limits: MemoryLimits = { isPaused: false, bufferBytes: Infinity }
   readonly #deps: GuestPacingDeps
   readonly #pacer: Pacer
   /** The configured compression, which overrides the latency profile. */
@@ -80,6 +81,8 @@ export class GuestPacing {
   #canThrottle = true
   /** True while this class keeps the guest paused outside a capture. */
   #isPaused = false
+  /** The value of `limits.isPaused` that was last acted on. */
+  #isPausedForMemory = false
   #pausedUntil: MonotonicMs = -Infinity
   #ranSince: MonotonicMs
   /** How long the last checkpoint paused the guest. */
@@ -109,6 +112,7 @@ export class GuestPacing {
   /** @param isAwaited - whether a joining standby, a migration or a hash comparison needs one */
   nextEpochAt(isAwaited: boolean): MonotonicMs {
     const { isWaiting, isHeld } = this.#deps.commit
+    if (this.limits.isPaused !== this.#isPausedForMemory) return -Infinity
     // The guest first runs for as long as it was paused.
     if (this.#deps.budget.isDue) return this.#ranSince + (this.#isPaused ? 0 : this.#pauseMs)
     const last = { resumedAt: this.#ranSince, pauseMs: this.#pauseMs }
@@ -274,6 +278,7 @@ export class GuestPacing {
 
   #mustPause(): boolean {
     const { clock, budget } = this.#deps
+    if (this.limits.isPaused) return true
     return this.pacing.state === 'paused' || clock.now() < this.#pausedUntil || budget.mustPause
   }
 
@@ -283,7 +288,9 @@ export class GuestPacing {
     // The initial sync of a standby does not throttle the guest.
     const isAhead = this.#awaited(primary).length > 0
     budget.profile = isAhead ? this.pacing.profile : undefined
-    const bytes = isAhead ? primary.stats().waitingPages * PAGE_BYTES : 0
+    // A smaller buffer is as full as the pacer's would be with this many times the backlog.
+    const scale = Math.max(1, this.#pacer.bufferBytes / this.limits.bufferBytes)
+    const bytes = isAhead ? scale * primary.stats().waitingPages * PAGE_BYTES : 0
     const { intensity: needed, state } = this.#pacer.step({ type: 'backlog', bytes }, clock.now())
     const intensity = Math.max(needed, this.#convergence?.intensityAt(clock.now()) ?? 0)
     this.#peak = Math.max(this.#peak, intensity)
@@ -294,7 +301,8 @@ export class GuestPacing {
     commit.isBestEffort = state === 'best-effort'
     this.#report()
     const mustPause = this.#mustPause()
-    const mayPause = isInFlight || state === 'paused'
+    this.#isPausedForMemory = this.limits.isPaused
+    const mayPause = isInFlight || state === 'paused' || this.limits.isPaused
     if (this.#isPaused && !mustPause) {
       this.#isPaused = false
       this.#ranSince = clock.now()

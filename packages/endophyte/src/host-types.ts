@@ -270,6 +270,44 @@ export interface EndophyteHostDeps {
   readonly machine: GuardedMachineInit
 }
 
+export interface BalloonReading {
+  /** The RAM that is not in the balloon, as the guest claims. */
+  readonly sizeBytes: number
+  /**
+   * The guest's `MemTotal` and `MemAvailable`, as it has reported them after the previous reading.
+   * They are absent until it has a driver for the balloon.
+   */
+  readonly guest?: { readonly totalBytes: number; readonly availableBytes: number }
+}
+
+/** The device by which a guest is asked to leave a part of its RAM unused. */
+export interface Balloon {
+  /** Returns the bytes of the guest's RAM that take memory on this host. It does not ask QEMU. */
+  allocatedBytes(): number
+  /** Asks the guest to use only this much of its RAM. The request survives a takeover. */
+  resize(bytes: number): Promise<void>
+  /** Reads the balloon, and asks the guest for the figures of the next reading. */
+  read(): Promise<BalloonReading>
+}
+
+/** The limits that keep a guest within the memory of its hosts. */
+export interface MemoryLimits {
+  /** If true, the guest is paused. Its checkpoints go on. */
+  readonly isPaused: boolean
+  /** The size of the buffer for pages in transit, if that is less than the pacer's. */
+  readonly bufferBytes: number
+}
+
+/** The memory of a guest that runs on this host. */
+export interface ActiveMemory {
+  readonly balloon: Balloon
+  /** Returns the standbys that could take over now. */
+  inSync(): readonly NodeId[]
+  /** Returns false if the guest is known to be idle at this moment. */
+  isComputing(): boolean
+  limit(limits: MemoryLimits): void
+}
+
 /** The options of {@link EndophyteHost.startActive}. */
 export interface StartOptions {
   /**
@@ -289,6 +327,11 @@ export interface StartOptions {
    * @default false
    */
   readonly isNew?: boolean
+  /**
+   * The guest boots when this has resolved. It is called with the lease held, if there is a
+   * balloon. It must settle when the signal aborts.
+   */
+  readonly beforeBoot?: (balloon: Balloon, signal: AbortSignal) => Promise<void>
 }
 
 /** One VM on one host, as the active host or as a standby. */
@@ -327,6 +370,8 @@ export interface EndophyteHost extends AsyncDisposable, TypedEvents<EndophyteEve
    * active host can take one. Each standby that is in sync then takes it with the next checkpoint.
    */
   snapshots(): DiskSnapshots | undefined
+  /** Returns undefined while this host is not active, or if the guest has no balloon. */
+  memory(): ActiveMemory | undefined
   /** Returns replication statistics, or undefined while this host is not active. */
   stats(): EndophyteStats | undefined
   /**

@@ -14,6 +14,7 @@ import type { DiskSnapshots } from './disk/disk-snapshots.ts'
 import { GuestEndedError, NotInSyncError, NotMovedError } from './errors.ts'
 import { giveBack } from './give-back.ts'
 import type {
+  ActiveMemory,
   EndophyteEvents,
   EndophyteHost,
   EndophyteHostDeps,
@@ -83,7 +84,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     await started
   }
 
-  async #startActive({ fromDisk = false, after, isNew }: StartOptions): Promise<void> {
+  async #startActive({ fromDisk = false, after, isNew, beforeBoot }: StartOptions): Promise<void> {
     const { leases, clock } = this.#deps
     const { vm, ttlMs } = this.#config
     const { signal } = this.#stopping
@@ -119,6 +120,8 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
       machine.bind(lease)
       await machine.start()
       this.#emitMachine(machine)
+      if (machine.balloon)
+        await beforeBoot?.(machine.balloon, AbortSignal.any([signal, lease.lost]))
       await this.#deps.port?.activate({ fencing: lease.epoch }, { signal })
       await this.#activate({ lease, record: encodeVmRecord(initial) })
     } catch (error) {
@@ -178,6 +181,17 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
 
   snapshots(): DiskSnapshots | undefined {
     return this.#machine?.disk?.snapshots
+  }
+
+  memory(): ActiveMemory | undefined {
+    const [active, machine] = [this.#active, this.#machine]
+    if (active === undefined || machine?.balloon === undefined) return undefined
+    return {
+      balloon: machine.balloon,
+      inSync: () => active.inSync,
+      isComputing: () => machine.isComputing?.() ?? true,
+      limit: (limits) => active.limitMemory(limits),
+    }
   }
 
   stats(): EndophyteStats | undefined {

@@ -142,6 +142,9 @@ export {
 } from './errors.ts'
 export type { Heirs, Heirs as ReleaseRecipients } from './machine.ts'
 export type {
+  ActiveMemory,
+  Balloon,
+  BalloonReading,
   EndophyteEvents,
   EndophyteHost,
   EndophyteHostDeps,
@@ -151,6 +154,7 @@ export type {
   EpochReport as CheckpointReport,
   HeldLeases,
   MachineFault,
+  MemoryLimits,
   StartOptions,
   VmConfig,
   WatchPeer,

@@ -8,6 +8,7 @@ import type { RamPrimaryInit, Region } from '@mycelium/ram'
 import type { DeviceMemory } from './device-memory.ts'
 import type { GuestDisk } from './disk/guest-disk.ts'
 import type { SocketPlace } from './guard.ts'
+import type { Balloon } from './host-types.ts'
 import type { Qemu } from './qemu/qemu-types.ts'
 
 export interface MachineEvents {
@@ -63,6 +64,7 @@ export interface Machine extends EventSource<MachineEvents>, Throttleable, Async
   readonly disk: GuestDisk | undefined
   /** The memory outside RAM that the guest writes, if it has any that is replicated. */
   readonly deviceMemory?: DeviceMemory | undefined
+  readonly balloon?: Balloon | undefined
   /** Connects to its screen, if it has one. */
   readonly openScreen?: Qemu['openScreen']
   /** Starts QEMU, paused, and its guard. */

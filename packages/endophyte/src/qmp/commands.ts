@@ -106,6 +106,14 @@ export interface QmpCommands {
     }[]
   >
   readonly 'query-memory-devices': QmpCommand<undefined, readonly object[]>
+  /** Sets the bytes of RAM that the balloon should leave to the guest. */
+  readonly balloon: QmpCommand<{ readonly value: number }, Nothing>
+  readonly 'query-balloon': QmpCommand<undefined, { readonly actual: number }>
+  readonly 'qom-get': QmpCommand<{ readonly path: string; readonly property: string }, unknown>
+  readonly 'qom-set': QmpCommand<
+    { readonly path: string; readonly property: string; readonly value: number },
+    Nothing
+  >
   readonly stop: QmpCommand<undefined, Nothing>
   readonly cont: QmpCommand<undefined, Nothing>
   readonly quit: QmpCommand<undefined, Nothing>
