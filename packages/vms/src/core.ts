@@ -1,7 +1,7 @@
 /** The exports that code without I/O may import. */
 export { type DelayedGuest, delayTroubleOf, ignoredDelay } from './core/delay-texts.ts'
 export { linkLines } from './core/link-estimate.ts'
-export { largestGuest } from './core/vm-memory.ts'
+export { isElastic, largestGuest } from './core/vm-memory.ts'
 export { serviceStateOf, type VmProtection } from './core/service-state.ts'
 export {
   answerWith,

@@ -32,6 +32,8 @@ export interface MachineUsage {
   readonly usedMebibytes?: number | undefined
   /** How busy all its programs kept its CPUs in the last minute. */
   readonly cpuPercent?: number | undefined
+  /** True if it lacks memory for the guests that it has. */
+  readonly isShort?: boolean | undefined
 }
 
 /** One step that brings work closer to its rules, or relieves a machine. */

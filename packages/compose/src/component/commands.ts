@@ -37,6 +37,8 @@ const settings = z.lazy(() => {
   return z.object({
     survive: vm.survive,
     memoryMebibytes: vm.memoryMebibytes.unwrap().optional(),
+    /** In `defaults`: the part of a guessed memory that is always reserved. */
+    memoryFloorMebibytes: vm.memoryFloorMebibytes,
     cpus: vm.cpus.unwrap().optional(),
     diskMebibytes: vm.diskMebibytes,
     backups: vm.backups.unwrap().optional(),

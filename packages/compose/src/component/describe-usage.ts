@@ -1,5 +1,6 @@
 /** Adds the use of disk and memory to a project's status, and explains a lack of memory. */
 import { within } from '@mycelium/interface/system'
+import { isElastic } from '@mycelium/vms/core'
 import {
   type ProjectUsage,
   type Shortages,
@@ -55,12 +56,14 @@ export async function addUsage(
 /** Returns a note with a remedy for each service that the kernel has killed for lack of memory. */
 export function outOfMemoryNotes({ services, vm }: Pick<ProjectView, 'services' | 'vm'>): string[] {
   const guest = `deploy with a larger --memory than ${vm?.memoryMebibytes} MiB`
+  const short =
+    vm && isElastic(vm) ? ' Or its machines had no more to grant: see mycelium capacity.' : ''
   const notes = services
     .filter((one) => one.isOutOfMemory === true || one.restarts?.reason === 'out-of-memory')
     .map(({ name, containerId, memoryLimitBytes }) => {
       const cause = `A process of ${name} was killed for lack of memory.`
       if (memoryLimitBytes === undefined && containerId !== undefined)
-        return `${cause} It has no limit, so the guest is too small: ${guest}.`
+        return `${cause} It has no limit, so the guest is too small: ${guest}.${short}`
       const size = memoryLimitBytes === undefined ? '' : ` of ${sizeText(memoryLimitBytes)}`
       return `${cause} Raise its memory limit${size}. If it stays below that, ${guest}.`
     })

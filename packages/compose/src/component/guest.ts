@@ -15,6 +15,9 @@ export function newVmOf(record: ProjectRecord, settings: ProjectSettings): NewVm
   return {
     memoryMebibytes: MEMORY_MEBIBYTES,
     ...settings,
+    // It tells a named size from the guess of an earlier release.
+    memoryFloorMebibytes:
+      settings.memoryFloorMebibytes ?? settings.memoryMebibytes ?? MEMORY_MEBIBYTES,
     name: record.name,
     ...(record.namespace && { namespace: record.namespace }),
     belongsTo: ownerOf(record),
@@ -33,6 +36,11 @@ export function isRetargeted(vm: Vm, { maxDelayMs, survive }: ProjectSettings): 
   // A guest whose memory is not replicated does not show the target that it may still have.
   const isHidden = survive === 'memory' && (vm.survive ?? 'memory') !== 'memory'
   return isHidden || maxDelayMs !== (vm.maxDelayMs ?? 0)
+}
+
+/** True if the settings change the floor of a guest that has one. */
+export function isRefloored(vm: Vm, { memoryFloorMebibytes }: ProjectSettings): boolean {
+  return vm.memoryFloorMebibytes !== undefined && memoryFloorMebibytes !== vm.memoryFloorMebibytes
 }
 
 export interface FindOptions extends AbortOptions {

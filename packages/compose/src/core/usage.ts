@@ -7,6 +7,7 @@ const WARNING_PERCENT_MIN = 80
 /** A disk with less room is full. PostgreSQL already stops when it cannot have 16 MiB at once. */
 const FREE_BYTES_MIN = 32 * 2 ** 20
 const FREE_INODES_MIN = 32
+const PAGE_BYTES = 4_096
 
 /** The use of a disk. The totals are what services can have, and so exclude the reserve. */
 export interface DiskUsage {
@@ -56,6 +57,7 @@ export const PROBE_SCRIPT: string = [
   "stat -c 'device%n %d' /disk /volumes",
   'grep -Hs . /reserve/data /reserve/scratch',
   'grep ^Mem /proc/meminfo',
+  'grep ^balloon_ /proc/vmstat || :',
 ].join('; ')
 
 /** @throws {EngineRefusedError} if a figure is missing from the output of {@link PROBE_SCRIPT} */
@@ -74,12 +76,19 @@ export function parseProbe(
     return [first, ...rest]
   }
   const totalBytes = get('MemTotal')[0] * 1024
+  // `MemTotal` lacks the pages in the balloon, which the guest gets when it needs them.
+  const [[inflated = 0] = [], [deflated = 0] = []] = ['balloon_inflate', 'balloon_deflate'].map(
+    find,
+  )
   return {
     disk: diskOf(get('/disk'), { reserve: find('/reserve/data') }),
     ...(get('device/disk')[0] !== get('device/volumes')[0] && {
       volumesDisk: diskOf(get('/volumes'), { reserve: find('/reserve/scratch') }),
     }),
-    memory: { usedBytes: totalBytes - get('MemAvailable')[0] * 1024, totalBytes },
+    memory: {
+      usedBytes: totalBytes - get('MemAvailable')[0] * 1024,
+      totalBytes: totalBytes + (inflated - deflated) * PAGE_BYTES,
+    },
   }
 }
 

@@ -81,7 +81,8 @@ export function isTemporaryPath(path: string): boolean {
 
 /**
  * Renders the unit. VM host processes outlive the daemon, so `KillMode=process` ends only the
- * daemon, and the directory of its sockets is preserved.
+ * daemon, and the directory of its sockets is preserved. The OOM killer takes other programs first,
+ * and the loss of one process to it stops no other.
  *
  * The sandbox is as strict as the fabric, guests and their networking allow. `ProtectClock` is not
  * set, because some versions of systemd then also hide /dev/kvm and /dev/net/tun. Neither is
@@ -116,6 +117,8 @@ ExecStart=${words.map(quoted).join(' ')}
 Restart=always
 RestartSec=1
 KillMode=process
+OOMScoreAdjust=-999
+OOMPolicy=continue
 ${uid === 0 ? SYSTEM_FOLDERS : `User=${uid}`}
 CacheDirectory=mycelium
 CacheDirectoryMode=0700

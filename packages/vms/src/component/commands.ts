@@ -232,6 +232,8 @@ export const VM_COMMANDS = {
         name: vmName,
         ports: vmPorts.optional(),
         memoryMebibytes: z.int().min(64).max(1_048_576).optional(),
+        /** It takes effect without a reboot. Another size without it is reserved in full. */
+        memoryFloorMebibytes: z.int().min(64).max(1_048_576).optional(),
         cpus: z.int().min(1).max(255).optional(),
         ...deviceFields(),
         /** This field and the next replace the former ones as a whole. */

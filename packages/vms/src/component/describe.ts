@@ -136,6 +136,7 @@ function describeAppliance(
   const { image, belongsTo, privatePorts, gateways, conversion, startsAgain } = vm
   return {
     ...(startsAgain && { startsAgain }),
+    ...(vm.memoryFloorMebibytes && { memoryFloorMebibytes: vm.memoryFloorMebibytes }),
     ...(vm.rollback && { isRollingBack: true }),
     ...(conversion && { convertsTo: conversion.to }),
     ...(vm.isIsolated && { isIsolated: true }),

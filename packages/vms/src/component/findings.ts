@@ -84,6 +84,28 @@ export const FINDINGS = defineFindings({
     message: 'QEMU of VM {vm} hung, and {outcome}',
     fix: 'check the VM with mycelium vm show {vm}, and find out what stopped its QEMU',
   },
+  /** See docs/reference/vms.md#memory. */
+  'memory-short': {
+    scope: 'machine',
+    severity: 'warning',
+    message: 'this machine is short of memory: it takes no new guests, and its guests cannot grow',
+    fix: 'stop or move a project, or end other programs. mycelium capacity shows what is reserved',
+  },
+  'memory-awaited': {
+    code: 'memory-short',
+    scope: 'machine',
+    severity: 'warning',
+    subject: 'vm',
+    message: '{vm} waits for the memory to boot',
+    fix: 'stop another project or program on this machine',
+  },
+  'memory-exceeded': {
+    scope: 'machine',
+    severity: 'warning',
+    subject: 'vm',
+    message: '{vm} is paused, because it uses more memory than its machines could grant',
+    fix: 'stop another project or program on its machines, or run mycelium stop {vm}',
+  },
   'range-taken': {
     code: 'port-taken',
     scope: 'network',

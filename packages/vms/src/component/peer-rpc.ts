@@ -2,6 +2,7 @@ import type { PeerDeclaration } from '@mycelium/component/peers'
 import { VM_PORTS } from '@mycelium/lan'
 import { CONSOLES } from './screen/consoles.ts'
 import { CONVERSION_JOBS } from './conversion/peer-rpc.ts'
+import { CLAIMS, REVIEWS } from './grants/peer-rpc.ts'
 import { DISK_COPIES } from './health/disk-copies.ts'
 import { HOLDINGS } from './reconciler/host-survey.ts'
 import { INTRODUCTIONS } from './channels/introductions.ts'
@@ -16,6 +17,8 @@ export const PEERS: readonly PeerDeclaration[] = [
   HOLDINGS,
   INTRODUCTIONS,
   KEEP_ALIVES,
+  CLAIMS,
+  REVIEWS,
   RENEWALS,
   DISK_COPIES,
   CONVERSION_JOBS,

@@ -123,7 +123,7 @@ function workOf({ membership }: VmManagerDeps, vms: VmManager): string[] {
 function faultsOf(context: VmManagerDeps, vms: VmManager): Finding[] {
   const ofPorts = connectionFaults(vms.hostStates, (node) => isReachable(context, node))
   const ofLimits = gatewayLimitFindings(vms.areKnown ? vms.definitions.all : [], context.directory)
-  return [...vms.health.faults, ...(vms.gateway?.faults ?? []), ...ofLimits, ...ofPorts]
+  return [...vms.faults, ...(vms.gateway?.faults ?? []), ...ofLimits, ...ofPorts]
 }
 
 function warningsOf(vms: VmManager, advice: HostAdvice): Finding[] {

@@ -1,5 +1,6 @@
 /** What a machine reports of its load. CPU time is in thousandths of a core, over a minute. */
 import type { NodeId } from '@mycelium/interface'
+import { FREE_MEBIBYTES_MIN, KEPT_MEBIBYTES } from './vm-memory.ts'
 
 /** What one host process and its QEMU take of their machine. */
 export interface GuestLoad {
@@ -38,4 +39,10 @@ export function usedShareOf(load: MachineLoad | undefined): number | undefined {
   if (load?.usedMilliCores === undefined) return undefined
   const { cores, usedMilliCores, memoryMebibytes, usedMebibytes } = load
   return Math.max(usedMilliCores / (1_000 * cores), usedMebibytes / memoryMebibytes)
+}
+
+/** Returns the MiB that a machine's other programs use, beyond what it keeps for them anyway. */
+export function foreignMemoryOf(load: MachineLoad | undefined): number {
+  const ofGuests = load?.guests.reduce((sum, { usedMebibytes }) => sum + usedMebibytes, 0) ?? 0
+  return Math.max(0, (load?.usedMebibytes ?? 0) - ofGuests + FREE_MEBIBYTES_MIN - KEPT_MEBIBYTES)
 }

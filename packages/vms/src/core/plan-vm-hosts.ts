@@ -9,6 +9,8 @@ const LOAD_STEP = 0.25
 
 /** A node that may host VMs, with what the rules of the VM being placed say of it. */
 export interface HostCandidate extends RuleVerdict {
+  /** True if it lacks memory for the guests that it has. */
+  readonly isShort?: boolean | undefined
   readonly node: NodeId
   /** The number of VMs that it already hosts, as active host or standby. */
   readonly vms: number
@@ -171,11 +173,11 @@ export function whyNotNew(candidate: HostCandidate): string | undefined {
 
 /** Returns true unless the node is known to lack the memory for a guest. */
 export function hasRoom(
-  { freeMebibytes = Infinity }: HostCandidate,
+  { freeMebibytes = Infinity, isShort }: HostCandidate,
   guest: GuestSize,
   role: HostRole,
 ): boolean {
-  return freeMebibytes >= memoryFor(guest, role)
+  return !isShort && freeMebibytes >= memoryFor(guest, role)
 }
 
 /** Returns a message that compares the memory a VM needs with what the nodes have free. */
@@ -188,7 +190,9 @@ export function describeLack({
   if (standbyCount > 0) needs.push(`${memoryFor(guest, 'backup')} MiB on each standby`)
   const free = candidates
     .toSorted((one, other) => (other.freeMebibytes ?? 0) - (one.freeMebibytes ?? 0))
-    .map(({ node, freeMebibytes = 0 }) => `${Math.max(0, freeMebibytes)} MiB on ${node}`)
+    .map(({ node, freeMebibytes = 0, isShort }) =>
+      isShort ? `none on ${node}, which is short` : `${Math.max(0, freeMebibytes)} MiB on ${node}`,
+    )
   const others = free.length > NAMED_MAX ? [`less on ${free.length - NAMED_MAX} more`] : []
   return (
     `a guest with ${guest.memoryMebibytes} MiB needs ${needs.join(' and ')}; there are ` +

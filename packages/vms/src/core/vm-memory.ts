@@ -11,6 +11,13 @@ export interface GuestSize {
   readonly memoryMebibytes: number
   /** What survives a host failure. Absent means `memory`. */
   readonly survive?: 'memory' | 'disk' | 'restart' | undefined
+  /** If it is below `memoryMebibytes`, that size is a ceiling, and this much is always reserved. */
+  readonly memoryFloorMebibytes?: number | undefined
+  /** What a guest with a ceiling has lately needed, with a margin. Absent until it has booted. */
+  readonly neededMebibytes?: number | undefined
+  /** Absent for a guest that is only planned. */
+  readonly hardware?: { readonly deviceVersion?: number | undefined } | undefined
+  readonly accelerator?: string | undefined
 }
 
 /** The fields of a VM's definition that say whether it runs or is about to. */
@@ -44,6 +51,38 @@ export const STAGING_MEBIBYTES_MAX = 1_024
  */
 const FIFTHS: Readonly<Record<HostRole, number>> = { active: 6, backup: 5 }
 
+/** What a guest with a ceiling gets above its floor for a boot and a deploy. */
+const BOOT_MEBIBYTES = 256
+/** What the host process and QEMU of a guest with a ceiling reserve. */
+const PROCESS_MEBIBYTES = 144
+/** What an emulator reserves besides, for translated code. It takes more if the machine has it. */
+const EMULATOR_MEBIBYTES = 128
+/** The buffer for pages in transit that all guests with a ceiling on one machine share. */
+export const BURST_MEBIBYTES = 256
+/** What such a machine keeps from its guests: that buffer, and as much for its own use. */
+export const KEPT_MEBIBYTES: number = 2 * BURST_MEBIBYTES
+/** If more is in use outside the grants, it keeps that and this much. */
+export const FREE_MEBIBYTES_MIN = 128
+
+/** Returns true if the guest's size is a ceiling. That needs a balloon and replicated memory. */
+export function isElastic(guest: Partial<GuestSize>): boolean {
+  const { memoryMebibytes = 0, memoryFloorMebibytes = Infinity, survive = 'memory' } = guest
+  const hasBalloon = guest.hardware === undefined || guest.hardware.deviceVersion === 2
+  return memoryFloorMebibytes < memoryMebibytes && survive === 'memory' && hasBalloon
+}
+
+/** Returns the MiB of its RAM that are reserved for a guest with a ceiling. */
+export function leastGrant(guest: GuestSize): number {
+  const { memoryMebibytes, memoryFloorMebibytes: floor = memoryMebibytes } = guest
+  const { neededMebibytes = floor + BOOT_MEBIBYTES } = guest
+  return Math.min(memoryMebibytes, Math.max(floor, neededMebibytes))
+}
+
+/** Returns the MiB that a guest with a ceiling reserves beside its RAM. */
+export function overheadOf({ accelerator }: GuestSize): number {
+  return PROCESS_MEBIBYTES + (accelerator === 'tcg' ? EMULATOR_MEBIBYTES : 0)
+}
+
 /**
  * Returns the MiB that a host needs for a guest of this size. QEMU's own overhead is small and not
  * counted.
@@ -55,12 +94,12 @@ export function memoryNeeded(guestMebibytes: number, role: HostRole): number {
 
 /**
  * Returns the MiB that a host reserves for a VM. If its memory is not replicated, each host
- * reserves only enough to boot it.
+ * reserves only enough to boot it. A guest with a ceiling reserves the same in both roles, so that
+ * a takeover needs no more.
  */
-export function memoryFor(
-  { memoryMebibytes, survive = 'memory' }: GuestSize,
-  role: HostRole,
-): number {
+export function memoryFor(guest: GuestSize, role: HostRole): number {
+  if (isElastic(guest)) return leastGrant(guest) + overheadOf(guest)
+  const { memoryMebibytes, survive = 'memory' } = guest
   return survive === 'memory' ? memoryNeeded(memoryMebibytes, role) : memoryMebibytes
 }
 
@@ -92,4 +131,9 @@ export function memoryReserved(node: NodeId, vm: HostedVm): number {
 /** Returns the MiB that a node reserves for all these VMs. */
 export function memoryTaken(node: NodeId, vms: readonly HostedVm[]): number {
   return vms.reduce((sum, vm) => sum + memoryReserved(node, vm), 0)
+}
+
+/** Returns the MiB that a node keeps from these VMs, because one of them has a ceiling. */
+export function memoryKept(node: NodeId, vms: readonly HostedVm[]): number {
+  return vms.some((vm) => isElastic(vm) && memoryReserved(node, vm) > 0) ? KEPT_MEBIBYTES : 0
 }

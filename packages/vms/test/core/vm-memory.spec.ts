@@ -42,3 +42,17 @@ it.each<[RunState, number]>([
   const vm = { memoryMebibytes: 100, hosts: ['a' as NodeId], isStopped: true, ...state }
   expect(memoryTaken('a' as NodeId, [vm])).toBe(mebibytes)
 })
+
+it.each([
+  ['before its boot', {}, 512 + 144],
+  ['that is idle', { neededMebibytes: 288 }, 288 + 144],
+  ['that is emulated', { neededMebibytes: 288, accelerator: 'tcg' }, 288 + 144 + 128],
+  ['below its floor', { neededMebibytes: 128 }, 256 + 144],
+  ['whose size is named', { memoryFloorMebibytes: 1_024 }, 2_253],
+  ['without a balloon', { hardware: {} }, 2_253],
+  ['without replicated memory', { survive: 'disk' }, 1_024],
+] as const)('reserves for a guessed guest %s', (_, fields, mebibytes) => {
+  const hosts = ['a' as NodeId]
+  const vm = { memoryMebibytes: 1_024, memoryFloorMebibytes: 256, hosts, ...fields }
+  expect(memoryTaken('a' as NodeId, [vm])).toBe(mebibytes)
+})

@@ -2,7 +2,7 @@
  * Formats a deployment plan as data and as text. It shows names and sizes, never project values.
  */
 import { memoryFor } from '@mycelium/vms/cli'
-import { linkLines } from '@mycelium/vms/core'
+import { isElastic, linkLines } from '@mycelium/vms/core'
 import type { ProjectSource } from '../../core/project-source.ts'
 import type { GuestSettings, Selection } from '../../core/read/select-model.ts'
 import { type Survival, SURVIVAL_COSTS, SURVIVALS } from '../../core/read/survival-costs.ts'
@@ -130,13 +130,16 @@ export function choiceLines(
   found?: Pick<Result<'project.plan'>, 'hosts' | 'link'>,
 ): string[] {
   const { survive, memoryMebibytes, cpus, diskMebibytes, backups: standbyCount } = settings
+  const { memoryFloorMebibytes } = settings
   const describe = (one: Survival): string[] => {
     const { outcome, traffic, waiting } = SURVIVAL_COSTS[one]
-    const guest = { memoryMebibytes, survive: one }
+    const guest = { memoryMebibytes, memoryFloorMebibytes, survive: one }
+    const [active, standby] = [memoryFor(guest, 'active'), memoryFor(guest, 'backup')]
     return [
       `--survive ${one}: ${outcome}`,
-      `  memory:  up to ${memoryFor(guest, 'active')} MiB on the active host, ` +
-        `${memoryFor(guest, 'backup')} MiB reserved on a standby`,
+      isElastic(guest)
+        ? `  memory:  each host reserves ${active} MiB at first, and then what the guest needs`
+        : `  memory:  up to ${active} MiB on the active host, ${standby} MiB reserved on a standby`,
       `  traffic: ${traffic}`,
       `  latency: ${waiting}`,
     ]

@@ -59,7 +59,10 @@ export async function makePlan(
   const { defaults, found } = hosted
   const { isNew, changes = [] } = found ?? {}
   if (isNew !== false) checkNoDataIsLeft(source)
-  const settings = { ...defaults, ...given(found?.settings ?? wishes) }
+  const memoryFloorMebibytes = found
+    ? found.settings.memoryFloorMebibytes
+    : (wanted ?? defaults.memoryFloorMebibytes)
+  const settings = { ...defaults, ...given(found?.settings ?? wishes), memoryFloorMebibytes }
   const selection = isNew === false ? advised(selected, found) : hosted.selection
   checkMaxDelay(settings, selection)
   const isSized = !wanted && settings.memoryMebibytes === selection.memoryMebibytes
@@ -111,7 +114,7 @@ export function given(settings: ProjectSettings): Given {
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined))
 }
 
-function checkMaxDelay({ survive, maxDelayMs }: Given, selection: Selection): void {
+function checkMaxDelay({ survive, maxDelayMs }: ProjectSettings, selection: Selection): void {
   if (survive === 'memory' || !maxDelayMs) return
   const why = selection.survive === 'disk' ? ` (${selection.why})` : ''
   throw new UsageError(

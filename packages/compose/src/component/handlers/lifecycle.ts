@@ -1,4 +1,5 @@
 /** Handles the commands that change a project between deploys. */
+import { floorAfterUpdate } from '../../core/memory-floor.ts'
 import { codeOf, ConflictError } from '@mycelium/component'
 import type { ProjectEngine } from '../../engine/project-engine.ts'
 import { type Call, SHARED_STATE } from '../call.ts'
@@ -109,14 +110,19 @@ async function updateParts(
   if (only !== 'images') {
     call.onProgress('looking for a newer kernel and engine, with which the guest would restart')
     call.waitFor(`the newest system for ${name}`)
+    const vm = await guestOf(context, record, call)
+    const memoryFloorMebibytes = floorAfterUpdate(vm)
+    const floor = memoryFloorMebibytes && { memoryFloorMebibytes }
     const { isRestarted } = await context
-      .call('vm.change', { name, renewSystem: true }, call)
+      .call('vm.change', { name, renewSystem: true, ...floor }, call)
       .catch((error: unknown) => {
         if (error instanceof Error && codeOf(error) === 'ERR_IMAGES_GUEST')
           error.message += `; to update only its images: mycelium update ${name} --only images`
         throw error
       })
     if (isRestarted) changes.push('the guest has a newer system or newer devices')
+    const size = vm.memoryMebibytes
+    if (floor) changes.push(`its ${size} MiB are now a ceiling; --memory ${size} reserves them all`)
   }
   const inEngine = <Answer>(work: (engine: ProjectEngine) => Promise<Answer>): Promise<Answer> =>
     withEngineRetries(context, record, call, (engine) => {

@@ -4,6 +4,7 @@ import { changeRules, describeRules } from '@mycelium/component/core'
 import { whyReserved } from '@mycelium/vms'
 import { diskChanges, isGrown, needsConfirmation, settleDisk } from '../../core/disk-changes.ts'
 import { lanPortsOf, isForLan, newlyOpened, typedPortsOf } from '../../core/lan-ports.ts'
+import { floorAfterDeploy } from '../../core/memory-floor.ts'
 import { HOST_VARIABLE, type ProjectSource } from '../../core/project-source.ts'
 import { subnetWarnings } from '../../core/subnets.ts'
 import { createRecord } from '../project-ca.ts'
@@ -11,7 +12,7 @@ import type { Call } from '../call.ts'
 import type { Input, ProjectSettings, Result } from '../commands.ts'
 import type { Context, Lan, Vm } from '../context.ts'
 import { isUnreachable, withEngine } from '../engine-access.ts'
-import { findVm, halfRemoved, isGuestOf, isRetargeted, newVmOf } from '../guest.ts'
+import { findVm, halfRemoved, isGuestOf, isRefloored, isRetargeted, newVmOf } from '../guest.ts'
 import { portsWithSite, surveySite } from '../https/sites.ts'
 import { type NetworksSurvey, ProjectNetworks } from '../private-networks/membership.ts'
 import { similarWarnings } from '../similar-projects.ts'
@@ -105,7 +106,8 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const disk = vm && settleDisk(vm, wishes)
   const before = vm ? settingsOf(vm, record) : defaults
   const rules = wishes.rules && { rules: changeRules(vm?.rules, wishes.rules, context.members()) }
-  const settings = { ...before, ...wishes, ...rules, ...disk?.settings }
+  const floor = { memoryFloorMebibytes: floorAfterDeploy(vm, input) }
+  const settings = { ...before, ...wishes, ...floor, ...rules, ...disk?.settings }
   const lan = await context.call('house.list', {}, call)
   const ports = surveyPorts(input, record, lan)
   admitLoopback({ ...ports, record, lan }, call)
@@ -207,6 +209,9 @@ function changesOf(
       : vm.state === 'stopped' && 'start its guest',
     vm.isIsolated === true && `give this copy a route out, ${restarts}`,
     memoryMebibytes !== vm.memoryMebibytes && `memory: ${memoryMebibytes} MiB, ${restarts}`,
+    memoryMebibytes === vm.memoryMebibytes &&
+      isRefloored(vm, settings) &&
+      `memory: at least ${settings.memoryFloorMebibytes} MiB stay reserved`,
     cpus !== vm.cpus && `CPUs: ${cpus}, ${restarts}`,
     ...diskChanges(vm, settings),
     standbyCount !== vm.backups && `standbys: ${standbyCount}`,

@@ -63,6 +63,9 @@ export async function prepareGuest(
     call.onProgress(`restarting the guest of ${name} with a route out`)
     await context.call('vm.change', { ...target, name, connect: true }, call)
   } else if (target) await context.call('vm.change', { ...target, name }, call)
+  const { memoryFloorMebibytes } = settings
+  if (memoryFloorMebibytes !== vm.memoryFloorMebibytes)
+    await context.call('vm.change', { name, memoryFloorMebibytes }, call)
   if (standbyCount > vm.backups)
     await context.call('vm.protect', { name, backups: standbyCount }, call)
   if (vm.state === 'stopped') await context.call('vm.start', { name }, call)

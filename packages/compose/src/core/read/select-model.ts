@@ -28,6 +28,8 @@ export interface Workload {
 export interface GuestSettings {
   readonly survive: Survival
   readonly memoryMebibytes: number
+  /** The part of a guessed memory that is always reserved. Absent if nothing was guessed. */
+  readonly memoryFloorMebibytes?: number | undefined
   readonly cpus: number
   readonly diskMebibytes: number
 }
@@ -64,7 +66,9 @@ const MEMORY_BY_IMAGE: readonly (readonly [RegExp, number])[] = [
 /** What a process needs beside its heap, as a share of the heap, if that is over the guess. */
 const HEAP_OVERHEAD = 0.25
 /** The minimum guest memory if any service has no limit. */
-const GUESSED_MEBIBYTES_MIN = 1_024
+export const GUESSED_MEBIBYTES_MIN = 1_024
+/** What a guest with a guessed size always reserves, beside the sizes that its services state. */
+export const FLOOR_MEBIBYTES = 256
 const MEMORY_STEP_MEBIBYTES = 128
 /** The base disk size. The disk is sparse, so it uses space only as it fills. */
 const DISK_MEBIBYTES = 16_384
@@ -89,11 +93,13 @@ export function selectModel(
   const least = workloads.every((one) => one.memoryMebibytes > 0) ? 0 : GUESSED_MEBIBYTES_MIN
   const memoryMebibytes =
     Math.ceil(Math.max(needed, least) / MEMORY_STEP_MEBIBYTES) * MEMORY_STEP_MEBIBYTES
+  const stated = workloads.reduce((sum, one) => sum + one.replicas * statedMemoryOf(one), 0)
   const usual = Math.min(known.cpus, workloads.length > 4 ? 4 : 2)
   const contentGibibytes = Math.floor((DISK_PER_CONTENT * (known.contentBytes ?? 0)) / 2 ** 30)
   return {
     ...survivalOf(workloads),
     memoryMebibytes,
+    ...(least > 0 && { memoryFloorMebibytes: FLOOR_MEBIBYTES + Math.ceil(stated) }),
     cpus: Math.ceil(Math.max(usual, ...workloads.map(({ cpus }) => cpus))),
     diskMebibytes: DISK_MEBIBYTES + 1_024 * contentGibibytes,
   }
@@ -160,6 +166,11 @@ export function memoryWarningsOf(workload: Workload, guestMebibytes: number): st
       `${name} may put ${tmpfsMebibytes} MiB into shm_size and tmpfs, which do not fit into ` +
         `${guest}. ${remedy}`,
   ].filter((warning) => warning !== false)
+}
+
+function statedMemoryOf(workload: Workload): number {
+  const { memoryMebibytes, reservedMebibytes, heapMebibytes = 0 } = workload
+  return memoryMebibytes || Math.max(reservedMebibytes, heapMebibytes)
 }
 
 function memoryOf(workload: Workload): number {

@@ -63,7 +63,9 @@ export function describeUsage(usage: MachineUsage): string {
   const { node, memoryMebibytes, reservedMebibytes, usedMebibytes, cpuPercent } = usage
   const used = usedMebibytes === undefined ? '' : ` and use ${usedMebibytes} MiB`
   const cpu = cpuPercent === undefined ? '' : ` Its CPUs are ${cpuPercent} % busy.`
-  return `On ${node}, guests reserve ${reservedMebibytes} of ${memoryMebibytes} MiB${used}.${cpu}`
+  const short = usage.isShort ? ' It is short of memory, and takes no new guests.' : ''
+  const reserved = `${reservedMebibytes} of ${memoryMebibytes} MiB`
+  return `On ${node}, guests reserve ${reserved}${used}.${cpu}${short}`
 }
 
 /** Returns true if everything goes on, even if with less protection. */

@@ -56,6 +56,7 @@ export const PLACEMENT_COMMANDS = {
               reservedMebibytes: z.int(),
               usedMebibytes: z.int().optional(),
               cpuPercent: z.int().optional(),
+              isShort: z.boolean().optional(),
             }),
           )
           .optional(),

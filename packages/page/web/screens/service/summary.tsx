@@ -23,7 +23,7 @@ export function Summary({ kind, name, node, urls, vm, project, namespace = '' }:
   // The guest of a project is measured with the project.
   const isAsked = vm !== undefined && project === undefined && may('operate', namespace)
   const shown = useCommand('vm.show', isAsked && { name, withUsage: true }, 30_000)
-  const { hosts = [] } = (measured ?? shown.data)?.vm?.hostMemory ?? {}
+  const { hosts = [], ceilingMebibytes: ceiling } = (measured ?? shown.data)?.vm?.hostMemory ?? {}
   const facts = {
     Machine: node ? <MachineLink node={node} /> : kind !== 'process' && 'None',
     'Standbys in sync': vm && (vm.protectedBy.map(nameOf).join(', ') || 'None'),
@@ -32,6 +32,7 @@ export function Summary({ kind, name, node, urls, vm, project, namespace = '' }:
     Namespace: namespace,
     CPUs: vm?.cpus && `${vm.cpus}${vm.accelerator === 'tcg' ? ', emulated' : ''}`,
     Memory: vm && !isMeasured && bytesText(vm.memoryMebibytes * 2 ** 20),
+    'Memory ceiling': ceiling && `${bytesText(ceiling * 2 ** 20)}, while its machines have room`,
     ...Object.fromEntries(hosts.map((one) => [`Memory on ${nameOf(one.node)}`, reservedText(one)])),
   }
   return (

@@ -9,6 +9,7 @@ import { guestCpus, guestHardware } from '../schemas/hardware.ts'
 import { unprotectedPolicy, vmPacing } from '../commands.ts'
 import { memoryComparison, vmBoot, vmDelay, vmPace } from '../schemas/host-figures.ts'
 import { cloudFields, deviceFields, FIRMWARES } from '../own-loader/fields.ts'
+import { memoryClaim, memoryGrant } from '../grants/schemas.ts'
 import { vmTuning } from '../tuning/fields.ts'
 
 const node = z.string().transform((id) => id as NodeId)
@@ -54,6 +55,8 @@ const hostState = z.object({
   isDiskMissing: z.boolean().exactOptional(),
   /** The process id of its QEMU, while that hangs. */
   hungQemuPid: z.int().optional(),
+  /** Set while the guest waits for the memory to boot, or is paused for passing its grant. */
+  memory: z.enum(['awaited', 'exceeded']).optional(),
   /** A port that it has picked because all of `portRange` were taken. */
   fallbackPort: z.int().optional(),
   /** The daemons and host processes to which its connections keep failing. */
@@ -103,6 +106,8 @@ const fromHost = z.discriminatedUnion('type', [
   }),
   z.object({ type: z.literal('answered'), id: z.int(), answer: base64 }),
   z.object({ type: z.literal('refused'), id: z.int(), failure }),
+  /** Ask all hosts of the VM for memory. Only a daemon that names `bootMebibytes` gets it. */
+  z.object({ type: z.literal('claim-memory'), claim: memoryClaim }),
   /** The response to `verify`: the comparison, or why there is none. */
   z.object({
     type: z.literal('verified'),
@@ -199,6 +204,8 @@ const surroundings = z.object({
   areHostsAsked: z.boolean().optional(),
   /** The VM's target delay. It is not part of the setup, since it changes while the guest runs. */
   maxDelayMs: z.int().optional(),
+  /** What the guest needs for a boot, if its size is a ceiling. */
+  bootMebibytes: z.int().optional(),
 })
 export type Surroundings = z.output<typeof surroundings>
 
@@ -223,6 +230,15 @@ const toHost = z.discriminatedUnion('type', [
   z.object({ type: z.literal('verify'), id: z.int(), checkpoints: z.int() }),
   /** Cancel that comparison. */
   z.object({ type: z.literal('cancel-verify') }),
+  /** The answers to the claim with this epoch and serial number. */
+  z.object({
+    type: z.literal('grants'),
+    epoch: z.string(),
+    serial: z.int(),
+    grants: z.array(z.tuple([node, memoryGrant])),
+  }),
+  /** Claim the guest's memory again, if it runs here. */
+  z.object({ type: z.literal('review-memory') }),
   /** With `guest` the VM ends without a takeover. With `host` only this host process ends. */
   z.object({
     type: z.literal('end'),

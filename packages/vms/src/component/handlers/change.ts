@@ -11,6 +11,7 @@ import { isAppliance, type VmDefinition, withVersion } from '../definition.ts'
 import { withPowerCut } from '../describe.ts'
 import { definitionOf, describeNow, startAgain, stoppedOn } from './lifecycle.ts'
 import type { VmManager } from '../manager/vm-manager.ts'
+import type { KnownHost } from '../placement/fit-hosts.ts'
 import type { VmView } from '../leases/vm-view.ts'
 import { checkSurvival } from '../volume/plan-survival.ts'
 
@@ -65,7 +66,10 @@ export async function vmChange(
       throw new ConflictError(`${name} has just been replaced by another VM`)
     const next = apply(now)
     if (!isReshaped(now, next) && !isReboot) {
-      const isChanged = isRetuned(now, next) || now.maxDelayMs !== next.maxDelayMs
+      const isChanged =
+        isRetuned(now, next) ||
+        now.maxDelayMs !== next.maxDelayMs ||
+        now.memoryFloorMebibytes !== next.memoryFloorMebibytes
       return input.ports || system || isChanged ? withVersion(next) : undefined
     }
     const changed = { ...next, shape: (now.shape ?? 0) + 1 }
@@ -103,8 +107,11 @@ export function withChanges(
     throw new UsageError(`${name} boots our kernel, which needs virtio`)
   const grown = withLargerDisk(vm, diskMebibytes * MEBIBYTE)
   const unlessEmpty = <T extends object>(all: T) => (Object.keys(all).length > 0 ? all : undefined)
+  const isResized = memoryMebibytes !== vm.memoryMebibytes && vm.memoryFloorMebibytes !== undefined
+  const memoryFloorMebibytes = input.memoryFloorMebibytes ?? (isResized && memoryMebibytes)
   return {
     ...{ ...grown, ports, memoryMebibytes, cpus, image },
+    ...(memoryFloorMebibytes && { memoryFloorMebibytes }),
     ...(grown !== vm && vm.disk && !vm.firmware && !vm.hasSystemDisk && { growsRoot: true }),
     ...(vm.firmware && { ...(diskBus && { diskBus }), ...(networkModel && { networkModel }) }),
     ...(pacing && { pacing: unlessEmpty(pacing) }),
@@ -140,6 +147,7 @@ export async function checkChange(
     (vm.ports === before.ports && !isReshaped(before, { ...vm, isIsolated: before.isIsolated }))
   if (before.version < 10 && (!isFollowed || isRetuned(before, vm))) checkReleases(vms, vm)
   if (isReshaped(withLargerDisk(before, diskBytesOf(vm)), vm)) await checkHosts(vms, before, vm)
+  else await checkRoom(vms, before, vm)
 }
 
 /** @throws {NotReadyError} a node might ignore the change, or take the changed VM for deleted */
@@ -204,13 +212,20 @@ export async function checkHosts(
       `${vm.name} has no disk, so a boot loses its data. First run: mycelium vm stop ${vm.name}`,
     )
   }
-  const candidates = (await vms.placement.candidates(vm)).filter(({ node }) =>
-    vm.hosts.includes(node),
-  )
-  for (const { node, unfit } of candidates) {
+  for (const { node, unfit } of await hostsOf(vms, vm)) {
     if (unfit !== undefined) throw new NotReadyError(`${vm.name} cannot run on ${node}: ${unfit}`)
   }
+  await checkRoom(vms, before, vm)
+}
+
+async function hostsOf({ placement }: VmManager, vm: VmDefinition): Promise<readonly KnownHost[]> {
+  return (await placement.candidates(vm)).filter(({ node }) => vm.hosts.includes(node))
+}
+
+/** Checks that its hosts have the memory that the changed VM reserves. */
+async function checkRoom(vms: VmManager, before: VmDefinition, vm: VmDefinition): Promise<void> {
   if (memoryFor(vm, 'active') <= memoryFor(before, 'active')) return
+  const candidates = await hostsOf(vms, vm)
   const { active = vm.hosts[0] } = await vms.leases.view(vm.name)
   if (candidates.every((one) => hasRoom(one, vm, one.node === active ? 'active' : 'backup'))) return
   throw new NotReadyError(describeLack({ ...vm, candidates }), { fix: 'choose a smaller --memory' })

@@ -10,6 +10,7 @@ import type { CommandInput, CommandResult } from '../commands.ts'
 import { describeMissingPasst } from '../../core/missing-passt.ts'
 import { describeLack, whyNotNew } from '../../core/plan-vm-hosts.ts'
 import { whyReserved } from '../../core/reserved-names.ts'
+import { isElastic } from '../../core/vm-memory.ts'
 import { versionOf, type VmDefinition } from '../definition.ts'
 import { unableOf } from '../describe.ts'
 import { planPlatform, type PlatformPlan } from '../placement/fit-hosts.ts'
@@ -175,6 +176,7 @@ function applianceOf(input: CommandInput<'vm.create'>): Partial<VmDefinition> {
     ...(bootFiles && { bootFiles }),
     ...(privatePorts && { privatePorts }),
     ...(shutdownSeconds && { shutdownSeconds }),
+    ...(input.memoryFloorMebibytes && { memoryFloorMebibytes: input.memoryFloorMebibytes }),
   }
 }
 
@@ -309,13 +311,14 @@ async function platformFor(
   for (const other of apartFrom) await definitionOf(vms, other)
   const { namespace, firmware, tuning, rules, growsRoot = false } = input
   const version = versionOf({ namespace, tuning, growsRoot, ...(firmware && { firmware }) })
-  const known = await vms.findHosts({ name, apartFrom, rules, tuning, version, survive }, options)
+  const size = { memoryMebibytes, memoryFloorMebibytes: input.memoryFloorMebibytes, survive }
+  const known = await vms.findHosts({ name, apartFrom, rules, tuning, version, ...size }, options)
   if (known.length === 0) {
     throw new NotReadyError('no reachable node can host VMs', {
       fix: 'install QEMU on some: sudo apt-get install qemu-system-x86 passt',
     })
   }
-  const request = { hosts: [], backups, memoryMebibytes, survive, tuning, lost: new Set<NodeId>() }
+  const request = { hosts: [], backups, ...size, tuning, lost: new Set<NodeId>() }
   const namesGic = vms.placement.isReadByAll(5)
   const wishes = { architecture: hostArchitecture(), accelerator, cpus, namesGic }
   const plan = planPlatform(known, wishes, request)
@@ -324,8 +327,11 @@ async function platformFor(
     const reasons = plan?.candidates.map((one) => `${one.node}: ${whyNotNew(one)}`) ?? ['no KVM']
     throw new NotReadyError(`no node can run it (${reasons.join('; ')})`)
   }
+  if (isElastic(size) && !vms.mayHaveNewDevices({ hosts: [...plan.hosts], gateways: [] }))
+    return await platformFor(vms, { ...input, memoryFloorMebibytes: undefined }, options)
   if (plan.hosts.length >= Math.min(request.backups + 1, fit.length)) return plan
-  throw new NotReadyError(describeLack({ ...request, candidates: fit }), {
+  const lack = { ...request, accelerator: plan.platform.accelerator, candidates: fit }
+  throw new NotReadyError(describeLack(lack), {
     fix: 'choose a smaller --memory or fewer --standbys, or stop other VMs',
   })
 }

@@ -19,7 +19,8 @@ import type { NodeChannelsInit } from '@mycelium/rhizomorph'
 import { buildCloudSeed } from '../../core/cloud-seed.ts'
 import { hasOwnCpu } from '../placement/fit-hosts.ts'
 import type { MemoryComparison } from '../schemas/host-figures.ts'
-import type { HostSetup } from '../channels/host-wire.ts'
+import type { FromHost, HostSetup } from '../channels/host-wire.ts'
+import type { MemoryGovernor } from './memory-governor.ts'
 import type { StateReporter } from './state-reporter.ts'
 import type { LeaseRelease } from './lease-release.ts'
 
@@ -30,6 +31,8 @@ export interface HostedGuest {
     'addEventListener' | 'stop' | 'shutDown' | 'handOver' | 'pressPowerButton' | 'openScreen'
   > &
     Partial<Pick<EndophyteHost, 'setPeers' | 'setLeaseRequired' | 'setMaxDelay' | 'snapshots'>>
+  /** Chooses its standbys and sizes its balloon. Absent if its memory is not replicated. */
+  readonly governor?: MemoryGovernor
   /** Returns true if another host could take over. */
   readonly hasStandby: () => boolean
   /** Compares its memory with its standbys. Absent if its memory is not replicated. */
@@ -44,6 +47,8 @@ export interface RoleContext {
   readonly reporter: StateReporter
   readonly leaseRelease: LeaseRelease
   readonly peers: () => readonly NodeId[]
+  /** Sends a message to the daemon. Returns false if there is none. */
+  readonly tell: (message: FromHost) => boolean
   /** Registers the guest that the daemon's commands apply to. Throws if the process is ending. */
   readonly adopt: (guest: HostedGuest) => void
 }

@@ -27,6 +27,7 @@ import {
   leaseReleasePurpose,
   screenPurpose,
 } from '../channels/purposes.ts'
+import { shieldFromOomKiller } from '../grants/oom-score.ts'
 import { serveScreens } from '../screen/serve-screens.ts'
 import { remedyOfVms } from '../words.ts'
 import { DaemonChannels } from './daemon-channels.ts'
@@ -68,6 +69,7 @@ export interface VmHostInit {
  * Resolves when this node is no longer the VM's active host or standby.
  */
 export async function runVmHost(init: VmHostInit, signal: AbortSignal): Promise<number> {
+  shieldFromOomKiller('host')
   const clock = createBoottimeClock()
   const random = createSystemRandom()
   await using near = createUnixChannels(
@@ -147,6 +149,7 @@ class HostProcess implements AsyncDisposable {
       this.#control = undefined
       this.#watches.setHeard([])
       this.#verifying?.abort()
+      this.#guest?.governor?.answered([])
       for (const one of Object.values(this.#transports ?? {})) one.daemonLost()
       await pause(REDIAL_MS, signal, clock)
     }
@@ -223,6 +226,12 @@ class HostProcess implements AsyncDisposable {
         break
       case 'cancel-verify':
         this.#verifying?.abort()
+        break
+      case 'grants':
+        this.#guest?.governor?.answered(message.grants, message)
+        break
+      case 'review-memory':
+        this.#guest?.governor?.review()
         break
       case 'end':
         this.#isForced ||= message.isForced === true
@@ -327,7 +336,8 @@ class HostProcess implements AsyncDisposable {
     this.#voters?.setVoters(surroundings.keepers)
     this.#leaseRelease?.setPeers(surroundings.peers)
     if (surroundings.gateways?.length) this.#port?.setGateways(surroundings.gateways)
-    this.#guest?.host.setPeers?.(surroundings.peers)
+    if (this.#guest?.governor) this.#guest.governor.setSituation(surroundings)
+    else this.#guest?.host.setPeers?.(surroundings.peers)
     this.#guest?.host.setMaxDelay?.(surroundings.maxDelayMs)
     this.#guest?.host.setLeaseRequired?.(surroundings.areHostsAsked !== true)
   }
@@ -390,6 +400,7 @@ class HostProcess implements AsyncDisposable {
     return await ROLES[setup.survive ?? 'memory'](deps, {
       ...{ vm: this.#vm, setup, near: this.#deps.near, reporter: this.#reporter, leaseRelease },
       peers: () => this.#surroundings?.peers ?? [],
+      tell: (message) => this.#tell(message),
       adopt: (guest) => {
         // `run` stops only the guest that it knows, so nothing would stop one adopted after that.
         this.#ended.signal.throwIfAborted()

@@ -3,6 +3,7 @@ import { createEndophyteHost, type EndophyteHostDeps, OtherMachineError } from '
 import type { NodeId } from '@mycelium/interface'
 import { PROBE_PROTOCOL } from '../../constants.ts'
 import type { GuestRole, RoleContext } from './guest-role.ts'
+import { MemoryGovernor } from './memory-governor.ts'
 import { verifyMemory } from './verify-memory.ts'
 
 /** The error codes which mean that another host runs the guest or has newer state. */
@@ -50,7 +51,7 @@ async function wait(deps: EndophyteHostDeps, context: RoleContext): Promise<Erro
  */
 async function runRole(
   deps: EndophyteHostDeps,
-  { vm, setup, reporter, leaseRelease, peers, adopt }: RoleContext,
+  { vm, setup, reporter, leaseRelease, peers, tell, adopt }: RoleContext,
   role: 'active' | 'backup',
 ): Promise<Error | undefined | 'elsewhere'> {
   const { self, ttlMs, unprotected, pacing, bootEpoch, isNew, disk, ownPorts = [] } = setup
@@ -58,8 +59,10 @@ async function runRole(
   const options = { ...pacing, vm, self, peers: peers(), ttlMs, unprotected, holderOf }
   const own = { ownPorts, ownProtocol: PROBE_PROTOCOL }
   const host = createEndophyteHost(deps, { ...options, ...own, outlastsLease: true })
+  const governor = new MemoryGovernor({ clock: deps.clock, host, reporter, tell }, setup)
   adopt({
     host,
+    governor,
     hasStandby: () => (host.stats()?.inSync.length ?? 0) > 0,
     verify: (checkpoints, signal) => verifyMemory(host, checkpoints, signal),
   })
@@ -69,8 +72,9 @@ async function runRole(
   try {
     if (role === 'backup') await host.startStandby()
     else {
+      const { beforeBoot } = governor
       const fromDisk = disk !== undefined && !isNew
-      await host.startActive({ after: BigInt(bootEpoch), isNew, fromDisk })
+      await host.startActive({ after: BigInt(bootEpoch), isNew, fromDisk, beforeBoot })
     }
   } catch (error) {
     await host.stop()
@@ -79,7 +83,6 @@ async function runRole(
   }
   reporter.has(role)
   void reporter.followDelay(host, deps.clock)
-  host.setPeers(peers())
   const reason = await host.ended
   await host.stop()
   return reason

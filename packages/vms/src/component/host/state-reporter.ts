@@ -77,6 +77,10 @@ export class StateReporter {
     this.#change({ text })
   }
 
+  lacksMemory(memory: HostState['memory']): void {
+    if (memory !== this.#state.memory) this.#change({ memory })
+  }
+
   notMoved(attempt: string, why: string): void {
     this.#change({ text: `not moved: ${why}`, notMoved: { attempt, why } })
   }

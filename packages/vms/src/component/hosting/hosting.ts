@@ -99,6 +99,8 @@ export class Hosting implements AsyncDisposable {
   files: ReadonlyMap<string, FileReport> = new Map()
   /** The details on the delay of the VMs that run here. */
   delays: ServiceDetails = {}
+  /** The details on the memory that its guests need. */
+  memory: ServiceDetails = {}
   /** The host processes whose load is reported. */
   hosts: MeasuredHosts = new Map()
 
@@ -121,7 +123,7 @@ export class Hosting implements AsyncDisposable {
   get offers(): readonly Offer[] {
     if (this.abilities === undefined) return []
     const reasons = { ...this.refusals.details, ...this.failures.details, ...this.untuned.details }
-    const reports = { ...detailsOfReports(this.files), ...this.delays }
+    const reports = { ...detailsOfReports(this.files), ...this.delays, ...this.memory }
     const port = this.#portMbit && { portMbit: [`${this.#portMbit}`] }
     const own = { ...detailsOf(this.abilities), ...readerDetails(this.#deps.releases) }
     const details = { ...own, ...reasons, ...reports, ...port }

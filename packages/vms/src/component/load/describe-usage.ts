@@ -1,7 +1,7 @@
 /** Puts the memory that guests use beside the memory that is reserved for them. */
 import type { MachineUsage } from '@mycelium/component/core'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
-import { memoryReserved } from '../../core/vm-memory.ts'
+import { isElastic, memoryReserved } from '../../core/vm-memory.ts'
 import type { CommandResult } from '../commands.ts'
 import type { VmManager } from '../manager/vm-manager.ts'
 import type { VmDefinition } from '../definition.ts'
@@ -10,13 +10,14 @@ type Vm = CommandResult<'vm.show'>['vm']
 
 /** Asks the hosts of a VM what it uses there. A stopped VM has nothing to show. */
 export async function describeHostMemory(
-  { loads }: Pick<VmManager, 'loads'>,
+  { loads, placement }: Pick<VmManager, 'loads' | 'placement'>,
   vm: VmDefinition,
   active: NodeId | undefined,
 ): Promise<Pick<Vm, 'hostMemory'>> {
+  const hosted = { ...placement.withNeed(vm), active }
   const reserving = vm.hosts
     .toSorted((one, other) => Number(other === active) - Number(one === active))
-    .map((node) => ({ node, reservedMebibytes: memoryReserved(node, { ...vm, active }) }))
+    .map((node) => ({ node, reservedMebibytes: memoryReserved(node, hosted) }))
     .filter(({ reservedMebibytes }) => reservedMebibytes > 0)
   if (reserving.length === 0) return {}
   const reports = await loads.ask(vm.hosts)
@@ -28,7 +29,9 @@ export async function describeHostMemory(
     const used = usedMebibytes === undefined ? '' : `${usedMebibytes} MiB used, `
     return `${used}${reservedMebibytes} MiB reserved on ${node}`
   })
-  return { hostMemory: { hosts, message: clauses.join('; ') } }
+  const ceiling = isElastic(vm) && { ceilingMebibytes: vm.memoryMebibytes }
+  if (ceiling) clauses.push(`it may grow to ${vm.memoryMebibytes} MiB while its hosts have room`)
+  return { hostMemory: { hosts, ...ceiling, message: clauses.join('; ') } }
 }
 
 /** Returns what all guests reserve and use on each reachable machine that hosts VMs. */

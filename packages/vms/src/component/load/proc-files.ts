@@ -70,10 +70,10 @@ export function readWaitedMs(pid: number, threads: readonly number[]): number {
 }
 
 /**
- * Returns the private memory of these processes, plus the memory files that they share. Such a file
- * counts once, with the pages that neither process has mapped.
+ * Returns the private memory of these processes, and that of the memory files that they share.
+ * Such a file counts once, with the pages that neither process has mapped.
  */
-export function readUsedBytes(pids: readonly number[]): number {
+export function readUsedBytes(pids: readonly number[]): { own: number; shared: number } {
   const statuses = pids.map((pid) => textOf(`/proc/${pid}/status`))
   const bytesOf = (field: string): number[] =>
     statuses.map(
@@ -81,7 +81,8 @@ export function readUsedBytes(pids: readonly number[]): number {
     )
   const files = new Map(pids.flatMap(memoryFilesOf))
   // The mapped pages stand in for the files if their descriptors are closed or hidden.
-  return sum(bytesOf('RssAnon')) + Math.max(sum([...files.values()]), ...bytesOf('RssShmem'))
+  const shared = Math.max(sum([...files.values()]), ...bytesOf('RssShmem'))
+  return { own: sum(bytesOf('RssAnon')), shared }
 }
 
 function memoryFilesOf(pid: number): (readonly [inode: number, bytes: number])[] {

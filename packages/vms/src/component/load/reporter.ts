@@ -1,8 +1,10 @@
 /** Measures this machine and its guests, and answers the nodes that ask. */
-import { availableParallelism, freemem, totalmem } from 'node:os'
+import { availableParallelism } from 'node:os'
 import type { PeerRequestDeps } from '@mycelium/component/peers'
+import { measureMemory } from '@mycelium/fabric'
 import { CpuMeter } from '../../core/cpu-meter.ts'
 import type { MachineLoad } from '../../core/machine-load.ts'
+import type { GuestUse } from '../../core/memory-ledger.ts'
 import type { LocalHost } from '../reconciler/local-host.ts'
 import { LOADS } from './peer-rpc.ts'
 import { readCpuTicks, readUsedBytes, readUsedMs, readWaitedMs } from './proc-files.ts'
@@ -15,6 +17,13 @@ export type MeasuredHosts = ReadonlyMap<string, Host>
 
 const pidsOf = ({ pid, qemuPid }: Host): number[] => [pid ?? [], qemuPid ?? []].flat()
 const identityOf = (host: Host): string => [host.state.role, ...pidsOf(host)].join()
+
+export function measureGuest(host: Host): GuestUse {
+  const { own, shared } = readUsedBytes(pidsOf(host))
+  return { ram: shared / MEBIBYTE, processes: own / MEBIBYTE }
+}
+
+const totalOf = ({ ram, processes }: GuestUse): number => Math.round(ram + processes)
 
 /** It reads the processes from outside, so it also measures those of an older release. */
 export class LoadReporter implements Disposable {
@@ -51,16 +60,14 @@ export class LoadReporter implements Disposable {
     const guests = hosts.map(([name, host]) => ({
       name,
       isActive: host.state.role === 'active',
-      usedMebibytes: Math.round(readUsedBytes(pidsOf(host)) / MEBIBYTE),
+      usedMebibytes: totalOf(measureGuest(host)),
       wantedMilliCores: this.#meter.ofGuest(name, identityOf(host)),
     }))
     const cores = availableParallelism()
     const identities = new Map(hosts.map(([name, host]) => [name, identityOf(host)]))
-    const ofGuests = guests.reduce((sum, { usedMebibytes }) => sum + usedMebibytes, 0)
-    const limitBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity)
-    const memoryMebibytes = Math.floor(limitBytes / MEBIBYTE)
-    // Under a cgroup's limit, the guests may have used up what the machine still has available.
-    const usedMebibytes = Math.max(ofGuests, memoryMebibytes - Math.floor(freemem() / MEBIBYTE))
+    const { totalBytes, availableBytes } = measureMemory()
+    const memoryMebibytes = Math.floor(totalBytes / MEBIBYTE)
+    const usedMebibytes = memoryMebibytes - Math.floor(availableBytes / MEBIBYTE)
     const cpu = this.#meter.ofMachine(cores, identities)
     return { cores, memoryMebibytes, usedMebibytes, ...cpu, guests }
   }

@@ -2,6 +2,7 @@ import { isReachable } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { chooseLeaseServers } from '../../core/lease-servers.ts'
 import { NodeVersions } from '../../core/node-versions.ts'
+import { isElastic, leastGrant } from '../../core/vm-memory.ts'
 import type { VmDefinition } from '../definition.ts'
 import type { Surroundings } from '../channels/host-wire.ts'
 import type { VmManagerDeps } from './context.ts'
@@ -32,8 +33,9 @@ export class SurroundingsSurvey {
     })
     const common = { ...links.hosts, members: [...links.standings], keepers: [...keepers] }
     const isConnected = (node: NodeId) => node !== membership.node && isReachable(this.#deps, node)
-    return ({ hosts, gateways, maxDelayMs }) => ({
+    return ({ hosts, gateways, maxDelayMs, ...vm }) => ({
       ...common,
+      ...(isElastic(vm) && { bootMebibytes: leastGrant(vm) }),
       maxDelayMs,
       portRange: links.portRange,
       peers: hosts.filter((node) => node !== membership.node),

@@ -1,6 +1,6 @@
 import { rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isReachable, NotReadyError } from '@mycelium/component'
+import { type Finding, isReachable, NotReadyError } from '@mycelium/component'
 import { VMS_MAX } from '@mycelium/gateway'
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
@@ -15,7 +15,9 @@ import {
 import type { GatewayOffer } from '@mycelium/lan/core'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
 import type { PairStanding } from '@mycelium/spores'
-import { usedShareOf } from '../../core/machine-load.ts'
+import { foreignMemoryOf, usedShareOf } from '../../core/machine-load.ts'
+import { isElastic } from '../../core/vm-memory.ts'
+import { LocalGrants } from '../grants/local-grants.ts'
 import { LoadSurvey } from '../load/peer-rpc.ts'
 import { readerDetails } from '../hosting/abilities.ts'
 import { UserData } from '../own-loader/user-data.ts'
@@ -36,7 +38,7 @@ import type { ImageManager } from '../images/image-manager.ts'
 import { LocalHosts } from '../reconciler/local-hosts.ts'
 import { HostRepair } from '../reconciler/repair.ts'
 import { MergedChannels } from '../channels/merged-channels.ts'
-import { withNewDevices } from '../placement/new-formats.ts'
+import { mayHaveNewDevices, withNewDevices } from '../placement/new-formats.ts'
 import { Placement, type VmToPlace } from '../placement/placement.ts'
 import { screenPurpose, snapshotsPurpose } from '../channels/purposes.ts'
 import { IdleDisks } from '../snapshots/idle-disks.ts'
@@ -79,6 +81,7 @@ export class VmManager implements AsyncDisposable {
   readonly loops: Set<Pick<SettlingLoop, 'changed'>> = new Set()
   #definitions: VmStore | undefined
   #hosts: LocalHosts | undefined
+  #grants: LocalGrants | undefined
   #consoles: Consoles | undefined
   #reconciler: VmReconciler | undefined
 
@@ -177,6 +180,16 @@ export class VmManager implements AsyncDisposable {
     return withNewDevices({ ...this.#deps, placement: this.placement }, vm)
   }
 
+  /** See {@link mayHaveNewDevices}. */
+  mayHaveNewDevices(vm: Pick<VmDefinition, 'hosts' | 'gateways'>): boolean {
+    return mayHaveNewDevices({ ...this.#deps, placement: this.placement }, vm)
+  }
+
+  /** The faults of this machine's guests, their files and their memory. */
+  get faults(): readonly Finding[] {
+    return [...this.health.faults, ...(this.#grants?.faults ?? [])]
+  }
+
   /** The number of voters, or 0 if this node does not know it. */
   get voterCount(): number {
     return this.#nodes.voters.length
@@ -216,6 +229,8 @@ export class VmManager implements AsyncDisposable {
     const keepAlive = this.#startKeepAlive()
     const hosts = this.#createHosts(definitions, keepAlive, changed)
     this.#hosts = this.#ends.use(hosts)
+    const grants = this.#ends.use(new LocalGrants(this.#deps, hosts))
+    this.#grants = grants
     this.#deps.hosting.hosts = hosts.byVm
     this.#ends.defer(async () => {
       if (this.#deps.isSelfRevoked?.() !== true) return
@@ -228,6 +243,7 @@ export class VmManager implements AsyncDisposable {
     const parts = {
       definitions,
       hosts,
+      grants,
       repair,
       health,
       idleDisks,
@@ -285,7 +301,13 @@ export class VmManager implements AsyncDisposable {
   async findHosts(vm: VmToPlace, options?: AbortOptions): Promise<readonly KnownHost[]> {
     const hosts = await this.#nodes.findHosts(this.placement, vm, options)
     const loads = await this.loads.ask()
-    return hosts.map((host) => ({ ...host, usedShare: usedShareOf(loads.get(host.node)) }))
+    return hosts.map(({ freeMebibytes: free, ...host }) => {
+      const load = loads.get(host.node)
+      // A guest with a ceiling would wait for the memory that other programs have.
+      const foreign = isElastic(vm) ? foreignMemoryOf(load) : 0
+      const room = free !== undefined && { freeMebibytes: free - foreign }
+      return { ...host, ...room, usedShare: usedShareOf(load) }
+    })
   }
 
   /** Fetches an image, unless it is here. */
@@ -324,6 +346,7 @@ export class VmManager implements AsyncDisposable {
         near: this.#near,
         askNode: (to, question) => links.ask(to, question),
         isHeard: (node) => keepAlive.isHeard(node),
+        claim: async (vm, claim) => (await this.#grants?.relay(vm, claim)) ?? [],
         leaseListener: this.#deps.leaseDoor,
         serveDisk: (channel) => serveDisk(this.#deps, channel),
         ttlMsMin: () => this.pair?.leaseTtlMs ?? 0,

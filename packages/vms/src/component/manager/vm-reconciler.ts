@@ -4,6 +4,7 @@ import type { OwnGateway } from '@mycelium/lan'
 import type { VmDefinition } from '../definition.ts'
 import type { UserData } from '../own-loader/user-data.ts'
 import type { VmStore } from '../store.ts'
+import type { LocalGrants } from '../grants/local-grants.ts'
 import { DelayReports } from '../health/delay-reports.ts'
 import { nextCheckAt, type VmHealth } from '../health/vm-health.ts'
 import type { Surroundings } from '../channels/host-wire.ts'
@@ -21,6 +22,7 @@ import { SurroundingsSurvey } from './surroundings.ts'
 export interface ReconciledParts {
   readonly definitions: VmStore
   readonly hosts: LocalHosts
+  readonly grants: LocalGrants
   readonly repair: HostRepair
   readonly health: VmHealth
   readonly idleDisks: IdleDisks
@@ -82,6 +84,7 @@ export class VmReconciler {
     void this.#tuning.reconcile(hosted, hosts)
     hosting.files = health.reports
     hosting.delays = this.#delays.follow(hosted, (name) => hosts.get(name)?.state)
+    this.#parts.grants.reconcile(all)
     this.#startAndStopHosts(all, hosted)
     this.#sweeper.reconcile(all, hosts)
     for (const vm of hosts.vms) if (definitions.get(vm) === undefined) hosts.unwant(vm, 'guest')

@@ -196,7 +196,8 @@ export function planPlatform(
   const plans = wanted.flatMap((platform) => {
     const needs = { version: 2, cpus, survive: plan.survive, ...platform } as const
     const placeOn = (candidates: readonly KnownHost[]): PlatformPlan => {
-      return { platform, candidates, hosts: planVmHosts({ ...plan, candidates }) }
+      const hosts = planVmHosts({ ...plan, accelerator: platform.accelerator, candidates })
+      return { platform, candidates, hosts }
     }
     const named = judgeByNamedCpu(hosts, needs, platform)
     if (hasOwnCpu(needs)) {

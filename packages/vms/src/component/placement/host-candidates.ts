@@ -5,7 +5,14 @@ import type { NodeId } from '@mycelium/interface'
 import type { NodeRecord } from '@mycelium/spores'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { areApart } from '../../core/vm-layout.ts'
-import { type HostedVm, memoryTaken } from '../../core/vm-memory.ts'
+import {
+  type GuestSize,
+  type HostedVm,
+  isElastic,
+  KEPT_MEBIBYTES,
+  memoryKept,
+  memoryTaken,
+} from '../../core/vm-memory.ts'
 import type { VmDefinition } from '../definition.ts'
 import type { KnownHost } from './fit-hosts.ts'
 import { nodeOf } from '../leases/vm-view.ts'
@@ -41,7 +48,7 @@ type Placed = Pick<VmDefinition, 'name' | 'apartFrom' | 'tuning'>
 
 export interface CandidatesInit {
   /** The VM to place. */
-  readonly vm: Placed
+  readonly vm: Placed & Partial<GuestSize>
   /** The reachable nodes that can host VMs, with their advertised capabilities. */
   readonly nodes: readonly (readonly [NodeId, HostAbilities | undefined])[]
   readonly gateways: readonly NodeId[]
@@ -61,7 +68,8 @@ export function hostCandidates(
     const rttMs = node === fabric.nodeId ? 0 : fabric.roundTripMs(node)
     // 0 means that the node has not reported it yet.
     const { memoryBytes = 0, cores = 0 } = recordOf(node) ?? {}
-    const freeMebibytes = Math.floor(memoryBytes / 2 ** 20) - memoryTaken(node, hosted)
+    const kept = isElastic(vm) ? KEPT_MEBIBYTES : memoryKept(node, hosted)
+    const freeMebibytes = Math.floor(memoryBytes / 2 ** 20) - kept - memoryTaken(node, hosted)
     return {
       node,
       vms: hosted.filter(({ hosts }) => hosts.includes(node)).length,

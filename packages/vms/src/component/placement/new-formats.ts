@@ -3,9 +3,13 @@ import { isReachable, type NodeContext } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
-import { type VmDefinition, versionOf, withVersion } from '../definition.ts'
+import { type VmDefinition, withVersion } from '../definition.ts'
 import type { Placement } from './placement.ts'
 
+/** The version of the definitions that have `deviceVersion`. */
+const NEW_DEVICES_VERSION = 11
+
+type Nodes = Pick<VmDefinition, 'hosts' | 'gateways'>
 type Deps<Methods extends keyof Placement> = NodeContext & {
   readonly placement: Pick<Placement, 'isReadByAll' | 'unknownToRead' | Methods>
 }
@@ -17,7 +21,7 @@ type Deps<Methods extends keyof Placement> = NodeContext & {
  */
 export function isReadForGood(
   deps: Deps<never>,
-  vm: VmDefinition,
+  vm: Nodes,
   version: VmDefinition['version'],
 ): boolean {
   const { placement, membership } = deps
@@ -31,17 +35,22 @@ export function isReadForGood(
   )
 }
 
-/** Gives a VM that is about to boot the newest devices, if its nodes can serve them for good. */
-export function withNewDevices(
-  deps: Deps<'haveOffloads'> & { readonly directory: Pick<PrimaryState['directory'], 'node'> },
-  vm: VmDefinition,
-): VmDefinition {
+type DeviceDeps = Deps<'haveOffloads'> & {
+  readonly directory: Pick<PrimaryState['directory'], 'node'>
+}
+
+/** Returns true if these nodes can serve the newest devices for good. */
+export function mayHaveNewDevices(deps: DeviceDeps, vm: Nodes): boolean {
   const { membership, directory, version } = deps
   // A full node that is neither host nor gateway does not say what it reads, but manages the VM.
   const differs = (node: NodeId): boolean =>
     isReachable(deps, node) && (directory.node(node)?.version ?? version) !== version
-  if (membership.status().network?.authorities.some(differs)) return vm
-  if (vm.hardware === undefined || !deps.placement.haveOffloads(vm.hosts)) return vm
-  const renewed = { ...vm, hardware: { ...vm.hardware, deviceVersion: 2 } } as const
-  return isReadForGood(deps, vm, versionOf(renewed)) ? withVersion(renewed) : vm
+  if (membership.status().network?.authorities.some(differs)) return false
+  return deps.placement.haveOffloads(vm.hosts) && isReadForGood(deps, vm, NEW_DEVICES_VERSION)
+}
+
+/** Gives a VM that is about to boot the newest devices, if it may have them. */
+export function withNewDevices(deps: DeviceDeps, vm: VmDefinition): VmDefinition {
+  if (vm.hardware === undefined || !mayHaveNewDevices(deps, vm)) return vm
+  return withVersion({ ...vm, hardware: { ...vm.hardware, deviceVersion: 2 } })
 }

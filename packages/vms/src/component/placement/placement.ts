@@ -22,13 +22,14 @@ import { type VolumesOfNode, ZONE_SERVICE } from '@mycelium/storage/component'
 import { abilitiesIn, readsVersion } from '../hosting/abilities.ts'
 import { VMS_SERVICE } from '../../constants.ts'
 import { planVmHosts } from '../../core/plan-vm-hosts.ts'
-import { memoryTaken } from '../../core/vm-memory.ts'
+import { type GuestSize, memoryKept, memoryTaken } from '../../core/vm-memory.ts'
 import { versionOf, type VmDefinition, volumeNameOf } from '../definition.ts'
 import { drainedLast, mayBeOff, standbysWanted } from './drained-hosts.ts'
 import { dependsOnActive, judgeHosts, type KnownHost, TOO_OLD } from './fit-hosts.ts'
 import { delaysIn } from '../health/delay-reports.ts'
 import { reportIn } from '../health/file-reports.ts'
 import { type Holders, hostCandidates, readHolders, withHolders } from './host-candidates.ts'
+import { isShortIn, needIn } from '../grants/offers.ts'
 import { refusalIn } from '../hosting/failed-starts.ts'
 
 /** How long the lease holders are cached, since hosts may be planned many times a second. */
@@ -39,7 +40,8 @@ const DRAINED = { isDemoted: true, isDrained: true } as const
 
 /** What the choice of hosts needs to know of a VM that may not exist yet. */
 export type VmToPlace = Pick<VmDefinition, 'name' | 'apartFrom' | 'rules' | 'tuning'> &
-  Partial<Pick<VmDefinition, 'version' | 'id' | 'volumeId'>> & {
+  Partial<Pick<VmDefinition, 'version' | 'id' | 'volumeId'>> &
+  Partial<Omit<GuestSize, 'survive'>> & {
     readonly survive?: VmDefinition['survive'] | 'memory'
   }
 
@@ -116,8 +118,21 @@ export class Placement {
     const active = await this.#deps.activeOf(definition.name)
     const candidates = await this.candidates(definition)
     const wish = this.withDrains(definition, lost)
-    const hosts = planVmHosts({ ...definition, ...wish, candidates, ...(active && { active }) })
+    const hosts = planVmHosts({
+      ...this.withNeed(definition),
+      ...wish,
+      candidates,
+      ...(active && { active }),
+    })
     return drainedLast({ ...definition, hosts: [...hosts] }, this.#deps.workload)
+  }
+
+  /** Returns the VM with the memory that its hosts have published as its need. */
+  withNeed(vm: VmDefinition): VmDefinition & GuestSize {
+    const needs = this.#deps
+      .offersOf(VMS_SERVICE)
+      .flatMap(({ details }) => needIn(details, vm.name) ?? [])
+    return needs.length === 0 || vm.isStopped ? vm : { ...vm, neededMebibytes: Math.max(...needs) }
   }
 
   /** Returns the hosts, the number of standbys and the lost hosts, given the drains. */
@@ -183,7 +198,7 @@ export class Placement {
         vm,
         nodes: offersOf(VMS_SERVICE).map(({ node, details }) => [node, abilitiesIn(details)]),
         gateways: gateways(),
-        vms: definitions().filter((one) => one.name !== vm.name),
+        vms: definitions().flatMap((one) => (one.name === vm.name ? [] : this.withNeed(one))),
         holders: await this.#readHolders(),
       },
     )
@@ -205,6 +220,7 @@ export class Placement {
       ...(outdated.some(({ node }) => node === host.node) && { unfit: TOO_OLD }),
       ...(naming.some(({ node }) => node === host.node) && { needsNamedCpu: true }),
       ...this.#networkOf(host.node, offered.get(host.node)),
+      ...(isShortIn(offered.get(host.node)) && { isShort: true }),
       ...trust.standingOf(host.node),
       zone: zones.get(host.node)?.[0],
       ...(demoted.some(({ node }) => node === host.node) && { isDemoted: true }),
@@ -215,11 +231,15 @@ export class Placement {
   /** Returns the memory of each node that hosts VMs and has reported it, and what they reserve. */
   async reservations(): Promise<readonly MachineUsage[]> {
     const { directory, offersOf, definitions } = this.#deps
-    const hosted = withHolders(definitions(), await this.#readHolders())
-    return offersOf(VMS_SERVICE).flatMap(({ node }) => {
+    const hosted = withHolders(
+      definitions().map((vm) => this.withNeed(vm)),
+      await this.#readHolders(),
+    )
+    return offersOf(VMS_SERVICE).flatMap(({ node, details }) => {
       const memoryMebibytes = Math.floor((directory.node(node)?.memoryBytes ?? 0) / 2 ** 20)
-      const reservedMebibytes = memoryTaken(node, hosted)
-      return memoryMebibytes > 0 ? { node, memoryMebibytes, reservedMebibytes } : []
+      const reservedMebibytes = memoryTaken(node, hosted) + memoryKept(node, hosted)
+      const short = isShortIn(details) && { isShort: true }
+      return memoryMebibytes > 0 ? { node, memoryMebibytes, reservedMebibytes, ...short } : []
     })
   }
 
@@ -244,7 +264,10 @@ export class Placement {
   }
 
   /** Returns the VM's hosts that are unreachable or do not read definitions of this version. */
-  unknownToRead({ hosts }: VmDefinition, version: VmDefinition['version']): readonly NodeId[] {
+  unknownToRead(
+    { hosts }: Pick<VmDefinition, 'hosts'>,
+    version: VmDefinition['version'],
+  ): readonly NodeId[] {
     const offers = this.#deps.offersOf(VMS_SERVICE)
     const readers = offers.filter(({ details }) => readsVersion(details, version))
     return hosts.filter((host) => !readers.some(({ node }) => node === host))

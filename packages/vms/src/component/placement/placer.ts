@@ -152,7 +152,7 @@ async function survey({ vms, workload }: PlacerDeps, vm: VmDefinition): Promise<
   const candidates = await vms.placement.candidates(vm)
   const active = vm.isStopped ? undefined : view.active
   return {
-    ...{ ...vm, candidates, active },
+    ...{ ...vms.placement.withNeed(vm), candidates, active },
     standbys: active === undefined ? [] : standbysWithFiles(view, candidates),
     isChanging: vm.conversion !== undefined || hosts.some((node) => workload?.drainOf?.(node)),
     hasDisk: vm.disk !== undefined,

@@ -17,7 +17,7 @@ export function checkRoomToBoot(vm: VmDefinition, known: readonly HostCandidate[
     serving.flatMap((host) => {
       const role: HostRole = host.node === first ? 'active' : 'backup'
       if (hasRoom(host, vm, role)) return []
-      const free = Math.max(0, host.freeMebibytes ?? 0)
+      const free = host.isShort ? 0 : Math.max(0, host.freeMebibytes ?? 0)
       return `${memoryFor(vm, role)} MiB on ${host.node}, which has ${free} MiB free`
     })
   // It may have run on another host than the first, which then needed room only for a standby.

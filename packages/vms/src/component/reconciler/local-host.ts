@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import { ConsoleTail } from '../../core/console-tail.ts'
+import type { MemoryClaim, MemoryGrant } from '../../core/memory-claims.ts'
 import type { MemoryComparison } from '../schemas/host-figures.ts'
 import {
   decodeFromHost,
@@ -21,6 +22,8 @@ export interface LocalHostDeps {
   readonly isHeard: (node: NodeId) => boolean
   /** Relays the host's request to another node. Rejects like `MessageTransport.request`. */
   readonly ask: (message: Extract<FromHost, { readonly type: 'ask' }>) => Promise<Uint8Array>
+  /** Relays the guest's claim for memory to its hosts. Never rejects. */
+  readonly claim: (claim: MemoryClaim) => Promise<[NodeId, MemoryGrant][]>
 }
 
 /** The daemon's handle on a VM's host process on this node. */
@@ -154,6 +157,9 @@ export class LocalHost {
       case 'ask':
         void this.#ask(message)
         return
+      case 'claim-memory':
+        void this.#claim(message.claim)
+        return
       case 'answered':
         return this.#questions.get(message.id)?.resolve(message.answer)
       case 'refused': {
@@ -183,6 +189,11 @@ export class LocalHost {
         break
     }
     this.#deps.changed(message)
+  }
+
+  async #claim(claim: MemoryClaim): Promise<void> {
+    const { epoch, serial } = claim
+    this.tell({ type: 'grants', epoch, serial, grants: await this.#deps.claim(claim) })
   }
 
   async #ask(message: Extract<FromHost, { readonly type: 'ask' }>): Promise<void> {

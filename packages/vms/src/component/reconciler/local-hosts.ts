@@ -24,6 +24,7 @@ import type { Holding } from './host-survey.ts'
 import { INTRODUCTIONS } from '../channels/introductions.ts'
 import { LocalHost } from './local-host.ts'
 import { partsOf } from '../channels/purposes.ts'
+import type { LocalGrants } from '../grants/local-grants.ts'
 import type { FailedStarts } from '../hosting/failed-starts.ts'
 import { remedyOfVms } from '../words.ts'
 
@@ -52,6 +53,7 @@ export interface LocalHostsDeps extends PeerRequestDeps {
   readonly askNode: (to: NodeId, question: Uint8Array) => Promise<Uint8Array>
   /** Returns true if the keep-alives of a node's daemon arrive in time. */
   readonly isHeard: (node: NodeId) => boolean
+  readonly claim: LocalGrants['relay']
   readonly leaseListener: PrimaryState['leaseDoor']
   /** Serves a VM's volume over the channel. Never rejects. */
   readonly serveDisk: (channel: BulkChannel) => Promise<void>
@@ -168,10 +170,14 @@ export class LocalHosts implements AsyncDisposable {
     return this.#attached.get(vm)
   }
 
+  /** Returns true if the VM has a host process here, even one that has not reconnected yet. */
+  async isRunning(vm: string): Promise<boolean> {
+    return await isAnswering(this.#deps.near.socketPath(hostSocketName(vm)))
+  }
+
   /** Returns what this node holds of a VM. */
   async holdingOf(vm: string): Promise<Holding> {
-    // A host process that outlived the previous daemon may not have reconnected yet.
-    const isRunning = await isAnswering(this.#deps.near.socketPath(hostSocketName(vm)))
+    const isRunning = await this.isRunning(vm)
     if (!isRunning && !this.#attached.has(vm)) return this.#wanted.has(vm) ? 'nothing' : 'ended'
     const hasMemory = this.#attached.get(vm)?.state.hasMemory
     return hasMemory === undefined ? 'unknown' : hasMemory ? 'memory' : 'nothing'
@@ -266,12 +272,12 @@ export class LocalHosts implements AsyncDisposable {
   }
 
   async #spawn(wanted: Wanted): Promise<void> {
-    const { near, hasEnded, logger } = this.#deps
+    const { hasEnded, logger } = this.#deps
     const { folder, logFolder, areBound: isBound, version } = this.#init
     const { definition } = wanted
     const { name: vm } = definition
     // A host process that outlived the previous daemon reconnects by itself.
-    if (await isAnswering(near.socketPath(hostSocketName(vm)))) return
+    if (await this.isRunning(vm)) return
     if (await hasEnded(definition)) return
     const logPath = join(logFolder, `${vm}.log`)
     const child = await spawnHost({ vm, folder, logPath, isBound, version })
@@ -333,6 +339,7 @@ export class LocalHosts implements AsyncDisposable {
         if (now !== known) this.#deps.changed()
         known = now
       },
+      claim: (claim) => this.#deps.claim(vm, claim),
       ask: async ({ of, to, question }) => {
         if (of === 'node') return await this.#deps.askNode(to, question)
         return await INTRODUCTIONS.ask(this.#deps, to, { vm, question })

@@ -25,6 +25,11 @@ export function applianceFields() {
      * published.
      */
     privatePorts: z.array(port).max(16).exactOptional(),
+    /**
+     * If it is below the size of the memory, that size is a ceiling: the guest reserves what it
+     * needs, but at least this much. It takes effect with a balloon and replicated memory.
+     */
+    memoryFloorMebibytes: z.int().min(64).max(1_048_576).optional(),
     /** The namespace whose quota it uses. A definition omits `default`. */
     namespace: namespaceName.optional(),
     /** True for the temporary copy of a restore test, which uses no quota. */

@@ -137,12 +137,16 @@ export const vm = z.lazy(() =>
     /** Why those programs cannot reach it. */
     unreachable: z.string().optional(),
     memoryMebibytes: z.int(),
+    /** If it is below `memoryMebibytes`, that size was guessed, and may serve as a ceiling. */
+    memoryFloorMebibytes: z.int().optional(),
     /** With `withUsage`: what it reserves on each host, and what it uses if the host reports it. */
     hostMemory: z
       .object({
         hosts: z.array(
           z.object({ node: nodeId, reservedMebibytes: z.int(), usedMebibytes: z.int().optional() }),
         ),
+        /** The size to which it may grow, if it reserves only what it needs. */
+        ceilingMebibytes: z.int().optional(),
         message: z.string(),
       })
       .optional(),

@@ -44,6 +44,7 @@ beforeEach(() => {
   daemon = new LocalHost(acceptor, {
     changed: () => {},
     isHeard: () => false,
+    claim: async () => [],
     ask: async (message) => answer(message),
   })
   served = daemon.serve()

@@ -14,18 +14,23 @@ const MEBIBYTE = 2 ** 20
 /** No process has this id. */
 const ENDED = 2 ** 22 + 1
 
+function usedBy(pids: readonly number[]): number {
+  const { own, shared } = readUsedBytes(pids)
+  return own + shared
+}
+
 it('counts the written pages of a memory file, and the CPU time of a process', () => {
-  const before = readUsedBytes([process.pid])
+  const before = usedBy([process.pid])
   const region = createRegion({ bytes: 1_024 * MEBIBYTE, name: 'mycelium-guest' })
   onTestFinished(() => region.close())
   region.buffer.fill(1, 0, 128 * MEBIBYTE)
-  const added = (readUsedBytes([process.pid, ENDED]) - before) / MEBIBYTE
+  const added = (usedBy([process.pid, ENDED]) - before) / MEBIBYTE
   expect(added).toBeGreaterThan(64)
   expect(added).toBeLessThan(192)
   const { user, system } = process.cpuUsage()
   // The file has whole ticks for each of the two times.
   expect(readUsedMs([process.pid, ENDED])).toBeGreaterThan((user + system) / 1_000 - 30)
-  expect([readUsedBytes([ENDED]), readUsedMs([ENDED])]).toEqual([0, 0])
+  expect([usedBy([ENDED]), readUsedMs([ENDED])]).toEqual([0, 0])
 })
 
 it('reports to other nodes, which ask no older release and survive silence', async () => {

@@ -25,7 +25,13 @@ it('starts no host for a test copy that was running before this daemon', () => {
       ...{ vms: [], get: () => undefined, isHosting: (name: string) => wanted.has(name) },
       want: ({ name }: VmDefinition) => wanted.add(name),
     },
-    ...{ repair: idle, own: idle, userData: idle, health: { ...idle, isDiskOpen: () => false } },
+    ...{
+      grants: idle,
+      repair: idle,
+      own: idle,
+      userData: idle,
+      health: { ...idle, isDiskOpen: () => false },
+    },
     ...{ idleDisks: { isOpen: () => false }, nodes: { voters: [], authorities: [] } },
   }
   const reconciler = new VmReconciler(deps as never, parts as never)

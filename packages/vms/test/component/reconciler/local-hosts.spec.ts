@@ -83,6 +83,7 @@ beforeEach(() => {
         refusals: (refused = new FailedStarts(clock)),
       },
       failures: (failed = new FailedStarts(clock, 'failed')),
+      claim: () => Promise.resolve([]),
       serveDisk: () => Promise.resolve(),
       ttlMsMin: () => db.ttlMs + 0.5,
       askNode: async () => await Promise.reject(new Error('nobody asks')),

@@ -22,6 +22,7 @@ class Guest {
     const pair = createMemoryChannelPair({ opener: a, acceptor: b, purpose: 'control' })
     this.#channel = pair.opener
     this.host = new LocalHost(pair.acceptor, {
+      claim: async () => [],
       changed: () => this.#printed.resolve(),
       isHeard: () => false,
       ask: async () => await Promise.reject(new Error('nobody asks')),

@@ -1,0 +1,53 @@
+/** Runs the simulation of grants of memory, and checks that it finds known bugs. */
+import { runSeeds } from '@mycelium/simulator'
+import { assertReached, shortOrLong } from '@mycelium/test-support/long-form'
+import { importPatched } from '@mycelium/test-support/patched-sources'
+import { expect, test } from 'vitest'
+import * as grants from '../sim/grants.sim.ts'
+
+const SEEDS = shortOrLong(10, 500)
+
+/** Each bug has the simulation's complaint, a file of the core, the right text and the wrong. */
+const BUGS = [
+  ['overfilled', 'memory-ledger', 'shareMebibytes <= fits ?', 'true ?'],
+  ['overfilled', 'guest-grant', '[...required, ...joining].map', '[this.#init.self].map'],
+  ['overfilled', 'guest-grant', 'Math.max(asked, size,', 'Math.max(asked,'],
+  ['overfilled', 'guest-grant', ' || startedAt < this.#release.at', ''],
+  ['overfilled', 'guest-grant', '>= (this.#held || Infinity)', '>= 0'],
+  [
+    'overfilled',
+    'guest-grant',
+    '(this.target ?? 0)) this.#release = undefined',
+    'Infinity) return',
+  ],
+  ['overfilled', 'memory-ledger', 'isUnknown || !isElastic', '!isElastic'],
+  ['overfilled', 'memory-ledger', ' || isStale(claim, entry.claim)', ''],
+  ['overfilled', 'memory-ledger', 'held <= Math.max(granted, fits)', 'true'],
+  ['overfilled', 'memory-ledger', '!claim.holders.includes(this.#self)', 'false'],
+  ['never boots', 'guest-grant', 'Math.min(this.#held, this.#release.mebibytes)', 'this.#held'],
+  ['keep claiming', 'guest-grant', 'this.#claimAt = Infinity', 'this.#claimAt = now'],
+] as const
+
+test(`grants never overfill a machine, over ${SEEDS} seeds`, async () => {
+  const { coverage } = await runSeeds(grants, { packageName: 'vms', seeds: SEEDS })
+  assertReached(coverage, [
+    'a grant grew',
+    'a grant shrank',
+    'a takeover',
+    'a daemon restarted',
+    'a machine ran short',
+    'a container was killed',
+  ])
+})
+
+test.each(BUGS.slice(0, shortOrLong(2, Infinity)))(
+  'the simulation says "%s" of a bug in %s, at %s',
+  async (words, file, right, wrong) => {
+    const patch = { file: `vms/src/core/${file}.ts`, right, wrong }
+    const patched = (await importPatched('vms/sim/grants.sim.ts', [patch])) as typeof grants
+    await expect(runSeeds(patched, { packageName: 'vms', seeds: 500 })).rejects.toMatchObject({
+      code: 'ERR_SIMULATION_FAILED',
+      cause: { message: expect.stringMatching(words) as string },
+    })
+  },
+)
