@@ -3,6 +3,7 @@
  * that nobody can forge a record, move it, or replay one from another network.
  */
 import type { NodeId, UnixMs } from '@mycelium/interface'
+import { checkFields, checkType } from '@mycelium/interface/arguments'
 import { decodeEnvelope, encodeEnvelope, signEnvelope, verifyEnvelope } from './core/envelope.ts'
 import { nodeIdOf } from './core/ids.ts'
 import type { Crypto, NetworkId, Signer } from './core/model.ts'
@@ -35,8 +36,13 @@ export interface RecordPlace {
 export function signRecord(
   signer: Signer,
   place: RecordPlace,
-  { at, content }: Omit<SignedRecord, 'writer'>,
+  record: Omit<SignedRecord, 'writer'>,
 ): Uint8Array {
+  checkType('signer', signer, ['sign'])
+  checkType('publicKey', signer.publicKey, 'bytes')
+  checkFields('place', place, { network: 'string', key: 'string' })
+  checkFields('record', record, { at: 'number', content: 'bytes' })
+  const { at, content } = record
   const body = encodeCanonical({ network: place.network, key: place.key, at, content })
   const bytes = encodeEnvelope(signEnvelope({ kind: 'record', body, signers: [signer] }))
   if (bytes.length > SIGNED_RECORD_BYTES_MAX) {

@@ -1,4 +1,5 @@
 /** Reads and follows the keys under a prefix of a shared state. */
+import { checkFactory, checkType } from './arguments.ts'
 import type { AbortOptions, Clock, Defaulted, Logger, Revision } from './base.ts'
 import { keyRangeAfter } from './key-range.ts'
 import type { KeyRange, KeyValue, KeyValueState, ReadOptions } from './key-value-state.ts'
@@ -40,6 +41,8 @@ export class Mirror implements AsyncDisposable {
   readonly #read = Promise.withResolvers<void>()
 
   constructor(deps: Defaulted<MirrorDeps>, init: MirrorInit) {
+    const shape = { prefix: 'string', acceptsStale: 'boolean?', changed: 'function' } as const
+    checkFactory('new Mirror', [deps, { state: 'object', logger: ['log'] }], [init, shape])
     this.#deps = withClock(deps)
     this.#init = init
     this.#running = this.#run()
@@ -140,6 +143,7 @@ export async function readPrefix(
   prefix: string,
   options: AbortOptions = {},
 ): Promise<KeyValue[]> {
+  checkType('state', state, ['range'])
   const all: KeyValue[] = []
   for (let range: KeyRange = { prefix }; ;) {
     const { items, more } = await state.range(range, options)

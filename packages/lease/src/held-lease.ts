@@ -7,6 +7,7 @@ import type {
   NodeId,
   TypedEvents,
 } from '@mycelium/interface'
+import { ABORT_OPTIONS, checkType, givenOptions } from '@mycelium/interface/arguments'
 import { TypedTarget } from '@mycelium/interface/events'
 import { LEASE_RECORD_BYTES_MAX } from './core/lease-messages.ts'
 import type { LeaseRefusal, LeaseReply, LeaseRequest } from './core/lease-messages.ts'
@@ -185,17 +186,26 @@ export class LeaseDriver extends TypedTarget<{ renewed: HeldLeaseEvents['renewed
       releaseMessage: () =>
         withLength(encodeLeaseClientFrame({ id: GUARD_REQUEST_ID, request: release })),
       update: async (record, options): Promise<void> => {
+        checkType('record', record, 'bytes')
         if (record.length > LEASE_RECORD_BYTES_MAX) {
           throw new RangeError(
             `record must have at most ${LEASE_RECORD_BYTES_MAX} bytes, got ${record.length}`,
           )
         }
-        await this.#request({ op: 'update', record: record.slice() }, options)
+        await this.#request(
+          { op: 'update', record: new Uint8Array(record) },
+          givenOptions('update', options, ABORT_OPTIONS),
+        )
       },
-      transfer: async (to: NodeId, options): Promise<FencingEpoch> =>
-        await this.#request({ op: 'transfer', to }, options),
+      transfer: async (to: NodeId, options): Promise<FencingEpoch> => {
+        checkType('to', to, 'string')
+        return await this.#request(
+          { op: 'transfer', to },
+          givenOptions('transfer', options, ABORT_OPTIONS),
+        )
+      },
       release: async (options): Promise<void> => {
-        await this.#request({ op: 'release' }, options)
+        await this.#request({ op: 'release' }, givenOptions('release', options, ABORT_OPTIONS))
       },
       [Symbol.asyncDispose]: async (): Promise<void> => {
         this.#step({ type: 'abandon' })

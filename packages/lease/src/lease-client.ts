@@ -11,6 +11,13 @@ import {
   type NodeId,
   type Random,
 } from '@mycelium/interface'
+import {
+  ABORT_OPTIONS,
+  checkFactory,
+  checkType,
+  givenOptions,
+  type Shape,
+} from '@mycelium/interface/arguments'
 import { createSystemRandom, createUptimeClock, withClock } from '@mycelium/interface/system'
 import {
   LEASE_NAME_BYTES_MAX,
@@ -128,6 +135,11 @@ export function createLeaseClient(
   deps: Defaulted<LeaseClientDeps>,
   init: LeaseClientInit,
 ): LeaseClient {
+  checkFactory(
+    'createLeaseClient',
+    [deps, { clock: 'object?', connect: 'function?' }],
+    [init, { ...CLIENT_INIT, socketPath: 'string' }],
+  )
   const { clock, connect = (to: string) => connectSocket(to) } = withClock(deps, createUptimeClock)
   const path = socketPathOf(init.socketPath)
   const link: LeaseLinkFactory = (handlers) => new UnixLink(clock, () => connect(path), handlers)
@@ -143,6 +155,7 @@ export function createLeaseClientOver(
   deps: Defaulted<LeaseClientOverDeps>,
   init: LeaseClientOverInit,
 ): LeaseClient {
+  checkFactory('createLeaseClientOver', [deps, { link: 'function' }], [init, CLIENT_INIT])
   return new LinkedLeaseClient(withClock(deps, createUptimeClock), init)
 }
 
@@ -150,6 +163,22 @@ export function createLeaseClientOver(
 interface RetriedRequest {
   readonly request: LeaseRequest
   readonly isOver: (reply: LeaseReply) => boolean
+}
+
+const CLIENT_INIT: Shape<LeaseClientOverInit> = {
+  self: 'string',
+  stopBudgetMs: 'number?',
+  unavailableAfterMs: 'number?',
+}
+
+const LEASE_INIT: Shape<LeaseInit> = {
+  ttlMs: 'number',
+  record: 'bytes',
+  expectVersion: 'bigint|number?',
+  wait: 'boolean?',
+  lasts: 'boolean?',
+  seize: 'boolean?',
+  acceptsTransfer: 'boolean?',
 }
 
 function checkBytes(what: string, bytes: number, min: number, max: number): void {
@@ -187,9 +216,11 @@ class LinkedLeaseClient implements LeaseClient {
     })
   }
 
-  async acquire(name: string, init: LeaseInit, options: AbortOptions = {}): Promise<HeldLease> {
-    options.signal?.throwIfAborted()
+  async acquire(name: string, given: LeaseInit, options?: AbortOptions): Promise<HeldLease> {
+    const { signal } = givenOptions('acquire', options, ABORT_OPTIONS)
+    signal?.throwIfAborted()
     this.#begin(name)
+    const init = givenOptions('acquire', given, LEASE_INIT)
     const { ttlMs, record, expectVersion, wait = true, lasts = false, seize = false } = init
     checkRealRange('ttlMs', ttlMs, [LEASE_TTL_MS_MIN, LEASE_TTL_MS_MAX])
     if (!Number.isInteger(ttlMs)) throw new RangeError(`ttlMs must be an integer, got ${ttlMs}`)
@@ -213,8 +244,8 @@ class LinkedLeaseClient implements LeaseClient {
           holder: this.#self,
           token: tokenWith({ ...init, lasts, seize }, this.#random.bytes(LEASE_TOKEN_BYTES)),
           ttlMs,
-          record: record.slice(),
-          wait,
+          record: new Uint8Array(record),
+          wait: Boolean(wait),
           ...(expectVersion === undefined ? {} : { expectVersion }),
         },
         stopBudgetMs: this.#stopBudgetMs,
@@ -224,21 +255,25 @@ class LinkedLeaseClient implements LeaseClient {
     this.#drivers.add(driver)
     this.#link.want()
     driver.onLink(this.#link.isUp)
-    return await driver.acquire(options.signal)
+    return await driver.acquire(signal)
   }
 
-  async ready({ signal }: AbortOptions = {}): Promise<void> {
+  async ready(options?: AbortOptions): Promise<void> {
+    const { signal } = givenOptions('ready', options, ABORT_OPTIONS)
     // Any reply will do, because a grantor that serves one name serves all.
     await this.#awaitReply({ op: 'read', name: ANY_NAME }, signal)
   }
 
-  async read(name: string, { signal }: AbortOptions = {}): Promise<LeaseView> {
+  async read(name: string, options?: AbortOptions): Promise<LeaseView> {
+    const { signal } = givenOptions('read', options, ABORT_OPTIONS)
     const reply = await this.#awaitReply({ op: 'read', name }, signal, this.#unavailableAfterMs)
     if (reply.kind === 'view') return reply.view
     throw reply.kind === 'refused' ? readError(name, reply) : new Error(reply.kind)
   }
 
-  async giveBack(message: Uint8Array, { signal }: AbortOptions = {}): Promise<void> {
+  async giveBack(message: Uint8Array, options?: AbortOptions): Promise<void> {
+    checkType('message', message, 'bytes')
+    const { signal } = givenOptions('giveBack', options, ABORT_OPTIONS)
     signal?.throwIfAborted()
     await this.#awaitReply(releaseIn(message), signal)
   }
@@ -279,7 +314,7 @@ class LinkedLeaseClient implements LeaseClient {
     name: string,
     options: AbortOptions = {},
   ): AsyncGenerator<LeaseView, void, undefined> {
-    const { signal } = options
+    const { signal } = givenOptions('watch', options, ABORT_OPTIONS)
     signal?.throwIfAborted()
     this.#begin(name)
     let newest: LeaseView | undefined
@@ -335,6 +370,7 @@ class LinkedLeaseClient implements LeaseClient {
 
   #begin(name: string): void {
     this.#stopped.signal.throwIfAborted()
+    checkType('name', name, 'string')
     checkBytes('name', Buffer.byteLength(name), 1, LEASE_NAME_BYTES_MAX)
     if (this.#drivers.size + this.#retriedRequests.size >= REQUESTS_MAX) {
       throw new RangeError(`more than ${REQUESTS_MAX} requests at once, the last about ${name}`)

@@ -4,6 +4,7 @@ import type { Server, Socket } from 'node:net'
 import { join } from 'node:path'
 import { lockFolder } from '@mycelium/disk'
 import type { Clock, Defaulted, Logger, Startable } from '@mycelium/interface'
+import { checkFactory } from '@mycelium/interface/arguments'
 import { createUptimeClock, withClock } from '@mycelium/interface/system'
 import { DurableGate } from './core/durable-gate.ts'
 import type { OutwardEffect } from './core/durable-gate.ts'
@@ -54,6 +55,11 @@ export function createLeaseServer(
   deps: Defaulted<LeaseServerDeps>,
   init: LeaseServerInit,
 ): LeaseServer {
+  checkFactory(
+    'createLeaseServer',
+    [deps, { clock: 'object?', logger: 'object?' }],
+    [init, { folder: 'string', socketPath: 'string?' }],
+  )
   return new UnixLeaseServer(withClock(deps, createUptimeClock), init)
 }
 

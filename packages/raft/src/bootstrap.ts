@@ -1,4 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
+import { checkFields, checkType } from '@mycelium/interface/arguments'
 import type { Snapshot } from './core/types.ts'
 import { MEMBERS_MAX } from './wire.ts'
 
@@ -17,6 +18,8 @@ export interface Founder {
  * @throws {RangeError} if the list is empty or too long, or names a node twice
  */
 export function createBootstrap(founders: readonly Founder[]): Snapshot {
+  checkType('founders', founders, 'array')
+  for (const one of founders) checkFields('founder', one, { node: 'string', diskId: 'string' })
   const nodes = founders.map(({ node }) => node)
   if (nodes.length < 1 || nodes.length > MEMBERS_MAX) {
     throw new RangeError(`founders must be 1 to ${MEMBERS_MAX}, got ${nodes.length}`)

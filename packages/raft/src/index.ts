@@ -75,7 +75,8 @@ export {
   StreamError,
   WireError,
 } from './errors.ts'
-export { createRaftMember, ENTRY_BYTES_MAX } from './member.ts'
+export { ENTRY_BYTES_MAX } from './member-config.ts'
+export { createRaftMember } from './member.ts'
 export type {
   MemberLog,
   RaftMember,

@@ -1,6 +1,8 @@
+import type { Defaulted } from '@mycelium/interface'
+import { checkFactory, checkType, type Shape } from '@mycelium/interface/arguments'
 import type { CoreInit, DriverInit } from './core/driver-ports.ts'
 import type { Snapshot } from './core/types.ts'
-import type { RaftMemberInit } from './member-types.ts'
+import type { RaftMemberDeps, RaftMemberInit } from './member-types.ts'
 import { GROUP_BYTES_MAX, OVERHEAD_BYTES } from './peer-wire.ts'
 
 /** The smallest usable message size of a transport. Below it, headers would dominate. */
@@ -8,6 +10,30 @@ const TRANSPORT_BYTES_MIN = 4_096
 /** The bytes reserved for an append's header: sender, recipient and previous entry. */
 const APPEND_OVERHEAD_BYTES = 512
 const APPEND_BYTES_DEFAULT: number = 2 ** 20
+
+const INIT: Shape<RaftMemberInit> = {
+  group: 'string|bytes',
+  bootstrap: 'object?',
+  tickMs: 'number?',
+  applyCountMax: 'number?',
+  proposalsMax: 'number?',
+  snapshotEntries: 'number?',
+  snapshotBytes: 'number?',
+  keptEntries: 'number?',
+  keptBytes: 'number?',
+  electionTicks: 'number?',
+  heartbeatTicks: 'number?',
+  appendBytesMax: 'number?',
+  applyingBytesMax: 'number?',
+  uncommittedBytesMax: 'number?',
+  inflightCountMax: 'number?',
+  inflightBytesMax: 'number?',
+  preVote: 'boolean?',
+  checkQuorum: 'boolean?',
+  stepsDownOnRemoval: 'boolean?',
+  leaderAppliesUnstable: 'boolean?',
+  reads: 'string?',
+}
 
 export interface MemberConfig {
   readonly group: Uint8Array
@@ -20,7 +46,13 @@ export interface MemberConfig {
  * Validates `init` and fills in defaults.
  * @throws {RangeError} if a value or the transport's message size is out of range
  */
-export function resolveMemberInit(init: RaftMemberInit, messageBytesMax: number): MemberConfig {
+export function resolveMemberInit<Result>(
+  deps: Defaulted<RaftMemberDeps<Result>>,
+  init: RaftMemberInit,
+): MemberConfig {
+  const shape = { transport: ['send'], log: ['append'], machine: ['apply'] }
+  checkFactory('createRaftMember', [deps, shape], [init, INIT])
+  const { messageBytesMax } = deps.transport
   if (messageBytesMax < TRANSPORT_BYTES_MIN) {
     throw new RangeError(
       `transport.messageBytesMax must be at least ${TRANSPORT_BYTES_MIN}, got ${messageBytesMax}`,
@@ -71,4 +103,15 @@ export function resolveMemberInit(init: RaftMemberInit, messageBytesMax: number)
 function withoutUndefined<T extends object>(value: T): { [Key in keyof T]: NonNullable<T[Key]> } {
   const known = Object.entries(value).filter(([, one]) => one !== undefined)
   return Object.fromEntries(known) as { [Key in keyof T]: NonNullable<T[Key]> }
+}
+
+/** The maximum size of a proposal's data. */
+export const ENTRY_BYTES_MAX: number = 16 * 2 ** 20
+
+export function checkProposal(data: Uint8Array, settle: unknown): void {
+  checkType('data', data, 'bytes')
+  checkType('settle', settle, 'function')
+  if (data.length < 1 || data.length > ENTRY_BYTES_MAX) {
+    throw new RangeError(`data must have 1..${ENTRY_BYTES_MAX} bytes, got ${data.length}`)
+  }
 }

@@ -1,5 +1,6 @@
 /** The I/O shell of a member, which connects a {@link RaftDriver} to clock, disk and network. */
 import type { AbortOptions, Defaulted, Logger, NodeId } from '@mycelium/interface'
+import { ABORT_OPTIONS, checkFields, givenOptions } from '@mycelium/interface/arguments'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { RaftDriver } from './core/driver.ts'
@@ -8,7 +9,7 @@ import { type RaftStatus, RawNode } from './core/raw-node.ts'
 import { durableEnd, WitnessRelay } from './core/witness-relay.ts'
 import type { EntryId, MembershipChange, Message, RaftId, Snapshot } from './core/types.ts'
 import { ProposalDroppedError, ProposalUnknownError, ReadDroppedError } from './errors.ts'
-import { type MemberConfig, resolveMemberInit } from './member-config.ts'
+import { checkProposal, type MemberConfig, resolveMemberInit } from './member-config.ts'
 import type {
   RaftMember,
   RaftMemberDeps,
@@ -19,9 +20,6 @@ import type {
 } from './member-types.ts'
 import { PeerInbox } from './peer-inbox.ts'
 import { nodeOf, PeerLinks } from './peer-link.ts'
-
-/** The maximum size of a proposal's data. */
-export const ENTRY_BYTES_MAX: number = 16 * 2 ** 20
 
 const SILENT: Logger = { log: () => {} }
 const STOPPED_STATE: DriverState = { role: 'follower', leader: undefined, term: 0 }
@@ -34,10 +32,8 @@ export function createRaftMember<Result>(
   deps: Defaulted<RaftMemberDeps<Result>>,
   init: RaftMemberInit,
 ): RaftMember<Result> {
-  return new Member(
-    withClockAndRandom(deps),
-    resolveMemberInit(init, deps.transport.messageBytesMax),
-  )
+  const config = resolveMemberInit(deps, init)
+  return new Member(withClockAndRandom(deps), config)
 }
 
 type Action<Result> = (driver: RaftDriver<Result>, now: number) => void
@@ -371,18 +367,14 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   // ---- requests
 
   submit(data: Uint8Array, settle: (outcome: ProposalOutcome<Result>) => void): void {
-    const { byteLength } = data
-    if (byteLength < 1 || byteLength > ENTRY_BYTES_MAX) {
-      throw new RangeError(`data must have 1..${ENTRY_BYTES_MAX} bytes, got ${byteLength}`)
-    }
+    checkProposal(data, settle)
     if (this.#driver === undefined) return settle(this.#notRunning())
     this.#driver.propose(data, settle)
     this.#turnSoon()
   }
 
   #notRunning(): ProposalOutcome<Result> {
-    const { cause } = this
-    return { kind: 'dropped', error: new ProposalDroppedError('not-running', cause) }
+    return { kind: 'dropped', error: new ProposalDroppedError('not-running', this.cause) }
   }
 
   /** The member's failure, if any, as error options. */
@@ -398,6 +390,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   async proposeChange(change: MembershipChange, options?: AbortOptions): Promise<EntryId> {
+    checkFields('change', change, { changes: 'array' })
     const outcome = await this.#request<ProposalOutcome<Result>>(options, (settle) => {
       if (this.#driver === undefined) return settle(this.#notRunning())
       this.#driver.proposeChange(change, settle)
@@ -427,17 +420,16 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   async readIndex(options?: AbortOptions): Promise<void> {
-    const outcome = await this.#request<ReadOutcome>(options, (settle) => {
-      this.whenReadable(settle)
-    })
+    const outcome = await this.#request<ReadOutcome>(options, (settle) => this.whenReadable(settle))
     if (outcome === 'dropped') throw new ReadDroppedError(this.cause)
   }
 
   /** Turns a callback request into an abortable promise. An outcome after the abort is ignored. */
   async #request<Outcome>(
-    { signal }: AbortOptions = {},
+    options: AbortOptions | undefined,
     start: (settle: (outcome: Outcome) => void) => void,
   ): Promise<Outcome> {
+    const { signal } = givenOptions('a Raft request', options, ABORT_OPTIONS)
     signal?.throwIfAborted()
     const { promise, resolve, reject } = Promise.withResolvers<Outcome>()
     const onAbort = (): void => reject(signal?.reason)

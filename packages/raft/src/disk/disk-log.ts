@@ -96,4 +96,6 @@ export interface DiskLog extends AsyncDisposable {
    */
   readonly failed: AbortSignal
   stats(): DiskLogStats
+  /** Does what disposing of the log does. It is idempotent. */
+  close(): Promise<void>
 }

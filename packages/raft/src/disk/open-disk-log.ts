@@ -2,6 +2,7 @@ import { randomBytes, randomInt } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { lockFolder, writeAll } from '@mycelium/disk'
+import { ABORT_OPTIONS, checkType, givenOptions } from '@mycelium/interface/arguments'
 import { encodeReference } from '../core/log-items.ts'
 import { segmentName } from '../core/log-segments.ts'
 import { LogWriter } from '../core/log-writer.ts'
@@ -47,9 +48,20 @@ const START_CHUNK_BYTES = 4 * 2 ** 20
  */
 export async function openDiskLog(
   init: DiskLogInit,
-  { signal }: { readonly signal?: AbortSignal } = {},
+  options?: { readonly signal?: AbortSignal },
 ): Promise<DiskLog> {
-  const { start, segmentBytes = SEGMENT_BYTES, isDurable = true } = init
+  checkType('init', init, 'object')
+  const { signal } = givenOptions('openDiskLog', options, ABORT_OPTIONS)
+  const {
+    start,
+    segmentBytes = SEGMENT_BYTES,
+    isDurable = true,
+  } = givenOptions('openDiskLog', init, {
+    folder: 'string',
+    start: 'object?',
+    segmentBytes: 'number?',
+    isDurable: 'boolean?',
+  })
   checkSegmentBytes(segmentBytes)
   signal?.throwIfAborted()
   const folder = await openPrivateFolder(init.folder)

@@ -221,6 +221,10 @@ export class SegmentedLog implements DiskLog {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  close(): Promise<void> {
     return (this.#closed ??= this.#close())
   }
 

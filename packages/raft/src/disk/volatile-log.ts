@@ -48,7 +48,11 @@ export class VolatileLog implements DiskLog {
     }
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  async close(): Promise<void> {
     this.#isClosed = true
     await this.#unlock()
   }
