@@ -437,6 +437,7 @@ export const SUBJECTS: readonly Subject[] = [
       'raft/test/raft.sim',
       'rhizomorph/test/known-bugs.sim',
       'spores/test/known-bugs.sim',
+      'spores/test/misuse.property',
       'spores/test/pair.sim',
       'spores/test/primary.sim',
       'storage/test/storage.sim',

@@ -9,7 +9,7 @@ import { generationOf, newGroupName } from '../src/group.ts'
 import { encodeCommand } from '../src/wire.ts'
 import { ClientHost } from './client-host.ts'
 import { Judge } from './judge.ts'
-import { fileOf, groupOf, ReplicaHost, newestFile } from './replica-host.ts'
+import { fileOf, groupOf, ReplicaHost, newestFile, soloFileOf } from './replica-host.ts'
 import { KvHistory } from './kv-history.ts'
 import type { SimOptions } from './options.ts'
 import type { SimReplica } from './sim-replica.ts'
@@ -33,6 +33,8 @@ const START = { term: 1, index: 1 } as const
 /** The longest pause between a client's operations. */
 const THINK_MS_MAX = 200
 const QUIET_THINK_MS_MAX = 2_000
+/** No other disk of a machine has this number. */
+const RIVAL_DISK_NUMBER = -1
 
 export class Cluster {
   readonly world: World
@@ -86,6 +88,25 @@ export class Cluster {
       writeLog(disk, fileOf(group, '0000'), new MemoryStorage({ snapshot }))
     }
     this.judge.began(group, new PrimaryState(this.options.state), membershipOf(voters))
+    return group
+  }
+
+  /**
+   * Wipes machines, and founds an empty group of the current generation with them as voters.
+   * For one machine, it mirrors `foundGroup`.
+   */
+  foundRival(machines: readonly ReplicaMachine[]): string {
+    const group = newGroupName(this.world.random.fork('rival'), generationOf(this.group) ?? 0)
+    const membership = membershipOf(machines.map(({ name }) => `${name}/0002`))
+    const state = new PrimaryState(this.options.state)
+    this.judge.began(group, state, membership)
+    for (const machine of machines) {
+      this.loseDisk(machine, RIVAL_DISK_NUMBER)
+      const snapshot: Snapshot = { id: START, membership, data: captured(state) }
+      writeLog(machine.disk, fileOf(group, '0002'), new MemoryStorage({ snapshot }))
+      if (machines.length === 1) machine.disk.replace(soloFileOf(group), new Uint8Array())
+      machine.process.restart()
+    }
     return group
   }
 

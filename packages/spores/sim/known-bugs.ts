@@ -152,4 +152,18 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     right: 'Math.max(revision + 1, generation * REVISIONS_PER_GENERATION)',
     wrong: 'revision + REVISIONS_PER_GENERATION',
   },
+  {
+    name: 'of two groups of one generation, the greater name wins',
+    seed: 1,
+    file: 'spores/src/rival-groups.ts',
+    right: 'return yields(own, other) ?',
+    wrong: 'return other.group > own.group ?',
+  },
+  {
+    name: 'a group that has shrunk to one voter yields to a rival',
+    seed: 1,
+    file: 'spores/src/rival-groups.ts',
+    right: 'if (voter === raft.id) return isSolo',
+    wrong: 'if (voter === raft.id) return true',
+  },
 ]

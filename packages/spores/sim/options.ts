@@ -31,6 +31,7 @@ export const FEATURES = [
   'compaction',
   'one founder',
   'spares',
+  'second founding',
 ] as const
 export type Feature = (typeof FEATURES)[number]
 

@@ -6,7 +6,7 @@
  * The invariants: at most one holder of a fencing lease acts, under increasing epochs; applied
  * entries never change; equal logs give equal states; no operation is executed twice; watches see
  * every change once; and no TTL expires early. After the faults there must be one leader, and every
- * request must succeed.
+ * request must succeed. Some seeds end with a second group of the same generation.
  */
 import assert from 'node:assert/strict'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'
@@ -14,6 +14,7 @@ import { LEASE_TTL_MS_MAX } from '@mycelium/lease/core'
 import { Cluster } from './cluster.ts'
 import { Faults } from './faults.ts'
 import { chooseOptions } from './options.ts'
+import { checkRivals } from './rivals.ts'
 
 export const name = 'primary'
 
@@ -55,6 +56,7 @@ export function simulate(seed: number): SimulationResult {
   checkAgreement(cluster)
   cluster.history.check()
   for (const { host } of cluster.clients) host?.close()
+  if (options.features.has('second founding')) checkRivals(cluster, run)
   count(cluster)
   return world.result()
 }

@@ -1,11 +1,13 @@
 /**
- * A machine that can be a replica. It does with callbacks what `src/primary.ts` does with promises:
- * it opens the newest group on its disk, leaves one that a restore replaced, and offers itself to
- * the leader.
+ * A machine that can be a replica. It does with callbacks what `src/local-replica.ts` does with
+ * promises: it opens the newest group on its disk, leaves one that has to give way, and offers
+ * itself to the leader.
  */
 import type { NodeId } from '@mycelium/interface'
 import type { Host, SimulatedDisk } from '@mycelium/simulator'
+import type { MembersView } from '../src/core/model.ts'
 import { supersedes } from '../src/group.ts'
+import { judgeMeeting } from '../src/rival-groups.ts'
 import { SimCaller } from './caller.ts'
 import { decodeFrame, encodeFrame } from './frames.ts'
 import type { Judge } from './judge.ts'
@@ -41,6 +43,11 @@ export function fileOf(group: string, diskId: string): string {
   return `${group}/${diskId}`
 }
 
+/** Returns the name of the file that marks the founder of a group with only ever one voter. */
+export function soloFileOf(group: string): string {
+  return `solo/${group}`
+}
+
 export function newestFile(disk: SimulatedDisk): string | undefined {
   return disk.files.reduce<string | undefined>((best, file) => {
     return best === undefined || supersedes(groupOf(file), groupOf(best)) ? file : best
@@ -54,6 +61,8 @@ export function groupOf(file: string): string {
 /** One run of the machine's process. */
 export class ReplicaHost {
   replica: SimReplica | undefined
+  /** The groups with which this run has found itself in conflict. */
+  readonly rivals: Set<string> = new Set()
   readonly #deps: ReplicaHostDeps
   readonly #caller: SimCaller
   readonly #leases: SimLeaseTransport
@@ -78,7 +87,20 @@ export class ReplicaHost {
     const { syncMsMax } = options
     const log = new SimLog({ disk, file, clock, random, coverage, syncMsMax })
     const leases = this.#leases
-    this.replica = new SimReplica({ host, group, raftId, log, leases, judge, coverage, options })
+    const endSolo = (): void => {
+      if (disk.files.includes(soloFileOf(group))) disk.remove(soloFileOf(group))
+    }
+    this.replica = new SimReplica({
+      host,
+      group,
+      raftId,
+      log,
+      leases,
+      judge,
+      coverage,
+      options,
+      endSolo,
+    })
   }
 
   /** Stops the replica. Its unsynced data stays in its file. */
@@ -111,17 +133,24 @@ export class ReplicaHost {
     if (peer === undefined) return
     this.#caller.askOne(peer, { type: 'members' }, LOOK_TIMEOUT_MS, (answers) => {
       const [answer] = answers ?? []
-      if (answer?.type === 'members') this.#heardOf(answer.view.group)
+      if (answer?.type === 'members') this.#heardOf(answer.view)
       if (this.replica !== undefined) this.#attach(this.replica)
     })
   }
 
-  #heardOf(group: string): void {
+  #heardOf(view: MembersView): void {
     const { disk, host, coverage } = this.#deps
-    const own = this.replica?.group
-    if (own !== undefined && !supersedes(group, own)) return
-    if (own !== undefined) coverage.hit('left a group that was restored elsewhere')
+    const [{ group }, own] = [view, this.replica]
+    const isSolo = own !== undefined && disk.files.includes(soloFileOf(own.group))
+    const meeting = own && judgeMeeting({ group: own.group, isSolo, raft: own.raft }, view)
+    if (meeting === 'conflict') this.rivals.add(group)
+    if (meeting === 'stay' || meeting === 'conflict') return
+    if (meeting === 'follow') coverage.hit('left a group that was restored elsewhere')
     this.#close()
+    if (meeting === 'yield') {
+      coverage.hit('yielded to a larger group')
+      for (const old of disk.files.filter((one) => groupOf(one) === own?.group)) disk.remove(old)
+    }
     let file = disk.files.find((one) => groupOf(one) === group)
     if (file === undefined) {
       file = fileOf(group, Buffer.from(host.random.bytes(DISK_ID_BYTES)).toString('hex'))

@@ -24,6 +24,7 @@ import type { CommandResult, PrimaryAnswer } from '../src/core/model.ts'
 import { type AskedRequest, PrimaryServer } from '../src/core/primary-server.ts'
 import { PrimaryState } from '../src/core/primary-state.ts'
 import { LeaseSwitch } from '../src/lease-switch.ts'
+import type { OwnGroup } from '../src/rival-groups.ts'
 import { encodeCommand } from '../src/wire.ts'
 import { encodeFrame } from './frames.ts'
 import type { Judge } from './judge.ts'
@@ -46,6 +47,8 @@ export interface SimReplicaDeps {
   readonly judge: Judge
   readonly coverage: Coverage
   readonly options: SimOptions
+  /** Called before a voter is added. */
+  readonly endSolo: () => void
 }
 
 type Driver = RaftDriver<CommandResult>
@@ -116,6 +119,7 @@ export class SimReplica implements DriverPorts<CommandResult> {
       {
         change: (change, why) => {
           coverage.hit(`members: ${why}`)
+          if (change.changes.some(({ type }) => type === 'add-voter')) this.#deps.endSolo()
           this.#driver.proposeChange(change, () => {})
           this.#turnSoon()
         },
@@ -205,6 +209,10 @@ export class SimReplica implements DriverPorts<CommandResult> {
 
   get membership(): Membership {
     return this.#driver.membership
+  }
+
+  get raft(): OwnGroup['raft'] {
+    return this.#driver.status()
   }
 
   describe(): string {

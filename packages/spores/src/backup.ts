@@ -4,6 +4,7 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { UnixMs } from '@mycelium/interface'
+import { checkFields, checkType } from '@mycelium/interface/arguments'
 import { BACKUP_BYTES_MAX } from './constants.ts'
 import { BackupDamagedError } from './errors.ts'
 import type { GroupName } from './group.ts'
@@ -24,7 +25,21 @@ const HEAD_BYTES_MAX = 1_024
 const LINE_END = 0x0a
 
 /** Yields the chunks of a backup lazily. */
-export function* packBackup(
+export function packBackup(
+  head: BackupHead,
+  state: Iterable<Uint8Array>,
+): Generator<Uint8Array, void, undefined> {
+  checkFields('head', head, {
+    network: 'string',
+    group: 'string',
+    revision: 'string',
+    at: 'number',
+  })
+  checkType('state', state, 'iterable')
+  return partsOf(head, state)
+}
+
+function* partsOf(
   { network, group, revision, at }: BackupHead,
   state: Iterable<Uint8Array>,
 ): Generator<Uint8Array, void, undefined> {
@@ -33,6 +48,7 @@ export function* packBackup(
   hash.update(head)
   yield head
   for (const part of state) {
+    checkType('a part of state', part, 'bytes')
     hash.update(part)
     yield part
   }
@@ -48,6 +64,7 @@ export function unpackBackup(bytes: Uint8Array): {
   readonly head: BackupHead
   readonly state: Uint8Array
 } {
+  checkType('bytes', bytes, 'bytes')
   if (bytes.length > BACKUP_BYTES_MAX) throw new BackupDamagedError('it is too long to be a backup')
   const end = bytes.subarray(0, HEAD_BYTES_MAX).indexOf(LINE_END)
   if (end < 0 || bytes.length < end + 1 + HASH_BYTES) {

@@ -4,6 +4,7 @@
  */
 import { decodeEnvelope, decodeFact, nodeIdOf } from '@mycelium/identity'
 import { KeyValueDeniedError, type KeyValueState } from '@mycelium/interface'
+import { checkFields } from '@mycelium/interface/arguments'
 import type { Defaulted } from '@mycelium/interface'
 import { Mirror, type MirrorDeps } from '@mycelium/interface/mirror'
 import { FACTS_PREFIX } from './constants.ts'
@@ -31,6 +32,11 @@ export class FactsMirror implements AsyncDisposable {
   #writing: Promise<void> = Promise.resolve()
 
   constructor(deps: Defaulted<FactsMirrorDeps>) {
+    checkFields('deps', deps, {
+      state: ['range', 'watch'],
+      logger: ['log'],
+      source: ['facts', 'learn'],
+    })
     this.#deps = deps
     this.#mirror = new Mirror(deps, {
       prefix: FACTS_PREFIX,

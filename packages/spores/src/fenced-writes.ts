@@ -93,7 +93,8 @@ export function createFencedWrites(
   return {
     put: async (target, value, options) => {
       checkOptions('fenced.put', options, PUT_OPTIONS)
-      return (await write(putOf(target, value, options?.leaseId), options?.signal)).revision
+      return (await write(putOf(target, value, options?.leaseId ?? undefined), options?.signal))
+        .revision
     },
     delete: async (target, options) => {
       checkOptions('fenced.delete', options, ABORT_OPTIONS)

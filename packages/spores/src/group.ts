@@ -7,6 +7,7 @@ import { readdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { removeFile, replaceFile, syncFolder } from '@mycelium/disk'
 import type { Random } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 import { GENERATION_MAX } from './constants.ts'
 
 const NAME = /^(0|[1-9][0-9]{0,9})\.([0-9a-f]{16})$/
@@ -34,6 +35,8 @@ export function newGroupName(random: Random, generation: number): GroupName {
  * @param nowMs - the Unix time in milliseconds
  */
 export function newGeneration(random: Random, nowMs: number): number {
+  checkType('random', random, ['bytes'])
+  checkType('nowMs', nowMs, 'number')
   const seconds = Math.floor(nowMs / 1_000)
   const [low = 0] = random.bytes(1)
   return Math.min(seconds - (seconds % 256) + low, GENERATION_MAX)

@@ -1,10 +1,5 @@
 import type { AbortOptions, FencingEpoch, FencingLease, FencingLeases } from '@mycelium/interface'
-import {
-  ABORT_OPTIONS,
-  checkReleasedOptions,
-  checkType,
-  type Shape,
-} from '@mycelium/interface/arguments'
+import { ABORT_OPTIONS, checkType, givenOptions, type Shape } from '@mycelium/interface/arguments'
 
 /** The default TTL. Renewed after a third of it, a lease survives several elections of 1 to 2 s. */
 const LOCK_TTL_MS = 10_000
@@ -51,9 +46,11 @@ export async function withLock<T>(
 ): Promise<T> {
   checkType('name', name, 'string')
   checkType('work', work, 'function')
-  checkReleasedOptions('lock', lockOptions, LOCK_OPTIONS)
-  const { ttlMs = LOCK_TTL_MS, wait = true } = lockOptions
-  const options = lockOptions.signal ? { signal: lockOptions.signal } : {}
+  const {
+    ttlMs = LOCK_TTL_MS,
+    wait = true,
+    ...options
+  } = givenOptions('lock', lockOptions, LOCK_OPTIONS)
   const lease = await leases.acquire(name, { ttlMs, wait, record: new Uint8Array() }, options)
   const settled = new AbortController()
   const signal = AbortSignal.any([lease.lost, settled.signal].concat(options.signal ?? []))

@@ -8,6 +8,7 @@ import {
   type KeyValueState,
   KeyValueUnavailableError,
   type NodeId,
+  type Revision,
 } from '@mycelium/interface'
 import { ABORT_OPTIONS, type Shape } from '@mycelium/interface/arguments'
 import { pause } from '@mycelium/interface/system'
@@ -48,10 +49,13 @@ export async function untilReady(deps: ReadyDeps, ready: ReadyOptions): Promise<
   }
 }
 
-/** Waits for the first batch of a watch, which arrives once there is a leader. */
-async function untilStateAnswers(state: KeyValueState, options: AbortOptions): Promise<void> {
+/** Returns the newest revision. Unlike a read, it waits without a timeout for a leader. */
+export async function untilStateAnswers(
+  state: KeyValueState,
+  options: AbortOptions,
+): Promise<Revision> {
   try {
-    for await (const _ of state.watch(NOTHING, options)) return
+    for await (const { revision } of state.watch(NOTHING, options)) return revision
   } catch (error) {
     // This node has left its group for another.
     if (error instanceof KeyValueCompactedError) return await untilStateAnswers(state, options)

@@ -7,12 +7,7 @@ import {
   type Logger,
   type NodeId,
 } from '@mycelium/interface'
-import {
-  ABORT_OPTIONS,
-  checkReleasedOptions,
-  checkType,
-  warnOnce,
-} from '@mycelium/interface/arguments'
+import { ABORT_OPTIONS, checkType, givenOptions, warnOnce } from '@mycelium/interface/arguments'
 import { createUptimeClock, withClockAndRandom } from '@mycelium/interface/system'
 import type { RaftStatus } from '@mycelium/raft'
 import { checkMembersChange } from './client/check-arguments.ts'
@@ -115,8 +110,7 @@ class NodePrimary implements Primary {
   }
 
   async start(options: AbortOptions = {}): Promise<void> {
-    checkReleasedOptions('start', options, ABORT_OPTIONS)
-    options.signal?.throwIfAborted()
+    givenOptions('start', options, ABORT_OPTIONS).signal?.throwIfAborted()
     if (this.#stopped.signal.aborted) throw new KeyValueClosedError()
     if (this.#starting) warnOnce('MYCELIUM_MISUSE', 'start() of the shared state was called twice')
     this.#starting ??= this.#local.start().catch((error: unknown) => {
@@ -126,8 +120,8 @@ class NodePrimary implements Primary {
     await this.#starting
   }
 
-  async ready(options: ReadyOptions = {}): Promise<void> {
-    checkReleasedOptions('ready', options, READY_OPTIONS)
+  async ready(given?: ReadyOptions): Promise<void> {
+    const options = givenOptions('ready', given, READY_OPTIONS)
     const { clock, transports } = this.#deps
     const { self } = transports.primary
     const { replica } = this.#local
@@ -182,7 +176,7 @@ class NodePrimary implements Primary {
   }
 
   async members(options?: AbortOptions): Promise<MembersView> {
-    checkReleasedOptions('members', options, ABORT_OPTIONS)
+    options = givenOptions('members', options, ABORT_OPTIONS)
     const answer = await this.#client.ask({ type: 'members' }, options)
     if (answer.type === 'members') return answer.view
     throw new PrimaryRefusedError(reasonOf(answer))
@@ -190,7 +184,7 @@ class NodePrimary implements Primary {
 
   async changeMembers(change: MembersChange, options?: AbortOptions): Promise<void> {
     checkMembersChange(change)
-    checkReleasedOptions('changeMembers', options, ABORT_OPTIONS)
+    options = givenOptions('changeMembers', options, ABORT_OPTIONS)
     const answer = await this.#client.ask({ type: 'change-members', change }, options)
     if (answer.type !== 'done') throw new PrimaryRefusedError(reasonOf(answer))
   }

@@ -11,6 +11,7 @@ import {
   verifyRecord,
 } from '@mycelium/identity'
 import type { Clock, Mutation, UnixMs } from '@mycelium/interface'
+import { checkFields, checkType } from '@mycelium/interface/arguments'
 import { createSystemClock } from '@mycelium/interface/system'
 import { SporesRecordError } from './errors.ts'
 
@@ -27,13 +28,17 @@ export const FOREIGN = 'it is of another network'
  * @throws {RangeError} if the content is too long
  */
 export function putRecord(
-  { clock = createSystemClock(), signer }: { readonly clock?: Clock; readonly signer: Signer },
+  deps: { readonly clock?: Clock; readonly signer: Signer },
   place: RecordPlace,
   content: Uint8Array,
   after: UnixMs = 0,
 ): Mutation & { readonly type: 'put' } {
+  checkFields('deps', deps, { clock: 'object?' })
+  checkType('after', after, 'number')
+  const { clock = createSystemClock(), signer } = deps
   const at = Math.max(Math.floor(clock.unixMs()), after + 1)
-  return { type: 'put', key: place.key, value: signRecord(signer, place, { at, content }) }
+  const value = signRecord(signer, place, { at, content })
+  return { type: 'put', key: place.key, value }
 }
 
 /**
@@ -46,6 +51,8 @@ export function readRecord(
   place: RecordPlace,
   bytes: Uint8Array,
 ): SignedRecord {
+  checkType('crypto', crypto, ['verify'])
+  checkFields('place', place, { network: 'string', key: 'string' })
   const record = verifyRecord(crypto, place, bytes)
   if (!('refused' in record)) return record
   const { refused, ...options } = record

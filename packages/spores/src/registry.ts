@@ -20,6 +20,7 @@ import type {
   NodeId,
   UnixMs,
 } from '@mycelium/interface'
+import { checkFactory } from '@mycelium/interface/arguments'
 import { Mirror, readPrefix } from '@mycelium/interface/mirror'
 import { withClock } from '@mycelium/interface/system'
 import {
@@ -107,6 +108,11 @@ export class Registry implements AsyncDisposable {
   #droppedCount = 0
 
   constructor(deps: Defaulted<RegistryDeps>, init: RegistryInit) {
+    checkFactory(
+      'new Registry',
+      [deps, { state: 'object', crypto: ['verify'], signer: ['sign'], logger: ['log'] }],
+      [init, { self: 'string', network: 'string', onNode: 'function?' }],
+    )
     this.#deps = withClock(deps)
     this.#init = init
     this.#mirrors = [

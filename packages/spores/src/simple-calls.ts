@@ -10,8 +10,8 @@ import type {
 import {
   ABORT_OPTIONS,
   checkFields,
-  checkReleasedOptions,
   checkType,
+  givenOptions,
   type Shape,
 } from '@mycelium/interface/arguments'
 import { type LockOptions, type LockWork, withLock } from './lock.ts'
@@ -58,8 +58,7 @@ export function createSimpleCalls(deps: SimpleCallsDeps): SimpleCalls {
   const { state, leases } = deps
   return {
     put: async (key, value, options = {}) => {
-      checkReleasedOptions('put', options, PUT_OPTIONS)
-      const { leaseId, signal } = options
+      const { leaseId, signal } = givenOptions('put', options, PUT_OPTIONS)
       const success = [putOf(key, value, leaseId)]
       return (await state.transact({ compare: [], success }, signal ? { signal } : {})).revision
     },

@@ -1,4 +1,5 @@
 import type { MessageTransport } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 
 /** The message limit, which fits a transaction, a range page or a Raft append with its framing. */
 const MESSAGE_BYTES = 2 * 2 ** 20
@@ -29,6 +30,7 @@ export interface TransportSource {
 export function createPrimaryTransports(
   fabric: TransportSource,
 ): Readonly<Record<'raft' | 'primary' | 'leases', MessageTransport>> {
+  checkType('fabric', fabric, ['transport'])
   const messageBytesMax = MESSAGE_BYTES
   return {
     raft: fabric.transport('raft', { messageBytesMax }),

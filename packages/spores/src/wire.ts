@@ -4,6 +4,7 @@
  * before memory is allocated. Kind numbers are never reused: append only.
  */
 import { type NodeId, RANGE_LIMIT_MAX } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 import { ByteReader, ByteWriter, WireError } from '@mycelium/raft/core'
 import {
   GENERATION_MAX,
@@ -28,6 +29,7 @@ const ENTRY_BYTES_MAX = SPACE_CHANGE_BYTES_MAX + MEMBER_NAME_BYTES_MAX + 64
  * @throws {SporesWireError} `ERR_SPORES_WIRE`
  */
 export function decodeAll<T>(bytes: Uint8Array, max: number, read: (reader: ByteReader) => T): T {
+  checkType('bytes', bytes, 'bytes')
   try {
     const reader = new ByteReader(bytes, max)
     const value = read(reader)
@@ -70,7 +72,7 @@ const REQUESTS = [
  */
 export function encodeCommand(command: Command): Uint8Array {
   const writer = new ByteWriter()
-  writer.number(COMMANDS.indexOf(command.type))
+  writer.number(tagOf('command', command, COMMANDS))
   switch (command.type) {
     case 'open-session':
       writer.text(command.node, NAME_BOUNDS)
@@ -83,6 +85,7 @@ export function encodeCommand(command: Command): Uint8Array {
       writeOperation(writer, command.operation)
       break
     case 'compact':
+      checkType('revision', command.revision, 'bigint')
       writer.bigint(command.revision)
       break
     case 'open-spaces':
@@ -178,13 +181,14 @@ export interface ReceivedRequest {
  */
 export function encodeRequests(requests: readonly PrimaryRequest[]): Uint8Array {
   const writer = new ByteWriter()
+  checkType('requests', requests, 'array')
   writer.list(REQUESTS_MAX, requests, (request) => writeRequest(writer, request))
   checkMessage(writer)
   return writer.result
 }
 
 function writeRequest(writer: ByteWriter, request: PrimaryRequest): void {
-  writer.number(REQUESTS.indexOf(request.type))
+  writer.number(tagOf('request', request, REQUESTS))
   switch (request.type) {
     case 'open-session':
     case 'members':
@@ -298,6 +302,8 @@ function readCandidate(reader: ByteReader): Candidate {
  */
 export function encodeAnswers(answers: readonly PrimaryAnswer[]): Uint8Array {
   const writer = new ByteWriter()
+  checkType('answers', answers, 'array')
+  for (const answer of answers) checkType('answer', answer, 'object')
   writer.list(REQUESTS_MAX, answers, (answer) => writeAnswer(writer, answer))
   checkMessage(writer)
   return writer.result
@@ -312,4 +318,12 @@ export function decodeAnswers(message: Uint8Array): readonly PrimaryAnswer[] {
   return decodeAll(message, MESSAGE_BYTES_MAX, (reader) =>
     reader.list(REQUESTS_MAX, () => readAnswer(reader)),
   )
+}
+
+/** Returns the number that stands for the type of `value`. */
+function tagOf(name: string, value: { readonly type: string }, types: readonly string[]): number {
+  checkType(name, value, 'object')
+  const tag = types.indexOf(value.type)
+  if (tag < 0) throw new RangeError(`type of ${name} must be one of ${types.join(', ')}`)
+  return tag
 }

@@ -19,6 +19,7 @@ import {
   verifyEnvelope,
 } from '@mycelium/identity'
 import type { KeyRange, Mutation, NodeId } from '@mycelium/interface'
+import { checkFields, checkType } from '@mycelium/interface/arguments'
 import {
   CONFIG_PREFIX,
   FACTS_PREFIX,
@@ -50,6 +51,12 @@ export const OPEN_POLICY: WritePolicy = Object.freeze({
  * Creates the policy of the table above. The state machine itself enforces who owns a TTL lease.
  */
 export function createWritePolicy(deps: WritePolicyDeps): WritePolicy {
+  checkFields('deps', deps, {
+    crypto: ['verify'],
+    network: 'string',
+    isAuthority: 'function',
+    mayKeep: 'function?',
+  })
   return {
     refusal: (from, operation) => {
       if (operation.type === 'space' && !deps.mayKeep(from)) {
@@ -133,6 +140,8 @@ function factRefusal(
 
 /** Returns the key of a fact. */
 export function factKey(issuer: NodeId, number: number): string {
+  checkType('issuer', issuer, 'string')
+  checkType('number', number, 'number')
   return `${FACTS_PREFIX}${issuer}/${number}`
 }
 

@@ -22,6 +22,7 @@ const RARE = [
   'process paused',
   'repeated and not executed',
   'restored a backup',
+  'rivals in conflict',
   'session lost',
   'snapshot sent',
   'time to live granted',
@@ -30,6 +31,7 @@ const RARE = [
   'watch compacted',
   'watch progress',
   'write unknown',
+  'yielded to a larger group',
 ]
 
 it(`leases are exclusive and clients see linearizability, over ${SEEDS} fault seeds`, async () => {

@@ -22,6 +22,7 @@ import {
   checkFields,
   checkReleasedOptions,
   checkType,
+  givenOptions,
   type Shape,
   warnOnce,
 } from '@mycelium/interface/arguments'
@@ -68,8 +69,8 @@ export function checkKeyRange(range: KeyRange): number {
 }
 
 /** @throws {RangeError} if the limit or revision is out of range */
-export function checkReadOptions(options: ReadOptions): void {
-  checkReleasedOptions('a read', options, READ_OPTIONS)
+export function checkReadOptions(given: ReadOptions): ReadOptions {
+  const options = givenOptions('a read', given, READ_OPTIONS)
   const { limit, revision, consistency = 'stale' } = options
   if (!['linearizable', 'stale'].includes(consistency)) {
     warnOnce('MYCELIUM_MISUSE', `consistency must be linearizable or stale, got ${consistency}`)
@@ -78,13 +79,15 @@ export function checkReadOptions(options: ReadOptions): void {
     throw new RangeError(`limit must be an integer in 1..${RANGE_LIMIT_MAX}, got ${limit}`)
   }
   if (revision !== undefined) checkNumber('revision', revision, 0n)
+  return options
 }
 
 /** @throws {RangeError} if the revision is out of range */
-export function checkWatchOptions(options: WatchOptions): void {
-  checkReleasedOptions('watch', options, { ...ABORT_OPTIONS, from: 'bigint|number?' })
+export function checkWatchOptions(given: WatchOptions): WatchOptions {
+  const options = givenOptions('watch', given, { ...ABORT_OPTIONS, from: 'bigint|number?' })
   const { from } = options
   if (from !== undefined) checkNumber('from', from, 1n)
+  return options
 }
 
 /** @throws {RangeError} if the TTL is out of range */
@@ -116,8 +119,7 @@ export function isLeaseId(leaseId: bigint): boolean {
  */
 export function checkTransaction(transaction: Transaction): CheckedTransaction {
   checkType('transaction', transaction, 'object')
-  checkReleasedOptions('transact', transaction, TRANSACTION)
-  const { compare, success, failure = [] } = transaction
+  const { compare, success, failure = [] } = givenOptions('transact', transaction, TRANSACTION)
   checkMax('compares', compare.length, TRANSACTION_COMPARES_MAX)
   checkMax('mutations', success.length, TRANSACTION_MUTATIONS_MAX)
   checkMax('mutations', failure.length, TRANSACTION_MUTATIONS_MAX)

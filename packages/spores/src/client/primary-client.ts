@@ -15,7 +15,7 @@ import {
   type WatchBatch,
   type WatchOptions,
 } from '@mycelium/interface'
-import { ABORT_OPTIONS, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
+import { ABORT_OPTIONS, checkFactory, checkType, givenOptions } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { MEMBER_NAME_BYTES_MAX, POLLS_UNDER_WAY, WATCHES_MAX } from '../constants.ts'
 import type { Operation, OperationResult, PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
@@ -55,6 +55,11 @@ export function createPrimaryClient(
   deps: Defaulted<PrimaryClientDeps>,
   init: PrimaryClientInit = {},
 ): PrimaryClient {
+  checkFactory(
+    'createPrimaryClient',
+    [deps, { transport: ['request'], nodes: 'function' }],
+    [init, { timeoutMs: 'number?', batchesMax: 'number?', pollsMax: 'number?' }],
+  )
   return new GroupClient(withClockAndRandom(deps), init)
 }
 
@@ -87,12 +92,12 @@ export class GroupClient implements PrimaryClient {
 
   async range(range: KeyRange, options: ReadOptions = {}): Promise<RangePage> {
     const bytes = checkKeyRange(range)
-    const { limit = RANGE_LIMIT_DEFAULT } = options
+    const limit = options?.limit ?? RANGE_LIMIT_DEFAULT
     return await this.#read({ range: { ...range }, limit }, bytes, options)
   }
 
   async transact(transaction: Transaction, options: AbortOptions = {}): Promise<TransactionResult> {
-    checkReleasedOptions('transact', options, ABORT_OPTIONS)
+    options = givenOptions('transact', options, ABORT_OPTIONS)
     const { transaction: own, bytes } = checkTransaction(transaction)
     const parts = own.compare.length + own.success.length + (own.failure?.length ?? 0)
     const operation: Operation = { type: 'transact', transaction: own }
@@ -105,7 +110,7 @@ export class GroupClient implements PrimaryClient {
 
   async grant(ttlMs: number, options: AbortOptions = {}): Promise<{ readonly leaseId: bigint }> {
     checkTtl(ttlMs)
-    checkReleasedOptions('grant', options, ABORT_OPTIONS)
+    options = givenOptions('grant', options, ABORT_OPTIONS)
     const result = await this.execute({ type: 'grant', ttlMs }, 0, options)
     if (result.type !== 'granted') throw unexpected(result)
     return { leaseId: result.leaseId }
@@ -113,7 +118,7 @@ export class GroupClient implements PrimaryClient {
 
   async keepAlive(leaseId: bigint, options: AbortOptions = {}): Promise<void> {
     checkType('leaseId', leaseId, 'bigint|number')
-    checkReleasedOptions('keepAlive', options, ABORT_OPTIONS)
+    options = givenOptions('keepAlive', options, ABORT_OPTIONS)
     this.#caller.throwIfClosed()
     options.signal?.throwIfAborted()
     if (!isLeaseId(leaseId)) throw new KeyValueLeaseNotFoundError(leaseId)
@@ -128,7 +133,7 @@ export class GroupClient implements PrimaryClient {
 
   async revoke(leaseId: bigint, options: AbortOptions = {}): Promise<void> {
     checkType('leaseId', leaseId, 'bigint|number')
-    checkReleasedOptions('revoke', options, ABORT_OPTIONS)
+    options = givenOptions('revoke', options, ABORT_OPTIONS)
     this.#caller.throwIfClosed()
     options.signal?.throwIfAborted()
     if (!isLeaseId(leaseId)) return
@@ -144,8 +149,7 @@ export class GroupClient implements PrimaryClient {
     options: WatchOptions = {},
   ): AsyncGenerator<WatchBatch, void, undefined> {
     const bytes = checkKeyRange(range)
-    checkWatchOptions(options)
-    const { from, signal } = options
+    const { from, signal } = checkWatchOptions(options)
     this.#caller.throwIfClosed()
     signal?.throwIfAborted()
     if (this.#watches.size >= WATCHES_MAX) {
@@ -224,8 +228,7 @@ export class GroupClient implements PrimaryClient {
     rangeBytes: number,
     options: ReadOptions,
   ): Promise<RangePage> {
-    checkReadOptions(options)
-    const { revision, signal, consistency = 'linearizable' } = options
+    const { revision, signal, consistency = 'linearizable' } = checkReadOptions(options)
     const request: RangeRequest = {
       type: 'range',
       ...what,

@@ -1,4 +1,5 @@
 import type { Clock, Defaulted, Random } from '@mycelium/interface'
+import { checkFactory } from '@mycelium/interface/arguments'
 import { createUptimeClock, withClockAndRandom } from '@mycelium/interface/system'
 import { createLeaseClientOver, type LeaseClient } from '@mycelium/lease'
 import type { LeaseLoop } from '../lease-loop.ts'
@@ -53,6 +54,11 @@ export function createPrimaryLeases(
   deps: Defaulted<PrimaryLeasesDeps>,
   init: PrimaryLeasesInit = {},
 ): PrimaryLeases {
+  checkFactory(
+    'createPrimaryLeases',
+    [deps, { transport: ['send'], leaders: ['follow'] }],
+    [init, { stopBudgetMs: 'number?', unavailableAfterMs: 'number?' }],
+  )
   const { clock, random, transport, leaders, loop } = withClockAndRandom(deps, createUptimeClock)
   const { isTransportReliable: isReliable, ...times } = init
   const link = { clock, random: random.fork('link'), transport, leaders, loop, isReliable }

@@ -19,6 +19,13 @@ export const FINDINGS = defineFindings({
     message: 'its replica of the shared state has failed: {why}',
     fix: 'read the log of that node',
   },
+  /** Two restores, for example, have got the same generation. */
+  'state-split': {
+    scope: 'machine',
+    severity: 'warning',
+    message: 'it belongs to the group {own} of the shared state, but peers to {rivals}',
+    fix: 'stop a node of the group to keep, and run mycelium kv restore --from-disk there',
+  },
   /** One of two machines cannot use the witness. */
   'witness-lost': {
     scope: 'machine',

@@ -23,7 +23,12 @@ const WITNESS_FIXES: Partial<Readonly<Record<PairLimit, string>>> = {
 }
 
 export function faultsOf(status: PrimaryStatus, self: NodeId): readonly Finding[] {
-  const faults = [logFaultOf(status), failureOf(status), witnessFaultOf(status, self)]
+  const faults = [
+    logFaultOf(status),
+    failureOf(status),
+    splitOf(status),
+    witnessFaultOf(status, self),
+  ]
   return faults.filter((fault) => fault !== undefined)
 }
 
@@ -44,6 +49,12 @@ export function warningsOf({ view }: PrimaryStatus): Finding[] {
 function failureOf({ error }: PrimaryStatus): Finding | undefined {
   if (error === undefined) return undefined
   return FINDINGS['state-failed']({ why: describeFailure(error) })
+}
+
+function splitOf({ group: own = '', rivals }: PrimaryStatus): Finding | undefined {
+  return (
+    rivals && FINDINGS['state-split']({ own, rivals: rivals.map(({ group }) => group).join(', ') })
+  )
 }
 
 function witnessFaultOf({ pair }: PrimaryStatus, self: NodeId): Finding | undefined {

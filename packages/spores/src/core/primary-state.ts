@@ -3,6 +3,7 @@
  * network or signatures: a command carries everything that it needs.
  */
 import type { KeyRange, KeyValue, NodeId, Revision } from '@mycelium/interface'
+import { givenOptions, type Shape } from '@mycelium/interface/arguments'
 import {
   EPOCHS_PER_GENERATION,
   QUOTA_BYTES,
@@ -59,6 +60,15 @@ export interface PrimaryStateInit {
   readonly spaces?: SpacesInit
 }
 
+const INIT: Shape<PrimaryStateInit> = {
+  quotaBytes: 'number?',
+  leasesMax: 'number?',
+  history: 'object?',
+  sessions: 'object?',
+  revised: 'function?',
+  spaces: 'object?',
+}
+
 /**
  * The state machine for `@mycelium/raft`. All methods are synchronous. Returned objects are
  * immutable, and the state may retain an entry's bytes.
@@ -74,6 +84,7 @@ export class PrimaryState {
 
   /** Creates the empty state. */
   constructor(init: PrimaryStateInit = {}) {
+    init = givenOptions('new PrimaryState', init, INIT)
     this.#init = init
     this.#history = new KeyValueHistory(init.history)
     this.#leases = new TtlLeases(init.leasesMax)

@@ -1,5 +1,6 @@
 /** The status text for the shared state and its witness. */
 import type { NodeId } from '@mycelium/interface'
+import { checkFields, checkType } from '@mycelium/interface/arguments'
 import type { MembersView } from './model.ts'
 import type { PairStanding } from './pair-standing.ts'
 
@@ -37,9 +38,12 @@ export function describeQuorum(
 
 /** Describes for people which of two machines with a witness may fail, and what limits that. */
 export function pairWords(
-  { place, mayDie, limit, leaseTtlMs }: PairStanding,
+  standing: PairStanding,
   nameOf: (node: NodeId) => string = String,
 ): string {
+  checkFields('standing', standing, { place: 'string?', mayDie: 'array' })
+  checkType('nameOf', nameOf, 'function')
+  const { place, mayDie, limit, leaseTtlMs } = standing
   const [first, second] = mayDie
   const only = first === undefined ? 'tolerates 0 failures' : `only ${nameOf(first)} may fail`
   const tolerance = second === undefined ? only : 'tolerates 1 failure'

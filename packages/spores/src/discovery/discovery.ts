@@ -1,6 +1,13 @@
 /** Joins the three tiers of discovery behind one call. */
 import { createCrypto, nodeIdOf } from '@mycelium/identity'
 import type { AbortOptions, Clock, Logger, NodeId } from '@mycelium/interface'
+import {
+  ABORT_OPTIONS,
+  checkFactory,
+  checkType,
+  givenOptions,
+  type Shape,
+} from '@mycelium/interface/arguments'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { pause, withClock } from '@mycelium/interface/system'
 import type { FoundInstance, Tier } from '../core/discovery/authority.ts'
@@ -21,6 +28,17 @@ import { SilentBook } from './silent-book.ts'
 /** How often changed addresses are announced and failed writes are retried. */
 const PUBLISH_INTERVAL_MS = 1_000
 
+const DEPS: Shape<DiscoveryDeps> = {
+  signer: ['sign'],
+  fabric: 'object?',
+  primary: 'object?',
+  place: 'object?',
+  isRevoked: 'function?',
+  clock: 'object?',
+  random: 'object?',
+  logger: 'object?',
+}
+
 /**
  * Starts this node's part in discovery. Call it once for a node, because it owns the node's entry
  * and all its service records in the shared state.
@@ -29,6 +47,7 @@ const PUBLISH_INTERVAL_MS = 1_000
  * @throws {RangeError} if `network` is not a network's id
  */
 export function createDiscovery(deps: DiscoveryDeps, init: DiscoveryInit): Discovery {
+  checkFactory('createDiscovery', [deps, DEPS], [init, { network: 'any', seedNodes: 'array?' }])
   if (!deps.fabric && !deps.primary && !deps.place) {
     throw new TypeError('deps must have at least one of fabric, primary and place, got none')
   }
@@ -63,7 +82,8 @@ class NodeDiscovery implements Discovery {
 
   constructor(deps: Deps, init: DiscoveryInit) {
     const { clock, logger, signer, fabric, primary, place, isRevoked = () => false } = deps
-    const { network, seedNodes = [] } = init
+    const { network } = init
+    const seedNodes = init.seedNodes ?? []
     const self = nodeIdOf(signer.publicKey)
     this.#deps = deps
     this.#init = init
@@ -109,11 +129,17 @@ class NodeDiscovery implements Discovery {
     return {
       seedPath: `${this.#init.network}/${servicePath(service, this.#self)}`,
       register: async (registration = {}) => {
+        registration = givenOptions('register', registration, {
+          name: 'string?',
+          endpoints: 'array?',
+          health: 'object?',
+        })
         const instance = await this.#instances.register(service, registration)
         await this.#publishAndWait()
         return instance
       },
       deregister: async (name = DEFAULT_INSTANCE) => {
+        checkType('name', name, 'string')
         const wasThere = await this.#instances.deregister(service, name)
         if (wasThere) await this.#publishAndWait()
         return wasThere
@@ -142,7 +168,7 @@ class NodeDiscovery implements Discovery {
     const hadInstances = this.#instances.entries.length > 0
     await this.#instances[Symbol.asyncDispose]()
     if (hadInstances) await this.#publishAndWait()
-    this.#stopped.abort(new Error('discovery has stopped'))
+    this.#stopped.abort(new TypeError('discovery must be running, but has stopped'))
     await this.#ends.disposeAsync()
   }
 
@@ -163,7 +189,8 @@ class NodeDiscovery implements Discovery {
     }
   }
 
-  #signalOf({ signal }: AbortOptions = {}): AbortSignal {
+  #signalOf(options: AbortOptions = {}): AbortSignal {
+    const { signal } = givenOptions('a search', options, ABORT_OPTIONS)
     return signal ? AbortSignal.any([signal, this.#stopped.signal]) : this.#stopped.signal
   }
 

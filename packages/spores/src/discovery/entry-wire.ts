@@ -14,6 +14,7 @@ import {
   type EntryContent,
   type InstanceEntry,
 } from '../core/discovery/entry.ts'
+import { checkType } from '@mycelium/interface/arguments'
 import { SporesRecordError } from '../errors.ts'
 import { readRecord, signRecord } from '../records.ts'
 
@@ -32,6 +33,8 @@ export function signEntry(
   version: number,
   content: EntryContent,
 ): Entry {
+  checkType('content', content, 'object')
+  checkType('services', content.services, 'array')
   const { epoch, addresses, nodeType, cores, memoryBytes } = content
   const services = content.services.map((one) => [one.service, one.name, one.endpoints, one.health])
   const fields = [epoch, addresses, nodeType, cores, memoryBytes, services]
@@ -53,6 +56,7 @@ export function readEntry(
   network: NetworkId,
   bytes: Uint8Array,
 ): Entry {
+  checkType('bytes', bytes, 'bytes')
   if (bytes.length > ENTRY_BYTES_MAX) throw new SporesRecordError(KEY, 'it is too long')
   const { writer, at, content } = readRecord(crypto, { network, key: KEY }, bytes)
   const decoded = decodeContent(content)

@@ -1,6 +1,7 @@
 /** Runs the gossip protocol over a message transport. */
 import { createCrypto, type Crypto, type NetworkId, type Signer } from '@mycelium/identity'
 import type { Clock, Logger, MessageTransport, NodeId, Random } from '@mycelium/interface'
+import { checkFactory } from '@mycelium/interface/arguments'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import type { Entry, EntryContent } from '../core/discovery/entry.ts'
@@ -95,8 +96,14 @@ export class Gossip extends TypedTarget<GossipEvents> implements Disposable {
   #timer: { readonly at: number; readonly cancel: () => void } | undefined
 
   /** @throws {RangeError} if `meshNodesMax` is below 2, or `content` does not fit into an entry */
-  constructor(deps: GossipDeps, { network, content, meshNodesMax = MESH_NODES_MAX }: GossipInit) {
+  constructor(deps: GossipDeps, init: GossipInit) {
     super()
+    checkFactory(
+      'new Gossip',
+      [deps, { transport: ['send'], signer: ['sign'], isMember: 'function?' }],
+      [init, { network: 'string', content: 'object?', meshNodesMax: 'number?' }],
+    )
+    const { network, content, meshNodesMax = MESH_NODES_MAX } = init
     if (!(meshNodesMax >= 2)) {
       throw new RangeError(`meshNodesMax must be at least 2, got ${meshNodesMax}`)
     }

@@ -13,9 +13,10 @@ import {
   type Place,
   PLACE_FILE_BYTES_MAX,
 } from '@mycelium/interface'
+import { checkFactory } from '@mycelium/interface/arguments'
 import { createSystemClock } from '@mycelium/interface/system'
 import { SporesRecordError } from '../errors.ts'
-import type { SeedReaderInit } from './seed-reader.ts'
+import { SEED_READER_INIT, type SeedReaderInit } from './seed-reader.ts'
 import { readJson, signJson, type SignedJson } from './signed-json.ts'
 
 export interface KeyFilesDeps {
@@ -46,6 +47,14 @@ export class KeyFiles {
   readonly #served = new Set<NodeId>()
 
   constructor(deps: KeyFilesDeps, init: SeedReaderInit) {
+    const shape = {
+      place: 'object',
+      signer: ['sign'],
+      recovery: 'object',
+      recipients: 'function',
+      isAuthority: 'function',
+    } as const
+    checkFactory('new KeyFiles', [deps, shape], [init, SEED_READER_INIT])
     this.#deps = { clock: createSystemClock(), ...deps }
     this.#network = init.network
     this.#isRevoked = init.isRevoked ?? (() => false)

@@ -1,5 +1,6 @@
 import type { NetworkId, Signer } from '@mycelium/identity'
 import type { AbortOptions, Clock, Place } from '@mycelium/interface'
+import { checkType } from '@mycelium/interface/arguments'
 import { createSystemClock } from '@mycelium/interface/system'
 import {
   fingerprintOf,
@@ -31,6 +32,7 @@ export class SeedFiles extends SeedReader {
 
   constructor(deps: SeedFilesDeps, init: SeedReaderInit) {
     super(deps, init)
+    checkType('signer', deps.signer, ['sign'])
     this.#deps = deps
     this.#clock = deps.clock ?? createSystemClock()
     this.#network = init.network

@@ -1,4 +1,5 @@
 import type { Clock, Logger, NodeId, UnixMs } from '@mycelium/interface'
+import { checkFields } from '@mycelium/interface/arguments'
 import { messageOf } from '@mycelium/interface/errors'
 import { createSystemClock } from '@mycelium/interface/system'
 import type { Entry } from '../core/discovery/entry.ts'
@@ -70,6 +71,14 @@ export class SeedLoop implements AsyncDisposable {
   #dropped: readonly DroppedFile[] = []
 
   constructor(deps: SeedLoopDeps) {
+    checkFields('deps', deps, {
+      files: ['publish'],
+      gossip: ['merge'],
+      missing: 'function?',
+      state: 'function?',
+      keys: 'object?',
+      explain: 'function?',
+    })
     this.#deps = { clock: createSystemClock(), ...deps }
     this.#poll()
   }

@@ -1,5 +1,6 @@
 import { createCrypto, type NetworkId } from '@mycelium/identity'
 import type { AbortOptions, Clock, NodeId, Place, UnixMs } from '@mycelium/interface'
+import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { createSystemClock } from '@mycelium/interface/system'
 import type { Entry } from '../core/discovery/entry.ts'
 import { nodePath, offers, servicePath } from '../core/discovery/seed-plan.ts'
@@ -43,6 +44,8 @@ export interface SeedReading {
   readonly dropped: readonly DroppedFile[]
 }
 
+export const SEED_READER_INIT: Shape<SeedReaderInit> = { network: 'string', isRevoked: 'function?' }
+
 export interface SeedSearchOptions extends AbortOptions {
   /**
    * Returns whether to read the files of a node that another file names.
@@ -63,7 +66,13 @@ export class SeedReader {
   readonly #network: NetworkId
   readonly #isRevoked: (node: NodeId) => boolean
 
-  constructor({ place, clock = createSystemClock() }: SeedReaderDeps, init: SeedReaderInit) {
+  constructor(deps: SeedReaderDeps, init: SeedReaderInit) {
+    checkFactory(
+      'new SeedReader',
+      [deps, { place: 'object', clock: 'object?' }],
+      [init, SEED_READER_INIT],
+    )
+    const { place, clock = createSystemClock() } = deps
     this.#place = place
     this.#clock = clock
     this.#network = init.network

@@ -1,6 +1,12 @@
 /** Finds a service for a client that is no member and knows only the URL of one seed file. */
 import type { NetworkId } from '@mycelium/identity'
 import type { AbortOptions, Clock, NodeId, Place } from '@mycelium/interface'
+import {
+  ABORT_OPTIONS,
+  checkFields,
+  checkReleasedOptions,
+  checkType,
+} from '@mycelium/interface/arguments'
 import { servicePath } from '../core/discovery/seed-plan.ts'
 import { SporesRecordError } from '../errors.ts'
 import { SeedReader, type SeedReading } from './seed-reader.ts'
@@ -30,10 +36,15 @@ export interface ServiceSeed extends SeedReading {
  * @throws {SporesRecordError} `ERR_SPORES_RECORD` if that node has no valid file
  */
 export async function readServiceSeed(
-  { openPlace, ...deps }: ServiceSeedDeps,
+  given: ServiceSeedDeps,
   url: string,
   options?: AbortOptions,
 ): Promise<ServiceSeed> {
+  checkFields('deps', given, { openPlace: 'function', clock: 'object?' })
+  checkType('url', url, 'string')
+  checkReleasedOptions('a search', options, ABORT_OPTIONS)
+  options?.signal?.throwIfAborted()
+  const { openPlace, ...deps } = given
   const match = url.length > URL_CHARS_MAX ? null : URL_FORM.exec(url)
   if (match === null) {
     throw new RangeError('url must have the form WITNESS/NETWORK/services/SERVICE/NODE.json')

@@ -18,6 +18,8 @@ import type { MemberLink } from './member-link.ts'
 /** The timeout of a request without a signal, as the contract gives it. */
 const REQUEST_TIMEOUT_MS = 10_000
 const REQUEST_IDS = 2 ** 32
+/** The form of a code that a refusal passes on. */
+const CODE = /^[A-Z][A-Z0-9_]{0,63}$/
 const NO_BYTES = new Uint8Array()
 
 type Handler = Parameters<MessageTransport['handle']>[0]
@@ -150,7 +152,7 @@ export class LinkTransport extends TypedTarget<MessageTransportEvents> implement
       else this.#send(link, 'response', id, response)
     } catch (error) {
       const code = (error as { readonly code?: unknown } | undefined)?.code
-      refuse(typeof code === 'string' ? code : 'ERR_TRANSPORT_HANDLER')
+      refuse(typeof code === 'string' && CODE.test(code) ? code : 'ERR_TRANSPORT_HANDLER')
     } finally {
       handling.delete(id)
     }

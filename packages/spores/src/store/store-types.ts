@@ -15,7 +15,7 @@ import type { ReadyOptions } from '../primary-types.ts'
 
 /** `signal` cancels the opening, and has no effect on the open store. */
 export interface StoreOptions extends AbortOptions {
-  /** The store creates it, and uses the names `state` and `member` in it. */
+  /** The store creates it, and uses the names `state`, `member` and `lock` in it. */
   readonly directory: string
   /** The address to listen on, as `HOST:PORT` or `[IPV6]:PORT`. */
   readonly listen: string

@@ -27,6 +27,12 @@ it('a failed log is reported with its cause and a fix', () => {
   ])
 })
 
+it('a rival group is reported with both names', () => {
+  expect(faults({ group: '7.a', rivals: [{ group: '7.b', nodes: [OTHER] }] })).toMatchObject([
+    { name: 'state-split', message: expect.stringMatching(/7\.a .* 7\.b$/) },
+  ])
+})
+
 it('a nearly full state raises a warning', () => {
   const at = (stateBytes: number) =>
     warningsOf({ view: { stateBytes, quotaBytes: 100 } } as PrimaryStatus)

@@ -1,10 +1,14 @@
 import { readdir } from 'node:fs/promises'
+import { connect, createServer } from 'node:net'
 import { once } from 'node:events'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createFencedWrites } from '../../src/fenced-writes.ts'
 import { openStore, type Store } from '../../src/index.ts'
+import { parseAddress } from '../../src/store/store-config.ts'
 import { PATIENT } from '../node-kit.ts'
 import { createStoreKit, SECRET } from './store-kit.ts'
+
+const OTHER_SECRET = [...SECRET].toReversed().join('')
 
 async function untilStatus(store: Store, text: string): Promise<void> {
   await vi.waitFor(() => expect(store.status().message).toContain(text), PATIENT)
@@ -66,6 +70,30 @@ describe('a store of three', { timeout: 180_000 }, () => {
 })
 
 describe('a member', { timeout: 120_000 }, () => {
+  it('with another secret is refused, and both sides say so', async () => {
+    const kit = await createStoreKit(2)
+    const [a, b] = [await kit.open(0), await kit.open(1, { secret: OTHER_SECRET })]
+    await untilStatus(a, `${b.self} has another secret`)
+    await untilStatus(b, `${a.self} has another secret`)
+    expect([a.peers(), b.peers()]).toEqual([[], []])
+    expect(await readdir(kit.optionsOf(0).directory)).not.toContain('state')
+  })
+
+  it('cannot be counted twice through a port that forwards to it', async () => {
+    const kit = await createStoreKit(3)
+    const [, second = '', third = ''] = kit.members
+    const forwarder = createServer((near) => {
+      const far = connect(parseAddress('second', second))
+      for (const socket of [near, far]) socket.on('error', () => socket.destroy())
+      near.pipe(far).pipe(near)
+    })
+    await once(forwarder.listen(parseAddress('third', third)), 'listening')
+    onTestFinished(() => void forwarder.close())
+    const [b, a] = [await kit.open(1), await kit.open(0)]
+    await untilStatus(a, `${third} has another secret, or another address`)
+    await vi.waitFor(() => expect(a.peers()).toEqual([b.self]), PATIENT)
+  })
+
   it('founds nothing with one that lists other members', async () => {
     const kit = await createStoreKit(3)
     const a = await kit.open(0, { members: kit.members.slice(0, 2) })

@@ -1,4 +1,5 @@
 /** One key space: its keys, their history, and its leases. */
+import { checkType } from '@mycelium/interface/arguments'
 import { ITEM_OVERHEAD_BYTES } from '../../constants.ts'
 import { Fifo } from '../fifo.ts'
 import { compareKeys, keyBytesOf } from '../key-order.ts'
@@ -23,7 +24,11 @@ interface Entry extends NewItem {
 
 const NO_VALUE = new Uint8Array()
 
-export function isInSpaceRange({ key: start, end }: SpaceRange, key: string): boolean {
+export function isInSpaceRange(range: SpaceRange, key: string): boolean {
+  checkType('range', range, 'object')
+  const { key: start, end } = range
+  checkType('range.key', start, 'string')
+  checkType('key', key, 'string')
   if (end === undefined) return key === start
   return compareKeys(start, key) <= 0 && (end === '' || compareKeys(key, end) < 0)
 }
