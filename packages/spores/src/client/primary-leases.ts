@@ -57,7 +57,10 @@ export function createPrimaryLeases(
   checkFactory(
     'createPrimaryLeases',
     [deps, { transport: ['send'], leaders: ['follow'] }],
-    [init, { stopBudgetMs: 'number?', unavailableAfterMs: 'number?' }],
+    [
+      init,
+      { stopBudgetMs: 'number?', unavailableAfterMs: 'number?', isTransportReliable: 'boolean?' },
+    ],
   )
   const { clock, random, transport, leaders, loop } = withClockAndRandom(deps, createUptimeClock)
   const { isTransportReliable: isReliable, ...times } = init
