@@ -28,6 +28,7 @@ import type { UnprotectedPolicy } from './core/protection.ts'
 import type { DiskSnapshots } from './disk/disk-snapshots.ts'
 import type { GuardedMachineInit } from './guarded-machine.ts'
 import type { Heirs } from './machine.ts'
+import type { Balloon } from './qemu/balloon.ts'
 
 /** Leases whose grants a guard can enforce and release. */
 export interface HeldLeases extends FencingLeases {
@@ -268,26 +269,6 @@ export interface EndophyteHostDeps {
   readonly watchPeer?: WatchPeer
   /** @internal The machine that runs the guest. */
   readonly machine: GuardedMachineInit
-}
-
-export interface BalloonReading {
-  /** The RAM that is not in the balloon, as the guest claims. */
-  readonly sizeBytes: number
-  /**
-   * The guest's `MemTotal` and `MemAvailable`, as it has reported them after the previous reading.
-   * They are absent until it has a driver for the balloon.
-   */
-  readonly guest?: { readonly totalBytes: number; readonly availableBytes: number }
-}
-
-/** The device by which a guest is asked to leave a part of its RAM unused. */
-export interface Balloon {
-  /** Returns the bytes of the guest's RAM that take memory on this host. It does not ask QEMU. */
-  allocatedBytes(): number
-  /** Asks the guest to use only this much of its RAM. The request survives a takeover. */
-  resize(bytes: number): Promise<void>
-  /** Reads the balloon, and asks the guest for the figures of the next reading. */
-  read(): Promise<BalloonReading>
 }
 
 /** The limits that keep a guest within the memory of its hosts. */

@@ -140,11 +140,10 @@ export {
   StateError,
   VmLeaseLostError,
 } from './errors.ts'
+export type { Balloon, BalloonReading } from './qemu/balloon.ts'
 export type { Heirs, Heirs as ReleaseRecipients } from './machine.ts'
 export type {
   ActiveMemory,
-  Balloon,
-  BalloonReading,
   EndophyteEvents,
   EndophyteHost,
   EndophyteHostDeps,

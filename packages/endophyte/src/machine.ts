@@ -8,7 +8,7 @@ import type { RamPrimaryInit, Region } from '@mycelium/ram'
 import type { DeviceMemory } from './device-memory.ts'
 import type { GuestDisk } from './disk/guest-disk.ts'
 import type { SocketPlace } from './guard.ts'
-import type { Balloon } from './host-types.ts'
+import type { Balloon } from './qemu/balloon.ts'
 import type { Qemu } from './qemu/qemu-types.ts'
 
 export interface MachineEvents {

@@ -1,8 +1,27 @@
 /** Drives a guest's virtio balloon. See `hw/virtio/virtio-balloon.c` in QEMU. */
 import { fstatSync } from 'node:fs'
 import type { Region } from '@mycelium/ram'
-import type { Balloon, BalloonReading } from '../host-types.ts'
 import type { Qemu } from './qemu-types.ts'
+
+export interface BalloonReading {
+  /** The RAM that is not in the balloon, as the guest claims. */
+  readonly sizeBytes: number
+  /**
+   * The guest's `MemTotal` and `MemAvailable`, as it has reported them after the previous reading.
+   * They are absent until it has a driver for the balloon.
+   */
+  readonly guest?: { readonly totalBytes: number; readonly availableBytes: number }
+}
+
+/** The device by which a guest is asked to leave a part of its RAM unused. */
+export interface Balloon {
+  /** Returns the bytes of the guest's RAM that take memory on this host. It does not ask QEMU. */
+  allocatedBytes(): number
+  /** Asks the guest to use only this much of its RAM. The request survives a takeover. */
+  resize(bytes: number): Promise<void>
+  /** Reads the balloon, and asks the guest for the figures of the next reading. */
+  read(): Promise<BalloonReading>
+}
 
 const path = '/machine/peripheral/balloon'
 /** The unit of `st_blocks`. */

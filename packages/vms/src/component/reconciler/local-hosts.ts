@@ -24,7 +24,7 @@ import type { Holding } from './host-survey.ts'
 import { INTRODUCTIONS } from '../channels/introductions.ts'
 import { LocalHost } from './local-host.ts'
 import { partsOf } from '../channels/purposes.ts'
-import type { LocalGrants } from '../grants/local-grants.ts'
+import type { MemoryClaim, MemoryGrant } from '../../core/memory-claims.ts'
 import type { FailedStarts } from '../hosting/failed-starts.ts'
 import { remedyOfVms } from '../words.ts'
 
@@ -53,7 +53,7 @@ export interface LocalHostsDeps extends PeerRequestDeps {
   readonly askNode: (to: NodeId, question: Uint8Array) => Promise<Uint8Array>
   /** Returns true if the keep-alives of a node's daemon arrive in time. */
   readonly isHeard: (node: NodeId) => boolean
-  readonly claim: LocalGrants['relay']
+  readonly claim: (name: string, claim: MemoryClaim) => Promise<[NodeId, MemoryGrant][]>
   readonly leaseListener: PrimaryState['leaseDoor']
   /** Serves a VM's volume over the channel. Never rejects. */
   readonly serveDisk: (channel: BulkChannel) => Promise<void>
