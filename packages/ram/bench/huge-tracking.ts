@@ -35,7 +35,7 @@ async function hugeMebibytes(file: FileHandle): Promise<number> {
 async function measure(tier: TrackerTierName, usesKvm = false): Promise<object[]> {
   await using file = await openHugeFile()
   await file.truncate(BYTES)
-  using region = mapRegion(file.fd, BYTES, true)
+  using region = mapRegion({ fd: file.fd, bytes: BYTES })
   region.buffer.fill(1)
   const before = await hugeMebibytes(file)
   const tracker = await loadAddon().openTracker(region.native, { tier, usesKvm })

@@ -40,7 +40,9 @@ async function echo(channel: Channel): Promise<void> {
 }
 
 async function textsOf(source: AsyncIterable<Uint8Array>): Promise<string[]> {
-  return await Array.fromAsync(source, (bytes) => Buffer.from(bytes).toString())
+  const texts: string[] = []
+  for await (const bytes of source) texts.push(Buffer.from(bytes).toString())
+  return texts
 }
 
 describe('a channel', () => {

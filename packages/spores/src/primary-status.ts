@@ -55,7 +55,7 @@ export function formerSelfOf(replica: Replica): NodeId | undefined {
 }
 
 /** Returns the status of a node whose replica is running. */
-export function statusOf(replica: Replica, rivals: readonly RivalGroup[]): PrimaryStatus {
+export function statusOf(replica: Replica, rivals: readonly RivalGroup[] = []): PrimaryStatus {
   const view = replica.view()
   const isMember = view.members.some(({ raftId }) => raftId === replica.raft.id)
   const { group, leader } = view

@@ -152,7 +152,9 @@ describe('a store of one', { timeout: 120_000 }, () => {
     const seen: unknown[] = []
     for await (const { key, value } of store.watch('')) {
       if (seen.push([key, value]) === 3) break
-      await store.lock('lock', () => (key === 'a' ? store.put('b', '2') : store.delete('a')))
+      await store.lock<unknown>('lock', () =>
+        key === 'a' ? store.put('b', '2') : store.delete('a'),
+      )
     }
     expect(seen).toEqual([
       ['a', '1'],

@@ -10,7 +10,10 @@ type Vm = CommandResult<'vm.show'>['vm']
 
 /** Asks the hosts of a VM what it uses there. A stopped VM has nothing to show. */
 export async function describeHostMemory(
-  { loads, placement }: Pick<VmManager, 'loads' | 'placement'>,
+  {
+    loads,
+    placement,
+  }: Pick<VmManager, 'loads'> & { readonly placement: Pick<VmManager['placement'], 'withNeed'> },
   vm: VmDefinition,
   active: NodeId | undefined,
 ): Promise<Pick<Vm, 'hostMemory'>> {

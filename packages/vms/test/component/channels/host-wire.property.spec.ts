@@ -24,6 +24,9 @@ const texts = fc.array(text, { maxLength: 3 })
 const id = fc.maxSafeInteger().map((value) => value + 0) // JSON has no -0.
 const figure = fc.double({ noNaN: true, noDefaultInfinity: true }).map((value) => value + 0)
 const bytes = fc.uint8Array({ maxLength: 40 }).map((array) => Uint8Array.from(array))
+const epoch = fc.nat().map(String)
+const size = fc.integer({ min: 1 })
+const grant = fc.record({ grantedMebibytes: size, shareMebibytes: size, burstMebibytes: size })
 const failure = fc.record({ code: text, message: text })
 
 const fromHost: Rests<FromHost> = {
@@ -53,6 +56,9 @@ const fromHost: Rests<FromHost> = {
   ask: fc.record({ id, of: fc.constantFrom('node' as const, 'vm'), to: node, question: bytes }),
   answered: fc.record({ id, answer: bytes }),
   refused: fc.record({ id, failure }),
+  'claim-memory': fc.record({
+    claim: fc.record({ epoch, serial: size, holders: nodes, wantedMebibytes: size }),
+  }),
   verified: fc.record({
     id,
     result: fc.oneof(text, fc.record({ checkpoints: id, differingPagesMax: id })),
@@ -119,6 +125,9 @@ const toHost: Rests<ToHost> = {
   fail: fc.record({ epoch: text }),
   verify: fc.record({ id, checkpoints: id }),
   'cancel-verify': fc.constant({}),
+  heard: fc.record({ nodes }),
+  grants: fc.record({ epoch, serial: id, grants: fc.array(fc.tuple(node, grant)) }),
+  'review-memory': fc.constant({}),
   end: fc.record({ what: fc.constantFrom('guest' as const, 'host') }),
 }
 

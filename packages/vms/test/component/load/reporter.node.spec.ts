@@ -70,9 +70,10 @@ it('reports to other nodes, which ask no older release and survive silence', asy
   })
 
   const vm = someVm({ hosts: [old.id, host.id] })
-  const { hostMemory } = await time.during(describeHostMemory({ loads }, vm, host.id))
+  const vms = { loads, placement: { withNeed: <Vm>(one: Vm): Vm => one } }
+  const { hostMemory } = await time.during(describeHostMemory(vms, vm, host.id))
   expect(hostMemory?.message).toMatch(
     new RegExp(`^\\d+ MiB used, 564 MiB reserved on ${host.id}; 512 MiB reserved on ${old.id}$`),
   )
-  expect(await describeHostMemory({ loads }, { ...vm, isStopped: true }, undefined)).toEqual({})
+  expect(await describeHostMemory(vms, { ...vm, isStopped: true }, undefined)).toEqual({})
 })
