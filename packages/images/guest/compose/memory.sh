@@ -12,6 +12,8 @@ map_system() {
 
 # Reports free blocks from 16 KiB on. By default the kernel keeps those below 2 MiB (ADR 134).
 report_free_pages() {
+  # Huge pages make the kernel keep a twentieth of its memory free, which hosts would have to grant.
+  awk '/^MemTotal/ { print int($2 / 256) }' /proc/meminfo > /proc/sys/vm/min_free_kbytes
   /run/bin/modprobe virtio_balloon
   echo 2 > /sys/module/page_reporting/parameters/page_reporting_order
   # The free pages that a CPU keeps for itself are not reported. By default they reach tens of MiB.
