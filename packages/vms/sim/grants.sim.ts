@@ -26,7 +26,7 @@ const IDLE_MEBIBYTES = 160
 /** What a guest's kernel hides from its `MemTotal`. */
 const KERNEL_MEBIBYTES = 56
 /** What a guest's programs can allocate, and its balloon can move, in one tick. */
-const RATE = { programs: 64, balloon: 128 }
+const RATE = { programs: 64, inflating: 16, deflating: 128 }
 
 interface Machine {
   readonly node: NodeId
@@ -263,7 +263,8 @@ class Site {
     assert(!guest.grant.isExceeded, `${guest.id} is paused`)
     const { target, ...before } = guest.state
     const goal = Math.max(target, Math.min(before.used, before.size))
-    const size = before.size + Math.max(-RATE.balloon, Math.min(RATE.balloon, goal - before.size))
+    const size =
+      before.size + Math.max(-RATE.inflating, Math.min(RATE.deflating, goal - before.size))
     const used = Math.min(guest.demand, before.used + RATE.programs)
     if (used > size) {
       this.#world.coverage.hit('a container was killed')

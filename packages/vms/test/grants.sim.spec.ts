@@ -15,7 +15,7 @@ const BUGS = [
   ['overfilled', 'guest-grant', ' || startedAt < this.#release.at', ''],
   ['overfilled', 'guest-grant', '>= (this.#held || Infinity)', '>= 0'],
   [
-    'overfilled',
+    'overfilled|is paused',
     'guest-grant',
     '(this.target ?? 0)) this.#release = undefined',
     'Infinity) return',

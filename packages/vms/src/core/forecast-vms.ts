@@ -3,7 +3,7 @@ import type { Shortfall } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
 import { type HostCandidate, planVmHosts, whyNotNew } from './plan-vm-hosts.ts'
 import { type SurveyedVm, VmLayout } from './vm-layout.ts'
-import { memoryFor } from './vm-memory.ts'
+import { isElastic, memoryFor } from './vm-memory.ts'
 
 export interface ForecastVm extends SurveyedVm {
   /** True if its hosts have copies of its disk, which are replaced even while it is stopped. */
@@ -72,11 +72,14 @@ function lacking(message: string, mebibytes: number): Pick<Shortfall, 'message' 
   }
 }
 
-/** A standby takes over even if it lacks the additional memory of an active host. */
+/**
+ * A standby takes over even if it lacks the additional memory of an active host. A guest with a
+ * ceiling needs none.
+ */
 function tightTakeover(vm: ForecastVm, next: NodeId, all: readonly HostCandidate[]): Shortfall[] {
   const { freeMebibytes = Infinity } = all.find(({ node }) => node === next) ?? {}
   const missing = memoryFor(vm, 'active') - freeMebibytes
-  if (missing <= 0) return []
+  if (missing <= 0 || isElastic(vm)) return []
   return [{ severity: 'weakened', ...lacking(`${nounOf(vm)} overfills ${next}`, missing) }]
 }
 

@@ -21,7 +21,7 @@ const GROWTH_MEBIBYTES_MIN = 8
 const MEBIBYTES_PER_MS = 0.5
 const SAMPLE_MS = { min: 200, max: 2_000 } as const
 /** The balloon is read this often while something changes, and ever more rarely after that. */
-const READ_MS = { min: 500, max: 60_000 } as const
+const READ_MS = { min: 500, max: 20_000 } as const
 /** How long a guest counts as busy after the last sign of it. */
 const BUSY_MS = 30_000
 /** A peak counts for between one and two of these periods. A boot's grant lasts for one. */

@@ -31,7 +31,7 @@ it('pauses a guest that passes its grant, until it gets a larger one', () => {
   expect(grant.isExceeded).toBe(false)
 })
 
-it('reads an idle guest once a minute and claims nothing, but asks ahead once it computes', () => {
+it('reads an idle guest every 20 s and claims nothing, but asks ahead once it computes', () => {
   const grant = booted()
   const counts = { readings: 0, claims: 0 }
   let now = 0
@@ -44,7 +44,7 @@ it('reads an idle guest once a minute and claims nothing, but asks ahead once it
     }
     if (answer(grant, 512, now)) counts.claims += isCounted
   }
-  expect(counts).toEqual({ readings: 10, claims: 0 })
+  expect(counts).toEqual({ readings: 30, claims: 0 })
   for (const later of [0, 200]) grant.sampled(180, true, now + later)
   expect(answer(grant, 512, now)).toMatchObject({ neededMebibytes: 288, wantedMebibytes: 576 })
 })
