@@ -177,6 +177,16 @@ export const SUBJECTS: readonly Subject[] = [
     },
   },
   {
+    name: 'density',
+    packages: ['vms', 'endophyte', 'compose'],
+    needs: ['root', 'qemu'],
+    short: {
+      covers: 'two projects on machines with little memory, a power loss, and endless allocation',
+      isExclusive: true,
+    },
+    long: { covers: 'sixteen projects on machines of 8 GiB', isExclusive: true },
+  },
+  {
     name: 'deploy',
     packages: ['compose', 'images'],
     needs: ['root', 'qemu', 'registry', 'acme'],

@@ -14,7 +14,10 @@ import { prepareShop, SHOP, writeShop } from './shop.ts'
 /** The range of virtual IPs. It is in the test subnet, above the machines' addresses. */
 export const RANGE = '10.203.0.240-249'
 
-export type DrillLanDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'>
+export interface DrillLanDeps extends Pick<FailoverDeps, 'folder' | 'signal' | 'note'> {
+  /** A wrapper command for all programs of each machine. */
+  readonly prefixes?: readonly (readonly string[])[]
+}
 
 /** What `mycelium deploy -o json` prints. */
 export interface Deployed {
@@ -46,9 +49,13 @@ export class DrillLan implements AsyncDisposable {
     if (!one || !other || !bucket || !laptop?.signalAll) {
       throw new Error(`the drill needs network namespaces, but runs ${wire.description}`)
     }
+    const wrapped = (place: Place, index: number): Place => ({
+      ...place,
+      prefix: [...(deps.prefixes?.[index] ?? []), ...place.prefix],
+    })
     this.nodes = [
-      new DrillNode({ name: 'node-1', place: one, folder, signal }),
-      new DrillNode({ name: 'node-2', place: other, folder, signal }),
+      new DrillNode({ name: 'node-1', place: wrapped(one, 0), folder, signal }),
+      new DrillNode({ name: 'node-2', place: wrapped(other, 1), folder, signal }),
     ]
     this.formation = new Formation({ signal, progress }, { nodes: this.nodes, slack })
     this.laptop = laptop

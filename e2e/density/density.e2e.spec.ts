@@ -1,0 +1,141 @@
+/** Many projects with default settings on two small machines. */
+import type { DrillNode } from '@mycelium/drills/testing'
+import { shortOrLong } from '@mycelium/test-support/long-form'
+import { expect, test, vi } from 'vitest'
+import { findParentGroup } from './memory-group.ts'
+import { CODE_MEBIBYTES, SmallMachines } from './small-machines.ts'
+
+const COUNT = shortOrLong(2, 16)
+const NAMES = Array.from({ length: COUNT }, (_, index) => `web-${index + 10}`)
+const GREEDY = NAMES.slice(0, COUNT / 2)
+const [FIRST = '', LAST = ''] = [NAMES[0], NAMES.at(-1)]
+/** Sixteen projects get 8 GiB. What a machine and a deploy need does not shrink with fewer. */
+const MEBIBYTES = 768 + COUNT * 464
+const LIMIT_MEBIBYTES = MEBIBYTES + COUNT * CODE_MEBIBYTES
+const PATIENCE = { timeout: shortOrLong(600_000, 1_200_000), interval: 3_000 }
+const PARENT = process.getuid?.() === 0 ? findParentGroup() : undefined
+
+const run = (at: DrillNode, name: string, script: string): Promise<string> =>
+  at.type(['exec', name, 'web', 'sh', '-ec', script])
+
+async function findingsOf(at: DrillNode): Promise<string> {
+  const { findings } = await at.command('overview.show', {})
+  return findings.map(({ message }) => message).join('\n')
+}
+
+async function qemuPidsOn(at: DrillNode): Promise<(number | undefined)[]> {
+  const shown = await Promise.all(NAMES.map((name) => at.command('vm.show', { name })))
+  return shown.map(({ here }) => here?.qemuPid)
+}
+
+/** Deploys the projects one after another. Returns their addresses. */
+async function deployAll(machines: SmallMachines): Promise<string[]> {
+  const [at] = machines.lan.nodes
+  const addresses: string[] = []
+  for (const name of NAMES) {
+    // The previous project keeps the reservation for its deploy for up to two minutes.
+    await vi.waitFor(
+      async () => {
+        const lacks = await machines.lacksFor(at, name)
+        if (lacks.length > 0) machines.say(`${name} has no room yet: ${lacks.join('; ')}`)
+        expect(lacks).toEqual([])
+      },
+      { ...PATIENCE, interval: 15_000 },
+    )
+    await machines.deploy(at, name, { isPrivileged: name === FIRST })
+    const { runner, address } = await machines.lan.waitProtected(name)
+    addresses.push(address)
+    const { vm } = await at.command('vm.show', { name, withUsage: true })
+    machines.say(`${name} runs on ${runner.name}: ${vm.hostMemory?.message}`)
+  }
+  return addresses
+}
+
+/** A container fills 300 MiB at once, which is more than its guest's grant has free. */
+async function growAndShrink(machines: SmallMachines, at: DrillNode): Promise<void> {
+  const totalOf = async (): Promise<number> =>
+    Number(/\d+/.exec(await run(at, LAST, 'grep MemTotal /proc/meminfo'))) / 1_024
+  const reservedBy = async (name: string): Promise<number> => {
+    const { vm } = await at.command('vm.show', { name, withUsage: true })
+    machines.say(`${name}: ${vm.hostMemory?.message}`)
+    return vm.hostMemory?.hosts[0]?.reservedMebibytes ?? Infinity
+  }
+  const untilIdle = (): Promise<void> =>
+    vi.waitFor(async () => expect(await reservedBy(LAST)).toBeLessThan(640), {
+      ...PATIENCE,
+      interval: 15_000,
+    })
+  await untilIdle()
+  const capacity = await vi.waitFor(async () => {
+    const text = await at.type(['capacity'])
+    expect(text).toMatch(new RegExp(`reserve \\d+ of ${LIMIT_MEBIBYTES} MiB and use \\d+ MiB`))
+    return text
+  }, PATIENCE)
+  machines.say(capacity)
+  await run(at, LAST, 'dd if=/dev/zero of=/dev/null bs=300M count=8')
+  machines.say(`${LAST} has filled 300 MiB, and has ${await totalOf()} MiB`)
+  machines.say(await at.type(['ps', LAST]))
+  await untilIdle()
+}
+
+async function allocateWithoutEnd(machines: SmallMachines, at: DrillNode): Promise<void> {
+  await Promise.all(GREEDY.map((name) => run(at, name, 'echo >/go')))
+  machines.say(`${GREEDY.join(', ')} allocate without end`)
+  await vi.waitFor(async () => {
+    const { services } = await at.command('overview.show', {})
+    const degraded = services.filter(({ state }) => state === 'degraded' || state === 'down')
+    expect(degraded.map(({ name }) => name).toSorted()).toEqual(GREEDY)
+  }, PATIENCE)
+  const findings = await findingsOf(at)
+  machines.say(`the verdict:\n${findings}`)
+  for (const name of GREEDY) expect(findings).toContain(name)
+  const { projects } = await at.command('project.list', {})
+  const killed = projects.filter(({ services }) =>
+    services.some(({ restarts }) => restarts?.reason === 'out-of-memory'),
+  )
+  expect(killed.map(({ name }) => name).toSorted()).toEqual(GREEDY)
+}
+
+/** Without its driver, a guest takes back all that was in its balloon. */
+async function passGrant(machines: SmallMachines, at: DrillNode): Promise<void> {
+  const driver = '/sys/bus/virtio/drivers/virtio_balloon'
+  await run(at, FIRST, `cd ${driver}; echo virtio* >unbind; echo >/go`).catch(String)
+  await vi.waitFor(
+    async () => expect(await findingsOf(at)).toContain(`${FIRST} is paused, because`),
+    PATIENCE,
+  )
+  machines.say(`${FIRST} has passed its grant, and is paused`)
+}
+
+test(
+  `${COUNT} projects on machines of ${MEBIBYTES} MiB survive a power loss and endless allocation`,
+  { timeout: shortOrLong(5_400_000, 14_400_000) },
+  async ({ signal, skip }) => {
+    if (PARENT === undefined) return skip('it needs root, and the memory controller of cgroups')
+    await using machines = await SmallMachines.start(PARENT, LIMIT_MEBIBYTES, signal)
+    const { lan, groups, peaks } = machines
+    const addresses = await deployAll(machines)
+    await growAndShrink(machines, lan.nodes[0])
+
+    for (const name of NAMES) await lan.waitProtected(name)
+    const request = machines.connect(addresses)
+    expect(await request()).not.toContain(null)
+    const { runner: lost } = await lan.waitProtected(FIRST)
+    const survivor = lan.otherThan(lost)
+    const pids = await qemuPidsOn(survivor)
+    await lost.pullPlug()
+    const waits = await request()
+    expect(waits).not.toContain(null)
+    machines.say(`${lost.name} has lost power. Longest wait: ${Math.max(...waits.map(Number))} ms`)
+
+    await allocateWithoutEnd(machines, survivor)
+    expect((await request()).slice(GREEDY.length)).not.toContain(null)
+    machines.say(await survivor.type(['ps', FIRST]).catch(String))
+    if (COUNT === 2) await passGrant(machines, survivor)
+
+    expect((await request()).slice(GREEDY.length)).not.toContain(null)
+    expect(await qemuPidsOn(survivor)).toEqual(pids)
+    expect(groups.map(({ killCount }) => killCount)).toEqual([0, 0])
+    machines.say(`the machines have used at most ${peaks.join(' and ')} of ${LIMIT_MEBIBYTES} MiB`)
+  },
+)

@@ -1,0 +1,86 @@
+/** A cgroup of either version that limits the memory of one simulated machine. */
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join } from 'node:path'
+import { vi } from 'vitest'
+
+const MOUNT = '/sys/fs/cgroup'
+const MEBIBYTE = 2 ** 20
+
+const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '')
+
+/** Returns the lowest group of this process whose children can have a limit, if there is one. */
+export function findParentGroup(): string | undefined {
+  const groups = textOf('/proc/self/cgroup')
+  const [, first] = /^\d+:memory:(.*)$/m.exec(groups) ?? []
+  const top = first === undefined ? MOUNT : join(MOUNT, 'memory')
+  const own = join(top, first ?? /^0::(.*)$/m.exec(groups)?.[1] ?? '')
+  for (let folder = own; folder.startsWith(top); folder = dirname(folder)) {
+    if (existsSync(join(folder, 'memory.limit_in_bytes'))) return folder
+    if (textOf(join(folder, 'cgroup.subtree_control')).includes('memory')) return folder
+  }
+  return undefined
+}
+
+export class MemoryGroup implements AsyncDisposable {
+  readonly #folder: string
+  readonly #isFirstVersion: boolean
+
+  constructor(parent: string, mebibytes: number) {
+    this.#folder = mkdtempSync(join(parent, 'mycelium-density-'))
+    this.#isFirstVersion = existsSync(join(this.#folder, 'memory.limit_in_bytes'))
+    const bytes = `${mebibytes * MEBIBYTE}`
+    const limits = this.#isFirstVersion
+      ? { 'memory.limit_in_bytes': bytes, 'memory.memsw.limit_in_bytes': bytes }
+      : { 'memory.max': bytes, 'memory.swap.max': '0' }
+    for (const [file, value] of Object.entries(limits)) {
+      // A kernel without swap lacks the second file.
+      if (existsSync(join(this.#folder, file))) writeFileSync(join(this.#folder, file), value)
+    }
+  }
+
+  /** A wrapper command that runs a program in the group. */
+  get prefix(): readonly string[] {
+    return ['sh', '-c', 'echo $$ > "$0" && exec "$@"', join(this.#folder, 'cgroup.procs')]
+  }
+
+  /** What its processes use, without the page cache. */
+  get usedMebibytes(): number {
+    const [usage, total] = this.#isFirstVersion
+      ? ['memory.usage_in_bytes', 'total_']
+      : ['memory.current', '']
+    const cache = ['active', 'inactive'].map((list) =>
+      this.#figure('memory.stat', `${total}${list}_file`),
+    )
+    const bytes = cache.reduce((left, one) => left - one, Number(textOf(join(this.#folder, usage))))
+    return Math.round(bytes / MEBIBYTE)
+  }
+
+  /** How many of its processes the OOM killer has killed. */
+  get killCount(): number {
+    return this.#figure(this.#isFirstVersion ? 'memory.oom_control' : 'memory.events', 'oom_kill')
+  }
+
+  /** Removes the group, once its processes have ended. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await vi.waitFor(() => removeGroup(this.#folder), { timeout: 60_000, interval: 200 })
+  }
+
+  #figure(file: string, name: string): number {
+    return Number(new RegExp(`^${name} (\\d+)$`, 'm').exec(textOf(join(this.#folder, file)))?.[1])
+  }
+}
+
+/** With version 2, a host process may have made groups below it for the vCPUs. */
+function removeGroup(folder: string): void {
+  for (const entry of readdirSync(folder, { withFileTypes: true })) {
+    if (entry.isDirectory()) removeGroup(join(folder, entry.name))
+  }
+  rmdirSync(folder)
+}
