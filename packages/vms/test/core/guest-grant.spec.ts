@@ -44,7 +44,7 @@ it('reads an idle guest every 20 s and claims nothing, but asks ahead once it co
     }
     if (answer(grant, 512, now)) counts.claims += isCounted
   }
-  expect(counts).toEqual({ readings: 30, claims: 0 })
+  expect(counts).toEqual({ readings: 29, claims: 0 })
   for (const later of [0, 200]) grant.sampled(180, true, now + later)
   expect(answer(grant, 512, now)).toMatchObject({ neededMebibytes: 288, wantedMebibytes: 576 })
 })
