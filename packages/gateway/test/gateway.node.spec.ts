@@ -233,7 +233,7 @@ describe('a gateway', () => {
     [[GUEST_VM, GUEST_VM], 'vms must differ, got vm twice'],
     [[{ ...GUEST_VM, mac: 'x' }], 'mac must be a unicast address like'],
   ])('refuses a configuration that it cannot serve', (vms, message) => {
-    const clock = createSystemClock()
-    expect(() => createGateway({ clock } as GatewayDeps, { vms })).toThrow(message)
+    const deps = { clock: createSystemClock(), channels: {}, segment: {} }
+    expect(() => createGateway(deps as GatewayDeps, { vms })).toThrow(message)
   })
 })

@@ -8,8 +8,10 @@ import { PEER_DECLARATIONS } from './peer-declarations.ts'
 const cwd = join(import.meta.dirname, '../..')
 /** These implement transports, channels and the declarations, or use the protocols of libp2p. */
 const MACHINERY = /^(component|fabric|identity|interface|simulator)\/|^rhizomorph\/src\/[^/]+$/
+/** These serve the members of a program's own store, and run in no node. */
+const OUTSIDE_NODES = /^(spores\/src\/store|ram\/src\/replicated)\//
 const SOURCES = globSync('*/src/**/*.ts', { cwd })
-  .filter((file) => !MACHINERY.test(file))
+  .filter((file) => !MACHINERY.test(file) && !OUTSIDE_NODES.test(file))
   .map((file) => ({ file, code: withoutComments(readFileSync(join(cwd, file), 'utf8')) }))
 
 /** The files that accept channels by themselves, each with the declaration that covers it. */
