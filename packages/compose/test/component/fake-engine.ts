@@ -233,10 +233,10 @@ export class StandInEngine {
       // The command of `exec` repeats one line of its input.
       const line = url.includes('/exec/') ? /\w+\n/.exec(input)?.[0] : undefined
       if (line) return void socket.end(Buffer.concat([frame(1, line), frame(2, 'done\n')]))
-      const synced = /^echo ([\w-]+); sync .*\n/.exec(input)?.[1]
+      const synced = /^echo "\$\(echo ([\w-]+); sync .*\n/.exec(input)?.[1]
       if (synced) this.syncCount++
       if (synced) return void socket.end(frame(1, `${synced}\n${synced}\n`))
-      const probe = /^echo ([\w-]+); stat .*\n/.exec(input)?.[1]
+      const probe = /^echo "\$\(echo ([\w-]+); stat .*\n/.exec(input)?.[1]
       if (probe) return void socket.end(frame(1, [probe, ...this.probeLines, probe, ''].join('\n')))
       const [whole, script = '', mark] = JOB_COMMAND.exec(input) ?? []
       if (whole === undefined) continue
