@@ -109,6 +109,7 @@ export class Place implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     delete process.env['MYCELIUM_CONFIG_DIR']
     for (const daemon of this.#daemons.splice(0).reverse()) await daemon[Symbol.asyncDispose]()
-    rmSync(this.folder, { recursive: true })
+    // A host process that was starting when its VM was removed may still create its socket.
+    rmSync(this.folder, { recursive: true, maxRetries: 3 })
   }
 }
