@@ -70,7 +70,7 @@ describe('deploy --plan', () => {
       'credentials example.invalid: kept',
       '1408 MiB of memory',
       'on failure  --survive memory',
-      'each host reserves 656 MiB at first',
+      'up to 2714 MiB on the active host, 2432 MiB reserved',
       'advice      keep --survive memory: db holds data',
     ]) {
       expect(stdout).toContain(line)
