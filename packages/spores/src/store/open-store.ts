@@ -26,6 +26,8 @@ import { watchPrefix } from './watch-prefix.ts'
 
 /** The fewest voters of which one may lose its disk. A store that can have them waits for them. */
 const VOTERS_SAFE = 3
+/** The leases of `@mycelium/storage` and `@mycelium/ram`. */
+const LIBRARY_LEASE_PREFIXES = ['volume/', 'ram/']
 
 /**
  * Opens one member of a replicated key-value store. Make the same call on every member and at every
@@ -118,6 +120,14 @@ interface StoreParts {
   readonly status: () => PrimaryStatus
 }
 
+/** A lock replaces its lease's record, in which a volume or a replicated memory keeps its state. */
+function checkLockName(name: string): void {
+  checkType('name', name, 'string')
+  const prefix = LIBRARY_LEASE_PREFIXES.find((one) => name.startsWith(one))
+  if (prefix === undefined) return
+  throw new RangeError(`name must not begin with ${prefix}, which a library uses, got ${name}`)
+}
+
 /** Creates the public object. Unlike the calls that it passes on, it refuses unknown options. */
 function storeOf(
   { config: { self, members }, primary, failed, status }: StoreParts,
@@ -151,6 +161,7 @@ function storeOf(
     },
     lock: async (name, work, options) => {
       checkOptions('lock', options, LOCK_OPTIONS)
+      checkLockName(name)
       return await primary.lock(name, work, options)
     },
     lead: (name, work, options) => lead(store, { name, work }, options),

@@ -163,6 +163,12 @@ describe('a store of one', { timeout: 120_000 }, () => {
     ])
   })
 
+  it('refuses a lock that would replace the record of a volume or a memory', async () => {
+    const store = await opened()
+    await expect(store.lock('volume/web', () => {})).rejects.toThrow(/not begin with volume\//)
+    await expect(store.lead('ram/counters', () => {})).rejects.toThrow(/not begin with ram\//)
+  })
+
   it('refuses the fenced write of a former holder that has noticed nothing', async () => {
     const store = await opened()
     const first = await store.leases.acquire('lock', { ttlMs: 60_000, record: new Uint8Array() })
