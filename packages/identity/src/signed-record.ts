@@ -29,7 +29,7 @@ export interface RecordPlace {
 /**
  * Signs a record.
  *
- * @param at - the writer's time in ms, which must never decrease for one key
+ * @param record - its `at` is the writer's time in ms, which must never decrease for one key
  * @returns the value to store at the key
  * @throws {RangeError} if the content is too long
  */

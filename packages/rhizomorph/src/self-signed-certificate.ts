@@ -98,7 +98,7 @@ export function certify(name: string, privateKey: KeyObject): NodeCertificate {
  * Creates a certificate that lets another key open and accept a node's channels whose purpose
  * starts with `purpose`, until the certificate expires. The delegate needs no node key.
  *
- * @param seed - the 32 bytes of the node's private Ed25519 key
+ * @param issuer - its `seed` is the 32 bytes of the node's private Ed25519 key
  * @throws {RangeError} `node` or `purpose` is not 1 to 64 bytes, `seed` is not 32, or the validity
  * period is invalid
  * @throws {TypeError} the key is not an Ed25519 key
