@@ -69,8 +69,7 @@ test('a rejected key changes nothing', async () => {
   await expect(network.open(A, { key: randomBytes(64) })).rejects.toMatchObject(refusal)
   await expect(engine.attach(ID, network.writer!)).rejects.toMatchObject(refusal)
   expect(await engine.status(ID)).toEqual(before)
-  for (const wrong of [randomBytes(32), 'x'.repeat(64) as never]) {
-    const spec = { sizeBytes: MIB, key: wrong }
-    await expect(engine.create('other', spec, [A])).rejects.toThrow('64 random bytes')
-  }
+  const create = (wrong: Uint8Array) => engine.create('other', { sizeBytes: MIB, key: wrong }, [A])
+  await expect(create(randomBytes(32))).rejects.toThrow('64 random bytes')
+  await expect(create('x'.repeat(64) as never)).rejects.toThrow('Uint8Array, got a string')
 })
