@@ -74,7 +74,7 @@ const ARTIFACTS: readonly Artifact[] = [
   },
   staticProgram('init', 'packages/images', 'guest/{init,clock}.c'),
   staticProgram('load', 'packages/images', 'guest/load.c'),
-  staticProgram('memory', 'packages/images', 'guest/{memory,reclaim}.c'),
+  staticProgram('memory', 'packages/images', 'guest/{memory,reclaim,throttle}.c'),
   staticProgram('reserve', 'packages/images', 'guest/reserve.c'),
   staticProgram('cni', 'packages/cni', 'shim/{shim,conntrack}.c'),
   staticProgram('fuse', 'packages/storage', 'fuse/fuse.c'),

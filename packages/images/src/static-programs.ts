@@ -18,7 +18,7 @@ const PREBUILDS_FOLDER = fileURLToPath(new URL('../prebuilds', import.meta.url))
 const SOURCES = {
   init: ['init.c', 'clock.c', 'clock.h'],
   load: ['load.c'],
-  memory: ['memory.c', 'reclaim.c', 'reclaim.h'],
+  memory: ['memory.c', 'reclaim.c', 'reclaim.h', 'throttle.c', 'throttle.h'],
   reserve: ['reserve.c'],
 } as const
 

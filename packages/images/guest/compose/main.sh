@@ -93,7 +93,7 @@ say 'disks are mounted'
 keep_reserve
 [ ! -b /dev/vdc ] || place_volumes
 make_identity
-/etc/guest/memory &
+watch_memory
 start_engine
 start_project &
 project=$!

@@ -19,3 +19,10 @@ report_free_pages() {
   # The free pages that a CPU keeps for itself are not reported. By default they reach tens of MiB.
   echo 1024 > /proc/sys/vm/percpu_pagelist_high_fraction
 }
+
+# Starts ../memory.c, which needs the cgroup of the containers before the engine would create it.
+watch_memory() {
+  echo +memory > /sys/fs/cgroup/cgroup.subtree_control
+  mkdir /sys/fs/cgroup/docker
+  /etc/guest/memory &
+}
