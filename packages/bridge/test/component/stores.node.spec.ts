@@ -19,7 +19,9 @@ type Way = Pick<Tunnel, 'restServer' | 'login'>
 
 /** Sends a request for the one file of these tests, and returns its status. */
 async function statusOf({ restServer, login }: Way, method: string): Promise<number> {
-  const headers = { authorization: `Basic ${btoa(`${login.user}:${login.password}`)}` }
+  const authorization = `Basic ${btoa(`${login.user}:${login.password}`)}`
+  // A change of the export ends its connections, and fetch would not repeat the request.
+  const headers = { authorization, connection: 'close' }
   const body = method === 'POST' ? DATA : null
   const response = await fetch(restServer + FILE, { method, headers, body })
   await response.arrayBuffer()
