@@ -6,10 +6,11 @@
  * package gets a run of its own, because a worker runs the top level of a module only once.
  */
 import { spawnSync } from 'node:child_process'
-import { rmSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { OWN_COVERAGE } from '../../e2e/own-coverage.ts'
 import { root } from '../../test-support/system.ts'
+import { countVitest } from './ci-report.ts'
 import { LineCoverage } from './line-coverage.ts'
 
 /** The minimum line coverage, in percent. */
@@ -24,24 +25,34 @@ function measure(given: string): { readonly isOk: boolean; readonly text: string
   const reports = join(root, 'coverage/own', name)
   rmSync(reports, { recursive: true, force: true })
   const tests = `${join('packages', name, 'test', part)}/`
-  const { status } = spawnSync(process.execPath, [VITEST, 'run', ...PROJECTS, tests], {
-    cwd: root,
-    stdio: ['ignore', process.stderr, process.stderr],
-    env: {
-      ...process.env,
-      MYCELIUM_WORKER_COVERAGE: reports,
-      MYCELIUM_CHILD_COVERAGE: join(reports, 'children'),
+  const json = `${reports}.json`
+  rmSync(json, { force: true })
+  const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${json}`]
+  const { status } = spawnSync(
+    process.execPath,
+    [VITEST, 'run', ...PROJECTS, ...reporters, tests],
+    {
+      cwd: root,
+      stdio: ['ignore', process.stderr, process.stderr],
+      env: {
+        ...process.env,
+        MYCELIUM_WORKER_COVERAGE: reports,
+        MYCELIUM_CHILD_COVERAGE: join(reports, 'children'),
+      },
     },
-  })
+  )
   const sources = join('packages', name, 'src', part)
   const lines = new LineCoverage(sources)
   lines.addWorkers(reports)
   lines.printGaps()
   const { all, percent } = lines.share()
   const text = `${sources}: its own tests ran ${percent.toFixed(1)} % of ${all} lines`
-  return status === 0
-    ? { isOk: percent >= GATE, text }
-    : { isOk: false, text: `${text}, and failed` }
+  if (status === 0) return { isOk: percent >= GATE, text }
+  const { failures, faults } = countVitest(
+    existsSync(json) ? readFileSync(json, 'utf8') : undefined,
+  )
+  const reasons = [...failures, ...faults].join('; ') || 'an error was not handled'
+  return { isOk: false, text: `${text}, and failed: ${reasons}` }
 }
 
 const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(OWN_COVERAGE)
