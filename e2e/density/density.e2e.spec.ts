@@ -75,7 +75,27 @@ async function growAndShrink(machines: SmallMachines, at: DrillNode): Promise<vo
   await run(at, LAST, 'dd if=/dev/zero of=/dev/null bs=300M count=8')
   machines.say(`${LAST} has filled 300 MiB, and has ${await totalOf()} MiB`)
   machines.say(await at.type(['ps', LAST]))
+  machines.say(`${await compareDuringReclaim(machines)} checkpoints were equal during a reclaim`)
   await untilIdle()
+}
+
+/** Compares all pages with the standby's, again and again, while the guest gives up a file. */
+async function compareDuringReclaim({ lan }: SmallMachines): Promise<number> {
+  const { runner } = await lan.waitProtected(LAST)
+  const cached = "$(awk '/ctive.file/ { sum += $2 } END { print int(sum / 1024) }' /proc/meminfo)"
+  const script = `dd if=/dev/urandom of=/file bs=1M count=40; sync; [ ${cached} -ge 40 ]
+    until [ ${cached} -lt 30 ]; do sleep 2; done`
+  const reclaimed = run(runner, LAST, script)
+  const ended = Promise.allSettled([reclaimed])
+  const differences: number[] = []
+  await vi.waitUntil(async () => {
+    const found = await runner.command('vm.verify', { name: LAST, checkpoints: 1 })
+    differences.push(found.differingPagesMax)
+    return await Promise.race([ended, undefined])
+  }, PATIENCE)
+  expect(new Set(differences)).toEqual(new Set([0]))
+  await reclaimed
+  return differences.length
 }
 
 async function allocateWithoutEnd(machines: SmallMachines, at: DrillNode): Promise<void> {
