@@ -175,7 +175,7 @@ export class CheckpointLoop {
   }
 
   limitMemory(limits: MemoryLimits): void {
-    this.#pacing.limits = limits
+    this.#pacing.limit(limits)
     this.wake()
   }
 

@@ -28,6 +28,8 @@ export interface GuestBudgetDeps {
 export class GuestBudget implements DiskBudget {
   /** See {@link VmConfig.maxDelayMs}. */
   maxDelayMs: number | undefined
+  /** See {@link BudgetFacts.bufferBytes}. */
+  bufferBytes: number | undefined
   readonly #deps: GuestBudgetDeps
   readonly #config: VmConfig
   readonly #open: OpenCheckpoint
@@ -188,6 +190,7 @@ export class GuestBudget implements DiskBudget {
       now,
       maxDelayMs: maxDelayMs ?? MAX_DELAY_MS[this.#profile],
       hasClients,
+      bufferBytes: this.bufferBytes,
       limitsPages: hasClients && (mayPause || maxDelayMs !== undefined),
     }
   }

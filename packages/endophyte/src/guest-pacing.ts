@@ -63,8 +63,8 @@ export interface GuestPacingDeps {
  * as the intensity requires or until the checkpoint has arrived.
  */
 export class GuestPacing {
-  limits: MemoryLimits = { isPaused: false, bufferBytes: Infinity }
   readonly #deps: GuestPacingDeps
+  #limits: MemoryLimits = { isPaused: false, isBusy: false, bufferBytes: Infinity }
   readonly #pacer: Pacer
   /** The configured compression, which overrides the latency profile. */
   readonly #compression: Compression | undefined
@@ -109,10 +109,17 @@ export class GuestPacing {
     return this.#pacer.pacing
   }
 
+  limit(limits: MemoryLimits): void {
+    this.#limits = limits
+    // The pacer sees pages only once they are captured, and one capture may take all of them.
+    const isSmall = limits.bufferBytes < this.#pacer.bufferBytes
+    this.#deps.budget.bufferBytes = isSmall && limits.isBusy ? limits.bufferBytes : undefined
+  }
+
   /** @param isAwaited - whether a joining standby, a migration or a hash comparison needs one */
   nextEpochAt(isAwaited: boolean): MonotonicMs {
     const { isWaiting, isHeld } = this.#deps.commit
-    if (this.limits.isPaused !== this.#isPausedForMemory) return -Infinity
+    if (this.#limits.isPaused !== this.#isPausedForMemory) return -Infinity
     // The guest first runs for as long as it was paused.
     if (this.#deps.budget.isDue) return this.#ranSince + (this.#isPaused ? 0 : this.#pauseMs)
     const last = { resumedAt: this.#ranSince, pauseMs: this.#pauseMs }
@@ -278,7 +285,7 @@ export class GuestPacing {
 
   #mustPause(): boolean {
     const { clock, budget } = this.#deps
-    if (this.limits.isPaused) return true
+    if (this.#limits.isPaused) return true
     return this.pacing.state === 'paused' || clock.now() < this.#pausedUntil || budget.mustPause
   }
 
@@ -289,7 +296,7 @@ export class GuestPacing {
     const isAhead = this.#awaited(primary).length > 0
     budget.profile = isAhead ? this.pacing.profile : undefined
     // A smaller buffer is as full as the pacer's would be with this many times the backlog.
-    const scale = Math.max(1, this.#pacer.bufferBytes / this.limits.bufferBytes)
+    const scale = Math.max(1, this.#pacer.bufferBytes / this.#limits.bufferBytes)
     const bytes = isAhead ? scale * primary.stats().waitingPages * PAGE_BYTES : 0
     const { intensity: needed, state } = this.#pacer.step({ type: 'backlog', bytes }, clock.now())
     const intensity = Math.max(needed, this.#convergence?.intensityAt(clock.now()) ?? 0)
@@ -301,8 +308,8 @@ export class GuestPacing {
     commit.isBestEffort = state === 'best-effort'
     this.#report()
     const mustPause = this.#mustPause()
-    this.#isPausedForMemory = this.limits.isPaused
-    const mayPause = isInFlight || state === 'paused' || this.limits.isPaused
+    this.#isPausedForMemory = this.#limits.isPaused
+    const mayPause = isInFlight || state === 'paused' || this.#limits.isPaused
     if (this.#isPaused && !mustPause) {
       this.#isPaused = false
       this.#ranSince = clock.now()

@@ -275,6 +275,8 @@ export interface EndophyteHostDeps {
 export interface MemoryLimits {
   /** If true, the guest is paused. Its checkpoints go on. */
   readonly isPaused: boolean
+  /** If true, its dirty pages are counted, so that a checkpoint fits into the buffer. */
+  readonly isBusy: boolean
   /** The size of the buffer for pages in transit, if that is less than the pacer's. */
   readonly bufferBytes: number
 }

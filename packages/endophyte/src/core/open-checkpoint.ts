@@ -25,6 +25,8 @@ const FULL_LEVEL = 0.75
  */
 const COUNT_MS_MIN = 2
 const COUNT_MS_MAX = 25
+/** The time between two counts if only a small buffer needs them. */
+const BUFFER_COUNT_MS = 50
 
 /**
  * A guest that had to be paused gets so little CPU time that it runs for this part of a cycle. It
@@ -44,6 +46,8 @@ export interface BudgetFacts {
   /** Only while this is true are the guest's pages limited. */
   readonly limitsPages: boolean
   readonly hasClients: boolean
+  /** If it is set, the checkpoint is due once it fills half of it, also without clients. */
+  readonly bufferBytes?: number | undefined
 }
 
 export class OpenCheckpoint {
@@ -103,6 +107,7 @@ export class OpenCheckpoint {
 
   /** True if the guest has dirtied so many pages that the checkpoint should be taken now. */
   isDue(facts: BudgetFacts): boolean {
+    if (this.#load.pages >= (facts.bufferBytes ?? Infinity) / 2) return true
     const bytes = Math.min(FULL_LEVEL * this.#limit('pages', facts), this.#pauseBytes(facts))
     return facts.limitsPages && this.#load.pages >= bytes
   }
@@ -123,7 +128,9 @@ export class OpenCheckpoint {
 
   /** Returns when the pages should be counted next: when they may have reached their limit. */
   countAt(facts: BudgetFacts): MonotonicMs {
-    if (!facts.limitsPages) return Infinity
+    if (!facts.limitsPages) {
+      return facts.bufferBytes === undefined ? Infinity : this.#countedAt + BUFFER_COUNT_MS
+    }
     if (!this.#isCounted) return this.#countedAt + COUNT_MS_MIN
     if (this.#runsSince === undefined) return Infinity
     const ms = (this.#pauseBytes(facts) - this.#load.pages) / Math.max(this.#dirtyRate, 1)

@@ -94,6 +94,11 @@ export class GuestGrant {
     return this.#allocated > (this.#held || Infinity) + SLACK_MEBIBYTES
   }
 
+  /** True if the guest has lately grown or computed. */
+  get isBusy(): boolean {
+    return this.#wanted.mebibytes > 0
+  }
+
   /** When the next sample is due after this one. */
   get sampleMs(): number {
     if (this.target === this.#init.ceilingMebibytes) return SAMPLE_MS.max

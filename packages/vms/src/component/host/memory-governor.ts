@@ -203,13 +203,13 @@ export class MemoryGovernor {
     const memory = this.#memory
     const inSync = this.#inSync
     const peers = this.#situation.peers.filter((one) => grant.admits(one) || inSync.includes(one))
-    const { isExceeded: isPaused, burstMebibytes } = grant
-    const applied = [memory !== undefined, isPaused, burstMebibytes, ...peers].join()
+    const { isExceeded: isPaused, isBusy, burstMebibytes } = grant
+    const applied = [memory !== undefined, isPaused, isBusy, burstMebibytes, ...peers].join()
     if (applied === this.#applied) return
     this.#applied = applied
     host.setPeers(peers)
     if (memory === undefined) return
-    memory.limit({ isPaused, bufferBytes: burstMebibytes * MEBIBYTE })
+    memory.limit({ isPaused, isBusy, bufferBytes: burstMebibytes * MEBIBYTE })
     reporter.lacksMemory(isPaused ? 'exceeded' : undefined)
   }
 }
