@@ -172,7 +172,8 @@ export const SUBJECTS: readonly Subject[] = [
       isExclusive: true,
     },
     long: {
-      covers: 'the demo on two machines, a restarting daemon, and an interrupted demo',
+      covers:
+        'the demo on two machines, a restarting daemon, an interrupted demo, and `drill rebalance`',
       isExclusive: true,
     },
   },

@@ -10,6 +10,7 @@ import { EXIT_NOT_READY } from '@mycelium/component'
 import {
   type FailoverReport,
   type MajorityReport,
+  type RebalanceReport,
   type RebootReport,
   type ServiceReport,
   whyNotContained,
@@ -197,6 +198,21 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
       missing: 0,
       secondCopies: 0,
     })
+    expect({ code, files }).toEqual({ code: 0, files: [] })
+  })
+
+  it.skipIf(ONLY_LONG)(`separates two busy guests by their load${ONLY_LONG}`, async () => {
+    const { code, report, progress, files } = await mycelium<RebalanceReport>([
+      'drill',
+      'rebalance',
+    ])
+    expect(report, progress).toMatchObject({
+      schema: 'mycelium.drill.rebalance/1',
+      ok: true,
+      guests: [{ missing: 0 }, { missing: 0 }],
+    })
+    expect(report.moves[0]).toMatch(/ needs \d+ % of its CPU time/)
+    expect(new Set(report.guests.map(({ node }) => node)).size).toBe(2)
     expect({ code, files }).toEqual({ code: 0, files: [] })
   })
 

@@ -35,7 +35,7 @@ type Commands = Omit<NodeCommands, 'status'> & { readonly status: Status } & typ
   Pick<typeof PROJECT_COMMANDS, 'project.list'> &
   Pick<typeof PROCESS_COMMANDS, 'process.list' | 'process.move'> &
   Pick<typeof BACKUP_COMMANDS, 'backup.show'> &
-  Pick<typeof PLACEMENT_COMMANDS, 'placement.capacity'> &
+  Pick<typeof PLACEMENT_COMMANDS, 'placement.capacity' | 'placement.plan'> &
   Pick<typeof UPGRADE_COMMANDS, 'upgrades.status'>
 
 const COMMANDS: Commands = {
@@ -55,6 +55,7 @@ const COMMANDS: Commands = {
   'process.move': PROCESS_COMMANDS['process.move'],
   'backup.show': BACKUP_COMMANDS['backup.show'],
   'placement.capacity': PLACEMENT_COMMANDS['placement.capacity'],
+  'placement.plan': PLACEMENT_COMMANDS['placement.plan'],
   'upgrades.status': UPGRADE_COMMANDS['upgrades.status'],
 }
 

@@ -1,5 +1,6 @@
 /** The exports that code without I/O may import. */
 export { type DelayedGuest, delayTroubleOf, ignoredDelay } from './core/delay-texts.ts'
+export { allowedCpusIn } from './core/host-tuning.ts'
 export { linkLines } from './core/link-estimate.ts'
 export { isElastic, largestGuest } from './core/vm-memory.ts'
 export { serviceStateOf, type VmProtection } from './core/service-state.ts'

@@ -66,6 +66,11 @@ export const addDrill: AddCommand = (program, act) => {
     .description('Kill links, a relay and a machine during a download and a WebSocket session')
     .addOption(slack())
     .action(act(contained('service')))
+  drill
+    .command('rebalance')
+    .description('Have rebalance --load separate two busy guests on one of three machines')
+    .addOption(slack())
+    .action(act(contained('rebalance')))
   addMemoryDrill(drill, act)
   addFailover(drill, act)
   addVolume(drill, act)

@@ -50,6 +50,7 @@ function addDrillRoles(internal: Command, act: Act): void {
     .requiredOption('--host <address>')
     .requiredOption('--port <port>', '', integer(1, 65_535))
     .option('--paced')
+    .option('--busy')
     .action(
       act(
         asChild(async (init: WriterInit, { signal }) => {

@@ -5,6 +5,7 @@ import { describeMajority } from '../drill/majority-report.ts'
 import { describePair } from '../drill/pair-report.ts'
 import { describeProcess } from '../drill/process/report.ts'
 import { describeProject } from '../drill/project/report.ts'
+import { describeRebalance } from '../drill/rebalance-report.ts'
 import { describeReboots } from '../drill/reboot-report.ts'
 import { describeService } from '../drill/service-report.ts'
 import { describeBackup } from '../drill/backup/report.ts'
@@ -25,6 +26,7 @@ export const REPORT_LINES: {
   pair: describePair,
   process: describeProcess,
   project: describeProject,
+  rebalance: describeRebalance,
   reboot: describeReboots,
   service: describeService,
   soak: describeSoak,

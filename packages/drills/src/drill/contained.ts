@@ -24,6 +24,8 @@ import type { ProcessDrillReport } from './process/report.ts'
 import type { ProjectDrillInit } from './project/options.ts'
 import type { ProjectReport } from './project/report.ts'
 import { prepareShop } from './project/shop.ts'
+import type { RebalanceReport } from './rebalance-report.ts'
+import type { RebalanceInit } from './rebalance.ts'
 import type { RebootReport } from './reboot-report.ts'
 import type { RebootInit } from './reboot.ts'
 import type { ServiceReport } from './service-report.ts'
@@ -44,6 +46,7 @@ export interface ContainedDrills {
   readonly pair: { readonly init: PairDrillInit; readonly report: PairReport }
   readonly process: { readonly init: ProcessDrillInit; readonly report: ProcessDrillReport }
   readonly project: { readonly init: ProjectDrillInit; readonly report: ProjectReport }
+  readonly rebalance: { readonly init: RebalanceInit; readonly report: RebalanceReport }
   readonly reboot: { readonly init: RebootInit; readonly report: RebootReport }
   readonly service: { readonly init: ServiceDrillInit; readonly report: ServiceReport }
   readonly soak: { readonly init: SoakDrillInit; readonly report: SoakReport }

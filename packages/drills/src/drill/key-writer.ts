@@ -9,12 +9,16 @@ import { PacedRequests, type Waits } from './paced-requests.ts'
 const PAGE_KEYS = 500
 /** The delay between connection attempts. */
 const RETRY_MS = 200
+/** Increments a key after a loop that takes far longer than a checkpoint, also under KVM. */
+const BUSY_INCREMENT = `EVAL "for _ = 1, 2e6 do end return redis.call('INCR', KEYS[1])" 1`
 
 export interface WriterInit {
   readonly host: string
   readonly port: number
   /** Whether requests are sent at a fixed rate, and not each after the last answer. */
   readonly paced?: boolean
+  /** Whether each request makes the server compute for a while. */
+  readonly busy?: boolean
 }
 
 /** Requests a progress report, or the final check. */
@@ -99,7 +103,10 @@ export class KeyWriter {
     // The last request may never be answered if the server has lost its memory.
     this.#redis?.destroy()
     await this.#written
-    const redis = await Redis.connect(this.#init, signal)
+    // Redis refuses other clients while the last script runs on, if that takes over 5 s.
+    const redis = await (this.#init.busy
+      ? this.#connect(signal)
+      : Redis.connect(this.#init, signal))
     const counts = { acknowledged: this.#acknowledged, missing: 0, duplicated: 0 }
     for (let from = 1; from <= this.#acknowledged; from += PAGE_KEYS) {
       const count = Math.min(PAGE_KEYS, this.#acknowledged - from + 1)
@@ -136,7 +143,7 @@ export class KeyWriter {
   }
 
   async #increment(redis: Redis, key: number): Promise<void> {
-    await redis.count(`INCR key:${key}`)
+    await redis.count(`${this.#init.busy ? BUSY_INCREMENT : 'INCR'} key:${key}`)
     this.#acknowledged++
     const now = performance.now()
     this.#gapMs = Math.max(this.#gapMs, now - this.#lastAt)

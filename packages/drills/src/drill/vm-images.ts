@@ -12,6 +12,7 @@ export const VM_IMAGES = {
   pair: undefined,
   process: undefined,
   project: 'compose',
+  rebalance: 'redis',
   reboot: 'postgres',
   service: undefined,
   soak: 'compose',

@@ -20,9 +20,10 @@ export class WriterProcess implements AsyncDisposable {
   readonly #signal: AbortSignal
   #heard: ((event: WriterEvent) => void) | undefined
 
-  constructor({ host, port, paced }: WriterInit, prefix: readonly string[], signal: AbortSignal) {
+  constructor(init: WriterInit, prefix: readonly string[], signal: AbortSignal) {
     this.#signal = signal
-    const args = ['key-writer', '--host', host, '--port', `${port}`, ...(paced ? ['--paced'] : [])]
+    const flags = (['paced', 'busy'] as const).filter((key) => init[key]).map((key) => `--${key}`)
+    const args = ['key-writer', '--host', init.host, '--port', `${init.port}`, ...flags]
     const program = { ...ownProgram(), prefix }
     this.#child = new Child(args, (event) => this.#heard?.(event), program)
   }

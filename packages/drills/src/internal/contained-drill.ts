@@ -9,6 +9,7 @@ import { drillMajority } from '../drill/majority.ts'
 import { drillPair } from '../drill/pair.ts'
 import { drillProcess } from '../drill/process/drill.ts'
 import { drillProject } from '../drill/project/drill.ts'
+import { drillRebalance } from '../drill/rebalance.ts'
 import { drillReboot } from '../drill/reboot.ts'
 import { drillService } from '../drill/service.ts'
 import { drillVolume } from '../drill/volume.ts'
@@ -58,6 +59,8 @@ async function run(
       return await drillProcess(command.init, deps)
     case 'project':
       return await drillProject(command.init, deps)
+    case 'rebalance':
+      return await drillRebalance(command.init, deps)
     case 'reboot':
       return await drillReboot(command.init, deps)
     case 'service':
