@@ -1,5 +1,7 @@
+import type { FailoverReport } from './failover-report.ts'
+
 /** A busy guest of `drill rebalance`. Its rates count the requests that it has answered. */
-export interface RebalancedGuest {
+export interface RebalancedGuest extends Pick<FailoverReport, 'acknowledged' | 'missing'> {
   readonly name: string
   /** The machine that runs it at the end. */
   readonly node: string
@@ -7,8 +9,6 @@ export interface RebalancedGuest {
   readonly afterPerSecond: number
   /** Its client's longest wait during the moves. */
   readonly clientGapMs: number
-  readonly acknowledged: number
-  readonly missing: number
 }
 
 /** The result of `drill rebalance`. */
