@@ -55,16 +55,18 @@ async function deployAll(machines: SmallMachines): Promise<string[]> {
 async function growAndShrink(machines: SmallMachines, at: DrillNode): Promise<void> {
   const totalOf = async (): Promise<number> =>
     Number(/\d+/.exec(await run(at, LAST, 'grep MemTotal /proc/meminfo'))) / 1_024
-  const reservedBy = async (name: string): Promise<number> => {
-    const { vm } = await at.command('vm.show', { name, withUsage: true })
-    machines.say(`${name}: ${vm.hostMemory?.message}`)
-    return vm.hostMemory?.hosts[0]?.reservedMebibytes ?? Infinity
-  }
+  // The buffers of a deploy or a burst are given back after a quiet minute.
   const untilIdle = (): Promise<void> =>
-    vi.waitFor(async () => expect(await reservedBy(LAST)).toBeLessThan(640), {
-      ...PATIENCE,
-      interval: 15_000,
-    })
+    vi.waitFor(
+      async () => {
+        const { vm } = await at.command('vm.show', { name: LAST, withUsage: true })
+        machines.say(`${LAST}: ${vm.hostMemory?.message}`)
+        const [host] = vm.hostMemory?.hosts ?? []
+        expect(host?.reservedMebibytes).toBeLessThan(640)
+        expect(host?.usedMebibytes).toBeLessThan(600)
+      },
+      { ...PATIENCE, interval: 15_000 },
+    )
   await untilIdle()
   const capacity = await vi.waitFor(async () => {
     const text = await at.type(['capacity'])
