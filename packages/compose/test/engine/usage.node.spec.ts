@@ -19,6 +19,14 @@ const apply = (db: ComposeService, rest?: Partial<ProjectSource>): Promise<unkno
 const sh = (script: string): Promise<unknown> =>
   execute(engine, { service: 'db', command: ['sh', '-c', script] })
 
+/** Two first measurements at the same moment start a probe each. */
+async function stopProbes(): Promise<void> {
+  const query = { filters: JSON.stringify({ label: ['mycelium-usage'] }) }
+  const probes = await api.json<{ Id: string }[]>('GET /containers/json', { query })
+  expect(probes).not.toEqual([])
+  for (const { Id } of probes) await api.call(`POST /containers/${Id}/stop`)
+}
+
 describe.skipIf(lack)(`what a project uses${lack}`, { timeout: 300_000 }, () => {
   beforeAll(async () => {
     native = await startNativeEngine()
@@ -63,15 +71,13 @@ describe.skipIf(lack)(`what a project uses${lack}`, { timeout: 300_000 }, () => 
     const own = createProjectEngine(native)
     onTestFinished(() => own.close())
     for (let count = 0; count < 3; count++) await own.room()
-    const filters = JSON.stringify({ label: ['mycelium-usage'] })
-    const [probe] = await api.json<{ Id: string }[]>('GET /containers/json', { query: { filters } })
     const query = { since, until: `${Date.now() / 1000 + 1}`, filters: '{"event":["attach"]}' }
     expect(
       String(await api.call('GET /events', { query }))
         .trim()
         .split('\n'),
     ).toHaveLength(1)
-    await api.call(`POST /containers/${probe!.Id}/stop`)
+    await stopProbes()
     expect((await own.room()).disk.totalBytes).toBeGreaterThan(0)
   })
 
@@ -79,9 +85,7 @@ describe.skipIf(lack)(`what a project uses${lack}`, { timeout: 300_000 }, () => 
     const { disk } = await engine.usage()
     const resize = (bytes: number): Promise<string> =>
       native.run('mount', '-o', `remount,size=${bytes}`, '/srv')
-    const filters = JSON.stringify({ label: ['mycelium-usage'] })
-    const [probe] = await api.json<{ Id: string }[]>('GET /containers/json', { query: { filters } })
-    await api.call(`POST /containers/${probe!.Id}/stop`)
+    await stopProbes()
     // An exec writes to /tmp, which a guest has in memory.
     await native.run('mount', '-t', 'tmpfs', 'tmpfs', '/tmp')
     await resize(disk.usedBytes + 4 * MIB)
