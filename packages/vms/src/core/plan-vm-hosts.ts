@@ -14,6 +14,8 @@ export interface HostCandidate extends RuleVerdict {
   readonly node: NodeId
   /** The number of VMs that it already hosts, as active host or standby. */
   readonly vms: number
+  /** How many of those it runs or will boot. If absent, it counts as none. */
+  readonly activeVms?: number
   /** How many of those should not share a machine with the VM being placed. */
   readonly rivals: number
   /** True for a gateway. Its failure cuts VMs off, so it should not also run them. */
@@ -68,9 +70,9 @@ export interface VmHostsPlan extends GuestSize {
  * Returns the nodes that should host a VM. Current hosts stay unless they are lost or unfit.
  * Missing hosts are chosen from the fit nodes with enough memory, preferring in this order: fewer
  * anti-affinity conflicts, the VM's `prefer` and `avoid`, its `selection`, not a gateway, clearly
- * less load, fewer VMs, trusted over unproven, and a shorter round trip. Nodes that are barred, are
- * demoted or do not meet its `require` get no new VM. They keep one that they have, so a removed
- * label costs no standby.
+ * less load, fewer VMs, fewer active ones, trusted over unproven, and a shorter round trip. Nodes
+ * that are barred, are demoted or do not meet its `require` get no new VM. They keep one that they
+ * have, so a removed label costs no standby.
  *
  * Surplus hosts are dropped from the end, but never the active one. A lost host stays if there is
  * no replacement, since it may return.
@@ -133,6 +135,7 @@ function orderOfHosts(
     Number(one.isGateway) - Number(other.isGateway) ||
     byLoad(one, other) ||
     one.vms - other.vms ||
+    (one.activeVms ?? 0) - (other.activeVms ?? 0) ||
     byRank(one, other) ||
     byRoundTrip(one, other) ||
     (one.node < other.node ? -1 : 1)

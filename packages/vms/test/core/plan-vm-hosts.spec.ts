@@ -66,6 +66,14 @@ describe('hosts of a new VM', () => {
     expect(planned({ standbyCount: 4, candidates })).toBe('decba')
   })
 
+  it('begin with the one that runs fewer guests, where both host all VMs', () => {
+    const candidates = [
+      candidate('a', { vms: 3, activeVms: 2, rttMs: 0 }),
+      candidate('b', { vms: 3, activeVms: 1, rttMs: 1 }),
+    ]
+    expect(planned({ candidates })).toBe('ba')
+  })
+
   it('are ranked by anti-affinity before VM count and gateway role', () => {
     const candidates = [
       candidate('a', { vms: 1, rivals: 1 }),

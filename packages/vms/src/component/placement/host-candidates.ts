@@ -73,6 +73,7 @@ export function hostCandidates(
     return {
       node,
       vms: hosted.filter(({ hosts }) => hosts.includes(node)).length,
+      activeVms: hosted.filter(({ hosts, active = hosts[0] }) => active === node).length,
       rivals: rivals.filter(({ hosts }) => hosts.includes(node)).length,
       isGateway: gateways.includes(node),
       cores,
