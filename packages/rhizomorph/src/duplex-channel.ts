@@ -18,6 +18,7 @@ import type { ChannelConfig, ChannelDeps } from './channel-config.ts'
 import { ChannelConsumer } from './channel-consumer.ts'
 import { ChannelLink } from './channel-link.ts'
 import { type ChannelIdentity, ChannelLinks, type ChannelPath } from './channel-links.ts'
+import { ChannelTimer } from './channel-timer.ts'
 import type { Hello, WireFrame } from './channel-wire.ts'
 import { Session } from './core/session.ts'
 import { FRAGMENT_BYTES_MAX, LINKS_MAX, SENDS_WAITING_MAX } from './core/session-constants.ts'
@@ -58,7 +59,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   readonly #paths = new Map<number, ChannelPath>()
   #acceptedLinks = 0
   #idleKeepAliveMs: number | undefined
-  #timer: { readonly at: number; readonly cancel: () => void } | undefined
+  readonly #timer: ChannelTimer
   /** The error with which `send` rejects. The first cause sets it. */
   #refusal: Error | undefined
   #end: SessionEnd | undefined
@@ -84,6 +85,10 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     const allocate = (bytes: number): Uint8Array => this.#pool.take(bytes)
     const sessionConfig = { ...config, fragmentBytes: FRAGMENT_BYTES_MAX }
     this.#session = new Session({ random: deps.random, allocate }, sessionConfig)
+    // Data that arrived while this process was busy is read before links are declared silent.
+    this.#timer = new ChannelTimer(deps.clock, () => {
+      setImmediate(() => this.#step({ type: 'tick' }))
+    })
     this.#flushes = new FlushQueue(this.#session)
     this.#queue = new ReceiveQueue((priority, bytes) => {
       const now = deps.clock.now()
@@ -312,8 +317,10 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   /** Settles flushes, sends frames and sets the timer after the latest steps. */
   #advance(): void {
     this.#flushes.settle()
-    this.#links.pump(this.#session, this.#deps.clock.now())
-    this.#arm()
+    const now = this.#deps.clock.now()
+    this.#links.pump(this.#session, now)
+    this.#timer.set(this.#session.nextDeadline(), now)
+    this.#pool.trim(now)
   }
 
   /**
@@ -369,27 +376,6 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
         return
       case 'over':
         return this.#finish(effect.end, effect.unreleased)
-    }
-  }
-
-  /**
-   * Sets the single timer. It may fire early but never late, because most steps only postpone the
-   * deadline. The tick is deferred so that data that arrived while this process was busy is read
-   * before links are declared silent.
-   */
-  #arm(): void {
-    const at = this.#session.nextDeadline()
-    if (at === undefined) {
-      this.#timer?.cancel()
-      this.#timer = undefined
-    } else if (this.#timer === undefined || at < this.#timer.at) {
-      this.#timer?.cancel()
-      const cancel = this.#deps.clock.schedule(at, () => {
-        this.#timer = undefined
-        this.#pool.trim(this.#deps.clock.now())
-        setImmediate(() => this.#step({ type: 'tick' }))
-      })
-      this.#timer = { at, cancel }
     }
   }
 
