@@ -13,21 +13,26 @@
 #include <endian.h>
 #include <linux/if_packet.h>
 #include <net/if.h>
+#include <poll.h>
 #include <sched.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/time.h>
 #include <sys/timex.h>
 #include <time.h>
 #include <unistd.h>
 
 /* The EtherType for local experiments (IEEE 802). */
 #define TYPE_TIME 0x88b5
-/* After this long without a message, the guest asks: it has not been paused, or has a new host. */
-#define SILENCE_US 250000
+/* An offset is made up within this time. It is also the shortest silence before the guest asks. */
+#define SLEW_US 250000
+/* The longest silence. A new host sends the time at once, but those of earlier releases do not. */
+#define SILENCE_US_MAX 4000000
+/* The silence doubles after an offset below this, and halves after any other. */
+#define CLOSE_NS 12000000
 /* Larger offsets are stepped, because slewing would take too long. */
 #define STEP_NS 30000000
 
@@ -55,7 +60,6 @@ static int64_t now(clockid_t clock) {
 static int open_card(struct message *question) {
   struct ifreq request = {.ifr_name = "eth0"};
   struct sockaddr_ll address = {.sll_family = AF_PACKET, .sll_protocol = htons(TYPE_TIME)};
-  struct timeval silence = {.tv_usec = SILENCE_US};
   int card = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0);
   if (card < 0 || ioctl(card, SIOCGIFHWADDR, &request) < 0) return -1;
   *question = (struct message){.type = htons(TYPE_TIME), .mark = "time"};
@@ -64,7 +68,6 @@ static int open_card(struct message *question) {
   if (ioctl(card, SIOCGIFINDEX, &request) < 0) return -1;
   address.sll_ifindex = request.ifr_ifindex;
   if (bind(card, (struct sockaddr *)&address, sizeof address) < 0) return -1;
-  setsockopt(card, SOL_SOCKET, SO_RCVTIMEO, &silence, sizeof silence);
   return card;
 }
 
@@ -100,20 +103,37 @@ static void correct(struct comparison *last, int64_t host_ns) {
     ahead_ns = 0;
   }
   /* Match the rate of the host's clock, and make up the offset by the next message. */
-  if (raw_ns > last->raw_ns && last->raw_ns != 0)
-    set_speed((host_ns - last->host_ns + ahead_ns) * TICK_US / (raw_ns - last->raw_ns));
+  const int64_t gap_ns = raw_ns - last->raw_ns, slew_ns = (int64_t)SLEW_US * 1000;
+  if (gap_ns > 0 && last->raw_ns != 0)
+    set_speed((host_ns - last->host_ns) * TICK_US / gap_ns +
+              ahead_ns * TICK_US / (gap_ns < slew_ns ? gap_ns : slew_ns));
   *last = (struct comparison){host_ns, raw_ns, ahead_ns};
+}
+
+/* Returns the time in the host's next message, or 0 if none comes within `wait_us`. */
+static int64_t receive(int card, int wait_us) {
+  struct message said;
+  if (poll(&(struct pollfd){.fd = card, .events = POLLIN}, 1, wait_us / 1000) != 1) return 0;
+  if (recv(card, &said, sizeof said, MSG_DONTWAIT) != sizeof said) return 0;
+  return memcmp(said.mark, "time", sizeof said.mark) ? 0 : (int64_t)be64toh(said.host_ns);
 }
 
 static void follow(int card, const struct message *question) {
   struct comparison last = {0};
-  for (struct message said;;) {
-    if (recv(card, &said, sizeof said, 0) != sizeof said) {
+  for (int silence_us = SLEW_US;;) {
+    int64_t host_ns = receive(card, SLEW_US);
+    if (host_ns == 0) {
       set_speed(TICK_US);
-      send(card, question, sizeof *question, 0);
-    } else if (!memcmp(said.mark, question->mark, sizeof said.mark) && said.host_ns != 0) {
-      correct(&last, (int64_t)be64toh(said.host_ns));
+      host_ns = receive(card, silence_us - SLEW_US);
     }
+    if (host_ns == 0) {
+      send(card, question, sizeof *question, 0);
+      continue;
+    }
+    const int is_close = llabs(host_ns - now(CLOCK_REALTIME)) < CLOSE_NS;
+    if (is_close && silence_us < SILENCE_US_MAX) silence_us *= 2;
+    if (!is_close && silence_us > SLEW_US) silence_us /= 2;
+    correct(&last, host_ns);
   }
 }
 

@@ -14,6 +14,8 @@ const MARK_AT = 14
 /** The offset of the time, in nanoseconds since 1970. The time is 0 in a request. */
 const TIME_AT = 18
 const REQUEST_BYTES_MIN = 26
+/** The size of a guest's own request, which is that of the shortest Ethernet frame. */
+const REQUEST_BYTES = 60
 const LENGTH_BYTES = 4
 const NS_PER_MS = 1_000_000n
 
@@ -38,6 +40,18 @@ export function takeTimeRequests(frames: Uint8Array): SortedFrames {
     return true
   })
   return { ...(question && { question }), others }
+}
+
+/** Returns the request that the guest with this MAC address would send, with its length prefix. */
+export function timeRequestOf(mac: string): Uint8Array {
+  const address = mac.split(':').map((digits) => Number.parseInt(digits, 16))
+  const request = new Uint8Array(LENGTH_BYTES + REQUEST_BYTES)
+  request.set([...address, ...address], LENGTH_BYTES)
+  const view = new DataView(request.buffer)
+  view.setUint32(0, REQUEST_BYTES)
+  view.setUint16(LENGTH_BYTES + TYPE_AT, TYPE_TIME)
+  view.setUint32(LENGTH_BYTES + MARK_AT, MARK)
+  return request
 }
 
 /** Returns the response to a time request, which is not modified. */

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { FrameStream, padFrames, takeFrames } from '../core/frame-stream.ts'
-import { answerTime, takeTimeRequests } from '../core/host-time.ts'
+import { answerTime, takeTimeRequests, timeRequestOf } from '../core/host-time.ts'
 import type { NetworkCardInit } from '../core/qemu-command.ts'
 
 /**
@@ -31,6 +31,7 @@ export class NetworkCard {
   readonly #isPadding: boolean
   /** The guest's latest time request. */
   #question: Uint8Array | undefined
+  #formerQuestion: Uint8Array | undefined
   #driftMs = 0
 
   constructor(socket: Duplex, { onFrames, onBroken, answer, model }: NetworkCardEvents) {
@@ -60,10 +61,18 @@ export class NetworkCard {
     if (this.#socket.writable) this.#socket.write(this.#isPadding ? padFrames(frames) : frames)
   }
 
+  /** Has the time sent once when the guest resumes. It may have asked its former host. */
+  wasLoaded(mac: string): void {
+    this.#formerQuestion = timeRequestOf(mac)
+  }
+
   /** Reports a pause, before the guest resumes. Only a guest that has asked is sent the time. */
   wasPaused(ms: number): void {
     this.#driftMs += ms
-    if (this.#question && this.#driftMs >= CLOCK_DRIFT_MS_MAX) this.#tell(this.#question)
+    const isDue = this.#driftMs >= CLOCK_DRIFT_MS_MAX
+    const question = this.#formerQuestion ?? (isDue ? this.#question : undefined)
+    this.#formerQuestion = undefined
+    if (question) this.#tell(question)
   }
 
   /** Delivers the replies to some frames, and returns the other frames. */

@@ -193,6 +193,8 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
       const reason = output || messageOf(cause)
       throw new MachineStateError({ doing: 'load', reason }, { cause })
     }
+    const { networkCard, firmware } = this.#init.machine
+    if (networkCard && !firmware) this.#card?.wasLoaded(networkCard.mac)
   }
 
   async loadAndContinue(stream: Uint8Array): Promise<void> {

@@ -88,3 +88,17 @@ test('an answered frame goes no further, and an e1000 gets no runt frames', asyn
   const padded = [Buffer.of(0, 0, 0, 60, 8), Buffer.alloc(59), frames(1)]
   expect(Buffer.concat(await guests.toArray())).toEqual(Buffer.concat(padded))
 })
+
+test('sends the time once to a guest that was loaded, although it has not asked', async () => {
+  const [ours, guests] = await cable()
+  const card = new NetworkCard(ours, { onFrames: () => {}, onBroken: () => {} })
+  card.wasPaused(1_000)
+  card.wasLoaded('52:54:00:12:34:56')
+  card.wasPaused(0)
+  card.wasPaused(1_000)
+  ours.end()
+  const sent = Buffer.concat(await guests.toArray())
+  expect(sent).toHaveLength(64)
+  expect(sent.toString('hex', 0, 22)).toBe('0000003c52540012345652540012345688b574696d65')
+  expect(sent.readBigUInt64BE(22)).toBeGreaterThan(0n)
+})
