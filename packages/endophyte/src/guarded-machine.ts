@@ -344,6 +344,10 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     return this.#watch?.isIdle() !== true
   }
 
+  isStuck(): boolean {
+    return this.#hangCheck.isStuck
+  }
+
   async isHung(): Promise<boolean> {
     return await this.#hangCheck.isHung(this.#isDiskExported || this.disk?.isBusy === true)
   }

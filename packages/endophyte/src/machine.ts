@@ -89,6 +89,8 @@ export interface Machine extends EventSource<MachineEvents>, Throttleable, Async
   isComputing?(): boolean
   /** Whether QEMU has been stuck for ten calls. Call it once a second, after {@link start}. */
   isHung(): Promise<boolean>
+  /** Returns false if the last {@link isHung} has found no sign of a hang, so the next may wait. */
+  isStuck?(): boolean
   /** Asks the guest to shut down. */
   pressPowerButton(): Promise<void>
   /**

@@ -5,14 +5,11 @@ import type { Machine } from './machine.ts'
 import { sleep } from './sleep.ts'
 
 const CHECK_MS = 1_000
-/** The intervals while a fault is absent. The check of a disk takes four calls on other threads. */
-const HEALTHY_MS: Readonly<Record<MachineFault, number>> = {
-  'disk-missing': 3 * CHECK_MS,
-  'qemu-hung': CHECK_MS,
-}
+/** The interval while there is no sign of a fault. Each check wakes several threads. */
+const HEALTHY_MS = 3_000
 
 export interface WatchFaultsDeps {
-  readonly machine: Pick<Machine, 'disk' | 'isHung'>
+  readonly machine: Pick<Machine, 'disk' | 'isHung' | 'isStuck'>
   readonly clock: Clock
   readonly signal: AbortSignal
   emit(name: 'fault', detail: EndophyteEvents['fault']): void
@@ -30,7 +27,12 @@ export function watchFaults(deps: WatchFaultsDeps): void {
   const { machine } = deps
   const { disk } = machine
   // Each fault has its own loop, because the check of a hung disk never returns.
-  void watch(deps, 'qemu-hung', () => machine.isHung())
+  void watch(
+    deps,
+    'qemu-hung',
+    () => machine.isHung(),
+    () => machine.isStuck?.() ?? true,
+  )
   if (disk) void watch(deps, 'disk-missing', () => disk.isMissing())
 }
 
@@ -38,12 +40,13 @@ async function watch(
   { clock, signal, emit, found }: WatchFaultsDeps,
   name: MachineFault,
   check: () => Promise<boolean>,
+  isSuspected: () => boolean = () => false,
 ): Promise<void> {
   let wasPresent = false
   for (;;) {
-    // Whole seconds let the periodic work of a process share one wake-up.
-    const ms: number = wasPresent ? CHECK_MS : HEALTHY_MS[name]
-    await sleep(clock, ms - (clock.now() % CHECK_MS), signal)
+    // Multiples of the interval let the checks share one wake-up.
+    const ms: number = wasPresent || isSuspected() ? CHECK_MS : HEALTHY_MS
+    await sleep(clock, ms - (clock.now() % ms), signal)
     const isPresent = !signal.aborted && (await check())
     if (signal.aborted) return
     if (isPresent !== wasPresent) emit('fault', { name, isPresent })

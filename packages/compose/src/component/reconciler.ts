@@ -21,8 +21,13 @@ import { hasJustChanged, offeredFacts } from './troubles.ts'
 const SERVICE = 'mycelium-projects'
 /** The interval for acting on changes, and for retrying an engine. */
 const POLL_INTERVAL_MS = 2_000
-/** The time between two measurements of a guest's disks and shares. */
-const MEASURE_INTERVAL_MS = 20_000
+/**
+ * The time between two measurements of a guest's disks and shares. Each costs checkpoints, so it is
+ * as long as a verdict within a minute allows.
+ */
+const MEASURE_INTERVAL_MS = 40_000
+/** The same after a measurement that has failed, or has found a shortage. */
+const MEASURE_AGAIN_MS = 20_000
 /** A measurement counts until this many later ones have failed. */
 const FAILURES_MAX = 3
 /** A share counts as silent if it is so again after this time, which outlasts a takeover. */
@@ -144,7 +149,9 @@ export class Reconciler {
   async #keepMeasuring(engine: ProjectEngine, record: ProjectRecord, watch: Watch): Promise<void> {
     const { signal } = watch.end
     for (;;) {
-      await pause(MEASURE_INTERVAL_MS, signal, this.#context.clock)
+      const found = watch.room && Object.values(shortagesOf(watch.room, [])).flat()
+      const isCalm = watch.failure === undefined && found?.length === 0
+      await pause(isCalm ? MEASURE_INTERVAL_MS : MEASURE_AGAIN_MS, signal, this.#context.clock)
       if (signal.aborted) return
       await this.#measure(engine, record, watch)
     }

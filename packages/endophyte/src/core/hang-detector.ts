@@ -31,6 +31,11 @@ export class HangDetector {
     return this.#samples >= HUNG_SAMPLES
   }
 
+  /** True if the last sample has found QEMU stuck. */
+  get isStuck(): boolean {
+    return this.#samples > 0
+  }
+
   answered(): void {
     this.#samples = 0
     this.#cpuTicks = undefined

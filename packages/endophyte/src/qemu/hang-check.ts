@@ -12,7 +12,11 @@ export class HangCheck {
     this.#qemu = qemu
   }
 
-  /** Takes one sample. Call it once a second. */
+  get isStuck(): boolean {
+    return this.#detector.isStuck
+  }
+
+  /** Takes one sample. Call it once a second while {@link isStuck}, and no more often otherwise. */
   async isHung(mayWaitForDisk: boolean): Promise<boolean> {
     if (this.#isAsked) {
       const threads = await readThreads(this.#qemu.pid)

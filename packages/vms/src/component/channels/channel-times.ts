@@ -16,8 +16,17 @@ export const QUIET_MS: number = PEER_TIMES.keepAliveMs + 20
  */
 export const DAEMON_TIMES = { keepAliveMs: 500, silenceMs: 1_300, graceMs: 1_000 } as const
 
-/** The idle time of a channel whose silence finds a hung host. It is found no later for it. */
-export const WATCHED_IDLE_MS: number = PEER_TIMES.silenceMs / 2
+/**
+ * Returns the idle time of a channel whose silence finds a hung host. A standby finds it before its
+ * lease can expire, which is two thirds of the lease duration after the last sign of life.
+ */
+export function watchedIdleMsOf(ttlMs: number): number {
+  const { silenceMs } = PEER_TIMES
+  const ms = Math.min((2 * ttlMs) / 3 - silenceMs, 2 * silenceMs)
+  // An idle time below the limit of silence is taken from the time that the peer has to answer.
+  return ms >= silenceMs ? ms : silenceMs / 2
+}
+
 /** The idle time of a channel on which a hung peer matters only once something is sent to it. */
 export const UNWATCHED_IDLE_MS = 10_000
 

@@ -414,7 +414,7 @@ class HostProcess implements AsyncDisposable {
   }
 
   async #openLinks(
-    { self, certificate, tuning, survive }: HostSetup,
+    { self, certificate, tuning, survive, ttlMs }: HostSetup,
     { listen, portRange }: Surroundings,
   ): Promise<{ readonly daemons: DaemonChannels; readonly hosts: NodeChannels }> {
     const { clock, random, near } = this.#deps
@@ -455,7 +455,7 @@ class HostProcess implements AsyncDisposable {
     this.#parts.use(far)
     this.#parts.use(hosts)
     this.#links = [far, hosts]
-    this.#watches.slowDown(this.#links, { hasMemory: survive === undefined })
+    this.#watches.slowDown(this.#links, { hasMemory: survive === undefined, ttlMs })
     await hosts.start()
     return { daemons: new DaemonChannels({ self, near, far }), hosts }
   }

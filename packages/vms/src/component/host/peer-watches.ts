@@ -5,7 +5,7 @@ import {
   idleKeepAliveOf,
   QUIET_MS,
   UNWATCHED_IDLE_MS,
-  WATCHED_IDLE_MS,
+  watchedIdleMsOf,
 } from '../channels/channel-times.ts'
 import { partsOf } from '../channels/purposes.ts'
 import type { LeaseRelease } from './lease-release.ts'
@@ -40,14 +40,14 @@ export class PeerWatches {
    */
   slowDown(
     providers: readonly Pick<NodeChannels, 'setIdleKeepAlive'>[],
-    { hasMemory }: { readonly hasMemory: boolean },
+    { hasMemory, ttlMs }: { readonly hasMemory: boolean; readonly ttlMs: number },
   ): void {
     const follow = (): void => {
       for (const provider of providers) {
         provider.setIdleKeepAlive((channel) => {
           if (!this.#heard.includes(channel.remote)) return undefined
           if (hasMemory && partsOf(channel.purpose).what === 'wills') return UNWATCHED_IDLE_MS
-          return idleKeepAliveOf(channel) ?? WATCHED_IDLE_MS
+          return idleKeepAliveOf(channel) ?? watchedIdleMsOf(ttlMs)
         })
       }
     }

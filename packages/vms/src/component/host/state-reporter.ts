@@ -12,6 +12,8 @@ type Pace = NonNullable<HostState['pace']>
 
 /** The minimum interval between reports of statistics, which change with every checkpoint. */
 const FIGURES_MS = 1_000
+/** The interval for a delay that has not changed. The host checks for faults at its multiples. */
+const STEADY_MS = 3_000
 
 /**
  * Reports the VM's state on this host to the daemon, and repeats all of it to a restarted daemon.
@@ -157,12 +159,13 @@ export class StateReporter {
   async followDelay(host: Pick<EndophyteHost, 'ended' | 'stats'>, clock: Clock): Promise<void> {
     const end = new AbortController()
     void host.ended.then(() => end.abort())
-    // The host checks for faults at whole seconds too, so both share a wake-up.
-    const nextSecond = () => pause(FIGURES_MS - (clock.now() % FIGURES_MS), end.signal, clock)
-    for (; !end.signal.aborted; await nextSecond()) {
+    while (!end.signal.aborted) {
       const now = host.stats()?.delay
       const delay = now && { ...now, delayMs: Math.round(now.delayMs) }
-      if (!isDeepStrictEqual(delay, this.#state.delay)) this.#change({ delay })
+      const isSteady = isDeepStrictEqual(delay, this.#state.delay)
+      if (!isSteady) this.#change({ delay })
+      const ms = isSteady ? STEADY_MS : FIGURES_MS
+      await pause(ms - (clock.now() % ms), end.signal, clock)
     }
   }
 

@@ -11,6 +11,8 @@ import { takeMessages } from '../channels/short-messages.ts'
  * only one checkpoint.
  */
 const YOUNG_HEAP = '--max-semi-space-size=4'
+/** V8's own collections of a quiet heap cost a fifth of an idle host's CPU time (ADR 137). */
+const NO_REDUCER = '--no-memory-reducer'
 
 export interface SpawnInit {
   readonly vm: string
@@ -33,7 +35,7 @@ export async function spawnHost(init: SpawnInit): Promise<ChildProcess> {
   await makeFolders(dirname(logPath))
   await rename(logPath, `${logPath}.1`).catch(() => {}) // there may be no log yet
   await using log = await open(logPath, 'wx', 0o600)
-  const own = [YOUNG_HEAP, ...process.execArgv, process.argv[1] ?? '']
+  const own = [YOUNG_HEAP, NO_REDUCER, ...process.execArgv, process.argv[1] ?? '']
   const bound = isBound ? ['--parent', `${process.pid}`] : []
   const role = ['internal', 'vm-host', '--folder', folder, '--vm', vm, '--release', version]
   const args = [...own, ...role, ...bound]

@@ -8,10 +8,7 @@ import type { NodeId } from '@mycelium/interface'
 import { createUnixChannels, type IdleKeepAliveRule } from '@mycelium/rhizomorph'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import {
-  UNWATCHED_IDLE_MS,
-  WATCHED_IDLE_MS,
-} from '../../../src/component/channels/channel-times.ts'
+import { UNWATCHED_IDLE_MS } from '../../../src/component/channels/channel-times.ts'
 import { PeerWatches } from '../../../src/component/host/peer-watches.ts'
 
 const [SELF, PEER] = ['self', 'peer'] as NodeId[] as [NodeId, NodeId]
@@ -77,8 +74,8 @@ it('finds a peer down whose process has ended on a machine that is still heard',
 })
 
 it.each([
-  { hasMemory: true, willsMs: UNWATCHED_IDLE_MS },
-  { hasMemory: false, willsMs: WATCHED_IDLE_MS },
+  { hasMemory: true, ttlMs: 3_600, ramMs: 1_400, willsMs: UNWATCHED_IDLE_MS },
+  { hasMemory: false, ttlMs: 2_400, ramMs: 500, willsMs: 500 },
 ])('keeps one channel that finds a hung peer in time, with memory: $hasMemory', (one) => {
   const watches = new PeerWatches(createVirtualClock())
   let times: unknown
@@ -89,7 +86,7 @@ it.each([
   }
   watches.slowDown([{ setIdleKeepAlive }], one)
   watches.setHeard([PEER])
-  expect(times).toEqual([WATCHED_IDLE_MS, one.willsMs, UNWATCHED_IDLE_MS])
+  expect(times).toEqual([one.ramMs, one.willsMs, UNWATCHED_IDLE_MS])
   watches.setHeard([SELF])
   expect(times).toEqual([undefined, undefined, undefined])
 })
