@@ -28,14 +28,12 @@ import {
   createDeadlineRegion,
   type GuardedExit,
   type GuardedProcess,
-  pinnedGuard,
   spawnGuarded,
 } from './guard.ts'
 import { withFlashFilter } from './disk/flash-filter.ts'
 import { HoleLog } from './hole-log.ts'
-import { PinnedFile } from './pinned-file.ts'
 import type { Heirs, UnreplicatedMachine, Machine, MachineEvents, StoppedState } from './machine.ts'
-import { pinnedShim, Preload } from './preload.ts'
+import { Preload } from './preload.ts'
 import { QemuBalloon } from './qemu/balloon.ts'
 import { HangCheck } from './qemu/hang-check.ts'
 import type { QemuProbe } from './qemu/probe.ts'
@@ -89,7 +87,7 @@ export interface GuardedMachineInit extends BootDevices {
 }
 
 /** An export of an NBD server. */
-interface ExportedDisk {
+export interface ExportedDisk {
   /** A descriptor that refers to the server's socket. */
   readonly socketFd: number
   readonly exportName: string
@@ -108,66 +106,12 @@ export function createGuardedMachine(
   return new GuardedMachine(init, role, region)
 }
 
-/**
- * Creates the successive machines of one VM on this host. It keeps the guest's files open until it
- * is disposed, so that all machines get the same files.
- */
-export class GuardedMachines implements Disposable {
-  readonly #init: GuardedMachineInit
-  readonly #files = new Map<string, PinnedFile>()
-
-  constructor(init: GuardedMachineInit) {
-    this.#init = init
-  }
-
-  get firmware(): GuardedMachineInit['firmware'] {
-    return this.#init.firmware
-  }
-
-  /**
-   * Like {@link createGuardedMachine}.
-   * @throws the system's error if a file cannot be read
-   */
-  create(role: QemuRole, region?: Region): Machine {
-    return createGuardedMachine(this.pinFiles(), role, region)
-  }
-
-  /** Creates an unreplicated machine that boots from `disk`. Throws like `create`. */
-  createUnreplicated(disk: ExportedDisk): UnreplicatedMachine {
-    return new GuardedMachine({ ...this.pinFiles(), exported: disk }, 'run')
-  }
-
-  /**
-   * Opens the guest's files, and returns the description with stable paths. It also opens the guard
-   * and the shim, since a standby may first need them after an update. Throws like `create`.
-   */
-  pinFiles(): GuardedMachineInit {
-    for (const pin of [pinnedGuard, pinnedShim]) {
-      try {
-        pin()
-      } catch {
-        // The start of QEMU tries again, and reports what is missing.
-      }
-    }
-    const { guest, localDisks = [] } = this.#init
-    const keep = (path: string): string => {
-      const file = this.#files.get(path) ?? new PinnedFile(path)
-      this.#files.set(path, file)
-      return file.path
-    }
-    return {
-      ...this.#init,
-      guest: { kernelPath: keep(guest.kernelPath), initrdPath: keep(guest.initrdPath) },
-      localDisks: localDisks.map((disk) =>
-        'path' in disk ? { ...disk, path: keep(disk.path) } : disk,
-      ),
-    }
-  }
-
-  [Symbol.dispose](): void {
-    for (const file of this.#files.values()) file[Symbol.dispose]()
-    this.#files.clear()
-  }
+/** Like {@link createGuardedMachine}, for a machine that boots from `disk` and has no standby. */
+export function createUnreplicatedMachine(
+  init: GuardedMachineInit,
+  disk: ExportedDisk,
+): UnreplicatedMachine {
+  return new GuardedMachine({ ...init, exported: disk }, 'run')
 }
 
 class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedMachine {

@@ -15,7 +15,7 @@ import {
 } from '../core/vm-record.ts'
 import { DiskError, GuestEndedError, NotMovedError, VmLeaseLostError } from '../errors.ts'
 import { giveBack } from '../give-back.ts'
-import type { GuardedMachines } from '../guarded-machine.ts'
+import type { GuardedMachines } from '../guarded-machines.ts'
 import type { EndophyteEvents } from '../host-types.ts'
 import type { Heirs, UnreplicatedMachine } from '../machine.ts'
 import { forwardFrames } from '../forward-frames.ts'
