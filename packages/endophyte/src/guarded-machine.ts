@@ -288,6 +288,10 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     return this.#watch?.isIdle() !== true
   }
 
+  vcpuMs(): number {
+    return this.#watch?.usedMs() ?? 0
+  }
+
   isStuck(): boolean {
     return this.#hangCheck.isStuck
   }

@@ -286,8 +286,8 @@ export interface ActiveMemory {
   readonly balloon: Balloon
   /** Returns the standbys that could take over now. */
   inSync(): readonly NodeId[]
-  /** Returns false if the guest is known to be idle at this moment. */
-  isComputing(): boolean
+  /** Returns the CPU time that the guest has used on this host, or 0 if that is unknown. */
+  vcpuMs(): number
   limit(limits: MemoryLimits): void
 }
 

@@ -189,7 +189,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     return {
       balloon: machine.balloon,
       inSync: () => active.inSync,
-      isComputing: () => machine.isComputing?.() ?? true,
+      vcpuMs: () => machine.vcpuMs?.() ?? 0,
       limit: (limits) => active.limitMemory(limits),
     }
   }

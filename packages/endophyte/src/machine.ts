@@ -87,6 +87,8 @@ export interface Machine extends EventSource<MachineEvents>, Throttleable, Async
   whenIdle(callback: () => void): () => void
   /** Returns false if the guest is known to be idle at this moment. */
   isComputing?(): boolean
+  /** Returns the CPU time that the guest has used. */
+  vcpuMs?(): number
   /** Whether QEMU has been stuck for ten calls. Call it once a second, after {@link start}. */
   isHung(): Promise<boolean>
   /** Returns false if the last {@link isHung} has found no sign of a hang, so the next may wait. */

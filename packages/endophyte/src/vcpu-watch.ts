@@ -1,10 +1,14 @@
 import { closeSync, openSync, readSync } from 'node:fs'
+import { cpuTicksIn } from './core/hang-detector.ts'
 
 /** The first polls block briefly, because timers have 1 ms resolution and a guest idles sooner. */
 const FAST_POLL_MS = 0.1
 const FAST_POLLS_MAX = 6
 /** The state follows the id and a name of at most 16 bytes: see proc_pid_stat(5). */
 const STAT_BYTES = 48
+/** The CPU times are among the first 15 fields. */
+const TIMES_BYTES = 384
+const MS_PER_TICK = 10
 const NAME_END = 0x29
 const RUNNING = 0x52
 
@@ -53,6 +57,18 @@ export class VcpuWatch implements Disposable {
       return this.#fds.length > 0 && !this.#fds.some((fd) => this.#isRunning(fd))
     } catch {
       return false // QEMU is gone, which its exit event reports
+    }
+  }
+
+  /** Returns the CPU time that the vCPUs have used, or 0 if that is unknown. */
+  usedMs(): number {
+    const bytes = Buffer.allocUnsafe(TIMES_BYTES)
+    const statOf = (fd: number): string =>
+      bytes.toString('latin1', 0, readSync(fd, bytes, 0, TIMES_BYTES, 0))
+    try {
+      return cpuTicksIn(this.#fds.map(statOf)) * MS_PER_TICK
+    } catch {
+      return 0 // QEMU is gone, which its exit event reports
     }
   }
 

@@ -204,7 +204,8 @@ class Site {
   /** Does what the guest's host process does. */
   #govern(guest: Guest): void {
     const { grant, state, standbys, demand } = guest
-    if (state) grant.sampled(state.used, state.used !== demand, this.#now)
+    // A guest whose demand is not met computes all the time.
+    if (state) grant.sampled(state.used, state.used === demand ? 0 : this.#now, this.#now)
     if (state && standbys.size === 0) grant.checkpointed(this.#now)
     const claim = grant.claim(inSyncOf(guest), this.#now)
     if (claim) this.#ask(guest, claim)

@@ -23,6 +23,15 @@ const SLEEPING = 'S'
 /** The index of `utime` among the fields after the thread's name. `stime` follows it. */
 const UTIME_INDEX = 11
 
+const fieldsOf = (stat: string): string[] => stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+
+/** Returns the CPU time in these `stat` files of threads, in hundredths of a second. */
+export function cpuTicksIn(threads: readonly string[]): number {
+  return threads
+    .flatMap((stat) => fieldsOf(stat).slice(UTIME_INDEX, UTIME_INDEX + 2))
+    .reduce((sum, ticks) => sum + Number(ticks), 0)
+}
+
 export class HangDetector {
   #samples = 0
   #cpuTicks: number | undefined
@@ -42,11 +51,8 @@ export class HangDetector {
   }
 
   silent({ threads, mayWaitForDisk }: QemuSample): void {
-    const fields = threads.map((line) => line.slice(line.lastIndexOf(')') + 2).split(' '))
-    const cpuTicks = fields
-      .flatMap((one) => one.slice(UTIME_INDEX, UTIME_INDEX + 2))
-      .reduce((sum, ticks) => sum + Number(ticks), 0)
-    const states = fields.map(([state = '']) => state)
+    const cpuTicks = cpuTicksIn(threads)
+    const states = threads.map((stat) => fieldsOf(stat)[0] ?? '')
     // Kernel workers inside the process may stay asleep while it is stopped.
     const isStopped = states.some((state) => STOPPED.includes(state))
     const isAsleep = states.length > 0 && states.every((state) => state === SLEEPING)

@@ -17,6 +17,13 @@ const HEADROOM_MEBIBYTES = 384
 const SLACK_MEBIBYTES = STEP_MEBIBYTES
 /** A guest whose memory grows by this much between two samples is busy. */
 const GROWTH_MEBIBYTES_MIN = 8
+/**
+ * So is one that uses this share of a core for this long. That its vCPUs want to run proves
+ * nothing, since those of an idle guest wait for a CPU on a busy machine.
+ */
+const COMPUTING = { share: 0.4, ms: 1_500 } as const
+/** A balloon deflates by no less, unless the guest needs that. Each move costs checkpoints. */
+const SURPLUS_MEBIBYTES_MIN = 4 * STEP_MEBIBYTES
 /** The rate of growth at which a guest must not use up its free memory between two samples. */
 const MEBIBYTES_PER_MS = 0.5
 const SAMPLE_MS = { min: 200, max: 2_000 } as const
@@ -70,7 +77,8 @@ export class GuestGrant {
   #size: number | undefined
   /** The size if the balloon has stopped moving, or else 0. */
   #sizeAtRest = 0
-  #wasComputing = false
+  /** The start of the time over which the guest's CPU time is compared. */
+  #computed: { readonly at: MonotonicMs; readonly vcpuMs: number } | undefined
   #peaks: { now?: number; before?: number; until: MonotonicMs }
   #wanted = { mebibytes: 0, until: -Infinity }
   #read = { at: -Infinity, intervalMs: 0 }
@@ -111,18 +119,16 @@ export class GuestGrant {
     return (this.#covered.get(node) ?? 0) >= (this.#held || Infinity)
   }
 
-  /** Takes the MiB of the guest's RAM that are in use on this host, and whether a vCPU runs. */
-  sampled(allocated: number, isComputing: boolean, now: MonotonicMs): void {
-    // Inflating the balloon keeps a vCPU busy too.
-    const isWorking = isComputing && (this.#size ?? 0) <= (this.target ?? Infinity)
+  /** Takes the MiB of the guest's RAM that are in use on this host, and its CPU time so far. */
+  sampled(allocated: number, vcpuMs: number, now: MonotonicMs): void {
+    const hasComputed = this.#hasComputed(vcpuMs, now)
     const hasGrown = this.#allocated > 0 && allocated >= this.#allocated + GROWTH_MEBIBYTES_MIN
     this.#allocated = allocated
-    if (hasGrown || (isWorking && this.#wasComputing)) {
+    if (hasGrown || hasComputed) {
       const mebibytes = Math.max(this.#wanted.mebibytes, stepUp(allocated + HEADROOM_MEBIBYTES))
       this.#wanted = { mebibytes, until: now + BUSY_MS }
       this.#read.intervalMs = READ_MS.min
     } else if (now >= this.#wanted.until) this.#wanted.mebibytes = 0
-    this.#wasComputing = isWorking
     if (this.isExceeded) this.#needs(allocated, now)
   }
 
@@ -226,8 +232,27 @@ export class GuestGrant {
     if (granted > 0) this.#aim(Math.min(granted, ...answers.map((one) => one.shareMebibytes)), now)
   }
 
+  #hasComputed(vcpuMs: number, now: MonotonicMs): boolean {
+    const from = this.#computed
+    if (from && now < from.at + COMPUTING.ms) return false
+    // Inflating the balloon keeps a vCPU busy too.
+    const isInflating = (this.#size ?? 0) > (this.target ?? Infinity)
+    this.#computed = isInflating ? undefined : { at: now, vcpuMs }
+    return !!from && !isInflating && vcpuMs - from.vcpuMs >= COMPUTING.share * (now - from.at)
+  }
+
+  /** True if the guest does as well without growing to this size. */
+  #isSurplus(target: number): boolean {
+    const { neededMebibytes = Infinity, wantedMebibytes = 0 } = this.#claim ?? {}
+    const present = this.target ?? 0
+    if (present < Math.max(neededMebibytes, wantedMebibytes)) return false
+    const worthwhile = Math.min(present + SURPLUS_MEBIBYTES_MIN, this.#init.ceilingMebibytes)
+    return target > present && target < worthwhile
+  }
+
   #aim(target: number, now: MonotonicMs): void {
-    if (target === this.target) return
+    if (target === this.target || this.#isSurplus(target)) return
+    this.#computed = undefined
     if (target > (this.target ?? 0)) this.#release = undefined
     this.target = target
     this.#held = Math.max(this.#held ?? 0, target)

@@ -21,9 +21,9 @@ function booted(): GuestGrant {
 
 it('pauses a guest that passes its grant, until it gets a larger one', () => {
   const grant = booted()
-  grant.sampled(544, true, 1)
+  grant.sampled(544, 0, 1)
   expect(grant.isExceeded).toBe(false)
-  grant.sampled(545, true, 2)
+  grant.sampled(545, 0, 2)
   expect(answer(grant, 512, 2)).toMatchObject({ neededMebibytes: 640 })
   expect(grant.isExceeded).toBe(true)
   grant.review()
@@ -37,7 +37,7 @@ it('reads an idle guest every 20 s and claims nothing, but asks ahead once it co
   let now = 0
   for (; now < 1_200_000; now += grant.sampleMs) {
     const isCounted = Number(now >= 600_000)
-    grant.sampled(180, false, now)
+    grant.sampled(180, now / 10, now)
     if (grant.isReadingDue(now)) {
       counts.readings += isCounted
       grant.read({ asked: 512, size: 512, guest: { total: 456, available: 330 } }, now)
@@ -45,6 +45,18 @@ it('reads an idle guest every 20 s and claims nothing, but asks ahead once it co
     if (answer(grant, 512, now)) counts.claims += isCounted
   }
   expect(counts).toEqual({ readings: 29, claims: 0 })
-  for (const later of [0, 200]) grant.sampled(180, true, now + later)
+  for (const later of [0, 2_000]) grant.sampled(180, now / 10 + later, now + later)
   expect(answer(grant, 512, now)).toMatchObject({ neededMebibytes: 288, wantedMebibytes: 576 })
+})
+
+it('leaves the balloon of an idle guest alone while its share swings a little', () => {
+  const grant = booted()
+  const idle = { asked: 512, size: 512, guest: { total: 456, available: 330 } }
+  for (const now of [200_000, 400_000]) grant.read(idle, now)
+  const targets = [544, 480, 544, 480, 576, 608].map((share) => {
+    grant.review()
+    answer(grant, share, 400_000)
+    return grant.target
+  })
+  expect(targets).toEqual([512, 480, 480, 480, 480, 608])
 })

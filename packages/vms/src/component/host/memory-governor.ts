@@ -165,7 +165,7 @@ export class MemoryGovernor {
     const memory = this.#memory
     if (memory === undefined) return
     const now = this.#deps.clock.now()
-    grant.sampled(balloon.allocatedBytes() / MEBIBYTE, memory.isComputing(), now)
+    grant.sampled(balloon.allocatedBytes() / MEBIBYTE, memory.vcpuMs(), now)
     if (memory.inSync().length === 0) grant.checkpointed(now)
     this.#apply()
   }
