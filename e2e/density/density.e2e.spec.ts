@@ -77,21 +77,22 @@ async function growAndShrink(machines: SmallMachines, at: DrillNode): Promise<vo
   await run(at, LAST, 'dd if=/dev/zero of=/dev/null bs=300M count=8')
   machines.say(`${LAST} has filled 300 MiB, and has ${await totalOf()} MiB`)
   machines.say(await at.type(['ps', LAST]))
-  machines.say(`${await compareDuringReclaim(machines)} checkpoints were equal during a reclaim`)
   await untilIdle()
 }
 
-/** Compares all pages with the standby's, again and again, while the guest gives up a file. */
-async function compareDuringReclaim({ lan }: SmallMachines): Promise<number> {
-  const { runner } = await lan.waitProtected(LAST)
+/**
+ * Compares all pages with the standby's, again and again, until the guest has begun to give up a
+ * file. Most of that reclaim is then still to come.
+ */
+async function compareUntilReclaim(runner: DrillNode): Promise<number> {
   const cached = "$(awk '/ctive.file/ { sum += $2 } END { print int(sum / 1024) }' /proc/meminfo)"
-  const script = `dd if=/dev/urandom of=/file bs=1M count=40; sync; [ ${cached} -ge 40 ]
-    until [ ${cached} -lt 30 ]; do sleep 2; done`
-  const reclaimed = run(runner, LAST, script)
+  const script = `dd if=/dev/urandom of=/file bs=1M count=40; md5sum /file >/sum; sync
+    full=${cached}; [ $full -ge 40 ]; until [ ${cached} -lt $((full - 5)) ]; do sleep 1; done`
+  const reclaimed = run(runner, FIRST, script)
   const ended = Promise.allSettled([reclaimed])
   const differences: number[] = []
   await vi.waitUntil(async () => {
-    const found = await runner.command('vm.verify', { name: LAST, checkpoints: 1 })
+    const found = await runner.command('vm.verify', { name: FIRST, checkpoints: 1 })
     differences.push(found.differingPagesMax)
     return await Promise.race([ended, undefined])
   }, PATIENCE)
@@ -145,10 +146,12 @@ test(
     const { runner: lost } = await lan.waitProtected(FIRST)
     const survivor = lan.otherThan(lost)
     const pids = await qemuPidsOn(survivor)
+    machines.say(`${await compareUntilReclaim(lost)} checkpoints were equal up to a reclaim`)
     await lost.pullPlug()
     const waits = await request()
     expect(waits).not.toContain(null)
     machines.say(`${lost.name} has lost power. Longest wait: ${Math.max(...waits.map(Number))} ms`)
+    await run(survivor, FIRST, '[ "$(md5sum /file)" = "$(cat /sum)" ]')
 
     await allocateWithoutEnd(machines, survivor)
     expect((await request()).slice(GREEDY.length)).not.toContain(null)
