@@ -37,6 +37,7 @@ const compiled: readonly Notice[] = [
 const programs = {
   guard: ['mycelium-guard', 'g++ -std=c++20 -static guard/guard.cc'],
   init: ['mycelium-init', 'gcc -std=gnu17 -static guest/init.c'],
+  keepalive: ['mycelium-keepalive', 'gcc -std=gnu17 -static guest/keepalive.c'],
   load: ['mycelium-load', 'gcc -std=gnu17 -static guest/load.c'],
   memory: ['mycelium-memory', 'gcc -std=gnu17 -static guest/{memory,reclaim,throttle}.c'],
   reserve: ['mycelium-reserve', 'gcc -std=gnu17 -static guest/reserve.c'],
@@ -124,14 +125,14 @@ write('rhizomorph', [nodeAddonApi])
 write('gateway', [nodeAddonApi])
 write('storage', [nodeAddonApi, cLibraryIn('fuse')])
 write('endophyte', [cLibraryIn('guard')])
-write('images', [cLibraryIn('init', 'load', 'memory', 'reserve')])
+write('images', [cLibraryIn('init', 'keepalive', 'load', 'memory', 'reserve')])
 write('cni', [cLibraryIn('cni')])
 write('ssh', bundled('packages/ssh/dist'))
 const ofPage = bundled('packages/page/build')
 write('page', ofPage)
 write('node', [
   ...compiled,
-  cLibraryIn('guard', 'init', 'load', 'memory', 'reserve', 'cni', 'fuse'),
+  cLibraryIn('guard', 'init', 'keepalive', 'load', 'memory', 'reserve', 'cni', 'fuse'),
   ...bundled('packages/node/dist/parts'),
   ...ofPage,
 ])

@@ -73,6 +73,7 @@ const ARTIFACTS: readonly Artifact[] = [
     },
   },
   staticProgram('init', 'packages/images', 'guest/{init,clock}.c'),
+  staticProgram('keepalive', 'packages/images', 'guest/keepalive.c'),
   staticProgram('load', 'packages/images', 'guest/load.c'),
   staticProgram('memory', 'packages/images', 'guest/{memory,reclaim,throttle}.c'),
   staticProgram('reserve', 'packages/images', 'guest/reserve.c'),

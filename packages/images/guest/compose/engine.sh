@@ -49,7 +49,11 @@ keep_containers() {
   } > /run/daemon.json
 }
 
+# Its idle connections are probed after 5 minutes instead of 15 s: see ../keepalive.c.
+dockerd() { /etc/guest/keepalive dockerd "$@"; }
+
 start_engine() {
+  echo 300 > /proc/sys/net/ipv4/tcp_keepalive_time
   mkfifo /run/log
   logger -t engine <> /run/log &
   keep_containers true

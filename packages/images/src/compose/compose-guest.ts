@@ -63,6 +63,7 @@ export async function prepareComposeGuest(init: ComposeGuestInit = {}): Promise<
   const busybox = await readFile(join(system, 'tree/usr/bin/busybox'))
   const reserve = await staticProgram('reserve', build)
   const memory = await staticProgram('memory', build)
+  const keepalive = await staticProgram('keepalive', build)
   const initrdPath = await packInitramfs(build, 'compose', [
     ...guestEntries(parts),
     ...rootEntries().map((entry) => ({ ...entry, path: `root/${entry.path}` })),
@@ -70,6 +71,7 @@ export async function prepareComposeGuest(init: ComposeGuestInit = {}): Promise<
     folderEntry('root/etc/guest'),
     { type: 'file', path: 'root/etc/guest/reserve', mode: 0o755, content: reserve },
     { type: 'file', path: 'root/etc/guest/memory', mode: 0o755, content: memory },
+    { type: 'file', path: 'root/etc/guest/keepalive', mode: 0o755, content: keepalive },
     ...(await readTree(join(SOURCES_FOLDER, 'compose'), 'root/etc/guest')),
   ])
   return {
