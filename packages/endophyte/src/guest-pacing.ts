@@ -29,6 +29,8 @@ import { sleep } from './sleep.ts'
 import type { StatusLines } from './status-lines.ts'
 import { comparesContent } from './tiers.ts'
 
+/** The longest interval while a guest gives memory back. */
+const RELEASE_MS = 2_000
 const COMPRESSIONS = { off: 'none', adaptive: 'lz4', on: 'zstd' } as const
 
 /** The status text for each pacing state while the standbys lag behind. */
@@ -125,8 +127,9 @@ export class GuestPacing {
     const last = { resumedAt: this.#ranSince, pauseMs: this.#pauseMs }
     const transferAt = this.isDueWhenIdle ? this.#transfer.checkpointAt(last) : Infinity
     const at = Math.min(this.#pacer.checkpointAt(isWaiting), transferAt)
-    const isUrgent = isAwaited || isWaiting || !isHeld || this.#isBehind
-    return isUrgent ? at : Math.max(at, this.#idleBackoff?.until ?? at)
+    if (isAwaited || isWaiting || !isHeld || this.#isBehind) return at
+    const releaseAt = this.#limits.isReleasing ? this.#ranSince + RELEASE_MS : Infinity
+    return Math.max(at, Math.min(releaseAt, this.#idleBackoff?.until ?? at))
   }
 
   /** True if the next checkpoint should be taken as soon as the guest is idle, when it is free. */

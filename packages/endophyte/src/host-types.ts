@@ -277,6 +277,8 @@ export interface MemoryLimits {
   readonly isPaused: boolean
   /** If true, its dirty pages are counted, so that a checkpoint fits into the buffer. */
   readonly isBusy: boolean
+  /** If true, memory stays reserved until the next checkpoint, so an idle guest gets one soon. */
+  readonly isReleasing?: boolean
   /** The size of the buffer for pages in transit, if that is less than the pacer's. */
   readonly bufferBytes: number
 }

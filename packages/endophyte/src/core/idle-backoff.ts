@@ -7,8 +7,11 @@ import type { MonotonicMs } from '@mycelium/interface'
 
 /** The longest interval. Longer saves traffic. Shorter loses less and notices a burst sooner. */
 export const QUIET_MS_MAX = 4_000
-/** The same after a small checkpoint, which has little but the pages that any kernel rewrites. */
-export const IDLE_MS_MAX = 10_000
+/**
+ * The same after a small checkpoint, which has little but the pages that any kernel rewrites. A
+ * project's probes cause a checkpoint every 20 s, so it needs no others.
+ */
+export const IDLE_MS_MAX = 30_000
 /** The target size of a checkpoint, 16 MiB. The next output has to wait until that much is sent. */
 export const QUIET_PAGES_MAX = 4_096
 /** Checkpoints at least this far apart are worth the milliseconds that compression takes. */

@@ -107,6 +107,11 @@ export class GuestGrant {
     return this.#wanted.mebibytes > 0
   }
 
+  /** True if the guest has given memory back, which its machines keep until a checkpoint. */
+  get isReleasing(): boolean {
+    return this.#release !== undefined
+  }
+
   /** When the next sample is due after this one. */
   get sampleMs(): number {
     if (this.target === this.#init.ceilingMebibytes) return SAMPLE_MS.max

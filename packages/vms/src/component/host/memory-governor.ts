@@ -61,8 +61,12 @@ export class MemoryGovernor {
       this.#memory = host.memory()
       this.setSituation(this.#situation)
     })
-    host.addEventListener('epoch', ({ detail }) => this.#term?.grant.checkpointed(detail.startedAt))
     // The host's parts are not reentrant, so their events are acted on afterwards.
+    host.addEventListener('epoch', ({ detail }) => {
+      const grant = this.#term?.grant
+      if (grant?.isReleasing) queueMicrotask(() => this.#wake())
+      grant?.checkpointed(detail.startedAt)
+    })
     host.addEventListener('in-sync', () => queueMicrotask(() => this.review()))
     host.addEventListener('backup', ({ detail: { id, phase } }) => {
       if (phase !== 'lost') return
@@ -149,6 +153,7 @@ export class MemoryGovernor {
         if (isDue) this.#sample(term)
         this.#claim(term)
         await this.#drive(term)
+        this.#apply()
         sampleAt = Math.min(isDue ? Infinity : sampleAt, clock.now() + term.grant.sampleMs)
       } catch (error) {
         if (this.#term === term && !GONE.has(codeOf(error)))
@@ -203,13 +208,14 @@ export class MemoryGovernor {
     const memory = this.#memory
     const inSync = this.#inSync
     const peers = this.#situation.peers.filter((one) => grant.admits(one) || inSync.includes(one))
-    const { isExceeded: isPaused, isBusy, burstMebibytes } = grant
-    const applied = [memory !== undefined, isPaused, isBusy, burstMebibytes, ...peers].join()
+    const { isExceeded: isPaused, isBusy, isReleasing, burstMebibytes } = grant
+    const limits = { isPaused, isBusy, isReleasing, bufferBytes: burstMebibytes * MEBIBYTE }
+    const applied = [memory !== undefined, ...Object.values(limits), ...peers].join()
     if (applied === this.#applied) return
     this.#applied = applied
     host.setPeers(peers)
     if (memory === undefined) return
-    memory.limit({ isPaused, isBusy, bufferBytes: burstMebibytes * MEBIBYTE })
+    memory.limit(limits)
     reporter.lacksMemory(isPaused ? 'exceeded' : undefined)
   }
 }
