@@ -13,10 +13,14 @@ import { stateOf, type VmView } from '../leases/vm-view.ts'
  */
 const REPLACE_MS = 15_000
 /**
- * How long a VM may run nowhere before its memory counts as lost, if one of its hosts does not say.
- * A standby takes over within seconds.
+ * How long no host may say that it has a VM's memory before that counts as lost, if one of them
+ * does not answer. A standby takes over within seconds.
  */
 const LOST_MS = 60_000
+/** The same while a silent host process runs. It may only be starved, and have the last copy. */
+const SILENT_MS = 300_000
+/** Of the time between two questions, at most this counts. An overloaded network asks rarely. */
+const COUNTED_MS_MAX = LOST_MS / 3
 /** The interval of the slower checks, such as whether a VM is lost. */
 const POLL_INTERVAL_MS = 5_000
 
@@ -60,7 +64,8 @@ export interface HostRepairDeps {
 export class HostRepair implements AsyncDisposable {
   readonly #deps: HostRepairDeps
   readonly #away = new Map<NodeId, MonotonicMs>()
-  readonly #lost = new Map<string, MonotonicMs>()
+  /** For each VM that runs nowhere: when its hosts were last asked, and for how long in vain. */
+  readonly #lost = new Map<string, { readonly at: MonotonicMs; readonly ms: number }>()
   #pollAt = 0
   #repairing: Promise<void> | undefined
   #isEnded = false
@@ -198,13 +203,15 @@ export class HostRepair implements AsyncDisposable {
       this.#lost.delete(id)
       return await this.#withdrawBoot(definition, found)
     }
-    const since = this.#lost.get(id) ?? clock.now()
-    this.#lost.set(id, since)
     const answers = await ask(definition)
-    if (answers.includes('memory')) return
+    if (answers.includes('memory')) return void this.#lost.delete(id)
+    const at = clock.now()
+    const last = this.#lost.get(id) ?? { at, ms: 0 }
+    const ms = last.ms + Math.min(at - last.at, COUNTED_MS_MAX)
+    this.#lost.set(id, { at, ms })
     // A guest that has shut down follows its restart policy instead.
     const isGone = found.record?.state === 'running' && answers.every((one) => one === 'nothing')
-    if (!isGone && clock.now() < since + LOST_MS) return
+    if (!isGone && ms < (answers.includes('unknown') ? SILENT_MS : LOST_MS)) return
     const bootEpoch = String(found.view.epoch)
     await change(name, (now) => (now.id === id ? { ...now, isNew: false, bootEpoch } : undefined))
     logger.log('warn', 'all hosts of a VM have failed: it boots from its disk', { vm: name })

@@ -203,6 +203,34 @@ describe('a VM whose hosts have all failed', () => {
     expect(definition.bootEpoch).toBe('4')
   })
 
+  it('is not rebooted for one missing answer, after a host has long had its memory', async () => {
+    holder = undefined
+    answers = ['nothing', 'memory']
+    await pass(120)
+    answers = ['nothing', undefined]
+    await pass(50)
+    expect(definition.bootEpoch).toBe('4')
+    await pass(20)
+    expect(definition.bootEpoch).toBe('7')
+  })
+
+  it('is not rebooted for the time in which nobody has asked its hosts', async () => {
+    holder = undefined
+    await pass(5)
+    await clock.advance(120_000)
+    await pass(20)
+    expect(definition.bootEpoch).toBe('4')
+  })
+
+  it('is rebooted only after five minutes while a silent host process still runs', async () => {
+    holder = undefined
+    answers = ['nothing', 'unknown']
+    await pass(290)
+    expect(definition.bootEpoch).toBe('4')
+    await pass(20)
+    expect(definition.bootEpoch).toBe('7')
+  })
+
   it('is not rebooted if its guest comes back before that has happened', async () => {
     holder = undefined
     await pass(70)
