@@ -187,6 +187,9 @@ export class EngineApi {
         body?.destroy()
       })
       .on('error', (error) => {
+        // A TLS stream may report its end twice, and nobody would await a second retry.
+        if (hasFailed) return
+        hasFailed = true
         // An idle connection may have died unnoticed. Each retry uses one up, so this ends.
         if (asking.reusedSocket && /^(?:GET|HEAD) /.test(route) && !isAnswered && !signal.aborted)
           resolve(this.#send(route, ask))
@@ -200,7 +203,7 @@ export class EngineApi {
         taken.on('error', () => {}).unshift(head) // the stream's reader sees errors
         resolve({ answer, taken })
       })
-    let isAnswered = false
+    let [isAnswered, hasFailed] = [false, false]
     if (body) body.pipe(asking)
     else asking.end(JSON.stringify(ask.json))
     const sent = await promise

@@ -1,4 +1,5 @@
 import { Duplex } from 'node:stream'
+import { setImmediate as setImmediatePromise } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { createProjectEngine } from '../../src/index.ts'
 
@@ -38,6 +39,27 @@ it('reuses a connection, and opens a new one when it has closed', async () => {
   })
   for (let ping = 0; ping < 4; ping++) await engine.ping()
   expect(count).toBe(2)
+  engine.close()
+})
+
+it('repeats a request once if its reused connection reports two errors', async () => {
+  const streams: Duplex[] = []
+  const engine = createProjectEngine({
+    async connect() {
+      const stream = await answering(answer(200, 'OK'))
+      streams.push(stream)
+      return stream
+    },
+  })
+  await engine.ping()
+  await setImmediatePromise()
+  streams[0]!.write = () => {
+    for (const why of ['reset', 'closed'])
+      process.nextTick(() => streams[0]!.emit('error', new Error(why)))
+    return true
+  }
+  await engine.ping()
+  expect(streams).toHaveLength(2)
   engine.close()
 })
 
