@@ -1,3 +1,4 @@
+import { lastDueAt } from '@mycelium/component/core'
 import { describe, expect, it, vi } from 'vitest'
 import { problemsOf } from '../src/component/problems.ts'
 import { parseMoment, renderMoment } from '../src/core/moment.ts'
@@ -6,7 +7,6 @@ import {
   intervalsOf,
   isSaveDue,
   isTestDue,
-  lastDueAt,
   LOCAL_INTERVALS,
   mayStandIn,
   monthlyDownloadsOf,

@@ -50,6 +50,13 @@ export {
 export type { ServiceReport, ServiceState } from './core/survey.ts'
 export { isTestCopy } from './core/test-copies.ts'
 export {
+  lastDueAt,
+  openSpanOf,
+  parseTimeWindow,
+  type TimeWindow,
+  windowComplaint,
+} from './core/time-window.ts'
+export {
   confirmTry,
   type Health,
   regressionOf,

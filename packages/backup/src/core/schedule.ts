@@ -1,8 +1,8 @@
 /** Decides when backups, tests and checks are due. */
+import { lastDueAt } from '@mycelium/component/core'
 import type { UnixMs } from '@mycelium/interface'
 
-const MINUTE_MS = 60_000
-export const HOUR_MS: number = 60 * MINUTE_MS
+export const HOUR_MS = 3_600_000
 export const DAY_MS: number = 24 * HOUR_MS
 /** The time after which a failed backup is repeated, or another node stands in. */
 const RETRY_MS = HOUR_MS
@@ -61,15 +61,6 @@ export interface Outcomes {
   readonly saveFailure?: Failure | undefined
   readonly tested?: { readonly time: UnixMs } | undefined
   readonly testFailure?: Failure | undefined
-}
-
-/** Returns the last moment, up to `now`, at which the nightly run was to begin. */
-export function lastDueAt({ at, timeZone }: Schedule, now: UnixMs): UnixMs {
-  const minutesOf = (time: string): number =>
-    60 * Number(time.slice(0, 2)) + Number(time.slice(3, 5))
-  const local = new Date(now).toLocaleTimeString('en-GB', { timeZone, hourCycle: 'h23' })
-  const elapsedMs = ((minutesOf(local) - minutesOf(at)) * MINUTE_MS + DAY_MS) % DAY_MS
-  return now - (now % MINUTE_MS) - elapsedMs
 }
 
 /** Returns true if a time lies between `since` and now. One far ahead came from a wrong clock. */

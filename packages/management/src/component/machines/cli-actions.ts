@@ -11,6 +11,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import { type CommandContext, confirm, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { parseTimeWindow } from '@mycelium/component/core'
 import { unaccepted } from '../../core/drain-steps.ts'
 import { MACHINE_COMMANDS, type Overview, type Plan } from './commands.ts'
 import { describeDrain, describePlan } from './describe.ts'
@@ -126,10 +127,9 @@ function rebootLines({ drains, queue, rebootWaits }: Overview): readonly string[
 }
 
 function windowOf(text: string): NonNullable<Overview['window']> {
-  const [, from, to] = /^(\d\d:\d\d)-(\d\d:\d\d)$/.exec(text) ?? []
-  if (from === undefined || to === undefined)
-    throw new UsageError('--when-needed must be two times of day, such as 03:00-05:00')
-  return { from, to, timeZone: new Intl.DateTimeFormat().resolvedOptions().timeZone }
+  const window = parseTimeWindow(text)
+  if (window) return window
+  throw new UsageError('--when-needed must be two times of day, such as 03:00-05:00')
 }
 
 const waiting = (cause: string): string => `waiting for ${cause}`

@@ -7,6 +7,7 @@ import {
   NotReadyError,
   UsageError,
 } from '@mycelium/component'
+import { windowComplaint } from '@mycelium/component/core'
 import { NotAuthorityError } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { beginDrain, beginResume, unaccepted } from '../../core/drain-steps.ts'
@@ -145,12 +146,8 @@ function checkMember({ members }: Context, node: string): void {
 
 function checkWindow(window: NonNullable<Overview['window']>, node: string | undefined): void {
   if (node !== undefined) throw new UsageError('a time for needed reboots applies to all nodes')
-  if (window.from === window.to) throw new UsageError('the two times of day must differ')
-  try {
-    new Date().toLocaleTimeString('en-GB', { timeZone: window.timeZone })
-  } catch (cause) {
-    throw new UsageError('the time zone is unknown: use one such as Europe/Berlin', { cause })
-  }
+  const complaint = windowComplaint(window)
+  if (complaint) throw new UsageError(complaint)
 }
 
 /** Returns the light nodes, the full nodes, and last this node, whose command follows the rest. */
