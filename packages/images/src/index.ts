@@ -4,7 +4,11 @@
  * @packageDocumentation
  */
 export { hostArchitecture } from './architecture.ts'
-export { type ComposeGuest, prepareComposeGuest } from './compose/compose-guest.ts'
+export {
+  type ComposeGuest,
+  findNewestComposePackages,
+  prepareComposeGuest,
+} from './compose/compose-guest.ts'
 export {
   type DebianProgram,
   prepareDebianPackage,

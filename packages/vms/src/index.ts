@@ -22,7 +22,7 @@ export { takesConnections } from './component/handlers/reach-vm.ts'
 export { SCREEN_COMMANDS } from './component/screen/commands.ts'
 export type { DiskContent } from './component/snapshots/create-from.ts'
 export { type VmTemplate, vmTemplate } from './component/snapshots/template.ts'
-export type { VmDisks, VmsOfNode } from './component/vms-of-node.ts'
+export type { VmDisks, VmsOfNode, VmSystems } from './component/vms-of-node.ts'
 export { VMS_SERVICE } from './component/service.ts'
 export {
   ChannelStream,

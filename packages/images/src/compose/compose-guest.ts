@@ -7,14 +7,16 @@ import { readKernel } from '../guest/kernel.ts'
 import {
   openBuildContext,
   type GuestImage,
+  type GuestImageInit,
   type BuildContext,
   packInitramfs,
 } from '../guest/build-context.ts'
 import { readTree } from '../guest/packaged-guest.ts'
 import { packDisk } from '../import/pack.ts'
 import { SOURCES_FOLDER, staticProgram } from '../static-programs.ts'
-import { prepareSystem, rootEntries } from './compose-tree.ts'
-import type { ComposeGuestInit } from './kept-packages.ts'
+import { prepareSystem, rootEntries, systemRecipe } from './compose-tree.ts'
+import { createDebianDownloads } from './debian-downloads.ts'
+import { type ComposeGuestInit, newestPackagesOf } from './kept-packages.ts'
 import { folderEntry } from './root-folder.ts'
 
 export interface ComposeGuest extends GuestImage {
@@ -27,6 +29,8 @@ export interface ComposeGuest extends GuestImage {
   readonly systemDiskPath: string
   /** When its packages were last known to be Debian's newest, in milliseconds since 1970. */
   readonly checkedAt?: number
+  /** A hash of the versions of its packages, which is the same on all machines. */
+  readonly packages?: string
 }
 
 const BLANK_BYTES = 1_048_576
@@ -82,7 +86,18 @@ export async function prepareComposeGuest(init: ComposeGuestInit = {}): Promise<
     diskPath: join(disks, 'blank'),
     systemDiskPath: join(disks, 'disk'),
     checkedAt: Math.floor((await stat(system)).mtimeMs),
+    packages: system.slice(system.lastIndexOf('.') + 1),
   }
+}
+
+/**
+ * Returns the `packages` that a renewed guest would have. It downloads only Debian's lists of
+ * packages. Rejects with `ERR_IMAGES_GUEST`.
+ */
+export async function findNewestComposePackages(init: GuestImageInit = {}): Promise<string> {
+  await using build = await openBuildContext(init)
+  await using apt = createDebianDownloads(build)
+  return await newestPackagesOf(systemRecipe(build), apt)
 }
 
 async function prepareDisks(system: string, build: BuildContext): Promise<string> {

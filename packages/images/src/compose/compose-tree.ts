@@ -84,8 +84,12 @@ export async function prepareComposeTree(
  * versions
  */
 export async function prepareSystem(build: BuildContext, init: ComposeGuestInit): Promise<string> {
+  return await keptPackages(systemRecipe(build), build, init)
+}
+
+export function systemRecipe(build: BuildContext): Recipe {
   const { kernelMetaPackage } = debianNames(build.architecture, 'debian', false)
-  const recipe: Recipe = {
+  return {
     title: 'the container engine and its kernel',
     prefix: systemPrefixOf(build),
     format: FORMAT,
@@ -107,7 +111,6 @@ export async function prepareSystem(build: BuildContext, init: ComposeGuestInit)
       await archiveRoot({ root, archivePath, tag: 'mycelium-tools:latest', config: {} }, build)
     },
   }
-  return await keptPackages(recipe, build, init)
 }
 
 export function systemPrefixOf({ architecture }: BuildContext): string {

@@ -3,7 +3,12 @@ import { rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { messageOf } from '@mycelium/interface/errors'
 import { GuestImageError } from '../errors.ts'
-import { type AptDownload, type Chooser, createAptDownloads } from '../guest/apt.ts'
+import {
+  type AptDownload,
+  type AptDownloads,
+  type Chooser,
+  createAptDownloads,
+} from '../guest/apt.ts'
 import { type BuildContext, type GuestImageInit, nameOfContent } from '../guest/build-context.ts'
 import { createDebianDownloads } from './debian-downloads.ts'
 
@@ -73,21 +78,31 @@ export async function keptPackages(
   }
 }
 
+/** Returns the hash with which the name of a recipe's directory would end if it were built now. */
+export async function newestPackagesOf(recipe: Recipe, apt: AptDownloads): Promise<string> {
+  return hashOf(recipe, await apt.fileNames(recipe.choose))
+}
+
+function hashOf({ format }: Recipe, files: readonly string[]): string {
+  return nameOfContent([format, ...files.map((one) => basename(one)).sort()].join())
+}
+
 /** @param mayExist - true if it is worth comparing the versions before the download */
 async function buildNewest(
-  { title, prefix, format, choose, make }: Recipe,
+  recipe: Recipe,
   build: BuildContext,
   mayExist: boolean,
 ): Promise<string> {
-  const nameOf = (files: readonly string[]): string =>
-    prefix + nameOfContent([format, ...files.map((one) => basename(one)).sort()].join())
+  const { title, prefix, choose, make } = recipe
   await using apt = createDebianDownloads(build)
-  let newest = mayExist ? await build.cache.newest(nameOf(await apt.fileNames(choose))) : undefined
+  let newest = mayExist
+    ? await build.cache.newest(prefix + (await newestPackagesOf(recipe, apt)))
+    : undefined
   if (newest === undefined) {
     const temporary = await build.cache.makeTemporary()
     try {
       const download = await apt.download(title, temporary, choose)
-      newest = await build.cache.getOrBuild(nameOf(download.files), (folder) =>
+      newest = await build.cache.getOrBuild(prefix + hashOf(recipe, download.files), (folder) =>
         make(download, { folder, temporary }),
       )
     } finally {

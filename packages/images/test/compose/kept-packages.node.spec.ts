@@ -10,7 +10,12 @@ import { systemPrefixOf } from '../../src/compose/compose-tree.ts'
 import { createAptDownloads } from '../../src/guest/apt.ts'
 import { openBuildContext } from '../../src/guest/build-context.ts'
 import { openGuestCache } from '../../src/guest/cache.ts'
-import { prepareAcmeScripts, prepareComposeProgram, prepareComposeTree } from '../../src/index.ts'
+import {
+  findNewestComposePackages,
+  prepareAcmeScripts,
+  prepareComposeProgram,
+  prepareComposeTree,
+} from '../../src/index.ts'
 
 let root: string
 let said: string[]
@@ -73,6 +78,20 @@ it('renews a build after a week, and downloads only packages that have changed',
   expect(await prepared({ renew: false })).toBe('1')
   expect(await prepared()).toBe('2 lists package')
   expect(await prepared()).toBe('2')
+})
+
+it('names the newest packages of the system as its build would, from the lists alone', async () => {
+  await writeFile(at('tools/apt-cache'), '#!/bin/sh\necho Depends: linux-image-6.12.1-cloud\n')
+  await writeFile(at('version'), '1')
+  const first = await findNewestComposePackages(init())
+  await using build = await openBuildContext(init())
+  const system = at(`cache/${systemPrefixOf(build)}${first}`)
+  await mkdir(system)
+  const renewed = await prepareComposeTree({ ...init(), renew: true })
+  expect(renewed).toEqual({ treePath: join(system, 'tree') })
+  await writeFile(at('version'), '2')
+  expect(await findNewestComposePackages(init())).not.toBe(first)
+  expect(await readFile(at('log'), 'utf8')).toBe('lists\n'.repeat(3))
 })
 
 it('uses an old system offline, says its age, and does not try again at once', async () => {

@@ -65,8 +65,9 @@ const definition = z.object({
   image: z.object({
     name: z.string().max(64),
     digest: z.string().length(64),
-    /** See `ImageRef`. Earlier releases drop it when they rewrite the definition. */
+    /** See `ImageRef`. Earlier releases drop these two when they rewrite the definition. */
     checkedAt: z.int().optional(),
+    packages: z.string().optional(),
   }),
   memoryMebibytes: z.int().min(64).max(1_048_576),
   accelerator: z.enum(['kvm', 'tcg']),

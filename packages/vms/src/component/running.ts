@@ -17,6 +17,7 @@ import { vmCreate, vmPlan } from './handlers/create.ts'
 import { HostAdvice } from './health/host-advice.ts'
 import { connectionFaults, rangeWarnings } from './reconciler/host-ports.ts'
 import { updateAdvice } from './images/system-age.ts'
+import { createVmSystems } from './images/vm-systems.ts'
 import { placementHooks, startRebalancer } from './placement/placement-hooks.ts'
 import { reachVm } from './handlers/reach-vm.ts'
 import { createRenewal } from './renewal/running.ts'
@@ -52,6 +53,7 @@ export function createVms(context: VmManagerDeps, config: ConfigOf<VmsShape>): R
   const vms: VmManager = new VmManager(context, init)
   const converter = createConversions(context, vms)
   const snapshots = createSnapshots(context, vms)
+  const vmSystems = createVmSystems(converter)
   const renewal = createRenewal(context, vms)
   const advice = createAdvice(context)
   const ports = createPrivatePorts(context, vms)
@@ -95,7 +97,7 @@ export function createVms(context: VmManagerDeps, config: ConfigOf<VmsShape>): R
     },
     ...drainHooksOf({ vms, clock: context.clock, workload: context.workload }),
     renew: renewal.renew,
-    provides: { vms, connectVm, connectVmPort, vmDisks: snapshots.vmDisks },
+    provides: { vms, connectVm, connectVmPort, vmDisks: snapshots.vmDisks, vmSystems },
     isBusy: () => vms.hasWork || config.gateway !== '',
     work: () => workOf(context, vms),
     ...placementHooks({ ...context, ...converter }),

@@ -2,6 +2,7 @@ import type { Duplex } from 'node:stream'
 import type { BootImage } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import type { Snapshots } from '@mycelium/storage/component'
+import type { ImageRef } from './images/image-manager.ts'
 import type { DiskContent } from './snapshots/create-from.ts'
 import type { VmTemplate } from './snapshots/template.ts'
 
@@ -38,6 +39,20 @@ export interface VmDisks extends Snapshots {
   ): Promise<void>
 }
 
+/** The kernel and the engine of the guests of projects. */
+export interface VmSystems {
+  /** Returns a guest's system from this node's cache. `isOld` is true from 30 days on. */
+  peek(name: string): (ImageRef & { readonly isOld: boolean }) | undefined
+  /** Returns a guest's system. Rejects with `ERR_NODE_USAGE` if there is no such guest. */
+  read(name: string, options: AbortOptions): Promise<ImageRef>
+  /** Returns the `packages` of the newest system. It downloads only Debian's lists. */
+  findNewest(options: AbortOptions): Promise<string>
+  /** Builds the newest system, unless this node has it. */
+  buildNewest(options: AbortOptions): Promise<ImageRef>
+  /** Reboots a guest with a system that some node has, unless it has that one already. */
+  bootWith(name: string, system: ImageRef, options: AbortOptions): Promise<void>
+}
+
 /** The API of the VM component for other components, which get it with `VMS_SERVICE`. */
 export interface VmsOfNode {
   /**
@@ -52,4 +67,5 @@ export interface VmsOfNode {
   /** Like {@link connectVm}, for any port that is not private. */
   readonly connectVmPort: VmsOfNode['connectVm']
   readonly vmDisks: VmDisks
+  readonly vmSystems: VmSystems
 }

@@ -53,11 +53,7 @@ export async function vmConvertAndChange(
   checkMaxDelay({ ...input, survive: survive ?? survivalOf(before) })
   const beforeNewSystem = async (image: VmDefinition['image']): Promise<void> => {
     const vm = await definitionOf(vms, name)
-    // Hosts of an older release do not know this request.
-    if (vm.survive !== 'restart' || !vms.placement.isReadByAll(6)) return
-    const reached = (await vms.placement.hosts(vm)).map(({ node }) => node)
-    const hosts = vm.hosts.filter((host) => reached.includes(host))
-    await fetchOnHosts(deps, hosts, image, options.signal ?? deps.stopped)
+    if (vm.survive === 'restart') await fetchOnReachedHosts(deps, vm, image, options)
   }
   const change = () => vmChange(vms, input, { ...options, beforeNewSystem })
   if (!before.conversion && (survive ?? survivalOf(before)) === survivalOf(before))
@@ -136,6 +132,21 @@ async function prepare(
   if (wantedBytes > 0) await prepareGrowth(vms, vm, wantedBytes, { signal })
   const volume = await vms.volumes.show(vm, { signal })
   return { diskBytes: Math.max(wantedBytes, volume?.sizeBytes ?? 0), image, machine }
+}
+
+/** Calls {@link fetchOnHosts} for those hosts of a VM that answer. */
+export async function fetchOnReachedHosts(
+  deps: ConverterDeps,
+  vm: VmDefinition,
+  image: VmDefinition['image'],
+  { signal = deps.stopped }: AbortOptions,
+): Promise<void> {
+  const { placement } = deps.vms
+  // Hosts of an older release do not know this request.
+  if (!placement.isReadByAll(6)) return
+  const reached = (await placement.hosts(vm)).map(({ node }) => node)
+  const hosts = vm.hosts.filter((host) => reached.includes(host))
+  await fetchOnHosts(deps, hosts, image, signal)
 }
 
 /**

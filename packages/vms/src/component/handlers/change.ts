@@ -18,6 +18,8 @@ import { checkSurvival } from '../volume/plan-survival.ts'
 const MEBIBYTE = 2 ** 20
 
 interface ChangeOptions extends AbortOptions {
+  /** The system with which it is to boot. Unlike `renewSystem`, this leaves its devices alone. */
+  readonly system?: VmDefinition['image']
   /** Runs before the VM is stopped for another system. */
   readonly beforeNewSystem?: (image: VmDefinition['image']) => Promise<void>
   /** If true, the guest reboots even if nothing changes. */
@@ -43,20 +45,20 @@ export async function vmReboot(
 export async function vmChange(
   vms: VmManager,
   input: CommandInput<'vm.change'>,
-  { beforeNewSystem, isReboot, ...options }: ChangeOptions,
+  { system: given, beforeNewSystem, isReboot, ...options }: ChangeOptions,
 ): Promise<CommandResult<'vm.change'>> {
   const { name, diskMebibytes = 0, renewSystem } = input
   const before = await definitionOf(vms, name)
   if (renewSystem && !before.hasSystemDisk) throw new UsageError(`${name} has no system disk`)
   const system = renewSystem
-    ? await vms.images.findSystem(before.image.name, { ...options, renew: true })
-    : undefined
+    ? (await vms.images.findSystem(before.image.name, { ...options, renew: true })).ref
+    : given
   const apply = (vm: VmDefinition): VmDefinition =>
-    withChanges(system ? vms.withNewDevices(vm) : vm, input, system?.ref)
+    withChanges(renewSystem ? vms.withNewDevices(vm) : vm, input, system)
   await checkChange(vms, before, apply(before))
   // This refuses if no host answers, since the guest may be serving behind a partition.
   if (!before.belongsTo) await vms.survey.isEnded(await vms.leases.lastGrant(name))
-  if (system && system.ref.digest !== before.image.digest) await beforeNewSystem?.(system.ref)
+  if (system && system.digest !== before.image.digest) await beforeNewSystem?.(system)
   const diskBytes = diskMebibytes * MEBIBYTE
   if (diskBytes > 0) await prepareGrowth(vms, before, diskBytes, options)
   const { active } = await vms.leases.view(name)

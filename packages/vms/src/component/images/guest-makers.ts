@@ -3,6 +3,7 @@
  * one bundle chunk.
  */
 export {
+  findNewestComposePackages,
   prepareComposeGuest,
   prepareGuestImage,
   preparePostgresGuest,

@@ -34,6 +34,8 @@ export interface ImageRef {
   readonly digest: string
   /** For the built-in system: when its packages were last known to be the newest. */
   readonly checkedAt?: number | undefined
+  /** For the built-in system: a hash of the versions of its packages. */
+  readonly packages?: string | undefined
 }
 
 export interface FoundImage {
@@ -147,7 +149,7 @@ export class ImageManager implements AsyncDisposable {
   }: AbortOptions & { readonly renew?: true }): Promise<Omit<ImageRef, 'digest'>> {
     const { prepareComposeGuest } = await import('./guest-makers.ts')
     const options = signal && { signal }
-    const { checkedAt, ...guest } = await this.#deps.making.prepare(COMPOSE, (init) =>
+    const { checkedAt, packages, ...guest } = await this.#deps.making.prepare(COMPOSE, (init) =>
       prepareComposeGuest({ ...init, ...options, ...(renew && { renew }) }),
     )
     const { mtimeMs } = await stat(guest.systemDiskPath)
@@ -156,7 +158,7 @@ export class ImageManager implements AsyncDisposable {
     if (!store.listImages().some((image) => image.name === name)) {
       await store.importImage(name, sourceOf({ ...guest, diskPath: guest.systemDiskPath }), options)
     }
-    return { name, checkedAt }
+    return { name, checkedAt, packages }
   }
 
   /** Rejects with `ERR_NODE_NOT_READY` if this machine has neither the system nor apt. */

@@ -22,6 +22,7 @@ import { createConversions } from '../../../src/component/conversion/running.ts'
 import { type VmDefinition, volumeNameOf } from '../../../src/component/definition.ts'
 import { diskOf } from '../../../src/component/reconciler/disk-folders.ts'
 import { vmStart, vmStop } from '../../../src/component/handlers/lifecycle.ts'
+import { createVmSystems } from '../../../src/component/images/vm-systems.ts'
 import { VmStore } from '../../../src/component/store.ts'
 import type { VmManagerDeps } from '../../../src/component/manager/context.ts'
 import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
@@ -247,6 +248,25 @@ it('has both hosts fetch a new system before a VM with a scratch disk stops', as
   await site.change({ renewSystem: true })
   expect(shapes).toEqual([before.shape, before.shape])
   expect((await site.vm()).image.digest).toBe('f'.repeat(64))
+})
+
+it('boots a given system and then the former one, each once, and keeps the devices', async () => {
+  const site = await siteWithVm()
+  const { image: former, shape = 0, hardware } = await site.vm()
+  const newer = { name: 'compose', digest: 'f'.repeat(64), packages: 'newer' }
+  const fetched: unknown[] = []
+  Object.assign(site.vms, {
+    untilKnown: () => undefined,
+    ensureImage: async () => void fetched.push((await site.vm()).image.digest),
+  })
+  const systems = createVmSystems(site.daemon)
+  for (const system of [newer, newer, former, former]) {
+    await systems.bootWith('db', system, {})
+    expect(await systems.read('db', {})).toEqual(system)
+  }
+  expect(fetched).toEqual([former, former, newer, newer].map(({ digest }) => digest))
+  const vm = await site.vm()
+  expect([vm.shape, vm.isStopped, vm.hardware]).toEqual([shape + 2, false, hardware])
 })
 
 it('records that a system is still the newest, without a restart', async () => {
