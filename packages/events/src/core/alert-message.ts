@@ -12,7 +12,7 @@ export interface AlertMessage {
   /** The same in the messages of an alert's beginning and its end. */
   readonly id: string
   readonly network: string
-  readonly state: 'begun' | 'ended' | 'test'
+  readonly state: 'begun' | 'ended' | 'test' | 'reminder'
   readonly severity: 'critical' | 'warning' | 'none'
   /** One line. */
   readonly title: string
@@ -37,20 +37,36 @@ export function alertMessage(
     const text = `This trouble in ${network} is over: ${title}\n\nNow: ${verdict}`
     return buildAlert({ ...common, title: `Resolved in ${network}: ${title}`, text })
   }
-  const findings = step.findings.slice(0, FINDINGS_MAX)
-  const more = step.findings.length - findings.length
-  const text = [
-    `There is trouble in ${network}.`,
-    ...findings.map(({ message, fix }) => `${message}\nTo do: ${fix}`),
-    ...(more > 0 ? [`mycelium overview lists ${more} more.`] : []),
-  ].join('\n\n')
+  const { text, findings } = listing(`There is trouble in ${network}.`, step.findings)
   const severity = step.findings.some((one) => one.severity === 'critical') ? 'critical' : 'warning'
   return { ...buildAlert({ ...common, title: `${network}: ${title}`, text }), severity, findings }
+}
+
+/** Returns the weekly message about the projects that can be updated. */
+export function reminderMessage(all: readonly Finding[], { network }: Occasion): AlertMessage {
+  const count = all.length === 1 ? '1 project' : `${all.length} projects`
+  const { text, findings } = listing(`In ${network}, ${count} can be updated.`, all)
+  const title = `${network}: ${count} can be updated`
+  return { ...buildAlert({ id: 'updates', network, state: 'reminder', title, text }), findings }
 }
 
 export function testMessage({ network, verdict }: Occasion): AlertMessage {
   const text = `This is a test of the alerts of ${network}.\n\nNow: ${verdict}`
   return buildAlert({ id: 'test', network, state: 'test', title: `${network}: test alert`, text })
+}
+
+function listing(
+  opening: string,
+  all: readonly Finding[],
+): Pick<AlertMessage, 'text' | 'findings'> {
+  const findings = all.slice(0, FINDINGS_MAX)
+  const more = all.length - findings.length
+  const text = [
+    opening,
+    ...findings.map(({ message, fix }) => `${message}\nTo do: ${fix}`),
+    ...(more > 0 ? [`mycelium overview lists ${more} more.`] : []),
+  ].join('\n\n')
+  return { text, findings }
 }
 
 function buildAlert(fields: Omit<AlertMessage, 'schema' | 'severity' | 'findings'>): AlertMessage {

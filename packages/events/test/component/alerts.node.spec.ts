@@ -84,6 +84,18 @@ it('tells once of trouble that lasts and of its end, and not of a brief one', as
   expect((await run(one, 'events alerts')).stdout).toContain(`An alert was sent: "${DOWN}"`)
 })
 
+it('says once what can be updated, and its successor does not repeat that', async () => {
+  const { service, time, titles, receiver, findSender } = await openAlerts()
+  service.canBeUpdated = true
+  await time.pass(62 * DELAY_MS)
+  expect(titles()).toEqual(['test: 1 project can be updated'])
+  expect(receiver.requests[0]?.body).toContain('The project photos can be updated.\\nTo do: update')
+  const [sender] = await findSender()
+  await time.during(sender.kill())
+  await time.pass(63 * DELAY_MS)
+  expect(titles().slice(1)).toEqual([`test: ${sender.id} is unreachable.`])
+})
+
 it('the successor of a dead sender neither repeats nor forgets an open alert', async () => {
   const { service, time, titles, findSender } = await openAlerts()
   service.state = 'down'

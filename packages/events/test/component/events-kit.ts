@@ -1,5 +1,10 @@
 /** The components on a test network, with a stand-in for one service that runs on it. */
-import { type Component, defineComponent, type NodeContext } from '@mycelium/component'
+import {
+  type Component,
+  defineComponent,
+  defineFindings,
+  type NodeContext,
+} from '@mycelium/component'
 import type { ServiceReport } from '@mycelium/component/core'
 import { createTestNetwork, type TestNode, type TestNodeType } from '@mycelium/component/testing'
 import { managementComponents } from '@mycelium/management/component'
@@ -16,7 +21,15 @@ interface Service {
   needs?: string
   /** Why it cannot be checked, if it cannot. */
   failure?: string
+  canBeUpdated?: boolean
 }
+
+const FINDINGS = defineFindings({
+  'update-available': {
+    ...{ scope: 'network', severity: 'advice', subject: 'project' },
+    ...{ message: 'the project {project} can be updated', fix: 'update it' },
+  },
+})
 
 function createService(service: Service): Component {
   const stops = { severity: 'stopped', message: 'photos stops' } as const
@@ -31,6 +44,8 @@ function createService(service: Service): Component {
         const message = service.state === 'running' ? 'it runs' : 'it has crashed. To do: start it'
         return [{ kind: 'project', name: 'photos', state: service.state, message, details: '' }]
       },
+      findings: () =>
+        service.canBeUpdated ? [FINDINGS['update-available']({ project: 'photos' })] : [],
       placer: { forecast: async () => ({ without }) },
     }),
   })

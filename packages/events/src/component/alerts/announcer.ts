@@ -1,7 +1,8 @@
 import { LABEL_CHARS_MAX } from '../../constants.ts'
-import { alertMessage, type Occasion } from '../../core/alert-message.ts'
+import { alertMessage, type Occasion, reminderMessage } from '../../core/alert-message.ts'
 import { FindingAges, type Incident, nextAlert } from '../../core/alerts.ts'
 import type { Overview } from '../../core/overview.ts'
+import { Reminder } from '../../core/reminder.ts'
 import { deliver } from './deliver.ts'
 import { Deliveries } from './deliveries.ts'
 import type { AlertsContext, Receiver } from './store.ts'
@@ -13,24 +14,29 @@ export interface AnnouncerInit {
   readonly delayMs: number
   /** The receivers whose open alerts this announcer is to end. */
   readonly told?: readonly Receiver[]
-  /** Is called when `open` has changed. */
+  /** Is called when `open` or `remindedAt` has changed. */
   readonly changed?: () => void
 }
 
-/** Tells each receiver when findings begin and end. */
+/** Tells each receiver when findings begin and end, and once a week what can be updated. */
 export class Announcer {
   /** The alerts that each receiver has got, by its id. */
   readonly open: Map<string, readonly Incident[]>
+  /** When each receiver has got its last weekly message, by its id. */
+  readonly remindedAt: Map<string, number | undefined>
   readonly deliveries: Deliveries
   readonly #context: AlertsContext
   readonly #ages: FindingAges
+  readonly #reminder: Reminder
   readonly #changed: AnnouncerInit['changed']
 
   constructor(context: AlertsContext, { delayMs, told = [], changed }: AnnouncerInit) {
     this.open = new Map(told.map(({ id, open }) => [id, open]))
+    this.remindedAt = new Map(told.map(({ id, remindedAt }) => [id, remindedAt]))
     this.deliveries = new Deliveries(context, Math.min(delayMs, PAUSE_MS_MAX))
     this.#context = context
     this.#ages = new FindingAges(delayMs)
+    this.#reminder = new Reminder(delayMs)
     this.#changed = changed
   }
 
@@ -38,10 +44,14 @@ export class Announcer {
   announce(now: Pick<Overview, 'findings' | 'isComplete'> & Occasion, signal: AbortSignal): void {
     const { clock, receivers, history } = this.#context
     this.#ages.observe(now, clock.now())
+    this.#reminder.observe(now.findings, clock.now())
     for (const receiver of receivers.all.filter(({ kind }) => kind !== 'heartbeat')) {
       const { id } = receiver
       const step = nextAlert(this.open.get(id) ?? [], this.#ages)
-      if (step === undefined) continue
+      if (step === undefined) {
+        this.#remind(receiver, now, signal)
+        continue
+      }
       this.deliveries.start(receiver, async (target) => {
         if (step.type !== 'narrowed') {
           const sent = alertMessage(step, now)
@@ -55,5 +65,16 @@ export class Announcer {
         this.#changed?.()
       })
     }
+  }
+
+  #remind(receiver: Receiver, occasion: Occasion, signal: AbortSignal): void {
+    const now = this.#context.clock.unixMs()
+    const findings = this.#reminder.dueFor(this.remindedAt.get(receiver.id), now)
+    if (findings.length === 0) return
+    this.deliveries.start(receiver, async (target) => {
+      await deliver(target, reminderMessage(findings, occasion), signal)
+      this.remindedAt.set(receiver.id, now)
+      this.#changed?.()
+    })
   }
 }

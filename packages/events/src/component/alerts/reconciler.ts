@@ -117,10 +117,10 @@ export class Reconciler {
   /** Stores what has been sent. While that fails, this node still knows it, and repeats nothing. */
   async #save(announcer: Announcer): Promise<void> {
     const { receivers } = this.#context
-    for (const { id, name, open: stored } of receivers.all) {
-      const open = announcer.open.get(id) ?? []
-      if (JSON.stringify(open) === JSON.stringify(stored)) continue
-      const updated = (now: Receiver | undefined) => (now?.id === id ? { ...now, open } : now)
+    for (const { id, name, open, remindedAt } of receivers.all) {
+      const told = { open: announcer.open.get(id) ?? [], remindedAt: announcer.remindedAt.get(id) }
+      if (JSON.stringify(told) === JSON.stringify({ open, remindedAt })) continue
+      const updated = (now: Receiver | undefined) => (now?.id === id ? { ...now, ...told } : now)
       await this.#inTime((signal) => receivers.replace(name, updated, { signal }))
     }
   }

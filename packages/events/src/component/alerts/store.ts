@@ -22,6 +22,8 @@ const receiver = z.looseObject({
   sealed: z.record(z.string(), z.string()),
   /** The alerts that it has got, so that another sender neither repeats nor forgets them. */
   open: z.array(incident).readonly(),
+  /** When it has got its last weekly message, in ms since 1970. */
+  remindedAt: z.number().optional(),
 })
 export type Receiver = z.output<typeof receiver>
 
