@@ -399,6 +399,9 @@ importers:
       '@mycelium/processes':
         specifier: workspace:^
         version: link:../processes
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores

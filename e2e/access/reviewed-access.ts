@@ -14,6 +14,7 @@ const REVIEWED = {
     project.list snapshot.list vm.reach`,
   'shop=operate': `
     project.logs project.restart project.start project.stop project.update project.volumes
+    project.check-updates project.schedule
     snapshot.take vm.console vm.reboot vm.show vm.start vm.stop`,
   'shop=admin': `
     network.create network.remove
@@ -30,7 +31,7 @@ const REVIEWED = {
   'network=operate': `
     backup.run house.accept placement.move process.logs process.move vm.failover vm.migrate`,
   'network=admin': `
-    ca.renewals secrets.accept
+    ca.renewals secrets.accept project.schedule-all
     bridge.accept bridge.commands bridge.export bridge.import bridge.invite bridge.remove
     bridge.allow-deletion bridge.set bridge.unexport bridge.unimport
     process.attach process.change process.kill process.pipe

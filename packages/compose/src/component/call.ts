@@ -16,6 +16,8 @@ export const SHARED_STATE = 'the shared state'
 /** A running command and its connection to the caller. */
 export interface Call extends ActorOptions {
   readonly signal: AbortSignal
+  /** True in a step of a guarded change, which itself takes the snapshot, judges and reports. */
+  readonly isGuarded?: boolean
   readonly onProgress: (line: string) => void
   /** Names what the next step waits for, as in {@link WaitNotice.waitFor}. */
   readonly waitFor: (what: string | undefined) => void

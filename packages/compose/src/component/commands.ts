@@ -15,6 +15,8 @@ import { DATA_COMMANDS, originalFile } from './data-commands.ts'
 import { KEPT_OPTION } from '../core/shares/share-mount.ts'
 import { shareName } from './shares/commands.ts'
 import { RESTART_REASONS } from '../core/restarts.ts'
+import { UPDATED_PARTS } from '../core/updates/schedule.ts'
+import { UPDATE_COMMANDS } from './updates/commands.ts'
 
 /** The key prefix of project records in the shared state. */
 export const PROJECTS_PREFIX = 'placement/projects/'
@@ -23,7 +25,6 @@ const SHARES_MAX = 32
 /** The most characters of a pasted Compose file or `.env`. Large files have about 50,000. */
 const TEXT_LENGTH_MAX = 262_144
 const PLAIN_HTTP_HOSTS_MAX = 32
-export const UPDATED_PARTS = ['images', 'system'] as const
 
 /** A project has the same name as its VM. */
 const name = VM_COMMANDS['vm.show'].input.shape.name
@@ -184,6 +185,8 @@ const project = z.lazy(() =>
     ),
     /** Present if it was asked for, and the guest has just been measured. */
     usage: usage.optional(),
+    /** The services with newer images, whether there is a newer system, and the update windows. */
+    updates: z.object({ images: lines, system: z.boolean(), windows: lines }).optional(),
     urls: lines,
     /** Human-readable problems and advice. */
     notes: lines,
@@ -327,6 +330,7 @@ export const PROJECT_COMMANDS = {
     output: z.lazy(() => z.object({})),
   },
   ...DATA_COMMANDS,
+  ...UPDATE_COMMANDS,
   'project.restart': {
     ...OPERATION,
     summary: 'Restart a project or some of its services',

@@ -14,6 +14,7 @@ import { addDeploy } from './cli/deploy.ts'
 import { addRun } from './cli/run.ts'
 import { PROJECT_COMMANDS, PROJECTS_PREFIX } from './commands.ts'
 import { PROJECTS_SERVICE } from './service.ts'
+import { UPDATE_SETTINGS } from './updates/settings.ts'
 
 /** Runs Compose projects, each in a VM. It starts on every node once the network has a project. */
 export const projectsComponent: Component = defineComponent({
@@ -21,6 +22,7 @@ export const projectsComponent: Component = defineComponent({
   needs: [STATE_SERVICE, VMS_SERVICE],
   records: PROJECTS_PREFIX,
   commands: PROJECT_COMMANDS,
+  settings: UPDATE_SETTINGS,
   cli: (program, act) => {
     for (const add of [addRun, addDeploy, addProjectCommands, addDataCommands]) add(program, act)
   },

@@ -2,6 +2,7 @@ import type { Caller, NodeContext, OptionsOf, ResultOf, StateService } from '@my
 import type { LAN_COMMANDS, VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
 import type { SiteStore } from './https/store.ts'
 import type { ProjectStore } from './store.ts'
+import type { UpdateStore } from './updates/store.ts'
 
 type Below = typeof VM_COMMANDS & typeof LAN_COMMANDS
 
@@ -11,6 +12,7 @@ export type ProjectsDeps = NodeContext & StateService & VmsOfNode
 export interface Context extends Omit<ProjectsDeps, 'call'> {
   readonly records: ProjectStore
   readonly sites: SiteStore
+  readonly updates: UpdateStore
   /**
    * The error of each project's last deploy from this node, if it failed. It is not in the shared
    * state, because it may quote the Compose file.

@@ -198,7 +198,8 @@ function standbyNotes(context: Context, vm: Vm): string[] {
   return [areRemoved ? 'It is protected again when another machine can run it.' : NO_STANDBY]
 }
 
-async function askEngine(
+/** Returns undefined if the engine does not answer. */
+export async function askEngine(
   context: Context,
   record: ProjectRecord,
   { signal }: Options,

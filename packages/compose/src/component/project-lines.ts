@@ -11,6 +11,7 @@ export function projectLines({
   message,
   services,
   usage,
+  updates,
   vm,
   urls,
   notes,
@@ -22,6 +23,7 @@ export function projectLines({
     ...(vm?.hostMemory ? [`hosts: ${vm.hostMemory.message}`] : []),
     ...(vm?.delay ? [`delay: ${vm.delay.message}`] : []),
     ...(namespace ? [`namespace: ${namespace}`] : []),
+    ...(updates?.windows.length ? [`updates: ${updates.windows.join('; ')}`] : []),
     ...urls,
     ...notes,
   ]

@@ -55,8 +55,9 @@ export async function withProjectLock<Answer>(
 
 async function askToYield({ records }: Context, name: string, call: Call): Promise<void> {
   const record = await records.find(name, call)
-  if (record?.underway === undefined) return
-  const asked = ({ underway }: ProjectRecord) => ({
+  if (record === undefined) return
+  const asked = ({ underway, guarded }: ProjectRecord) => ({
+    guarded: guarded && { ...guarded, waiterCount: (guarded.waiterCount ?? 0) + 1 },
     underway: underway && { ...underway, waiterCount: (underway.waiterCount ?? 0) + 1 },
   })
   await records.change(record, asked, call)

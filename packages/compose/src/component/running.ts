@@ -2,6 +2,7 @@ import {
   type ActorOptions,
   callerOf,
   type HandlerOptions,
+  type Handlers,
   NotReadyError,
   type Providing,
 } from '@mycelium/component'
@@ -37,6 +38,11 @@ import { createProjectDisks, type ProjectsOfNode } from './snapshots/project-dis
 import { ProjectStore } from './store.ts'
 import { surveyProjects } from './survey.ts'
 import { Reconciler } from './reconciler.ts'
+import { updateFindings } from './updates/describe.ts'
+import { checkUpdates, schedule, scheduleAll } from './updates/handlers.ts'
+import { UpdateReconciler } from './updates/reconciler.ts'
+import type { UpdatesConfig } from './updates/settings.ts'
+import { UpdateStore } from './updates/store.ts'
 
 type Work<Given, Answer> = (context: Context, input: Given, call: Call) => Promise<Answer>
 
@@ -45,65 +51,35 @@ const loadText = () => import('./handlers/text.ts')
 type Service = ProjectsOfNode & CertificatesOfProjects
 
 /** Creates the running component, with its command handlers and its reconciler. */
-export function createProjects(deps: ProjectsDeps): Providing<Commands, Service> {
+export function createProjects(
+  deps: ProjectsDeps,
+  { updateChecks }: UpdatesConfig,
+): Providing<Commands, Service> {
   const context = contextOf(deps)
   const reconciler = new Reconciler(context)
   const stopped = new AbortController()
+  const updater = new UpdateReconciler(context, updateChecks, stopped.signal)
   const ends = new AsyncDisposableStack()
   let summary = ''
-  const streamed =
-    <Given, Answer>(work: Work<Given, Answer>) =>
-    async (
-      input: Given,
-      { conversation, signal, actor }: Required<HandlerOptions> & ActorOptions,
-    ): Promise<Answer> => {
-      checkFullNode(context)
-      using call = callOf(conversation, AbortSignal.any([signal, stopped.signal]), deps.clock)
-      call.waitFor(SHARED_STATE)
-      return await deps.askState(() => work(context, input, { ...call, actor }))
-    }
-  const changing = <Given extends { readonly name: string }, Answer>(work: Work<Given, Answer>) =>
-    streamed<Given, Answer>((_, input, call) =>
-      withProjectLock(context, input.name, call, (own) => work(context, input, own), 'interrupt'),
-    )
   return {
     start: () => {
-      ends.use(context.records.follow())
-      const reconciling = reconciler.run(stopped.signal)
-      ends.defer(() => reconciling)
+      for (const store of [context.records, context.updates])
+        ends.use(store.follow(() => updater.loop.wake()))
+      for (const running of [reconciler.run(stopped.signal), updater.run()])
+        ends.defer(() => running)
     },
-    handlers: {
-      'project.list': (input, { signal = stopped.signal, actor }) =>
-        deps.askState(() => list(context, input, { signal, actor })),
-      'project.https': ({ name }, options) =>
-        deps.askState(() => findSetting(context, name, options)),
-      'project.plan': streamed(plan),
-      'project.logs': streamed(logs),
-      'project.exec': streamed(exec),
-      'project.engine': streamed(engine),
-      'project.copy': streamed(copy),
-      'project.files': streamed(files),
-      'project.remove-files': streamed(removeFiles),
-      'project.volumes': streamed(volumes),
-      'project.remove-volume': streamed(removeVolume),
-      'project.passwords': streamed(passwords),
-      'project.file': streamed(deployedFile),
-      'project.deploy-log': streamed(deployLog),
-      'project.deploy': streamed(deployResuming),
-      'project.plan-text': streamed(async (...given) => (await loadText()).planText(...given)),
-      'project.deploy-text': streamed(async (...given) => (await loadText()).deployText(...given)),
-      'project.restart': changing(restart),
-      'project.stop': changing(stop),
-      'project.start': changing(start),
-      'project.update': changing(update),
-      'project.failover': changing(failover),
-      'project.remove': changing(remove),
-    },
+    handlers: handlersOf(context, stopped.signal),
     provides: {
       projectDisks: createProjectDisks(context, stopped.signal),
       withCertificates: certificateAccess(context),
     },
     survey: (options) => surveyProjects(context, options),
+    findings: ({ isPoll }) =>
+      isPoll
+        ? []
+        : context.records.all.flatMap((one) =>
+            updateFindings(context, one, context.updates.cached),
+          ),
     offers: () => reconciler.offers,
     refresh: async () => void (summary = await summarize(context, stopped.signal)),
     status: () => ({ fields: summary === '' ? {} : { projects: summary } }),
@@ -116,11 +92,60 @@ export function createProjects(deps: ProjectsDeps): Providing<Commands, Service>
   }
 }
 
+function handlersOf(context: Context, stopped: AbortSignal): Handlers<Commands> {
+  const streamed =
+    <Given, Answer>(work: Work<Given, Answer>) =>
+    async (
+      input: Given,
+      { conversation, signal, actor }: Required<HandlerOptions> & ActorOptions,
+    ): Promise<Answer> => {
+      checkFullNode(context)
+      using call = callOf(conversation, AbortSignal.any([signal, stopped]), context.clock)
+      call.waitFor(SHARED_STATE)
+      return await context.askState(() => work(context, input, { ...call, actor }))
+    }
+  const changing = <Given extends { readonly name: string }, Answer>(work: Work<Given, Answer>) =>
+    streamed<Given, Answer>((_, input, call) =>
+      withProjectLock(context, input.name, call, (own) => work(context, input, own), 'interrupt'),
+    )
+  return {
+    'project.list': (input, { signal = stopped, actor }) =>
+      context.askState(() => list(context, input, { signal, actor })),
+    'project.https': ({ name }, options) =>
+      context.askState(() => findSetting(context, name, options)),
+    'project.plan': streamed(plan),
+    'project.logs': streamed(logs),
+    'project.exec': streamed(exec),
+    'project.engine': streamed(engine),
+    'project.copy': streamed(copy),
+    'project.files': streamed(files),
+    'project.remove-files': streamed(removeFiles),
+    'project.volumes': streamed(volumes),
+    'project.remove-volume': streamed(removeVolume),
+    'project.passwords': streamed(passwords),
+    'project.file': streamed(deployedFile),
+    'project.deploy-log': streamed(deployLog),
+    'project.deploy': streamed(deployResuming),
+    'project.plan-text': streamed(async (...given) => (await loadText()).planText(...given)),
+    'project.deploy-text': streamed(async (...given) => (await loadText()).deployText(...given)),
+    'project.restart': changing(restart),
+    'project.stop': changing(stop),
+    'project.start': changing(start),
+    'project.update': changing(update),
+    'project.check-updates': streamed(checkUpdates),
+    'project.schedule': streamed(schedule),
+    'project.schedule-all': streamed(scheduleAll),
+    'project.failover': changing(failover),
+    'project.remove': changing(remove),
+  }
+}
+
 function contextOf(deps: ProjectsDeps): Context {
   return {
     ...deps,
     records: new ProjectStore(deps),
     sites: new SiteStore(deps),
+    updates: new UpdateStore(deps),
     call: callerOf(deps),
     failedDeploys: new Map(),
     readers: new Set(),

@@ -7,6 +7,7 @@ import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { PROJECTS_PREFIX } from './commands.ts'
 import { storedSite } from './https/schemas.ts'
 import { NAMESPACED_PROJECTS } from './namespaced.ts'
+import { guardedChange, projectUpdates } from './updates/schemas.ts'
 
 const pendingSchema = z.looseObject({
   /** The name of the snapshot from before it. */
@@ -93,6 +94,9 @@ const schema = z.looseObject({
   previous: z.unknown().optional(),
   pending: pendingSchema.optional(),
   underway: underwaySchema.optional().catch(undefined),
+  /** A scheduled update. It may have a change in `underway` as its present step. */
+  guarded: guardedChange.optional().catch(undefined),
+  updates: projectUpdates.optional().catch(undefined),
   /** The event of the last change, which other nodes repeat in case its reporter dies. */
   ending: endingSchema.optional().catch(undefined),
   /** True if the last deploy or update has failed, and a revert would undo it. */

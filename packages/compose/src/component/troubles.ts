@@ -19,7 +19,7 @@ export function offeredFacts({ directory }: Context, record: ProjectRecord): Pro
     name,
     hasEarlierVersion: (pending ?? previous) !== undefined,
     hasFailedChange: mayGoBack(record),
-    isUnderway: record.underway !== undefined,
+    isUnderway: (record.underway ?? record.guarded) !== undefined,
     conditions: offeredHealth(directory, name),
     shortages: offeredSigns(directory, name)?.shortages,
     unmeasured: offeredSigns(directory, name)?.unmeasured,

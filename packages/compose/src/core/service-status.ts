@@ -63,3 +63,11 @@ export function serviceChanges(
 export function isUp({ state, exitCode, isStopped }: ServiceStatus): boolean {
   return state === 'running' || (exitCode === 0 && !isStopped)
 }
+
+/** The exit code that the engine gives the containers that ran when the guest last went down. */
+const INTERRUPTED = 255
+
+/** True for a container that ran when the guest went down, and that the boot is yet to start. */
+export function isAwaitingBoot({ exitCode, isStopped }: ServiceStatus): boolean {
+  return exitCode === INTERRUPTED && !isStopped
+}

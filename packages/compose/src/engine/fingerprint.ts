@@ -9,6 +9,11 @@ import { versionsOf } from './versions.ts'
 export interface ProjectFingerprint {
   /** It changes when a container of a service is created or removed, but not when one restarts. */
   readonly containers: string
+  /**
+   * The present version, which equals the `revertTarget` after the next change. It is absent while
+   * a change is unfinished, and if the guest keeps no versions.
+   */
+  readonly version?: string
   /** It changes with the version to which a revert would return. */
   readonly revertTarget: string
   /** How that version relates to the present one. It is absent if there is none. */
@@ -21,6 +26,7 @@ export async function fingerprintOf(api: EngineApi): Promise<ProjectFingerprint>
   const isNewer = versions?.unfinished !== 'change' && versions?.isPreviousNewer
   return {
     containers: digest((await listContainers(api)).map(({ Id }) => Id)),
+    ...(versions && !versions.unfinished && { version: digest([versions.current]) }),
     revertTarget: digest([target]),
     ...(target && { revertsTo: isNewer ? 'newer' : 'older' }),
   }

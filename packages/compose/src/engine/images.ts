@@ -81,17 +81,38 @@ export async function pullUntagged(
   image: WantedImage,
   pulling: Pulling,
 ): Promise<string> {
-  const { name } = image
+  const reference = await resolveTag(api, image.name, pulling.logins)
+  return await pullReference(api, image, { ...pulling, reference })
+}
+
+/**
+ * Returns the repository of a name with the digest that its tag has in the registry. The engine
+ * asks for the digest, and then fetches the manifest, but no layer.
+ */
+export async function resolveTag(
+  api: EngineApi,
+  name: string,
+  logins: readonly ProjectLogin[],
+): Promise<string> {
   const { Descriptor } = await api
     .json<{ Descriptor: { digest: string } }>(
       `GET /distribution/${encodeURIComponent(withTag(name))}/json`,
-      { headers: authHeaders(name, pulling.logins) },
+      { headers: authHeaders(name, logins) },
     )
     .catch(failing(`image ${name} cannot be pulled`))
-  const reference = `${name.replace(/(?::[^/@]*)?(?:@.*)?$/, '')}@${Descriptor.digest}`
+  return `${name.replace(/(?::[^/@]*)?(?:@.*)?$/, '')}@${Descriptor.digest}`
+}
+
+/** Pulls an image by its digest, unless the guest has it, and returns its id. */
+export async function pullReference(
+  api: EngineApi,
+  image: WantedImage,
+  pulling: Pulling & { readonly reference: string },
+): Promise<string> {
+  const { reference } = pulling
   const found = await findImage(api, reference)
   if (found) return found.Id
-  await pull(api, image, { ...pulling, reference })
+  await pull(api, image, pulling)
   return (await api.json<Image>(`GET /images/${encodeURIComponent(reference)}/json`)).Id
 }
 

@@ -15,13 +15,21 @@ import { withJob } from './job.ts'
 import { switchServices } from './lifecycle.ts'
 import { type LogLine, logs, type LogsRequest } from './logs.ts'
 import { type BridgeChange, prepareBridge } from './networks.ts'
+import {
+  checkImages,
+  fetchNewer,
+  type ImageCheck,
+  type NewerImage,
+  type UpdatePolicy,
+  updatePolicyOf,
+} from './newer-images.ts'
 import { readNotes, readOwn } from './notes.ts'
 import { type OneOffRequest, withOneOff } from './one-off.ts'
 import { type DeployedFiles, deployedFilesOf } from './originals.ts'
 import { loadProxyImage, type ProxyCertificates, proxyCertificates } from './proxy.ts'
 import { previewRevert, revert } from './revert.ts'
 import { syncDisks } from './sync.ts'
-import { update, wouldUpdate } from './update.ts'
+import { update, useImages, wouldUpdate } from './update.ts'
 import { currentSource } from './versions.ts'
 import { listVolumes, type ProjectVolume, removeVolume } from './volumes.ts'
 import { servicesWithRestarts, watchServices } from './service-watch.ts'
@@ -129,6 +137,14 @@ export interface ProjectEngine {
    * and containers stay as they are. With `policy`, only images with that pull policy are pulled.
    */
   wouldUpdate(options?: ProgressOptions & { readonly policy?: 'always' }): Promise<boolean>
+  /** Asks the registries which images have another digest under their tag. It pulls nothing. */
+  checkImages(options?: EngineOptions): Promise<ImageCheck>
+  /** Pulls a newer image and returns its id, unless its services have that. No tag moves. */
+  fetchNewer(image: NewerImage, options?: ProgressOptions): Promise<string | undefined>
+  /** Like `update`, with images that the guest has, whose ids are given by service. */
+  useImages(ids: Readonly<Record<string, string>>, options?: ProgressOptions): Promise<void>
+  /** Reads `failure_action` and `monitor` of all services. */
+  updatePolicy(options?: EngineOptions): Promise<UpdatePolicy>
   /** Returns digests whose comparison with earlier ones shows how far a change has got. */
   fingerprint(options?: EngineOptions): Promise<ProjectFingerprint>
   /**
@@ -198,6 +214,10 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     start: (services, options) => switchServices(api(options), 'start', services),
     update: (options) => update(api(options), progress(options)),
     wouldUpdate: (options) => wouldUpdate(api(options), progress(options), options?.policy),
+    checkImages: (options) => checkImages(api(options)),
+    fetchNewer: (image, options) => fetchNewer(api(options), image, progress(options)),
+    useImages: (ids, options) => useImages(api(options), ids, progress(options)),
+    updatePolicy: (options) => updatePolicyOf(api(options)),
     fingerprint: (options) => fingerprintOf(api(options)),
     awaitHealthy: (options) => awaitHealthy(api(options), progress(options)),
     previewRevert: (options) => previewRevert(api(options)),

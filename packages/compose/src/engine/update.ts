@@ -3,13 +3,19 @@ import type { WantedImage } from '../core/guest-model.ts'
 import { UP } from '../core/guest-scripts.ts'
 import { PROXY_IMAGE } from '../core/https/proxy-backends.ts'
 import { serviceChanges, type ServiceStatus } from '../core/service-status.ts'
-import { afterChange, duringChange, keptImageIds, type Versions } from '../core/versions.ts'
+import {
+  afterChange,
+  duringChange,
+  type ImageIds,
+  keptImageIds,
+  type Versions,
+} from '../core/versions.ts'
 import { findStale, listServices } from './containers.ts'
 import type { EngineApi } from './engine-api.ts'
-import { findImage, pull, pullUntagged } from './images.ts'
+import { findImage, pull, pullUntagged, tagImage } from './images.ts'
 import { type Job, withJob } from './job.ts'
 import { deployedRoster } from './lifecycle.ts'
-import { type Notes, readNotes } from './notes.ts'
+import { type Notes, readAppliedModel, readNotes } from './notes.ts'
 import { removeOldImages } from './old-images.ts'
 import { configureRegistries } from './registries.ts'
 import { runCompose } from './run-compose.ts'
@@ -17,7 +23,7 @@ import { replaceStale } from './start-first.ts'
 import { findImageIds, pruneVersions, versionsOf } from './versions.ts'
 
 /** Prepares the engine to pull, and returns the notes and the images that come from a registry. */
-async function prepare(
+export async function prepareUpdate(
   api: EngineApi,
   onProgress: (line: string) => void,
 ): Promise<{ notes: Notes; images: WantedImage[] }> {
@@ -49,7 +55,7 @@ export async function wouldUpdate(
   onProgress: (line: string) => void,
   policy?: WantedImage['policy'],
 ): Promise<boolean> {
-  const { notes, images } = await prepare(api, onProgress)
+  const { notes, images } = await prepareUpdate(api, onProgress)
   const imageIds: Record<string, string> = {}
   for (const image of images.filter((one) => policy === undefined || one.policy === policy))
     imageIds[image.name] = await pullUntagged(api, image, { logins: notes.logins, onProgress })
@@ -61,7 +67,7 @@ export async function update(
   api: EngineApi,
   onProgress: (line: string) => void,
 ): Promise<{ changes: string[] }> {
-  const { notes, images } = await prepare(api, onProgress)
+  const { notes, images } = await prepareUpdate(api, onProgress)
   for (const image of images) await pull(api, image, { logins: notes.logins, onProgress })
   const before = await listServices(api)
   const outdated = [...(await findStale(api, notes.definitions)), ...unstarted(before)]
@@ -70,12 +76,36 @@ export async function update(
   return { changes: serviceChanges({ before, after: await listServices(api) }) }
 }
 
-async function replaceServices(job: Job, onProgress: (line: string) => void): Promise<void> {
+/** Moves the tags of services to images that the guest has, and replaces those services. */
+export async function useImages(
+  api: EngineApi,
+  idsByService: ImageIds,
+  onProgress: (line: string) => void,
+): Promise<void> {
+  const versions = versionsToAdvance(await readNotes(api))
+  const services = (await readAppliedModel(api))?.model.services ?? {}
+  const moved = Object.entries(idsByService).flatMap(([service, id]) => {
+    const name = services[service]?.image
+    return name === undefined ? [] : { name, id }
+  })
+  // Beginning again would hide the former version from a revert.
+  const isDone = moved.every(({ name, id }) => versions?.current.imageIds[name] === id)
+  if (isDone && !versions?.unfinished) return
+  await withJob(api, 'writes', (job) => replaceServices(job, onProgress, moved))
+}
+
+/** @param moved - the tags that move first */
+async function replaceServices(
+  job: Job,
+  onProgress: (line: string) => void,
+  moved: readonly Record<'name' | 'id', string>[] = [],
+): Promise<void> {
   const { api } = job
   const notes = await readNotes(api)
   let versions = versionsToAdvance(notes)
   if (versions)
     await job.save({ notes: JSON.stringify({ ...notes, versions: duringChange(versions) }) })
+  for (const image of moved) await tagImage(api, image)
   const reporting = { onProgress, secrets: Object.values(notes.passwords) }
   await replaceStale(job, notes.definitions, reporting, async () => {
     const names = unstarted(await listServices(api))

@@ -53,9 +53,13 @@ export class StandInEngine {
   readonly terminalSizes: string[] = []
   /** Images that a pull would replace. */
   readonly outdated = new Set<string>()
+  /** The version of an image in its registry, in place of `outdated`. With NaN, it refuses. */
+  readonly published = new Map<string, number>()
+  /** The images about which the registry was asked. */
+  readonly lookups: string[] = []
   /** Images that neither the guest nor a registry has. */
   readonly unknown = new Set<string>()
-  /** The health that new containers with a health check have, by image. @default 'starting' */
+  /** The health of new containers with a health check, by image name or id. @default 'starting' */
   readonly health = new Map<string, 'healthy' | 'unhealthy'>()
   /** Stands for the contents of the volumes. */
   data = ''
@@ -76,6 +80,8 @@ export class StandInEngine {
   readonly #sockets = new Set<Socket>()
   readonly #watchers = new Set<ServerResponse>()
   readonly #imageVersions = new Map<string, number>()
+  /** The references that were pulled. */
+  readonly #pulled = new Set<string>()
   #count = 0
 
   /** @param ca - only clients with a certificate of this CA are served */
@@ -202,8 +208,11 @@ export class StandInEngine {
     if (this.unknown.has(image)) return [{ message: 'manifest unknown' }, 404]
     if (image === '') return [[]]
     const [, digest] = image.split('@sha256:')
-    const newest = this.#versionOf(image) + Number(this.outdated.has(image))
+    const newest =
+      this.published.get(image) ?? this.#versionOf(image) + Number(this.outdated.has(image))
     if (route === 'distribution/json') {
+      this.lookups.push(image)
+      if (Number.isNaN(newest)) return [{ message: 'unauthorized' }, 401]
       const hex = Buffer.from(`${image}#${newest}`).toString('hex')
       return [{ Descriptor: { digest: `sha256:${hex}` } }]
     }
@@ -211,8 +220,11 @@ export class StandInEngine {
       this.#imageVersions.set(image, newest)
     if (route === 'images/tag')
       this.#imageVersions.set(query.get('repo') ?? '', Number(image.split('#')[1]))
+    if (route === 'images/create') this.#pulled.add(image)
     if (route !== 'images/json') return [{}]
     const Id = digest ? Buffer.from(digest, 'hex').toString() : this.#imageId(image)
+    const isMissing = digest && !this.#pulled.has(image) && Id !== this.#imageId(Id.split('#')[0]!)
+    if (isMissing) return [{ message: 'No such image' }, 404]
     return [{ Id, RepoDigests: ['pulled'] }]
   }
 
@@ -277,7 +289,8 @@ export class StandInEngine {
     const { image = '', labels, environment = {}, healthcheck } = service
     const Labels = { ...labels, 'com.docker.compose.service': name }
     const times = { StartedAt: '', FinishedAt: '' }
-    const Status = this.health.get(image) ?? ('starting' as const)
+    const Status =
+      this.health.get(this.#imageId(image)) ?? this.health.get(image) ?? ('starting' as const)
     const health = healthcheck === undefined ? {} : { Health: { Status } }
     return {
       ...{ Id: `id-${++this.#count}`, Name: name, Created: new Date(this.#count).toISOString() },

@@ -42,14 +42,14 @@ export class FakeVmDisks {
 
   async rollBack(vm: string, name: string, options: { details?: unknown; signal?: AbortSignal }) {
     const { details, signal } = options
-    this.onRollBack(false)
+    await this.onRollBack(false)
     signal?.throwIfAborted()
     const restore = this.#restorers.get(name)
     if (restore === undefined) throw new UsageError(`${vm} has no snapshot ${name}`)
     const undo = await this.take(vm, { reason: 'rollback', details })
     restore()
     this.#guest.engine.disconnect()
-    this.onRollBack(true)
+    await this.onRollBack(true)
     signal?.throwIfAborted()
     return undo
   }

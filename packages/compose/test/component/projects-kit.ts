@@ -40,6 +40,7 @@ import type { ProjectSource } from '../../src/core/project-source.ts'
 import { sourceOf } from '../engine/engine-kit.ts'
 import { ManualClock } from '../manual-clock.ts'
 import { FakeVmDisks } from './fake-vm-disks.ts'
+import { FakeVmSystems } from './fake-vm-systems.ts'
 import { StandInEngine } from './fake-engine.ts'
 
 export const OTHER: NodeId = nodeIdOf(createSigner(randomBytes(32)).publicKey)
@@ -110,22 +111,32 @@ export class ProjectsKit {
   /** The messages that the caller sends to a command. */
   readonly answers: unknown[] = []
   readonly vmDisks: FakeVmDisks = new FakeVmDisks(this)
+  readonly vmSystems = new FakeVmSystems()
   readonly deps = this.#deps()
-  readonly component = createProjects(this.deps)
-  readonly disks = (this.component.provides as ProjectsOfNode).projectDisks
-  #lock: FencingLease | undefined
+  readonly component: ReturnType<typeof createProjects>
+  readonly disks: ProjectsOfNode['projectDisks']
+  /** Runs before and after each write to the shared state. It may fail the write. */
+  onWrite = (): unknown => undefined
+  readonly #locks: FencingLease[] = []
   #ended = new AbortController()
   readonly #commands: Promise<unknown>[] = []
 
-  constructor() {
-    onTestFinished(async () => {
-      this.#ended.abort()
-      await Promise.allSettled(this.#commands)
-      await this.component[Symbol.asyncDispose]?.()
-      ;(this.engine as StandInEngine | undefined)?.close()
-      const all = { type: 'delete', range: { prefix: PROJECTS_PREFIX } } as const
-      await this.state.transact({ compare: [], success: [all] })
-    })
+  constructor(config = { updateChecks: false }) {
+    this.component = createProjects(this.deps, config)
+    this.disks = (this.component.provides as ProjectsOfNode).projectDisks
+    onTestFinished(() => this.close())
+  }
+
+  /** Stops the component and deletes its records. It also happens when the test ends. */
+  async close(): Promise<void> {
+    this.#ended.abort()
+    await Promise.allSettled(this.#commands)
+    await this.component[Symbol.asyncDispose]?.()
+    ;(this.engine as StandInEngine | undefined)?.close()
+    const success = [PROJECTS_PREFIX, 'placement/updates/'].map(
+      (prefix) => ({ type: 'delete', range: { prefix } }) as const,
+    )
+    await this.state.transact({ compare: [], success })
   }
 
   /** Checks input and result by the command's schemas, as a daemon does. */
@@ -177,9 +188,9 @@ export class ProjectsKit {
     return (await this.run('project.list', { name })).projects[0]!
   }
 
-  /** Ends the lease of the running command, as if it had not been renewed in time. */
+  /** Ends the leases of the running work, as if they had not been renewed in time. */
   async loseLock(): Promise<void> {
-    await this.#lock?.release()
+    await Promise.allSettled(this.#locks.splice(0).map((lock) => lock.release()))
   }
 
   /** Makes `OTHER` a full node, and seals a secret for it by its declaration, as a daemon does. */
@@ -244,17 +255,34 @@ export class ProjectsKit {
     const peers = (): object[] => this.peers
     const leases: Pick<Primary['leases'], 'acquire' | 'read'> = {
       read: (...args) => primary.leases.read(...args),
-      acquire: async (...args) => (this.#lock = await primary.leases.acquire(...args)),
+      acquire: async (...args) => {
+        const lock = await primary.leases.acquire(...args)
+        this.#locks.push(lock)
+        return lock
+      },
     }
+    const transact: Primary['state']['transact'] = async (...args) => {
+      await this.onWrite()
+      const result = await primary.state.transact(...args)
+      await this.onWrite()
+      return result
+    }
+    const state = new Proxy(primary.state, {
+      get: (real, key: keyof Primary['state']) => {
+        const member: unknown = key === 'transact' ? transact : real[key]
+        return typeof member === 'function' ? (member.bind(real) as unknown) : member
+      },
+    })
     const deps = {
       ...{ clock: this.clock, logger, seed, signer: createSigner(seed) },
-      ...{ state: primary.state, leases, network: membership.status().network?.id },
+      ...{ state, leases, network: membership.status().network?.id },
       membership: { node: membership.node, state: membership.state, status, addEventListener },
       fabric: Object.defineProperty({ nodeId: membership.node }, 'peers', { get: peers }),
       directory: {
         offersOf: (wanted: string) => this.#offers().filter((one) => one.service === wanted),
       },
       vmDisks: this.vmDisks,
+      vmSystems: this.vmSystems,
       history: {
         record: ({ type, message, occurrence }: NewEvent) =>
           occurrence

@@ -124,4 +124,32 @@ describe.skipIf(lack)(`a private registry${lack}`, { timeout: 300_000 }, () => {
     await apply(building(`${host}/shop:b`))
     expect(await version()).toBe('3')
   })
+
+  it('says which tags have moved, and their images are used and reverted one by one', async () => {
+    const { host } = await startRegistry(native, { address: '127.0.0.1' })
+    const labels = { 'com.centurylinklabs.watchtower.enable': 'false' }
+    for (const tag of ['e', 'f']) await publish(tag, '7')
+    await apply(
+      sourceOf({ web: { image: `${host}/shop:e` }, x: { image: `${host}/shop:f`, labels } }),
+    )
+    expect(await engine.checkImages()).toEqual({ newer: [], failures: [], hubCount: 0 })
+    for (const tag of ['e', 'f']) await publish(tag, '8')
+    const before = await engine.fingerprint()
+    const { newer } = await engine.checkImages()
+    expect(newer).toMatchObject([
+      { services: ['web'], isExcluded: false },
+      { services: ['x'], isExcluded: true },
+    ])
+    const id = (await engine.fetchNewer(newer[0]!))!
+    expect([await engine.fingerprint(), await version()]).toEqual([before, '7'])
+    for (let count = 0; count < 2; count++) await engine.useImages({ web: id })
+    expect([(await engine.fingerprint()).revertTarget, await version()]).toEqual([
+      before.version,
+      '8',
+    ])
+    expect((await engine.checkImages()).newer).toMatchObject([{ services: ['x'] }])
+    await engine.revert()
+    expect([(await engine.fingerprint()).version, await version()]).toEqual([before.version, '7'])
+    expect((await engine.checkImages()).newer[0]).toMatchObject({ services: ['web'], id })
+  })
 })

@@ -3,8 +3,10 @@ import { messageOf } from '@mycelium/interface/errors'
 import { within } from '@mycelium/interface/system'
 import type { Call } from '../call.ts'
 import type { ProjectView } from '../commands.ts'
+import type { Context } from '../context.ts'
 import { withEngine } from '../engine-access.ts'
 import { projectLines } from '../project-lines.ts'
+import type { ProjectRecord } from '../store.ts'
 import { type Change, isInterruption } from './underway.ts'
 
 /** How many of the last lines are kept, and how much of each. */
@@ -19,19 +21,9 @@ export async function keepingLog<Result extends { readonly project: ProjectView 
   work: (call: Call) => Promise<Result>,
 ): Promise<Result> {
   const lines: string[] = []
-  const note = (line: string): void => {
-    if (lines.push(line.slice(0, LINE_LENGTH_MAX)) > LINES_MAX) lines.shift()
-  }
-  const save = async (last: readonly string[]): Promise<void> => {
-    last.forEach(note)
-    const log = { lines, endedAt: context.clock.unixMs() }
-    call.waitFor(`the guest of ${record.name} to store the log`)
-    await within(SAVE_MS_MAX, call.signal, (signal) =>
-      withEngine(context, record, (engine) => engine.saveDocument('deploy-log', log, { signal })),
-    ).catch(() => {})
-  }
+  const save = (last: readonly string[]) => saveLog(context, record, [...lines, ...last], call)
   const onProgress = (line: string): void => {
-    note(line)
+    if (lines.push(line.slice(0, LINE_LENGTH_MAX)) > LINES_MAX) lines.shift()
     call.onProgress(line)
   }
   try {
@@ -42,4 +34,19 @@ export async function keepingLog<Result extends { readonly project: ProjectView 
     if (!isInterruption(error, call)) await save(`error: ${messageOf(error)}`.split('\n'))
     throw error
   }
+}
+
+/** Replaces the stored output with the last of these lines. A failure to store them is ignored. */
+export async function saveLog(
+  context: Context,
+  record: ProjectRecord,
+  all: readonly string[],
+  call: Call,
+): Promise<void> {
+  const lines = all.slice(-LINES_MAX).map((line) => line.slice(0, LINE_LENGTH_MAX))
+  const log = { lines, endedAt: context.clock.unixMs() }
+  call.waitFor(`the guest of ${record.name} to store the log`)
+  await within(SAVE_MS_MAX, call.signal, (signal) =>
+    withEngine(context, record, (engine) => engine.saveDocument('deploy-log', log, { signal })),
+  ).catch(() => {})
 }

@@ -1,5 +1,6 @@
 /** What the history says about the changes of a project. It quotes nothing of a Compose file. */
 import type { NewEvent } from '@mycelium/component'
+import { utcText } from '../../core/updates/outcomes.ts'
 import type { Underway } from '../store.ts'
 
 export type Ending = Pick<NewEvent, 'type' | 'message' | 'isTrouble'>
@@ -48,8 +49,7 @@ export function successOf(name: string, change: Underway): Ending | undefined {
       )
     }
     case 'rollback': {
-      const time = new Date(to?.time ?? 0).toISOString().replace(/T(.{8}).*/, ' $1 UTC')
-      const loss = `All that was written since ${time} was dropped`
+      const loss = `All that was written since ${utcText(to?.time ?? 0)} was dropped`
       return said('snapshot.rollback', `was rolled back to ${to?.name}, with its data. ${loss}`)
     }
     case 'publish':

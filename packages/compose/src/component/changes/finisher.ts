@@ -1,10 +1,11 @@
 /** Takes up the changes of projects whose command has gone. */
 import { codeOf } from '@mycelium/component'
 import { pause } from '@mycelium/interface/system'
-import { localCall } from '../call.ts'
+import { type Call, localCall } from '../call.ts'
 import type { Context } from '../context.ts'
 import { withProjectLock } from '../project-lock.ts'
 import type { ProjectRecord } from '../store.ts'
+import { runGuarded } from '../updates/guard.ts'
 import { finishChange } from './finish.ts'
 
 /** The pause after an attempt, in which other commands get the lock. */
@@ -34,9 +35,10 @@ export class Finisher {
   pass(records: readonly ProjectRecord[], stopped: AbortSignal): void {
     this.#repeatEvents(records)
     for (const record of records) {
-      const { id, underway } = record
-      if (underway === undefined) continue
-      const { waiterCount = 0 } = underway
+      const { id } = record
+      const change = record.guarded ?? record.underway
+      if (change === undefined) continue
+      const { waiterCount = 0 } = change
       const running = this.#attempts.get(id)
       if (running === undefined) {
         const yielding = new AbortController()
@@ -57,7 +59,11 @@ export class Finisher {
     const { clock, logger } = context
     try {
       using call = localCall(AbortSignal.any([yielded, stopped]), clock)
-      await withProjectLock(context, name, call, (own) => finishChange(context, name, own), 'fail')
+      const finish = async (own: Call): Promise<void> => {
+        const { guarded } = await context.records.get(name, own)
+        await (guarded ? runGuarded : finishChange)(context, name, own)
+      }
+      await withProjectLock(context, name, call, finish, 'fail')
     } catch (error) {
       if (codeOf(error) === 'ERR_LEASE_HELD') return
       // The message may quote the Compose file.

@@ -1,11 +1,13 @@
 /** Marks a change as under way in the project's record, and reports how it ends. See ADR 129. */
 import { randomUUID } from 'node:crypto'
 import type { AbortOptions } from '@mycelium/interface'
+import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
 import { isUnreachable } from '../engine-access.ts'
 import { findGuest } from '../guest.ts'
 import { isOutage } from '../project-lock.ts'
 import type { ProjectRecord, Underway } from '../store.ts'
+import { yieldToCommand } from '../updates/report.ts'
 import { asResumed, type Ending, mishapOf, successOf } from './events.ts'
 
 /** A change, and the project to which it happens. */
@@ -22,10 +24,11 @@ export async function begin(
   context: Context,
   { name }: ProjectRecord,
   wanted: Pick<Underway, 'kind'> & Partial<Underway>,
-  options: AbortOptions,
+  options: AbortOptions & Pick<Call, 'isGuarded'>,
 ): Promise<Change> {
   const underway = { id: randomUUID(), ...wanted }
-  const before = await context.records.get(name, options)
+  let before = await context.records.get(name, options)
+  if (!options.isGuarded) before = await yieldToCommand(context, before, wanted.kind, options)
   const { underway: earlier } = before
   // A command that tries again keeps what its earlier attempt has reached.
   if (earlier?.id === underway.id) return { context, record: before, underway: earlier }
@@ -64,7 +67,8 @@ export async function end(
 ): Promise<void> {
   const record = await context.records.find(name, options)
   if (record?.underway?.id !== id) return
-  const event = ending && { ...ending, occurrence: id }
+  // A guarded change has one event for all of its steps.
+  const event = ending && !record.guarded ? { ...ending, occurrence: id } : undefined
   if (event) context.history?.record({ ...event, subject: name })
   const told = event && { ending: { ...event, at: context.clock.unixMs() } }
   await context.records.change(record, () => ({ underway: undefined, ...told, ...fields }), options)

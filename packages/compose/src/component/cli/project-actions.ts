@@ -9,12 +9,13 @@ import {
   pathsOf,
 } from '@mycelium/component/cli'
 import { callProject, type ProjectCallInit } from '../client.ts'
-import { type Input, PROJECT_COMMANDS } from '../commands.ts'
+import { PROJECT_COMMANDS } from '../commands.ts'
 import { projectLines } from '../project-lines.ts'
 import { targetAmong } from './exec-target.ts'
 import { drained, execute } from './terminal.ts'
+import { check, checkUpdateOptions, schedule, type UpdateOptions } from './update-actions.ts'
 
-export interface Options extends NodeOptions, Pick<Input<'project.update'>, 'only'> {
+export interface Options extends NodeOptions, UpdateOptions {
   readonly follow?: boolean
   readonly tail?: number
   readonly terminal?: boolean
@@ -106,6 +107,15 @@ function change(word: 'restart' | 'stop' | 'start' | 'update'): Action {
   }
 }
 
+const update: Action = async ([name], options, context) => {
+  checkUpdateOptions(name, options)
+  const init = initOf(options, context)
+  if (options.schedule !== undefined || name === undefined)
+    return await schedule(name, options, init, context)
+  if (options.check) return await check(name, options, init, context)
+  return await change('update')([name], options, context)
+}
+
 const rm: Action = async ([name = ''], options, context) => {
   const result = await callProject('project.remove', { ...options, name }, initOf(options, context))
   context.result('mycelium.project.remove/1', result, () => [`${name} and its data are removed.`])
@@ -121,5 +131,5 @@ export const ACTIONS = {
   restart: change('restart'),
   stop: change('stop'),
   start: change('start'),
-  update: change('update'),
+  update,
 } as const

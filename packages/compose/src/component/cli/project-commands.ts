@@ -6,7 +6,7 @@ import {
   yesOption,
 } from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
-import { UPDATED_PARTS } from '../commands.ts'
+import { DAYS, UPDATED_PARTS } from '../../core/updates/schedule.ts'
 import type { ACTIONS, Options } from './project-actions.ts'
 
 const PROJECT = ['<project>', 'project name'] as const
@@ -71,18 +71,31 @@ export const addProjectCommands: AddCommand = (program, act) => {
     add(word)
       .argument(...PROJECT)
       .argument(...SERVICES)
-  add('update')
+  addUpdateOptions(add('update'))
+  add('rm')
     .argument(...PROJECT)
+    .option('--volumes', 'confirm that its volumes, files and passwords are deleted')
+    .addOption(yesOption('the same as --volumes').implies({ volumes: true }))
+}
+
+function addUpdateOptions(update: Command): void {
+  update
+    .argument('[project]', 'project name')
     .addOption(
       new Option(
         '--only <part>',
         'update only this part; a system update restarts all services',
       ).choices(UPDATED_PARTS),
     )
-  add('rm')
-    .argument(...PROJECT)
-    .option('--volumes', 'confirm that its volumes, files and passwords are deleted')
-    .addOption(yesOption('the same as --volumes').implies({ volumes: true }))
+    .addOption(new Option('--check', 'only ask what is newer').conflicts('schedule'))
+    .option(
+      '--schedule <window>',
+      'update the images, or with --only system the system, in a window such as 03:00-05:00; ' +
+        "off ends that, and network follows the network's window",
+    )
+    .addOption(new Option('--day <day>', 'open the window only on this day').choices(DAYS))
+    .option('--time-zone <zone>', "the window's time zone (default: this machine's)")
+    .option('--all', "set the network's window, for all projects without their own")
 }
 
 /** Returns the arguments of `exec`, with a `--` after the project, which Commander drops. */

@@ -15,6 +15,7 @@ import { checkStarted, explainingFailure, findGuest, guestOf } from '../guest.ts
 import { siteOf } from '../https/sites.ts'
 import { beginChange } from '../snapshots/change.ts'
 import type { ProjectRecord } from '../store.ts'
+import { changeUpdates } from '../updates/store.ts'
 
 type Chosen = Input<'project.start'>
 type Changed = Result<'project.start'>
@@ -136,6 +137,10 @@ async function updateParts(
     await beginChange(context, record, 'update', call)
     await advance(change, { step: 'ordered' }, call)
     changes.push(...(await applyUpdate(change, call)))
+  }
+  if (only !== 'system' && record.updates?.check) {
+    const check = { at: context.clock.unixMs() }
+    await changeUpdates(context.records, record, () => ({ check }), call)
   }
   return changes
 }

@@ -6,6 +6,7 @@ import type { Context } from '../context.ts'
 import { addUsage } from '../describe-usage.ts'
 import { describe } from '../describe.ts'
 import { findTroubles } from '../troubles.ts'
+import { describeUpdates } from '../updates/describe.ts'
 
 /** Describes one project, or all of them. */
 export async function list(
@@ -13,10 +14,11 @@ export async function list(
   { name, withUsage }: Input<'project.list'>,
   { signal, actor }: Pick<Call, 'signal' | 'actor'>,
 ): Promise<Result<'project.list'>> {
-  const { records, call, state } = context
+  const { records, updates, call, state } = context
   const all =
     name === undefined ? await records.list({ signal }) : [await records.get(name, { signal })]
   const lan = await call('house.list', {}, { signal })
+  const network = await updates.read({ signal })
   // Asking the component of processes would start it in a network that has none.
   const { items } = await state.range({ prefix: PROCESS_TABLE_PREFIX }, { limit: 1, signal })
   const projects = all.map(async (record) => {
@@ -27,8 +29,9 @@ export async function list(
     // The view already shows the services, as the engine has just listed them.
     const fresh = { conditions: undefined, ...(shortages && { shortages }) }
     const troubles = await findTroubles(context, { record, vm: view.vm, lan, fresh }, { signal })
-    const notes = [...new Set([...troubles.map(noteOf), ...view.notes])]
-    return { ...view, state: stateWith(view.state, troubles), notes }
+    const current = describeUpdates(context, record, network)
+    const notes = [...new Set([...troubles.map(noteOf), ...view.notes, ...current.notes])]
+    return { ...view, ...current, state: stateWith(view.state, troubles), notes }
   })
   return { projects: await Promise.all(projects), ...(items.length > 0 && { hasProcesses: true }) }
 }

@@ -1,12 +1,11 @@
 /** Waits for a guest that boots from a snapshot to start its services. */
 import { pause } from '@mycelium/interface/system'
+import { isAwaitingBoot } from '../../core/service-status.ts'
 import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
 import { consoleOf, withReadyEngine } from '../engine-access.ts'
 import type { ProjectRecord } from '../store.ts'
 
-/** The exit code that the engine gives the containers that ran when the snapshot was taken. */
-const INTERRUPTED = 255
 /** What the guest prints after its first attempt to start the services. */
 const BOOT_END = /guest: project (is up|did not come up)/
 /** The boot waits for the health of each service that another depends on. */
@@ -25,9 +24,7 @@ export async function awaitBoot(
     const until = clock.now() + START_MS_MAX
     for (; clock.now() < until; await pause(POLL_INTERVAL_MS, signal, clock)) {
       signal.throwIfAborted()
-      const waiting = (await engine.services({ signal })).filter(
-        ({ exitCode, isStopped }) => exitCode === INTERRUPTED && !isStopped,
-      )
+      const waiting = (await engine.services({ signal })).filter(isAwaitingBoot)
       if (waiting.length === 0) return
       if ((await consoleOf(context, record.name, signal)).some((one) => BOOT_END.test(one))) return
       call.waitFor(`${waiting.map(({ name }) => name).join(', ')} to start`)

@@ -43,25 +43,42 @@ export async function beginChange(
 ): Promise<void> {
   const { name, pending: earlier } = record
   const now = await fingerprintOf(context, record, call)
+  const baseline = call.isGuarded
+    ? (await context.records.get(name, call)).guarded?.baseline
+    : undefined
   // After an attempt that touched no service, the old version has gone on writing data.
   const isRepeated = earlier !== undefined && earlier.containers !== now?.containers
-  if (isRepeated && (await hasRecentSnapshot(context, name, earlier, call))) return
-  const snapshot = await takeSnapshot(context, record, { reason }, call).catch((error: unknown) => {
-    call.signal.throwIfAborted()
-    call.onProgress(`warning: no snapshot can undo this ${reason}: ${withRemedy(error)}`)
-  })
-  const undo = `to undo this ${reason} and keep all data: mycelium rollback ${name} --keep-data`
-  if (snapshot) call.onProgress(`took a snapshot; ${undo}`)
+  if (!baseline && isRepeated && (await hasRecentSnapshot(context, name, earlier, call))) return
+  const snapshot = baseline?.snapshot ?? (await trySnapshot(context, record, reason, call))
   const pending: PendingChange = {
     snapshot: snapshot?.name,
     containers: now?.containers,
     revertTarget: earlier?.revertTarget ?? now?.revertTarget,
     deployment: earlier?.deployment ?? (await deploymentOf(context, record, call)),
-    replacesFailure: earlier
-      ? earlier.replacesFailure
-      : reason === 'deploy' && (await isFailure(context, record, call)),
   }
+  // A guarded change that is applied again must still be able to return to its former version.
+  if (baseline) pending.replacesFailure = now?.revertTarget === baseline.former
+  else if (earlier) pending.replacesFailure = earlier.replacesFailure
+  else pending.replacesFailure = reason === 'deploy' && (await isFailure(context, record, call))
   await context.records.change(record, () => ({ pending }), call)
+}
+
+async function trySnapshot(
+  context: Context,
+  record: ProjectRecord,
+  reason: 'deploy' | 'update',
+  call: Call,
+): Promise<{ readonly name: string } | undefined> {
+  try {
+    const snapshot = await takeSnapshot(context, record, { reason }, call)
+    const undo = `mycelium rollback ${record.name} --keep-data`
+    call.onProgress(`took a snapshot; to undo this ${reason} and keep all data: ${undo}`)
+    return snapshot
+  } catch (error) {
+    call.signal.throwIfAborted()
+    call.onProgress(`warning: no snapshot can undo this ${reason}: ${withRemedy(error)}`)
+    return undefined
+  }
 }
 
 /**
@@ -110,7 +127,7 @@ export async function undoingFailure<Result>(
   const { name } = own.record
   const record = await context.records.get(name, call)
   const { snapshot, containers } = record.pending ?? {}
-  if (snapshot === undefined || containers === undefined) return await change()
+  if (call.isGuarded || snapshot === undefined || containers === undefined) return await change()
   // A deploy that changes nothing may find the pending change of an attempt long ago.
   if (!(await hasRecentSnapshot(context, name, { snapshot }, call))) return await change()
   const [outcome] = await Promise.allSettled([change()])

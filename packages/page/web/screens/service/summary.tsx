@@ -29,6 +29,7 @@ export function Summary({ kind, name, node, urls, vm, project, namespace = '' }:
     'Standbys in sync': vm && (vm.protectedBy.map(nameOf).join(', ') || 'None'),
     'Delay of responses': vm?.delay?.message.replace(/^w/, 'W'),
     Addresses: urls.length > 0 && <Urls urls={urls} />,
+    'Update windows': (measured ?? project)?.updates?.windows.join('; '),
     Namespace: namespace,
     CPUs: vm?.cpus && `${vm.cpus}${vm.accelerator === 'tcg' ? ', emulated' : ''}`,
     Memory: vm && !isMeasured && bytesText(vm.memoryMebibytes * 2 ** 20),

@@ -1,0 +1,132 @@
+/** Says what is known about the updates of a project, for `ps`, the page and the verdict. */
+import type { Finding } from '@mycelium/component'
+import { isHalted } from '../../core/updates/outcomes.ts'
+import { type Part, UPDATED_PARTS, windowOf, windowText } from '../../core/updates/schedule.ts'
+import type { ProjectView } from '../commands.ts'
+import type { Context } from '../context.ts'
+import type { ProjectRecord } from '../store.ts'
+import { FINDINGS } from './findings.ts'
+import type { NetworkUpdates } from './store.ts'
+
+/** For how long a failed update is a warning. It outlasts the time to the next daily window. */
+const WARNING_MS_MAX = 2 * 86_400_000
+/** An answer is no longer shown after this time, as when the checks have been turned off. */
+const ANSWER_MS_MAX = 3 * 86_400_000
+/** The most services that a text lists. */
+const LISTED_MAX = 4
+
+type Updates = NonNullable<ProjectView['updates']>
+
+export function listed(names: readonly string[]): string {
+  const more = names.length > LISTED_MAX ? ` and ${names.length - LISTED_MAX} more` : ''
+  return names.slice(0, LISTED_MAX).join(', ') + more
+}
+
+/** Returns the fields of a project's view. `notes` has its further notes. */
+export function describeUpdates(
+  context: Context,
+  record: ProjectRecord,
+  network: NetworkUpdates,
+): { readonly updates?: Updates; readonly notes: readonly string[] } {
+  const { name, guarded, updates: { check, attempts } = {} } = record
+  const scheduled = UPDATED_PARTS.filter((part) => windowIn(record, network, part))
+  const updates: Updates = {
+    ...newerOf(context, record, network),
+    windows: scheduled.map((part) => `${part} ${windowIn(record, network, part)}`),
+  }
+  const { unknown = [] } = recent(context, check) ?? {}
+  const { failure } = recent(context, network.systemCheck) ?? {}
+  const notes = [
+    ...(guarded ? [`It is being updated to ${guarded.candidate.label}.`] : []),
+    ...updateFindings(context, record, network).map(
+      ({ message, fix }) => `T${message.slice(1)}. To do: ${fix}`,
+    ),
+    ...scheduled.flatMap((part) => {
+      const { obstacle } = attempts?.[part] ?? {}
+      return obstacle === undefined
+        ? []
+        : `Its last window for the ${part} was not used: ${obstacle}`
+    }),
+    ...(unknown.length > 0
+      ? [
+          `The registry of ${listed(unknown)} has not said whether there is a newer image. ` +
+            `To see why: mycelium update ${name} --check`,
+        ]
+      : []),
+    ...(failure === undefined ? [] : [`It is not known whether its system is current: ${failure}`]),
+  ]
+  const isEmpty = updates.images.length + scheduled.length === 0 && !updates.system
+  return { notes, ...(!isEmpty && { updates }) }
+}
+
+export function updateFindings(
+  context: Context,
+  record: ProjectRecord,
+  network: NetworkUpdates,
+): Finding[] {
+  return [...failureFindings(context, record), ...newerFindings(context, record, network)]
+}
+
+function failureFindings({ clock }: Context, { name, updates }: ProjectRecord): Finding[] {
+  const { message = '', fix, at = 0 } = updates?.last ?? {}
+  const isStuck = isHalted(updates)
+  if (fix === undefined || (!isStuck && clock.unixMs() > at + WARNING_MS_MAX)) return []
+  const what = message.replace(/^The |\.$/g, '')
+  return [FINDINGS[isStuck ? 'update-stuck' : 'update-failed']({ project: name, what, fix })]
+}
+
+function newerFindings(
+  context: Context,
+  record: ProjectRecord,
+  network: NetworkUpdates,
+): Finding[] {
+  const { name, updates: { check, rejected } = {} } = record
+  const { images, system } = newerOf(context, record, network)
+  if (record.guarded || (images.length === 0 && !system)) return []
+  const remarkOn = (service: string): string => {
+    if (check?.failed?.includes(service)) return ' (which has failed)'
+    return check?.excluded?.includes(service) ? ' (which a label excludes)' : ''
+  }
+  const hasSystemFailed = rejected?.includes(network.newestSystem?.packages ?? '') === true
+  const parts = [
+    { part: 'images', isNewer: images.length > 0, isLeft: images.some(remarkOn) },
+    { part: 'system', isNewer: system, isLeft: hasSystemFailed },
+  ] as const
+  const newer = parts.filter(({ isNewer }) => isNewer)
+  const texts = {
+    images: `there are newer images of ${listed(images.map((one) => one + remarkOn(one)))}`,
+    system:
+      'Debian has security updates or other fixes for its system' +
+      (hasSystemFailed ? ' (which have failed)' : ''),
+  }
+  const manual = newer.filter(({ part, isLeft }) => isLeft || !windowIn(record, network, part))
+  const only = manual.length === 1 ? ` --only ${manual[0]?.part}` : ''
+  const fix = manual.length > 0 ? `mycelium update ${name}${only}` : 'wait for its next window'
+  const what = newer.map(({ part }) => texts[part]).join(', and ')
+  return [FINDINGS['update-available']({ project: name, what, fix })]
+}
+
+function newerOf(
+  context: Context,
+  { name, updates }: ProjectRecord,
+  { newestSystem, systemCheck }: NetworkUpdates,
+): Pick<Updates, 'images' | 'system'> {
+  const newest = recent(context, systemCheck) && newestSystem
+  const { packages, checkedAt = 0, isOld = false } = context.vmSystems.peek(name) ?? {}
+  // Earlier releases, clones and restores record no packages, so only the age of those tells.
+  const differs = packages === undefined ? isOld : packages !== newest?.packages
+  const system = newest !== undefined && differs && checkedAt < newest.at
+  return { images: [...(recent(context, updates?.check)?.newer ?? [])], system }
+}
+
+function recent<Answer extends { readonly at: number }>(
+  { clock }: Context,
+  answer: Answer | undefined,
+): Answer | undefined {
+  return answer && clock.unixMs() < answer.at + ANSWER_MS_MAX ? answer : undefined
+}
+
+function windowIn(record: ProjectRecord, network: NetworkUpdates, part: Part): string | undefined {
+  const window = windowOf(part, { own: record.updates?.schedule, network: network.schedule })
+  return window && windowText(window)
+}

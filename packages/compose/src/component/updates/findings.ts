@@ -1,0 +1,28 @@
+import { defineFindings } from '@mycelium/component'
+
+export const FINDINGS = defineFindings({
+  /** The weekly message lists these. See docs/how-to/updates.md. */
+  'update-available': {
+    scope: 'network',
+    severity: 'advice',
+    subject: 'project',
+    message: 'the project {project} can be updated: {what}',
+    fix: '{fix}',
+  },
+  /** It shows for two days, or until the project's next change. */
+  'update-failed': {
+    scope: 'network',
+    severity: 'warning',
+    subject: 'project',
+    message: 'the {what}',
+    fix: '{fix}',
+  },
+  /** The return has failed too. The project gets no further updates until it is repaired. */
+  'update-stuck': {
+    scope: 'network',
+    severity: 'critical',
+    subject: 'project',
+    message: 'the {what}',
+    fix: '{fix}',
+  },
+})

@@ -1,0 +1,14 @@
+import { type ConfigOf, type Settings, yesOrNo } from '@mycelium/component'
+
+const shape = {
+  /**
+   * Whether the guests of projects ask their registries for newer images once a day, and a node
+   * asks Debian for a newer system. Scheduled updates ask regardless. Any full node may make the
+   * checks, so set it for the whole network.
+   */
+  updateChecks: yesOrNo.default(true),
+}
+
+export type UpdatesConfig = ConfigOf<typeof shape>
+
+export const UPDATE_SETTINGS: Settings<typeof shape> = { shape, sharing: 'network' }

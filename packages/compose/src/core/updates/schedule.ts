@@ -1,0 +1,89 @@
+/** Decides when projects are checked for newer versions, and when they are updated. */
+import type { UnixMs } from '@mycelium/interface'
+
+const HOUR_MS = 3_600_000
+const DAY_MS = 24 * HOUR_MS
+/** How long a node runs before it makes a first check. What was just deployed is mostly current. */
+export const FIRST_CHECK_MS: number = 6 * HOUR_MS
+/**
+ * Docker Hub allows 100 anonymous pulls in six hours for each address. The engine's lookup of a
+ * digest fetches the manifest, and so counts as one. The rest is left to the owner.
+ */
+export const HUB_REQUESTS_MAX = 40
+const HUB_PERIOD_MS = 6 * HOUR_MS
+
+/** In the order of `Date.getDay`. */
+export const DAYS = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'] as const
+export const UPDATED_PARTS = ['images', 'system'] as const
+export type Part = (typeof UPDATED_PARTS)[number]
+
+export interface UpdateWindow {
+  /** The first minute and the one after the last, as `HH:MM`. */
+  readonly from: string
+  readonly to: string
+  readonly timeZone: string
+  /** The day on which it opens. It opens daily without one. */
+  readonly day?: (typeof DAYS)[number] | undefined
+  /** When it was set. */
+  readonly since: UnixMs
+}
+
+/** A project's `off` overrides the network's window. */
+export type Schedule = { readonly [Key in Part]?: UpdateWindow | 'off' | undefined }
+
+/** The last attempt at a scheduled update. */
+export interface Attempt {
+  readonly at: UnixMs
+  /** No further attempt is made before this time. */
+  readonly until: UnixMs
+  /** Why it has not led to an update, unless there was nothing newer. */
+  readonly obstacle?: string | undefined
+}
+
+export interface HubRequests {
+  readonly at: UnixMs
+  readonly count: number
+}
+
+export function windowOf(
+  part: Part,
+  { own, network }: Record<'own' | 'network', Schedule | undefined>,
+): UpdateWindow | undefined {
+  const window = own?.[part] ?? network?.[part]
+  return window === 'off' ? undefined : window
+}
+
+export function windowText({ from, to, timeZone, day }: UpdateWindow): string {
+  return `${day ?? 'daily'} ${from}-${to} (${timeZone})`
+}
+
+/** True if a window that has opened at `opensAt` is of its day, and still wants an attempt. */
+export function isAttemptDue(
+  { day, timeZone, since }: UpdateWindow,
+  last: Attempt | undefined,
+  { opensAt, now }: Record<'opensAt' | 'now', UnixMs>,
+): boolean {
+  if (last && last.at >= since && now < last.until && !isAhead(last.at, now)) return false
+  const weekday = new Date(opensAt).toLocaleDateString('en-US', { timeZone, weekday: 'short' })
+  return day === undefined || day === weekday.toLowerCase()
+}
+
+/** @param ranMs - for how long this node has been looking after projects */
+export function isCheckDue(checkedAt: UnixMs | undefined, now: UnixMs, ranMs: number): boolean {
+  if (checkedAt === undefined) return ranMs >= FIRST_CHECK_MS
+  return now >= checkedAt + DAY_MS || isAhead(checkedAt, now)
+}
+
+/** Returns the requests that Docker Hub still counts. */
+export function countedRequests(all: readonly HubRequests[] = [], now: UnixMs): HubRequests[] {
+  return all.filter(({ at, count }) => count > 0 && Math.abs(now - at) < HUB_PERIOD_MS)
+}
+
+export function mayAskHub(all: readonly HubRequests[] | undefined, now: UnixMs): boolean {
+  return countedRequests(all, now).reduce((sum, { count }) => sum + count, 0) < HUB_REQUESTS_MAX
+}
+
+/** True for a time that a wrong clock has written. */
+function isAhead(time: UnixMs, now: UnixMs): boolean {
+  return time > now + DAY_MS
+}

@@ -1,0 +1,38 @@
+/** A fake of the system of one guest, and of Debian's newest. Their digests are their packages. */
+import type { VmSystems } from '@mycelium/vms'
+
+type System = Awaited<ReturnType<VmSystems['read']>>
+
+const systemOf = (packages: string): System => ({ name: 'compose', digest: packages, packages })
+
+export class FakeVmSystems implements VmSystems {
+  present = systemOf('first')
+  newest: string | Error = 'first'
+  lookupCount = 0
+  /** Is called after each boot with another system. */
+  onBoot = (): unknown => undefined
+
+  peek(): ReturnType<VmSystems['peek']> {
+    return { ...this.present, isOld: false }
+  }
+
+  async read(): Promise<System> {
+    return this.present
+  }
+
+  async findNewest(): Promise<string> {
+    this.lookupCount++
+    if (this.newest instanceof Error) throw this.newest
+    return this.newest
+  }
+
+  async buildNewest(): Promise<System> {
+    return systemOf(await this.findNewest())
+  }
+
+  async bootWith(_: string, system: System): Promise<void> {
+    if (system.digest === this.present.digest) return
+    this.present = system
+    this.onBoot()
+  }
+}
