@@ -9,7 +9,7 @@ export const FINDINGS = defineFindings({
     message: 'the project {project} can be updated: {what}',
     fix: '{fix}',
   },
-  /** It shows for two days, or until the project's next change. */
+  /** A scheduled update has failed. It shows for two days, or until the project's next change. */
   'update-failed': {
     scope: 'network',
     severity: 'warning',
@@ -17,7 +17,7 @@ export const FINDINGS = defineFindings({
     message: 'the {what}',
     fix: '{fix}',
   },
-  /** The return has failed too. The project gets no further updates until it is repaired. */
+  /** The former version has failed too. The project's updates stop until it is repaired. */
   'update-stuck': {
     scope: 'network',
     severity: 'critical',

@@ -7,7 +7,7 @@ import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
 import { askEngine } from '../describe.ts'
 import { guestOf } from '../guest.ts'
-import { offeredUnanswered } from '../health-offers.ts'
+import { offeredSigns, offeredUnanswered } from '../health-offers.ts'
 import type { ProjectRecord } from '../store.ts'
 import type { GuardedRun } from './kinds.ts'
 
@@ -22,7 +22,9 @@ export async function observe(
   call: Call,
 ): Promise<Observation> {
   const services = await askEngine(context, record, call)
-  return { services, unanswered: offeredUnanswered(context.directory, record.name) }
+  const unanswered = offeredUnanswered(context.directory, record.name)
+  const { shortages } = offeredSigns(context.directory, record.name) ?? {}
+  return { services, unanswered, hasSilentShare: Boolean(shortages?.silentShares.length) }
 }
 
 /** Rejects with `ERR_NODE_NOT_READY` while a missing machine or share hides the answer. */

@@ -66,7 +66,7 @@ export const projectUpdates = z.lazy(() => {
       })
       .optional(),
     last: z
-      .looseObject({
+      .object({
         ...{ id: z.string(), kind: z.string(), label: z.string(), keys: texts },
         ...{ outcome: z.enum(OUTCOMES), at: z.number() },
         ...{ message: z.string(), fix: z.string().optional() },

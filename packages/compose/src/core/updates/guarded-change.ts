@@ -12,7 +12,7 @@ export const STARTS_MAX = 5
 /** A snapshot is taken again if it has got this old before anything has changed. */
 const SNAPSHOT_AGE_MS_MAX = 600_000
 /** `failure_action` drops no more data than was written in this time. */
-export const DROPPED_MS_MAX = 3 * 3_600_000
+export const DROPPED_MS_MAX: number = 3 * 3_600_000
 
 export const STEPS = [
   'snapshot',
@@ -86,7 +86,13 @@ export interface GuardedChange {
 /** How a step has ended. One that is interrupted has no result, and is started again. */
 export type StepResult =
   | { readonly type: 'done'; readonly baseline?: Baseline }
-  | { readonly type: 'failed'; readonly cause: string; readonly isUntouched?: boolean }
+  | {
+      readonly type: 'failed'
+      readonly cause: string
+      readonly isUntouched?: boolean
+      /** True if the engine was silent, which may be the fault of the way to it. */
+      readonly isUnseen?: boolean
+    }
 
 export function newChange(id: string, candidate: Candidate, now: UnixMs): GuardedChange {
   return { id, candidate, begunAt: now, step: 'snapshot', starts: 0, failures: 0, causes: [] }
@@ -112,8 +118,8 @@ export function endStep(change: GuardedChange, result: StepResult): GuardedChang
   if (result.type === 'done') return afterSuccess(change, result.baseline)
   const failures = change.failures + 1
   if (failures < FAILURES_MAX && !change.step.startsWith('judge')) return { ...change, failures }
-  const { cause, isUntouched } = result
-  return afterFailure({ ...change, ...(isUntouched && { isUntouched }) }, cause)
+  const { cause, isUntouched, isUnseen } = result
+  return afterFailure({ ...change, ...(isUntouched && { isUntouched }) }, cause, isUnseen)
 }
 
 function afterSuccess(change: GuardedChange, baseline: Baseline | undefined): GuardedChange {
@@ -138,7 +144,7 @@ function afterSuccess(change: GuardedChange, baseline: Baseline | undefined): Gu
   }
 }
 
-function afterFailure(before: GuardedChange, cause: string): GuardedChange {
+function afterFailure(before: GuardedChange, cause: string, isUnseen = false): GuardedChange {
   const change = { ...before, causes: [...before.causes, cause] }
   switch (change.step) {
     case 'snapshot':
@@ -150,7 +156,8 @@ function afterFailure(before: GuardedChange, cause: string): GuardedChange {
     case 'return':
     case 'judge-return':
       if (change.isUntouched) return endAs(change, 'not-started')
-      return change.baseline?.mayDropData ? goTo(change, 'roll-back') : endAs(change, 'stuck')
+      if (isUnseen || !change.baseline?.mayDropData) return endAs(change, 'stuck')
+      return goTo(change, 'roll-back')
     case 'roll-back':
     case 'judge-rollback':
       return endAs(change, 'stuck')

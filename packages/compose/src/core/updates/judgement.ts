@@ -32,12 +32,14 @@ export interface Observation {
   /** The containers. They are absent if the engine does not answer. */
   readonly services: readonly ServiceStatus[] | undefined
   readonly unanswered: Unanswered
+  /** True if the server of a mounted share does not answer. */
+  readonly hasSilentShare?: boolean
 }
 
 export type Verdict =
   /** With `unknown`, something outside the project hides whether it works. */
   | { readonly type: 'passed' | 'pending' | 'unknown' }
-  | { readonly type: 'failed'; readonly cause: string }
+  | { readonly type: 'failed'; readonly cause: string; readonly isUnseen: boolean }
 
 export interface JudgementInit {
   /** The services that must not end, even with success. */
@@ -77,7 +79,8 @@ export class Judgement {
     const isOver =
       problems.some(({ kind }) => (this.#lastedMs.get(kind) ?? 0) >= LIMITS_MS[kind]) ||
       (problems.length > 0 && this.#totalMs >= JUDGING_MS_MAX + this.#steadyMs)
-    return isOver ? { type: 'failed', cause } : { type: 'pending' }
+    if (!isOver) return { type: 'pending' }
+    return { type: 'failed', cause, isUnseen: seen.services === undefined }
   }
 }
 
@@ -87,8 +90,9 @@ export function complaintOf(seen: Observation): string | undefined {
 }
 
 /** True if a share or a gateway is away, which is not the fault of a version. */
-function isHidden({ services = [], unanswered }: Observation): boolean {
-  return unanswered.unheld.length > 0 || services.some((one) => conditionOf(one) === 'waiting')
+function isHidden({ services = [], unanswered, hasSilentShare }: Observation): boolean {
+  if (hasSilentShare || unanswered.unheld.length > 0) return true
+  return services.some((one) => conditionOf(one) === 'waiting')
 }
 
 function problemsOf({ services, unanswered }: Observation, running: readonly string[]): Problem[] {

@@ -162,6 +162,17 @@ describe('a window', () => {
     expect(kit.running).toBe(OLD)
   })
 
+  it('drops no data only because the engine cannot be reached', async () => {
+    const kit = await UpdatesKit.open(ROLLS_BACK)
+    kit.vmSystems.newest = 'second'
+    kit.vmSystems.onBoot = () => {
+      kit.isEngineReached = false
+      kit.engine.disconnect()
+    }
+    expect(await kit.window('system')).toEqual([expect.stringMatching(/is back, but fails too/)])
+    expect(kit.vmDisks.snapshots).toHaveLength(1)
+  })
+
   it('does not start without a snapshot, and does not reject the image', async () => {
     const kit = await UpdatesKit.open()
     kit.publish(1)

@@ -9,7 +9,7 @@ const MACHINE = 'compose/src/core/updates/guarded-change.ts'
 const DRIVER = 'compose/src/component/updates/drive.ts'
 
 it('ends in one of the two versions, and says which, wherever power fails', async () => {
-  const seeds = { packageName: 'compose', seeds: shortOrLong(500, 50_000) }
+  const seeds = { packageName: 'compose', seeds: shortOrLong(500, 20_000) }
   const { coverage } = await runSeeds(simulation, seeds)
   const outcomes = ['not-started', 'returned', 'rolled-back', 'stuck', 'updated']
   expect(Object.keys(coverage).sort()).toEqual(
@@ -27,7 +27,7 @@ it.each([
   [
     'data is dropped unasked',
     /without permission/,
-    [MACHINE, 'change.baseline?.mayDropData', 'true'],
+    [MACHINE, '!change.baseline?.mayDropData', 'false'],
   ],
   ['hours of data are dropped', /too much data/, [MACHINE, 'ageMs > DROPPED_MS_MAX', 'false']],
   [

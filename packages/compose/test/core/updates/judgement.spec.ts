@@ -35,6 +35,7 @@ it.each([
   [seen({ health: 'starting' }, { silent: ['port 80'] }), '1860: web is not ready'],
   [seen({ health: 'unhealthy' }, { unheld: ['port 80'] }), 'none'],
   [seen({ state: 'created', waitsFor: { share: 'nas', problem: 'it is off' } }), 'none'],
+  [{ ...seen({ health: 'unhealthy' }), hasSilentShare: true }, 'none'],
   [undefined, 'none'],
 ])('judges the lasting state %#', (observation, verdict) => {
   expect(verdictOf(() => observation)).toBe(verdict)
