@@ -163,6 +163,7 @@ services:
     devices:
       - /dev/ttyUSB0:/dev/zigbee # refusal
       - /dev/dri:/dev/dri # warning
+      - /dev:/dev # warning
       - /dev/net/tun
     ports:
       - 2376:1 # refusal
@@ -170,6 +171,7 @@ services:
       - 99:99
     volumes:
       - /dev/bus/usb:/data # refusal
+      - /dev/:/dev # warning
       - ../beside:/data/more # warning
       - ./link/new:/linked # refusal
       - /etc/localtime:/etc/localtime:ro # warning

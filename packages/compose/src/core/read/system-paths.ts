@@ -6,6 +6,7 @@ import { type RemarksAt, valueAt } from './outline.ts'
 /** The paths that are left out, each with what the service then lacks. */
 const LEFT_OUT: readonly (readonly [RegExp, string])[] = [
   [/^(?:\/var)?\/run\/(?:dbus|avahi-daemon|systemd)(?:\/|$)/, "Bluetooth and the host's services"],
+  [/^\/dev$/, "the machine's devices"],
   [/^\/run\/udev(?:\/|$)/, 'the detection of devices'],
   [/^\/(?:usr\/src|boot)(?:\/|$)/, 'the files to build kernel modules'],
   [
