@@ -387,6 +387,9 @@ importers:
         specifier: ^2.9.1
         version: 2.9.1
     devDependencies:
+      '@mycelium/access':
+        specifier: workspace:^
+        version: link:../access
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
@@ -1840,9 +1843,15 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../packages/interface
+      '@types/ssh2':
+        specifier: ^1.15.6
+        version: 1.15.6
       aws4fetch:
         specifier: ^1.0.20
         version: 1.0.20
+      ssh2:
+        specifier: 2.0.0
+        version: 2.0.0
 
 packages:
 

@@ -22,6 +22,7 @@ const REVIEWED = {
     project.copy project.deploy project.exec project.failover project.files project.passwords
     project.plan project.remove project.remove-files project.remove-volume snapshot.remove
     backup.read https.renew project.https project.deploy-log project.file
+    project.deploy-git project.plan-git
     project.deploy-text project.plan-text snapshot.rollback vm.delete vm.protect vm.rules`,
   'network=read': `
     alerts.list bridge.list backup.show domain.show events.list load.show overview.show

@@ -19,7 +19,17 @@ const MAINTAINER =
  */
 const DEPENDS = ['passt', 'e2fsprogs', 'ca-certificates', 'iproute2']
 /** What single features need. Each of those names its package when that is missing. */
-const SUGGESTS = ['qemu-utils', 'xz-utils', 'nbd-client', 'nftables', 'restic', 'curl', 'openssl']
+const SUGGESTS = [
+  'qemu-utils',
+  'xz-utils',
+  'nbd-client',
+  'nftables',
+  'restic',
+  'curl',
+  'openssl',
+  'git',
+  'openssh-client',
+]
 
 interface DebianInit {
   readonly target: Target

@@ -19,6 +19,7 @@ export type { FileEntry, FileListing, RemoveRequest } from './engine/data-files.
 export type { ConnectEngine } from './engine/engine-api.ts'
 export type { ExecRequest, Execution, TerminalSize } from './engine/exec.ts'
 export type { ProjectFingerprint } from './engine/fingerprint.ts'
+export type { LeftData } from './engine/left-data.ts'
 export type { LogLine, LogsRequest } from './engine/logs.ts'
 export type { ImageCheck, NewerImage, UpdatePolicy } from './engine/newer-images.ts'
 export type { OneOffRequest } from './engine/one-off.ts'

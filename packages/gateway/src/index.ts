@@ -29,6 +29,7 @@ export {
   Firewall,
   type FirewallInit,
   type OpenPort,
+  PRIVATE_SUBNETS,
 } from './core/firewall.ts'
 export { type EgressInit, withEgress } from './egress.ts'
 export type {

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { placeOfAddress } from './component/gateway/address-place.ts'
 export { ChannelStream } from './component/gateway/channel-stream.ts'
 export { checkPrivate } from './component/gateway/check-private.ts'
 export { CONNECT_COMMANDS } from './component/gateway/commands.ts'

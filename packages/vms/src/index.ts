@@ -32,6 +32,7 @@ export {
   NETWORK_ADDRESS_SERVICE,
   type NetworkAddress,
   type NetworkAddressContext,
+  placeOfAddress,
   vmSubnetsIn,
 } from '@mycelium/lan'
 export type { GuestPathResult } from '@mycelium/lan/core'

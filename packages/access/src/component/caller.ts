@@ -27,7 +27,7 @@ export interface CommandLimit {
   readonly runningMax: number
 }
 
-type CallerDeps = Context & CommandLimit
+type CallerDeps = Omit<Context, 'call'> & CommandLimit
 
 /** What authentication has found out. */
 interface Identity {

@@ -74,7 +74,7 @@ export function notingProgress(call: Call, progress: Progress): Call {
 }
 
 /** Returns a function that streams project files from the caller, chunk by chunk. */
-export function contentsOf({ send, receive }: Call): OpenContent {
+export function contentsOf({ send, receive }: Pick<Call, 'send' | 'receive'>): OpenContent {
   const questions = new Serial()
   let readings = 0
   return async function* ({ sha256, size }) {

@@ -4,7 +4,8 @@ import { type Caller, converse } from '@mycelium/component/conversation'
 import type { AbortOptions } from '@mycelium/interface'
 import type { OpenContent, ProjectSource } from '../core/project-source.ts'
 import type { Commands, ProjectSettings, Result } from './commands.ts'
-import type { CallerMessage, DaemonMessage } from './messages.ts'
+import { ContentServer } from './content-server.ts'
+import type { DaemonMessage } from './messages.ts'
 
 export interface ProjectCallInit extends AbortOptions {
   readonly paths: Pick<Paths, 'socket'>
@@ -60,23 +61,11 @@ export async function deployProject(
   deployment: Deployment & { readonly open: OpenContent },
   init: ProjectCallInit,
 ): Promise<Result<'project.deploy'>> {
-  const readings = new Map<number, AsyncIterator<Uint8Array>>()
-  try {
-    return await callProject('project.deploy', inputOf(deployment), init, async (said, caller) => {
-      if (!('id' in said)) return
-      if (said.type === 'close') {
-        await readings.get(said.id)?.return?.()
-        readings.delete(said.id)
-        return
-      }
-      const reading = readings.get(said.id) ?? deployment.open(said.content)[Symbol.asyncIterator]()
-      readings.set(said.id, reading)
-      const next = await reading.next()
-      caller.beside(caller.send(next.done ? ({ type: 'end' } satisfies CallerMessage) : next.value))
-    })
-  } finally {
-    for (const reading of readings.values()) await reading.return?.()
-  }
+  await using contents = new ContentServer(deployment.open)
+  return await callProject('project.deploy', inputOf(deployment), init, async (said, caller) => {
+    const answer = await contents.answer(said)
+    if (answer) caller.beside(caller.send(answer))
+  })
 }
 
 function inputOf(deployment: Deployment): OptionsOf<Commands['project.deploy']> {

@@ -12,6 +12,7 @@ import { CONDITIONS, PROJECT_STATES } from '../core/project-health.ts'
 import { chosenNameOf } from '../core/https/site.ts'
 import { httpsSetting, httpsSite, httpsWish } from './https/schemas.ts'
 import { DATA_COMMANDS, originalFile } from './data-commands.ts'
+import { gitInput, gitOrigin } from './git/schemas.ts'
 import { KEPT_OPTION } from '../core/shares/share-mount.ts'
 import { shareName } from './shares/commands.ts'
 import { RESTART_REASONS } from '../core/restarts.ts'
@@ -122,6 +123,14 @@ const pasted = z.lazy(() =>
   }),
 )
 
+const fromGit = z.lazy(() =>
+  pasted.unwrap().omit({ compose: true }).extend(gitInput.unwrap().shape),
+)
+/** `lines` repeats neither the warnings nor the lacks, of which each prevents a deploy. */
+const textPlan = z.lazy(() =>
+  z.object({ isNew: z.boolean(), lines, warnings: lines, lacks: lines }),
+)
+
 /** Names what a deployment takes of the network, besides its quota and an address of its own. */
 export function beyondNamespace({
   name,
@@ -187,6 +196,10 @@ const project = z.lazy(() =>
     usage: usage.optional(),
     /** The services with newer images, whether there is a newer system, and the update windows. */
     updates: z.object({ images: lines, system: z.boolean(), windows: lines }).optional(),
+    /** The commit from which it was deployed. */
+    git: gitOrigin.optional(),
+    /** True if later commits are deployed too. */
+    isFollowing: z.boolean().optional(),
     urls: lines,
     /** Human-readable problems and advice. */
     notes: lines,
@@ -277,8 +290,7 @@ export const PROJECT_COMMANDS = {
     where: 'daemon',
     isStreamed: true,
     input: pasted,
-    /** `lines` repeats neither the warnings nor the lacks, of which each prevents a deploy. */
-    output: z.lazy(() => z.object({ isNew: z.boolean(), lines, warnings: lines, lacks: lines })),
+    output: textPlan,
   },
   'project.deploy-text': {
     ...STREAMED,
@@ -286,6 +298,26 @@ export const PROJECT_COMMANDS = {
     access: { role: 'admin', on: { field: 'name', creates: true } },
     authority: 'admin',
     input: pasted,
+    output: z.lazy(() => changed.unwrap().extend({ lines })),
+  },
+  'project.plan-git': {
+    summary: 'Show the plan for a project in a git repository',
+    access: { role: 'admin', on: { field: 'name', creates: true } },
+    authority: 'read',
+    where: 'daemon',
+    isStreamed: true,
+    input: fromGit,
+    output: z.lazy(() =>
+      textPlan.unwrap().extend({ commit: z.string(), hostKey: z.string().optional() }),
+    ),
+  },
+  'project.deploy-git': {
+    ...STREAMED,
+    summary: 'Create or change a project from a git repository',
+    access: { role: 'admin', on: { field: 'name', creates: true } },
+    authority: 'admin',
+    auditedFields: ['name', 'url', 'ref', 'commit', 'follow'],
+    input: fromGit,
     output: z.lazy(() => changed.unwrap().extend({ lines })),
   },
   'project.logs': {

@@ -47,7 +47,10 @@ export const projectsComponent: Component = defineComponent({
       ERR_COMPOSE_PROJECT_REFUSED: EXIT_USAGE,
     },
   },
-  loadSecret: async () => (await import('./secret.ts')).PROJECT_KEY,
+  loadSecret: async () => [
+    (await import('./secret.ts')).PROJECT_KEY,
+    (await import('./git/secret.ts')).GIT_CREDENTIAL,
+  ],
   loadNamespaced: async () => (await import('./namespaced.ts')).NAMESPACED_PROJECTS,
   load: async () => (await import('./running.ts')).createProjects,
 })

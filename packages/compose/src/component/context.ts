@@ -20,6 +20,8 @@ export interface Context extends Omit<ProjectsDeps, 'call'> {
   readonly failedDeploys: Map<string, string>
   /** The commands whose pasted text is being read. */
   readonly readers: Set<object>
+  /** The repositories that are being fetched or deployed. */
+  readonly checkouts: Set<object>
   readonly call: Caller<Below>
 }
 

@@ -11,12 +11,13 @@ import {
 } from '../core/project-health.ts'
 import { keepsRestarting, mergeRestarts, QUIET_MS } from '../core/restarts.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
-import { stateWith, troublesOf } from '../core/troubles.ts'
+import { noteOf, stateWith, troublesOf } from '../core/troubles.ts'
 import type { Call } from './call.ts'
 import type { ProjectView } from './commands.ts'
 import type { Context, Lan, Vm } from './context.ts'
 import { outOfMemoryNotes } from './describe-usage.ts'
 import { withEngine } from './engine-access.ts'
+import { followFindings } from './git/describe.ts'
 import { findGuest, type FindOptions, halfRemoved, isolatedNote } from './guest.ts'
 import { offeredHealth, offeredRestarts } from './health-offers.ts'
 import { describeSite, siteOf } from './https/sites.ts'
@@ -78,11 +79,14 @@ export async function describe(
     state: stateOf(record, vm, conditions),
     ...(vm && { vm, survive: vm.survive ?? 'memory' }),
     services,
+    ...(record.git && { git: record.git }),
+    ...(record.following && { isFollowing: true }),
     urls: [...(site?.urls ?? []), ...urls],
     notes: [
       ...(containers ?? []).flatMap(waitingNote),
       ...outOfMemoryNotes({ services, vm }),
       ...failureNote(context, record),
+      ...followFindings(record).map(noteOf),
       ...notesOf(record, vm, conditions),
       ...(vm ? standbyNotes(context, vm) : []),
       ...(vm?.noWayOut ? [vm.noWayOut] : []),

@@ -2,6 +2,7 @@ import { renderTable } from '@mycelium/component/cli'
 import { restartsText } from '../core/restarts.ts'
 import { sizeText, usageText } from '../core/usage.ts'
 import type { ProjectView } from './commands.ts'
+import { originLine } from './git/describe.ts'
 
 /** Formats a project's status and the next steps, as `ps` prints them. */
 export function projectLines({
@@ -13,6 +14,8 @@ export function projectLines({
   usage,
   updates,
   vm,
+  git,
+  isFollowing,
   urls,
   notes,
 }: ProjectView): string[] {
@@ -24,6 +27,7 @@ export function projectLines({
     ...(vm?.delay ? [`delay: ${vm.delay.message}`] : []),
     ...(namespace ? [`namespace: ${namespace}`] : []),
     ...(updates?.windows.length ? [`updates: ${updates.windows.join('; ')}`] : []),
+    ...(git ? [`commit: ${originLine(git)}${isFollowing ? '; it follows later ones' : ''}`] : []),
     ...urls,
     ...notes,
   ]

@@ -11,6 +11,7 @@ import { Finisher } from './changes/finisher.ts'
 import type { Context } from './context.ts'
 import { MEASURE_MS_MAX } from './describe-usage.ts'
 import { withEngine } from './engine-access.ts'
+import type { Follower } from './git/follower.ts'
 import { findGuest } from './guest.ts'
 import { healthOffer, offeredHealth, signsOffer, watchersOf } from './health-offers.ts'
 import { Prober } from './prober.ts'
@@ -47,13 +48,15 @@ interface Watch {
 export class Reconciler {
   readonly #context: Context
   readonly #prober: Prober
+  readonly #follower: Follower
   /** The running health watches, by project id. */
   readonly #watches = new Map<string, Watch>()
   /** The troubles that the history has been told of, by project id. */
   #changes = new Map<string, TroubleChanges>()
 
-  constructor(context: Context) {
+  constructor(context: Context, follower: Follower) {
     this.#context = context
+    this.#follower = follower
     this.#prober = new Prober(context)
   }
 
@@ -84,11 +87,12 @@ export class Reconciler {
       const watched = own.filter((record) => this.#isWatcher(record))
       await this.#watchOnly(own.filter((one) => watched.includes(one) || this.#awaitsWatcher(one)))
       this.#recordChanges(watched)
+      this.#follower.pass(watched, signal)
       for (const record of watched)
         await this.#forgetFailure(record, signal).catch(this.#noteOf(record))
     })
     await this.#watchOnly([])
-    await Promise.all([probing, finisher.untilEnded()])
+    await Promise.all([probing, finisher.untilEnded(), this.#follower.untilEnded()])
   }
 
   /**

@@ -25,6 +25,8 @@ import {
 import { deployResuming } from './handlers/resume-deploy.ts'
 import { summarize } from './describe.ts'
 import { engine } from './handlers/engine.ts'
+import { followFindings } from './git/describe.ts'
+import { Follower } from './git/follower.ts'
 import { failover } from './handlers/failover.ts'
 import { exec, logs } from './handlers/inspect.ts'
 import { remove, restart, start, stop, update } from './handlers/lifecycle.ts'
@@ -47,16 +49,17 @@ import { UpdateStore } from './updates/store.ts'
 type Work<Given, Answer> = (context: Context, input: Given, call: Call) => Promise<Answer>
 
 const loadText = () => import('./handlers/text.ts')
+const loadGit = () => import('./git/handlers.ts')
 
 type Service = ProjectsOfNode & CertificatesOfProjects
 
 /** Creates the running component, with its command handlers and its reconciler. */
 export function createProjects(
   deps: ProjectsDeps,
-  { updateChecks }: UpdatesConfig,
+  { updateChecks, followSeconds }: UpdatesConfig,
 ): Providing<Commands, Service> {
   const context = contextOf(deps)
-  const reconciler = new Reconciler(context)
+  const reconciler = new Reconciler(context, new Follower(context, followSeconds * 1_000))
   const stopped = new AbortController()
   const updater = new UpdateReconciler(context, updateChecks, stopped.signal)
   const ends = new AsyncDisposableStack()
@@ -77,9 +80,10 @@ export function createProjects(
     findings: ({ isPoll }) =>
       isPoll
         ? []
-        : context.records.all.flatMap((one) =>
-            updateFindings(context, one, context.updates.cached),
-          ),
+        : context.records.all.flatMap((one) => [
+            ...updateFindings(context, one, context.updates.cached),
+            ...followFindings(one),
+          ]),
     offers: () => reconciler.offers,
     refresh: async () => void (summary = await summarize(context, stopped.signal)),
     status: () => ({ fields: summary === '' ? {} : { projects: summary } }),
@@ -128,6 +132,8 @@ function handlersOf(context: Context, stopped: AbortSignal): Handlers<Commands> 
     'project.deploy': streamed(deployResuming),
     'project.plan-text': streamed(async (...given) => (await loadText()).planText(...given)),
     'project.deploy-text': streamed(async (...given) => (await loadText()).deployText(...given)),
+    'project.plan-git': streamed(async (...given) => (await loadGit()).planGit(...given)),
+    'project.deploy-git': streamed(async (...given) => (await loadGit()).deployGit(...given)),
     'project.restart': changing(restart),
     'project.stop': changing(stop),
     'project.start': changing(start),
@@ -140,7 +146,7 @@ function handlersOf(context: Context, stopped: AbortSignal): Handlers<Commands> 
   }
 }
 
-function contextOf(deps: ProjectsDeps): Context {
+export function contextOf(deps: ProjectsDeps): Context {
   return {
     ...deps,
     records: new ProjectStore(deps),
@@ -149,6 +155,7 @@ function contextOf(deps: ProjectsDeps): Context {
     call: callerOf(deps),
     failedDeploys: new Map(),
     readers: new Set(),
+    checkouts: new Set(),
   }
 }
 

@@ -5,6 +5,7 @@ import { PROCESS_TABLE_PREFIX } from '@mycelium/processes/component'
 import * as z from 'zod'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { PROJECTS_PREFIX } from './commands.ts'
+import { following, gitOrigin } from './git/schemas.ts'
 import { storedSite } from './https/schemas.ts'
 import { NAMESPACED_PROJECTS } from './namespaced.ts'
 import { guardedChange, projectUpdates } from './updates/schemas.ts'
@@ -33,6 +34,8 @@ const underwaySchema = z.looseObject({
   step: z.enum(['ordered', 'applied']).optional(),
   /** For `deploy`: true if it came as text. Its event then has a type of its own. */
   isText: z.boolean().optional(),
+  /** For `deploy`: its commit, if it comes from a repository. */
+  commit: z.string().optional(),
   /** The digest of what its order publishes. */
   seal: z.string().optional(),
   /** True if it was applied in place of an earlier version. */
@@ -90,6 +93,8 @@ const schema = z.looseObject({
   shares: z.array(z.string()).optional(),
   /** The share that stands for each host path of its Compose file. */
   sharePaths: z.record(z.string(), z.string()).optional(),
+  git: gitOrigin.optional(),
+  following: following.optional(),
   /** The `Deployment` that the last deploy or update has replaced, for `rollback --keep-data`. */
   previous: z.unknown().optional(),
   pending: pendingSchema.optional(),

@@ -101,7 +101,7 @@ export function stateWith(state: ProjectState, troubles: readonly Trouble[]): Pr
 }
 
 /** Returns the line of `ps` for a trouble. */
-export function noteOf({ message, fix }: Trouble): string {
+export function noteOf({ message, fix }: Pick<Trouble, 'message' | 'fix'>): string {
   return `${message.charAt(0).toUpperCase()}${message.slice(1)}. To do: ${fix}`
 }
 

@@ -65,10 +65,9 @@ export function emptyVolumes(project: Project, { names, mounted }: GuestVolumes)
   return [...named, ...anonymous]
 }
 
-/** Describes the volumes that start empty, and those that no service mounts afterwards. */
-export function volumeChanges(project: Project, guest: GuestVolumes): string[] {
+/** Returns the volumes that no service mounts after a deploy. */
+export function leftVolumes(project: Project, mounted: readonly MountedVolume[]): MountedVolume[] {
   const { services } = project.model
-  const { mounted } = guest
   const wanted = namedVolumes(project)
   const isKept = ({ name, service, path, isOfImage }: MountedVolume): boolean => {
     if (wanted.some((one) => one.name === name)) return true
@@ -79,9 +78,14 @@ export function volumeChanges(project: Project, guest: GuestVolumes): string[] {
   }
   const left = new Map(mounted.map((one) => [one.name, one]))
   for (const { name } of mounted.filter(isKept)) left.delete(name)
+  return [...left.values()]
+}
+
+/** Describes the volumes that start empty, and those that no service mounts afterwards. */
+export function volumeChanges(project: Project, guest: GuestVolumes): string[] {
   return [
     ...emptyVolumes(project, guest).map((name) => `volume ${name}: starts empty`),
-    ...[...left.values()].map(
+    ...leftVolumes(project, guest.mounted).map(
       ({ name, service, path }) =>
         `volume ${shortVolumeName(name)} of ${service}:${path}: left behind with its data. ` +
         `To see it: mycelium data volumes ${project.name}`,

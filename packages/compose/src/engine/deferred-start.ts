@@ -26,6 +26,11 @@ export interface DeferredStart {
 
 /** Describes the volumes that an apply would create or leave behind. */
 export async function volumeLines(api: EngineApi, source: ProjectSource): Promise<string[]> {
+  const mounted = await mountedVolumes(api)
+  return volumeChanges(source, { names: await volumeNames(api, source), mounted })
+}
+
+export async function mountedVolumes(api: EngineApi): Promise<MountedVolume[]> {
   const mounted: MountedVolume[] = []
   for (const container of await listContainers(api)) {
     const volumes = container.Mounts.filter(({ Type }) => Type === 'volume')
@@ -38,7 +43,7 @@ export async function volumeLines(api: EngineApi, source: ProjectSource): Promis
     for (const { Name: name = '', Destination: path } of volumes)
       mounted.push({ name, service, path, isOfImage: declared.includes(path) })
   }
-  return volumeChanges(source, { names: await volumeNames(api, source), mounted })
+  return mounted
 }
 
 /**

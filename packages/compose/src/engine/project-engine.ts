@@ -12,6 +12,7 @@ import { exec, type ExecRequest, type Execution } from './exec.ts'
 import { fingerprintOf, type ProjectFingerprint } from './fingerprint.ts'
 import { failing } from './images.ts'
 import { withJob } from './job.ts'
+import { type LeftData, wouldLeave } from './left-data.ts'
 import { switchServices } from './lifecycle.ts'
 import { type LogLine, logs, type LogsRequest } from './logs.ts'
 import { type BridgeChange, prepareBridge } from './networks.ts'
@@ -61,6 +62,8 @@ export interface ProjectEngine {
   ping(options?: EngineOptions): Promise<void>
   /** Reports what `apply` would do, as far as is known without pulling. */
   preview(source: ProjectSource, options?: EngineOptions): Promise<ProjectChanges>
+  /** Returns the places with data that services mount now, and would not after `apply`. */
+  wouldLeave(source: ProjectSource, options?: EngineOptions): Promise<LeftData[]>
   /**
    * Deploys the project. Resolves when all services, including stopped ones, are started and the
    * result is durable. If it is interrupted at any point, the next call completes it. With
@@ -179,6 +182,7 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
   return {
     ping: async (options) => void (await api(options).call('GET /_ping')),
     preview: (source, options) => preview(api(options), source),
+    wouldLeave: (source, options) => wouldLeave(api(options), source),
     apply: (source, options) =>
       apply(api(options), { ...options, source, onProgress: progress(options) }),
     prepareBridge: (source, options) => prepareBridge(api(options), source),

@@ -2,6 +2,7 @@
 import { lstat, readlink } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import type { Clock } from '@mycelium/interface'
+import { OUTSIDE_TARGET } from '../core/git/links.ts'
 import type { ProjectFile } from '../core/project-source.ts'
 import type { NamedPath } from '../core/read/move-paths.ts'
 import type { WaitNotice } from '../wait-notice.ts'
@@ -69,7 +70,9 @@ async function describeFile(
 ): Promise<ProjectFile | undefined> {
   const whole = join(folder, path)
   const found = await lstat(whole)
-  const common = { path, mode: found.mode & 0o7777, uid: found.uid, gid: found.gid }
+  // A repository knows no owners.
+  const { uid, gid } = stage.checkout ? { uid: 0, gid: 0 } : found
+  const common = { path, mode: found.mode & 0o7777, uid, gid }
   if (found.isDirectory()) return { ...common, kind: 'folder' }
   if (found.isFile()) return { ...common, kind: 'file', ...(await contents.add(whole)) }
   if (!found.isSymbolicLink()) {
@@ -77,7 +80,9 @@ async function describeFile(
     return undefined
   }
   const target = await readlink(whole)
-  if (folder === stage.folder && !pathInside(folder, resolve(dirname(whole), target))) {
+  if (stage.checkout && target === OUTSIDE_TARGET)
+    remarks.refuse(`the link ${path} leads out of the repository. To do: remove it`)
+  else if (folder === stage.folder && !pathInside(folder, resolve(dirname(whole), target))) {
     remarks.warn(
       `the link ${path} points outside the project directory: its target is not uploaded`,
     )

@@ -16,8 +16,14 @@ export interface Pasted {
   readonly command: readonly string[]
 }
 
+export interface Checkout extends Pick<Pasted, 'command'> {
+  /** Its directory. A link that would lead out of it must point to `OUTSIDE_TARGET`. */
+  readonly root: string
+}
+
 export interface StageInit extends ReadProjectInit {
   readonly pasted?: Pasted
+  readonly checkout?: Checkout
 }
 
 /** Explains that a pasted project refers to a file. */

@@ -138,6 +138,12 @@ function describerFor({
       gaps.some((gap) => gap.entry === entry && gap.rest[0] === '/')
     )
       return refuse(`this path would be ${path}`)
+    if (stage.checkout) {
+      return refuse(
+        "this path is outside the project's directory in the repository. " +
+          'To do: mount a path inside it, a named volume, or a share',
+      )
+    }
     if (path.includes('${'))
       return refuse('a path cannot have a generated value. To do: set it in .env')
     const unseen = (hasFiles: boolean): HostDirectory => {

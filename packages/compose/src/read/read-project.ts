@@ -180,7 +180,7 @@ function variablesLeftIn(model: ComposeModel): Set<string | undefined> {
 
 /** Warns where the same files would give another result in another shell or with other options. */
 function remarkOnChoices(
-  { outline, environment, findings, pasted }: Stage,
+  { outline, environment, findings, confined }: Stage,
   { services }: ComposeModel,
   { gaps, at }: { readonly gaps: readonly Gap[]; readonly at: RemarksAt },
 ): void {
@@ -190,7 +190,7 @@ function remarkOnChoices(
       remarksOn(gap.entry, findings).warn(warning)
   }
   if (Object.keys(services).length === 0) at(['services']).refuse('there is no service to run')
-  if (pasted) return
+  if (confined) return
   const uses = [
     ...usesIn(outline),
     ...settingsIn(outline).filter(({ value }) => value === undefined),

@@ -17,7 +17,7 @@ import { assignmentsIn, literal } from '../core/read/variables.ts'
 import { heedSignal } from './heed-signal.ts'
 import { inStandardYaml, outlineYaml } from './outline-yaml.ts'
 import { notPastedMessage } from './pasted.ts'
-import { misnamedFileIn, overrideFilesIn, pathInside, usualFilesIn } from './project-folder.ts'
+import { misnamedFileIn, overrideFilesIn, usualFilesIn } from './project-folder.ts'
 import type { ReadProjectInit } from './read-init.ts'
 import { withSplitMappings } from './split-mappings.ts'
 import type { Stage } from './stage.ts'
@@ -83,7 +83,7 @@ async function findFiles(stage: Stage, { environment = {} }: ReadProjectInit): P
   const files = isListed
     ? (await stage.evaluate('${COMPOSE_FILE}')).split(':').map((one) => resolve(folder, one))
     : [...firstOf(usualFilesIn(folder)), ...firstOf(overrideFilesIn(folder))]
-  const outside = files.find((one) => pathInside(folder, one) === undefined)
+  const outside = files.find((one) => stage.inside(one) === undefined)
   if (outside) stage.refuse({ file: '' }, outsideMessage(outside, 'name it by -f'))
   if (dirname(files[0] ?? '') !== folder) {
     stage.refuse(

@@ -9,7 +9,13 @@ import { findOversized } from '../core/read/expansion.ts'
 import { type Finding, type OutlineEntry, remarksOn, type Spot } from '../core/read/outline.ts'
 import { envLine, type EnvRole, outlineEnvFile, unescaped } from '../core/read/variables.ts'
 import { ProjectRefusedError } from '../errors.ts'
-import { notPastedMessage, type Pasted, PASTED_HOME, type StageInit } from './pasted.ts'
+import {
+  type Checkout,
+  notPastedMessage,
+  type Pasted,
+  PASTED_HOME,
+  type StageInit,
+} from './pasted.ts'
 import { makePrivateFolder, type PrivateFolder } from './private-folder.ts'
 import { isThere, pathInside, reasonOf } from './project-folder.ts'
 import { runConfig } from './run-config.ts'
@@ -68,6 +74,16 @@ export class Stage {
     return this.#init.pasted
   }
 
+  /** Present if the project is in a repository. Nothing may then depend on other files. */
+  get checkout(): Checkout | undefined {
+    return this.#init.checkout
+  }
+
+  /** Present if the project comes from a caller who has no rights on this machine. */
+  get confined(): Pasted | Checkout | undefined {
+    return this.pasted ?? this.checkout
+  }
+
   /** The Compose files and env files that have been read, by their local paths. */
   get texts(): ReadonlyMap<string, string> {
     return this.#texts
@@ -75,13 +91,15 @@ export class Stage {
 
   /** True if the path exists for the project. */
   has(path: string): boolean {
+    if (this.checkout && !isWithin(path, this.checkout.root)) return false
     return this.pasted ? this.#texts.has(path) : isThere(path)
   }
 
   /** Returns a path relative to the project directory, or undefined if it leads outside. */
   inside(path: string): string | undefined {
-    if (!this.pasted) return pathInside(this.folder, path)
     const whole = resolve(this.folder, path)
+    if (this.checkout && !isWithin(whole, this.checkout.root)) return undefined
+    if (!this.pasted) return pathInside(this.folder, path)
     return isWithin(whole, this.folder) ? relative(this.folder, whole) || '.' : undefined
   }
 
@@ -93,7 +111,7 @@ export class Stage {
     const mentioned = Object.entries(this.#init.environment ?? {}).flatMap(([name, value]) =>
       value !== undefined && this.#words.has(name) ? [[name, value] as const] : [],
     )
-    const home = this.pasted ? PASTED_HOME : homedir()
+    const home = this.confined ? PASTED_HOME : homedir()
     return { HOME: home, ...Object.fromEntries(mentioned), PWD: this.folder }
   }
 
@@ -198,7 +216,7 @@ export class Stage {
     await this.write(last, JSON.stringify(additions))
     const { env, around } = await this.#passValues(values ?? {})
     const { command } =
-      this.pasted ??
+      this.confined ??
       (await prepareComposeProgram({
         ...(signal && { signal }),
         ...(onProgress && { onProgress }),
@@ -235,13 +253,13 @@ export class Stage {
   }
 
   /**
-   * A pasted text must not choose variables for the programs that confine Compose, so its values go
+   * A project must not choose variables for the programs that confine Compose, so its values go
    * into an env file. That is read before the others, which may use it, and after them, to win.
    */
   async #passValues(
     values: Readonly<Record<string, string>>,
   ): Promise<{ readonly env: Record<string, string>; readonly around: readonly string[] }> {
-    if (!this.pasted) return { env: { ...this.environment, ...values }, around: [] }
+    if (!this.confined) return { env: { ...this.environment, ...values }, around: [] }
     const path = join(this.folder, `.mycelium-values-${this.#copies.size}.env`)
     await this.write(path, Object.entries(values).map(envLine).join('\n'))
     return { env: this.environment, around: [path] }

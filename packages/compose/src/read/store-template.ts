@@ -14,7 +14,7 @@ import { readRuntipi } from '../core/read/dialects/runtipi.ts'
 import { readUmbrel } from '../core/read/dialects/umbrel.ts'
 import { remarksOn } from '../core/read/outline.ts'
 import { assignmentsIn } from '../core/read/variables.ts'
-import { isThere, pathInside, reasonOf } from './project-folder.ts'
+import { reasonOf } from './project-folder.ts'
 import { type Stage, TEXT_BYTES_MAX } from './stage.ts'
 
 /** Coolify comes last, because files of the other stores also use its variables. */
@@ -45,8 +45,7 @@ export async function readStoreTemplate(
   const variables = new TemplateVariables(new Map(given))
   const inside = <T>(path: string, read: (whole: string) => T): T | undefined => {
     const whole = join(folder, path)
-    if (first.isInline || !isThere(whole) || pathInside(folder, path) === undefined)
-      return undefined
+    if (first.isInline || !stage.has(whole) || stage.inside(path) === undefined) return undefined
     try {
       return read(whole)
     } catch (error) {

@@ -225,7 +225,7 @@ export class StandInEngine {
     const Id = digest ? Buffer.from(digest, 'hex').toString() : this.#imageId(image)
     const isMissing = digest && !this.#pulled.has(image) && Id !== this.#imageId(Id.split('#')[0]!)
     if (isMissing) return [{ message: 'No such image' }, 404]
-    return [{ Id, RepoDigests: ['pulled'] }]
+    return [{ Id, RepoDigests: ['pulled'], Config: {} }]
   }
 
   #versionOf(name: string): number {
@@ -296,7 +296,9 @@ export class StandInEngine {
       ...{ Id: `id-${++this.#count}`, Name: name, Created: new Date(this.#count).toISOString() },
       Image: this.#imageId(image),
       Config: { Image: image, Tty: false, Labels },
-      Mounts: [],
+      Mounts: (service.volumes ?? []).map(({ type, source, target }) => ({
+        ...{ Type: type, Name: `shop_${source}`, Destination: target },
+      })),
       ...{ RestartCount: 0, HostConfig: { Memory: 0 } },
       State: { Status: 'created', ExitCode: 0, Error: '', OOMKilled: false, ...times, ...health },
       environment,

@@ -112,7 +112,7 @@ export class ProjectsKit {
   readonly answers: unknown[] = []
   readonly vmDisks: FakeVmDisks = new FakeVmDisks(this)
   readonly vmSystems = new FakeVmSystems()
-  readonly deps = this.#deps()
+  readonly deps: ProjectsDeps
   readonly component: ReturnType<typeof createProjects>
   readonly disks: ProjectsOfNode['projectDisks']
   /** Runs before and after each write to the shared state. It may fail the write. */
@@ -121,8 +121,10 @@ export class ProjectsKit {
   #ended = new AbortController()
   readonly #commands: Promise<unknown>[] = []
 
-  constructor(config = { updateChecks: false }) {
-    this.component = createProjects(this.deps, config)
+  /** @param more - further members of the node's context */
+  constructor(config = { updateChecks: false }, more: Partial<ProjectsDeps> = {}) {
+    this.deps = { ...this.#deps(), ...more }
+    this.component = createProjects(this.deps, { ...config, followSeconds: 300 })
     this.disks = (this.component.provides as ProjectsOfNode).projectDisks
     onTestFinished(() => this.close())
   }

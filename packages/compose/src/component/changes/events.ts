@@ -1,6 +1,7 @@
 /** What the history says about the changes of a project. It quotes nothing of a Compose file. */
 import type { NewEvent } from '@mycelium/component'
 import { utcText } from '../../core/updates/outcomes.ts'
+import { shortCommit } from '../../core/git/address.ts'
 import type { Underway } from '../store.ts'
 
 export type Ending = Pick<NewEvent, 'type' | 'message' | 'isTrouble'>
@@ -22,11 +23,14 @@ function nounOf({ kind, isRestored }: Underway): string {
   return isRestored ? 'restore' : 'rollback'
 }
 
+const fromOf = ({ commit }: Underway): string =>
+  commit === undefined ? '' : ` from commit ${shortCommit(commit)}`
+
 export function mishapOf(name: string, change: Underway, mishap: Mishap): Ending {
   const noun = nounOf(change)
   const what = change.kind === 'publish' ? 'could not publish its ports and names' : MISHAPS[mishap]
   const type = `project.${noun}-${mishap === 'undone' ? mishap : 'failed'}`
-  return { type, isTrouble: true, message: `The ${noun} of ${name} ${what}.` }
+  return { type, isTrouble: true, message: `The ${noun} of ${name}${fromOf(change)} ${what}.` }
 }
 
 /** Returns undefined for the publishing after a rollback, which has had its event. */
@@ -38,7 +42,10 @@ export function successOf(name: string, change: Underway): Ending | undefined {
   })
   switch (kind) {
     case 'deploy':
-      return said(isText ? 'project.deploy-text' : 'project.deploy', 'was deployed')
+      return said(
+        isText ? 'project.deploy-text' : 'project.deploy',
+        `was deployed${fromOf(change)}`,
+      )
     case 'update':
       return said('project.update', 'was updated')
     case 'revert': {

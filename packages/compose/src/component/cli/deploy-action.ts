@@ -16,11 +16,12 @@ import {
 import { referenceOf } from '../../read/find-images.ts'
 import type { ReadProjectInit } from '../../read/read-init.ts'
 import { TEXT_BYTES_MAX } from '../../read/stage.ts'
+import { deployGit } from './deploy-git.ts'
 import { readKubernetes } from './deploy-kubernetes.ts'
 import { choiceLines, optionsOf, warningLine } from './deploy-lines.ts'
 import type { ProjectOptions } from './deploy-options.ts'
 import { deployProcess } from './deploy-process.ts'
-import { DEPLOY_SCHEMA, planAndDeploy, wishesOf } from './deploy-project.ts'
+import { DEPLOY_SCHEMA, type Order, planAndDeploy, wishesOf } from './deploy-project.ts'
 import { deployAsText } from './deploy-text.ts'
 import { isModule, isModuleFile } from './module-file.ts'
 import { imageIn, isArchiveName } from './run-archive.ts'
@@ -34,7 +35,16 @@ export interface DeployOptions extends ProjectOptions {
   readonly replace?: true
   readonly network: boolean
   readonly listen?: string
+  readonly git?: string
+  readonly ref?: string
+  readonly path?: string
+  readonly follow?: true
+  readonly gitKey?: string
+  readonly gitTokenFile?: string
+  readonly gitHostKey?: string
 }
+
+const OF_GIT = ['ref', 'path', 'follow', 'gitKey', 'gitTokenFile', 'gitHostKey'] as const
 
 const OF_PROJECTS = [
   'name',
@@ -63,7 +73,24 @@ const OF_PROJECTS = [
 ] as const
 
 /** Runs `mycelium deploy`, and returns the exit code. */
-export async function deployPath(
+export async function runDeploy(
+  given: string | undefined,
+  options: DeployOptions,
+  context: CommandContext,
+): Promise<number> {
+  const { git: url, file } = options
+  if (url === undefined) {
+    const odd = givenFlagOf({ ...options, start: true }, OF_GIT)
+    if (odd) throw new UsageError(`--${odd} needs --git`)
+    return await deployPath(given, options, context)
+  }
+  if (given !== undefined || file)
+    throw new UsageError('--git reads no local file. To do: name its file by --path')
+  const consent = consentOf(shouldAsk(options, context), options)
+  return await deployGit({ url, ...consent }, options, context)
+}
+
+async function deployPath(
   given: string | undefined,
   options: DeployOptions,
   context: CommandContext,
@@ -133,11 +160,15 @@ function givenFlagOf(
   const key = options.start === false ? 'noStart' : keys.find((one) => options[one] !== undefined)
   return key === 'backups'
     ? 'standbys'
-    : key?.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)
+    : key?.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 }
 
 function shouldAsk({ yes, file }: DeployOptions, { isLive }: CommandContext): boolean {
   return !yes && !file && isLive && process.stdin.isTTY
+}
+
+function consentOf(isAsked: boolean, { yes }: DeployOptions): Omit<Order, 'reading'> {
+  return { consent: isAsked ? 'ask' : 'given', isConfirmed: isAsked || yes === true }
 }
 
 async function deployModule(
@@ -175,11 +206,9 @@ async function deployCompose(
     envFiles: options.envFile,
     environment: process.env,
   }
-  const isAsked = !place.inline && shouldAsk(options, context)
-  const consent = isAsked ? 'ask' : 'given'
-  const isConfirmed = isAsked || options.yes === true
+  const consent = consentOf(!place.inline && shouldAsk(options, context), options)
   const deploy = process.platform === 'linux' ? planAndDeploy : deployAsText
-  return await deploy({ reading, consent, isConfirmed }, options, context)
+  return await deploy({ reading, ...consent }, options, context)
 }
 
 async function adviseOnImage(

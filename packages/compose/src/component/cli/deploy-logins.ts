@@ -30,12 +30,15 @@ export function loginFinder(
   return async (image) => {
     if (named?.registry !== image.registry)
       return (await findSavedLogin(image, { env: process.env, signal, note }))?.login
-    const source = {
-      flag: '--password-file',
-      file: options.passwordFile,
-      variable: 'MYCELIUM_PASSWORD_FILE',
-    }
-    const password = await readPassword({ what: 'password', ...source }, { signal })
-    return { user: named.user, password: password.reveal() }
+    return { user: named.user, password: await readNamedPassword(options, { signal }) }
   }
+}
+
+/** Reads the password of `--login`. */
+export async function readNamedPassword(
+  { passwordFile: file }: ProjectOptions,
+  { signal }: Pick<CommandContext, 'signal'>,
+): Promise<string> {
+  const source = { flag: '--password-file', file, variable: 'MYCELIUM_PASSWORD_FILE' }
+  return (await readPassword({ what: 'password', ...source }, { signal })).reveal()
 }

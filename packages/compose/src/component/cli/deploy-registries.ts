@@ -86,7 +86,10 @@ function parseInsecureRegistry(host: string): string {
 }
 
 /** Reads the certificates of the extra CA file, except the public CAs, which the guest has. */
-async function readExtraAuthorities({ extraFile, warn }: CertificateSearch): Promise<Certificates> {
+export async function readExtraAuthorities({
+  extraFile,
+  warn,
+}: CertificateSearch): Promise<Certificates> {
   if (!extraFile) return {}
   try {
     const known = new Set(rootCertificates.map(fingerprintOf))

@@ -11,6 +11,7 @@ import { usualFilesIn } from '../../read/project-folder.ts'
 import type { ReadProjectInit } from '../../read/read-init.ts'
 import { TEXT_BYTES_MAX } from '../../read/stage.ts'
 import { callProject } from '../client.ts'
+import type { Result } from '../commands.ts'
 import { httpsWishOf } from './deploy-https.ts'
 import { warningLine } from './deploy-lines.ts'
 import type { ProjectOptions } from './deploy-options.ts'
@@ -42,12 +43,28 @@ export async function deployAsText(
     plainHttp: [...insecureRegistry],
   }
   const call = { paths: pathsOf(options), signal: context.signal, onProgress: context.progress }
-  const { isNew, lacks, ...said } = await callProject('project.plan-text', input, call)
+  const plan = { ...(await callProject('project.plan-text', input, call)), facts: { name } }
+  const deploy = () => callProject('project.deploy-text', input, call)
+  return await confirmAndDeploy({ ...order, plan, deploy }, options, context)
+}
+
+interface NodeOrder extends Omit<Order, 'reading'> {
+  readonly plan: Result<'project.plan-text'> & { readonly facts: { readonly name: string } }
+  readonly deploy: () => Promise<Result<'project.deploy-text'>>
+}
+
+/** Shows the plan of a project that the node has read, and deploys it if the user agrees. */
+export async function confirmAndDeploy(
+  order: NodeOrder,
+  options: ProjectOptions,
+  context: CommandContext,
+): Promise<number> {
+  const { isNew, lacks, facts, ...said } = order.plan
   const warnings = [...said.warnings, ...(options.plan ? lacks : [])]
   const shown = [...said.lines, ...warnings.map(warningLine)]
   const typed = (lines: readonly string[]) => () => lines.map((line) => context.typed(line))
   if (options.plan) {
-    const plan = { kind: 'compose', name, isNew, lines: said.lines }
+    const plan = { kind: 'compose', ...facts, isNew, lines: said.lines }
     context.result(DEPLOY_SCHEMA, { outcome: 'planned', plan, warnings }, typed(shown))
     return EXIT_OK
   }
@@ -55,12 +72,12 @@ export async function deployAsText(
   if (lacks.length > 0) throw new NotReadyError(lacks.join('; '))
   // The node takes every text as confirmed.
   if (!isNew && options.survive === 'restart' && !order.isConfirmed)
-    throw new UsageError(`--survive restart may lose data of ${name}. To do: give --yes`)
+    throw new UsageError(`--survive restart may lose data of ${facts.name}. To do: give --yes`)
   if (order.consent === 'ask' && !(await confirm('Continue?', context))) {
     context.print('Nothing was done.')
     return EXIT_FAILED
   }
-  const { lines, ...done } = await callProject('project.deploy-text', input, call)
+  const { lines, ...done } = await order.deploy()
   const outcome = isNew ? 'created' : done.changes.length > 0 ? 'changed' : 'unchanged'
   context.result(DEPLOY_SCHEMA, { outcome, ...done, warnings }, typed(lines))
   return done.project.state === 'degraded' ? EXIT_FAILED : EXIT_OK

@@ -33,6 +33,13 @@ export const addDeploy: AddCommand = (program, act) => {
       mebibytes(64, 1_048_576),
     )
     .option('--cpus <count>', 'number of guest CPUs', integer(1, 255))
+    .option('--git <url>', 'deploy from this repository, by HTTPS or SSH')
+    .option('--ref <name>', "its branch, tag or commit (default: the server's branch)")
+    .option('--path <path>', "the project's directory or Compose file in it")
+    .option('--follow', 'deploy its later commits too')
+    .option('--git-key <file>', 'private deploy key, for SSH')
+    .option('--git-token-file <file>', 'access token, for HTTPS')
+    .option('--git-host-key <fingerprint>', 'the key that the SSH server must have')
   addProjectOptions(deploy)
     .option('--image <name>', 'boot the VM from this image instead of the one in its manifest')
     .option('--replace', 'change an existing VM to match its manifest, and keep its disk')
@@ -40,12 +47,16 @@ export const addDeploy: AddCommand = (program, act) => {
     .option('--listen <[host:]port>', "a WASI module's address on this node (default: a free port)")
     .action(
       act(async (options: DeployOptions, context) => {
-        const { deployPath } = await import('./deploy-action.ts')
-        return await deployPath(deploy.args[0], options, context)
+        const { runDeploy } = await import('./deploy-action.ts')
+        return await runDeploy(deploy.args[0], options, context)
       }),
     )
   internalOf(program)
     .command('read-compose')
     .exitOverride()
     .action(act(async () => (await import('../text/reader-process.ts')).serveRead()))
+  internalOf(program)
+    .command('read-repository')
+    .exitOverride()
+    .action(act(async () => (await import('../git/reader-process.ts')).serveRepository()))
 }

@@ -13,6 +13,7 @@ import { advance, begin, type Change } from '../changes/underway.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { isUnreachable, withEngineRetries } from '../engine-access.ts'
+import type { Following, GitOrigin } from '../git/schemas.ts'
 import { closeSite, prepareProxy } from '../https/sites.ts'
 import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
 import { ProjectNetworks } from '../private-networks/membership.ts'
@@ -29,6 +30,7 @@ interface Run {
   readonly input: Input<'project.deploy'>
   readonly call: Call
   readonly found: Survey
+  readonly git: GitOrigin | undefined
   /** The project's record, as the last phase has left it. */
   record: ProjectRecord
 }
@@ -40,22 +42,29 @@ export interface Deploying {
   readonly open: OpenContent
   /** True if the node has read the project from its text. */
   readonly isText?: boolean
+  readonly git?: GitOrigin
+  /** The repository to follow from now on. Without it, a person's deploy ends the following. */
+  readonly following?: Following | undefined
 }
 
 export async function deploy(
   context: Context,
   input: Input<'project.deploy'>,
   call: Call,
-  { open, ...wanted }: Deploying,
+  { open, git, following, ...wanted }: Deploying,
 ): Promise<Result<'project.deploy'>> {
   const found = await survey(context, input, call)
   if (found.lacks.length > 0) throw new NotReadyError(found.lacks.join('; '))
   await prepareProxy(found.record, input.source.https, call)
-  const record = await context.records.create(found.record, call)
-  const change = await begin(context, record, { ...wanted, kind: 'deploy' }, call)
+  const stored = await context.records.create(found.record, call)
+  const record = call.isGuarded
+    ? stored
+    : await context.records.change(stored, () => ({ following }), call)
+  const underway = { ...wanted, kind: 'deploy', commit: git?.commit } as const
+  const change = await begin(context, record, underway, call)
   return await keepingLog(change, call, (own) =>
     attempting(change, own, () =>
-      carryOut({ context, input, call: own, found, record }, change, open),
+      carryOut({ context, input, call: own, found, record, git }, change, open),
     ),
   )
 }
@@ -122,7 +131,7 @@ async function sourceWithAddress(
 
 /** Returns what the deploy sets outside the project's disk once the services have changed. */
 function publicationOf(
-  { input, found }: Run,
+  { input, found, git }: Run,
   networks: Deployment['networks'],
 ): Pick<Order, 'deployment' | 'isPublished'> {
   const { host, ports, lacksAddress, settings, shares } = found
@@ -132,6 +141,7 @@ function publicationOf(
     shape: shapeOf(input.source),
     https: input.source.https && { ...input.source.https, project: input.name },
     ...sharesOf(input),
+    git,
   }
   const isPublished = (host === undefined || found.isPublished) && shares.spareServers.length === 0
   return { deployment, isPublished }

@@ -16,7 +16,7 @@ interface ResolvedPorts {
 
 /** Returns the fields that put a new project's record into its namespace. */
 export function namespaceOfNew(
-  input: Input<'project.deploy'>,
+  input: Pick<Input<'project.deploy'>, 'namespace'>,
   { actor }: ActorOptions,
 ): Partial<Pick<ProjectRecord, 'version' | 'namespace'>> {
   const namespace = actor?.namespace ?? input.namespace ?? DEFAULT_NAMESPACE

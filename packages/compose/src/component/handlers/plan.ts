@@ -24,6 +24,7 @@ import { type SharesSurvey, surveyShares } from './plan-shares.ts'
 /** The host name of a project that has no LAN address. */
 export const LOCAL_HOST = 'localhost'
 export const UNKNOWN_CHANGES = 'unknown until its engine responds'
+export const ENDS_FOLLOWING = 'it stops following its repository, unless you give --follow'
 
 const ENGINE_FAILURES: ReadonlySet<unknown> = new Set([
   'ERR_COMPOSE_ENGINE_REFUSED',
@@ -139,6 +140,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
     : await similarWarnings(context, input, { ...ports, lan, record }, call)
   const overlaps = subnetWarnings(sourceOf(input, '').model, lan.subnets ?? [])
   const more = [...similar, ...overlaps, ...networks.warnings, ...(disk?.warnings ?? [])]
+  if (record.following) more.push(ENDS_FOLLOWING)
   const said = { changes, warnings: more.length > 0 ? [...more, ...(warnings ?? [])] : warnings }
   const found = { record, vm, lan, networks, shares }
   return {

@@ -1,4 +1,4 @@
-/** Plans and deploys a project that the caller has sent as text. */
+/** Plans and deploys a project that the node reads itself, such as one that was sent as text. */
 import { UsageError } from '@mycelium/component'
 import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
 import type { GuestSettings } from '../../core/read/select-model.ts'
@@ -18,16 +18,77 @@ import { deployResuming } from './resume-deploy.ts'
 
 type Text = Input<'project.deploy-text'>
 
+/** The caller of a text has seen its plan. */
+const CONFIRMED = { isConfirmed: true }
 const MAY_REMOVE_FILES =
   'files that an earlier deploy uploaded are removed, unless services can write to them, and ' +
   'passwords in the text replace the earlier ones. To see which: start the project, and plan again'
+
+/** The plan of a project that this node has read. */
+type Planned = Plan & { readonly deployment: Input<'project.deploy'> }
 
 export async function planText(
   context: Context,
   input: Text,
   call: Call,
 ): Promise<Result<'project.plan-text'>> {
-  const { found, lines, warnings } = await readAndPlan(context, input, call)
+  const project = await read(context, input, call)
+  return plannedText(context, await planRead(context, project, { ...input, ...CONFIRMED }, call))
+}
+
+export async function deployText(
+  context: Context,
+  input: Text,
+  call: Call,
+): Promise<Result<'project.deploy-text'>> {
+  const project = await read(context, input, call)
+  const planned = await planRead(context, project, { ...input, ...CONFIRMED }, call)
+  const origin = { open: project.open, isText: true }
+  const done = await deployResuming(context, planned.deployment, call, origin)
+  return deployedText(context, planned, done)
+}
+
+async function read(
+  context: Context,
+  { namespace: _, wishes: __, ...text }: Text,
+  call: Call,
+): Promise<ReadProject> {
+  const surroundings = await surroundingsOf(context, text.name, call)
+  return await readText(context, { ...text, ...surroundings }, call)
+}
+
+/** Returns what the reader of a project needs to know of the network. */
+export async function surroundingsOf(
+  context: Context,
+  name: string,
+  call: Call,
+): Promise<Required<Pick<ReadRequest, 'shares' | 'setting'>>> {
+  const shares = await findShares(context, name, call)
+  return { shares, setting: await findSetting(context, name, call) }
+}
+
+/** Rejects with `ERR_NODE_FORBIDDEN` if the project needs more rights than the caller has. */
+export async function planRead(
+  context: Context,
+  project: ReadProject,
+  { name, namespace, wishes, isConfirmed }: Omit<Input<'project.deploy'>, 'source' | 'defaults'>,
+  call: Call,
+): Promise<Planned> {
+  call.waitFor(SHARED_STATE)
+  const wanted = { name, namespace, source: project.source, wishes, isConfirmed }
+  const deploymentWith = (defaults: GuestSettings) => admit({ ...wanted, defaults }, call)
+  const planned = await makePlan(project, {
+    wishes,
+    askNode: (defaults) => plan(context, deploymentWith(defaults), call),
+    isOnlyPlan: true,
+  })
+  return { ...planned, deployment: deploymentWith(planned.defaults) }
+}
+
+export function plannedText(
+  context: Context,
+  { found, lines, warnings }: Plan,
+): Result<'project.plan-text'> {
   const { isNew = true, lacks = [], changes = [] } = found ?? {}
   const unknown = changes.includes(UNKNOWN_CHANGES) ? [MAY_REMOVE_FILES] : []
   return {
@@ -38,37 +99,14 @@ export async function planText(
   }
 }
 
-export async function deployText(
+export function deployedText(
   context: Context,
-  input: Text,
-  call: Call,
-): Promise<Result<'project.deploy-text'>> {
-  const { found, deployment, source, open } = await readAndPlan(context, input, call)
-  const done = await deployResuming(context, deployment, call, { open, isText: true })
+  { found, deployment: { name, source } }: Planned,
+  done: Result<'project.deploy'>,
+): Result<'project.deploy-text'> {
   const lines = deployedLines(done.project, found?.isNew === true)
-  if (source.passwords.length > 0)
-    lines.push(`see its passwords: mycelium data passwords ${input.name}`)
+  if (source.passwords.length > 0) lines.push(`see its passwords: mycelium data passwords ${name}`)
   return { ...done, lines: named(context, lines) }
-}
-
-async function readAndPlan(
-  context: Context,
-  { namespace, wishes, ...text }: Text,
-  call: Call,
-): Promise<Plan & ReadProject & { readonly deployment: Input<'project.deploy'> }> {
-  const { name } = text
-  const shares = await findShares(context, name, call)
-  const setting = await findSetting(context, name, call)
-  const project = await readText(context, { ...text, setting, shares }, call)
-  call.waitFor(SHARED_STATE)
-  const wanted = { name, namespace, source: project.source, wishes, isConfirmed: true }
-  const deploymentWith = (defaults: GuestSettings) => admit({ ...wanted, defaults }, call)
-  const planned = await makePlan(project, {
-    wishes,
-    askNode: (defaults) => plan(context, deploymentWith(defaults), call),
-    isOnlyPlan: true,
-  })
-  return { ...project, ...planned, deployment: deploymentWith(planned.defaults) }
 }
 
 /** Checks a deployment as the node checks the input of `project.deploy`. */

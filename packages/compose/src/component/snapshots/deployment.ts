@@ -5,6 +5,7 @@ import { LAN_COMMANDS } from '@mycelium/vms'
 import * as z from 'zod'
 import type { ProjectFingerprint } from '../../engine/fingerprint.ts'
 import type { Context } from '../context.ts'
+import { gitOrigin } from '../git/schemas.ts'
 import { storedSite } from '../https/schemas.ts'
 import { returnToSite } from '../https/sites.ts'
 import { ProjectNetworks } from '../private-networks/membership.ts'
@@ -19,6 +20,7 @@ const schema = z.object({
   https: storedSite.optional(),
   shares: z.array(z.string()).optional(),
   sharePaths: z.record(z.string(), z.string()).optional(),
+  git: gitOrigin.optional(),
   ...LAN_COMMANDS['house.publish'].input.unwrap().pick({ ports: true, outgoing: true }).shape,
 })
 
@@ -67,8 +69,8 @@ export async function deploymentOf(
 
 /** Returns the fields of a record. Those that the deployment lacks are cleared. */
 export function fieldsOf(deployment: Deployment): Partial<ProjectRecord> {
-  const { stage, isShared, lacksAddress, shape, https, shares, sharePaths } = deployment
-  return { stage, isShared, lacksAddress, shape, https, shares, sharePaths }
+  const { stage, isShared, lacksAddress, shape, https, shares, sharePaths, git } = deployment
+  return { stage, isShared, lacksAddress, shape, https, shares, sharePaths, git }
 }
 
 /** Makes the record and the published ports those of an earlier deployment. */

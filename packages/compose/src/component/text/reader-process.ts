@@ -13,7 +13,7 @@ import { findRegistrySettings } from '../cli/deploy-registries.ts'
 
 const FILE = 'compose.yaml'
 /** The most characters of a refusal, which has a line for each error. */
-const REFUSAL_LENGTH_MAX = 8_192
+export const REFUSAL_LENGTH_MAX = 8_192
 
 export interface ReadRequest {
   readonly name: string

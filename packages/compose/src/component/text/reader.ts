@@ -12,7 +12,7 @@ import { sandboxFor } from './sandbox.ts'
 export const READERS_MAX = 2
 const HEAP_MEBIBYTES_MAX = 256
 /** How long a reader may run. It needs about a second on an idle machine. */
-const READ_MS_MAX = 60_000
+export const READ_MS_MAX = 60_000
 /** The maximum size of a response, which the daemon parses. Large projects have 200 kB. */
 const RESPONSE_BYTES_MAX = 2_097_152
 
@@ -43,6 +43,12 @@ export async function readText(
   }
 }
 
+/** Returns the command line of an internal command of this program, with a limited heap. */
+export function readerCommand(name: string): string[] {
+  const heap = `--max-old-space-size=${HEAP_MEBIBYTES_MAX}`
+  return [process.execPath, ...process.execArgv, heap, process.argv[1] ?? '', 'internal', name]
+}
+
 async function runReader(
   request: Omit<ReadRequest, 'command'>,
   { signal, onProgress, waitFor }: Call,
@@ -50,11 +56,7 @@ async function runReader(
   waitFor('Compose to read the project')
   const { command } = await prepareComposeProgram({ signal, onProgress })
   const { prefix, compose } = sandboxFor(command)
-  const [program = '', ...args] = [
-    ...[...prefix, process.execPath, ...process.execArgv],
-    `--max-old-space-size=${HEAP_MEBIBYTES_MAX}`,
-    ...[process.argv[1] ?? '', 'internal', 'read-compose'],
-  ]
+  const [program = '', ...args] = [...prefix, ...readerCommand('read-compose')]
   const limits = { timeout: READ_MS_MAX, maxBuffer: RESPONSE_BYTES_MAX }
   const options = { ...limits, cwd: '/', signal, killSignal: 'SIGKILL' } as const
   const [error, stdout, stderr] = await new Promise<[unknown, string, string]>((resolve) => {

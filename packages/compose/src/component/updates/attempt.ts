@@ -85,7 +85,7 @@ async function tryToBegin(
 }
 
 /** An update can only be judged if all was well before it. */
-async function obstacleOf(
+export async function obstacleOf(
   context: Context,
   record: ProjectRecord,
   call: Call,

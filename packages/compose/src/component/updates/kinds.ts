@@ -45,6 +45,11 @@ const IN_ENGINE: Omit<CandidateKind, 'apply'> = {
 export const CANDIDATE_KINDS: Readonly<Record<string, CandidateKind>> = {
   /** Its details are the ids of images that the guest has pulled, by service. */
   images: { ...IN_ENGINE, apply: useImages },
+  /** Its one key is a commit of the repository that the project follows. */
+  commit: {
+    ...IN_ENGINE,
+    apply: async (...given) => (await import('../git/followed-commit.ts')).applyCommit(...given),
+  },
   /** Its details are a system that some node has built. */
   system: {
     needsEngine: false,

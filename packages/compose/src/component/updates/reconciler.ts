@@ -19,13 +19,10 @@ import type { ProjectRecord } from '../store.ts'
 import { attemptUpdate } from './attempt.ts'
 import { checkImages, checkSystem } from './check.ts'
 import { changeUpdates, type NetworkUpdates } from './store.ts'
+import { isTurnTaken, TURN_LEASE } from './turn.ts'
 
 /** Windows begin at whole minutes. A pass with nothing to do reads only cached records. */
 const INTERVAL_MS = 60_000
-/** The lease under which one node of the network does one of these jobs at a time. */
-const LEASE = 'projects/updates'
-/** A guarded change that is older waits for something, and no longer holds up other projects. */
-const TURN_MS_MAX = 2 * 3_600_000
 /** A project that was given up counts as repaired if it is well after this time. */
 const HALTED_MS_MIN = 600_000
 
@@ -58,7 +55,10 @@ export class UpdateReconciler {
     const context = this.#context
     const { records, updates, clock } = context
     if (this.#nextJob(records.all, updates.cached) === undefined) return
-    await using lock = await acquireLock(context, LEASE, { wait: false, signal: this.#stopped })
+    await using lock = await acquireLock(context, TURN_LEASE, {
+      wait: false,
+      signal: this.#stopped,
+    })
     using call = localCall(lock.signal, clock)
     await this.#nextJob(await records.list(call), await updates.read(call))?.(call)
   }
@@ -70,8 +70,7 @@ export class UpdateReconciler {
     const own = all.filter(({ keys, stage }) => membership.node in keys && stage === 'deployed')
     const repaired = own.find((record) => this.#isRepaired(record, now))
     if (repaired) return (call) => this.#resume(repaired, call)
-    if (all.some(({ guarded }) => guarded && Math.abs(now - guarded.begunAt) < TURN_MS_MAX))
-      return undefined
+    if (isTurnTaken(all, now)) return undefined
     const mayAsk = mayAskHub(network.hubRequests, now)
     const [due] = dueAttempts(own, network, now).filter(({ part }) => mayAsk || part === 'system')
     if (due) return (call) => attemptUpdate(context, due, call)

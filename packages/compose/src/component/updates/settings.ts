@@ -1,4 +1,4 @@
-import { type ConfigOf, type Settings, yesOrNo } from '@mycelium/component'
+import { type ConfigOf, type Settings, wholeNumber, yesOrNo } from '@mycelium/component'
 
 const shape = {
   /**
@@ -7,6 +7,8 @@ const shape = {
    * checks, so set it for the whole network.
    */
   updateChecks: yesOrNo.default(true),
+  /** The time between two checks of a repository that a project follows, in seconds. */
+  followSeconds: wholeNumber(10, 86_400).default(300),
 }
 
 export type UpdatesConfig = ConfigOf<typeof shape>

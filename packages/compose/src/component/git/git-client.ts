@@ -1,0 +1,195 @@
+/** Runs git in the sandbox, where a local port is the only way to the server. */
+import { execFile } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { chown, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { rootCertificates } from 'node:tls'
+import { codeOf, NotReadyError, UsageError } from '@mycelium/component'
+import {
+  COMMIT,
+  findRef,
+  type RepositoryAddress,
+  type ResolvedRef,
+} from '../../core/git/address.ts'
+import { type FetchLimits, type GitSandbox, ROOT, TREE } from './sandbox.ts'
+import type { Repository } from './schemas.ts'
+
+const HOME = `${ROOT}/git`
+const KNOWN_HOSTS = `${HOME}/known_hosts`
+/** How much of git's complaint is passed on. The server chooses a part of it. */
+const COMPLAINT_LENGTH_MAX = 400
+const TOO_LARGE = /No space left|out of memory|unable to (?:write|create) (?:file|symlink)/i
+/** The lines with which git ends every failure of SSH. */
+const BOILERPLATE = /^(?:fatal: Could not read from remote|Please make sure|and the repository)/
+
+export interface GitInit extends Pick<GitSandbox, 'git' | 'owner'> {
+  readonly address: RepositoryAddress
+  readonly repository: Repository
+  readonly credential: string | undefined
+  readonly limits: FetchLimits
+  /** The port on the loopback interface: an HTTP proxy, or the SSH server itself. */
+  readonly relayPort: number
+}
+
+/**
+ * Fetches one commit. Its methods reject with `ERR_NODE_USAGE` if the commit is too large, and with
+ * `ERR_NODE_NOT_READY` if another attempt may succeed.
+ */
+export class GitClient {
+  /** The fingerprint of an SSH server, once it has answered. */
+  hostKey: string | undefined
+  readonly #init: GitInit
+  readonly #timeout: AbortSignal
+
+  private constructor(init: GitInit) {
+    this.#init = init
+    this.#timeout = AbortSignal.timeout(init.limits.timeoutMs)
+  }
+
+  static async open(init: GitInit): Promise<GitClient> {
+    for (const folder of [HOME, TREE]) {
+      await mkdir(folder)
+      await chown(folder, init.owner, init.owner)
+    }
+    for (const [name, text] of Object.entries(filesFor(init))) {
+      await writeFile(`${HOME}/${name}`, text, { mode: 0o600 })
+      await chown(`${HOME}/${name}`, init.owner, init.owner)
+    }
+    const client = new GitClient(init)
+    await client.#run('init', '--quiet', '--template=')
+    return client
+  }
+
+  /** Returns the full name of the ref, and the commit that it has now. */
+  async resolve(): Promise<ResolvedRef> {
+    const { ref = 'HEAD' } = this.#init.repository
+    if (COMMIT.test(ref)) return { name: ref, commit: ref }
+    const found = findRef(await this.#run('ls-remote', '--', this.#remote, ref, `${ref}^{}`), ref)
+    if (found) return found
+    throw new NotReadyError(`the repository has no branch or tag ${ref}`, {
+      fix: 'give one by --ref, or all 40 digits of a commit',
+    })
+  }
+
+  /** Writes the files of a ref to {@link TREE}, and removes all else. */
+  async checkOut({ name, commit }: ResolvedRef): Promise<void> {
+    const alone = '--no-recurse-submodules'
+    await this.#run('fetch', '--quiet', '--depth=1', '--no-tags', alone, '--', this.#remote, name)
+    if ((await this.#run('rev-parse', '--verify', 'FETCH_HEAD^{commit}')).trim() !== commit)
+      throw new NotReadyError('the repository has changed during the fetch', { fix: 'try again' })
+    await this.#run('read-tree', '--reset', '-u', alone, commit)
+    await rm(HOME, { recursive: true })
+  }
+
+  get #remote(): string {
+    const { protocol, user, host, port, path } = this.#init.address
+    return protocol === 'https' ? `https://${host}:${port}${path}` : `${user}@${host}:${path}`
+  }
+
+  async #run(...words: readonly string[]): Promise<string> {
+    const [program = '', ...args] = [...this.#init.git, ...words]
+    const env = environmentFor(this.#init)
+    const options = { env, cwd: TREE, signal: this.#timeout, killSignal: 'SIGKILL' } as const
+    const [error, stdout, stderr] = await new Promise<[unknown, string, string]>((resolve) => {
+      execFile(program, args, options, (...outcome) => resolve(outcome)).stdin?.end()
+    })
+    await this.#checkHostKey()
+    if (error) throw this.#explain(error, stderr)
+    return stdout
+  }
+
+  /** SSH accepts any key at first. That gives nothing away: a login signs only its session. */
+  async #checkHostKey(): Promise<void> {
+    const [, , key] = (await readFile(KNOWN_HOSTS, 'utf8')).split(/\s/)
+    if (key === undefined) return
+    const digest = createHash('sha256').update(key, 'base64').digest('base64')
+    this.hostKey = `SHA256:${digest.replace(/=+$/, '')}`
+    const { hostKey: wanted = this.hostKey } = this.#init.repository
+    if (wanted === this.hostKey) return
+    throw new NotReadyError(
+      `${this.#init.address.host} has the host key ${this.hostKey}, and not ${wanted}`,
+      { fix: 'if the server has really changed its key, deploy with --git-host-key FINGERPRINT' },
+    )
+  }
+
+  #explain(error: unknown, stderr: string): Error {
+    const { address, limits } = this.#init
+    if (this.#timeout.aborted) {
+      return new NotReadyError(`the fetch has not ended within ${limits.timeoutMs / 1_000} s`, {
+        fix: 'try again, or deploy from a clone',
+      })
+    }
+    if (TOO_LARGE.test(stderr) || codeOf(error) === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER')
+      return tooLargeError(limits)
+    const missing = /failed to execute (git)|(ssh): (?:command )?not found/.exec(stderr)
+    if (missing) {
+      const fix = `install ${missing[1] ?? 'openssh-client'} on the full nodes`
+      return new NotReadyError(`this node has no ${missing[1] ?? missing[2]}`, { fix })
+    }
+    const complaint = stderr
+      .split(/[\r\n]+/)
+      .filter((line) => line !== '' && !BOILERPLATE.test(line))
+      .map((line) => line.replace(/^(?:fatal|error): |\.$/g, '').replaceAll(/[^ -~]/g, '?'))
+      .join('; ')
+      .replaceAll('@127.0.0.1', `@${address.host}`)
+      .replace(/could not read Username.*/, 'the server wants another token, or does not have it')
+    return new NotReadyError(
+      `the repository cannot be fetched: ${complaint.slice(0, COMPLAINT_LENGTH_MAX)}`,
+      { fix: fixFor(address, complaint) },
+    )
+  }
+}
+
+export function tooLargeError({ fileCount, mebibytes }: FetchLimits): UsageError {
+  return new UsageError(
+    `the commit is too large: a node takes ${fileCount} files, and ${mebibytes} MiB for them and ` +
+      'their compressed form. To do: deploy from a clone',
+  )
+}
+
+function fixFor({ protocol }: RepositoryAddress, complaint: string): string {
+  if (protocol === 'ssh') return 'check the URL, and that --git-key has access and no passphrase'
+  return /certificate|SSL/.test(complaint)
+    ? "name the file of the server's CA in NODE_EXTRA_CA_CERTS"
+    : 'check the URL, and give --git-token-file for a private repository'
+}
+
+function filesFor({ address, repository, credential, relayPort }: GitInit): Record<string, string> {
+  const { authorities } = repository
+  const isHttps = address.protocol === 'https'
+  const login = Buffer.from(`${address.user}:${credential}`).toString('base64')
+  const config = [
+    ...['[core]', 'hooksPath = /dev/null', 'bigFileThreshold = 8m'],
+    ...['[fetch]', 'unpackLimit = 1', '[pack]', 'threads = 1', '[maintenance]', 'auto = false'],
+    ...['[http]', `proxy = http://127.0.0.1:${relayPort}`],
+    ...(authorities ? [`sslCAInfo = ${HOME}/ca.pem`] : []),
+    ...(isHttps && credential ? [`extraHeader = Authorization: Basic ${login}`] : []),
+  ]
+  const ssh = [
+    ...['HostName 127.0.0.1', `Port ${relayPort}`, `HostKeyAlias ${address.host}`],
+    ...[`IdentityFile ${HOME}/key`, 'IdentitiesOnly yes', 'BatchMode yes', 'LogLevel ERROR'],
+    ...[`UserKnownHostsFile ${KNOWN_HOSTS}`, 'GlobalKnownHostsFile /dev/null'],
+    ...['StrictHostKeyChecking accept-new', 'UpdateHostKeys no'],
+  ]
+  return {
+    '.gitconfig': config.join('\n'),
+    ssh_config: ssh.join('\n'),
+    known_hosts: '',
+    ...(authorities && { 'ca.pem': [...rootCertificates, authorities].join('\n') }),
+    ...(!isHttps && { key: `${credential?.replaceAll('\r', '').trim()}\n` }),
+  }
+}
+
+/** Git gets none of the daemon's variables and settings, which may have credentials. */
+function environmentFor({ address }: GitInit): NodeJS.ProcessEnv {
+  return {
+    PATH: process.env['PATH'],
+    HOME,
+    GIT_DIR: `${HOME}/objects.git`,
+    GIT_WORK_TREE: TREE,
+    GIT_CONFIG_NOSYSTEM: '1',
+    GIT_ATTR_NOSYSTEM: '1',
+    GIT_TERMINAL_PROMPT: '0',
+    GIT_ALLOW_PROTOCOL: address.protocol,
+    GIT_SSH_COMMAND: `ssh -F ${HOME}/ssh_config`,
+  }
+}

@@ -1,0 +1,180 @@
+/** Tests `--follow`, with real git, Compose and roles, and a fake guest. */
+import { useBundleAsProgram } from '@mycelium/test-support/own-program'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
+import { localCall } from '../../../src/component/call.ts'
+import type { Input } from '../../../src/component/commands.ts'
+import { followFindings } from '../../../src/component/git/describe.ts'
+import { Follower } from '../../../src/component/git/follower.ts'
+import { withProjectLock } from '../../../src/component/project-lock.ts'
+import { contextOf } from '../../../src/component/running.ts'
+import { runGuarded } from '../../../src/component/updates/guard.ts'
+import { name, useSharedState } from '../projects-kit.ts'
+import { ANN, CANNOT_FETCH, GitKit, NEEDS, shopWith } from './git-kit.ts'
+
+vi.setConfig({ testTimeout: 600_000 })
+useSharedState()
+beforeAll(useBundleAsProgram)
+
+const annWith = (...grants: string[]) => ({ people: [{ name: 'ann', grants }] })
+const CHECKED = 'healthcheck: {test: "true"}'
+
+/** Deploys the first commit with `--follow`. The test then takes the place of the reconciler. */
+async function follow(
+  files = shopWith('nginx:1'),
+  { actor = ANN, ...input }: Partial<Input<'project.deploy-git'>> & { actor?: typeof ANN } = {},
+) {
+  const kit = await GitKit.start()
+  const key = { name: 'ann/ci', kind: 'api', hash: '', person: 'ann' } as const
+  await kit.setAccounts({
+    ...annWith('default=admin'),
+    keys: [{ ...key, grants: ['default=admin'] }],
+  })
+  kit.server.token = 'hunter2'
+  const first = kit.server.commit(files)
+  const wanted = { ...kit.https, credential: 'hunter2', follow: true, ...input }
+  await kit.run('project.deploy-git', wanted, actor)
+  kit.events.clear()
+  const context = contextOf(kit.deps)
+  const follower = new Follower(context, 0)
+  const stored = () => context.records.get(name, {})
+  const check = async (): Promise<void> => {
+    follower.pass([await stored()], kit.options.signal)
+    await follower.untilEnded()
+  }
+  /** Runs the change that a check has begun, and returns its event. */
+  const finish = async (): Promise<string> => {
+    using call = localCall(kit.options.signal, kit.clock)
+    kit.events.clear()
+    const running = withProjectLock(context, name, call, (own) => runGuarded(context, name, own))
+    const ended = async (): Promise<void> => {
+      const { guarded } = await stored()
+      // Time stands still during a fetch, so that the check of the roles does not time out.
+      if (guarded?.step !== 'apply' || guarded.failures > 0) kit.clock.skipToNextTimer()
+      expect(guarded).toBeUndefined()
+    }
+    await Promise.all([running, vi.waitFor(ended, { interval: 1, timeout: 200_000 })])
+    return [...kit.events.values()].join('\n')
+  }
+  const push = async (next: Record<string, string>): Promise<string> => {
+    kit.server.commit(next)
+    await check()
+    return await finish()
+  }
+  const runs = async () => {
+    const { git, services } = await kit.view()
+    return { commit: git?.commit, image: services[0]?.image }
+  }
+  return { kit, first, stored, check, finish, push, runs }
+}
+
+describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
+  it('has a good commit deployed, and a bad one undone and not tried again', async () => {
+    const variable = 'environment: {A: $GIVEN}'
+    const { kit, stored, check, push, runs } = await follow(shopWith('nginx:1', variable), {
+      env: 'GIVEN=given',
+    })
+    const before = await stored()
+    await check()
+    expect(await stored()).toEqual(before)
+
+    const event = await push(shopWith('nginx:2', variable))
+    const good = kit.server.git('rev-parse', 'HEAD')
+    expect(event).toBe(
+      `project.update: The project shop was updated to the commit ${good.slice(0, 12)}.`,
+    )
+    expect(await runs()).toEqual({ commit: good, image: 'nginx:2' })
+    expect(kit.engine.containers.get('web')?.environment).toEqual({ A: 'given' })
+    expect(kit.audited).toMatchObject([{ detail: { name, commit: good, caller: 'ann' } }])
+
+    kit.engine.health.set('nginx:3', 'unhealthy')
+    kit.engine.data = 'rows'
+    expect(await push(shopWith('nginx:3', CHECKED))).toMatch(/^project.update-undone: .*all data/)
+    expect(await runs()).toEqual({ commit: good, image: 'nginx:2' })
+    expect(kit.engine.data).toBe('rows')
+    await check()
+    expect((await stored()).guarded).toBeUndefined()
+    expect(await push(shopWith('nginx:4'))).toMatch(/^project.update: /)
+  })
+
+  it('stops a commit that needs more rights, loses data or is refused', async () => {
+    const mounts = (...all: string[]) => shopWith('nginx:2', `volumes: [${all.join()}]`)
+    const { kit, first, stored, check, push, runs } = await follow(
+      shopWith('nginx:1', 'volumes: [data:/a, ./uploads:/b]'),
+    )
+    expect(await push(shopWith('nginx:2', 'ports: ["127.0.0.1:80:80"]'))).toMatch(
+      /^project.update-failed: .*ann may not do that: publishing a port on 127.0.0.1 needs admin/,
+    )
+    expect(await push(mounts('./uploads:/b'))).toContain('lose the data of the volume shop_data.')
+    expect(await push(mounts('data:/a', './other:/b'))).toContain('of the directory uploads.')
+    expect(await push(shopWith('nginx:2', 'hunter2: 1'))).toContain('its files are refused')
+    expect(JSON.stringify(await stored())).not.toContain('hunter2')
+    expect(await runs()).toEqual({ commit: first, image: 'nginx:1' })
+    kit.server.requests.length = 0
+    await check()
+    expect((await stored()).guarded).toBeUndefined()
+    // One listing of the refs takes two requests.
+    expect(kit.server.requests).toHaveLength(2)
+  })
+
+  it('acts with the present roles of the person who has set it', async () => {
+    const { kit, stored, check, finish, push, runs } = await follow()
+    const commit = kit.server.commit(shopWith('nginx:2'))
+    await kit.setAccounts(annWith('default=operate'))
+    kit.server.requests.length = 0
+    await check()
+    await check()
+    const problem = 'gets no new commits: ann may not do that: it needs admin in a namespace'
+    expect(kit.history).toEqual([`The project shop ${problem}.`])
+    expect((await kit.view()).notes.join()).toContain(problem)
+    expect(followFindings(await stored())).toMatchObject([{ name: 'following-paused' }])
+    expect(kit.server.requests).toEqual([])
+
+    await kit.setAccounts(annWith('default=admin', 'network=admin'))
+    await check()
+    expect(kit.history.at(-1)).toBe('The project shop follows its repository again.')
+    await finish()
+    expect(await runs()).toEqual({ commit, image: 'nginx:2' })
+    expect(await push(shopWith('nginx:3', 'ports: ["127.0.0.1:80:80"]'))).toContain('was updated')
+
+    kit.server.commit(shopWith('nginx:4'))
+    await check()
+    await kit.setAccounts({})
+    expect(await finish()).toMatch(/has not started.*: ann is neither a person nor/)
+    expect((await runs()).image).toBe('nginx:3')
+  })
+
+  it('ends with the API key that has set it', async () => {
+    const { kit, check } = await follow(undefined, { actor: { ...ANN, name: 'key ann/ci' } })
+    await kit.setAccounts(annWith('default=admin'))
+    await check()
+    expect(kit.history.join()).toContain('key ann/ci is neither a person nor a valid API key')
+  })
+
+  it('reports a server that keeps failing, and waits while a service is stopped', async () => {
+    const { kit, stored, check } = await follow()
+    kit.server.token = 'another'
+    await check()
+    await check()
+    expect(kit.history).toEqual([])
+    await check()
+    expect(kit.history.join()).toContain('the server wants another token')
+    kit.server.token = 'hunter2'
+    kit.server.commit(shopWith('nginx:2'))
+    await kit.finish(kit.run('project.stop', { name, services: ['web'] }))
+    await check()
+    expect(kit.history.at(-1)).toContain('waits, since web is stopped')
+    expect((await stored()).guarded).toBeUndefined()
+  })
+
+  it('is checked by the running component after its interval', async () => {
+    const kit = await GitKit.start()
+    kit.server.commit(shopWith('nginx:1'))
+    await kit.run('project.deploy-git', { ...kit.https, follow: true })
+    const commit = kit.server.commit(shopWith('nginx:2'))
+    const startedAt = kit.clock.now()
+    await kit.component.start?.()
+    await kit.until(() => expect([...kit.events.values()].join()).toContain('was updated'))
+    expect(kit.clock.now() - startedAt).toBeGreaterThan(300_000)
+    expect(await kit.view()).toMatchObject({ git: { commit }, isFollowing: true })
+  })
+})
