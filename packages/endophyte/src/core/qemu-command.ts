@@ -115,6 +115,12 @@ export interface NetworkCardInit {
    * takeover may undo the frame.
    */
   readonly answer?: ((frame: Uint8Array) => Uint8Array | undefined) | undefined
+  /**
+   * A second card of the same model. Its frames are among those of the first, with a tag of IEEE
+   * 802.1Q that has this `vlan` id and that the guest does not see.
+   * @default none
+   */
+  readonly second?: { readonly mac: string; readonly vlan: number } | undefined
 }
 
 /** The initial content of a disk. */
@@ -195,6 +201,9 @@ const SANDBOX = 'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecont
 const OFFLOADS =
   'csum=on,host_tso4=on,host_tso6=off,host_ecn=off,gso=off,' +
   'guest_csum=off,guest_tso4=off,guest_tso6=off,guest_ecn=off'
+
+/** Its own PCI slot, so that the other devices keep theirs when a guest gets a second card. */
+const SECOND_CARD_SLOT = '0x10'
 
 /**
  * Each pause waits for all requests in the queues of a replicated disk, and they all belong to its
@@ -317,11 +326,21 @@ function networkArguments(machine: QemuMachine): readonly string[] {
   const { networkCard: card } = machine
   if (card === undefined) return []
   const model = card.model === 'e1000' ? 'e1000' : 'virtio-net-pci'
-  const device = `${model},netdev=network,mac=${card.mac},romfile=`
-  const socket = DESCRIPTOR.network
-  return hasOffloads(machine)
-    ? ['-netdev', `tap,id=network,fd=${socket}`, '-device', `${device},${OFFLOADS}`]
-    : ['-netdev', `stream,id=network,addr.type=fd,addr.str=${socket}`, '-device', device]
+  const argumentsOf = (id: string, socket: number, options: string): readonly string[] => {
+    const device = `${model},netdev=${id},${options},romfile=`
+    return hasOffloads(machine)
+      ? ['-netdev', `tap,id=${id},fd=${socket}`, '-device', `${device},${OFFLOADS}`]
+      : ['-netdev', `stream,id=${id},addr.type=fd,addr.str=${socket}`, '-device', device]
+  }
+  const first = argumentsOf('network', DESCRIPTOR.network, `mac=${card.mac}`)
+  if (card.second === undefined) return first
+  const options = `mac=${card.second.mac},addr=${SECOND_CARD_SLOT}`
+  return [...first, ...argumentsOf('second', secondCardDescriptor(machine), options)]
+}
+
+/** Returns the number of the second card's socket, which follows the local disks. */
+export function secondCardDescriptor({ localDisks = [] }: Pick<QemuMachine, 'localDisks'>): number {
+  return DESCRIPTOR_COUNT + localDisks.length
 }
 
 /** Whether the machine has a balloon, for which a replicated one needs `hole-log.ts`. */
@@ -418,8 +437,8 @@ function checkMachine(machine: QemuMachine): void {
       )
     }
   }
-  const { mac } = machine.networkCard ?? {}
-  if (mac !== undefined && !/^[\da-f][02468ace](?::[\da-f]{2}){5}$/i.test(mac)) {
+  for (const mac of [machine.networkCard?.mac, machine.networkCard?.second?.mac]) {
+    if (mac === undefined || /^[\da-f][02468ace](?::[\da-f]{2}){5}$/i.test(mac)) continue
     throw new RangeError(`mac must be like 52:54:00:12:34:56, and unicast, got ${mac}`)
   }
   const bytes = new TextEncoder().encode(kernelArguments).length

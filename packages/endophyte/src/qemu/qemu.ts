@@ -7,8 +7,9 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { ConsoleLines } from '../core/console-lines.ts'
+import { addTag, splitByTag } from '../core/frame-tags.ts'
 import { cutHead, STATE_BYTES_MAX } from '../core/migration-stream.ts'
-import { buildQemuArguments } from '../core/qemu-command.ts'
+import { buildQemuArguments, secondCardDescriptor } from '../core/qemu-command.ts'
 import { DESCRIPTOR, DESCRIPTOR_COUNT, INCOMING_URI } from '../core/qemu-descriptors.ts'
 import { appendOutput, failureIn } from '../core/qemu-output.ts'
 import {
@@ -48,6 +49,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   #state: FileHandle | undefined
   #outgoing: MigrationSocket | undefined
   #card: NetworkCard | undefined
+  #second: { readonly card: NetworkCard; readonly vlan: number } | undefined
   #screen: Screen | undefined
   #vcpuThreads: readonly number[] = []
   #output = ''
@@ -125,7 +127,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     const stopped = stop.then(() => {
       this.#expects.stop = false
     })
-    // Draining overlaps with saving, so it adds no time.
+    // Draining overlaps with saving, so it adds no time. Its turns read the second card too.
     const drained = stop.then(() => this.#card?.drained())
     const state = Promise.all([save, drained]).then(() => this.#readState())
     // The caller may await one before the other fails.
@@ -203,7 +205,10 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   }
 
   deliver(frames: Uint8Array): void {
-    this.#card?.deliver(frames)
+    if (!this.#second) return this.#card?.deliver(frames)
+    const { untagged, others } = splitByTag(frames, this.#second.vlan)
+    for (const run of others) this.#card?.deliver(run)
+    if (untagged.length > 0) this.#second.card.deliver(untagged)
   }
 
   async openScreen(whenCommitted?: WhenCommitted): Promise<Duplex> {
@@ -259,6 +264,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
       if ('content' in disk) await file.writeFile(disk.content)
       descriptors.push(file.fd)
     }
+    if (this.#init.machine.networkCard?.second) descriptors.push('socket')
     const process = await this.#deps.spawner.spawn(binary, this.#arguments, descriptors, {
       ...options,
       ...(user && { user }),
@@ -268,8 +274,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     for (const socket of process.sockets) socket?.on('error', () => {}) // `exited` reports the end
     this.#outputEnded = Promise.all([1, 2].map((index) => this.#collect(process.sockets[index])))
     this.#listenToConsole(process.sockets[DESCRIPTOR.console])
-    const socket = process.sockets[DESCRIPTOR.network]
-    if (socket) this.#plugIn(socket)
+    this.#plugIn(process)
     const disk = process.sockets[DESCRIPTOR.disk]
     if (disk) this.#plugInDisk(disk, process)
     void process.exited.then((exit) => this.#gone(exit))
@@ -342,12 +347,17 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     })
   }
 
-  #plugIn(socket: Duplex): void {
-    this.#card = new NetworkCard(socket, {
-      ...this.#init.machine.networkCard,
-      onFrames: (frames) => this.emit('frames', { frames }),
-      onBroken: (error) => this.emit('unplugged', { error }),
-    })
+  #plugIn({ sockets }: QemuProcess): void {
+    const { machine } = this.#init
+    const { second, model, answer } = machine.networkCard ?? {}
+    const onFrames = (frames: Uint8Array): void => this.emit('frames', { frames })
+    const events = { model, onBroken: (error: Error) => this.emit('unplugged', { error }) }
+    const [socket, other] = [sockets[DESCRIPTOR.network], sockets[secondCardDescriptor(machine)]]
+    if (socket) this.#card = new NetworkCard(socket, { ...events, answer, onFrames })
+    if (!second || !other) return
+    const { vlan } = second
+    const tagging = (frames: Uint8Array): void => onFrames(addTag(frames, vlan))
+    this.#second = { card: new NetworkCard(other, { ...events, onFrames: tagging }), vlan }
   }
 
   async #collect(socket: Duplex | undefined): Promise<void> {

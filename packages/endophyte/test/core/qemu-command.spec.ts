@@ -204,3 +204,16 @@ test('only the disks of a guest that is checkpointed under KVM have no ioeventfd
   expect(hasNone({ accelerator: 'kvm', isMemoryPrivate: true })).toBe(false)
   expect(hasNone({ accelerator: 'tcg' })).toBe(false)
 })
+
+test('a second card has its own slot, and the socket after the local disks', () => {
+  const second = { mac: '02:00:00:00:00:aa', vlan: 2 }
+  const networkCard = { mac: '52:54:00:00:00:01', second }
+  const localDisks = [{ path: '/system' }]
+  const line = buildQemuArguments({ ...machine, networkCard, localDisks }, 'run').join(' ')
+  expect(line).toContain(
+    '-netdev stream,id=second,addr.type=fd,addr.str=14 ' +
+      '-device virtio-net-pci,netdev=second,mac=02:00:00:00:00:aa,addr=0x10,romfile=',
+  )
+  const odd = { ...networkCard, second: { ...second, mac: '02:00:00:00:00:aa,id=x' } }
+  expect(() => buildQemuArguments({ ...machine, networkCard: odd }, 'run')).toThrow(RangeError)
+})
