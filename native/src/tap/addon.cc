@@ -127,7 +127,7 @@ Napi::Value SetMacs(const Napi::CallbackInfo& info, Card* card) {
   std::set<Mac> macs;
   for (uint32_t at = 0; at < given.Length(); at++) macs.insert(ToMac(given.Get(at)));
   return OrThrowJs(info.Env(), [&] {
-    if (card != nullptr) card->SetMacs(macs);
+    if (card != nullptr) card->SetMacs(macs, info[1].ToBoolean());
     return info.Env().Undefined();
   });
 }

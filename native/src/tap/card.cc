@@ -41,6 +41,8 @@ constexpr uint32_t kIpProtocolAt = 23;
 // This offset holds if the IP header has no options.
 constexpr uint32_t kUdpTargetAt = 36;
 constexpr uint32_t kDhcpClientPort = 68;
+// The bit in the first byte of a MAC address that marks broadcast and multicast.
+constexpr uint32_t kGroupBit = 1;
 constexpr auto kIsTaggedAt = static_cast<uint32_t>(SKF_AD_OFF + SKF_AD_VLAN_TAG_PRESENT);
 
 template <typename Value>
@@ -48,16 +50,20 @@ void Set(int socket, int level, int option, const Value& value) {
   if (setsockopt(socket, level, option, &value, sizeof value) != 0) ThrowErrno("setsockopt");
 }
 
-// Accepts only untagged frames: ARP, UDP for DHCP clients, whose replies may be broadcast, and
-// those for `macs`. All other traffic stays in the kernel. One comparison for each address keeps
-// the filters of hundreds within net.core.optmem_max, which is 20 KiB before Linux 6.8.
-void Filter(int socket, const std::set<Mac>& macs) {
+// Accepts only untagged frames: ARP, UDP for DHCP clients, whose replies may be broadcast, those
+// for `macs`, and with `hears_groups` those for any group. All other traffic stays in the kernel.
+// One comparison for each address keeps the filters of hundreds within net.core.optmem_max, which
+// is 20 KiB before Linux 6.8.
+void Filter(int socket, const std::set<Mac>& macs, bool hears_groups) {
   const sock_filter accept = BPF_STMT(BPF_RET | BPF_K, kFrameBytesMax);
   const sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
   std::vector<sock_filter> code = {
       BPF_STMT(BPF_LD | BPF_W | BPF_ABS, kIsTaggedAt),
       BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 0, 1, 0),
       drop,
+      BPF_STMT(BPF_LD | BPF_B | BPF_ABS, 0),
+      BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, hears_groups ? kGroupBit : 0, 0, 1),
+      accept,
       BPF_STMT(BPF_LD | BPF_H | BPF_ABS, kTypeAt),
       BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ETH_P_ARP, 5, 0),
       BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ETH_P_IP, 0, 5),
@@ -127,7 +133,7 @@ Card::Card(std::string name)
   }
   std::memcpy(machine_mac_.data(), request.ifr_hwaddr.sa_data, ETH_ALEN);
 
-  Filter(cable_.get(), macs_);
+  Filter(cable_.get(), macs_, hears_groups_);
   Set(cable_.get(), SOL_PACKET, PACKET_VNET_HDR, 1);
   for (const int queue : {SO_RCVBUFFORCE, SO_SNDBUFFORCE}) {
     // This fails in a user namespace, where the default size is used.
@@ -141,7 +147,7 @@ Card::Card(std::string name)
   if (bind(cable_.get(), reinterpret_cast<sockaddr*>(&link), sizeof link) != 0) ThrowErrno("bind");
 }
 
-void Card::SetMacs(const std::set<Mac>& macs) {
+void Card::SetMacs(const std::set<Mac>& macs, bool hears_groups) {
   std::erase_if(macs_, [&](const Mac& mac) {
     if (macs.contains(mac)) return false;
     const packet_mreq member = MembershipOf(index_, mac);
@@ -154,7 +160,14 @@ void Card::SetMacs(const std::set<Mac>& macs) {
     Set(cable_.get(), SOL_PACKET, PACKET_ADD_MEMBERSHIP, MembershipOf(index_, mac));
     macs_.insert(mac);
   }
-  Filter(cable_.get(), macs_);
+  packet_mreq groups{};
+  groups.mr_ifindex = index_;
+  groups.mr_type = PACKET_MR_ALLMULTI;
+  if (hears_groups && !hears_groups_) Set(cable_.get(), SOL_PACKET, PACKET_ADD_MEMBERSHIP, groups);
+  if (!hears_groups && hears_groups_)
+    setsockopt(cable_.get(), SOL_PACKET, PACKET_DROP_MEMBERSHIP, &groups, sizeof groups);
+  hears_groups_ = hears_groups;
+  Filter(cable_.get(), macs_, hears_groups_);
 }
 
 size_t Card::Send(std::span<const uint8_t> frame) {

@@ -24,8 +24,8 @@ class Card {
   explicit Card(std::string name);
 
   // Replaces its MAC addresses. Frames for others with the same last four bytes arrive too.
-  // Throws SystemFailure.
-  void SetMacs(const std::set<Mac>& macs);
+  // With `hears_groups`, so do all broadcast and multicast frames. Throws SystemFailure.
+  void SetMacs(const std::set<Mac>& macs, bool hears_groups);
 
   const std::string& name() const { return name_; }
 
@@ -55,6 +55,7 @@ class Card {
   int index_;
   Mac machine_mac_{};
   std::set<Mac> macs_;
+  bool hears_groups_ = false;
   std::vector<uint8_t> received_;
 };
 

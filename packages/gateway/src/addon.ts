@@ -59,8 +59,11 @@ export interface NativeTap {
 export interface NativeCard extends NativeTap {
   /** True if the kernel is known to split joined segments correctly on this interface. */
   readonly canOffload: boolean
-  /** Replaces its MAC addresses. Frames for others with the same last four bytes arrive too. */
-  setMacs(macs: readonly Uint8Array[]): void
+  /**
+   * Replaces its MAC addresses. Frames for others with the same last four bytes arrive too.
+   * @param hearsGroups - whether all broadcast and multicast frames arrive
+   */
+  setMacs(macs: readonly Uint8Array[], hearsGroups: boolean): void
   /** Sends one frame that begins with a `virtio_net_hdr`. It cannot reach this machine. */
   sendOffloaded(frame: Uint8Array): number
 }

@@ -3,6 +3,7 @@ import type { Firewall } from './core/firewall.ts'
 import type { GatewayPortStats } from './core/gateway-port.ts'
 import type { RateLimit } from './core/token-bucket.ts'
 import type { VlanSwitch } from './core/vlan-switch.ts'
+import type { LanDevices } from './lan-devices.ts'
 import type { Segment } from './tap.ts'
 
 /** A VM that a gateway serves. */
@@ -46,6 +47,11 @@ export interface GatewayDeps {
    * @default none
    */
   readonly vlans?: VlanSwitch
+  /**
+   * Gets the frames of the VMs' cards on the LAN, which have the tag `LAN_DEVICE_VLAN`.
+   * @default none
+   */
+  readonly lanDevices?: LanDevices
   /** Called when a guest has rebooted and has therefore lost its connections. */
   readonly booted?: (vm: string) => void
   /** Called when the output of a protected guest flows again after a takeover or a move. */

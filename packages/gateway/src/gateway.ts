@@ -10,6 +10,7 @@ import {
   selectFrames,
 } from './core/frame-batch.ts'
 import { macAt } from './core/frame-shares.ts'
+import { hasLanTag } from './core/lan-tag.ts'
 import { isTagged } from './core/vlan-switch.ts'
 import { NoPortError } from './errors.ts'
 import type {
@@ -81,6 +82,7 @@ export class SegmentGateway implements Gateway {
       },
       (error) => this.#log('gateway-segment-lost', { error }),
     )
+    this.#deps.lanDevices?.receive((vm, frames) => this.#vms.get(vm)?.served.deliver(frames))
     this.#isStarted = true
     for (const one of this.#vms.values()) this.#listen(one)
     return Promise.resolve()
@@ -114,10 +116,11 @@ export class SegmentGateway implements Gateway {
     const booted = () => this.#deps.booted?.(init.vm)
     const resumed = (takeover: GatewayTakeover) => this.#deps.resumed?.(init.vm, takeover)
     const rebooted = (reboot: GatewayTakeover) => this.#deps.rebooted?.(init.vm, reboot)
-    const { clock, vlans } = this.#deps
-    const isPrivate = (frame: Uint8Array) => vlans?.receiverOf(init.vm, frame) !== undefined
+    const { clock, vlans, lanDevices } = this.#deps
+    const hasOwnPath = (frame: Uint8Array) =>
+      hasLanTag(frame) ? lanDevices !== undefined : vlans?.receiverOf(init.vm, frame) !== undefined
     const served = new ServedVm(
-      { clock, pass, firewall, isPrivate, booted, resumed, rebooted },
+      { clock, pass, firewall, hasOwnPath, booted, resumed, rebooted },
       init,
       this.#mac,
     )
@@ -164,7 +167,7 @@ export class SegmentGateway implements Gateway {
    * Forwards a guest's frames. A frame for another VM of this gateway never leaves on the segment.
    */
   #fromGuest(from: string, frames: FrameBatch): void {
-    const { carries = () => true, segment, vlans } = this.#deps
+    const { carries = () => true, segment, vlans, lanDevices } = this.#deps
     const isOther = ({ init }: Plugged): boolean => init.vm !== from
     for (const one of this.#receiversOf(frames)) {
       if (isOther(one) && carries(from, one.init.vm)) one.served.arrive(frames)
@@ -175,6 +178,7 @@ export class SegmentGateway implements Gateway {
       tagged.push(frame)
       return false
     })
+    if (tagged.length > 0) lanDevices?.send(from, tagged.filter(hasLanTag))
     for (const [to, own] of Map.groupBy(tagged, (frame) => vlans?.receiverOf(from, frame))) {
       if (to === undefined || !carries(from, to)) continue
       this.#vms.get(to)?.served.deliver({ bytes: batchOf(own), count: own.length })

@@ -51,6 +51,13 @@ export {
   type SplicingSegment,
   withVirtualIps,
 } from './virtual-ip-segment.ts'
+export { LAN_DEVICE_VLAN } from './core/lan-tag.ts'
+export {
+  type LanDevice,
+  type LanDeviceInit,
+  LanDevices,
+  type LanDevicesDeps,
+} from './lan-devices.ts'
 export type { Splicing, SplicingInit } from './splicing.ts'
 export type { SpliceStats } from './core/splice.ts'
 export { HELLO_MS } from './core/splice-handshakes.ts'

@@ -1,10 +1,11 @@
 /**
- * One virtual network card on each link for all its virtual IPs. With a card for each, the kernel
- * would filter every frame of the machine, and wake a thread for every ARP frame, once per address.
+ * One virtual network card on each link for all its virtual IPs and LAN devices. With a card for
+ * each, the kernel would filter every frame of the machine, and wake a thread for every ARP frame,
+ * once per address.
  */
 import { loadAddon, type NativeCard } from './addon.ts'
 import { readDhcpReply } from './core/dhcp-message.ts'
-import { type Arp, parseMac, readArp } from './core/ethernet.ts'
+import { type Arp, isGroup, parseMac, readArp } from './core/ethernet.ts'
 import { framesIn } from './core/frame-batch.ts'
 import { macAt } from './core/frame-shares.ts'
 import { type ArpCache, arpCache, type LanLink } from './core/neighbours.ts'
@@ -20,6 +21,8 @@ export interface CardUser {
    * one it gets the DHCP replies for `mac`.
    */
   readonly address?: string
+  /** If true, it gets every frame for `mac` instead, and all broadcast and multicast. */
+  readonly isDevice?: boolean
   /** Gets complete frames, without length prefixes. */
   receive(frames: readonly Uint8Array[]): void
   /** Is called when the interface has gone down. It must close its port. */
@@ -61,6 +64,7 @@ class SharedCard {
   readonly #users = new Map<CardUser, Uint8Array>()
   #byMac: ReadonlyMap<number, readonly CardUser[]> = new Map()
   #byAddress: ReadonlyMap<string | undefined, readonly CardUser[]> = new Map()
+  #devices: readonly CardUser[] = []
 
   constructor(name: string, closed: () => void) {
     this.#closed = closed
@@ -94,7 +98,9 @@ class SharedCard {
   #changed(): void {
     this.#byMac = Map.groupBy(this.#users.keys(), ({ mac }) => keyOf(mac))
     this.#byAddress = Map.groupBy(this.#users.keys(), ({ address }) => address)
-    if (this.#users.size > 0) return this.#native.setMacs([...this.#users.values()])
+    this.#devices = this.#byAddress.get(undefined)?.filter(({ isDevice }) => isDevice) ?? []
+    if (this.#users.size > 0)
+      return this.#native.setMacs([...this.#users.values()], this.#devices.length > 0)
     this.#native.close()
     this.#closed()
   }
@@ -103,7 +109,8 @@ class SharedCard {
   #send(sender: CardUser, frame: Uint8Array): void {
     if (!this.#users.has(sender)) return
     this.#native.send(frame)
-    if (!this.#byMac.has(macAt(frame, 0)) && !readArp(frame)) return
+    const isForAll = this.#devices.length > 0 && isGroup(frame)
+    if (!isForAll && !this.#byMac.has(macAt(frame, 0)) && !readArp(frame)) return
     const copy = new Uint8Array(frame)
     queueMicrotask(() => this.#dispatch([copy], sender))
   }
@@ -113,7 +120,10 @@ class SharedCard {
     for (const frame of frames) {
       const arp = readArp(frame)
       if (arp) this.#arpCache.set(addressOf(arp.by.address), parseMac(arp.by.mac))
-      for (const user of arp ? this.#namedIn(arp) : this.#receiversOf(frame)) {
+      const users = arp ? this.#namedIn(arp) : this.#receiversOf(frame)
+      for (const user of this.#devices.length > 0
+        ? [...users, ...this.#devicesFor(frame)]
+        : users) {
         if (!shares.get(user)?.push(frame)) shares.set(user, [frame])
       }
     }
@@ -130,8 +140,14 @@ class SharedCard {
   #receiversOf(frame: Uint8Array): readonly CardUser[] {
     const reply = frame[IP_PROTOCOL_AT] === UDP ? readDhcpReply(frame) : undefined
     const asked = reply && this.#byMac.get(keyOf(reply.clientMac))
-    const clients = asked?.filter(({ address }) => address === undefined) ?? []
+    const clients =
+      asked?.filter(({ address, isDevice }) => address === undefined && !isDevice) ?? []
     return [...this.#holdersOf(macAt(frame, 0)), ...clients]
+  }
+
+  #devicesFor(frame: Uint8Array): readonly CardUser[] {
+    if (isGroup(frame)) return this.#devices
+    return this.#byMac.get(macAt(frame, 0))?.filter(({ isDevice }) => isDevice) ?? []
   }
 
   #holdersOf(mac: number): readonly CardUser[] {

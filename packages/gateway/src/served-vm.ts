@@ -23,8 +23,8 @@ export interface ServedVmDeps {
   /** Forwards frames to the outside. */
   pass(frames: FrameBatch): void
   firewall(): Firewall | undefined
-  /** Returns true if a private network of this VM carries the frame. */
-  isPrivate(frame: Uint8Array): boolean
+  /** Returns true for a frame of a private network or the LAN, which have their own filters. */
+  hasOwnPath(frame: Uint8Array): boolean
   booted(): void
   resumed(takeover: GatewayTakeover): void
   rebooted(reboot: GatewayTakeover): void
@@ -144,8 +144,8 @@ export class ServedVm {
   }
 
   #mayPass(frame: Uint8Array, now: MonotonicMs): boolean {
-    const isPrivate = this.#deps.isPrivate(frame)
-    if (!isPrivate && !isFromGuest(frame, this.#guest)) {
+    const hasOwnPath = this.#deps.hasOwnPath(frame)
+    if (!hasOwnPath && !isFromGuest(frame, this.#guest)) {
       this.#foreign++
       return false
     }
@@ -153,7 +153,7 @@ export class ServedVm {
       this.#limited++
       return false
     }
-    if (isPrivate) return true
+    if (hasOwnPath) return true
     const firewall = this.#deps.firewall()
     if (firewall?.maySend(frame) === false) return false
     firewall?.sent(frame)

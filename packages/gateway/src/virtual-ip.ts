@@ -18,7 +18,7 @@ import { type TcpConnections, TcpPrompts } from './core/tcp-prompts.ts'
 import type { CardPort, LanCards } from './lan-cards.ts'
 
 /** How often a holder whose lease is late checks whether it may still act, or may act again. */
-const LATE_POLL_MS = 100
+export const LATE_POLL_MS = 100
 
 /** The settings of one virtual IP. */
 export interface VirtualIpInit {

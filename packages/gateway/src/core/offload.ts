@@ -2,6 +2,7 @@
  * Does the checksum and segmentation offload that the kernel leaves to network cards, because
  * guests accept only complete frames.
  */
+import { type Ipv6Packet, readIpv6, sealIpv6 } from './ipv6.ts'
 import { IP_AT, type Packet, readPacket, seal, TCP, TCP_FLAGS_AT, viewOf } from './packet.ts'
 import type { TcpSegment } from './tcp-segment.ts'
 
@@ -40,12 +41,15 @@ export function finishedFrames(received: Uint8Array): readonly Uint8Array[] {
   const frame = received.subarray(OFFLOAD_HEADER_BYTES)
   const segmentBytes = head.getUint16(SEGMENT_BYTES_AT, true)
   if (segmentBytes === 0 && (head.getUint8(0) & NEEDS_CHECKSUM) === 0) return [frame]
-  const packet = readPacket(frame)
+  const packet = readPacket(frame) ?? readIpv6(frame)
   if (packet?.part !== 'whole') return []
-  return segmentBytes === 0 ? [seal(packet.frame)] : segmentsOf(packet, segmentBytes)
+  const frames = segmentBytes === 0 ? [packet.frame] : segmentsOf(packet, segmentBytes)
+  return frames.map('id' in packet ? seal : sealIpv6)
 }
 
-function segmentsOf({ frame, protocol, bodyAt, id }: Packet, bytes: number): Uint8Array[] {
+/** Returns the segments, whose lengths and checksums are not written yet. */
+function segmentsOf(packet: Packet | Ipv6Packet, bytes: number): Uint8Array[] {
+  const { frame, protocol, bodyAt } = packet
   const headBytes =
     protocol === TCP ? 4 * Math.max(5, (frame[bodyAt + 12] ?? 0) >> 4) : UDP_HEAD_BYTES
   const dataAt = bodyAt + headBytes
@@ -56,13 +60,13 @@ function segmentsOf({ frame, protocol, bodyAt, id }: Packet, bytes: number): Uin
     segment.set(frame.subarray(0, dataAt))
     segment.set(data, dataAt)
     const view = viewOf(segment)
-    view.setUint16(IP_AT + 4, id + segments.length)
+    if ('id' in packet) view.setUint16(IP_AT + 4, packet.id + segments.length)
     if (protocol === TCP) {
       const without = (at > dataAt ? OF_FIRST : 0) | (at + bytes < frame.length ? OF_LAST : 0)
       view.setUint32(bodyAt + 4, view.getUint32(bodyAt + 4) + at - dataAt)
       view.setUint8(bodyAt + TCP_FLAGS_AT, view.getUint8(bodyAt + TCP_FLAGS_AT) & ~without)
     }
-    segments.push(seal(segment))
+    segments.push(segment)
   }
   return segments
 }

@@ -12,7 +12,7 @@ export const IPV4 = 0x0800
 export const MORE_FRAGMENTS = 0x2000
 export const FRAGMENT_OFFSET = 0x1fff
 /** The minimum header size and the checksum offset of each supported protocol. */
-const HEADS: Readonly<Record<number, { readonly bytes: number; readonly sumAt: number }>> = {
+export const HEADS: Readonly<Record<number, { readonly bytes: number; readonly sumAt: number }>> = {
   [ICMP]: { bytes: 8, sumAt: 2 },
   [TCP]: { bytes: 20, sumAt: 16 },
   [UDP]: { bytes: 8, sumAt: 6 },
