@@ -72,7 +72,7 @@ const ARTIFACTS: readonly Artifact[] = [
       await compile(`guard-${arch}`, `${prefix}g++`, 'native/src/guard/*.cc', ['-static'], output)
     },
   },
-  staticProgram('init', 'packages/images', 'guest/{init,clock}.c'),
+  staticProgram('init', 'packages/images', 'guest/{init,clock,lan}.c'),
   staticProgram('keepalive', 'packages/images', 'guest/keepalive.c'),
   staticProgram('load', 'packages/images', 'guest/load.c'),
   staticProgram('memory', 'packages/images', 'guest/{memory,reclaim,throttle}.c'),

@@ -18,6 +18,7 @@
  *   guest.dns=A.B.C.D         the DNS server
  *   guest.restart=always      or on-failure: restarts the program when it ends
  *   guest.grow=1              grows the root file system to the size of its device
+ *   guest.lan=1               eth1 is a card on the LAN: see lan.c
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -44,6 +45,7 @@
 #include <unistd.h>
 
 #include "clock.h"
+#include "lan.h"
 
 /* From linux/module.h. */
 #define MODULE_INIT_COMPRESSED_FILE 4
@@ -359,6 +361,13 @@ static time_t time_since_boot(void) {
   return time.tv_sec;
 }
 
+/* Starts the DHCP client of the card on the LAN, if the guest has one. */
+static void use_lan(void) {
+  if (!setting("guest.lan")) return;
+  wait_for("/sys/class/net/eth1");
+  if (join_lan(setting("guest.name"), setting("guest.address")) < 0) fail("set up", "eth1");
+}
+
 /* @returns the exit code, or 128 plus the signal number, as in shells */
 static int wait_for_program(pid_t program, const char *name, pid_t *clock) {
   int status;
@@ -381,6 +390,7 @@ static void keep_running(void) {
   int is_wanted = is_always || (restart && !strcmp(restart, "on-failure"));
   pid_t clock = follow_host_clock();
   for (unsigned pause_ms = RESTART_MS_MIN;;) {
+    use_lan();
     time_t started = time_since_boot();
     pid_t program = fork();
     if (program == 0) run_program();
@@ -417,6 +427,7 @@ int main(void) {
   name_host(setting("guest.name"), address);
   if (system) {
     follow_host_clock();
+    use_lan();
     execl(system, system, NULL);
     fail("run", system);
   }

@@ -16,7 +16,7 @@ const PREBUILDS_FOLDER = fileURLToPath(new URL('../prebuilds', import.meta.url))
 
 /** The source files of each program, in guest/. */
 const SOURCES = {
-  init: ['init.c', 'clock.c', 'clock.h'],
+  init: ['init.c', 'clock.c', 'clock.h', 'lan.c', 'lan.h'],
   keepalive: ['keepalive.c'],
   load: ['load.c'],
   memory: ['memory.c', 'reclaim.c', 'reclaim.h', 'throttle.c', 'throttle.h'],

@@ -121,6 +121,11 @@ export interface GuestSettings {
    */
   readonly growsDisk?: boolean
   /**
+   * Whether eth1 is a card on the LAN, which gets its addresses by DHCP and router advertisements.
+   * @default false
+   */
+  readonly hasLanCard?: boolean
+  /**
    * Text files by name, for the Compose guest. They must not hold secrets, because they are passed
    * on the kernel command line, which has room for about 1,000 bytes of them.
    *
@@ -147,6 +152,7 @@ export function guestSettingArguments(settings: GuestSettings): string {
     ...(nameServer === undefined ? [] : [`guest.dns=${nameServer}`]),
     ...(restart === undefined || restart === 'no' ? [] : [`guest.restart=${restart}`]),
     ...(growsDisk ? ['guest.grow=1'] : []),
+    ...(settings.hasLanCard ? ['guest.lan=1'] : []),
     ...Object.entries(settings.files ?? {}).map(fileArgument),
   ].join(' ')
 }
