@@ -1,6 +1,9 @@
 /** The key prefix of VM definitions in the shared state. */
 export const VMS_PREFIX = 'placement/vms/'
 
+/** The key prefix under which VMs reserve the MAC addresses of their cards on the LAN. */
+export const LAN_MACS_PREFIX = 'placement/vm-addresses/lan/'
+
 /** The service name under which nodes advertise that they are gateways. */
 export const GATEWAY_SERVICE = 'mycelium-gateway'
 

@@ -1,5 +1,5 @@
 /** The exports that code without I/O may import. */
-export { GATEWAY_SERVICE, VM_TTL_MS, VMS_PREFIX } from './constants.ts'
+export { GATEWAY_SERVICE, LAN_MACS_PREFIX, VM_TTL_MS, VMS_PREFIX } from './constants.ts'
 export type { GuestPathResult } from './core/guest-path-result.ts'
 export { isOverlapping, isSameNetwork, parseIpv4Interface } from './core/ipv4.ts'
 export { internalZoneOf, localNamesOf } from './core/mdns.ts'

@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 export { placeOfAddress } from './component/gateway/address-place.ts'
+export { lanDevices } from './component/devices/component.ts'
 export { ChannelStream } from './component/gateway/channel-stream.ts'
 export { checkPrivate } from './component/gateway/check-private.ts'
 export { CONNECT_COMMANDS } from './component/gateway/commands.ts'
@@ -27,5 +28,6 @@ export { networkAddress } from './component/network-address/component.ts'
 export type { NetworkAddress, NetworkAddressContext } from './component/network-address/context.ts'
 export { NETWORK_ADDRESS_SERVICE } from './component/network-address/service.ts'
 export { POLL_INTERVAL_MS, SettlingLoop } from './component/settling-loop.ts'
+export { lanMacOf } from './component/virtual-mac.ts'
 export { vmName } from './component/vm-name.ts'
 export type { VmsView } from './component/vms-view.ts'

@@ -20,6 +20,8 @@ export interface NetworkedVm {
   readonly network?:
     | { readonly mac: string; readonly address: string; readonly router?: string | undefined }
     | undefined
+  /** The MAC address of its second card, if it is a device on the LAN. */
+  readonly lanMac?: string | undefined
   /** The ports that a gateway without a TAP interface forwards from its machine to the guest. */
   readonly ports: readonly { readonly own: number; readonly guest: number }[]
   /** TCP ports that only daemons may reach. If set, all unpublished ports are closed. */

@@ -20,7 +20,7 @@ import { SPLICED_PORTS } from '@mycelium/interface'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { clientHello } from '@mycelium/test-support/client-hello'
 import type { Probe } from './programs/place.ts'
-import { ENDPOINT_PORT, type Name, PUBLISHED_SOURCE_PORT, SHARED, Site } from './site.ts'
+import { ENDPOINT_PORT, LAN_CARD, type Name, PUBLISHED_SOURCE_PORT, SHARED, Site } from './site.ts'
 
 /** A path to a target. `control` is a source that must reach it, which proves that it listens. */
 type Uplink = Omit<Probe, 'token'> & { readonly control: Name }
@@ -47,6 +47,7 @@ const SOURCES = {
   'client node': 'client',
   'Compose guest': 'blog',
   'member of a private network': 'app',
+  'guest on the LAN': 'hub',
   VM: 'worker',
   'VPN device': 'phone',
   'program on the gateway': 'ann',
@@ -196,10 +197,17 @@ describe.skipIf(!mayRun)(
     }
 
     function measureWithout(): Promise<string[]> {
+      const atCard = [80, ENGINE_PORT].flatMap((port) =>
+        tcp('hub', port, ...LAN_CARD.addresses).flatMap((way): Cell[] => [
+          { name: 'control of the card', from: 'hub', ways: [way], isOpen: true },
+          { name: 'LAN device -> card', from: 'lan', ways: [way], isOpen: port !== ENGINE_PORT },
+        ]),
+      )
       const fromGuest = { name: 'a LAN in the range of pods', ways: LAN_IN_POD_RANGE, isOpen: true }
       return measure([
         ...cellsOf(SOURCES, TARGETS, readPage(false)),
         { ...fromGuest, from: 'blog' },
+        ...atCard,
       ])
     }
 

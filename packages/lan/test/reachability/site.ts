@@ -1,5 +1,5 @@
 /**
- * A LAN with two machines, in network namespaces. `ann` is the gateway of five VMs. Both can be
+ * A LAN with two machines, in network namespaces. `ann` is the gateway of six VMs. Both can be
  * Kubernetes nodes. No namespace has a route to the network of the machine that runs the test.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -22,8 +22,14 @@ const GUESTS = {
   db: '10.77.0.4',
   worker: '10.77.0.5',
   app: '10.77.0.6',
+  hub: '10.77.0.7',
 }
-const PROJECTS = ['shop', 'blog', 'app']
+const PROJECTS = ['shop', 'blog', 'app', 'hub']
+/** The card that `hub` has on the LAN. */
+export const LAN_CARD = {
+  mac: '02:00:00:00:00:aa',
+  addresses: ['192.168.1.50', 'fd00::50'],
+} as const
 /** `shop` and `app` are on a private network. All other guests forge the address of `app`. */
 const privateAddressOf = (vm: string): string => (vm === 'shop' ? '10.199.2.2' : '10.199.2.3')
 const VLAN = {
@@ -59,7 +65,8 @@ function keysOf<Key extends string>(record: Record<Key, unknown>): Key[] {
 const VMS = Object.entries(GUESTS).map(([name, address]): NetworkedVm => {
   const network = { mac: macOf(address), address: `${address}/24`, router: '10.77.0.1' }
   const closed = PROJECTS.includes(name) && { privatePorts: [ENGINE_PORT] }
-  return someVm({ name, network, gateways: ['gateway' as NodeId], ...closed })
+  const lanMac = name === 'hub' ? LAN_CARD.mac : undefined
+  return someVm({ name, network, lanMac, gateways: ['gateway' as NodeId], ...closed })
 })
 
 const publication = (vm: string, address: string, ports: readonly string[]): Publication => ({
@@ -167,6 +174,7 @@ export class Site implements AsyncDisposable {
       this.#connectOutside(),
       this.#connectDevices(),
     ])
+    await this.#connectLanCard()
   }
 
   async enableKubernetes(): Promise<void> {
@@ -271,10 +279,27 @@ export class Site implements AsyncDisposable {
     await tablet.ask('listen', [80])
   }
 
+  /** It routes the ranges of pods and of the VPN to the gateway's machine, through the card. */
+  async #connectLanCard(): Promise<void> {
+    const { ann, hub } = this.at
+    for (const vm of VMS.filter(({ lanMac }) => lanMac))
+      await ann.ask('holdCard', vm, { epoch: 1n, reserved: [] })
+    const [ipv4, ipv6] = LAN_CARD.addresses
+    await hub.run(
+      `ip link set eth1 address ${LAN_CARD.mac}`,
+      `ip addr add ${ipv4}/24 dev eth1`,
+      `ip addr add ${ipv6}/64 dev eth1 nodad`,
+      ...['10.42.0.0/16', '10.43.0.0/16', '10.76.0.0/24', '172.17.0.1', '203.0.113.7'].map(
+        (range) => `ip route add ${range} via 192.168.1.2`,
+      ),
+    )
+    await hub.ask('listen', [80, ENGINE_PORT])
+  }
+
   async #boot(name: keyof typeof GUESTS): Promise<void> {
     const guest = this.at[name]
     await this.#join(guest, name)
-    await guest.ask('plugIn', name, VLAN.id)
+    await guest.ask('plugIn', name, { vlan: VLAN.id, hasLanCard: name === 'hub' })
     await guest.run(
       `ip link set eth0 address ${macOf(GUESTS[name])}`,
       `ip addr add ${GUESTS[name]}/24 dev eth0`,

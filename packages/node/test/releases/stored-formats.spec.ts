@@ -60,11 +60,12 @@ const COUNTED = {
   'state-commands': ['spores/src/core/model.ts', 'export type Command ='],
   'state-operations': ['spores/src/core/model.ts', 'export type Operation ='],
 } as const
-/** These number protocols, caches that are rebuilt, and an export that no daemon reads. */
+/** These number protocols, caches that are rebuilt, and files that no daemon reads. */
 const NOT_STORED = [
   /wire\.ts$|^(ram|rhizomorph)\/|^endophyte\/src\/(guard|core\/migration-stream)\.ts$/,
   /^images\/src\/(compose|guest)\//,
   /^identity\/src\/backup\.ts$/,
+  /^vms\/src\/core\/cloud-seed\.ts$/,
 ]
 /** The ways in which the sources give a version. `VERSION_AT` is an offset. */
 const MARKS = [

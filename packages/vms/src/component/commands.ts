@@ -95,6 +95,8 @@ export const VM_COMMANDS = {
           .optional(),
         /** Echoes the input. Nodes of the first release ignore that input and omit this field. */
         survive: survival.optional(),
+        /** Echoes the input, which earlier releases ignore. */
+        lanDevice: z.boolean().optional(),
       }),
     ),
   },

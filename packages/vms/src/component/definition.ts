@@ -1,5 +1,5 @@
 /** The schema of a VM's definition in the shared state, and values derived from it. */
-import { GATEWAYS_MAX, hostOf } from '@mycelium/lan/core'
+import { GATEWAYS_MAX, hostOf, LAN_MACS_PREFIX } from '@mycelium/lan/core'
 import * as z from 'zod'
 import { placementRules } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
@@ -57,8 +57,10 @@ const definition = z.object({
    *   everything from 9.
    * - 11: it has `userData`, or its hardware has `deviceVersion`. Earlier releases would run it
    *   without them. It may have everything from 10.
+   * - 12: it has `lanMac`. Earlier releases would run it without that card. It may have everything
+   *   from 11.
    */
-  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]),
+  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]),
   name: vmName,
   /** Distinguishes this VM from a later one with the same name. */
   id: storageId,
@@ -176,6 +178,8 @@ const definition = z.object({
       router: z.string().optional(),
     })
     .optional(),
+  /** The MAC address of a second card, by which it is a device on the LAN. */
+  lanMac: z.string().optional(),
   ports: vmPorts.default([]),
   sendMbitMax,
   ttlMs: z.int().min(100).max(60_000),
@@ -240,6 +244,7 @@ export function isAppliance(vm: Partial<VmDefinition>): boolean {
  */
 export function versionOf(vm: Partial<VmDefinition>): VmDefinition['version'] {
   const { conversion, volumeId, folderId, unusedVolumeId, unusedFolderId } = vm
+  if (vm.lanMac) return 12
   if (vm.userData || vm.hardware?.deviceVersion) return 11
   if (vm.firmware || vm.tuning || vm.growsRoot || (vm.shutdownSeconds ?? 0) > 60) return 10
   if (vm.namespace !== undefined) return 9
@@ -289,7 +294,11 @@ export function volumeNameOf(vm: Pick<VmDefinition, 'name' | 'id' | 'volumeId'>)
   return `vm-${vm.name}-${(vm.volumeId ?? vm.id).slice(0, 8)}`
 }
 
-/** Returns the key that reserves the VM's address, or undefined if it has no network. */
-export function addressKeyOf({ network }: VmDefinition): string | undefined {
-  return network && ADDRESSES_PREFIX + hostOf(network.address)
+/** Returns the keys that reserve the VM's addresses. */
+export function addressKeysOf({ network, lanMac }: VmDefinition): string[] {
+  const keys = [
+    network && ADDRESSES_PREFIX + hostOf(network.address),
+    lanMac && LAN_MACS_PREFIX + lanMac,
+  ]
+  return keys.filter((key) => key !== undefined)
 }

@@ -140,6 +140,7 @@ function describeAppliance(
     ...(vm.rollback && { isRollingBack: true }),
     ...(conversion && { convertsTo: conversion.to }),
     ...(vm.isIsolated && { isIsolated: true }),
+    ...(vm.lanMac && { lanMac: vm.lanMac }),
     ...(vm.firmware && { firmware: vm.firmware }),
     ...(vm.diskBus && { diskBus: vm.diskBus }),
     ...(vm.networkModel && { networkModel: vm.networkModel }),

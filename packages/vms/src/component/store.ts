@@ -18,7 +18,7 @@ import { hostOf, usedBy, type UsedByVms } from '@mycelium/lan/core'
 import { SporesRecordError } from '@mycelium/spores'
 import { GATEWAY_GUARD_KEY, VMS_PREFIX } from '../constants.ts'
 import {
-  addressKeyOf,
+  addressKeysOf,
   decodeDefinition,
   encodeDefinition,
   REFUSAL_CHARS_MAX,
@@ -165,9 +165,7 @@ export class VmStore implements AsyncDisposable {
 
   async #tryCreate(definition: VmDefinition, options: AbortOptions): Promise<boolean> {
     const { name } = definition
-    const addressKey = addressKeyOf(definition)
-    const alongside =
-      addressKey === undefined ? [] : [this.#records.signedPut(addressKey, Buffer.from(name))]
+    const alongside = this.#reservations(name, addressKeysOf(definition))
     const key = VMS_PREFIX + name
     if (definition.namespace === undefined && definition.gateways.length === 0)
       return await this.#records.create(key, { value: definition, alongside }, options)
@@ -184,6 +182,10 @@ export class VmStore implements AsyncDisposable {
       }
     }
     return (await this.#records.update(key, decide, options)).value !== undefined
+  }
+
+  #reservations(name: string, keys: readonly string[]) {
+    return keys.map((key) => this.#records.signedPut(key, Buffer.from(name)))
   }
 
   /**
@@ -255,7 +257,14 @@ export class VmStore implements AsyncDisposable {
     const decide = async (before: VmDefinition = refuseUnknown(name)) => {
       const after = change(before)
       if (after === undefined) return { value: before, isUnchanged: true }
-      return { value: after, ...(await this.checkQuota({ before, after }, options)) }
+      const { alongside, conditions } = await this.checkQuota({ before, after }, options)
+      const [had, has] = [addressKeysOf(before), addressKeysOf(after)]
+      const added = this.#reservations(
+        name,
+        has.filter((key) => !had.includes(key)),
+      )
+      const removed = deletionsOf(had.filter((key) => !has.includes(key)))
+      return { value: after, alongside: [...alongside, ...added, ...removed], conditions }
     }
     return (await this.#records.update(VMS_PREFIX + name, decide, options)).value
   }
@@ -288,9 +297,7 @@ export class VmStore implements AsyncDisposable {
     const decide = (now: VmDefinition = refuseUnknown(name)) => {
       check(now)
       deletedId = now.id
-      const key = addressKeyOf(now)
-      const alongside = key === undefined ? [] : [{ type: 'delete', range: { key } } as const]
-      return { value: undefined, alongside }
+      return { value: undefined, alongside: deletionsOf(addressKeysOf(now)) }
     }
     await this.#records.update(VMS_PREFIX + name, decide, options)
     await withTimeout({ ...options, clock: this.#clock, ms: CACHE_LAG_MS_MAX }, (signal) =>
@@ -302,6 +309,10 @@ export class VmStore implements AsyncDisposable {
     await this.#mirror.stop()
     await this.#namespacesMirror?.stop()
   }
+}
+
+function deletionsOf(keys: readonly string[]) {
+  return keys.map((key) => ({ type: 'delete', range: { key } }) as const)
 }
 
 function refuseUnknown(name: string): never {

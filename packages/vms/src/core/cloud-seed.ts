@@ -9,6 +9,8 @@
 export interface CloudSeed {
   readonly name: string
   readonly mac?: string | undefined
+  /** The MAC address of its card on the LAN, if it has one. */
+  readonly lanMac?: string | undefined
   readonly cloudInit?: string | undefined
   readonly sshKeys?: readonly string[] | undefined
 }
@@ -33,7 +35,8 @@ const both = (value: number, length: number): number[] => [
   ...big(value, length),
 ]
 
-export function buildCloudSeed({ name, mac, cloudInit, sshKeys = [] }: CloudSeed): Uint8Array {
+export function buildCloudSeed(seed: CloudSeed): Uint8Array {
+  const { name, mac, lanMac, cloudInit, sshKeys = [] } = seed
   // A new id makes cloud-init set up the host name, the host keys and the card again. A clone needs
   // that, and a VM that is restored under its name and address does not.
   const id = [name, ...(mac === undefined ? [] : [mac.replaceAll(':', '')])].join('-')
@@ -41,8 +44,15 @@ export function buildCloudSeed({ name, mac, cloudInit, sshKeys = [] }: CloudSeed
   // Guests show these names in lower case, and without the suffix.
   return buildIso({
     'META-DATA.;1': utf8(`${JSON.stringify(metadata)}\n`),
+    ...(mac && lanMac && { 'NETWORK-CONFIG.;1': utf8(networkConfig(mac, lanMac)) }),
     'USER-DATA.;1': utf8(cloudInit ?? '#cloud-config\n{}\n'),
   })
+}
+
+/** Returns version 2 of cloud-init's network configuration. By default it sets up only one card. */
+function networkConfig(mac: string, lanMac: string): string {
+  const card = (macaddress: string) => ({ match: { macaddress }, dhcp4: true })
+  return `${JSON.stringify({ version: 2, ethernets: { first: card(mac), lan: card(lanMac) } })}\n`
 }
 
 /** @param files - a few files, sorted by name */

@@ -6,6 +6,7 @@ import type { KeyValueState, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { pause } from '@mycelium/interface/system'
 import { createMemoryKeyValueStates, type MemoryKeyValueStates } from '@mycelium/interface/testing'
+import { LAN_MACS_PREFIX } from '@mycelium/lan/core'
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import { readRecord, signRecord } from '@mycelium/spores'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -62,6 +63,19 @@ async function put(name: string, value: Uint8Array): Promise<void> {
 }
 
 describe('VM definitions', () => {
+  it('have a record for each card on the LAN, which starts the component for those', async () => {
+    const lanMac = '02:00:00:00:00:aa'
+    const hasRecord = async () => (await stateOf(2).get(LAN_MACS_PREFIX + lanMac)) !== undefined
+    await here.create({ ...db, lanMac })
+    expect(await hasRecord()).toBe(true)
+    for (const wanted of [undefined, lanMac]) {
+      await here.change(db.name, (vm) => ({ ...vm, lanMac: wanted }))
+      expect(await hasRecord()).toBe(wanted !== undefined)
+    }
+    await here.delete(db.name, () => {})
+    expect(await hasRecord()).toBe(false)
+  })
+
   it('are visible on every node, sorted by name', async () => {
     expect([here.isWhole, here.all]).toEqual([true, []])
     await here.create(db)

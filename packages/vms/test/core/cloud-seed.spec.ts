@@ -14,3 +14,14 @@ it('builds the same bytes in every release', () => {
     'c576953a419db87c8aac38e735048c9f82f76c626afd7da9eabf78cf4ce6ae33',
   ])
 })
+
+it('has both cards of a VM on the LAN ask for their addresses', () => {
+  const seed = buildCloudSeed({
+    name: 'box',
+    mac: '52:54:0a:4d:00:09',
+    lanMac: '02:00:00:00:00:aa',
+  })
+  const text = Buffer.from(seed).toString('latin1')
+  expect(text).toContain('NETWORK-CONFIG.;1')
+  expect(text).toContain('"lan":{"match":{"macaddress":"02:00:00:00:00:aa"},"dhcp4":true}')
+})

@@ -8,6 +8,7 @@ import {
   type Gateway,
   type GatewayVmStats,
   type HairpinSegment,
+  LanDevices,
   type LeadPort,
   type OpenPort,
   type PasstWay,
@@ -105,6 +106,8 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
   })
   /** The private networks between the VMs. */
   readonly vlans: VlanSwitch = new VlanSwitch()
+  /** The cards of VMs that this gateway holds on the LAN. */
+  readonly lanDevices: LanDevices
   readonly #firewalls: GuestFirewalls
   #served: ReadonlyMap<string, Vm> = new Map()
   /** The sockets that `dial` has opened, with the names of their VMs. */
@@ -150,6 +153,7 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
     }
     this.address = address
     this.virtualIps = withVirtualIps(segment, deps, { segmentationOffload })
+    this.lanDevices = new LanDevices({ clock: deps.clock, virtualIps: this.virtualIps })
     this.tunnel = withTunnel(this.virtualIps, mac)
     this.hairpin = withHairpin(this.tunnel, mac)
     this.#redirects = withRedirects(this.hairpin, address)
@@ -163,6 +167,7 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
         segment: { ...this.#redirects, send: (frames) => this.#redirects.send(readdress(frames)) },
         carries,
         vlans: this.vlans,
+        lanDevices: this.lanDevices,
         firewallOf: (vm) => this.#firewalls.of(vm),
         booted: (vm) => this.#closeConnections(vm),
         resumed: logSilence('VM answers again'),

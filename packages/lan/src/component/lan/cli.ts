@@ -11,7 +11,7 @@ import {
   yesOption,
 } from '@mycelium/component/cli'
 import { Option } from 'commander'
-import { LAN_COMMANDS, type Published } from './commands.ts'
+import { LAN_COMMANDS, type Device, type Published } from './commands.ts'
 
 type Commands = typeof LAN_COMMANDS
 
@@ -43,10 +43,11 @@ export const addLan: AddCommand = (program, act) => {
   const add = plainCommands(lan, act, LAN_COMMANDS)
   add('house.list', {
     isDefault: true,
-    lines: ({ range, vms, network, shared, routes, vpnAddress, vpnNote }, typed) =>
+    lines: ({ range, vms, devices = [], network, shared, routes, vpnAddress, vpnNote }, typed) =>
       [
         ...(range === undefined ? FIRST_STEP : [rangeLine(range)]),
         ...(range !== undefined && vms.length === 0 && !shared ? [PUBLISH] : vms.flatMap(linesOf)),
+        ...devices.flatMap(deviceLines),
         ...sharedLines({ shared, routes }),
         ...(network ? networkLines(network) : []),
         ...(vpnAddress ? [`The VPN has ${vpnAddress}`] : []),
@@ -129,6 +130,12 @@ function sharedLines({
   )
   const lines = [...holderLines({ holder, standbys }), ...notes, ...named]
   return [`The shared address is ${address}`, ...lines.map((line) => `  ${line}`)]
+}
+
+function deviceLines(device: Device): readonly string[] {
+  const { vm, mac, address = 'no address from DHCP', notes } = device
+  const lines = [...holderLines(device), ...notes]
+  return [`${vm} is the device ${mac}, with ${address}`, ...lines.map((line) => `  ${line}`)]
 }
 
 function holderLines({ holder, standbys }: Pick<Published, 'holder' | 'standbys'>): string[] {

@@ -47,11 +47,26 @@ const published = z.lazy(() =>
 
 export type Published = z.output<typeof published>
 
+/** A VM's card on the LAN. */
+const device = z.lazy(() =>
+  published.unwrap().pick({ vm: true, holder: true, standbys: true, notes: true }).extend({
+    mac: z.string(),
+    /** The IPv4 address that it has last got by DHCP. */
+    address: z.string().optional(),
+  }),
+)
+
+export type Device = z.output<typeof device>
+
 /** The daemon's commands for publishing VMs on the LAN. */
 export const LAN_COMMANDS = {
   'house.list': {
     summary: 'List the LAN address range and the published VMs',
-    access: { role: 'read', on: 'anywhere', lists: { field: 'vms', by: 'vm', also: ['routes'] } },
+    access: {
+      role: 'read',
+      on: 'anywhere',
+      lists: { field: 'vms', by: 'vm', also: ['routes', 'devices'] },
+    },
     authority: 'read',
     where: 'daemon',
     input: nothing,
@@ -59,6 +74,8 @@ export const LAN_COMMANDS = {
       z.object({
         range: z.string().optional(),
         vms: z.array(published),
+        /** The VMs that are devices on the LAN, if there are any. */
+        devices: z.array(device).optional(),
         /** The shared address, while it is reserved or has names. */
         shared: z
           .object({

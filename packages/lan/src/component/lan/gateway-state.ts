@@ -63,12 +63,12 @@ export function leaseNameOf(slot: string): string {
 export type Ability = 'address' | 'ports' | 'none'
 
 /** Returns the details that hold a list of any length, under `key`, `key.1`, `key.2` and so on. */
-function listAs(key: string, list: readonly string[]): Record<string, readonly string[]> {
+export function listAs(key: string, list: readonly string[]): Record<string, readonly string[]> {
   const parts = Map.groupBy(list, (_, index) => Math.floor(index / LIST_MAX))
   return Object.fromEntries([...parts].map(([at, part]) => [at > 0 ? `${key}.${at}` : key, part]))
 }
 
-function listIn(details: Offer['details'], key: string): string[] {
+export function listIn(details: Offer['details'], key: string): string[] {
   return Object.entries(details ?? {}).flatMap(([one, part]) =>
     one.split('.')[0] === key ? part : [],
   )

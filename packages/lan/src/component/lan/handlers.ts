@@ -40,6 +40,7 @@ import {
   withRouting,
 } from '../../core/routes.ts'
 import { isSameNetwork, parseIpv4Interface } from '../../core/ipv4.ts'
+import { describeDevices } from '../devices/describe.ts'
 import { checkPrivate } from '../gateway/check-private.ts'
 import { olderGateways } from '../gateway/gateway-limits.ts'
 import type { NetworkedVm } from '../../core/networked-vm.ts'
@@ -135,9 +136,11 @@ class LanCommands {
     )
     const [pool] = poolsOf(plan)
     const own = await this.#networkAddress(stored, options)
+    const devices = await describeDevices(this.#deps, options)
     return {
       ...(pool && { range: formatRange(pool) }),
       vms,
+      ...(devices.length > 0 && { devices }),
       ...(await this.#shared(plan, options)),
       ...own,
       ...(await this.#vpnAddress(stored, options)),

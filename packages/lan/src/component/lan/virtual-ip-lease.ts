@@ -1,10 +1,10 @@
-import { hash } from 'node:crypto'
 import type { DhcpVirtualIp, DhcpVirtualIpDeps, LanLink, VirtualIp } from '@mycelium/gateway'
 import type { FencingLease, Logger } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { dhcpNameOf, NAME_ROUTER } from '../../core/plan.ts'
 import { hostOf } from '../../core/networked-vm.ts'
 import { POLL_INTERVAL_MS } from '../settling-loop.ts'
+import { macIn } from '../virtual-mac.ts'
 import { AddressSilence } from './address-silence.ts'
 import { DhcpSlot } from './dhcp-slot.ts'
 import { LeaseContest, type LeaseContestDeps, type Won } from './lease-contest.ts'
@@ -13,9 +13,9 @@ import { NameResponder } from './name-responder.ts'
 import { type DhcpStatus, leaseNameOf, type VirtualIpStatus, statusCodec } from './gateway-state.ts'
 import { type Relay, Relays } from './relays.ts'
 
-const RETRY_MS = 1_000
+export const RETRY_MS = 1_000
 /** The timeout for releasing a lease. After that it is left to expire. */
-const RELEASE_MS_MAX = 1_000
+export const RELEASE_MS_MAX = 1_000
 /** The most problems that fit into a lease record. */
 const PROBLEMS_MAX = 24
 
@@ -244,12 +244,4 @@ export class VirtualIpLease {
       logger.log('warn', 'address is taken', { address: this.#init.slot, by })
     return now
   }
-}
-
-/**
- * Derives a locally administered MAC address. It depends on the network's id, so that another
- * Mycelium network on the same LAN is detected as a conflict.
- */
-function macIn(network: string, slot: string): string {
-  return `02${hash('sha256', `${network} ${slot}`).slice(0, 10).replaceAll(/../g, ':$&')}`
 }

@@ -5,13 +5,14 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Cluster, PodNetwork, PodNetworkInit } from '@mycelium/cni'
-import type { Vlan } from '@mycelium/gateway'
+import type { GatewaysVmPort, LanDevice, Vlan } from '@mycelium/gateway'
 import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
 import { serveProcedures } from '@mycelium/test-support/namespace-process'
 import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import type { LanPlan } from '../../../src/core/plan.ts'
 import type { NetworkedVm } from '../../../src/core/networked-vm.ts'
 import type { ServiceGateway } from '../../../src/component/gateway/service-gateway.ts'
+import type { Cards } from '../plug-in.ts'
 
 /** One attempt to reach a target. */
 export interface Probe {
@@ -34,6 +35,8 @@ const closers: (() => void)[] = []
 let self: NodeId
 let channels: BulkChannelProvider
 let ownGateway: ServiceGateway
+let vmPort: GatewaysVmPort
+let lanCard: LanDevice
 let network: PodNetwork | undefined
 let connectPrivately: ((vm: string, port: number) => Promise<Duplex>) | undefined
 
@@ -123,9 +126,30 @@ const verbs = {
   usePrivatePorts: (vms: readonly NetworkedVm[]) => openPrivatePorts(vms),
 
   /** Makes the interface `eth0` the network card of a VM. */
-  async plugIn(vm: string, vlan?: number) {
+  async plugIn(vm: string, cards: Cards = {}) {
     const { plugIn } = await import('../plug-in.ts')
-    await plugIn(channels, vm, ['gateway' as NodeId], vlan)
+    vmPort = await plugIn(channels, vm, cards)
+  },
+  stepPort: async (step: 'hold' | 'capture' | 'open') => void vmPort[step](),
+  heldFrames: async (vm: string) => ownGateway.stats(vm)?.heldFrames ?? 0,
+
+  /** Holds a VM's card on the LAN of `eth0`, under a lease that never ends. */
+  async holdCard(
+    { name: vm, lanMac: mac = '', privatePorts: closedPorts = [] }: NetworkedVm,
+    { epoch, reserved }: { readonly epoch: bigint; readonly reserved: readonly string[] },
+  ) {
+    const { linksTo } = await import('../../../src/component/lan/link.ts')
+    const link = linksTo('dhcp').find(({ name }) => name === 'eth0')
+    if (link === undefined) throw new Error('eth0 has no carrier')
+    const lease = { validUntil: Infinity, lost: new AbortController().signal }
+    const lasts = { epoch, reachesGuest: () => true }
+    const { lanDevices } = ownGateway
+    lanDevices.reserve(reserved)
+    lanCard = lanDevices.open({ vm, mac, closedPorts, link, lease, lasts, changed: ignore })
+  },
+  async cardStatus() {
+    const { address, refused, isClosed } = lanCard
+    return { address, refused, isClosed }
   },
 
   /** Runs the gateway as a daemon does, but holds the published addresses without a lease. */

@@ -50,7 +50,7 @@ const verbs = {
       })
       plain.listen(port, '0.0.0.0')
     }
-    await plugIn(channels, vm, gateways)
+    await plugIn(channels, vm, { gateways })
   },
   /** Opens a TLS connection, and keeps it if it works. */
   async open(host: string, servername: string) {

@@ -161,6 +161,7 @@ const setup = z.object({
   initrdPath: z.string(),
   kernelArguments: z.string(),
   mac: z.string().optional(),
+  lanMac: z.string().exactOptional(),
   /** What a guest with its own loader is told by DHCP. */
   dhcp: z
     .object({

@@ -28,7 +28,12 @@ export async function createVm(
   context: CommandContext,
 ): Promise<Vm> {
   const { signal } = context
-  if ((input.survive ?? 'memory') !== 'memory' || input.encrypt || input.diskMebibytes) {
+  if (
+    (input.survive ?? 'memory') !== 'memory' ||
+    input.encrypt ||
+    input.diskMebibytes ||
+    input.lanDevice
+  ) {
     await checkDaemon(input, { paths: pathsOf(options), signal })
   }
   const made = new AbortController()
@@ -44,14 +49,16 @@ export async function createVm(
   }
 }
 
-/** Rejects if the daemon is of the first release, which would silently ignore `--survive`. */
+/** Rejects if the daemon is so old that it would silently ignore an option. */
 async function checkDaemon(
-  { name, image }: CommandOptions<'vm.create'>,
+  { name, image, lanDevice }: CommandOptions<'vm.create'>,
   init: Parameters<typeof execute>[2],
 ): Promise<void> {
-  const plan = await execute('vm.plan', { name, image, network: false, survive: 'disk' }, init)
-  if (plan.survive !== undefined) return
-  throw new NotReadyError('the daemon is older than this command, and lacks --survive disk', {
+  const input = { name, image, network: false, survive: 'disk', lanDevice } as const
+  const plan = await execute('vm.plan', input, init)
+  if (lanDevice ? plan.lanDevice : plan.survive) return
+  const option = lanDevice ? '--lan-device' : '--survive disk'
+  throw new NotReadyError(`the daemon is older than this command, and lacks ${option}`, {
     fix: 'restart the daemon to update it',
   })
 }

@@ -58,6 +58,7 @@ export function renderVm(
   return [
     ...renderVms([vm], typed),
     ...renderDevices(vm),
+    ...(vm.lanMac ? ['', typed(`on the LAN as ${vm.lanMac}; its address: mycelium lan`)] : []),
     ...renderVolume(vm).map((line) => typed(line)),
     ...(vm.rules ? ['', `rules: ${describeRules(vm.rules)}`] : []),
     ...(vm.hostMemory ? ['', `memory: ${vm.hostMemory.message}`] : []),

@@ -53,6 +53,7 @@ interface CreateOptions extends NodeOptions, PlacementRules {
   readonly unprotected: (typeof UNPROTECTED_POLICIES)[number]
   readonly address?: string
   readonly network: boolean
+  readonly lanDevice?: true
   readonly ports?: string
   readonly ttl: number
   readonly mbit?: number
@@ -103,6 +104,7 @@ export function addCreate(vm: Command, act: Act): void {
       'IP address, such as 10.77.0.2 (default: the next free one of a gateway)',
     )
     .option('--no-network', 'give the VM no network, only a console')
+    .option('--lan-device', 'put the VM on the LAN by a second card, with multicast and IPv6')
     .option(
       '--ports <list>',
       'ports that a gateway without root forwards to the VM, such as 6379,8080:80',
@@ -197,6 +199,7 @@ function readCreateOptions(
     ...(nic && { networkModel: nic }),
     ...(shutdownTimeout && { shutdownSeconds: shutdownTimeout }),
     ...(encrypt && { encrypt }),
+    ...(given.lanDevice && { lanDevice: true }),
     ...(accelerator && { accelerator }),
     ...(address !== undefined && { address }),
     ...(ports !== undefined && { ports: parsePorts(ports) }),

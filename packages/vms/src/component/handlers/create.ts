@@ -99,6 +99,7 @@ export async function defineVm(
   checkPrivate(asked, asked.ports ?? [])
   checkHolding(unprotected, standbyCount)
   checkMaxDelay(asked)
+  checkLanDevice(asked)
   if (await definitions.find(name)) throw new ConflictError(`there is a VM ${name} already`)
   if (asked.network) await networkFor(vms, asked, options)
   const found = await find()
@@ -116,7 +117,8 @@ export async function defineVm(
   // Choose the address only now, because another VM may take one while the image is built.
   const way = input.network ? await networkFor(vms, input, { ...options, opens: true }) : undefined
   const { view } = await vms.leases.view(name)
-  const kind = { ...survival, ...applianceOf(input), ...loader, ...platform, ...fields }
+  const lan = lanOf(vms, input, hosts, way)
+  const kind = { ...survival, ...applianceOf(input), ...loader, ...platform, ...lan, ...fields }
   const plain: VmDefinition = {
     ...kind,
     version: versionOf({ ...kind, rules, tuning }),
@@ -152,6 +154,21 @@ export async function defineVm(
     ...connectionOf(await networkFor(vms, input, { ...options, opens: true, taken })),
   })
   return await definitions.create(planned, { ...options, elsewhere })
+}
+
+/** @throws {UsageError} the VM would have a second card without a first */
+function checkLanDevice({ lanDevice, network }: CommandInput<'vm.create'>): void {
+  if (lanDevice && !network) throw new UsageError('--lan-device does not go with --no-network')
+}
+
+function lanOf(
+  vms: VmManager,
+  { name, lanDevice }: CommandInput<'vm.create'>,
+  hosts: readonly NodeId[],
+  way: Way | undefined,
+): Pick<VmDefinition, 'lanMac'> {
+  if (!lanDevice || !way) return {}
+  return { lanMac: vms.planLanMac({ name, hosts: [...hosts], gateways: [...way.gateways] }) }
 }
 
 function connectionOf({
@@ -237,6 +254,7 @@ async function planNew(
       checkNewName(input)
       checkSurvival(wishes)
       checkMaxDelay(input)
+      checkLanDevice(input)
       checkPrivate(input, input.ports ?? [])
       if (found === undefined) return
       checkMemory(input, found)
@@ -252,6 +270,11 @@ async function planNew(
   const hosts = [...(plan?.hosts ?? [])]
   const way = input.network ? await networkFor(vms, input, options).catch(note) : undefined
   if (way) await vms.definitions.checkGatewayRoom(connectionOf(way), options).catch(note)
+  try {
+    lanOf(vms, input, hosts, way)
+  } catch (error) {
+    note(error)
+  }
   const { noWayOut } = way ?? {}
   const unable = unableOf({ ...input, hosts }, plan?.candidates ?? [])
   return {
@@ -261,6 +284,7 @@ async function planNew(
     noWayOut,
     ...(plan && costsOf(input, plan)),
     ...(input.survive && { survive: input.survive }),
+    ...(input.lanDevice && { lanDevice: true }),
   }
 }
 

@@ -13,7 +13,7 @@ import {
   type QemuProbe,
   withOwnCpu,
 } from '@mycelium/endophyte'
-import { answerGuest } from '@mycelium/gateway'
+import { answerGuest, LAN_DEVICE_VLAN } from '@mycelium/gateway'
 import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
 import type { NodeChannelsInit } from '@mycelium/rhizomorph'
 import { buildCloudSeed } from '../../core/cloud-seed.ts'
@@ -115,13 +115,17 @@ async function systemDiskOf(path: string): Promise<LocalDisk> {
 }
 
 /** The seed is on the bus of the VM's disk, since kernels for clouds have no driver for SATA. */
-function seedDisksOf({ seed, mac, diskBus }: HostSetup): readonly MemoryDisk[] {
-  return seed ? [{ content: buildCloudSeed({ ...seed, mac }), isCdrom: diskBus === 'sata' }] : []
+function seedDisksOf({ seed, mac, lanMac, diskBus }: HostSetup): readonly MemoryDisk[] {
+  return seed
+    ? [{ content: buildCloudSeed({ ...seed, mac, lanMac }), isCdrom: diskBus === 'sata' }]
+    : []
 }
 
-function networkCardOf(mac: string, { networkModel: model, dhcp }: HostSetup): NetworkCardInit {
+function networkCardOf(mac: string, setup: HostSetup): NetworkCardInit {
+  const { networkModel: model, dhcp, lanMac } = setup
   const guest = dhcp && { ...dhcp, mac }
-  return { mac, model, answer: guest && ((frame) => answerGuest(guest, frame, Date.now())) }
+  const second = lanMac === undefined ? undefined : { mac: lanMac, vlan: LAN_DEVICE_VLAN }
+  return { mac, model, second, answer: guest && ((frame) => answerGuest(guest, frame, Date.now())) }
 }
 
 /**

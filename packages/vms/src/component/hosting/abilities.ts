@@ -9,7 +9,7 @@ import { hardwareName, machineArchitecture } from '../schemas/hardware.ts'
 /**
  * The definition versions that this release reads. Nodes that advertise none read only version 1.
  */
-const DEFINITIONS = ['1', '2', '3', '4', '5', '6', '7', '8', '9', '10', '11']
+const DEFINITIONS = ['1', '2', '3', '4', '5', '6', '7', '8', '9', '10', '11', '12']
 
 export const READS_DEFINITIONS: ServiceDetails = { definitions: DEFINITIONS }
 

@@ -38,7 +38,7 @@ import type { ImageManager } from '../images/image-manager.ts'
 import { LocalHosts } from '../reconciler/local-hosts.ts'
 import { HostRepair } from '../reconciler/repair.ts'
 import { MergedChannels } from '../channels/merged-channels.ts'
-import { mayHaveNewDevices, withNewDevices } from '../placement/new-formats.ts'
+import { mayHaveNewDevices, planLanMac, withNewDevices } from '../placement/new-formats.ts'
 import { Placement, type VmToPlace } from '../placement/placement.ts'
 import { screenPurpose, snapshotsPurpose } from '../channels/purposes.ts'
 import { IdleDisks } from '../snapshots/idle-disks.ts'
@@ -183,6 +183,11 @@ export class VmManager implements AsyncDisposable {
   /** See {@link mayHaveNewDevices}. */
   mayHaveNewDevices(vm: Pick<VmDefinition, 'hosts' | 'gateways'>): boolean {
     return mayHaveNewDevices({ ...this.#deps, placement: this.placement }, vm)
+  }
+
+  /** See {@link planLanMac}. */
+  planLanMac(vm: Pick<VmDefinition, 'name' | 'hosts' | 'gateways'>): string {
+    return planLanMac({ ...this.#deps, placement: this.placement }, vm)
   }
 
   /** The faults of this machine's guests, their files and their memory. */

@@ -1,13 +1,16 @@
 /** Decides when a VM may get what an older release could not read or run. */
-import { isReachable, type NodeContext } from '@mycelium/component'
+import { isReachable, type NodeContext, NotReadyError } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
+import { lanMacOf } from '@mycelium/lan'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { type VmDefinition, withVersion } from '../definition.ts'
 import type { Placement } from './placement.ts'
 
 /** The version of the definitions that have `deviceVersion`. */
 const NEW_DEVICES_VERSION = 11
+/** The version of the definitions that have `lanMac`. */
+const LAN_DEVICE_VERSION = 12
 
 type Nodes = Pick<VmDefinition, 'hosts' | 'gateways'>
 type Deps<Methods extends keyof Placement> = NodeContext & {
@@ -39,13 +42,17 @@ type DeviceDeps = Deps<'haveOffloads'> & {
   readonly directory: Pick<PrimaryState['directory'], 'node'>
 }
 
-/** Returns true if these nodes can serve the newest devices for good. */
-export function mayHaveNewDevices(deps: DeviceDeps, vm: Nodes): boolean {
+/** A full node that is neither host nor gateway does not say what it reads, but manages the VM. */
+function haveFullNodesOneRelease(deps: DeviceDeps): boolean {
   const { membership, directory, version } = deps
-  // A full node that is neither host nor gateway does not say what it reads, but manages the VM.
   const differs = (node: NodeId): boolean =>
     isReachable(deps, node) && (directory.node(node)?.version ?? version) !== version
-  if (membership.status().network?.authorities.some(differs)) return false
+  return !membership.status().network?.authorities.some(differs)
+}
+
+/** Returns true if these nodes can serve the newest devices for good. */
+export function mayHaveNewDevices(deps: DeviceDeps, vm: Nodes): boolean {
+  if (!haveFullNodesOneRelease(deps)) return false
   return deps.placement.haveOffloads(vm.hosts) && isReadForGood(deps, vm, NEW_DEVICES_VERSION)
 }
 
@@ -53,4 +60,21 @@ export function mayHaveNewDevices(deps: DeviceDeps, vm: Nodes): boolean {
 export function withNewDevices(deps: DeviceDeps, vm: VmDefinition): VmDefinition {
   if (vm.hardware === undefined || !mayHaveNewDevices(deps, vm)) return vm
   return withVersion({ ...vm, hardware: { ...vm.hardware, deviceVersion: 2 } })
+}
+
+/**
+ * Returns the MAC address of the card on the LAN that a VM is to get.
+ * @throws {NotReadyError} a node might take the VM for deleted
+ */
+export function planLanMac(
+  deps: DeviceDeps & { readonly network: string },
+  vm: Nodes & Pick<VmDefinition, 'name'>,
+): string {
+  if (haveFullNodesOneRelease(deps) && isReadForGood(deps, vm, LAN_DEVICE_VERSION))
+    return lanMacOf(deps.network, vm.name)
+  throw new NotReadyError(
+    `${vm.name} cannot be put on the LAN while a host, a gateway or a full node runs another ` +
+      'release, or while one of its own is unreachable',
+    { fix: 'start or update mycelium there' },
+  )
 }

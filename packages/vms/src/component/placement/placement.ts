@@ -51,6 +51,7 @@ const FEATURES: ReadonlyMap<number, string> = new Map([
   [9, 'namespaces'],
   [10, 'this kind of VM'],
   [11, 'sealed user data'],
+  [12, '--lan-device'],
 ])
 
 export interface PlacementDeps

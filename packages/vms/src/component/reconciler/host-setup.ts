@@ -40,6 +40,7 @@ export function setupOf(
     ...(vm.privatePorts && { ownPorts: vm.privatePorts }),
     ...(survive && { survive: 'disk' }),
     ...(network && { mac: network.mac }),
+    ...(vm.lanMac && { lanMac: vm.lanMac }),
     ...(disk && { disk: { ...disk, ...diskContentOf(vm, image) } }),
     ...(systemDiskPath && { systemDiskPath }),
     ...(cdromPath && { cdromPath }),
@@ -89,6 +90,7 @@ function guestSettingsOf({
   bootFiles,
   conversion,
   isIsolated,
+  lanMac,
 }: VmDefinition): string {
   const [address, router] = [network?.address, isIsolated ? undefined : network?.router]
   const files = conversion ? { ...bootFiles, 'gather-volumes': 'yes' } : bootFiles
@@ -101,5 +103,6 @@ function guestSettingsOf({
       network: { address, ...(router !== undefined && { gateway: router }) },
     }),
     ...(router !== undefined && { nameServer: router }),
+    ...(lanMac && { hasLanCard: true }),
   })
 }

@@ -130,6 +130,8 @@ export const vm = z.lazy(() =>
     diskMebibytes: z.int().optional(),
     unprotected: z.enum(UNPROTECTED_POLICIES),
     address: z.string().optional(),
+    /** The MAC address of its second card, if it is a device on the LAN. */
+    lanMac: z.string().optional(),
     /**
      * The addresses at which programs on the responding node reach it, if not at its own address.
      */
@@ -212,6 +214,8 @@ export const newVm = z.lazy(() =>
     address: z.string().max(32).optional(),
     /** If false, the VM has no network. */
     network: z.boolean().default(true),
+    /** If true, it has a second card, by which it is a device on the LAN. */
+    lanDevice: z.boolean().optional(),
     /** The default is the port of a built-in image, or none. */
     ports: vmPorts.optional(),
     sendMbitMax,

@@ -28,6 +28,7 @@ export function templateOf(vm: VmDefinition): VmTemplate {
     image: image.name,
     accelerator: keepsAccelerator ? accelerator : undefined,
     network: network !== undefined,
+    ...(vm.lanMac && { lanDevice: true }),
     address: network && hostOf(network.address),
     maxDelayMs: vm.survive ? undefined : vm.maxDelayMs,
     encrypt: volume?.isEncrypted,

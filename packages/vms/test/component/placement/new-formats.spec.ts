@@ -5,11 +5,15 @@ import { GATEWAY_SERVICE } from '@mycelium/lan/core'
 import { createVirtualClock } from '@mycelium/simulator'
 import type { KnownNode, ServiceDetails } from '@mycelium/spores'
 import { expect, it, onTestFinished } from 'vitest'
-import { decodeDefinition, encodeDefinition } from '../../../src/component/definition.ts'
+import {
+  decodeDefinition,
+  encodeDefinition,
+  withVersion,
+} from '../../../src/component/definition.ts'
 import { planBoot } from '../../../src/component/host/plan-boot.ts'
 import { detailsOf, readerDetails } from '../../../src/component/hosting/abilities.ts'
 import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
-import { withNewDevices } from '../../../src/component/placement/new-formats.ts'
+import { planLanMac, withNewDevices } from '../../../src/component/placement/new-formats.ts'
 import { Placement, type PlacementDeps } from '../../../src/component/placement/placement.ts'
 import { someVm } from '../../some-vm.ts'
 
@@ -51,7 +55,11 @@ async function start() {
       { ...context, placement, directory: { node: () => ({ version }) as KnownNode } },
       vm,
     )
-  return { nodes: { first, second, spare, gateway }, offers, placement, vm, renew }
+  const lanMacOf = (name: string, version = context.version) => {
+    const directory = { node: () => ({ version }) as KnownNode }
+    return planLanMac({ ...context, placement, directory, network: 'garden' }, { ...vm, name })
+  }
+  return { nodes: { first, second, spare, gateway }, offers, placement, vm, renew, lanMacOf }
 }
 
 it('a VM gets new devices in a definition that older releases do not read', async () => {
@@ -104,4 +112,17 @@ it('a boot keeps new devices, unless that would cost a host', async () => {
   offers.set(nodes.second, UNABLE)
   const { hosts, hardware, version } = await planBoot(vms, vm)
   expect([hosts, hardware?.deviceVersion, version]).toEqual([vm.hosts, undefined, 2])
+})
+
+it('a VM gets a card on the LAN only if all its nodes read that for good', async () => {
+  const { nodes, offers, vm, lanMacOf } = await start()
+  const lanMac = lanMacOf('hub')
+  expect([lanMacOf('hub'), lanMacOf('copy')].map((one) => one === lanMac)).toEqual([true, false])
+  const stored = decodeDefinition(encodeDefinition(withVersion({ ...vm, lanMac })))
+  expect(stored).toMatchObject({ version: 12, lanMac })
+  expect(() => lanMacOf('hub', '0.0.1')).toThrow('runs another release')
+  for (const details of [RELEASED, TRYING]) {
+    offers.set(nodes.gateway, details)
+    expect(() => lanMacOf('hub')).toThrow('runs another release')
+  }
 })
