@@ -292,6 +292,14 @@ export const SUBJECTS: readonly Subject[] = [
     long: { covers: 'every failure of a gateway' },
   },
   {
+    name: 'lan-device',
+    packages: ['gateway', 'lan', 'vms', 'compose', 'images', 'endophyte'],
+    needs: ['root', 'qemu', 'discovery'],
+    reads: ['e2e/lan-device/**', 'packages/lan/test/reachability/**'],
+    short: { covers: 'a card on the LAN with avahi, SSDP and dnsmasq, through a pulled plug' },
+    long: { covers: 'nothing' },
+  },
+  {
     name: 'links',
     packages: ['rhizomorph', 'fabric'],
     needs: ['root'],

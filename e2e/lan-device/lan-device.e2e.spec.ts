@@ -1,0 +1,12 @@
+/** Runs the program that tests a guest as a device on the LAN. */
+import { it } from 'vitest'
+import { NO_PASST, NOT_CONTAINED, runContained } from '../support/contained-kit.ts'
+import { NO_DISCOVERY } from './needs.ts'
+
+const NOT_TRIED = NOT_CONTAINED || NO_PASST || NO_DISCOVERY
+
+it.skipIf(NOT_TRIED)(
+  `gateways carry DHCP, IPv6, mDNS and SSDP for a card, and hand it over${NOT_TRIED}`,
+  { timeout: 900_000 },
+  async ({ signal }) => console.log(await runContained('gateways', signal)),
+)
