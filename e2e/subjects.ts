@@ -296,8 +296,8 @@ export const SUBJECTS: readonly Subject[] = [
     packages: ['gateway', 'lan', 'vms', 'compose', 'images', 'endophyte'],
     needs: ['root', 'qemu', 'discovery'],
     reads: ['e2e/lan-device/**', 'packages/lan/test/reachability/**'],
-    short: { covers: 'a card on the LAN with avahi, SSDP and dnsmasq, through a pulled plug' },
-    long: { covers: 'nothing' },
+    short: { covers: 'guests on the LAN with avahi, SSDP and dnsmasq, through a pulled plug' },
+    long: { covers: 'deploys that remove and add the card' },
   },
   {
     name: 'links',

@@ -50,6 +50,7 @@ const settings = z.lazy(() => {
     rules: vm.rules,
     /** True if the ports are published on the LAN address that VMs share. */
     isShared: z.boolean().optional(),
+    lanDevice: vm.lanDevice,
   })
 })
 
@@ -131,6 +132,9 @@ const textPlan = z.lazy(() =>
   z.object({ isNew: z.boolean(), lines, warnings: lines, lacks: lines }),
 )
 
+/** What a project with a card on the LAN takes. Its guest can reach everything there. */
+export const LAN_DEVICE_RIGHT = 'being a device on the LAN'
+
 /** Names what a deployment takes of the network, besides its quota and an address of its own. */
 export function beyondNamespace({
   name,
@@ -139,6 +143,7 @@ export function beyondNamespace({
   defaults,
 }: z.output<typeof deployment>): string | undefined {
   if (source.shares?.length) return 'mounting a share'
+  if (wishes.lanDevice || defaults.lanDevice) return LAN_DEVICE_RIGHT
   if (source.https?.choice.isPublic) return 'answering the Internet'
   const chosen = source.https && chosenNameOf(name, source.https)
   if (chosen) return `taking the name ${chosen}`

@@ -92,6 +92,7 @@ export async function describe(
       ...(vm?.noWayOut ? [vm.noWayOut] : []),
       ...(vm?.updateDue ? [vm.updateDue] : []),
       ...new Set([...(site?.notes ?? []), ...(published?.notes ?? [])]),
+      ...(runs ? deviceNotes(lan, name) : []),
       ...(runs && record.lacksAddress ? [noAddressNote(lan)] : []),
     ],
     message: vm ? guestStatusMessage(context, vm, isEmpty, options) : 'it has no guest',
@@ -293,6 +294,15 @@ function waitingNote({ name, waitsFor }: ServiceStatus): string[] {
   if (waitsFor?.problem === undefined) return []
   const { share, problem } = waitsFor
   return [`${name} waits for the share ${share}, and then starts by itself: ${problem}`]
+}
+
+function deviceNotes({ devices = [] }: Lan, name: string): string[] {
+  const {
+    mac,
+    address = 'no address from DHCP',
+    notes,
+  } = devices.find(({ vm }) => vm === name) ?? {}
+  return notes ? [`On the LAN it is the device ${mac}, with ${address}.`, ...notes] : []
 }
 
 function noAddressNote({ range }: Lan): string {

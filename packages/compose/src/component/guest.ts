@@ -43,6 +43,11 @@ export function isRefloored(vm: Vm, { memoryFloorMebibytes }: ProjectSettings): 
   return vm.memoryFloorMebibytes !== undefined && memoryFloorMebibytes !== vm.memoryFloorMebibytes
 }
 
+/** True if the settings add or remove the guest's card on the LAN. */
+export function isReplugged(vm: Vm, { lanDevice = false }: ProjectSettings): boolean {
+  return lanDevice !== (vm.lanMac !== undefined)
+}
+
 export interface FindOptions extends AbortOptions {
   /** If true, its hosts are asked how much memory it uses. */
   readonly withUsage?: boolean | undefined

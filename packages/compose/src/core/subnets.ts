@@ -4,6 +4,7 @@
  * in one of its subnets to its own bridge.
  */
 import { formatIpv4, parseIpv4Lenient } from '@mycelium/interface/ipv4'
+import { isOnLanCard } from './lan-device.ts'
 import type { ComposeModel, ComposeResource } from './project-source.ts'
 
 /** A network that exists in the engine. */
@@ -91,7 +92,7 @@ export function subnetWarnings(
   return Object.entries(networks).flatMap(([name, network]) =>
     fixedIn(network).flatMap((subnet) => {
       const other = overlapOf([subnet], reserved)
-      if (other === undefined) return []
+      if (other === undefined || isOnLanCard(network)) return []
       return (
         `the subnet ${subnet} of the network ${name} overlaps ${other}, which the LAN, a gateway ` +
         'or the VMs use, so the project cannot talk to addresses in both. ' +

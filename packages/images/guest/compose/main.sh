@@ -68,6 +68,14 @@ fix_addresses() {
   PATH=/run/bin:$PATH
 }
 
+# The card on the LAN serves the containers that are on it. The engine publishes ports on every
+# interface, also those that are meant for loopback or for a proxy, so it must not forward from it.
+close_lan_card() {
+  for program in iptables ip6tables; do
+    $program -t mangle -A FORWARD -i eth1 -j DROP || fail 'cannot close the card on the LAN'
+  done
+}
+
 wait_for_power_button() {
   if [ -d /sys/firmware/acpi ]; then
     /run/bin/modprobe -a button evdev
@@ -94,6 +102,7 @@ keep_reserve
 [ ! -b /dev/vdc ] || place_volumes
 make_identity
 watch_memory
+[ ! -e /sys/class/net/eth1 ] || close_lan_card
 start_engine
 start_project &
 project=$!

@@ -251,6 +251,8 @@ export const VM_COMMANDS = {
         renewSystem: z.boolean().optional(),
         /** If true, a clone gets its route out. Any VM takes this change. */
         connect: z.boolean().optional(),
+        /** Adds or removes its card on the LAN. A project also gets this release's system. */
+        lanDevice: z.boolean().optional(),
       }),
     ),
     output: z.lazy(() => z.object({ vm, isRestarted: z.boolean() })),

@@ -61,6 +61,7 @@ const OF_PROJECTS = [
   'https',
   'public',
   'shared',
+  'lanDevice',
   'share',
   'archive',
   'import',

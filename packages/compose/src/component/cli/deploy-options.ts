@@ -29,6 +29,7 @@ export interface ProjectOptions extends NodeOptions, PlacementRules {
   readonly https?: readonly string[] | false
   readonly public?: boolean
   readonly shared?: boolean
+  readonly lanDevice?: boolean
   readonly share?: Readonly<Record<string, string>>
   readonly archive?: readonly string[]
   readonly import?: readonly string[]
@@ -106,7 +107,13 @@ export function addProjectOptions(command: Command): Command {
       repeated,
     )
     .option('--no-plain-http', 'require TLS again after an earlier deploy turned it off')
-  return addNodeOptions(addRuleOptions(added))
+  return addNodeOptions(addRuleOptions(addLanOptions(added)))
+}
+
+function addLanOptions(command: Command): Command {
+  return command
+    .option('--lan-device', 'put the guest on the LAN by a second card, with multicast and IPv6')
+    .option('--no-lan-device', 'remove that card again')
 }
 
 function sharePath(text: string, earlier: ProjectOptions['share']): Record<string, string> {

@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os'
 import { UsageError } from '@mycelium/component'
 import { ignoredDelay } from '@mycelium/vms/core'
 import { settleHostDirectories } from '../../core/host-directories.ts'
+import { HOST_MODE_OFFER, lanDeviceWarnings, usesLanCard } from '../../core/lan-device.ts'
 import type { ProjectSource } from '../../core/project-source.ts'
 import { findingLine } from '../../core/read/outline.ts'
 import { reachWarnings } from '../../core/read/reach.ts'
@@ -65,13 +66,14 @@ export async function makePlan(
   const settings = { ...defaults, ...given(found?.settings ?? wishes), memoryFloorMebibytes }
   const selection = isNew === false ? advised(selected, found) : hosted.selection
   checkMaxDelay(settings, selection)
+  if (wishes.lanDevice && !settings.lanDevice)
+    throw new UsageError('the daemon lacks --lan-device. To do: restart it to update it')
   const isSized = !wanted && settings.memoryMebibytes === selection.memoryMebibytes
   const guess = { names: isSized ? guessedNamesOf(workloads) : [], flag: memoryFlag }
   const isOutgrown =
     !wanted && changes.length > 0 && selection.memoryMebibytes > settings.memoryMebibytes
   const warnings = [
-    ...findings.map(findingLine),
-    ...reachWarnings(source, origin),
+    ...sourceWarnings({ source, findings }, settings, origin),
     ...checkSize(workloads, settings),
     ...(settings.survive === 'restart' ? lostVolumeWarnings(source.model) : []),
     // The first deploy has said why, and the verdict still does.
@@ -100,6 +102,19 @@ export async function makePlan(
     link: found?.link,
   }
   return { found, defaults, facts, lines, warnings }
+}
+
+function sourceWarnings(
+  { source, findings }: Pick<ReadProject, 'source' | 'findings'>,
+  { lanDevice }: ProjectSettings,
+  origin: 'run' | 'compose',
+): string[] {
+  if (!lanDevice) return [...findings.map(findingLine), ...reachWarnings(source, origin)]
+  return [
+    ...findings.filter(({ message }) => message !== HOST_MODE_OFFER).map(findingLine),
+    ...(usesLanCard(source.model) ? [] : reachWarnings(source, origin)),
+    ...lanDeviceWarnings(source),
+  ]
 }
 
 /** Adapts the advice for an existing project to its hosts. */

@@ -104,6 +104,7 @@ export function wishesOf({
     ttlMs: ttl,
     maxDelayMs: maxDelay,
     isShared: shared,
+    lanDevice: options.lanDevice,
     rules: rulesIn(options),
   })
 }

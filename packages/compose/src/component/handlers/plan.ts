@@ -3,21 +3,30 @@ import { codeOf, UsageError } from '@mycelium/component'
 import { changeRules, describeRules } from '@mycelium/component/core'
 import { whyReserved } from '@mycelium/vms'
 import { diskChanges, isGrown, needsConfirmation, settleDisk } from '../../core/disk-changes.ts'
+import { lanDeviceLacks } from '../../core/lan-device.ts'
 import { lanPortsOf, isForLan, newlyOpened, typedPortsOf } from '../../core/lan-ports.ts'
 import { floorAfterDeploy } from '../../core/memory-floor.ts'
 import { HOST_VARIABLE, type ProjectSource } from '../../core/project-source.ts'
 import { subnetWarnings } from '../../core/subnets.ts'
 import { createRecord } from '../project-ca.ts'
 import type { Call } from '../call.ts'
-import type { Input, ProjectSettings, Result } from '../commands.ts'
+import { type Input, LAN_DEVICE_RIGHT, type ProjectSettings, type Result } from '../commands.ts'
 import type { Context, Lan, Vm } from '../context.ts'
 import { isUnreachable, withEngine } from '../engine-access.ts'
-import { findVm, halfRemoved, isGuestOf, isRefloored, isRetargeted, newVmOf } from '../guest.ts'
+import {
+  findVm,
+  halfRemoved,
+  isGuestOf,
+  isRefloored,
+  isReplugged,
+  isRetargeted,
+  newVmOf,
+} from '../guest.ts'
 import { portsWithSite, surveySite } from '../https/sites.ts'
 import { type NetworksSurvey, ProjectNetworks } from '../private-networks/membership.ts'
 import { similarWarnings } from '../similar-projects.ts'
 import type { ProjectRecord } from '../store.ts'
-import { admitLoopback, namespaceLacks, namespaceOfNew } from './plan-namespace.ts'
+import { admitBeyond, admitLoopback, namespaceLacks, namespaceOfNew } from './plan-namespace.ts'
 import { surveyRoom } from './plan-room.ts'
 import { type SharesSurvey, surveyShares } from './plan-shares.ts'
 
@@ -112,6 +121,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const lan = await context.call('house.list', {}, call)
   const ports = surveyPorts(input, record, lan)
   admitLoopback({ ...ports, record, lan }, call)
+  if (settings.lanDevice) admitBeyond(LAN_DEVICE_RIGHT, call)
   if (!vm) call.waitFor(`hosts to be chosen for ${name}`)
   const { hosts, lacks, noWayOut, warnings, hashPauseMs, emulationCost, link } = vm
     ? {
@@ -123,6 +133,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   if (named !== vm) lacks.push(`there is a VM ${name} already: give the project another --name`)
   if (record.isFilling) lacks.push(`the clone or restore of ${name} has not finished`)
   if (record.stage === 'removing') lacks.push(halfRemoved(record))
+  lacks.push(...lanDeviceLacks(sourceOf(input, '').model, settings.lanDevice))
   const shares = await surveyShares(context, input, { lan, isShared: settings.isShared }, call)
   lacks.push(...shares.lacks, ...namespaceLacks(input, { ...ports, record }, call))
   if (vm) lacks.push(...(await surveyRoom(context, { record, vm, settings }, call)))
@@ -172,7 +183,8 @@ export function sourceOf({ name, source }: Deployment, host: string, lan?: Lan):
 
 function settingsOf(vm: Vm, { isShared }: ProjectRecord): ProjectSettings {
   const { survive = 'memory', memoryMebibytes, cpus, backups, diskMebibytes, rules } = vm
-  return { survive, memoryMebibytes, cpus, backups, diskMebibytes, isShared, rules }
+  const lan = vm.lanMac !== undefined && { lanDevice: true }
+  return { survive, memoryMebibytes, cpus, backups, diskMebibytes, isShared, rules, ...lan }
 }
 
 function surveyPorts(input: Deployment, record: ProjectRecord, { range, vms }: Lan): PortsSurvey {
@@ -215,6 +227,8 @@ function changesOf(
       isRefloored(vm, settings) &&
       `memory: at least ${settings.memoryFloorMebibytes} MiB stay reserved`,
     cpus !== vm.cpus && `CPUs: ${cpus}, ${restarts}`,
+    isReplugged(vm, settings) &&
+      `card on the LAN: ${vm.lanMac ? 'removed' : 'added, with a new system'}, ${restarts}`,
     ...diskChanges(vm, settings),
     standbyCount !== vm.backups && `standbys: ${standbyCount}`,
     isRetargeted(vm, settings) && `target delay: ${maxDelayMs ? `${maxDelayMs} ms` : 'auto'}`,

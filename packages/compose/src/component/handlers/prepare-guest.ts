@@ -4,7 +4,7 @@ import { isConverted, isGrown } from '../../core/disk-changes.ts'
 import type { Call } from '../call.ts'
 import type { Input } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { findGuest, isRetargeted, newVmOf } from '../guest.ts'
+import { findGuest, isReplugged, isRetargeted, newVmOf } from '../guest.ts'
 import type { Survey } from './plan.ts'
 
 /** Creates the project's guest, or brings it to the planned settings and starts it. */
@@ -42,6 +42,12 @@ export async function prepareGuest(
   // A standby that is given up must not block the change.
   if (standbyCount < vm.backups)
     await context.call('vm.protect', { name, backups: standbyCount }, call)
+  if (isReplugged(vm, settings)) {
+    call.onProgress(
+      `restarting the guest of ${name} with${vm.lanMac ? 'out' : ''} a card on the LAN`,
+    )
+    await context.call('vm.change', { name, lanDevice: settings.lanDevice }, call)
+  }
   const target = isRetargeted(vm, settings) && { maxDelayMs: settings.maxDelayMs }
   const change = {
     ...target,

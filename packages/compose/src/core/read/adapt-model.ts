@@ -2,6 +2,7 @@
 import { HTTPS_PORT, type HttpsSite } from '../https/site.ts'
 import type { ComposeModel } from '../project-source.ts'
 import type { Dialect } from './dialects/dialect.ts'
+import { moveToLanCard } from './lan-networks.ts'
 import { adoptProxyNetworks, withLegacyNames } from './networks.ts'
 import type { Outline, RemarksAt } from './outline.ts'
 import { guessWebPorts, withClosedServices } from './reach.ts'
@@ -27,7 +28,8 @@ export function adaptServices(
   const written = withClosedServices(read, outline)
   // A service that the dialect removes must also leave `depends_on`.
   const adapted = tidyModel(dialect.adapt?.(written) ?? written)
-  return withLegacyNames(adoptProxyNetworks(leaveOutSystemPaths(adapted, at), at))
+  const inGuest = moveToLanCard(leaveOutSystemPaths(adapted, at), at)
+  return withLegacyNames(adoptProxyNetworks(inGuest, at))
 }
 
 /** Returns the model, and the published numbers that its `ports` did not have. */

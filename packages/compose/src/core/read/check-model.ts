@@ -3,7 +3,9 @@
  */
 import { asksForRollback } from '../failure-action.ts'
 import { asksToStartFirst } from '../https/start-first.ts'
+import { HOST_MODE_OFFER } from '../lan-device.ts'
 import type { ComposeModel, ComposeService } from '../project-source.ts'
+import { LAN_DRIVERS } from './lan-networks.ts'
 import { ELSEWHERE } from './move-paths.ts'
 import { checkExternalNetwork } from './networks.ts'
 import { type RemarksAt, valueAt } from './outline.ts'
@@ -89,7 +91,7 @@ export function checkModel(
         at([`${kind}s`, name, 'external']).refuse(
           `the ${kind} ${name} ${FOREIGN}. To do: give a file`,
         )
-      } else if (driver !== undefined && !['local', 'bridge', 'default'].includes(driver)) {
+      } else if (!isKnownDriver(kind, driver)) {
         at([`${kind}s`, name, 'driver']).refuse(
           `the ${kind} ${name} cannot have the driver ${driver} in a guest. ` +
             `To do: ${DRIVER_REMEDIES[kind]}`,
@@ -97,6 +99,11 @@ export function checkModel(
       }
     }
   }
+}
+
+function isKnownDriver(kind: string, driver = 'default'): boolean {
+  if (kind === 'network' && LAN_DRIVERS.includes(driver)) return true
+  return ['local', 'bridge', 'default'].includes(driver)
 }
 
 export function replicasOf(service: ComposeService): number {
@@ -168,12 +175,7 @@ function checkSharing(
   }
   if (service['pid'] === 'host')
     at(['pid']).warn("pid: it sees the guest's processes, not the machine's")
-  if (service['network_mode'] === 'host') {
-    at(['network_mode']).warn(
-      "network_mode: the host is the project's guest. The LAN reaches only the listed ports, " +
-        'and no broadcast passes',
-    )
-  }
+  if (service['network_mode'] === 'host') at(['network_mode']).warn(HOST_MODE_OFFER)
   if (textsAt(service, 'extra_hosts').some((host) => host.endsWith('host-gateway'))) {
     at(['extra_hosts'], 'host-gateway').warn("host-gateway is the project's guest, not the machine")
   }

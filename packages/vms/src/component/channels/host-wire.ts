@@ -32,6 +32,7 @@ const hostState = z.object({
   text: z.string(),
   /** How it finds the guest's dirty pages. A host that names one understands `verify`. */
   tier: z.string().optional(),
+  checkpoints: z.int().optional(),
   epochMs: z.number().optional(),
   pauseMs: z.number().optional(),
   lagMs: z.number().optional(),

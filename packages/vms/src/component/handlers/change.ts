@@ -50,11 +50,13 @@ export async function vmChange(
   const { name, diskMebibytes = 0, renewSystem } = input
   const before = await definitionOf(vms, name)
   if (renewSystem && !before.hasSystemDisk) throw new UsageError(`${name} has no system disk`)
-  const system = renewSystem
-    ? (await vms.images.findSystem(before.image.name, { ...options, renew: true })).ref
-    : given
+  const lan = lanChangeOf(vms, before, input)
+  // The system of an earlier release would leave the new card without an address.
+  const isRenewed = renewSystem === true || (lan?.lanMac !== undefined && before.hasSystemDisk)
+  const finding = { ...options, ...(renewSystem && { renew: true as const }) }
+  const system = isRenewed ? (await vms.images.findSystem(before.image.name, finding)).ref : given
   const apply = (vm: VmDefinition): VmDefinition =>
-    withChanges(renewSystem ? vms.withNewDevices(vm) : vm, input, system)
+    withChanges({ ...(isRenewed ? vms.withNewDevices(vm) : vm), ...lan }, input, system)
   await checkChange(vms, before, apply(before))
   // This refuses if no host answers, since the guest may be serving behind a partition.
   if (!before.belongsTo) await vms.survey.isEnded(await vms.leases.lastGrant(name))
@@ -92,6 +94,17 @@ export async function vmChange(
   return { vm: active ? withPowerCut(vm, before, ended) : vm, isRestarted: startsAgain }
 }
 
+/** Returns the changed field if the request adds or removes the VM's card on the LAN. */
+function lanChangeOf(
+  vms: VmManager,
+  vm: VmDefinition,
+  { lanDevice }: CommandInput<'vm.change'>,
+): Pick<VmDefinition, 'lanMac'> | undefined {
+  if (lanDevice === undefined || lanDevice === (vm.lanMac !== undefined)) return undefined
+  if (vm.network === undefined) throw new UsageError(`${vm.name} was made without a network`)
+  return { lanMac: lanDevice ? vms.planLanMac(vm) : undefined }
+}
+
 /**
  * Returns the definition with the settings of a request.
  * @throws {UsageError} a setting does not apply to this VM
@@ -127,7 +140,7 @@ export function withChanges(
 function shapeOf(vm: VmDefinition): unknown[] {
   const { memoryMebibytes, cpus, diskBus = 'virtio', networkModel = 'virtio', pacing } = vm
   const { selection: _, isDedicated: __, ...tuning } = vm.tuning ?? {}
-  const devices = [memoryMebibytes, cpus, diskBytesOf(vm), diskBus, networkModel]
+  const devices = [memoryMebibytes, cpus, diskBytesOf(vm), diskBus, networkModel, vm.lanMac]
   return [...devices, vm.hardware?.deviceVersion, vm.image.digest, vm.isIsolated, pacing, tuning]
 }
 

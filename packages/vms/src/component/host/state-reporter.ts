@@ -140,12 +140,13 @@ export class StateReporter {
       this.#takeover = { ...this.#takeover, blackoutMs }
       this.#tell({ type: 'takeover', takeover: this.#takeover })
     })
-    host.addEventListener('epoch', ({ detail: { pauseMs, lagMs } }) => {
+    host.addEventListener('epoch', ({ detail: { name, pauseMs, lagMs } }) => {
       const now = clock.now()
       if (now < this.#toldAt + FIGURES_MS) return
       this.#toldAt = now
       const { epochMs, backlogPages, pacing } = host.stats() ?? {}
       this.#change({
+        checkpoints: Number(name.split('.')[1]),
         pauseMs,
         lagMs,
         ...(pacing && { pace: paceOf(pacing) }),

@@ -63,6 +63,8 @@ export const vmHost = z.lazy(() =>
     vcpuThreads: z.array(z.int()).optional(),
     /** How it finds the guest's dirty pages, while it runs the guest. */
     tier: z.string().optional(),
+    /** How many checkpoints it has taken of the guest. */
+    checkpoints: z.int().optional(),
     epochMs: z.number().optional(),
     pauseMs: z.number().optional(),
     lagMs: z.number().optional(),

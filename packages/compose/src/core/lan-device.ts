@@ -1,0 +1,44 @@
+/** What a deploy says about the card by which a project's guest is a device on the LAN. */
+import type { ComposeModel, ComposeResource, ProjectSource } from './project-source.ts'
+
+/** That card in the guest. */
+export const LAN_CARD = 'eth1'
+
+/** The offer for a service with `network_mode: host`. It is left out if the guest has the card. */
+export const HOST_MODE_OFFER: string =
+  "network_mode: the host is the project's guest. The LAN reaches only the listed ports, and no " +
+  'broadcast, multicast or IPv6 passes. To put it on the LAN, give --lan-device'
+
+export function isOnLanCard({ driver, driver_opts: options }: ComposeResource): boolean {
+  return driver === 'ipvlan' && options?.['parent'] === LAN_CARD
+}
+
+function lanNetworkOf({ networks = {} }: ComposeModel): string | undefined {
+  return Object.entries(networks).find(([, network]) => isOnLanCard(network))?.[0]
+}
+
+/** Returns true if a service of the model would be on the LAN with that card. */
+export function usesLanCard(model: ComposeModel): boolean {
+  const isOnHost = Object.values(model.services).some((one) => one['network_mode'] === 'host')
+  return isOnHost || lanNetworkOf(model) !== undefined
+}
+
+/** Returns why the model cannot run without the card. */
+export function lanDeviceLacks(model: ComposeModel, hasCard = false): string[] {
+  const network = lanNetworkOf(model)
+  if (network === undefined || hasCard) return []
+  return [`the network ${network} needs a card on the LAN. To do: give --lan-device`]
+}
+
+/** Returns the warnings for a project that has the card. */
+export function lanDeviceWarnings({
+  model,
+  shares = [],
+}: Pick<ProjectSource, 'model' | 'shares'>): string[] {
+  return [
+    !usesLanCard(model) &&
+      'no service uses the card on the LAN. To do: use network_mode: host, or macvlan',
+    shares.length > 0 &&
+      "shares on the LAN are mounted from the card's address, so allow that on their servers",
+  ].filter((line) => line !== false)
+}
