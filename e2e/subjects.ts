@@ -538,6 +538,13 @@ export const SUBJECTS: readonly Subject[] = [
     long: { covers: "the page's main actions, and a project from a pasted file" },
   },
   {
+    name: 'updates',
+    packages: ['compose', 'images', 'vms', 'events'],
+    needs: ['root', 'qemu', 'registry'],
+    short: { covers: 'scheduled updates to a good and a bad image, beside PostgreSQL' },
+    long: { covers: 'a power failure in one, a migration, and a good and a bad system' },
+  },
+  {
     name: 'upgrade',
     packages: ['management', 'node'],
     needs: [],

@@ -9,8 +9,13 @@ const MEDIA_TYPE = 'application/vnd.oci.image'
 /**
  * @param archivePath - from `prepareContainerArchive`
  * @param repository - its URL in a registry without credentials, as `http://HOST/v2/nginx/`
+ * @param settings - replace fields of the image's `config`, such as `Env`
  */
-export async function pushArchive(archivePath: string, repository: URL): Promise<void> {
+export async function pushArchive(
+  archivePath: string,
+  repository: URL,
+  settings: object = {},
+): Promise<void> {
   const read = (name: string): Buffer<ArrayBuffer> =>
     execFileSync('tar', ['-xOf', archivePath, name], { maxBuffer: Infinity })
   const send = async (url: URL, init: RequestInit): Promise<Response> => {
@@ -26,10 +31,12 @@ export async function pushArchive(archivePath: string, repository: URL): Promise
     await send(target, { method: 'PUT', body })
     return { mediaType: `${MEDIA_TYPE}.${type}`, size: body.length, digest }
   }
+  const image = JSON.parse(read('config.json').toString()) as { config: object }
+  const config = JSON.stringify({ ...image, config: { ...image.config, ...settings } })
   const manifest = {
     schemaVersion: 2,
     mediaType: `${MEDIA_TYPE}.manifest.v1+json`,
-    config: await upload('config.v1+json', read('config.json')),
+    config: await upload('config.v1+json', Buffer.from(config)),
     layers: [await upload('layer.v1.tar+gzip', gzipSync(read('layer.tar')))],
   }
   await send(new URL('manifests/latest', repository), {
