@@ -297,7 +297,7 @@ export class StandInEngine {
       Image: this.#imageId(image),
       Config: { Image: image, Tty: false, Labels },
       Mounts: (service.volumes ?? []).map(({ type, source, target }) => ({
-        ...{ Type: type, Name: `shop_${source}`, Destination: target },
+        ...{ Type: type, Name: `shop_${source}`, Destination: target, RW: true },
       })),
       ...{ RestartCount: 0, HostConfig: { Memory: 0 } },
       State: { Status: 'created', ExitCode: 0, Error: '', OOMKilled: false, ...times, ...health },

@@ -172,7 +172,7 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
     await kit.run('project.deploy-git', { ...kit.https, follow: true })
     const commit = kit.server.commit(shopWith('nginx:2'))
     const startedAt = kit.clock.now()
-    await kit.component.start?.()
+    await kit.component.start?.({ signal: new AbortController().signal })
     await kit.until(() => expect([...kit.events.values()].join()).toContain('was updated'))
     expect(kit.clock.now() - startedAt).toBeGreaterThan(300_000)
     expect(await kit.view()).toMatchObject({ git: { commit }, isFollowing: true })

@@ -29,7 +29,7 @@ async function fetch(kit: GitKit, wanted: Partial<Repository & Fetch> = {}, limi
   using call = localCall(kit.options.signal, kit.clock)
   const repository = { ...kit.https, ...wanted }
   const request = { name, namespace: 'default', shares: { known: [], paths: {} }, repository }
-  return await checkOut(context, { ...request, ...wanted }, call, limits)
+  return await checkOut(context, { ...request, credential: undefined, ...wanted }, call, limits)
 }
 
 /** Returns the commit, the refusal or the error, and ends the checkout. */
