@@ -11,7 +11,7 @@ import {
   mayStandIn,
   monthlyDownloadsOf,
   withoutFuture,
-} from '../src/core/schedule.ts'
+} from '../src/component/schedule.ts'
 
 const HOUR_MS = 3_600_000
 const schedule = { at: '03:00', timeZone: 'Europe/Berlin', since: Date.parse('2027-01-01') }

@@ -1,7 +1,7 @@
 /** Describes the state of the backups, for `mycelium backup`, `status` and the metrics. */
 import type { Finding, Metric } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import { intervalsOf } from '../core/schedule.ts'
+import { intervalsOf } from './schedule.ts'
 import type { BackupOverview } from './commands.ts'
 import { NETWORK_KEY } from './constants.ts'
 import type { Context } from './context.ts'

@@ -2,13 +2,7 @@
 import type { Finding } from '@mycelium/component'
 import type { UnixMs } from '@mycelium/interface'
 import { renderSize } from '@mycelium/storage/component'
-import {
-  DAY_MS,
-  HOUR_MS,
-  type Intervals,
-  LOCAL_INTERVALS,
-  type Outcomes,
-} from '../core/schedule.ts'
+import { DAY_MS, HOUR_MS, type Intervals, LOCAL_INTERVALS, type Outcomes } from './schedule.ts'
 import { NETWORK_KEY, subjectOf } from './constants.ts'
 import { FINDINGS } from './findings.ts'
 import type { Item, Target } from './store.ts'

@@ -1,7 +1,7 @@
 /** The background work: the nightly run, and a recovery. */
 import { isFullNode, ReconcileLoop } from '@mycelium/component'
 import { lastDueAt } from '@mycelium/component/core'
-import { intervalsOf, isSaveDue, isSince, isTestDue, mayStandIn } from '../core/schedule.ts'
+import { intervalsOf, isSaveDue, isSince, isTestDue, mayStandIn } from './schedule.ts'
 import { NETWORK_KEY } from './constants.ts'
 import type { Context, Job } from './context.ts'
 import { assumeIdentity } from './identities.ts'

@@ -2,7 +2,7 @@
 import { codeOf, UsageError } from '@mycelium/component'
 import type { DiskContent } from '@mycelium/vms'
 import { renderMoment } from '../core/moment.ts'
-import { withoutFuture } from '../core/schedule.ts'
+import { withoutFuture } from './schedule.ts'
 import type { BackupInfo } from '../types.ts'
 import type { Input, Result } from './commands.ts'
 import { IMAGE_KEY_PREFIX, NETWORK_KEY } from './constants.ts'

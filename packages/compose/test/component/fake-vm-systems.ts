@@ -6,7 +6,7 @@ type System = Awaited<ReturnType<VmSystems['read']>>
 const systemOf = (packages: string): System => ({ name: 'compose', digest: packages, packages })
 
 export class FakeVmSystems implements VmSystems {
-  present = systemOf('first')
+  present: System = systemOf('first')
   newest: string | Error = 'first'
   lookupCount = 0
   /** Is called after each boot with another system. */

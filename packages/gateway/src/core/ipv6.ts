@@ -7,7 +7,7 @@ export const ICMPV6 = 58
 export const IPV6_ADDRESS_BYTES = 16
 /** The offsets in a frame of the source address, and of what follows the fixed header. */
 export const IPV6_SOURCE_AT = 22
-export const IPV6_PAYLOAD_AT = 54
+const IPV6_PAYLOAD_AT = 54
 const [LENGTH_AT, NEXT_HEADER_AT] = [IP_AT + 4, IP_AT + 6]
 const [HOP_BY_HOP, ROUTING, FRAGMENT, AUTHENTICATION, DESTINATION] = [0, 43, 44, 51, 60]
 const EXTENSIONS = [HOP_BY_HOP, ROUTING, FRAGMENT, AUTHENTICATION, DESTINATION]

@@ -1,7 +1,7 @@
 /** Expires old backups, frees their space, and looks for damage. */
 import { ConflictError } from '@mycelium/component'
 import { renderMoment } from '../../core/moment.ts'
-import { intervalsOf, nightlyPart } from '../../core/schedule.ts'
+import { intervalsOf, nightlyPart } from '../schedule.ts'
 import { selectExpired } from '../../core/retention.ts'
 import type { BackupInfo, CheckResult } from '../../types.ts'
 import { isAcrossBridge, readUsage } from '../bridge-target.ts'

@@ -2,7 +2,7 @@
 import { hostname } from 'node:os'
 import { acquireLock, withRemedy } from '@mycelium/component'
 import { pause } from '@mycelium/interface/system'
-import type { Failure } from '../../core/schedule.ts'
+import type { Failure } from '../schedule.ts'
 import { openAccess } from '../access.ts'
 import { NETWORK_KEY } from '../constants.ts'
 import type { Context, Job } from '../context.ts'

@@ -19,30 +19,12 @@ import { TEXT_BYTES_MAX } from '../../read/stage.ts'
 import { deployGit } from './deploy-git.ts'
 import { readKubernetes } from './deploy-kubernetes.ts'
 import { choiceLines, optionsOf, warningLine } from './deploy-lines.ts'
-import type { ProjectOptions } from './deploy-options.ts'
+import type { DeployOptions } from './deploy-options.ts'
 import { deployProcess } from './deploy-process.ts'
 import { DEPLOY_SCHEMA, type Order, planAndDeploy, wishesOf } from './deploy-project.ts'
 import { deployAsText } from './deploy-text.ts'
 import { isModule, isModuleFile } from './module-file.ts'
 import { imageIn, isArchiveName } from './run-archive.ts'
-
-export interface DeployOptions extends ProjectOptions {
-  readonly file?: readonly string[]
-  readonly yes?: true
-  readonly profile?: readonly string[]
-  readonly envFile?: readonly string[]
-  readonly image?: string
-  readonly replace?: true
-  readonly network: boolean
-  readonly listen?: string
-  readonly git?: string
-  readonly ref?: string
-  readonly path?: string
-  readonly follow?: true
-  readonly gitKey?: string
-  readonly gitTokenFile?: string
-  readonly gitHostKey?: string
-}
 
 const OF_GIT = ['ref', 'path', 'follow', 'gitKey', 'gitTokenFile', 'gitHostKey'] as const
 

@@ -17,7 +17,7 @@ import {
 import { TEXT_BYTES_MAX } from '../../read/stage.ts'
 import { callProject } from '../client.ts'
 import { AUTHORITIES_LENGTH_MAX } from '../git/schemas.ts'
-import type { DeployOptions } from './deploy-action.ts'
+import type { DeployOptions } from './deploy-options.ts'
 import { httpsWishOf } from './deploy-https.ts'
 import { warningLine } from './deploy-lines.ts'
 import { namedLogin, readNamedPassword } from './deploy-logins.ts'

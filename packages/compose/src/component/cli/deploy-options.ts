@@ -1,4 +1,4 @@
-/** The options that `deploy` and `run` share. */
+/** The options that `deploy` and `run` share, and the type of those of `deploy`. */
 import {
   addNodeOptions,
   addRuleOptions,
@@ -38,6 +38,24 @@ export interface ProjectOptions extends NodeOptions, PlacementRules {
   /** Undefined keeps what an earlier deploy allowed. */
   readonly plainHttp?: boolean
   readonly insecureRegistry?: readonly string[]
+}
+
+export interface DeployOptions extends ProjectOptions {
+  readonly file?: readonly string[]
+  readonly yes?: true
+  readonly profile?: readonly string[]
+  readonly envFile?: readonly string[]
+  readonly image?: string
+  readonly replace?: true
+  readonly network: boolean
+  readonly listen?: string
+  readonly git?: string
+  readonly ref?: string
+  readonly path?: string
+  readonly follow?: true
+  readonly gitKey?: string
+  readonly gitTokenFile?: string
+  readonly gitHostKey?: string
 }
 
 export function addProjectOptions(command: Command): Command {

@@ -6,8 +6,7 @@ import {
   repeated,
   yesOption,
 } from '@mycelium/component/cli'
-import type { DeployOptions } from './deploy-action.ts'
-import { addProjectOptions } from './deploy-options.ts'
+import { addProjectOptions, type DeployOptions } from './deploy-options.ts'
 
 /** Adds `mycelium deploy`. */
 export const addDeploy: AddCommand = (program, act) => {

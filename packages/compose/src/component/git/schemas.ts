@@ -5,7 +5,7 @@ import { COMMIT, parseRepositoryUrl, REF } from '../../core/git/address.ts'
 import { shareName } from '../shares/commands.ts'
 
 /** The most characters of a deploy key or a token. An RSA key of 8,192 bits has 6,500. */
-export const CREDENTIAL_LENGTH_MAX = 8_192
+const CREDENTIAL_LENGTH_MAX = 8_192
 /** The most characters of a server's own CAs. A followed project's record keeps them. */
 export const AUTHORITIES_LENGTH_MAX = 16_384
 const PROFILES_MAX = 32

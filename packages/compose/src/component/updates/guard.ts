@@ -24,8 +24,9 @@ import { awaitBoot } from '../snapshots/await-boot.ts'
 import { rollBack } from '../snapshots/rollback.ts'
 import { takeSnapshot } from '../snapshots/take.ts'
 import { drive } from './drive.ts'
+import type { GuardedRun } from './guarded-run.ts'
 import { judge } from './judge.ts'
-import { CANDIDATE_KINDS, type CandidateKind, type GuardedRun } from './kinds.ts'
+import { CANDIDATE_KINDS, type CandidateKind } from './kinds.ts'
 import { reportGuarded, saveGuarded } from './report.ts'
 
 /** A step that changes something has failed if it takes longer. It may have to build an image. */

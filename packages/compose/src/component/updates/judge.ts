@@ -9,7 +9,7 @@ import { askEngine } from '../describe.ts'
 import { guestOf } from '../guest.ts'
 import { offeredSigns, offeredUnanswered } from '../health-offers.ts'
 import type { ProjectRecord } from '../store.ts'
-import type { GuardedRun } from './kinds.ts'
+import type { GuardedRun } from './guarded-run.ts'
 
 const POLL_INTERVAL_MS = 5_000
 /** After this many polls in a row that say nothing, it lets go of the project's lock. */

@@ -1,23 +1,14 @@
 /** How each kind of candidate is applied and undone. All of it can be repeated. */
 import * as z from 'zod'
-import type { GuardedChange } from '../../core/updates/guarded-change.ts'
 import { ComposeFailedError } from '../../errors.ts'
 import type { Call } from '../call.ts'
 import { lastGoodOf } from '../changes/carry-out.ts'
-import type { Context } from '../context.ts'
 import { withEngineRetries } from '../engine-access.ts'
 import { awaitBoot } from '../snapshots/await-boot.ts'
 import { beginChange, endOfChange } from '../snapshots/change.ts'
 import { returnTo } from '../snapshots/deployment.ts'
 import { applyRevert, revert } from '../snapshots/rollback.ts'
-import type { ProjectRecord } from '../store.ts'
-
-/** A guarded change, and its project as it was when the step began. */
-export interface GuardedRun {
-  readonly context: Context
-  readonly record: ProjectRecord
-  readonly change: GuardedChange
-}
+import type { GuardedRun } from './guarded-run.ts'
 
 export interface CandidateKind {
   /** True if `apply` and `goBack` have to wait while the guest does not run. */

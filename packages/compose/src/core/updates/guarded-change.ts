@@ -8,7 +8,7 @@ import type { UnixMs } from '@mycelium/interface'
 /** A step that fails this often has failed. It may fail once because its guest has just moved. */
 const FAILURES_MAX = 2
 /** A candidate that is interrupted this often may itself be the cause. */
-export const STARTS_MAX = 5
+const STARTS_MAX = 5
 /** A snapshot is taken again if it has got this old before anything has changed. */
 const SNAPSHOT_AGE_MS_MAX = 600_000
 /** `failure_action` drops no more data than was written in this time. */
