@@ -73,6 +73,7 @@ const WORDS: Readonly<Record<string, string>> = {
   'snapshot take': 'x',
   'ssh add': 'x @key',
   'task run': '@text',
+  update: 'x',
   'upgrade apply': '@text --no-wait',
   'upgrade renew': '--no-wait',
   'upgrade resume': '--no-wait',

@@ -321,7 +321,8 @@ export const PROJECT_COMMANDS = {
     summary: 'Create or change a project from a git repository',
     access: { role: 'admin', on: { field: 'name', creates: true } },
     authority: 'admin',
-    auditedFields: ['name', 'url', 'ref', 'commit', 'follow'],
+    // A URL may have a token in it, and is audited before it is checked.
+    auditedFields: ['name', 'ref', 'commit', 'follow'],
     input: fromGit,
     output: z.lazy(() => changed.unwrap().extend({ lines })),
   },

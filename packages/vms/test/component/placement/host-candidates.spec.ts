@@ -35,17 +35,19 @@ it("a candidate's free memory is its reported memory less what other VMs use", (
   expect(candidates).toEqual([
     {
       ...{ node: here, vms: 2, rivals: 2, isGateway: false, rttMs: 0, cores: 4, abilities },
+      activeVms: 1,
       freeMebibytes: 4_096 - 512 - 220,
     },
     {
       node: near,
       vms: 1,
+      activeVms: 1,
       rivals: 1,
       isGateway: true,
       rttMs: 3,
       cores: 4,
       freeMebibytes: 2_048 - 564,
     },
-    { node: silent, vms: 0, rivals: 0, isGateway: false, cores: 4 },
+    { node: silent, vms: 0, activeVms: 0, rivals: 0, isGateway: false, cores: 4 },
   ])
 })
