@@ -72,7 +72,9 @@ fix_addresses() {
 # interface, also those that are meant for loopback or for a proxy, so it must not forward from it.
 close_lan_card() {
   for program in iptables ip6tables; do
-    $program -t mangle -A FORWARD -i eth1 -j DROP || fail 'cannot close the card on the LAN'
+    # Containers on a bridge reach IPv6 addresses by this card, and need the replies.
+    $program -t mangle -A FORWARD -i eth1 -m conntrack --ctdir REPLY -j RETURN &&
+      $program -t mangle -A FORWARD -i eth1 -j DROP || fail 'cannot close the card on the LAN'
   done
 }
 
