@@ -188,7 +188,7 @@ async function upgrade({ network, nodes }: Guest, isReleased: boolean): Promise<
   const packed = run('pack', file, '--key', key, '--as', NEXT_VERSION, '-o', 'json')
   const words = ['upgrade', file, '--hold-seconds', '5']
   const refusal =
-    /cannot read \(access-accounts 1, access-record 2, vm-definition 11\).*--accept undo/
+    /cannot read \(access-accounts 1, access-record 2, vm-definition 12\).*--accept undo/
   if (isReleased) await assert.rejects(network.run('1', words), refusal)
   await network.run('1', [...words, ...(isReleased ? ['--accept', 'undo'] : [])])
   return (JSON.parse(packed) as { readonly id: string }).id

@@ -78,7 +78,8 @@ async function push(page: string, changes: object = {}): Promise<string> {
 async function untilHistoryHas(wanted: RegExp): Promise<void> {
   let history = ''
   const check = async (): Promise<string | undefined> => {
-    history = await node.type(['events', 'shop'])
+    const { events } = await node.command('events.list', { subject: 'shop' })
+    history = events.map(({ message }) => message).join('\n')
     return wanted.test(history) ? undefined : history
   }
   await lan.formation.wait(check, `the event ${wanted}`).catch(async (error: unknown) => {
@@ -96,7 +97,7 @@ async function expectVersion(commit: string, page: string): Promise<void> {
   assert.match(await ann('exec shop web cat /data/row /proc/1/environ'), /^kept.*GREETING=hello/s)
 }
 
-await node.type(['config', 'set', 'followSeconds', '10'])
+await node.type(['config', 'set', 'followSeconds', '10', '--try-seconds', '300'])
 await node.type(['namespace', 'create', 'club'])
 await node.type(['person', 'add', 'ann', '--grant', 'club=admin'])
 writeFileSync(join(home, 'token'), await node.type(['person', 'invite', 'ann']))

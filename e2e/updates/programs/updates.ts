@@ -55,15 +55,16 @@ async function mycelium(...words: string[]): Promise<string> {
 }
 
 const sql = (text: string) => other.type(['exec', SHOP, 'db', 'psql', '-Atc', text])
-const running = async () => (await one.type(['exec', SHOP, 'web', 'printenv', 'VERSION'])).trim()
+const running = async () =>
+  (await one.type(['exec', SHOP, 'web', 'sh', '-c', 'echo $VERSION'])).trim()
 
 async function view(): Promise<ProjectView> {
   return (await one.command('project.list', { name: SHOP })).projects[0]!
 }
 
 async function updateEvents(): Promise<string[]> {
-  const lines = (await one.type(['events', SHOP])).split('\n')
-  return lines.filter((line) => /update of|was updated/.test(line))
+  const { events } = await one.command('events.list', { subject: SHOP })
+  return events.map(({ message }) => message).filter((line) => /update of|was updated/.test(line))
 }
 
 /** Writes rows until a condition holds. Commands may fail meanwhile, as after a power failure. */
