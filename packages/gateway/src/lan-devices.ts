@@ -167,6 +167,8 @@ class HeldCard implements LanDevice {
 
   #note(field: 'address' | 'refused', value: string): void {
     if (this[field] === value) return
+    // A refusal may have been about the former address.
+    if (field === 'address') this.refused = undefined
     this[field] = value
     this.#init.changed()
   }

@@ -63,6 +63,10 @@ export async function checkImages(api: EngineApi): Promise<ImageCheck> {
   return { newer, failures, hubCount }
 }
 
+export async function usedImageIds(api: EngineApi): Promise<string[]> {
+  return (await listContainers(api)).map(({ Image }) => Image)
+}
+
 /** Returns undefined if the tag has moved only for other platforms. */
 export async function fetchNewer(
   api: EngineApi,

@@ -23,6 +23,7 @@ import {
   type NewerImage,
   type UpdatePolicy,
   updatePolicyOf,
+  usedImageIds,
 } from './newer-images.ts'
 import { readNotes, readOwn } from './notes.ts'
 import { type OneOffRequest, withOneOff } from './one-off.ts'
@@ -142,6 +143,8 @@ export interface ProjectEngine {
   wouldUpdate(options?: ProgressOptions & { readonly policy?: 'always' }): Promise<boolean>
   /** Asks the registries which images have another digest under their tag. It pulls nothing. */
   checkImages(options?: EngineOptions): Promise<ImageCheck>
+  /** Returns the ids of the images that the project's containers have. */
+  usedImageIds(options?: EngineOptions): Promise<string[]>
   /** Pulls a newer image and returns its id, unless its services have that. No tag moves. */
   fetchNewer(image: NewerImage, options?: ProgressOptions): Promise<string | undefined>
   /** Like `update`, with images that the guest has, whose ids are given by service. */
@@ -219,6 +222,7 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     update: (options) => update(api(options), progress(options)),
     wouldUpdate: (options) => wouldUpdate(api(options), progress(options), options?.policy),
     checkImages: (options) => checkImages(api(options)),
+    usedImageIds: (options) => usedImageIds(api(options)),
     fetchNewer: (image, options) => fetchNewer(api(options), image, progress(options)),
     useImages: (ids, options) => useImages(api(options), ids, progress(options)),
     updatePolicy: (options) => updatePolicyOf(api(options)),

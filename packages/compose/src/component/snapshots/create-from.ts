@@ -79,7 +79,9 @@ async function createUnfilled(
   if (await findVm(context, name, call))
     throw new ConflictError(`there is a project or VM ${name} already`)
   const inNamespace = namespace && ({ version: 2, namespace } as const)
-  const fresh = { ...createRecord(context, name), ...inNamespace, isFilling: true, fillId }
+  // The network's window might install the very version that made the restore necessary.
+  const updates = { schedule: { images: 'off', system: 'off' } } as const
+  const fresh = { ...createRecord(context, name), ...inNamespace, isFilling: true, fillId, updates }
   const record = await context.records.create(fresh, call)
   if (record.id !== fresh.id) throw new ConflictError(`there is a project ${name} already`)
   return record

@@ -123,10 +123,14 @@ async function fetchImages(context: Context, record: ProjectRecord, call: Call):
     (now) => ({ check: now.check && { ...now.check, ...summaryOf({ ...found, newer }, now) } }),
     call,
   )
+  // The new image of a stopped service could not be judged.
+  const all = await withEngineRetries(context, record, call, (engine) => engine.services(call))
+  const isStarted = (service: string): boolean =>
+    !all.some(({ name, isStopped }) => name === service && isStopped)
   const ids = newer.flatMap(({ services, id, isExcluded }) =>
     isExcluded || id === undefined || rejected.includes(id)
       ? []
-      : services.map((service) => [service, id] as const),
+      : services.filter(isStarted).map((service) => [service, id] as const),
   )
   if (ids.length === 0) return undefined
   const details = Object.fromEntries(ids)

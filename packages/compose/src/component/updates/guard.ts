@@ -1,12 +1,13 @@
 /** Begins guarded changes, and carries out their steps. All of it needs the project's lock. */
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { codeOf } from '@mycelium/component'
+import { codeOf, ConflictError } from '@mycelium/component'
 import { splitRemedy } from '@mycelium/component/core'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause, within } from '@mycelium/interface/system'
 import {
   type Candidate,
+  DROPPED_MS_MAX,
   endAs,
   type GuardedChange,
   newChange,
@@ -18,7 +19,7 @@ import { saveLog } from '../changes/deploy-log.ts'
 import { finishPublishing } from '../changes/finish.ts'
 import { isInterruption, isUndo } from '../changes/underway.ts'
 import type { Context } from '../context.ts'
-import { withEngine, withEngineRetries } from '../engine-access.ts'
+import { isUnreachable, withEngine, withEngineRetries } from '../engine-access.ts'
 import { guestOf } from '../guest.ts'
 import { awaitBoot } from '../snapshots/await-boot.ts'
 import { rollBack } from '../snapshots/rollback.ts'
@@ -111,8 +112,12 @@ async function perform(run: GuardedRun, kind: CandidateKind, call: Call): Promis
     return await within(STEP_MS_MAX, call.signal, (signal) => act(run, kind, { ...call, signal }))
   } catch (error) {
     if (isInterruption(error, call)) throw error
-    // A machine that is away must not lead to a rollback that drops data.
-    if (codeOf(error) === 'ERR_NODE_NOT_READY' && change.causes.length > 0) throw error
+    if (codeOf(error) === 'ERR_NODE_NOT_READY' && change.causes.length > 0) {
+      // A machine that is away must not lead to a rollback that drops data.
+      const { state } = await guestOf(context, run.record, call)
+      if (state !== 'running' || !isUnreachable((error as Error).cause)) throw error
+      return { type: 'failed', cause: 'its engine does not answer', isUnseen: true }
+    }
     if (step !== 'apply') return { type: 'failed', cause: causeOf(error) }
     await keepEvidence(run, messageOf(error), call)
     const isUntouched = isDeepStrictEqual(await versionAsJson(run, kind, call), baseline?.former)
@@ -158,11 +163,14 @@ async function versionAsJson(run: GuardedRun, kind: CandidateKind, call: Call): 
 /** A second rollback would also drop what was written since the first. */
 async function rollBackOnce({ context, record, change }: GuardedRun, call: Call): Promise<void> {
   const { name } = record
-  const { name: snapshot = '' } = change.baseline?.snapshot ?? {}
+  const { name: snapshot = '', time = 0 } = change.baseline?.snapshot ?? {}
   await finishPublishing(context, name, call)
   const all = await context.vmDisks.list(name, call)
   const position = all.findIndex((one) => one.name === snapshot)
   if (position >= 0 && all.slice(position).some(isUndo)) return
+  // The project may have been used for days since an earlier attempt was interrupted.
+  if (context.clock.unixMs() - time > DROPPED_MS_MAX)
+    throw new ConflictError('it would drop more than three hours of data')
   await rollBack(context, await context.records.get(name, call), snapshot, call)
 }
 

@@ -9,6 +9,7 @@ import { beginChange, endOfChange } from '../snapshots/change.ts'
 import { returnTo } from '../snapshots/deployment.ts'
 import { applyRevert, revert } from '../snapshots/rollback.ts'
 import type { GuardedRun } from './guarded-run.ts'
+import { storedSystem } from './schemas.ts'
 
 export interface CandidateKind {
   /** True if `apply` and `goBack` have to wait while the guest does not run. */
@@ -21,10 +22,6 @@ export interface CandidateKind {
 }
 
 const imageIds = z.record(z.string(), z.string())
-const system = z.object({
-  ...{ name: z.string(), digest: z.string() },
-  ...{ checkedAt: z.int().optional(), packages: z.string().optional() },
-})
 
 /** For the candidates that the engine records as a version, and so can revert. */
 const IN_ENGINE: Omit<CandidateKind, 'apply'> = {
@@ -51,7 +48,7 @@ export const CANDIDATE_KINDS: Readonly<Record<string, CandidateKind>> = {
 }
 
 function bootWith({ context, record }: GuardedRun, wanted: unknown, call: Call): Promise<void> {
-  return context.vmSystems.bootWith(record.name, system.parse(wanted), call)
+  return context.vmSystems.bootWith(record.name, storedSystem.parse(wanted), call)
 }
 
 function fingerprint({ context, record }: GuardedRun, call: Call) {

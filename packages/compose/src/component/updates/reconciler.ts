@@ -1,6 +1,7 @@
 /** The background loop that checks for newer versions, and begins scheduled updates. */
 import { acquireLock, codeOf, ReconcileLoop } from '@mycelium/component'
 import { openSpanOf } from '@mycelium/component/core'
+import { within } from '@mycelium/interface/system'
 import { stateBy } from '../../core/project-health.ts'
 import { isHalted } from '../../core/updates/outcomes.ts'
 import {
@@ -25,6 +26,8 @@ import { isTurnTaken, TURN_LEASE } from './turn.ts'
 const INTERVAL_MS = 60_000
 /** A project that was given up counts as repaired if it is well after this time. */
 const HALTED_MS_MIN = 600_000
+/** The limit of a daily check. Commands wait for it, because it has the project's lock. */
+const CHECK_MS_MAX = 90_000
 
 type Job = (call: Call) => Promise<unknown>
 
@@ -71,14 +74,15 @@ export class UpdateReconciler {
     const repaired = own.find((record) => this.#isRepaired(record, now))
     if (repaired) return (call) => this.#resume(repaired, call)
     if (isTurnTaken(all, now)) return undefined
-    const mayAsk = mayAskHub(network.hubRequests, now)
+    const mayAsk = mayAskHub('update', network.hubRequests, now)
     const [due] = dueAttempts(own, network, now).filter(({ part }) => mayAsk || part === 'system')
     if (due) return (call) => attemptUpdate(context, due, call)
     if (!this.#makesChecks || own.length === 0) return undefined
     const isDue = (at: number | undefined) => isCheckDue(at, now, clock.now() - this.#startedAt)
     if (isDue(network.systemCheck?.at)) return (call) => checkSystem(context, call)
+    const mayCheck = mayAskHub('check', network.hubRequests, now)
     const [unchecked] = own
-      .filter(({ updates }) => mayAsk && isDue(updates?.check?.at))
+      .filter(({ updates }) => mayCheck && isDue(updates?.check?.at))
       .sort((one, other) => (one.updates?.check?.at ?? 0) - (other.updates?.check?.at ?? 0))
     return unchecked && ((call) => this.#check(unchecked, call))
   }
@@ -88,7 +92,8 @@ export class UpdateReconciler {
     const context = this.#context
     const { records, clock, logger } = context
     const vm = await findGuest(context, record, call)
-    const check = (own: Call) => checkImages(context, record, own)
+    const check = (own: Call) =>
+      within(CHECK_MS_MAX, own.signal, (signal) => checkImages(context, record, { ...own, signal }))
     try {
       if (vm?.state === 'running' && !vm.isIsolated)
         return void (await withProjectLock(context, record.name, call, check, 'fail'))

@@ -1,11 +1,17 @@
 /** Ends guarded changes. Each gets exactly one event, whichever node tells the history. */
 import type { AbortOptions } from '@mycelium/interface'
+import { within } from '@mycelium/interface/system'
 import { endAs, type GuardedChange } from '../../core/updates/guarded-change.ts'
-import { eventTypeOf, outcomesAfter, outcomesAfterCommand } from '../../core/updates/outcomes.ts'
+import { eventTypeOf, outcomesAfter, withRejected } from '../../core/updates/outcomes.ts'
+import { windowOf } from '../../core/updates/schedule.ts'
 import type { Context } from '../context.ts'
+import { withEngine } from '../engine-access.ts'
 import type { ProjectRecord, Underway } from '../store.ts'
-import type { ImagesCheck } from './schemas.ts'
+import { type ImagesCheck, storedSystem } from './schemas.ts'
 import { changeUpdates } from './store.ts'
+
+/** How long a rollback waits to learn which images it leaves. */
+const ASK_MS_MAX = 30_000
 
 /** Stores the state of a project's guarded change. It needs the project's lock. */
 export async function saveGuarded(
@@ -54,25 +60,48 @@ export async function yieldToCommand(
 ): Promise<ProjectRecord> {
   let record = before
   const { guarded } = before
+  const isUndoing = kind === 'revert' || kind === 'rollback'
   if (guarded) {
+    // No command returns to a former system, and the new one may be unable to boot.
+    const { candidate, step, baseline } = guarded
+    const isInDoubt = step === 'return' || (isUndoing && (step === 'apply' || step === 'judge'))
+    if (candidate.kind === 'system' && isInDoubt)
+      await context.vmSystems.bootWith(record.name, storedSystem.parse(baseline?.former), options)
     const ended = guarded.outcome ? guarded : endAs(guarded, 'replaced')
     await saveGuarded(context, record, ended, options)
     await reportGuarded(context, record, ended, options)
     // The event above also covers the step that it had begun.
     record = await context.records.change(record, () => ({ underway: undefined }), options)
   }
-  if (record.updates === undefined) return record
-  const undone = kind === 'revert' || kind === 'rollback' ? record.ending?.occurrence : undefined
+  const left = isUndoing ? await imagesThatMayReturn(context, record, options) : []
+  if (record.updates === undefined && left.length === 0) return record
   return await changeUpdates(
     context.records,
     record,
     (now) => ({
-      ...outcomesAfterCommand(now, undone),
+      last: now.last && { ...now.last, fix: undefined },
+      rejected: left.length > 0 ? withRejected(now.rejected, left) : now.rejected,
       // The images may be others afterwards. An update knows whether they are.
       check: kind === 'update' ? now.check : now.check && { at: now.check.at },
     }),
     options,
   )
+}
+
+/** Returns the ids of the images that a person rolls back, so that no window installs them again. */
+async function imagesThatMayReturn(
+  context: Context,
+  record: ProjectRecord,
+  { signal = new AbortController().signal }: AbortOptions,
+): Promise<readonly string[]> {
+  const { last, schedule: own } = record.updates ?? {}
+  const isOfLast = last !== undefined && last.id === record.ending?.occurrence
+  const known = isOfLast && last.kind !== 'system' ? last.keys : []
+  if (!windowOf('images', { own, network: context.updates.cached.schedule })) return known
+  const ask = (signal: AbortSignal) =>
+    withEngine(context, record, (engine) => engine.usedImageIds({ signal }))
+  // A rollback must also work if the engine does not.
+  return [...known, ...(await within(ASK_MS_MAX, signal, ask).catch(() => []))]
 }
 
 function checkAfter(check: ImagesCheck, change: GuardedChange): ImagesCheck {

@@ -19,6 +19,14 @@ export const schedule = z.lazy(() => {
   return z.object({ images: choice, system: choice })
 })
 
+/** The system of a guest, as a candidate or as the version before it. */
+export const storedSystem = z.lazy(() =>
+  z.object({
+    ...{ name: z.string(), digest: z.string() },
+    ...{ checkedAt: z.int().optional(), packages: z.string().optional() },
+  }),
+)
+
 /** A `GuardedChange`. */
 export const guardedChange = z.lazy(() =>
   z.looseObject({

@@ -18,6 +18,8 @@ const WITH_SCHEME = new RegExp(
 )
 /** The form of `scp`, as in `git@example.org:shop.git`. */
 const WITH_COLON = new RegExp(`^(?=.+@.+:)${SERVER}:(?!-|//)(?<path>${PATH})$`, 'i')
+/** Matches the tokens of GitHub, GitLab and Gitea, which people put in place of the user. */
+const TOKEN = /^(?:gh[a-z]_|github_pat_|glpat-)|^\w{32,}$/
 const PORTS = { https: 443, ssh: 22 }
 
 /** Matches `HEAD`, a branch, a tag or a commit, but no option, pattern or refspec. */
@@ -34,6 +36,8 @@ export function parseRepositoryUrl(url: string): RepositoryAddress | string {
   const port = Number(groups['port'] ?? PORTS[protocol])
   if (host === undefined || port > 65_535)
     return 'the URL must be https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH'
+  if (protocol === 'https' && TOKEN.test(user))
+    return 'the URL has a token. To do: give that by --git-token-file'
   const own = protocol === 'ssh' ? path.replace(/^\/(?=~)/, '') : path
   return { protocol, user, host: host.toLowerCase(), port, path: own }
 }

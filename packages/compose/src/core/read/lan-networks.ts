@@ -58,8 +58,13 @@ function onLan(
   const { mac_address: own = mac, ...how } = (joined[key] ?? {}) as Record<string, unknown>
   if (own !== undefined) at(['mac_address']).warn('mac_address is left out, as ipvlan has only one')
   const isOnlyThere = Object.keys(joined).length === 1
-  if (isOnlyThere && service.ports?.length)
-    at(['ports']).warn('ports are left out, as the LAN reaches all of them at its own address')
+  if (service.ports?.length) {
+    at(['ports']).warn(
+      isOnlyThere
+        ? 'ports are left out, as the LAN reaches all of them at its own address'
+        : 'its published ports do not answer the LAN. To do: use its own address there',
+    )
+  }
   const networks = { ...joined, [key]: how }
   return { dns: [router], ...service, networks, ...(isOnlyThere && { ports: [] }) }
 }

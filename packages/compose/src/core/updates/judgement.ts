@@ -70,6 +70,9 @@ export class Judgement {
     const before = this.#lastedMs
     this.#lastedMs = new Map()
     if (seen === undefined || isHidden(seen)) return { type: 'unknown' }
+    // A service that a person has stopped meanwhile does not show whether its version works.
+    if (seen.services?.some(({ name, isStopped }) => isStopped && this.#running.includes(name)))
+      return { type: 'unknown' }
     this.#totalMs += passedMs
     const problems = problemsOf(seen, this.#running)
     const kinds = problems.length > 0 ? problems.map(({ kind }) => kind) : (['none'] as const)

@@ -73,21 +73,6 @@ export function outcomesAfter(
   return { last, rejected: hasFailed ? withRejected(rejected, keys) : rejected }
 }
 
-/**
- * Returns what a project remembers once a person has begun a change.
- * @param undone - the id of the change that the person rolls back, which must not come back
- */
-export function outcomesAfterCommand(
-  { last, rejected }: Outcomes,
-  undone: string | undefined,
-): Outcomes {
-  if (last === undefined) return {}
-  return {
-    last: { ...last, fix: undefined },
-    rejected: last.id === undone ? withRejected(rejected, last.keys) : rejected,
-  }
-}
-
 /** Returns the type of the event for an outcome. */
 export function eventTypeOf(outcome: Outcome): string {
   if (outcome === 'updated') return 'project.update'
@@ -100,7 +85,7 @@ export function utcText(time: UnixMs): string {
   return new Date(time).toISOString().replace(/T(.{8}).*/, ' $1 UTC')
 }
 
-function withRejected(rejected: readonly string[] = [], keys: readonly string[]): string[] {
+export function withRejected(rejected: readonly string[] = [], keys: readonly string[]): string[] {
   return [...new Set([...rejected, ...keys])].slice(-REJECTED_MAX)
 }
 

@@ -79,8 +79,14 @@ export function countedRequests(all: readonly HubRequests[] = [], now: UnixMs): 
   return all.filter(({ at, count }) => count > 0 && Math.abs(now - at) < HUB_PERIOD_MS)
 }
 
-export function mayAskHub(all: readonly HubRequests[] | undefined, now: UnixMs): boolean {
-  return countedRequests(all, now).reduce((sum, { count }) => sum + count, 0) < HUB_REQUESTS_MAX
+/** Daily checks get only half of the requests, so that they cannot keep windows from being used. */
+export function mayAskHub(
+  purpose: 'check' | 'update',
+  all: readonly HubRequests[] | undefined,
+  now: UnixMs,
+): boolean {
+  const used = countedRequests(all, now).reduce((sum, { count }) => sum + count, 0)
+  return used < (purpose === 'check' ? HUB_REQUESTS_MAX / 2 : HUB_REQUESTS_MAX)
 }
 
 /** True for a time that a wrong clock has written. */

@@ -173,6 +173,24 @@ describe('a window', () => {
     expect(kit.vmDisks.snapshots).toHaveLength(1)
   })
 
+  it('stops and asks if a new image leaves the engine silent', async () => {
+    const kit = await UpdatesKit.open(ROLLS_BACK)
+    kit.publish(1)
+    await kit.run('project.schedule', { name, part: 'images', window: windowIn(-1) })
+    await kit.until(async () => expect((await kit.record()).guarded?.step).toBe('judge'))
+    kit.isEngineReached = false
+    kit.engine.disconnect()
+    await kit.until(() => expect(kit.told.join()).toContain('could not be brought back'))
+    expect(kit.vmDisks.snapshots).toHaveLength(1)
+  })
+
+  it('leaves the image of a stopped service alone', async () => {
+    const kit = await UpdatesKit.open()
+    await kit.finish(kit.run('project.stop', { name, services: ['web'] }))
+    kit.publish(1)
+    expect(await kit.window()).toEqual([])
+  })
+
   it('does not start without a snapshot, and does not reject the image', async () => {
     const kit = await UpdatesKit.open()
     kit.publish(1)
@@ -234,6 +252,29 @@ describe("a person's rollback", () => {
     await kit.window()
     await kit.finish(kit.disks.revert(name, {}))
     expect([await kit.window(), kit.running]).toEqual([[], OLD])
+  })
+
+  it('of an update by hand is not undone by the next window', async () => {
+    const kit = await UpdatesKit.open()
+    await kit.run('project.schedule', { name, part: 'images', window: windowIn(3) })
+    kit.publish(1)
+    await kit.finish(kit.run('project.update', { name, only: 'images' }))
+    await kit.finish(kit.disks.revert(name, {}))
+    expect([await kit.window(), kit.running]).toEqual([[], OLD])
+  })
+
+  it('brings the former system back while a new one cannot boot', async () => {
+    const kit = await UpdatesKit.open()
+    const { vmSystems } = kit
+    vmSystems.newest = 'bad'
+    vmSystems.onBoot = () => {
+      kit.isEngineReached = vmSystems.present.packages !== 'bad'
+      kit.engine.disconnect()
+    }
+    await kit.run('project.schedule', { name, part: 'system', window: windowIn(-1) })
+    await kit.until(async () => expect((await kit.record()).guarded?.step).toBe('judge'))
+    await kit.finish(kit.disks.rollBack(name, 'update-1', {}))
+    expect([vmSystems.present.packages, kit.running]).toEqual(['first', OLD])
   })
 
   it('ends an update that is being judged', async () => {

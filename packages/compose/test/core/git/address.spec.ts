@@ -35,6 +35,11 @@ it.each([
   expect(parseRepositoryUrl(url)).toMatch(/^the URL must be/)
 })
 
+it('refuses a token in place of the user', () => {
+  for (const token of ['ghp_made_up', 'glpat-made-up', '0'.repeat(40)])
+    expect(parseRepositoryUrl(`https://${token}@example.org/shop`)).toMatch(/^the URL has a token/)
+})
+
 it('refuses a password without quoting it', () => {
   expect(parseRepositoryUrl('https://ann:hunter2@example.org/shop')).toBe(
     'the URL has a password. To do: give that by --git-token-file',

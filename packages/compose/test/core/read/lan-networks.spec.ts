@@ -37,6 +37,7 @@ it('makes macvlan ipvlan on the card, says so, and removes what that cannot have
     expect.stringMatching(/^networks.lan.driver warning: .* becomes ipvlan .* --lan-device /),
     expect.stringMatching(/^services.only.mac_address warning/),
     expect.stringMatching(/^services.only.ports warning/),
+    expect.stringMatching(/^services.both.ports warning: .* do not answer the LAN/),
   ])
 })
 

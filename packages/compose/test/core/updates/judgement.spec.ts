@@ -24,7 +24,8 @@ function verdictOf(at: (second: number) => Observation | undefined, monitorMs = 
 
 it.each([
   [seen(), '60: passed'],
-  [seen({ state: 'exited', exitCode: 137, isStopped: true }), '60: passed'],
+  [seen({ state: 'exited', exitCode: 137, isStopped: true }), 'none'],
+  [seen({ name: 'spare', state: 'exited', exitCode: 137, isStopped: true }), '60: passed'],
   [seen({ name: 'job', state: 'exited', exitCode: 0 }), '60: passed'],
   [seen({ state: 'exited', exitCode: 0 }), '60: web has exited'],
   [seen({ state: 'exited', exitCode: 1 }), '60: web has exited with code 1'],

@@ -47,7 +47,9 @@ it('checks daily, and for the first time only after hours', () => {
 })
 
 it('stops asking Docker Hub at its share of the limit, for six hours', () => {
-  const asked = (count: number, hours: number) => mayAskHub([{ at: 0, count }], hours * HOUR_MS)
+  expect(mayAskHub('check', [{ at: 0, count: HUB_REQUESTS_MAX / 2 }], 0)).toBe(false)
+  const asked = (count: number, hours: number) =>
+    mayAskHub('update', [{ at: 0, count }], hours * HOUR_MS)
   const max = HUB_REQUESTS_MAX
   expect([asked(max - 1, 0), asked(max, 5.9), asked(max, 6)]).toEqual([true, false, true])
 })
