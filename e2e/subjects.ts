@@ -194,7 +194,7 @@ export const SUBJECTS: readonly Subject[] = [
     tests: systemTests('compose'),
     short: { covers: '`deploy`, its plan, and the engine without a guest' },
     long: {
-      covers: 'templates of app stores, NFS and SMB shares, and `--follow`, in real guests',
+      covers: 'templates of app stores, shares, `--follow` and a serial device, in real guests',
       needs: ['nas'],
     },
   },

@@ -31,7 +31,7 @@ const SCRIPTS = {
   dhcp: `${RUN}
     exec $run/dnsmasq --no-daemon --conf-file=/dev/null --port=0 --leasefile-ro --no-ping \\
       --dhcp-range=10.203.0.0,static --dhcp-host=${CLIENT.mac},${CLIENT.address}`,
-  passwd: 'root:x:0:0::/:/bin/sh\navahi:x:0:0::/:/bin/sh',
+  passwd: 'root:x:0:0::/:/bin/sh\navahi:x:0:0::/:/bin/sh\nnobody:x:0:0::/:/bin/sh',
   group: 'root:x:0:\navahi:x:0:',
 }
 

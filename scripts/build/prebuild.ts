@@ -77,6 +77,7 @@ const ARTIFACTS: readonly Artifact[] = [
   staticProgram('load', 'packages/images', 'guest/load.c'),
   staticProgram('memory', 'packages/images', 'guest/{memory,reclaim,throttle}.c'),
   staticProgram('reserve', 'packages/images', 'guest/reserve.c'),
+  staticProgram('serial', 'packages/images', 'guest/serial.c'),
   staticProgram('cni', 'packages/cni', 'shim/{shim,conntrack}.c'),
   staticProgram('fuse', 'packages/storage', 'fuse/fuse.c'),
   preloaded('uffd_shim', 'packages/ram', 'shim'),

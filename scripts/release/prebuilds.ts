@@ -12,6 +12,7 @@ const OF_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
     'mycelium-load',
     'mycelium-memory',
     'mycelium-reserve',
+    'mycelium-serial',
   ],
   gateway: ['tap.node'],
   storage: ['storage.node', 'mycelium-fuse'],

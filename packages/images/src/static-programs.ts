@@ -21,6 +21,7 @@ const SOURCES = {
   load: ['load.c'],
   memory: ['memory.c', 'reclaim.c', 'reclaim.h', 'throttle.c', 'throttle.h'],
   reserve: ['reserve.c'],
+  serial: ['serial.c'],
 } as const
 
 /** Returns one of our static guest programs: the prebuilt one, or else one compiled here. */

@@ -134,6 +134,7 @@ const textPlan = z.lazy(() =>
 
 /** What a project with a card on the LAN takes. Its guest can reach everything there. */
 export const LAN_DEVICE_RIGHT = 'being a device on the LAN'
+export const SERIAL_RIGHT = "using a machine's serial device"
 
 /** Names what a deployment takes of the network, besides its quota and an address of its own. */
 export function beyondNamespace({

@@ -14,7 +14,7 @@ import { addDeploy } from './cli/deploy.ts'
 import { addRun } from './cli/run.ts'
 import { PROJECT_COMMANDS, PROJECTS_PREFIX } from './commands.ts'
 import { PROJECTS_SERVICE } from './service.ts'
-import { UPDATE_SETTINGS } from './updates/settings.ts'
+import { PROJECT_SETTINGS } from './settings.ts'
 
 /** Runs Compose projects, each in a VM. It starts on every node once the network has a project. */
 export const projectsComponent: Component = defineComponent({
@@ -22,7 +22,8 @@ export const projectsComponent: Component = defineComponent({
   needs: [STATE_SERVICE, VMS_SERVICE],
   records: PROJECTS_PREFIX,
   commands: PROJECT_COMMANDS,
-  settings: UPDATE_SETTINGS,
+  settings: PROJECT_SETTINGS,
+  isWantedAtStart: ({ serialDevices }) => serialDevices.length > 0,
   cli: (program, act) => {
     for (const add of [addRun, addDeploy, addProjectCommands, addDataCommands]) add(program, act)
   },

@@ -17,6 +17,7 @@ import type { ProjectView } from './commands.ts'
 import type { Context, Lan, Vm } from './context.ts'
 import { outOfMemoryNotes } from './describe-usage.ts'
 import { withEngine } from './engine-access.ts'
+import { deviceLines } from './serial/plan.ts'
 import { followFindings } from './git/describe.ts'
 import { findGuest, type FindOptions, halfRemoved, isolatedNote } from './guest.ts'
 import { offeredHealth, offeredRestarts } from './health-offers.ts'
@@ -93,6 +94,7 @@ export async function describe(
       ...(vm?.updateDue ? [vm.updateDue] : []),
       ...new Set([...(site?.notes ?? []), ...(published?.notes ?? [])]),
       ...(runs ? deviceNotes(lan, name) : []),
+      ...deviceLines(record.serialDevices).map((line) => `It has the serial device ${line}.`),
       ...(runs && record.lacksAddress ? [noAddressNote(lan)] : []),
     ],
     message: vm ? guestStatusMessage(context, vm, isEmpty, options) : 'it has no guest',

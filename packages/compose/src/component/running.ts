@@ -36,6 +36,9 @@ import { certificateAccess, type CertificatesOfProjects } from './https/certific
 import { findSetting } from './https/sites.ts'
 import { SiteStore } from './https/store.ts'
 import { PROJECT_KEY } from './secret.ts'
+import { serialPlacer } from './serial/plan.ts'
+import { SerialRelays } from './serial/relays.ts'
+import type { ProjectsConfig } from './settings.ts'
 import { createProjectDisks, type ProjectsOfNode } from './snapshots/project-disks.ts'
 import { ProjectStore } from './store.ts'
 import { surveyProjects } from './survey.ts'
@@ -43,7 +46,6 @@ import { Reconciler } from './reconciler.ts'
 import { updateFindings } from './updates/describe.ts'
 import { checkUpdates, schedule, scheduleAll } from './updates/handlers.ts'
 import { UpdateReconciler } from './updates/reconciler.ts'
-import type { UpdatesConfig } from './updates/settings.ts'
 import { UpdateStore } from './updates/store.ts'
 
 type Work<Given, Answer> = (context: Context, input: Given, call: Call) => Promise<Answer>
@@ -56,19 +58,21 @@ type Service = ProjectsOfNode & CertificatesOfProjects
 /** Creates the running component, with its command handlers and its reconciler. */
 export function createProjects(
   deps: ProjectsDeps,
-  { updateChecks, followSeconds }: UpdatesConfig,
+  { updateChecks, followSeconds, serialDevices }: ProjectsConfig,
 ): Providing<Commands, Service> {
   const context = contextOf(deps)
   const reconciler = new Reconciler(context, new Follower(context, followSeconds * 1_000))
   const stopped = new AbortController()
   const updater = new UpdateReconciler(context, updateChecks, stopped.signal)
+  const relays = new SerialRelays(context, serialDevices, stopped.signal)
   const ends = new AsyncDisposableStack()
   let summary = ''
   return {
     start: () => {
       for (const store of [context.records, context.updates])
         ends.use(store.follow(() => updater.loop.wake()))
-      for (const running of [reconciler.run(stopped.signal), updater.run()])
+      ends.use(context.records.follow(() => relays.loop.wake()))
+      for (const running of [reconciler.run(stopped.signal), updater.run(), relays.run()])
         ends.defer(() => running)
     },
     handlers: handlersOf(context, stopped.signal),
@@ -77,14 +81,17 @@ export function createProjects(
       withCertificates: certificateAccess(context),
     },
     survey: (options) => surveyProjects(context, options),
-    findings: ({ isPoll }) =>
-      isPoll
-        ? []
-        : context.records.all.flatMap((one) => [
-            ...updateFindings(context, one, context.updates.cached),
-            ...followFindings(one),
-          ]),
-    offers: () => reconciler.offers,
+    findings: ({ isPoll }) => [
+      ...relays.findings,
+      ...(isPoll ? [] : context.records.all).flatMap((one) => [
+        ...updateFindings(context, one, context.updates.cached),
+        ...followFindings(one),
+      ]),
+    ],
+    offers: () => [...reconciler.offers, ...relays.offers],
+    placer: serialPlacer(context),
+    // Its devices must be on offer before the network has a project.
+    isBusy: () => serialDevices.length > 0,
     refresh: async () => void (summary = await summarize(context, stopped.signal)),
     status: () => ({ fields: summary === '' ? {} : { projects: summary } }),
     fullNodeWork: () => keysOnlyHere(context),

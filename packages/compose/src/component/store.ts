@@ -93,6 +93,8 @@ const schema = z.looseObject({
   shares: z.array(z.string()).optional(),
   /** The share that stands for each host path of its Compose file. */
   sharePaths: z.record(z.string(), z.string()).optional(),
+  /** The devices that its last deploy was given. A rollback or a restore gives none. */
+  serialDevices: z.array(z.object({ path: z.string(), node: z.string() })).optional(),
   git: gitOrigin.optional(),
   following: following.optional(),
   /** The `Deployment` that the last deploy or update has replaced, for `rollback --keep-data`. */

@@ -13,6 +13,7 @@ import { withProxy } from '../core/https/proxy-service.ts'
 import type { OpenContent, ProjectFile, ProjectSource } from '../core/project-source.ts'
 import { mergeRegistries, registryChanges } from '../core/registry-settings.ts'
 import { serviceChanges } from '../core/service-status.ts'
+import { withSerialPorts } from '../core/serial/devices.ts'
 import { type SettledPasswords, settlePasswords } from '../core/settle-passwords.ts'
 import { afterChange, duringChange, keptImageIds, withoutCurrent } from '../core/versions.ts'
 import { listServices } from './containers.ts'
@@ -60,7 +61,8 @@ async function settle(
   notes: Notes,
 ): Promise<SettledPasswords> {
   const applied = await readAppliedModel(api)
-  return settlePasswords(withProxy(withGuestName(source, applied)), { ...notes, applied })
+  const inGuest = withSerialPorts(withProxy(withGuestName(source, applied)))
+  return settlePasswords(inGuest, { ...notes, applied })
 }
 
 export async function preview(api: EngineApi, given: ProjectSource): Promise<ProjectChanges> {

@@ -40,7 +40,7 @@ export async function withJob<T>(
   kind: 'reads' | 'writes' | 'configures' | 'mounts' | 'layers',
   work: (job: Job) => Promise<T>,
 ): Promise<T> {
-  if (kind === 'writes') await remove(api, WRITER)
+  if (kind === 'writes') await removeContainer(api, WRITER)
   const guestPaths = kind === 'configures' ? ['/etc', '/run'] : []
   const { Id } = await api.json<{ Id: string }>('POST /containers/create', {
     query: kind === 'writes' ? { name: WRITER } : {},
@@ -91,7 +91,7 @@ export async function withShell<T>(
   }
 }
 
-async function remove(api: EngineApi, name: string): Promise<void> {
+export async function removeContainer(api: EngineApi, name: string): Promise<void> {
   const old = await api.json<{ Id: string }>(`GET /containers/${name}/json`).catch(unless(404))
   if (!old) return
   // It may be removing itself.

@@ -27,6 +27,7 @@ import {
 } from './newer-images.ts'
 import { readNotes, readOwn } from './notes.ts'
 import { type OneOffRequest, withOneOff } from './one-off.ts'
+import { type PortConnection, withSerialPort } from './serial.ts'
 import { type DeployedFiles, deployedFilesOf } from './originals.ts'
 import { loadProxyImage, type ProxyCertificates, proxyCertificates } from './proxy.ts'
 import { previewRevert, revert } from './revert.ts'
@@ -149,6 +150,12 @@ export interface ProjectEngine {
   fetchNewer(image: NewerImage, options?: ProgressOptions): Promise<string | undefined>
   /** Like `update`, with images that the guest has, whose ids are given by service. */
   useImages(ids: Readonly<Record<string, string>>, options?: ProgressOptions): Promise<void>
+  /** Runs `work` with a connection to one of the guest's serial ports. */
+  withSerialPort(
+    port: number,
+    work: (connection: PortConnection) => Promise<void>,
+    options?: EngineOptions,
+  ): Promise<void>
   /** Reads `failure_action` and `monitor` of all services. */
   updatePolicy(options?: EngineOptions): Promise<UpdatePolicy>
   /** Returns digests whose comparison with earlier ones shows how far a change has got. */
@@ -225,6 +232,7 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     usedImageIds: (options) => usedImageIds(api(options)),
     fetchNewer: (image, options) => fetchNewer(api(options), image, progress(options)),
     useImages: (ids, options) => useImages(api(options), ids, progress(options)),
+    withSerialPort: (port, work, options) => withSerialPort(api(options), port, work),
     updatePolicy: (options) => updatePolicyOf(api(options)),
     fingerprint: (options) => fingerprintOf(api(options)),
     awaitHealthy: (options) => awaitHealthy(api(options), progress(options)),

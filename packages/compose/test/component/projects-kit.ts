@@ -124,7 +124,7 @@ export class ProjectsKit {
   /** @param more - further members of the node's context */
   constructor(config = { updateChecks: false }, more: Partial<ProjectsDeps> = {}) {
     this.deps = { ...this.#deps(), ...more }
-    this.component = createProjects(this.deps, { ...config, followSeconds: 300 })
+    this.component = createProjects(this.deps, { ...config, followSeconds: 300, serialDevices: [] })
     this.disks = (this.component.provides as ProjectsOfNode).projectDisks
     onTestFinished(() => this.close())
   }

@@ -161,7 +161,8 @@ services:
     privileged: true # warning
     networks: [host, other, lan]
     devices:
-      - /dev/ttyUSB0:/dev/zigbee # refusal
+      - /dev/ttyUSB0:/dev/zigbee # warning
+      - /dev/hidraw0 # refusal
       - /dev/dri:/dev/dri # warning
       - /dev:/dev # warning
       - /dev/net/tun

@@ -104,6 +104,8 @@ keep_reserve
 [ ! -b /dev/vdc ] || place_volumes
 make_identity
 watch_memory
+mkdir /run/serial
+/etc/guest/serial serve /run/serial &
 [ ! -e /sys/class/net/eth1 ] || close_lan_card
 start_engine
 start_project &

@@ -65,17 +65,17 @@ export async function prepareComposeGuest(init: ComposeGuestInit = {}): Promise<
   }
   const parts = { init: await staticProgram('init', build), program, modules: await modules() }
   const busybox = await readFile(join(system, 'tree/usr/bin/busybox'))
-  const reserve = await staticProgram('reserve', build)
-  const memory = await staticProgram('memory', build)
-  const keepalive = await staticProgram('keepalive', build)
+  const helpers = []
+  for (const name of ['reserve', 'memory', 'keepalive', 'serial'] as const) {
+    const content = await staticProgram(name, build)
+    helpers.push({ type: 'file', path: `root/etc/guest/${name}`, mode: 0o755, content } as const)
+  }
   const initrdPath = await packInitramfs(build, 'compose', [
     ...guestEntries(parts),
     ...rootEntries().map((entry) => ({ ...entry, path: `root/${entry.path}` })),
     { type: 'file', path: 'root/usr/bin/busybox', mode: 0o755, content: busybox },
     folderEntry('root/etc/guest'),
-    { type: 'file', path: 'root/etc/guest/reserve', mode: 0o755, content: reserve },
-    { type: 'file', path: 'root/etc/guest/memory', mode: 0o755, content: memory },
-    { type: 'file', path: 'root/etc/guest/keepalive', mode: 0o755, content: keepalive },
+    ...helpers,
     ...(await readTree(join(SOURCES_FOLDER, 'compose'), 'root/etc/guest')),
   ])
   return {

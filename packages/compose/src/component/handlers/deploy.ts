@@ -94,12 +94,12 @@ async function carryOut(
   }
 }
 
-/** Records the shares, closes an outdated site, readies the guest, and begins the change. */
+/** Records shares and devices, closes an outdated site, readies the guest, and begins the change. */
 async function prepare(run: Run): Promise<void> {
   const { context, input, call, found } = run
   const record = await context.records.change(
     run.record,
-    (now) => sharesOf(input, now.shares),
+    (now) => ({ ...sharesOf(input, now.shares), serialDevices: found.serial.devices }),
     call,
   )
   run.record = record

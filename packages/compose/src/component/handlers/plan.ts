@@ -24,6 +24,7 @@ import {
 } from '../guest.ts'
 import { portsWithSite, surveySite } from '../https/sites.ts'
 import { type NetworksSurvey, ProjectNetworks } from '../private-networks/membership.ts'
+import { type SerialSurvey, surveySerial } from '../serial/plan.ts'
 import { similarWarnings } from '../similar-projects.ts'
 import type { ProjectRecord } from '../store.ts'
 import { admitBeyond, admitLoopback, namespaceLacks, namespaceOfNew } from './plan-namespace.ts'
@@ -61,6 +62,7 @@ export interface Survey extends PortsSurvey, Omit<Result<'project.plan'>, 'isNew
   readonly lan: Lan
   readonly shares: SharesSurvey
   readonly networks: NetworksSurvey
+  readonly serial: SerialSurvey
 }
 
 export async function plan(
@@ -122,6 +124,8 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const ports = surveyPorts(input, record, lan)
   admitLoopback({ ...ports, record, lan }, call)
   if (settings.lanDevice) admitBeyond(LAN_DEVICE_RIGHT, call)
+  const { model } = sourceOf(input, '')
+  const serial = surveySerial(context, { record, model }, call)
   if (!vm) call.waitFor(`hosts to be chosen for ${name}`)
   const { hosts, lacks, noWayOut, warnings, hashPauseMs, emulationCost, link } = vm
     ? {
@@ -133,7 +137,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   if (named !== vm) lacks.push(`there is a VM ${name} already: give the project another --name`)
   if (record.isFilling) lacks.push(`the clone or restore of ${name} has not finished`)
   if (record.stage === 'removing') lacks.push(halfRemoved(record))
-  lacks.push(...lanDeviceLacks(sourceOf(input, '').model, settings.lanDevice))
+  lacks.push(...lanDeviceLacks(model, settings.lanDevice), ...serial.lacks)
   const shares = await surveyShares(context, input, { lan, isShared: settings.isShared }, call)
   lacks.push(...shares.lacks, ...namespaceLacks(input, { ...ports, record }, call))
   if (vm) lacks.push(...(await surveyRoom(context, { record, vm, settings }, call)))
@@ -145,15 +149,15 @@ export async function survey(context: Context, input: Deployment, call: Call): P
     changes.push('address: from the DHCP server of the LAN')
   const networks = await new ProjectNetworks(context, record).survey(input, call)
   lacks.push(...networks.lacks)
-  changes.push(...networks.changes)
+  changes.push(...networks.changes, ...serial.changes)
   const similar = vm
     ? ports.opened
     : await similarWarnings(context, input, { ...ports, lan, record }, call)
-  const overlaps = subnetWarnings(sourceOf(input, '').model, lan.subnets ?? [])
+  const overlaps = subnetWarnings(model, lan.subnets ?? [])
   const more = [...similar, ...overlaps, ...networks.warnings, ...(disk?.warnings ?? [])]
   if (record.following) more.push(ENDS_FOLLOWING)
   const said = { changes, warnings: more.length > 0 ? [...more, ...(warnings ?? [])] : warnings }
-  const found = { record, vm, lan, networks, shares }
+  const found = { record, vm, lan, networks, shares, serial }
   return {
     ...ports,
     ...found,

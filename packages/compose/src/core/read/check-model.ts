@@ -5,6 +5,7 @@ import { asksForRollback } from '../failure-action.ts'
 import { asksToStartFirst } from '../https/start-first.ts'
 import { HOST_MODE_OFFER } from '../lan-device.ts'
 import type { ComposeModel, ComposeService } from '../project-source.ts'
+import { devicesOf, SERIAL_PATH } from '../serial/devices.ts'
 import { LAN_DRIVERS } from './lan-networks.ts'
 import { ELSEWHERE } from './move-paths.ts'
 import { checkExternalNetwork } from './networks.ts'
@@ -13,6 +14,7 @@ import { type RemarksAt, valueAt } from './outline.ts'
 const DEVICE =
   'a device of one machine cannot move to another. ' +
   `To do: remove it if the service also works without it; ${ELSEWHERE}`
+const SERIAL = 'stays on the machine that lists it in serialDevices, and fails with that'
 const SPREAD = 'all containers of a project run together on one machine. To do: remove it'
 const FOREIGN = 'belongs to another project, and each project has an engine of its own'
 const TOO_NEW = "the guest's Compose would not run it. To do: move it into the entrypoint"
@@ -119,11 +121,9 @@ function checkKeys(service: ComposeService, at: RemarksAt): void {
   for (const [key, why] of Object.entries(REFUSED).filter(has)) refuse(key, why)
   for (const [key, why] of Object.entries(WARNED).filter(has))
     at(key.split('.')).warn(`${key}: ${why}`)
-  for (const device of [service['devices'] ?? []].flat()) {
-    const text =
-      typeof device === 'string' ? device : textsAt(device as ComposeService, 'source')[0]
-    const [source = ''] = (text ?? '').split(':')
+  for (const { source } of devicesOf(service)) {
     if (source === '') at(['devices'], '').refuse(`a device has no path, and ${DEVICE}`)
+    else if (SERIAL_PATH.test(source)) at(['devices'], source).warn(`${source} ${SERIAL}`)
     else if (!VIRTUAL_DEVICE.test(source)) at(['devices'], source).refuse(`${source}: ${DEVICE}`)
   }
   if (!textsAt(service, 'restart').every((policy) => RESTART_POLICY.test(policy)))

@@ -258,6 +258,7 @@ describe("a person's rollback", () => {
     const kit = await UpdatesKit.open()
     await kit.run('project.schedule', { name, part: 'images', window: windowIn(3) })
     kit.publish(1)
+    kit.engine.outdated.add('web:1')
     await kit.finish(kit.run('project.update', { name, only: 'images' }))
     await kit.finish(kit.disks.revert(name, {}))
     expect([await kit.window(), kit.running]).toEqual([[], OLD])

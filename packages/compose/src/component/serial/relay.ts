@@ -1,0 +1,143 @@
+/** Carries the bytes of one serial device of this machine to and from a port of a guest. */
+import { randomBytes } from 'node:crypto'
+import type { ReadStream } from 'node:tty'
+import type { Clock } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
+import { pause } from '@mycelium/interface/system'
+import {
+  encodeFrame,
+  FrameDecoder,
+  type FromGuest,
+  type ToGuest,
+} from '../../core/serial/frames.ts'
+import { SerialStream } from '../../core/serial/stream.ts'
+import type { PortConnection } from '../../engine/serial.ts'
+import { openDevice, setLine } from './device.ts'
+
+const RETRY_MS = 2_000
+/** Each ping costs the guest a checkpoint. Without any, its reboot might stay unnoticed. */
+const PING_MS = 10_000
+/** A connection is given up after this many pings without any frame from the guest. */
+const PINGS_MAX = 3
+
+export interface RelayDeps {
+  readonly clock: Clock
+  /** Runs `work` with a connection to the port. It resolves without that if the guest is off. */
+  readonly connect: (
+    work: (connection: PortConnection) => Promise<void>,
+    signal: AbortSignal,
+  ) => Promise<void>
+}
+
+export class SerialRelay {
+  /** Why the device does not reach its port, or has the wrong settings. */
+  problem: string | undefined
+  readonly #deps: RelayDeps
+  readonly #path: string
+  readonly #client = randomBytes(8).readBigUInt64BE()
+  readonly #stream = new SerialStream()
+  #connection: PortConnection | undefined
+
+  constructor(deps: RelayDeps, path: string) {
+    this.#deps = deps
+    this.#path = path
+  }
+
+  /** Runs until `signal` aborts. Never rejects. */
+  async run(signal: AbortSignal): Promise<void> {
+    for (; !signal.aborted; await pause(RETRY_MS, signal, this.#deps.clock)) {
+      await openDevice(this.#path)
+        .then((device) => this.#serve(device, signal))
+        .catch((error: unknown) => void (this.problem = messageOf(error)))
+    }
+  }
+
+  /** The device stays open between connections, so that it loses nothing. */
+  async #serve(device: ReadStream, stopped: AbortSignal): Promise<void> {
+    const lost = new AbortController()
+    const signal = AbortSignal.any([stopped, lost.signal])
+    const close = (): void => void device.destroy()
+    stopped.addEventListener('abort', close)
+    device
+      .on('error', (error) => lost.abort(error))
+      .on('close', () => lost.abort(new Error('it has been removed')))
+      .on('data', (bytes: Buffer) => {
+        this.#send(this.#stream.read(bytes))
+        if (this.#stream.isFull) device.pause()
+      })
+    for (; !signal.aborted; await pause(RETRY_MS, signal, this.#deps.clock)) {
+      const silent = new AbortController()
+      const own = AbortSignal.any([signal, silent.signal])
+      try {
+        await this.#deps.connect((connection) => this.#talk(device, connection, silent), own)
+        this.problem = undefined
+      } catch (error) {
+        this.problem = messageOf(error)
+      }
+    }
+    stopped.removeEventListener('abort', close)
+    close()
+    throw signal.reason
+  }
+
+  async #talk(
+    device: ReadStream,
+    connection: PortConnection,
+    ended: AbortController,
+  ): Promise<never> {
+    const decoder = new FrameDecoder()
+    const watch = { pingCount: 0 }
+    this.#connection = connection
+    this.#send([{ type: 'hello', client: this.#client }])
+    const pinging = this.#ping(watch, ended)
+    try {
+      for await (const bytes of connection.output) {
+        for (const frame of decoder.push(bytes)) {
+          // A write to the device may take long, which is no silence of the guest.
+          watch.pingCount = -Infinity
+          await this.#take(device, frame)
+          watch.pingCount = 0
+        }
+        if (!this.#stream.isFull) device.resume()
+      }
+      throw new Error('its guest has ended the connection')
+    } finally {
+      this.#connection = undefined
+      this.#stream.disconnected()
+      ended.abort()
+      await pinging
+    }
+  }
+
+  async #ping(watch: { pingCount: number }, ended: AbortController): Promise<void> {
+    for (;;) {
+      await pause(PING_MS, ended.signal, this.#deps.clock)
+      if (ended.signal.aborted) return
+      if (++watch.pingCount > PINGS_MAX) return ended.abort(new Error('its guest does not answer'))
+      this.#send([{ type: 'ping' }])
+    }
+  }
+
+  async #take(device: ReadStream, frame: FromGuest): Promise<void> {
+    switch (frame.type) {
+      case 'hello':
+        this.problem = undefined
+        return this.#send(this.#stream.resume(frame.session, frame.offset))
+      case 'ack':
+        return this.#send(this.#stream.acknowledged(frame.offset))
+      case 'line':
+        this.problem = await setLine(this.#path, frame.settings).then(() => undefined, messageOf)
+        return
+      case 'data':
+        await new Promise<void>((resolve, reject) => {
+          device.write(frame.bytes, (error) => (error ? reject(error) : resolve()))
+        })
+        return this.#send(this.#stream.written(frame.bytes.length))
+    }
+  }
+
+  #send(frames: readonly ToGuest[]): void {
+    // One write makes one packet, and so one checkpoint.
+    if (frames.length > 0) this.#connection?.write(Buffer.concat(frames.map(encodeFrame)))
+  }
+}

@@ -1,0 +1,118 @@
+/** Runs the relay between a pseudo-terminal and the guest's real program, on this machine. */
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createSystemClock } from '@mycelium/interface/system'
+import { runCompiler } from '@mycelium/test-support/compiler'
+import { openPseudoTerminal } from '@mycelium/test-support/pseudo-terminal'
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
+import { openDevice } from '../../../src/component/serial/device.ts'
+import { type RelayDeps, SerialRelay } from '../../../src/component/serial/relay.ts'
+
+vi.setConfig({ testTimeout: 180_000 })
+const PATIENCE = { timeout: 120_000, interval: 20 }
+const folder = mkdtempSync(join(tmpdir(), 'serial-'))
+const program = join(folder, 'serial')
+const source = join(import.meta.dirname, '../../../../images/guest/serial.c')
+
+beforeAll(() => runCompiler('gcc', ['-Wall', '-Wextra', '-Werror', '-o', program, source]))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+const numbered = (from: number, count: number): string =>
+  Array.from({ length: count }, (_, index) => `${from + index} \x00\x03\x11\r\xff\n`).join('')
+
+/** Starts the guest's side, with a program that has its port open. */
+async function boot() {
+  const ports = mkdtempSync(join(folder, 'ports-'))
+  const server = spawn(program, ['serve', ports], { stdio: 'inherit' })
+  await vi.waitUntil(() => existsSync(join(ports, '3')), PATIENCE)
+  const path = join(ports, '1')
+  const port = await openDevice(path)
+  const guest = { path, port, received: '', stop: () => void (port.destroy(), server.kill()) }
+  port.setEncoding('latin1').on('data', (text: string) => (guest.received += text))
+  onTestFinished(guest.stop)
+  return guest
+}
+
+/** @param cutAfter - for each connection in turn, after how many bytes from the guest it is lost */
+function relayOf(device: string, socket: () => string, cutAfter: number[] = []) {
+  let child: ChildProcess | undefined
+  const connect: RelayDeps['connect'] = async (work, signal) => {
+    const own = spawn(program, ['connect', socket()], { signal }).on('error', () => {})
+    own.stdin.on('error', () => {})
+    child = own
+    async function* output(left = Infinity) {
+      for await (const bytes of own.stdout as AsyncIterable<Buffer>) {
+        yield bytes.subarray(0, left)
+        if ((left -= bytes.length) <= 0) return
+      }
+    }
+    const write = (bytes: Uint8Array): void => void own.stdin.write(bytes)
+    await work({ write, output: output(cutAfter.shift()) }).finally(() => own.kill())
+  }
+  const relay = new SerialRelay({ clock: createSystemClock(), connect }, device)
+  const end = new AbortController()
+  const done = relay.run(end.signal)
+  const stop = (): Promise<void> => (end.abort(), child?.kill(), done)
+  onTestFinished(stop)
+  return { relay, stop }
+}
+
+it('carries all bytes once in both directions, although connections are cut', async () => {
+  using device = await openPseudoTerminal()
+  const guest = await boot()
+  const cuts = [30_000, 10, 1_001, 50_000]
+  const [up, down] = [numbered(0, 20_000), numbered(1e6, 20_000)]
+  guest.port.write('early')
+  relayOf(device.path, () => `${guest.path}.sock`, cuts)
+  await vi.waitUntil(() => device.received() === 'early', PATIENCE)
+  device.send(up)
+  guest.port.write(down, 'latin1')
+  await vi.waitUntil(() => guest.received.length >= up.length, PATIENCE)
+  await vi.waitUntil(() => device.received().length >= down.length + 5, PATIENCE)
+  expect([guest.received === up, device.received() === `early${down}`]).toEqual([true, true])
+  expect(cuts).toEqual([])
+})
+
+it('sets the line before it writes, and goes on with a new daemon or a new guest', async () => {
+  using device = await openPseudoTerminal()
+  let guest = await boot()
+  const greet = async (text: string): Promise<void> => {
+    guest.port.write(text)
+    await vi.waitUntil(() => device.received().endsWith(text), PATIENCE)
+    device.send(text)
+    await vi.waitUntil(() => guest.received.endsWith(text), PATIENCE)
+  }
+  const first = relayOf(device.path, () => `${guest.path}.sock`)
+  await greet('a')
+  execFileSync('stty', ['-F', guest.path, '115200', 'crtscts'])
+  await greet('b')
+  expect(String(execFileSync('stty', ['-F', device.path, '-a']))).toMatch(/115200[^]* crtscts/)
+  await first.stop()
+  relayOf(device.path, () => `${guest.path}.sock`)
+  await greet('c')
+  expect(guest.received).toBe('abc')
+  guest.stop()
+  guest = await boot()
+  await greet('d')
+  expect([device.received(), guest.received]).toEqual(['abcd', 'd'])
+})
+
+it('says why a device does not work', async () => {
+  const problemOf = (path: string): Promise<string> => {
+    const { relay } = relayOf(path, () => '')
+    return vi.waitUntil(() => relay.problem, PATIENCE) as Promise<string>
+  }
+  expect(await problemOf(join(folder, 'none'))).toContain('no such file')
+  expect(await problemOf('/dev/null')).toBe('/dev/null is no serial device')
+
+  const device = await openPseudoTerminal()
+  const guest = await boot()
+  const { relay } = relayOf(device.path, () => `${guest.path}.sock`)
+  guest.port.write('a')
+  await vi.waitUntil(() => device.received(), PATIENCE)
+  expect(relay.problem).toBeUndefined()
+  device[Symbol.dispose]()
+  await vi.waitUntil(() => relay.problem, PATIENCE)
+})
