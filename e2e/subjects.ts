@@ -191,7 +191,7 @@ export const SUBJECTS: readonly Subject[] = [
     name: 'deploy',
     packages: ['compose', 'images'],
     needs: ['root', 'qemu', 'registry', 'acme'],
-    tests: systemTests('compose'),
+    tests: ['packages/compose/test/{,!(component)/**/,component/{,!(updates)/**/}}*.node.spec.ts'],
     short: { covers: '`deploy`, its plan, and the engine without a guest' },
     long: {
       covers: 'templates of app stores, shares, `--follow` and a serial device, in real guests',
@@ -296,8 +296,8 @@ export const SUBJECTS: readonly Subject[] = [
     packages: ['gateway', 'lan', 'vms', 'compose', 'images', 'endophyte'],
     needs: ['root', 'qemu', 'discovery'],
     reads: ['e2e/lan-device/**', 'packages/lan/test/reachability/**'],
-    short: { covers: 'guests on the LAN with avahi, SSDP and dnsmasq, through a pulled plug' },
-    long: { covers: 'deploys that remove and add the card' },
+    short: { covers: 'a card on the LAN with avahi, SSDP and dnsmasq, without a guest' },
+    long: { covers: 'a project and a VM with such a card, through a pulled plug' },
   },
   {
     name: 'links',
@@ -541,8 +541,9 @@ export const SUBJECTS: readonly Subject[] = [
     name: 'updates',
     packages: ['compose', 'images', 'vms', 'events'],
     needs: ['root', 'qemu', 'registry'],
-    short: { covers: 'scheduled updates to a good and a bad image, beside PostgreSQL' },
-    long: { covers: 'a power failure in one, a migration, and a good and a bad system' },
+    tests: ['packages/compose/test/component/updates/*.node.spec.ts'],
+    short: { covers: 'checks, scheduled updates and power failures in them, with a fake engine' },
+    long: { covers: 'good and bad images and systems in a real guest, beside PostgreSQL' },
   },
   {
     name: 'upgrade',

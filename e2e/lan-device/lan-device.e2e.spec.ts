@@ -1,6 +1,6 @@
 /** Runs the programs that test a guest as a device on the LAN. */
 import { prepareComposeGuest, prepareRedisGuest } from '@mycelium/images'
-import { shortOrLong } from '@mycelium/test-support/long-form'
+import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { it } from 'vitest'
 import { NO_PASST, NOT_CONTAINED, runContained } from '../support/contained-kit.ts'
 import { NO_DISCOVERY } from './needs.ts'
@@ -13,12 +13,12 @@ it.skipIf(NOT_TRIED)(
   async ({ signal }) => console.log(await runContained('gateways', signal)),
 )
 
-it.skipIf(NOT_TRIED)(
-  `a project finds devices and is found, also after a pulled plug${NOT_TRIED}`,
+it.skipIf(ONLY_LONG || NOT_TRIED)(
+  `a project finds devices and is found, also after a pulled plug${ONLY_LONG || NOT_TRIED}`,
   { timeout: 3_600_000 },
   async ({ signal }) => {
     await prepareComposeGuest({ signal })
     await prepareRedisGuest({ signal })
-    console.log(await runContained('project', signal, shortOrLong('short', 'long')))
+    console.log(await runContained('project', signal))
   },
 )

@@ -1,8 +1,8 @@
 /**
- * usage: project.ts BUNDLE FOLDER FORM, as the first process of a PID and a network namespace
+ * usage: project.ts BUNDLE FOLDER, as the first process of a PID and a network namespace
  *
  * The project `hub` has a service on the host's network and a DHCP server on a macvlan network, and
- * the VM `cache` has a card too. The long form also removes the project's card, and adds it again.
+ * the VM `cache` has a card too. At the end, deploys remove the project's card and add it again.
  */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
@@ -19,7 +19,7 @@ import {
 } from '../../support/project-network-kit.ts'
 import { ECHO_PORT, eventually, Household, inTime } from '../household.ts'
 
-const [folder = '', form] = process.argv.slice(3)
+const [folder = ''] = process.argv.slice(3)
 const DHCP_SERVER = '10.203.0.60'
 const QUIET_SECONDS = 30
 const SIZE = ['--memory', '512', '--survive', 'memory']
@@ -72,7 +72,9 @@ await step('a container finds a device, and answers over both families', async (
     at.type(['exec', 'hub', 'hub', 'sh', '-c', 'sh /app/run "$@"; true', 'sh', ...words]),
   )
   for (const host of addresses) await inTime(home.laptop.ask('echo', host, ECHO_PORT, 2_000_000))
-  assert.match(await at.type(['ps', 'hub']), new RegExp(`the device 02:.*, with ${ipv4}\\.`))
+  const said = await at.type(['ps', 'hub'])
+  assert.match(said, new RegExp(`the device 02:.*, with ${ipv4}\\.`))
+  assert.doesNotMatch(said, /may not use/)
 })
 await step('a container on macvlan serves DHCP', () => home.leaseFrom(DHCP_SERVER))
 await step('published ports answer at the virtual IP, and the engine nowhere', async () => {
@@ -136,17 +138,15 @@ await step('its clients go on when the machine with the guest and its card fails
   })
 })
 
-if (form === 'long') {
-  await lan.otherThan(at).restorePower()
-  await lan.waitProtected('hub')
-  await step('a deploy removes the card, and another adds it again', async () => {
-    write({ services: { web } })
-    await deploy(at, 'hub', '--standbys', '0', '--no-lan-device')
-    await assert.rejects(cardOf('hub'), /has no card/)
-    write({ services: { web, hub, dhcp }, networks: { lan: macvlan } })
-    await deploy(at, 'hub', '--lan-device')
-    assert.deepEqual(await home.findHub(), addresses)
-    await home.leaseFrom(DHCP_SERVER)
-  })
-}
+await lan.otherThan(at).restorePower()
+await lan.waitProtected('hub')
+await step('a deploy removes the card, and another adds it again', async () => {
+  write({ services: { web } })
+  await deploy(at, 'hub', '--standbys', '0', '--no-lan-device')
+  await assert.rejects(cardOf('hub'), /has no card/)
+  write({ services: { web, hub, dhcp }, networks: { lan: macvlan } })
+  await deploy(at, 'hub', '--lan-device')
+  assert.deepEqual(await home.findHub(), addresses)
+  await home.leaseFrom(DHCP_SERVER)
+})
 finish()

@@ -4,9 +4,9 @@
  * Publishes images of `web` in a registry on the test LAN, which has no route out, and lets the
  * network update a real guest. PostgreSQL runs beside it, and takes rows all the time.
  *
- * Version 2 is good, and 3 is unhealthy. The long form cuts the power of both machines while 3
- * runs, and goes on to 4, which also migrates the data so that no other version can read it.
- * It then takes a good system, and returns from one that cannot boot.
+ * Version 2 is good. Version 3 is unhealthy, and both machines lose power while it runs. Version 4
+ * also migrates the data so that no other version can read it. The project then takes a good
+ * system, and returns from one that cannot boot.
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -17,7 +17,6 @@ import type { ProjectView } from '@mycelium/compose/component'
 import { startLocalRegistry } from '@mycelium/compose/testing'
 import { DrillLan, SHOP } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
-import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { pushArchive } from '../../support/push-archive.ts'
 import { useFakeDebian } from '../fake-debian.ts'
 
@@ -159,44 +158,40 @@ assert.doesNotMatch(await mycelium('ps'), /can be updated/)
 
 await publish(3)
 await schedule(-1)
-if (IS_LONG_FORM) {
-  await until('version 3 runs', async () => (await running()) === '3')
-  await Promise.all(lan.nodes.map((node) => node.pullPlug()))
-  await Promise.all(lan.nodes.map((node) => node.restorePower()))
-}
+await until('version 3 runs', async () => (await running()) === '3')
+await Promise.all(lan.nodes.map((node) => node.pullPlug()))
+await Promise.all(lan.nodes.map((node) => node.restorePower()))
 assert.match(await outcome(2), /has failed: web .* runs its former version again, with all data/)
 assert.equal(await running(), '2')
 assert.match(await mycelium('data', 'deploy-log', SHOP), /web \| runs 3/)
 await mycelium(...CHECK)
 assert.match(await mycelium('ps'), /newer images of web \(which has failed\)/)
 
-if (IS_LONG_FORM) {
-  await publish(4)
-  await schedule(-1)
-  assert.match(await outcome(3), /Its former version is back, but fails too/)
-  const { findings } = await other.command('overview.show', {})
-  const { severity, fix = '' } = findings.find(({ key }) => key === `update-stuck/${SHOP}`) ?? {}
-  assert.equal(severity, 'critical')
-  const [, rollback = ''] = /mycelium (rollback .*) \(this drops all .* since/.exec(fix) ?? []
-  await mycelium(...rollback.split(' '), '--yes')
-  await until('the repair', async () => (await view()).state === 'running')
-  assert.equal(await running(), '2')
-  assert.doesNotMatch(await mycelium('ps'), /fails too/)
-  // The rollback has dropped rows, as it said.
-  rows.length = 0
+await publish(4)
+await schedule(-1)
+assert.match(await outcome(3), /Its former version is back, but fails too/)
+const { findings } = await other.command('overview.show', {})
+const { severity, fix = '' } = findings.find(({ key }) => key === `update-stuck/${SHOP}`) ?? {}
+assert.equal(severity, 'critical')
+const [, rollback = ''] = /mycelium (rollback .*) \(this drops all .* since/.exec(fix) ?? []
+await mycelium(...rollback.split(' '), '--yes')
+await until('the repair', async () => (await view()).state === 'running')
+assert.equal(await running(), '2')
+assert.doesNotMatch(await mycelium('ps'), /fails too/)
+// The rollback has dropped rows, as it said.
+rows.length = 0
 
-  await publishSystem(2, (program) => Buffer.concat([program, Buffer.of(0)]))
-  assert.match(await mycelium('update', SHOP, '--check', '--only', 'system'), /security updates/)
-  await schedule(-1, '--only', 'system')
-  assert.match(await outcome(4), /shop was updated to a newer system/)
-  assert.doesNotMatch(await mycelium('ps'), /security updates/)
+await publishSystem(2, (program) => Buffer.concat([program, Buffer.of(0)]))
+assert.match(await mycelium('update', SHOP, '--check', '--only', 'system'), /security updates/)
+await schedule(-1, '--only', 'system')
+assert.match(await outcome(4), /shop was updated to a newer system/)
+assert.doesNotMatch(await mycelium('ps'), /security updates/)
 
-  await publishSystem(3, () => Buffer.from('not a program'))
-  await mycelium('update', SHOP, '--check', '--only', 'system')
-  await schedule(-1, '--only', 'system')
-  assert.match(await outcome(5), /newer system has failed: its engine .* runs its former version/)
-  assert.match(await mycelium('ps'), /its system \(which have failed\)/)
-}
+await publishSystem(3, () => Buffer.from('not a program'))
+await mycelium('update', SHOP, '--check', '--only', 'system')
+await schedule(-1, '--only', 'system')
+assert.match(await outcome(5), /newer system has failed: its engine .* runs its former version/)
+assert.match(await mycelium('ps'), /its system \(which have failed\)/)
 assert(rows.length > 2)
 note(`all held, with ${rows.length} rows`)
 // A daemon that is killed reports no coverage.
