@@ -159,8 +159,11 @@ class HeldCard implements LanDevice {
   }
 
   #mayLeave(frame: Uint8Array): boolean {
-    const verdict = judgeSent(frame, this.#mac, this.#deps.reserved())
-    if (typeof verdict === 'object') this.#note('refused', verdict.claims)
+    const reserved = this.#deps.reserved()
+    const verdict = judgeSent(frame, this.#mac, reserved)
+    // A guest's kernel may send a stray packet from its first card's address, which is no claim.
+    if (typeof verdict === 'object' && !reserved.isInSubnet(verdict.claims))
+      this.#note('refused', verdict.claims)
     if (verdict !== 'pass') return false
     return !isTo(frame, this.#machineMac) || mayReachMachine(frame, this.#init.link.address)
   }

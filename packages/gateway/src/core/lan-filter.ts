@@ -53,6 +53,11 @@ export class ReservedAddresses {
     return isReserved ? formatIpv4(address) : undefined
   }
 
+  /** True for an address in one of the subnets. */
+  isInSubnet(address: string): boolean {
+    return !address.includes(':') && this.#subnets.some((has) => has(addressOf(address)))
+  }
+
   /** Returns the IPv6 address at this offset if it is reserved. */
   ipv6At(frame: Uint8Array, at: number): string | undefined {
     const address = formatIpv6(frame.subarray(at))

@@ -24,6 +24,11 @@ const TAKEN_V4 = [v4(9), [10, 77, 0, 5], [127, 0, 0, 1]]
 const [TCP, UDP, ICMPV6, FRAGMENT] = [6, 17, 58, 44]
 const ENGINE = 2_376
 
+test('tells the addresses of its subnets from the others', () => {
+  const addresses = ['10.77.0.5', '192.168.1.9', 'fd00:0:0:0:0:0:0:9']
+  expect(addresses.map((one) => RESERVED.isInSubnet(one))).toEqual([true, false, false])
+})
+
 const frameOf = (type: number, body: Bytes, from: Bytes = MAC, to: Bytes = EVERYONE): Uint8Array =>
   Uint8Array.from([...to, ...from, ...word(type), ...body])
 const judge = (frame: Uint8Array) => judgeSent(frame, Uint8Array.from(MAC), RESERVED)
