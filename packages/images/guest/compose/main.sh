@@ -78,6 +78,13 @@ close_lan_card() {
   done
 }
 
+# The engine removes an ipvlan network only in part while its parent is missing, and then refuses
+# a new one for good. A deploy removes that network after the card, so a bridge stands in for it.
+stand_in_for_lan_card() {
+  grep -qs ipvlan /var/lib/docker/network/files/local-kv.db || return 0
+  ip link add eth1 type bridge || say 'cannot stand in for its former card on the LAN'
+}
+
 wait_for_power_button() {
   if [ -d /sys/firmware/acpi ]; then
     /run/bin/modprobe -a button evdev
@@ -106,7 +113,7 @@ make_identity
 watch_memory
 mkdir /run/serial
 /etc/guest/serial serve /run/serial &
-[ ! -e /sys/class/net/eth1 ] || close_lan_card
+if [ -e /sys/class/net/eth1 ]; then close_lan_card; else stand_in_for_lan_card; fi
 start_engine
 start_project &
 project=$!
