@@ -39,7 +39,8 @@ const { archivePath, tag } = await prepareContainerArchive('busybox')
 const hub = {
   ...{ image: tag, user: 'nobody', stop_signal: 'SIGKILL' },
   devices: [`${device.path}:/dev/zigbee`],
-  command: ['sh', '-c', 'exec <>/dev/zigbee >&0; stty 115200; echo ready; exec cat'],
+  command: ['sh', '-c', 'httpd -p 8080; exec <>/dev/zigbee >&0; stty 115200; echo ready; exec cat'],
+  ports: ['80:8080'],
 }
 mkdirSync(join(folder, 'hub'))
 writeFileSync(join(folder, 'hub/compose.yaml'), JSON.stringify({ services: { hub } }))
