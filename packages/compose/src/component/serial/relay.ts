@@ -16,12 +16,16 @@ import { openDevice, setLine } from './device.ts'
 
 const RETRY_MS = 2_000
 /** Each ping costs the guest a checkpoint. Without any, its reboot might stay unnoticed. */
-const PING_MS = 10_000
-/** A connection is given up after this many pings without any frame from the guest. */
-const PINGS_MAX = 3
+const PING_SECONDS = 10
+/** A connection is given up after this silence of the guest. */
+const SILENT_SECONDS_MAX = 40
+/** The same after a machine has failed, which may have been its gateway. A takeover is shorter. */
+const SUSPECT_SECONDS_MAX = 5
 
 export interface RelayDeps {
   readonly clock: Clock
+  /** Returns how many other machines this one reaches. */
+  readonly peerCount: () => number
   /** Runs `work` with a connection to the port. It resolves without that if the guest is off. */
   readonly connect: (
     work: (connection: PortConnection) => Promise<void>,
@@ -37,6 +41,7 @@ export class SerialRelay {
   readonly #client = randomBytes(8).readBigUInt64BE()
   readonly #stream = new SerialStream()
   #connection: PortConnection | undefined
+  #silentSeconds = 0
 
   constructor(deps: RelayDeps, path: string) {
     this.#deps = deps
@@ -86,17 +91,17 @@ export class SerialRelay {
     ended: AbortController,
   ): Promise<never> {
     const decoder = new FrameDecoder()
-    const watch = { pingCount: 0 }
+    this.#silentSeconds = 0
     this.#connection = connection
     this.#send([{ type: 'hello', client: this.#client }])
-    const pinging = this.#ping(watch, ended)
+    const pinging = this.#ping(ended)
     try {
       for await (const bytes of connection.output) {
         for (const frame of decoder.push(bytes)) {
           // A write to the device may take long, which is no silence of the guest.
-          watch.pingCount = -Infinity
+          this.#silentSeconds = -Infinity
           await this.#take(device, frame)
-          watch.pingCount = 0
+          this.#silentSeconds = 0
         }
         if (!this.#stream.isFull) device.resume()
       }
@@ -109,12 +114,20 @@ export class SerialRelay {
     }
   }
 
-  async #ping(watch: { pingCount: number }, ended: AbortController): Promise<void> {
-    for (;;) {
-      await pause(PING_MS, ended.signal, this.#deps.clock)
+  async #ping(ended: AbortController): Promise<void> {
+    const { clock, peerCount } = this.#deps
+    for (let before = peerCount(); ; before = peerCount()) {
+      await pause(1_000, ended.signal, clock)
       if (ended.signal.aborted) return
-      if (++watch.pingCount > PINGS_MAX) return ended.abort(new Error('its guest does not answer'))
-      this.#send([{ type: 'ping' }])
+      if (++this.#silentSeconds >= SILENT_SECONDS_MAX)
+        return ended.abort(new Error('its guest does not answer'))
+      const isSuspect = peerCount() < before
+      if (isSuspect)
+        this.#silentSeconds = Math.max(
+          this.#silentSeconds,
+          SILENT_SECONDS_MAX - SUSPECT_SECONDS_MAX,
+        )
+      if (isSuspect || this.#silentSeconds % PING_SECONDS === 0) this.#send([{ type: 'ping' }])
     }
   }
 

@@ -78,7 +78,8 @@ export class SerialRelays {
       this.#running.delete(key)
     }
     for (const use of wanted.filter(({ key }) => !this.#running.has(key))) {
-      const deps = { clock: this.#context.clock, connect: this.#connectorOf(use) }
+      const { clock, fabric } = this.#context
+      const deps = { clock, peerCount: () => fabric.peers.length, connect: this.#connectorOf(use) }
       const [relay, end] = [new SerialRelay(deps, use.path), new AbortController()]
       this.#running.set(use.key, { relay, end, done: relay.run(end.signal) })
     }

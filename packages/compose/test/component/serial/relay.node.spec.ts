@@ -39,7 +39,8 @@ async function boot() {
 function relayOf(device: string, socket: () => string, cutAfter: number[] = []) {
   let child: ChildProcess | undefined
   const connect: RelayDeps['connect'] = async (work, signal) => {
-    const own = spawn(program, ['connect', socket()], { signal }).on('error', () => {})
+    const own = spawn(program, ['connect', socket()], { signal, killSignal: 'SIGKILL' })
+    own.on('error', () => {})
     own.stdin.on('error', () => {})
     child = own
     async function* output(left = Infinity) {
@@ -51,12 +52,16 @@ function relayOf(device: string, socket: () => string, cutAfter: number[] = []) 
     const write = (bytes: Uint8Array): void => void own.stdin.write(bytes)
     await work({ write, output: output(cutAfter.shift()) }).finally(() => own.kill())
   }
-  const relay = new SerialRelay({ clock: createSystemClock(), connect }, device)
+  let count = 2
+  const relay = new SerialRelay(
+    { clock: createSystemClock(), connect, peerCount: () => count },
+    device,
+  )
   const end = new AbortController()
   const done = relay.run(end.signal)
-  const stop = (): Promise<void> => (end.abort(), child?.kill(), done)
+  const stop = (): Promise<void> => (end.abort(), done)
   onTestFinished(stop)
-  return { relay, stop }
+  return { relay, stop, failGateway: () => (child?.kill('SIGSTOP'), count--) }
 }
 
 it('carries all bytes once in both directions, although connections are cut', async () => {
@@ -97,6 +102,19 @@ it('sets the line before it writes, and goes on with a new daemon or a new guest
   guest = await boot()
   await greet('d')
   expect([device.received(), guest.received]).toEqual(['abcd', 'd'])
+})
+
+it('replaces a connection that has died unnoticed', async () => {
+  using device = await openPseudoTerminal()
+  const guest = await boot()
+  const { failGateway } = relayOf(device.path, () => `${guest.path}.sock`)
+  guest.port.write('a')
+  await vi.waitUntil(() => device.received(), PATIENCE)
+  failGateway()
+  device.send('b')
+  guest.port.write('c')
+  await vi.waitUntil(() => guest.received && device.received().length > 1, PATIENCE)
+  expect([guest.received, device.received()]).toEqual(['b', 'ac'])
 })
 
 it('says why a device does not work', async () => {
