@@ -29,7 +29,7 @@ async function mycelium(at: DrillNode, ...words: string[]): Promise<string> {
   return said
 }
 
-const untilReceived = (text: string): Promise<void> =>
+const untilReceived = (text: string): Promise<unknown> =>
   lan.formation.wait(
     async () => (device.received().includes(text) ? undefined : device.received().slice(-100)),
     `the device to receive ${text.trim()}`,
