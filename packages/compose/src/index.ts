@@ -24,6 +24,7 @@ export type { LogLine, LogsRequest } from './engine/logs.ts'
 export type { ImageCheck, NewerImage, UpdatePolicy } from './engine/newer-images.ts'
 export type { OneOffRequest } from './engine/one-off.ts'
 export type { DeployedFiles } from './engine/originals.ts'
+export type { PortConnection } from './engine/serial.ts'
 export type { ProjectVolume } from './engine/volumes.ts'
 export {
   createProjectEngine,

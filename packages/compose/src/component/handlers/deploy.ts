@@ -94,7 +94,7 @@ async function carryOut(
   }
 }
 
-/** Records shares and devices, closes an outdated site, readies the guest, and begins the change. */
+/** Records shares and devices, closes an old site, readies the guest, and begins the change. */
 async function prepare(run: Run): Promise<void> {
   const { context, input, call, found } = run
   const record = await context.records.change(

@@ -18,7 +18,7 @@ export interface SerialSurvey {
   readonly changes: readonly string[]
 }
 
-/** @throws {ForbiddenError} the model names a device, and the caller is no `admin` on the network */
+/** @throws {ForbiddenError} it names a device, and the caller is no `admin` on the network */
 export function surveySerial(
   { directory, records }: Context,
   { record, model }: { readonly record: ProjectRecord; readonly model: ComposeModel },

@@ -88,7 +88,7 @@ export async function yieldToCommand(
   )
 }
 
-/** Returns the ids of the images that a person rolls back, so that no window installs them again. */
+/** Returns the ids of the images that a person rolls back, so that no window brings them back. */
 async function imagesThatMayReturn(
   context: Context,
   record: ProjectRecord,

@@ -37,7 +37,7 @@ export function serialPathsOf({ services }: ComposeModel): string[] {
   return [...new Set(sources)].filter((source) => SERIAL_PATH.test(source)).sort()
 }
 
-/** Returns the source with mounts of the guest's ports. A copied device node could not be opened. */
+/** Returns the source with mounts of the guest's ports, whose copied nodes could not be opened. */
 export function withSerialPorts(given: ProjectSource): ProjectSource {
   const paths = serialPathsOf(given.model)
   const services = { ...given.model.services }
