@@ -75,6 +75,8 @@ export class Household {
   async start(): Promise<void> {
     await this.#writeApp()
     await this.onLaptop(
+      // It would give itself a second address, from its own router advertisements.
+      'echo 0 > /proc/sys/net/ipv6/conf/eth0/accept_ra',
       'ip address add fd00:203::4/64 dev eth0 nodad',
       'ip route add 224.0.0.0/4 dev eth0',
     )
