@@ -44,6 +44,10 @@ const SOURCE = {
 const INPUT = {
   source: { ...SOURCE, kind: 'file', name: 'a' },
   compose: 'none',
+  // Without a key, nothing is fetched from it.
+  url: 'ssh://git@127.0.0.1:1/none',
+  part: 'images',
+  window: 'off',
   service: 'web',
   command: ['true'],
   kind: 'volume',

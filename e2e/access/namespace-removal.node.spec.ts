@@ -35,9 +35,11 @@ const STORES_NOTHING = 'It stores nothing.'
 const NOT_EXERCISED = {
   'network.remove': 'It only takes from the record of network.create.',
   'project.deploy': NEEDS_GUEST,
+  'project.deploy-git': NEEDS_GUEST,
   'project.deploy-text': NEEDS_GUEST,
   'project.https': STORES_NOTHING,
   'project.plan': STORES_NOTHING,
+  'project.plan-git': STORES_NOTHING,
   'project.plan-text': STORES_NOTHING,
   'vm.create': NEEDS_GUEST,
   'vm.plan': STORES_NOTHING,

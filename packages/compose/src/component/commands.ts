@@ -322,7 +322,7 @@ export const PROJECT_COMMANDS = {
     summary: 'Create or change a project from a git repository',
     access: { role: 'admin', on: { field: 'name', creates: true } },
     authority: 'admin',
-    // A URL may have a token in it, and is audited before it is checked.
+    // A URL may have a token in place of its user.
     auditedFields: ['name', 'ref', 'commit', 'follow'],
     input: fromGit,
     output: z.lazy(() => changed.unwrap().extend({ lines })),
