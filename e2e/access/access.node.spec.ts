@@ -45,9 +45,7 @@ const INPUT = {
   source: { ...SOURCE, kind: 'file', name: 'a' },
   compose: 'none',
   // Without a key, nothing is fetched from it.
-  url: 'ssh://git@127.0.0.1:1/none',
-  part: 'images',
-  window: 'off',
+  ...{ url: 'ssh://git@127.0.0.1:1/none', part: 'images', window: 'off' },
   service: 'web',
   command: ['true'],
   kind: 'volume',
@@ -58,8 +56,7 @@ const INPUT = {
   snapshot: 'first',
   image: 'none',
   backups: 0,
-  port: 22,
-  rules: {},
+  ...{ port: 22, rules: {} },
 }
 
 const place = new Place()
