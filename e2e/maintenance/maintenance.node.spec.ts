@@ -141,7 +141,7 @@ describe('one machine', { timeout: TEST_MS_MAX }, () => {
     ['reboot', EXIT_USAGE, 'exactly one of'],
     ['reboot --cancel --plan', EXIT_USAGE, 'has no plan'],
     ['reboot --when-needed night', EXIT_USAGE, 'two times of day'],
-    ['reboot --when-needed 25:00-03:00', EXIT_USAGE, 'a time of day'],
+    ['reboot --when-needed 25:00-03:00', EXIT_USAGE, 'two times of day'],
     ['reboot --when-needed 03:00-03:00', EXIT_USAGE, 'must differ'],
     ['reboot a', EXIT_NOT_READY, 'a: its node cannot reboot the machine'],
   ])('refuses %s', (line, exitCode, words) => refuses('a', line, exitCode, words))
