@@ -22,6 +22,8 @@ export interface WatchMachineDeps {
    * @default never, so that the machine is probed every `quietMs`
    */
   heardAt?(): MonotonicMs | undefined
+  /** Called whenever the machine's kernel has answered a probe. */
+  answered?(): void
   /** Called when the machine goes down, and when it responds again. */
   changed(isDown: boolean): void
 }
@@ -50,7 +52,10 @@ export function watchMachine(
 ): MachineWatch {
   checkFactory(
     'watchMachine',
-    [deps, { targets: 'function', heardAt: 'function?', changed: 'function' }],
+    [
+      deps,
+      { targets: 'function', heardAt: 'function?', answered: 'function?', changed: 'function' },
+    ],
     [init, { quietMs: 'number', probes: 'number', losses: 'object?', signal: 'signal' }],
   )
   if (init.losses) checkType('losses', init.losses, ['countAt'])
@@ -79,6 +84,7 @@ export function watchMachine(
       probe(deps.targets(), () => {
         detector.answered(sentAt, clock.now())
         settle()
+        if (!signal.aborted) deps.answered?.()
       })
     }
     settle()

@@ -31,12 +31,14 @@ export interface NodeWatchInit extends WatchMachineInit {
    * @default never, so that the machine is probed every `quietMs`
    */
   readonly heardAt?: () => MonotonicMs | undefined
+  /** Called whenever the node's kernel has answered a probe. */
+  readonly answered?: () => void
 }
 
 /** Asks a node where it accepts links, and watches its machine by probing that port. */
 export function watchNode(deps: NodeWatchDeps, node: NodeId, init: NodeWatchInit): void {
   const { clock, transport, changed } = deps
-  const { signal, heardAt, ...times } = init
+  const { signal, heardAt = () => undefined, answered = () => {}, ...times } = init
   let watch = { key: '', ended: new AbortController() }
   let isDown = false
   let asked = 0
@@ -65,7 +67,7 @@ export function watchNode(deps: NodeWatchDeps, node: NodeId, init: NodeWatchInit
     endWatch(key)
     if (targets.length === 0 || signal.aborted) return
     watchMachine(
-      { clock, targets: () => targets, changed: report, ...(heardAt && { heardAt }) },
+      { clock, targets: () => targets, changed: report, heardAt, answered },
       { ...times, signal: watch.ended.signal },
     )
   }

@@ -1,7 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { createWorld, type World } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
-import { KeepAlives, RETRY_MS } from '../../src/core/keep-alives.ts'
+import { KeepAlives, PROBE_WAIT_MS, RETRY_MS } from '../../src/core/keep-alives.ts'
 
 const QUIET_MS = 120
 const SEEDS = Array.from({ length: 50 }, (_, seed) => seed)
@@ -110,6 +110,34 @@ it('pings a daemon that never responds once a second', () => {
   both[0].sentCount = 0
   world.clock.advanceSync(60 * RETRY_MS)
   expect(both[0].sentCount).toBe(60)
+})
+
+/** Returns the keep-alive of `a`, which last heard `b` at the time 0. */
+function afterOneResponse(): { core: KeepAlives; other: NodeId } {
+  const [core, other] = [new KeepAlives('a' as NodeId, QUIET_MS), 'b' as NodeId]
+  core.setPartners([other])
+  core.heard(other, 0)
+  return { core, other }
+}
+
+it('hears a machine whose daemon is late, for as long as its kernel answers', () => {
+  const { core, other } = afterOneResponse()
+  const probeMs = QUIET_MS - PROBE_WAIT_MS
+  for (let now = 1; now <= 10 * probeMs + QUIET_MS; now++) {
+    expect(core.isHeard(other), `at ${now} ms`).toBe(true)
+    core.tick(now)
+    if (now % probeMs === 0 && now <= 10 * probeMs) core.answered(other, now)
+  }
+  core.answered(other, 20 * probeMs)
+  expect(core.isHeard(other)).toBe(false)
+})
+
+it('leaves time for a probe when this daemon is late itself', () => {
+  const { core, other } = afterOneResponse()
+  expect(core.tick(900).isChanged).toBe(false)
+  expect(core.nextDeadline()).toBe(900 + PROBE_WAIT_MS)
+  expect(core.tick(900 + PROBE_WAIT_MS).isChanged).toBe(true)
+  expect(core.heardAt(other)).toBeUndefined()
 })
 
 it('hears only partners, and says when a heard one is removed', () => {

@@ -11,10 +11,11 @@ export const PEER_TIMES = { keepAliveMs: 100, silenceMs: 1_000, graceMs: 1_000 }
 export const QUIET_MS: number = PEER_TIMES.keepAliveMs + 20
 
 /**
- * The times between a host and a daemon. No takeover waits for them. A link tolerates a stall of
- * the difference of the first two times.
+ * The times between a host and a daemon. No takeover waits for them, and a process that has ended
+ * is noticed at once. A stall that outlasts the silence makes every guest's hosts reconnect, which
+ * adds to the load that has caused it.
  */
-export const DAEMON_TIMES = { keepAliveMs: 500, silenceMs: 1_300, graceMs: 1_000 } as const
+export const DAEMON_TIMES = { keepAliveMs: 500, silenceMs: 5_000, graceMs: 1_000 } as const
 
 /**
  * Returns the idle time of a channel whose silence finds a hung host. A standby finds it before its

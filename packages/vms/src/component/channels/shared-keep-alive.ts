@@ -1,7 +1,8 @@
 import { PeerMessage, type PeerRequestDeps } from '@mycelium/component/peers'
 import type { NodeContext } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
-import { KeepAlives } from '../../core/keep-alives.ts'
+import type { NodeLinks } from '@mycelium/rhizomorph/component'
+import { KeepAlives, PROBE_WAIT_MS } from '../../core/keep-alives.ts'
 import { QUIET_MS } from './channel-times.ts'
 
 const KINDS = ['ping', 'pong'] as const
@@ -18,6 +19,7 @@ export const KEEP_ALIVES = new PeerMessage<Kind>({
 })
 
 export interface SharedKeepAliveDeps extends PeerRequestDeps, Pick<NodeContext, 'clock'> {
+  readonly links: Pick<NodeLinks['links'], 'watchMachine'>
   /** Called when a node has begun or ceased to be heard. */
   readonly changed: () => void
 }
@@ -30,6 +32,8 @@ export class SharedKeepAlive {
   readonly #deps: SharedKeepAliveDeps
   readonly #signal: AbortSignal
   readonly #core: KeepAlives
+  /** Each ends the probes of one partner. */
+  readonly #probed = new Map<NodeId, AbortController>()
   #cancelTimer: (() => void) | undefined
 
   constructor(deps: SharedKeepAliveDeps, signal: AbortSignal) {
@@ -40,14 +44,38 @@ export class SharedKeepAlive {
     signal.addEventListener('abort', () => this.setPartners([]), { once: true })
   }
 
-  /** Returns true if the node's daemon was heard within {@link QUIET_MS}. */
+  /** Returns true if the node's daemon or kernel was heard within {@link QUIET_MS}. */
   isHeard(node: NodeId): boolean {
     return this.#core.isHeard(node)
   }
 
   /** Sets the nodes to watch. The list may repeat nodes, and contain this one. */
   setPartners(nodes: readonly NodeId[]): void {
-    this.#settle(this.#core.setPartners(this.#signal.aborted ? [] : nodes))
+    const { node: self } = this.#deps.membership
+    const partners = new Set(this.#signal.aborted ? [] : nodes.filter((node) => node !== self))
+    for (const [node, ended] of this.#probed) {
+      if (!partners.has(node) && this.#probed.delete(node)) ended.abort()
+    }
+    for (const node of partners) if (!this.#probed.has(node)) this.#probeWhenOverdue(node)
+    this.#settle(this.#core.setPartners([...partners]))
+  }
+
+  #probeWhenOverdue(node: NodeId): void {
+    const { clock, links } = this.#deps
+    const ended = new AbortController()
+    this.#probed.set(node, ended)
+    const init = {
+      quietMs: QUIET_MS - PROBE_WAIT_MS,
+      probes: 1,
+      // The host processes probe a machine that is not heard.
+      heardAt: () => this.#core.heardAt(node) ?? clock.now(),
+      answered: () => {
+        this.#core.answered(node, clock.now())
+        this.#settle(false)
+      },
+      signal: ended.signal,
+    }
+    links.watchMachine(node, init, () => {})
   }
 
   #received(kind: Kind, from: NodeId): void {
