@@ -141,6 +141,7 @@ export class MemoryLedger {
 
   /** True if the machine cannot give its guests what they need, or has next to nothing left. */
   get isShort(): boolean {
+    if (this.#availableMebibytes === Infinity) return false // It is not measured yet.
     if (this.#entries.size > 0 && this.#availableMebibytes < FREE_MEBIBYTES_MIN / 2) return true
     return this.#elastic.length > 0 && this.#spareMebibytes < 0
   }

@@ -49,6 +49,12 @@ it.each([
   expect(ledger.isShort).toBe(true)
 })
 
+it('is not short before its first measurement', () => {
+  const ledger = new MemoryLedger(SELF)
+  ledger.setGuests([guestOf('one')])
+  expect(ledger.isShort).toBe(false)
+})
+
 it('asks for caches back and grants nothing more once other programs grow', () => {
   const ledger = ledgerOf([guestOf('one')], 4_096)
   const running = { ...BOOT, heldMebibytes: 1_024, neededMebibytes: 320 }
