@@ -17,10 +17,23 @@ function lanNetworkOf({ networks = {} }: ComposeModel): string | undefined {
   return Object.entries(networks).find(([, network]) => isOnLanCard(network))?.[0]
 }
 
+function servicesOnHost({ services }: ComposeModel): string[] {
+  return Object.keys(services).filter((name) => services[name]?.['network_mode'] === 'host')
+}
+
 /** Returns true if a service of the model would be on the LAN with that card. */
 export function usesLanCard(model: ComposeModel): boolean {
-  const isOnHost = Object.values(model.services).some((one) => one['network_mode'] === 'host')
-  return isOnHost || lanNetworkOf(model) !== undefined
+  return servicesOnHost(model).length > 0 || lanNetworkOf(model) !== undefined
+}
+
+/** Returns what a plan says that the card opens. */
+export function lanDeviceEffects(model: ComposeModel): string[] {
+  const [open, network] = [servicesOnHost(model).join(', '), lanNetworkOf(model)]
+  return [
+    'the guest has a card of its own, and can reach everything on the LAN',
+    ...(open ? [`every port of ${open} is open there, also over IPv6`] : []),
+    ...(network ? [`every port of the services in the network ${network} is open there`] : []),
+  ]
 }
 
 /** Returns why the model cannot run without the card. */

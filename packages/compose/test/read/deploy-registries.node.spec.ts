@@ -6,6 +6,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import {
   CERTIFICATE_BYTES_MAX,
   findRegistrySettings,
+  readRegistryAuthorities,
 } from '../../src/component/cli/deploy-registries.ts'
 
 const HOME = 'registry.home.test:5000'
@@ -18,23 +19,41 @@ tDAFBgMrZXADQQAaNcGwY3HIPsE0Bo3GLz/q3aK/dq2j079mNipcgkw3tLJM9rsn
 w7xk+E1qVdg8tKdl6NKwvtrP62S2cHewGE0F
 -----END CERTIFICATE-----`
 
-/** Searches a new directory with these files. `extra.pem` stands for NODE_EXTRA_CA_CERTS. */
-async function find(
-  hosts: readonly string[],
-  options: Parameters<typeof findRegistrySettings>[1],
-  files: Readonly<Record<string, string>> = {},
-) {
+function directoryWith(files: Readonly<Record<string, string>>): string {
   const directory = mkdtempSync(join(tmpdir(), 'certs-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   for (const [path, text] of Object.entries(files)) {
     mkdirSync(dirname(join(directory, path)), { recursive: true })
     writeFileSync(join(directory, path), text)
   }
+  return directory
+}
+
+/** Searches a new directory with these files. `extra.pem` stands for NODE_EXTRA_CA_CERTS. */
+async function find(
+  hosts: readonly string[],
+  options: Parameters<typeof findRegistrySettings>[1],
+  files: Readonly<Record<string, string>> = {},
+) {
+  const directory = directoryWith(files)
   const warnings: string[] = []
   const extraFile = 'extra.pem' in files ? join(directory, 'extra.pem') : undefined
   const search = { directory, extraFile, warn: (line: string) => void warnings.push(line) }
   return { settings: await findRegistrySettings(hosts, options, search), warnings }
 }
+
+it('reads the CAs of all registries for a repository, and no key', async () => {
+  const directory = directoryWith({
+    [`${HOME}/ca.crt`]: `a private key\n${AUTHORITY}`,
+    [`${HOME}/client.cert`]: 'a client certificate',
+    [`${HOME}/client.key`]: 'its key',
+    'large.test/ca.crt': AUTHORITY.repeat(100),
+  })
+  const warnings: string[] = []
+  const found = await readRegistryAuthorities({ directory, warn: (line) => warnings.push(line) })
+  expect(found).toEqual([[HOME, AUTHORITY]])
+  expect(warnings.join('\n')).toMatch(/large.test: .* no CAs of over .*\n.*5000: .* no client cert/)
+})
 
 it('allows plain HTTP only for the selected registries', async () => {
   const settings = [{ registry: HOME, isPlainHttp: true }]

@@ -16,13 +16,17 @@ import {
 } from '../../core/git/address.ts'
 import { TEXT_BYTES_MAX } from '../../read/stage.ts'
 import { callProject } from '../client.ts'
-import { AUTHORITIES_LENGTH_MAX } from '../git/schemas.ts'
+import { AUTHORITIES_LENGTH_MAX, hostKey as fingerprint } from '../git/schemas.ts'
 import type { DeployOptions } from './deploy-options.ts'
 import { httpsWishOf } from './deploy-https.ts'
 import { warningLine } from './deploy-lines.ts'
 import { namedLogin, readNamedPassword } from './deploy-logins.ts'
 import { type Order, wishesOf } from './deploy-project.ts'
-import { readExtraAuthorities } from './deploy-registries.ts'
+import {
+  CERTS_DIRECTORY,
+  readExtraAuthorities,
+  readRegistryAuthorities,
+} from './deploy-registries.ts'
 import { confirmAndDeploy } from './deploy-text.ts'
 
 export async function deployGit(
@@ -36,12 +40,14 @@ export async function deployGit(
   const { ref, path, follow, namespace, insecureRegistry = [] } = options
   const name = checkArgument(options.name ?? defaultNameOf(address, path), vmName)
   const login = namedLogin(options)
+  const warn = (line: string): void => context.note(warningLine(line))
   const input = {
     ...{ name, namespace, url, ref, path, follow, isConfirmed },
     profiles: options.profile && [...options.profile],
-    hostKey: options.gitHostKey,
+    hostKey: options.gitHostKey && checkArgument(options.gitHostKey, fingerprint),
     credential: await readCredential(address, options, context),
-    authorities: await readAuthorities(context),
+    authorities: await readAuthorities(warn),
+    registryAuthorities: await readRegistryAuthorities({ directory: CERTS_DIRECTORY, warn }),
     env: await readEnv(options),
     login: login && { ...login, password: await readNamedPassword(options, context) },
     sharePaths: options.share,
@@ -91,8 +97,7 @@ async function readCredential(
   return text
 }
 
-async function readAuthorities({ note }: CommandContext): Promise<string | undefined> {
-  const warn = (line: string): void => note(warningLine(line))
+async function readAuthorities(warn: (line: string) => void): Promise<string | undefined> {
   const extraFile = process.env['NODE_EXTRA_CA_CERTS']
   const [text] = Object.values(await readExtraAuthorities({ extraFile, warn }))
   if (text === undefined || text.length <= AUTHORITIES_LENGTH_MAX) return text

@@ -3,7 +3,12 @@ import { availableParallelism } from 'node:os'
 import { UsageError } from '@mycelium/component'
 import { ignoredDelay } from '@mycelium/vms/core'
 import { settleHostDirectories } from '../../core/host-directories.ts'
-import { HOST_MODE_OFFER, lanDeviceWarnings, usesLanCard } from '../../core/lan-device.ts'
+import {
+  HOST_MODE_OFFER,
+  lanDeviceEffects,
+  lanDeviceWarnings,
+  usesLanCard,
+} from '../../core/lan-device.ts'
 import type { ProjectSource } from '../../core/project-source.ts'
 import { findingLine } from '../../core/read/outline.ts'
 import { reachWarnings } from '../../core/read/reach.ts'
@@ -23,7 +28,7 @@ import type { ReadProject } from '../../read/read-project.ts'
 import type { ProjectSettings, Result } from '../commands.ts'
 import { dataLines } from './data-lines.ts'
 import { httpsLines } from './deploy-https.ts'
-import { choiceLines, counted, summaryLines, summaryOf } from './deploy-lines.ts'
+import { choiceLines, counted, rows, summaryLines, summaryOf } from './deploy-lines.ts'
 import { shareLines } from './deploy-shares.ts'
 import { planOnHosts } from './plan-on-hosts.ts'
 
@@ -89,6 +94,7 @@ export async function makePlan(
   const lines = [
     ...summaryLines(summary, isNew === false && changes.length === 0 ? ['none'] : changes),
     ...httpsLines(source),
+    ...rows('LAN device', settings.lanDevice ? lanDeviceEffects(source.model) : []),
     ...dataLines(source, isNew !== false),
     ...shareLines(source, settings.survive),
     ...choiceLines(selection, settings, isOnlyPlan ? 'all' : 'chosen', guess, found),

@@ -7,6 +7,7 @@ import { codeOf, UsageError } from '@mycelium/component'
 import { readBounded } from '@mycelium/component/cli'
 import type { RegistrySettings } from '../../core/project-source.ts'
 import { referenceOf } from '../../read/find-images.ts'
+import { AUTHORITIES_LENGTH_MAX, REGISTRIES_MAX, REGISTRY } from '../git/schemas.ts'
 import type { ProjectOptions } from './deploy-options.ts'
 
 /** Where Docker keeps certificates, in a directory for each registry. */
@@ -103,6 +104,42 @@ export async function readExtraAuthorities({
   }
 }
 
+/**
+ * Reads the CAs of all registries in the directory, for a project whose images are not known here.
+ * It leaves out client certificates, because a followed project keeps the result unencrypted.
+ */
+export async function readRegistryAuthorities(
+  search: Required<Pick<CertificateSearch, 'directory' | 'warn'>>,
+): Promise<[registry: string, authorities: string][]> {
+  const { directory, warn } = search
+  const found: [string, string][] = []
+  const registries = await namesIn(directory, warn)
+  for (const registry of registries.filter((name) => REGISTRY.test(name))) {
+    const leftOut = (why: string): void => warn(`${join(directory, registry)}: ${why}`)
+    const files = Object.entries(await readCertsDirectory(registry, search))
+    if (files.some(([name]) => name.endsWith('.cert'))) leftOut('--git sends no client certificate')
+    const texts = files.flatMap(
+      ([name, pem]) => (name.endsWith('.crt') && pem.match(CERTIFICATE)) || [],
+    )
+    const text = texts.join('\n')
+    if (text === '') continue
+    if (text.length > AUTHORITIES_LENGTH_MAX)
+      leftOut(`--git sends no CAs of over ${AUTHORITIES_LENGTH_MAX} bytes`)
+    else if (found.length === REGISTRIES_MAX)
+      leftOut(`--git sends the CAs of only ${REGISTRIES_MAX} registries`)
+    else found.push([registry, text])
+  }
+  return found
+}
+
+async function namesIn(path: string, warn: CertificateSearch['warn']): Promise<string[]> {
+  const names = await readdir(path).catch((error: unknown) => {
+    if (codeOf(error) !== 'ENOENT') warn(`${path} is left out: ${(error as Error).message}`)
+    return []
+  })
+  return names.toSorted()
+}
+
 function fingerprintOf(pem: string): string {
   try {
     return new X509Certificate(pem).fingerprint256
@@ -117,12 +154,9 @@ async function readCertsDirectory(
 ): Promise<Certificates> {
   if (directory === undefined) return {}
   const path = join(directory, registry)
-  const names = await readdir(path).catch((error: unknown) => {
-    if (codeOf(error) !== 'ENOENT') warn(`${path} is left out: ${(error as Error).message}`)
-    return []
-  })
+  const names = await namesIn(path, warn)
   const certificates: Certificates = {}
-  for (const name of names.toSorted().filter((one) => /\.(?:crt|cert)$/.test(one))) {
+  for (const name of names.filter((one) => /\.(?:crt|cert)$/.test(one))) {
     // The engine rejects a client certificate without its key, so send both or neither.
     const files = name.endsWith('.crt') ? [name] : [name, name.replace(/cert$/, 'key')]
     try {

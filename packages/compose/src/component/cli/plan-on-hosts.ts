@@ -36,8 +36,13 @@ export async function planOnHosts(
   const cost = whyNotMemory(found)
   if (cost === undefined && found.lacks.length === 0) return planned
   const withDisk = await askNode({ ...defaults, survive: 'disk' })
-  const why = cost ?? lackOfMemoryMode(found.lacks, withDisk.lacks)
-  return why === undefined ? planned : { ...preferDisk(selection, why), found: withDisk }
+  if (cost !== undefined) return { ...preferDisk(selection, cost), found: withDisk }
+  if (lackOfMemoryMode(found.lacks, withDisk.lacks) === undefined) return planned
+  // The obstacle may have passed between the two answers, as when a machine has just started.
+  const again = await askNode(defaults)
+  const why = lackOfMemoryMode(again.lacks, withDisk.lacks)
+  if (why === undefined) return { ...planned, found: again }
+  return { ...preferDisk(selection, why), found: withDisk }
 }
 
 /** Returns the obstacle that `disk` removes, unless it has an obstacle of its own. */

@@ -1,6 +1,7 @@
 /** Asks the repositories that projects follow for new commits, and begins their guarded changes. */
 import { codeOf, ForbiddenError } from '@mycelium/component'
 import { splitRemedy } from '@mycelium/component/core'
+import type { NodeId } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { shortCommit } from '../../core/git/address.ts'
 import { obstacleTo } from '../../core/updates/outcomes.ts'
@@ -76,7 +77,7 @@ export class Follower {
       const work = (own: Call) => followOnce(context, record, own)
       const problem = await asFollower(context, record, call, work).catch((error: unknown) => {
         if (stopped.aborted || isOutage(error) || codeOf(error) === 'ERR_LEASE_HELD') throw error
-        return problemOf(error)
+        return problemOf(error, context.membership.node)
       })
       checks.failureCount = problem?.kind === 'failing' ? checks.failureCount + 1 : 0
       if (checks.failureCount === 0 || checks.failureCount >= FAILURES_MAX)
@@ -130,10 +131,12 @@ async function whyWait(
   return stopped ? `${stopped.name} is stopped` : await obstacleOf(context, record, call)
 }
 
-function problemOf(error: unknown): Following['problem'] {
+function problemOf(error: unknown, self: NodeId): Following['problem'] {
   const code = codeOf(error)
   // The errors of the engine may quote the Compose file.
-  const message = code?.startsWith('ERR_COMPOSE_') ? 'its engine fails' : messageOf(error)
+  const said = code?.startsWith('ERR_COMPOSE_') ? 'its engine fails' : messageOf(error)
+  // Other nodes read it too.
+  const message = said.replaceAll('this node', self)
   return { kind: code === ForbiddenError.kind.code ? 'forbidden' : 'failing', message }
 }
 

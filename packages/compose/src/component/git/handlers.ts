@@ -92,10 +92,10 @@ async function fetch(context: Context, input: GitInput, call: Call): Promise<Che
 }
 
 function repositoryOf(
-  { url, ref, path, profiles, authorities }: GitInput,
+  { url, ref, path, profiles, authorities, registryAuthorities }: GitInput,
   hostKey: string | undefined,
 ): Repository {
-  return { url, ref, path, profiles, authorities, hostKey }
+  return { url, ref, path, profiles, authorities, registryAuthorities, hostKey }
 }
 
 function projectOf({ project, refusal = '' }: Checkout): ReadProject {

@@ -84,7 +84,7 @@ async function respondTo(
 
 async function read(request: GitRequest): Promise<ReadProject> {
   const { name, repository, env, login, plainHttp = [], command } = request
-  const { path = '.', profiles, authorities } = repository
+  const { path = '.', profiles, authorities, registryAuthorities = [] } = repository
   const notes: Finding[] = []
   const warn = (message: string): void =>
     void notes.push({ file: '', severity: 'warning', message })
@@ -94,6 +94,11 @@ async function read(request: GitRequest): Promise<ReadProject> {
   await mkdir(`${ROOT}/given`)
   await writeFile(extraFile, authorities ?? '')
   await writeFile(envFile, env ?? '')
+  const directory = `${ROOT}/given/certs.d`
+  for (const [registry, text] of registryAuthorities) {
+    await mkdir(`${directory}/${registry}`, { recursive: true })
+    await writeFile(`${directory}/${registry}/ca.crt`, text)
+  }
   const project = await readCheckout({
     ...{ name, path, profiles, checkout: { root: TREE, command }, decode: decodeYaml },
     envFiles: env === undefined ? undefined : [envFile],
@@ -106,7 +111,7 @@ async function read(request: GitRequest): Promise<ReadProject> {
       findRegistrySettings(
         hosts,
         { insecureRegistry: plainHttp },
-        { warn, extraFile: authorities && extraFile },
+        { warn, directory, extraFile: authorities && extraFile },
       ),
   })
   const findings = project.findings.map((one) => ({ ...one, message: inRepository(one.message) }))

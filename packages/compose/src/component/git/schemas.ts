@@ -8,7 +8,15 @@ import { shareName } from '../shares/commands.ts'
 const CREDENTIAL_LENGTH_MAX = 8_192
 /** The most characters of a server's own CAs. A followed project's record keeps them. */
 export const AUTHORITIES_LENGTH_MAX = 16_384
+/** The most registries with CAs of their own. */
+export const REGISTRIES_MAX = 8
 const PROFILES_MAX = 32
+/** A host with an optional port. It names a directory. */
+export const REGISTRY: RegExp = /^[a-z\d[][\w.:\]-]{0,254}$/i
+
+export const hostKey = z.lazy(() =>
+  z.string().regex(/^SHA256:[A-Za-z\d+/]{43}$/, 'must be a fingerprint, as SHA256:...'),
+)
 
 const commit = z.lazy(() => z.string().regex(COMMIT, 'must have 40 hexadecimal digits'))
 
@@ -28,12 +36,14 @@ const repository = z.lazy(() =>
     path: z.string().max(1_024).optional(),
     profiles: z.array(z.string().max(255)).max(PROFILES_MAX).optional(),
     /** The fingerprint that an SSH server must have. @default that of the last deploy, or any */
-    hostKey: z
-      .string()
-      .regex(/^SHA256:[A-Za-z\d+/]{43}$/, 'must be a fingerprint, as SHA256:...')
-      .optional(),
+    hostKey: hostKey.optional(),
     /** The CAs of an HTTPS server and of registries besides the public ones, as PEM. */
     authorities: z.string().max(AUTHORITIES_LENGTH_MAX).optional(),
+    /** The CAs that count for only one registry, as PEM. */
+    registryAuthorities: z
+      .array(z.tuple([z.string().regex(REGISTRY), z.string().max(AUTHORITIES_LENGTH_MAX)]))
+      .max(REGISTRIES_MAX)
+      .optional(),
   }),
 )
 export type Repository = z.output<typeof repository>

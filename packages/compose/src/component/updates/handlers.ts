@@ -23,7 +23,7 @@ export async function checkUpdates(
   if (only !== 'images') {
     await checkSystem(context, call).catch((error: unknown) => {
       call.signal.throwIfAborted()
-      failures.push(withRemedy(error))
+      failures.push(`its system, since no current one can be built: ${withRemedy(error)}`)
     })
   }
   const known = describeUpdates(context, record, await updates.read(call)).updates

@@ -64,6 +64,34 @@ it.each([
   })
 })
 
+it('an obstacle that passes during the plan is not blamed on the mode', async () => {
+  const workloads = workloadsOf({ services: { app: { image: 'redis' } } })
+  const passing = ['no node lists the device']
+  const askNode: Parameters<typeof planOnHosts>[1] = (settings) =>
+    Promise.resolve({ isNew: true, hosts: [], changes: [], settings, lacks: passing.splice(0) })
+  expect(await planOnHosts(selectModel(workloads, { cpus: 2 }), askNode, true)).toMatchObject({
+    defaults: { survive: 'memory' },
+    found: { lacks: [] },
+  })
+})
+
+it('a plan says what a card on the LAN opens', async () => {
+  const model = {
+    services: { web: { image: 'nginx', network_mode: 'host' }, db: { image: 'redis' } },
+  }
+  const empty = { ports: [], files: [], archives: [], passwords: [], logins: [] }
+  const project = { source: { name: 'shop', model, environment: {}, ...empty }, findings: [] }
+  const wishes = { lanDevice: true }
+  const answer = { isNew: true, hosts: [], lacks: [], changes: [] }
+  const { lines } = await makePlan(project as unknown as ReadProject, {
+    ...{ wishes, isOnlyPlan: true },
+    askNode: (defaults) => Promise.resolve({ ...answer, settings: { ...defaults, ...wishes } }),
+  })
+  expect(lines.join('\n')).toMatch(
+    /^LAN device .* reach everything.*\n +every port of web is open/m,
+  )
+})
+
 const emulationCost = 'the guest would be emulated'
 
 it.each([true, false])(

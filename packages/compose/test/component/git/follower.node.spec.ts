@@ -1,6 +1,6 @@
 /** Tests `--follow`, with real git, Compose and roles, and a fake guest. */
 import { useBundleAsProgram } from '@mycelium/test-support/own-program'
-import { beforeAll, describe, expect, it, vi } from 'vitest'
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { localCall } from '../../../src/component/call.ts'
 import type { Input } from '../../../src/component/commands.ts'
 import { followFindings } from '../../../src/component/git/describe.ts'
@@ -164,6 +164,14 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
     await check()
     expect(kit.history.at(-1)).toContain('waits, since web is stopped')
     expect((await stored()).guarded).toBeUndefined()
+  })
+
+  it('names the node that cannot fetch', async () => {
+    const { kit, check } = await follow()
+    vi.stubEnv('PATH', '/nowhere')
+    onTestFinished(() => void vi.unstubAllEnvs())
+    for (let count = 0; count < 3; count++) await check()
+    expect(kit.history.join()).toContain(`gets no new commits: ${kit.self} `)
   })
 
   it('is checked by the running component after its interval', async () => {

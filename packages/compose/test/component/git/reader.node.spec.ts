@@ -154,6 +154,19 @@ describe.skipIf(CANNOT_FETCH)(`a repository ${NEEDS}`, () => {
     expect(await outcomeOf(kit, { authorities: undefined })).toContain('NODE_EXTRA_CA_CERTS')
   })
 
+  it("gives a registry's CA only to that registry", async () => {
+    const kit = await GitKit.start()
+    kit.server.commit(shopWith('own.test:5000/web'))
+    const registryAuthorities: [string, string][] = [
+      ['own.test:5000', 'its CA'],
+      ['other.test', 'another CA'],
+    ]
+    await using checkout = await fetch(kit, { registryAuthorities })
+    expect(checkout.project?.source.registries).toMatchObject([
+      { registry: 'own.test:5000', certificates: { 'ca.crt': 'its CA' } },
+    ])
+  })
+
   it('needs its deploy key, and the known host key', async () => {
     const kit = await GitKit.start()
     const commit = kit.server.commit(shopWith('nginx'))

@@ -66,7 +66,7 @@ describe('the check', () => {
     kit.vmSystems.newest = new Error('no route')
     expect(await kit.run('project.check-updates', { name })).toEqual({
       ...{ images: [], system: false },
-      failures: [expect.stringContaining('db:1'), 'no route'],
+      failures: [expect.stringContaining('db:1'), expect.stringMatching(/^its system.*no route$/)],
     })
     expect((await kit.view()).notes).toEqual([
       expect.stringMatching(/^The registry of db has not said/),
