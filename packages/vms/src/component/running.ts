@@ -167,6 +167,9 @@ function createPrivatePorts(context: VmManagerDeps, vms: VmManager): PrivatePort
     },
     self: context.membership.node,
     gateway: () => vms.gateway,
-    reached: () => context.fabric.peers.map(({ peer }) => peer),
+    reached: () =>
+      context.fabric.peers
+        .toSorted((one, other) => Number(one.isSilent ?? 0) - Number(other.isSilent ?? 0))
+        .map(({ peer }) => peer),
   })
 }

@@ -19,13 +19,13 @@ const RETRY_MS = 2_000
 const PING_SECONDS = 10
 /** A connection is given up after this silence of the guest. */
 const SILENT_SECONDS_MAX = 40
-/** The same after a machine has failed, which may have been its gateway. A takeover is shorter. */
-const SUSPECT_SECONDS_MAX = 5
+/** The same once a machine is found silent, which may be its gateway. A takeover is shorter. */
+const SUSPECT_SECONDS_MAX = 3
 
 export interface RelayDeps {
   readonly clock: Clock
-  /** Returns how many other machines this one reaches. */
-  readonly peerCount: () => number
+  /** Checks the other machines, and resolves with true if one of them does not answer. */
+  readonly isPeerSilent: () => Promise<boolean>
   /** Runs `work` with a connection to the port. It resolves without that if the guest is off. */
   readonly connect: (
     work: (connection: PortConnection) => Promise<void>,
@@ -42,6 +42,8 @@ export class SerialRelay {
   readonly #stream = new SerialStream()
   #connection: PortConnection | undefined
   #silentSeconds = 0
+  /** The seconds since the first data or ping after which the guest has sent nothing. */
+  #waitSeconds: number | undefined
 
   constructor(deps: RelayDeps, path: string) {
     this.#deps = deps
@@ -92,6 +94,7 @@ export class SerialRelay {
   ): Promise<never> {
     const decoder = new FrameDecoder()
     this.#silentSeconds = 0
+    this.#waitSeconds = undefined
     this.#connection = connection
     this.#send([{ type: 'hello', client: this.#client }])
     const pinging = this.#ping(ended)
@@ -100,6 +103,7 @@ export class SerialRelay {
         for (const frame of decoder.push(bytes)) {
           // A write to the device may take long, which is no silence of the guest.
           this.#silentSeconds = -Infinity
+          this.#waitSeconds = undefined
           await this.#take(device, frame)
           this.#silentSeconds = 0
         }
@@ -115,13 +119,14 @@ export class SerialRelay {
   }
 
   async #ping(ended: AbortController): Promise<void> {
-    const { clock, peerCount } = this.#deps
-    for (let before = peerCount(); ; before = peerCount()) {
+    const { clock, isPeerSilent } = this.#deps
+    for (;;) {
       await pause(1_000, ended.signal, clock)
       if (ended.signal.aborted) return
       if (++this.#silentSeconds >= SILENT_SECONDS_MAX)
         return ended.abort(new Error('its guest does not answer'))
-      const isSuspect = peerCount() < before
+      const isOverdue = this.#waitSeconds !== undefined && ++this.#waitSeconds === 2
+      const isSuspect = isOverdue && (await isPeerSilent()) && this.#waitSeconds !== undefined
       if (isSuspect)
         this.#silentSeconds = Math.max(
           this.#silentSeconds,
@@ -150,6 +155,7 @@ export class SerialRelay {
   }
 
   #send(frames: readonly ToGuest[]): void {
+    if (frames.some(({ type }) => type === 'data' || type === 'ping')) this.#waitSeconds ??= 0
     // One write makes one packet, and so one checkpoint.
     if (frames.length > 0) this.#connection?.write(Buffer.concat(frames.map(encodeFrame)))
   }

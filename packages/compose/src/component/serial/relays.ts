@@ -79,7 +79,8 @@ export class SerialRelays {
     }
     for (const use of wanted.filter(({ key }) => !this.#running.has(key))) {
       const { clock, fabric } = this.#context
-      const deps = { clock, peerCount: () => fabric.peers.length, connect: this.#connectorOf(use) }
+      const isPeerSilent = async () => ((await fabric.checkPeers?.()) ?? []).length > 0
+      const deps = { clock, isPeerSilent, connect: this.#connectorOf(use) }
       const [relay, end] = [new SerialRelay(deps, use.path), new AbortController()]
       this.#running.set(use.key, { relay, end, done: relay.run(end.signal) })
     }

@@ -52,16 +52,16 @@ function relayOf(device: string, socket: () => string, cutAfter: number[] = []) 
     const write = (bytes: Uint8Array): void => void own.stdin.write(bytes)
     await work({ write, output: output(cutAfter.shift()) }).finally(() => own.kill())
   }
-  let count = 2
+  let hasFailed = false
   const relay = new SerialRelay(
-    { clock: createSystemClock(), connect, peerCount: () => count },
+    { clock: createSystemClock(), connect, isPeerSilent: async () => hasFailed },
     device,
   )
   const end = new AbortController()
   const done = relay.run(end.signal)
   const stop = (): Promise<void> => (end.abort(), done)
   onTestFinished(stop)
-  return { relay, stop, failGateway: () => (child?.kill('SIGSTOP'), count--) }
+  return { relay, stop, failGateway: () => (child?.kill('SIGSTOP'), (hasFailed = true)) }
 }
 
 it('carries all bytes once in both directions, although connections are cut', async () => {

@@ -36,7 +36,7 @@ export interface PrivatePortsDeps extends PeerChannelDeps {
   readonly self: NodeId
   readonly find: (name: string, options: AbortOptions) => Promise<NetworkedVm | undefined>
   readonly gateway: () => Pick<ServiceGateway, 'serves' | 'dial'> | undefined
-  /** Returns the other nodes that are connected. */
+  /** Returns the other nodes that are connected, in the order in which to try them. */
   readonly reached: () => readonly NodeId[]
 }
 
@@ -85,7 +85,7 @@ export class PrivatePorts implements Disposable {
     const { gateway, reached, membership, self } = this.#deps
     const { name } = vm
     if (!membership.status().network?.authorities.includes(self)) throw new UsageError(FULL_NODES)
-    const others = vm.gateways.filter((node) => reached().includes(node))
+    const others = reached().filter((node) => vm.gateways.includes(node))
     let why = 'none of its gateways is reachable'
     for (const node of gateway()?.serves(name) ? [undefined, ...others] : others) {
       try {
