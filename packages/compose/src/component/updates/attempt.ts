@@ -5,7 +5,7 @@ import { within } from '@mycelium/interface/system'
 import type { Candidate } from '../../core/updates/guarded-change.ts'
 import { complaintOf } from '../../core/updates/judgement.ts'
 import { obstacleTo } from '../../core/updates/outcomes.ts'
-import { type Part, windowOf } from '../../core/updates/schedule.ts'
+import { mayAskHub, type Part, windowOf } from '../../core/updates/schedule.ts'
 import { isOfHub, type NewerImage } from '../../engine/newer-images.ts'
 import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
@@ -62,6 +62,9 @@ async function tryToBegin(
   call: Call,
 ): Promise<string | undefined> {
   const { name } = record
+  const { hubRequests } = await context.updates.read(call)
+  if (part === 'images' && !mayAskHub('update', hubRequests, context.clock.unixMs()))
+    return "the network has used its share of Docker Hub's limit"
   const obstacle = await obstacleOf(context, record, call)
   if (obstacle !== undefined) return obstacle
   // The downloads hold no lock, so that no command has to wait for them.

@@ -1,5 +1,6 @@
 /** Says what is known about the updates of a project, for `ps`, the page and the verdict. */
 import type { Finding } from '@mycelium/component'
+import { type GuardedChange, STEPS } from '../../core/updates/guarded-change.ts'
 import { isHalted } from '../../core/updates/outcomes.ts'
 import { type Part, UPDATED_PARTS, windowOf, windowText } from '../../core/updates/schedule.ts'
 import type { ProjectView } from '../commands.ts'
@@ -37,7 +38,7 @@ export function describeUpdates(
   const { unknown = [] } = recent(context, check) ?? {}
   const { failure } = recent(context, network.systemCheck) ?? {}
   const notes = [
-    ...(guarded ? [`It is being updated to ${guarded.candidate.label}.`] : []),
+    ...(guarded ? [progressOf(guarded)] : []),
     ...updateFindings(context, record, network).map(
       ({ message, fix }) => `T${message.slice(1)}. To do: ${fix}`,
     ),
@@ -57,6 +58,13 @@ export function describeUpdates(
   ]
   const isEmpty = updates.images.length + scheduled.length === 0 && !updates.system
   return { notes, ...(!isEmpty && { updates }) }
+}
+
+function progressOf({ step, candidate: { label } }: GuardedChange): string {
+  const isUndoing = step !== 'report' && STEPS.indexOf(step) >= STEPS.indexOf('return')
+  return isUndoing
+    ? `Its update to ${label} has failed, and is being undone.`
+    : `It is being updated to ${label}.`
 }
 
 export function updateFindings(
@@ -101,7 +109,7 @@ function newerFindings(
   }
   const manual = newer.filter(({ part, isLeft }) => isLeft || !windowIn(record, network, part))
   const only = manual.length === 1 ? ` --only ${manual[0]?.part}` : ''
-  const fix = manual.length > 0 ? `mycelium update ${name}${only}` : 'wait for its next window'
+  const fix = manual.length > 0 ? `mycelium update ${name}${only}` : 'wait for its scheduled update'
   const what = newer.map(({ part }) => texts[part]).join(', and ')
   return [FINDINGS['update-available']({ project: name, what, fix })]
 }

@@ -74,8 +74,7 @@ export class UpdateReconciler {
     const repaired = own.find((record) => this.#isRepaired(record, now))
     if (repaired) return (call) => this.#resume(repaired, call)
     if (isTurnTaken(all, now)) return undefined
-    const mayAsk = mayAskHub('update', network.hubRequests, now)
-    const [due] = dueAttempts(own, network, now).filter(({ part }) => mayAsk || part === 'system')
+    const [due] = dueAttempts(own, network, now)
     if (due) return (call) => attemptUpdate(context, due, call)
     if (!this.#makesChecks || own.length === 0) return undefined
     const isDue = (at: number | undefined) => isCheckDue(at, now, clock.now() - this.#startedAt)

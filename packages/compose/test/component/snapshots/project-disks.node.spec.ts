@@ -262,6 +262,15 @@ describe('a project from a template', () => {
     expect([kit.vm?.isIsolated, stateOf(kit)]).toEqual([undefined, 'web:1#0 81'])
   })
 
+  it("takes no update from the network's window", async () => {
+    const { kit, fill, template } = await erased(false)
+    const window = { from: '03:00', to: '05:00', timeZone: 'UTC' }
+    await kit.run('project.schedule-all', { part: 'images', window })
+    await kit.disks.createFrom(template, contentOf(fill), {})
+    await kit.disks.settle(name, {})
+    expect((await kit.view()).updates?.windows ?? []).toEqual([])
+  })
+
   it('can be neither deployed nor saved while it is filled, and goes if that fails', async () => {
     const { kit, template } = await erased(false)
     const fill = async (): Promise<void> => {

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { unansweredOffer } from '../../../src/component/health-offers.ts'
 import { projectLines } from '../../../src/component/project-lines.ts'
 import { UpdateStore } from '../../../src/component/updates/store.ts'
+import { DROPPED_MS_MAX } from '../../../src/core/updates/guarded-change.ts'
 import { HUB_REQUESTS_MAX } from '../../../src/core/updates/schedule.ts'
 import { name, useSharedState } from '../projects-kit.ts'
 import { ROLLS_BACK, UpdatesKit, windowIn } from './updates-kit.ts'
@@ -158,8 +159,23 @@ describe('a window', () => {
   it('rolls the data back after a migration if failure_action permits it', async () => {
     const kit = await UpdatesKit.open(ROLLS_BACK)
     kit.publish(1, 'migrates')
+    let notes = ''
+    kit.vmDisks.onRollBack = async () => (notes ||= (await kit.view()).notes.join())
     expect(await kit.window()).toEqual([expect.stringMatching(/rolled back to update-1.* dropped/)])
+    expect(notes).toContain('Its update to newer images of web has failed, and is being undone')
     expect(kit.running).toBe(OLD)
+  })
+
+  it('does not try a rollback again once it would drop over three hours', async () => {
+    const kit = await UpdatesKit.open(ROLLS_BACK)
+    kit.publish(1, 'migrates')
+    kit.vmDisks.onRollBack = () => {
+      kit.vmDisks.onRollBack = () => undefined
+      kit.clock.unixMs = () => Date.now() + DROPPED_MS_MAX + 1
+      throw new Error('the disk is away')
+    }
+    expect((await kit.window()).join()).toContain('more than three hours of data')
+    expect(kit.engine.data).toBe('migrated')
   })
 
   it('drops no data only because the engine cannot be reached', async () => {
@@ -218,9 +234,10 @@ describe('a window', () => {
     const hubRequests = [{ at: Date.now(), count: HUB_REQUESTS_MAX - 3 }]
     await store.change(() => ({ hubRequests }), {})
     expect(await kit.window()).toEqual([UPDATED])
-    await kit.run('project.schedule', { name, part: 'images', window: windowIn(-1) })
-    await passHours(kit, 2)
-    expect(kit.engine.lookups).toEqual(['db:1', 'web:1'])
+    expect([await kit.window(), kit.engine.lookups]).toEqual([[], ['db:1', 'web:1']])
+    expect((await kit.view()).notes.join()).toContain(
+      'was not used: the network has used its share',
+    )
   })
 
   it('for the system boots a good one, and returns from a bad one', async () => {
