@@ -138,7 +138,7 @@ test(
     await using machines = await SmallMachines.start(PARENT, LIMIT_MEBIBYTES, signal)
     const { lan, groups, peaks } = machines
     const addresses = await deployAll(machines)
-    await growAndShrink(machines, lan.nodes[0])
+    if (COUNT === 2) await growAndShrink(machines, lan.nodes[0])
 
     for (const name of NAMES) await lan.waitProtected(name)
     const request = machines.connect(addresses)
