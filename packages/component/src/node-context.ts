@@ -49,7 +49,10 @@ export interface NodeContext extends OfflineContext {
   /** The 32-byte Ed25519 seed of this node's key, for the certificates of processes and links. */
   readonly seed: Uint8Array
   /** In a large network, its `peers` include the live members that get a link on demand. */
-  readonly fabric: Pick<Fabric, 'nodeId' | 'addresses' | 'peers' | 'roundTripMs' | 'learn'>
+  readonly fabric: Pick<
+    Fabric,
+    'nodeId' | 'addresses' | 'peers' | 'roundTripMs' | 'learn' | 'checkPeers'
+  >
   /**
    * Returns a named transport between members. A name yields the same one across component
    * restarts.
