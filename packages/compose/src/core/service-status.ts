@@ -64,6 +64,15 @@ export function isUp({ state, exitCode, isStopped }: ServiceStatus): boolean {
   return state === 'running' || (exitCode === 0 && !isStopped)
 }
 
+/** What the guest prints after its first attempt to start the services. */
+export const BOOT_END: RegExp = /guest: project (is up|did not come up)/
+
+/** True if a guest's console shows that its boot is still starting the services. */
+export function isBootUnderway(lines: readonly string[]): boolean {
+  const begunAt = lines.findLastIndex((line) => /guest: engine (has started|is ready)/.test(line))
+  return begunAt > lines.findLastIndex((line) => BOOT_END.test(line))
+}
+
 /** The exit code that the engine gives the containers that ran when the guest last went down. */
 const INTERRUPTED = 255
 

@@ -1,13 +1,11 @@
 /** Waits for a guest that boots from a snapshot to start its services. */
 import { pause } from '@mycelium/interface/system'
-import { isAwaitingBoot } from '../../core/service-status.ts'
+import { BOOT_END, isAwaitingBoot } from '../../core/service-status.ts'
 import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
 import { consoleOf, withReadyEngine } from '../engine-access.ts'
 import type { ProjectRecord } from '../store.ts'
 
-/** What the guest prints after its first attempt to start the services. */
-const BOOT_END = /guest: project (is up|did not come up)/
 /** The boot waits for the health of each service that another depends on. */
 const START_MS_MAX = 600_000
 const POLL_INTERVAL_MS = 2_000

@@ -1,11 +1,13 @@
 /** Watches a project until it is known whether its present version works. */
 import { NotReadyError } from '@mycelium/component'
 import { pause } from '@mycelium/interface/system'
+import { isBootUnderway } from '../../core/service-status.ts'
 import type { StepResult } from '../../core/updates/guarded-change.ts'
 import { Judgement, type Observation } from '../../core/updates/judgement.ts'
 import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
 import { askEngine } from '../describe.ts'
+import { consoleOf } from '../engine-access.ts'
 import { guestOf } from '../guest.ts'
 import { offeredSigns, offeredUnanswered } from '../health-offers.ts'
 import type { ProjectRecord } from '../store.ts'
@@ -24,7 +26,11 @@ export async function observe(
   const services = await askEngine(context, record, call)
   const unanswered = offeredUnanswered(context.directory, record.name)
   const { shortages } = offeredSigns(context.directory, record.name) ?? {}
-  return { services, unanswered, hasSilentShare: Boolean(shortages?.silentShares.length) }
+  const hasSilentShare = Boolean(shortages?.silentShares.length)
+  const isBooting =
+    services?.some(({ state }) => state === 'exited') === true &&
+    isBootUnderway(await consoleOf(context, record.name, call.signal))
+  return { services, unanswered, hasSilentShare, isBooting }
 }
 
 /** Rejects with `ERR_NODE_NOT_READY` while a missing machine or share hides the answer. */

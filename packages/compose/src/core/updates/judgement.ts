@@ -34,6 +34,8 @@ export interface Observation {
   readonly unanswered: Unanswered
   /** True if the server of a mounted share does not answer. */
   readonly hasSilentShare?: boolean
+  /** True while a boot starts the services, which still have the exit codes of the shutdown. */
+  readonly isBooting?: boolean
 }
 
 export type Verdict =
@@ -98,22 +100,28 @@ function isHidden({ services = [], unanswered, hasSilentShare }: Observation): b
   return services.some((one) => conditionOf(one) === 'waiting')
 }
 
-function problemsOf({ services, unanswered }: Observation, running: readonly string[]): Problem[] {
+function problemsOf(seen: Observation, running: readonly string[]): Problem[] {
+  const { services, unanswered, isBooting = false } = seen
   if (services === undefined) return [{ kind: 'unreachable', text: 'its engine does not answer' }]
   if (services.length === 0) return [{ kind: 'unreachable', text: 'it has no containers' }]
-  const ofServices = services.flatMap((one) => serviceProblemOf(one, running) ?? [])
+  const ofServices = services.flatMap((one) => serviceProblemOf(one, running, isBooting) ?? [])
   // A service that is not ready explains the silence, and has a limit of its own.
   if (ofServices.length > 0) return ofServices
   const silent = [...unanswered.silent, ...unanswered.late]
   return silent.map((label) => ({ kind: 'silent', text: `${label} does not answer` }))
 }
 
-function serviceProblemOf(service: ServiceStatus, running: readonly string[]): Problem | undefined {
-  const { name, exitCode } = service
+function serviceProblemOf(
+  service: ServiceStatus,
+  running: readonly string[],
+  isBooting: boolean,
+): Problem | undefined {
+  const { name, state, exitCode, isStopped } = service
   const problem = (kind: ProblemKind, what: string): Problem => ({ kind, text: `${name} ${what}` })
   // Crashes that have stopped count for ten minutes in `ps`, but not here.
   const { restarts: _, ...present } = service
-  const condition = isAwaitingBoot(service) ? 'starting' : conditionOf(present)
+  const isDue = isAwaitingBoot(service) || (isBooting && state === 'exited' && !isStopped)
+  const condition = isDue ? 'starting' : conditionOf(present)
   switch (condition) {
     case 'failed':
       return problem('broken', `has exited with code ${exitCode ?? 'unknown'}`)

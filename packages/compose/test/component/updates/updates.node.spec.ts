@@ -240,6 +240,23 @@ describe('a window', () => {
     )
   })
 
+  it('for the system waits for a boot that starts its services late', async () => {
+    const kit = await UpdatesKit.open()
+    kit.vmSystems.newest = 'second'
+    let upAt = Infinity
+    kit.vmSystems.onBoot = () => {
+      kit.engine.change('web', { Status: 'exited', ExitCode: 143 })
+      kit.consoleLines.push('guest: project is up', 'guest: engine is ready')
+      upAt = kit.clock.now() + 300_000
+    }
+    kit.before['vm.console'] = () => {
+      if (kit.clock.now() < upAt) return
+      kit.engine.change('web', { Status: 'running' })
+      kit.consoleLines.push('guest: project is up')
+    }
+    expect(await kit.window('system')).toEqual([expect.stringContaining('was updated to a newer')])
+  })
+
   it('for the system boots a good one, and returns from a bad one', async () => {
     const kit = await UpdatesKit.open()
     const { vmSystems } = kit

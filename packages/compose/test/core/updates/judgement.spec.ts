@@ -29,6 +29,7 @@ it.each([
   [seen({ name: 'job', state: 'exited', exitCode: 0 }), '60: passed'],
   [seen({ state: 'exited', exitCode: 0 }), '60: web has exited'],
   [seen({ state: 'exited', exitCode: 1 }), '60: web has exited with code 1'],
+  [{ ...seen({ state: 'exited', exitCode: 0 }), isBooting: true }, '1860: web is not ready'],
   [seen({ health: 'unhealthy' }), '60: web is unhealthy'],
   [seen({ state: 'restarting' }), '180: web keeps restarting'],
   [seen({}, { late: ['port 80'] }), '300: port 80 does not answer'],
