@@ -1,5 +1,5 @@
 /** Tunes V8 for a mostly idle daemon. The figures are for x86-64 and Node 24.21 (ADR 0028). */
-import { BusyMeter, isLoaded, type Reading } from './core/busy-meter.ts'
+import { BusyMeter, isLoaded, isQuiet, type Reading } from './core/busy-meter.ts'
 
 const POLL_INTERVAL_MS = 250
 const LOAD_INTERVAL_MS = 1_000
@@ -23,7 +23,7 @@ const GARBAGE_BYTES_MIN = 2 * 2 ** 20
 const EXPOSE_GC = { during: '--expose-gc', after: '--no-expose-gc' } as const
 const DROP_BYTECODE = { during: '--bytecode-old-age=1', after: '--bytecode-old-age=6' } as const
 
-/** How many intervals without load make a process quiet. V8 often frees its garbage sooner. */
+/** Over how many intervals a process must be quiet. V8 often frees its garbage sooner. */
 const QUIET_INTERVALS = 30
 /**
  * The growth of anonymous memory that is worth V8's last-resort collection, and the intervals until
@@ -147,7 +147,7 @@ export function tuneOldGeneration(trim: TrimMalloc): void {
   let percent = 0 // V8 chooses by itself.
   const release = releaseWhenQuiet(trim)
   watchLoad((hasLoad) => {
-    release(hasLoad)
+    release()
     const mayGrow = hasLoad && getHeapStatistics().used_heap_size <= OLD_GROWTH.heapBytesMax
     const wanted = mayGrow ? OLD_GROWTH.percent : 0
     if (wanted !== percent) setFlagsFromString(`--heap-growing-percent=${wanted}`)
@@ -159,8 +159,9 @@ export function tuneOldGeneration(trim: TrimMalloc): void {
  * Returns a listener for {@link watchLoad} that gives the memory of a past load back to the system.
  * Otherwise dead buffers, V8's spare pages and what `malloc` has free would stay (ADR 137).
  */
-function releaseWhenQuiet(trim: TrimMalloc): (hasLoad: boolean) => void {
-  let quietIntervals = 0
+function releaseWhenQuiet(trim: TrimMalloc): () => void {
+  let from = read()
+  let intervals = 0
   let waitIntervals = 0
   let leastBytes = 0
   const release = async (): Promise<void> => {
@@ -173,10 +174,12 @@ function releaseWhenQuiet(trim: TrimMalloc): (hasLoad: boolean) => void {
     await trim()
     leastBytes = anonymousBytes()
   }
-  return (hasLoad) => {
+  return () => {
     waitIntervals--
-    quietIntervals = hasLoad ? 0 : quietIntervals + 1
-    if (quietIntervals > 0 && quietIntervals % QUIET_INTERVALS === 0) void release()
+    if (++intervals % QUIET_INTERVALS !== 0) return
+    const to = read()
+    if (isQuiet({ from, to })) void release()
+    from = to
   }
 }
 

@@ -18,6 +18,8 @@ const EVENTS: Allowance = { perSecond: 400, burst: 1_500 }
 const START = { usedMs: 1_500, nowMs: 5_000 } as const
 /** The share of one CPU above which a daemon is under load. Heartbeats stay well below it. */
 const LOAD_SHARE = 0.15
+/** The mean share below which a process is quiet. Sixteen guests take 0.15 of a slow core. */
+const QUIET_SHARE = 0.3
 
 /** The totals since the process started. */
 export interface Reading {
@@ -31,6 +33,10 @@ export interface Reading {
 /** Returns whether the process was under load between two readings. Startup is not load. */
 export const isLoaded = ({ from, to }: Record<'from' | 'to', Reading>): boolean =>
   from.nowMs >= START.nowMs && to.usedMs - from.usedMs > (to.nowMs - from.nowMs) * LOAD_SHARE
+
+/** Returns whether the process was quiet on average. Single seconds may have been under load. */
+export const isQuiet = ({ from, to }: Record<'from' | 'to', Reading>): boolean =>
+  to.usedMs - from.usedMs < (to.nowMs - from.nowMs) * QUIET_SHARE
 
 /** Detects whether the process is busy, using leaky buckets of CPU time and of I/O events. */
 export class BusyMeter {
