@@ -1,8 +1,9 @@
 /** Many projects with default settings on two small machines. */
+import { getPriority } from 'node:os'
 import type { DrillNode } from '@mycelium/drills/testing'
 import { shortOrLong } from '@mycelium/test-support/long-form'
 import { expect, test, vi } from 'vitest'
-import { findParentGroup } from './memory-group.ts'
+import { findParentGroup } from './machine-group.ts'
 import { CODE_MEBIBYTES, SmallMachines } from './small-machines.ts'
 
 const COUNT = shortOrLong(2, 16)
@@ -26,6 +27,14 @@ async function findingsOf(at: DrillNode): Promise<string> {
 async function qemuPidsOn(at: DrillNode): Promise<(number | undefined)[]> {
   const shown = await Promise.all(NAMES.map((name) => at.command('vm.show', { name })))
   return shown.map(({ here }) => here?.qemuPid)
+}
+
+async function expectDaemonBeforeHostBeforeGuest(runner: DrillNode): Promise<void> {
+  const { here } = await runner.command('vm.show', { name: FIRST })
+  const [daemon = 0, host = 0, guest = 0] = [runner.pid, here?.pid, here?.vcpuThreads?.[0]].map(
+    (thread) => getPriority(thread ?? Number.NaN),
+  )
+  expect([daemon < host, host < guest]).toEqual([true, true])
 }
 
 /** Deploys the projects one after another. Returns their addresses. */
@@ -144,6 +153,7 @@ test(
     const request = machines.connect(addresses)
     expect(await request()).not.toContain(null)
     const { runner: lost } = await lan.waitProtected(FIRST)
+    await expectDaemonBeforeHostBeforeGuest(lost)
     const survivor = lan.otherThan(lost)
     const pids = await qemuPidsOn(survivor)
     machines.say(`${await compareUntilReclaim(lost)} checkpoints were equal up to a reclaim`)

@@ -10,7 +10,7 @@ import { prepareComposeGuest, prepareContainerArchive } from '@mycelium/images'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { capTranslatedCode } from '../../packages/node/bench/density/capped-qemu.ts'
 import { BUNDLE } from '../../packages/node/test/bundle.ts'
-import { MemoryGroup } from './memory-group.ts'
+import { MachineGroup } from './machine-group.ts'
 
 /** The limit on each emulator's translated code, which a machine with KVM would not need. */
 export const CODE_MEBIBYTES = 128
@@ -18,6 +18,7 @@ const RANGE = '10.203.0.200-249'
 const SLACK = 10
 const SAMPLE_MS = 250
 const REPORT_MS = 30_000
+const NOTABLE = /^\{.*"(?:warn|error|raft member changed)"/
 const CLIENTS = fileURLToPath(new URL('programs/clients.ts', import.meta.url))
 
 /** A line written to /go makes the container's main process fill more than its guest has. */
@@ -47,15 +48,16 @@ http {
 
 export class SmallMachines implements AsyncDisposable {
   readonly lan: DrillLan
-  readonly groups: readonly MemoryGroup[]
+  readonly groups: readonly MachineGroup[]
   /** The most MiB that each machine has used, without its page cache. */
   readonly peaks: number[] = [0, 0]
   readonly #folder: string
   readonly #ends: AsyncDisposableStack
+  readonly #printed = new Set<string>()
   readonly #startedAt = performance.now()
 
   private constructor(
-    parts: { lan: DrillLan; groups: readonly MemoryGroup[]; folder: string },
+    parts: { lan: DrillLan; groups: readonly MachineGroup[]; folder: string },
     ends: AsyncDisposableStack,
   ) {
     this.lan = parts.lan
@@ -64,7 +66,7 @@ export class SmallMachines implements AsyncDisposable {
     this.#ends = ends
     const timers = [
       setInterval(() => this.#sample(), SAMPLE_MS),
-      setInterval(() => this.say('still running'), REPORT_MS),
+      setInterval(() => this.#report(), REPORT_MS),
     ]
     ends.defer(() => timers.forEach(clearInterval))
   }
@@ -82,7 +84,7 @@ export class SmallMachines implements AsyncDisposable {
     await prepareComposeGuest({ signal })
     await capTranslatedCode(folder, CODE_MEBIBYTES)
     process.argv[1] = BUNDLE // The nodes are started from it.
-    const groups = [0, 1].map(() => ends.use(new MemoryGroup(parent, mebibytes)))
+    const groups = [0, 1].map(() => ends.use(new MachineGroup(parent, mebibytes)))
     const prefixes = groups.map(({ prefix }) => prefix)
     const lan = ends.use(
       await DrillLan.form({ folder, signal, note: print, prefixes }, SLACK, RANGE),
@@ -128,6 +130,17 @@ export class SmallMachines implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#ends.disposeAsync()
+  }
+
+  /** Prints the daemons' new warnings and elections, which explain a failure. */
+  #report(): void {
+    this.say('still running')
+    for (const { name, logLines } of this.lan.nodes) {
+      for (const line of logLines.filter((one) => NOTABLE.test(one) && !this.#printed.has(one))) {
+        this.#printed.add(line)
+        print(`${name}: ${line}`)
+      }
+    }
   }
 
   #sample(): void {

@@ -108,8 +108,9 @@ export class ActiveVm {
       config,
     )
     const changed = (): void => this.#epochs.wake()
+    const isSending = (): boolean => this.#epochs.isSending
     const hasDisk = machine.disk !== undefined
-    const shared = { commit: this.#commit, lines: this.#lines, signal, hasDisk }
+    const shared = { commit: this.#commit, lines: this.#lines, signal, hasDisk, isSending }
     this.#standbys = new StandbyLinks({ ...deps, ...shared, changed }, config, kept)
   }
 

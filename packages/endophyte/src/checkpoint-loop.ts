@@ -65,6 +65,8 @@ export class CheckpointLoop {
   readonly budget: GuestBudget
   /** The bytes of memory messages that packing has kept off the links. */
   savedBytes = 0
+  /** True while a checkpoint is on its way to the standbys. */
+  isSending = false
   readonly #deps: CheckpointLoopDeps
   readonly #taker: CheckpointTaker
   readonly #pacing: GuestPacing
@@ -309,7 +311,11 @@ export class CheckpointLoop {
     })
     if (this.#isLast) this.#leaving?.stopped(taken.stoppedAt)
     const arrival = new AbortController()
-    const sent = this.#send(taken, lines, primary).finally(() => arrival.abort(ARRIVED))
+    this.isSending = true
+    const sent = this.#send(taken, lines, primary).finally(() => {
+      this.isSending = false
+      arrival.abort(ARRIVED)
+    })
     const watched = resumed.then(() => this.#pacing.watch(primary, arrival.signal))
     const [arrived] = await Promise.all([sent, watched])
     if (this.#isLast) await this.#leave(arrived)

@@ -70,6 +70,12 @@ export interface VmConfig extends PacerInit {
    */
   readonly outlastsLease?: boolean
   /**
+   * How long a checkpoint waits for a standby whose channel has lost its link. The standby is then
+   * dropped. While no checkpoint waits, the channel's own grace period applies, which may be longer.
+   * @default the channel's grace period
+   */
+  readonly linkGraceMs?: number
+  /**
    * What happens to output while no standby is in sync, at first or after the last has left. With
    * `continue` it is released, and its state is lost if this host fails. With `hold` it waits for a
    * standby. It must be the same on all hosts of the VM.

@@ -8,6 +8,7 @@ import { LinksCore, type LinksEffect, type LinksInput } from './core/standby-lin
 import type { DiskSource } from './disk/disk-source.ts'
 import { NotInSyncError } from './errors.ts'
 import type { EndophyteEvents, VmConfig, WatchPeer } from './host-types.ts'
+import { abortWhenMissed } from './link-patience.ts'
 import type { OutputCommit } from './output-commit.ts'
 import { PeerDialer } from './peer-dialer.ts'
 import { sleep } from './sleep.ts'
@@ -23,6 +24,8 @@ export interface StandbyLinksDeps {
   readonly lines: StatusLines
   /** Aborts when the guest no longer runs here. */
   readonly signal: AbortSignal
+  /** Returns true while a checkpoint waits for the standbys. */
+  isSending(): boolean
   /** Called when a standby has changed its phase. */
   changed(): void
   emit<Name extends 'backup' | 'copy'>(name: Name, detail: EndophyteEvents[Name]): void
@@ -43,12 +46,15 @@ export class StandbyLinks {
   readonly #core: LinksCore<Opened>
   /** Aborts when no kept standby is awaited any more. */
   readonly #ready = new AbortController()
+  readonly #linkGraceMs: number | undefined
   #primary: RamPrimary | undefined
   #disk: DiskSource | undefined
 
   /** @param kept - the standbys that have the checkpoint with which the guest migrated here */
-  constructor(deps: StandbyLinksDeps, { vm, peers }: VmConfig, kept: readonly NodeId[]) {
+  constructor(deps: StandbyLinksDeps, config: VmConfig, kept: readonly NodeId[]) {
+    const { vm, peers, linkGraceMs } = config
     this.#deps = deps
+    this.#linkGraceMs = linkGraceMs
     const { channels, clock, lease, signal, commit, hasDisk } = deps
     this.#core = new LinksCore({ lasts: lease.lasts === true, hasDisk, kept })
     this.#dialer = new PeerDialer(
@@ -182,6 +188,7 @@ export class StandbyLinks {
 
   async #attach(channel: BulkChannel): Promise<void> {
     const { remote } = channel
+    this.#limitOutages(channel)
     const opened = { ...Promise.withResolvers<boolean>(), channel }
     const mustStay = this.#deps.commit.mustStay(remote)
     this.#step({ type: 'opened', channel: opened, peer: remote, mustStay })
@@ -197,6 +204,14 @@ export class StandbyLinks {
       throw error
     }
     if (this.#primary && !isKept) void progress.followMemory(this.#primary)
+  }
+
+  #limitOutages(channel: BulkChannel): void {
+    const { clock, commit, isSending } = this.#deps
+    const graceMs = this.#linkGraceMs
+    // Under a late lease the record cannot change, so dropping a standby would release nothing.
+    const isNeeded = (): boolean => isSending() && commit.leaseTimer.isInTime
+    if (graceMs !== undefined) abortWhenMissed(channel, { clock, graceMs, isNeeded })
   }
 
   #watchAndConfirm(channel: BulkChannel, number: number): void {

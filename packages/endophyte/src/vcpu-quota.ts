@@ -9,8 +9,9 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs'
+import { getPriority } from 'node:os'
 import { join } from 'node:path'
-import { findCpuGroup, QUOTA_PERIOD_US, quotaUs } from './core/cpu-group.ts'
+import { findCpuGroup, QUOTA_PERIOD_US, quotaUs, sharesOf } from './core/cpu-group.ts'
 
 const GROUP_PREFIX = 'mycelium-vcpu-'
 
@@ -37,7 +38,7 @@ export class VcpuQuota {
   }
 
   /**
-   * Moves threads into a new cgroup, without a limit.
+   * Moves threads into a new cgroup, without a limit. It weighs as much as the first of them.
    *
    * @param pid - their process, a child of this one. It names the group.
    * @throws the system's error if cgroups are missing or not writable
@@ -45,7 +46,7 @@ export class VcpuQuota {
   static open(pid: number, threads: readonly number[]): VcpuQuota {
     const location = findLocation()
     if (location === undefined) throw new Error('no cgroup with the CPU controller is mounted')
-    const { version, folder: parent } = location
+    const { version, folder: parent, isTop } = location
     const folder = join(parent, `${GROUP_PREFIX}${pid}`)
     mkdirSync(folder)
     try {
@@ -57,6 +58,10 @@ export class VcpuQuota {
         writeFileSync(join(folder, 'cgroup.type'), 'threaded')
         writeFileSync(join(parent, 'cgroup.subtree_control'), '+cpu')
       }
+      // At the top, a group competes with whole sessions, among which nice values have no effect.
+      const nice = isTop ? 0 : getPriority(threads[0] ?? pid)
+      if (version === 1) writeFileSync(join(folder, 'cpu.shares'), `${sharesOf(nice)}`)
+      else writeFileSync(join(folder, 'cpu.weight.nice'), `${nice}`)
       const members = join(folder, version === 1 ? 'tasks' : 'cgroup.threads')
       for (const thread of threads) writeFileSync(members, `${thread}`)
       return new VcpuQuota(folder, version, threads.length)

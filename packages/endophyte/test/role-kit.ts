@@ -85,7 +85,7 @@ export class RoleNode {
     this.leases = createLeaseClient({ clock }, { self: this.id, socketPath })
     this.channels = createUnixChannels(
       { clock, random: createSystemRandom() },
-      { local: this.id, folder, keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 },
+      { local: this.id, folder, keepAliveMs: 200, silenceMs: 1_000, graceMs: world.graceMs },
     )
     const leases: HeldLeases = {
       acquire: (...args) => this.#acquire(...args),
@@ -283,6 +283,8 @@ export class RoleWorld {
   config: Partial<VmConfig> = {}
   /** If true, checkpoints are taken regularly even if the guest is quiet. */
   hasInterval = true
+  /** How long a channel lasts without a link. */
+  graceMs = 1_000
   /** The node of the VM's gateway; set before the first host. */
   gateway: NodeId | undefined
 

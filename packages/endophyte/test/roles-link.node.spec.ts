@@ -35,8 +35,13 @@ describe('a link that is cut during a checkpoint', () => {
     world.checkOutput()
   })
 
-  it('for too long: the standby is resynced, and a failover works', async () => {
+  it.each([
+    ['its channel', 1_000, {}],
+    ['a checkpoint', 600_000, { linkGraceMs: 50 }],
+  ])('for longer than %s waits: a resync follows, and a failover works', async (_, ms, config) => {
     const world = await makeRoleWorld()
+    world.graceMs = ms
+    world.config = config
     const { active, standby, cable } = await world.cabledPair()
     await cutWithin(active, cable)
     await active.until('nobody in sync', () => active.inSync.length === 0)

@@ -7,6 +7,8 @@ export interface CpuGroupLocation {
   readonly version: 1 | 2
   /** The directory of this process's cgroup, in which new groups are created. */
   readonly folder: string
+  /** True if that is the top of the hierarchy. */
+  readonly isTop: boolean
 }
 
 /**
@@ -41,7 +43,7 @@ export function findCpuGroup(groups: string, mounts: string): CpuGroupLocation |
     const [root, mountPoint] = before.split(' ').slice(3, 5)
     if (!isIt || root === undefined || mountPoint === undefined) continue
     const below = pathBelow(path, root)
-    if (below !== undefined) return { version, folder: mountPoint + below }
+    if (below !== undefined) return { version, folder: mountPoint + below, isTop: path === '/' }
   }
   return undefined
 }
@@ -52,6 +54,11 @@ function pathBelow(path: string, root: string): string | undefined {
   if (path !== base && !path.startsWith(`${base}/`)) return undefined
   const below = path.slice(base.length)
   return below === '/' ? '' : below
+}
+
+/** Returns the `cpu.shares` that weigh as much as a thread with this nice value: see sched(7). */
+export function sharesOf(nice: number): number {
+  return Math.round(1_024 / 1.25 ** nice)
 }
 
 /** Returns the microseconds per period for all `threads` together, or undefined for no limit. */

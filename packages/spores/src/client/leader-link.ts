@@ -62,6 +62,11 @@ export class LeaderLink implements LeaseLink {
   #session: LinkSession | undefined
   /** A session that awaits its welcome. Until then the established one continues. */
   #next: LinkSession | undefined
+  /**
+   * The sessions whose welcome has not come in time, since the link was last up. Each is tried again
+   * under its id, and a late welcome counts. Otherwise a slow leader would never be reached.
+   */
+  readonly #overdue = new Map<NodeId, LinkSession>()
   #unfollow: (() => void) | undefined
   #cancelTimer: (() => void) | undefined
 
@@ -138,10 +143,11 @@ export class LeaderLink implements LeaseLink {
 
   #begin(node: NodeId): void {
     const now = this.#deps.clock.now()
+    const overdue = this.#overdue.get(node)
     const session: LinkSession = {
       node,
-      link: this.#deps.random.below(LINKS),
-      beat: 0,
+      link: overdue?.link ?? this.#deps.random.below(LINKS),
+      beat: overdue?.beat ?? 0,
       sentBefore: 0,
       sent: 0,
       received: 0,
@@ -208,9 +214,10 @@ export class LeaderLink implements LeaseLink {
     const now = this.#deps.clock.now()
     const session = this.#session
     const isNewLeader = this.#greetings.welcomed(from)
-    if (this.#next?.node === from && this.#next.link === welcome.link) {
-      const next = this.#next
+    const next = this.#next?.node === from ? this.#next : this.#overdue.get(from)
+    if (next?.link === welcome.link) {
       this.#next = undefined
+      this.#overdue.clear()
       this.#goDown()
       next.until = now + LEASE_LINK_TIMEOUT_MS
       this.#session = next
@@ -251,6 +258,7 @@ export class LeaderLink implements LeaseLink {
 
   #refused(from: NodeId, leader: NodeId | undefined): void {
     this.#greetings.refused(from)
+    this.#overdue.delete(from)
     const isAsked = from === this.#session?.node || from === this.#next?.node
     if (this.isUp && !isAsked) return // It only responds to a greeting.
     if (this.#next?.node === from) this.#next = undefined
@@ -268,6 +276,7 @@ export class LeaderLink implements LeaseLink {
 
   #lost(node: NodeId): void {
     this.#greetings.forget(node)
+    this.#overdue.delete(node)
     if (this.#next?.node === node) this.#next = undefined
     if (this.#session?.node === node) this.#goDown()
     if (this.#next === undefined) this.#turnToLeader()
@@ -275,8 +284,10 @@ export class LeaderLink implements LeaseLink {
 
   /** Ends a session whose node does not respond. */
   #failed(session: LinkSession): void {
-    if (session === this.#next) this.#next = undefined
-    else if (session === this.#session) this.#goDown()
+    if (session === this.#next) {
+      this.#next = undefined
+      if (!this.isUp) this.#overdue.set(session.node, session)
+    } else if (session === this.#session) this.#goDown()
     else return
     this.#deps.leaders.failed(session.node)
     if (this.#next === undefined) this.#turnToLeader()

@@ -135,6 +135,23 @@ describe('a link to the leader', () => {
     expect(scene.leaders.told).toEqual(['a failed'])
   })
 
+  it.each([A, B])('reaches a leader whose welcomes all come late, and tries %s', async (tried) => {
+    await using scene = new Scene()
+    scene.a.end.inCharge(true)
+    scene.b.leader = A
+    scene.theirs.delayMs = 3 * LEASE_WELCOME_MS
+    scene.leaders.leader = A
+    scene.link.want()
+    for (let round = 0; round < 10 && !scene.link.isUp; round++) {
+      await scene.elapse(LEASE_WELCOME_MS + 1)
+      scene.leaders.find(tried)
+    }
+    scene.ask(1)
+    await scene.elapse(2 * LEASE_LINK_TIMEOUT_MS)
+    expect(scene.log).toEqual(['up'])
+    expect(scene.a.heard).toEqual(['self asks 1'])
+  })
+
   it('reconnects when one of its frames was lost', async () => {
     await using scene = await Scene.linked()
     scene.own.isLossy = true

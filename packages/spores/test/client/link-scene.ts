@@ -69,13 +69,16 @@ function describeFrame(frame: LeaseClientFrame): string {
   return 'cancel' in frame ? `cancels ${frame.cancel}` : `asks ${frame.id}`
 }
 
-/** A transport that drops outgoing messages while `isLossy` is set. */
+/** A transport that drops outgoing messages while `isLossy` is set, or delays them. */
 class LossyTransport implements LeaseTransport {
   readonly #inner: LeaseTransport
+  readonly #clock: VirtualClock
   isLossy = false
+  delayMs = 0
   sentCount = 0
 
-  constructor(inner: LeaseTransport) {
+  constructor(inner: LeaseTransport, clock: VirtualClock) {
+    this.#clock = clock
     this.#inner = inner
   }
 
@@ -93,7 +96,9 @@ class LossyTransport implements LeaseTransport {
 
   send(to: NodeId, message: Uint8Array): boolean {
     this.sentCount++
-    return this.isLossy || this.#inner.send(to, message)
+    if (this.delayMs === 0) return this.isLossy || this.#inner.send(to, message)
+    this.#clock.schedule(this.#clock.now() + this.delayMs, () => this.#inner.send(to, message))
+    return true
   }
 
   addEventListener: LeaseTransport['addEventListener'] = (...listening) => {
@@ -118,8 +123,8 @@ export class Scene implements AsyncDisposable {
     this.network = createMemoryTransports({ clock }, [SELF, A, B])
     const [own, a, b] = this.network.transports
     if (own === undefined || a === undefined || b === undefined) throw new Error('no transports')
-    this.own = new LossyTransport(own)
-    this.theirs = new LossyTransport(a)
+    this.own = new LossyTransport(own, clock)
+    this.theirs = new LossyTransport(a, clock)
     this.a = new Member(clock, this.theirs)
     this.b = new Member(clock, b)
     const random = createSeededRandom(1)

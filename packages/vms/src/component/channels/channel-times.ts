@@ -2,10 +2,16 @@
 import { partsOf } from './purposes.ts'
 
 /**
- * The times between two hosts. A standby whose kernel answers is dropped after one second of
- * silence plus the grace period, and output is held for that long. Shorter stalls are tolerated.
+ * The times between two hosts. A checkpoint waits for a standby whose kernel answers for one second
+ * of silence plus the grace period, and output is held for that long.
  */
 export const PEER_TIMES = { keepAliveMs: 100, silenceMs: 1_000, graceMs: 1_000 } as const
+
+/**
+ * The grace period while no checkpoint waits. Otherwise one stall of a machine would start a resync
+ * for each of its idle guests.
+ */
+export const IDLE_GRACE_MS = 10_000
 
 /** The silence after which a peer's kernel is probed: a little more than a keep-alive interval. */
 export const QUIET_MS: number = PEER_TIMES.keepAliveMs + 20

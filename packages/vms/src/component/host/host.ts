@@ -10,7 +10,12 @@ import { ConnectionFailures, portsToTry } from '@mycelium/interface/net'
 import { createBoottimeClock } from '@mycelium/ram'
 import { createNodeChannels, createUnixChannels, type NodeChannels } from '@mycelium/rhizomorph'
 import { createPrimaryLeases } from '@mycelium/spores'
-import { DAEMON_TIMES, idleKeepAliveOf, PEER_TIMES } from '../channels/channel-times.ts'
+import {
+  DAEMON_TIMES,
+  IDLE_GRACE_MS,
+  idleKeepAliveOf,
+  PEER_TIMES,
+} from '../channels/channel-times.ts'
 import {
   DAEMON,
   decodeToHost,
@@ -30,6 +35,7 @@ import {
 import { shieldFromOomKiller } from '../grants/oom-score.ts'
 import { serveScreens } from '../screen/serve-screens.ts'
 import { remedyOfVms } from '../words.ts'
+import { lowerOwnPriority, lowerPriority } from './cpu-priority.ts'
 import { DaemonChannels } from './daemon-channels.ts'
 import { hostWithDisk } from './disk-role.ts'
 import { type HostedGuest, linksOf, machineOf } from './guest-role.ts'
@@ -70,6 +76,7 @@ export interface VmHostInit {
  */
 export async function runVmHost(init: VmHostInit, signal: AbortSignal): Promise<number> {
   shieldFromOomKiller('host')
+  lowerOwnPriority()
   const clock = createBoottimeClock()
   const random = createSystemRandom()
   await using near = createUnixChannels(
@@ -409,6 +416,7 @@ class HostProcess implements AsyncDisposable {
         guest.host.addEventListener('lease', ({ detail }) => {
           this.#epoch = String(detail.epoch)
         })
+        guest.host.addEventListener('machine', ({ detail }) => lowerPriority(detail.vcpuThreads))
       },
     })
   }
@@ -446,7 +454,12 @@ class HostProcess implements AsyncDisposable {
       { clock, random, trust, transport: transports.node, failures: toDaemons },
       { ...init, listen: { hosts: [], port: 0 } }, // outbound only, so never started
     )
-    const links = { ...linksOf(tuning), ...PEER_TIMES }
+    const hasMemory = survive === undefined
+    const links = {
+      ...linksOf(tuning),
+      ...PEER_TIMES,
+      ...(hasMemory && { graceMs: IDLE_GRACE_MS }),
+    }
     const [port = 0, ...fallbackPorts] = portsToTry(portRange)
     const hosts = createNodeChannels(
       { clock, random, trust, transport: transports.vm, failures: toHosts },
@@ -455,7 +468,7 @@ class HostProcess implements AsyncDisposable {
     this.#parts.use(far)
     this.#parts.use(hosts)
     this.#links = [far, hosts]
-    this.#watches.slowDown(this.#links, { hasMemory: survive === undefined, ttlMs })
+    this.#watches.slowDown(this.#links, { hasMemory, ttlMs })
     await hosts.start()
     return { daemons: new DaemonChannels({ self, near, far }), hosts }
   }

@@ -2,6 +2,7 @@ import { codeOf } from '@mycelium/component'
 import { createEndophyteHost, type EndophyteHostDeps, OtherMachineError } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import { PROBE_PROTOCOL } from '../../constants.ts'
+import { PEER_TIMES } from '../channels/channel-times.ts'
 import type { GuestRole, RoleContext } from './guest-role.ts'
 import { MemoryGovernor } from './memory-governor.ts'
 import { verifyMemory } from './verify-memory.ts'
@@ -58,7 +59,8 @@ async function runRole(
   const holderOf = (node: NodeId): NodeId => `${node}/${vm}` as NodeId
   const options = { ...pacing, vm, self, peers: peers(), ttlMs, unprotected, holderOf }
   const own = { ownPorts, ownProtocol: PROBE_PROTOCOL }
-  const host = createEndophyteHost(deps, { ...options, ...own, outlastsLease: true })
+  const lasting = { outlastsLease: true, linkGraceMs: PEER_TIMES.graceMs }
+  const host = createEndophyteHost(deps, { ...options, ...own, ...lasting })
   const governor = new MemoryGovernor({ clock: deps.clock, host, reporter, tell }, setup)
   adopt({
     host,

@@ -1,4 +1,7 @@
-/** A cgroup of either version that limits the memory of one simulated machine. */
+/**
+ * A cgroup of either version that limits the memory of one simulated machine. Its processes also
+ * share CPU time among themselves, as those of the service do on a real machine.
+ */
 import {
   existsSync,
   mkdtempSync,
@@ -9,8 +12,10 @@ import {
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { vi } from 'vitest'
+import { findCpuGroup } from '../../packages/endophyte/src/core/cpu-group.ts'
 
 const MOUNT = '/sys/fs/cgroup'
+const PREFIX = 'mycelium-density-'
 const MEBIBYTE = 2 ** 20
 
 const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '')
@@ -28,13 +33,18 @@ export function findParentGroup(): string | undefined {
   return undefined
 }
 
-export class MemoryGroup implements AsyncDisposable {
+export class MachineGroup implements AsyncDisposable {
   readonly #folder: string
+  /** Version 1 has another hierarchy for CPU time. */
+  readonly #folders: readonly string[]
   readonly #isFirstVersion: boolean
 
   constructor(parent: string, mebibytes: number) {
-    this.#folder = mkdtempSync(join(parent, 'mycelium-density-'))
+    this.#folder = mkdtempSync(join(parent, PREFIX))
     this.#isFirstVersion = existsSync(join(this.#folder, 'memory.limit_in_bytes'))
+    const cpu = findCpuGroup(textOf('/proc/self/cgroup'), textOf('/proc/self/mountinfo'))
+    const others = cpu?.version === 1 ? [mkdtempSync(join(cpu.folder, PREFIX))] : []
+    this.#folders = [this.#folder, ...others]
     const bytes = `${mebibytes * MEBIBYTE}`
     const limits = this.#isFirstVersion
       ? { 'memory.limit_in_bytes': bytes, 'memory.memsw.limit_in_bytes': bytes }
@@ -47,7 +57,8 @@ export class MemoryGroup implements AsyncDisposable {
 
   /** A wrapper command that runs a program in the group. */
   get prefix(): readonly string[] {
-    return ['sh', '-c', 'echo $$ > "$0" && exec "$@"', join(this.#folder, 'cgroup.procs')]
+    const enter = ['sh', '-c', 'echo $$ > "$0" && exec "$@"']
+    return this.#folders.flatMap((folder) => [...enter, join(folder, 'cgroup.procs')])
   }
 
   /** What its processes use, without the page cache. */
@@ -69,7 +80,9 @@ export class MemoryGroup implements AsyncDisposable {
 
   /** Removes the group, once its processes have ended. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await vi.waitFor(() => removeGroup(this.#folder), { timeout: 60_000, interval: 200 })
+    for (const folder of this.#folders) {
+      await vi.waitFor(() => removeGroup(folder), { timeout: 60_000, interval: 200 })
+    }
   }
 
   #figure(file: string, name: string): number {
@@ -77,7 +90,7 @@ export class MemoryGroup implements AsyncDisposable {
   }
 }
 
-/** With version 2, a host process may have made groups below it for the vCPUs. */
+/** A host process may have made groups below it for the vCPUs. */
 function removeGroup(folder: string): void {
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     if (entry.isDirectory()) removeGroup(join(folder, entry.name))
