@@ -5,8 +5,14 @@ import type { Machine } from './machine.ts'
 import { sleep } from './sleep.ts'
 
 const CHECK_MS = 1_000
-/** The interval while there is no sign of a fault. Each check wakes several threads. */
-const HEALTHY_MS = 3_000
+/**
+ * The intervals while there is no sign of a fault. Each check wakes several threads, and files that
+ * were removed go on working while they are open.
+ */
+const HEALTHY_MS: Readonly<Record<MachineFault, number>> = {
+  'qemu-hung': 3_000,
+  'disk-missing': 9_000,
+}
 
 export interface WatchFaultsDeps {
   readonly machine: Pick<Machine, 'disk' | 'isHung' | 'isStuck'>
@@ -45,7 +51,7 @@ async function watch(
   let wasPresent = false
   for (;;) {
     // Multiples of the interval let the checks share one wake-up.
-    const ms: number = wasPresent || isSuspected() ? CHECK_MS : HEALTHY_MS
+    const ms: number = wasPresent || isSuspected() ? CHECK_MS : HEALTHY_MS[name]
     await sleep(clock, ms - (clock.now() % ms), signal)
     const isPresent = !signal.aborted && (await check())
     if (signal.aborted) return

@@ -70,10 +70,15 @@ function rateFigures({ before, after }: Addition): object[] {
     const added = of(after).map((value) => value - median(of(before)))
     return figure(name, unit, added, 'in total', of(after))
   }
+  // Each project has its own processes, and their mean is less noisy than a difference.
+  const meanRate = (name: string, totals: readonly number[]): object => {
+    const means = totals.map((total) => total / PROJECTS)
+    return figure(name, 'ms/s', means, 'in total', totals)
+  }
   return [
     rate('idle traffic, both directions', 'kB/s', ({ traffic }) => traffic),
-    rate('idle CPU time: host processes', 'ms/s', ({ processor }) => processor.host),
-    rate('idle CPU time: QEMU', 'ms/s', ({ processor }) => processor.qemu),
+    meanRate('idle CPU time: host processes', after.processor.host),
+    meanRate('idle CPU time: QEMU', after.processor.qemu),
     rate('idle CPU time: daemons', 'ms/s', ({ processor }) => processor.daemon),
   ]
 }

@@ -16,10 +16,9 @@ export const IDLE_MS_MAX = 30_000
 export const QUIET_PAGES_MAX = 4_096
 /** Checkpoints at least this far apart are worth the milliseconds that compression takes. */
 const SELDOM_MS = 200
-/**
- * The share of the interval that is left after a small checkpoint that output has brought forward.
- * So a probe of a quiet guest leaves it quiet, and some dozens of responses do not.
- */
+/** So many small checkpoints after a pause are a probe, which leaves a quiet guest quiet. */
+const PROBE = { countMax: 8, pauseMs: 1_000 } as const
+/** The share of the interval that is left after each further one that output brings forward. */
 const KEPT_SHARE = 0.9
 /** The size up to which a checkpoint is small, 4 MiB. */
 const SMALL_PAGES_MAX = QUIET_PAGES_MAX / 4
@@ -27,6 +26,7 @@ const SMALL_PAGES_MAX = QUIET_PAGES_MAX / 4
 export class IdleBackoff {
   #startedAt: MonotonicMs | undefined
   #intervalMs = 0
+  #countSincePause = 0
   #isWorthCompressing = false
 
   /** The time before which no checkpoint is needed, unless something waits for one. */
@@ -44,7 +44,9 @@ export class IdleBackoff {
     const gapMs = startedAt - (this.#startedAt ?? startedAt)
     this.#startedAt = startedAt
     const isSmall = pages <= SMALL_PAGES_MAX
-    const keptMs = isSmall ? KEPT_SHARE * this.#intervalMs : 0
+    this.#countSincePause = gapMs >= PROBE.pauseMs ? 1 : this.#countSincePause + 1
+    const share = this.#countSincePause <= PROBE.countMax ? 1 : KEPT_SHARE
+    const keptMs = isSmall ? share * this.#intervalMs : 0
     const grownMs = gapMs * Math.min(2, QUIET_PAGES_MAX / pages)
     this.#intervalMs = Math.min(isSmall ? IDLE_MS_MAX : QUIET_MS_MAX, Math.max(keptMs, grownMs))
     this.#isWorthCompressing = Math.max(gapMs, keptMs / 2) >= SELDOM_MS && pages <= QUIET_PAGES_MAX

@@ -33,7 +33,7 @@ it('keeps a long interval through a few responses, but not through many or large
     for (let count = 1; count <= responses; count++) quiet.taken(10 * count, pages)
     return [Math.round(quiet.until - 10 * responses), quiet.isWorthCompressing]
   }
-  expect(restAfter(3, 100)).toEqual([21_870, true])
-  expect(restAfter(80, 100)).toEqual([20, false])
+  expect(restAfter(3, 100)).toEqual([IDLE_MS_MAX, true])
+  expect(restAfter(90, 100)).toEqual([20, false])
   expect(restAfter(1, QUIET_PAGES_MAX)).toEqual([10, false])
 })

@@ -53,7 +53,8 @@ export class LeaseListener extends TypedTarget<MessageTransportEvents> implement
     this.#delegates.set(delegate, channel)
     this.emit('peer:up', { peer: delegate })
     try {
-      for await (const { bytes } of channel.receive()) {
+      // The response carries the acknowledgment, which would wake the host process once more.
+      for await (const { bytes } of channel.receive({ mayDelayAcknowledgments: true })) {
         if (bytes.length > LEASE_MESSAGE_BYTES_MAX) break
         this.emit('message', { from: delegate, message: bytes })
       }
