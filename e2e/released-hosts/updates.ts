@@ -321,3 +321,29 @@ longTest('a project of the release keeps its client', hasProjects, (context) =>
     await untilHostsEnd(guest)
   }),
 )
+
+longTest('update gives a project of the release the slim guest', hasProjects, (context) =>
+  withNetwork(async (network) => {
+    const guest: Guest = { network, nodes: ['1', '2'], name: SHOP }
+    await network.enroll(guest.nodes, released)
+    await network.addWitness()
+    await network.run('1', ['house', 'range', LAN_RANGE])
+    await deployShop(network, '1', 1)
+    await protectedHosts(guest)
+    for (const node of guest.nodes) {
+      await network.update(node)
+      await network.untilEitherMayFail()
+    }
+    await useData(network)
+    const output = await network.run('1', ['update', SHOP, '--only', 'system'])
+    context.diagnostic(output)
+    assert.match(output, /newer devices/)
+    await protectedHosts(guest)
+    const { here } = await network.ask<Shown>('1', ['vm', 'show', SHOP])
+    const command = commandLineOf(here?.qemuPid ?? 0).join(' ')
+    for (const device of [/nvdimm/, /free-page-reporting=on/]) assert.match(command, device)
+    await failOver(guest)
+    await assertNoteKept(network)
+    context.diagnostic(await network.run('1', ['ps', SHOP]))
+  }),
+)

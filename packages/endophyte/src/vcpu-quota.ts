@@ -46,7 +46,7 @@ export class VcpuQuota {
   static open(pid: number, threads: readonly number[]): VcpuQuota {
     const location = findLocation()
     if (location === undefined) throw new Error('no cgroup with the CPU controller is mounted')
-    const { version, folder: parent, isTop } = location
+    const { version, folder: parent } = location
     const folder = join(parent, `${GROUP_PREFIX}${pid}`)
     mkdirSync(folder)
     try {
@@ -58,8 +58,7 @@ export class VcpuQuota {
         writeFileSync(join(folder, 'cgroup.type'), 'threaded')
         writeFileSync(join(parent, 'cgroup.subtree_control'), '+cpu')
       }
-      // At the top, a group competes with whole sessions, among which nice values have no effect.
-      const nice = isTop ? 0 : getPriority(threads[0] ?? pid)
+      const nice = getPriority(threads[0] ?? pid)
       if (version === 1) writeFileSync(join(folder, 'cpu.shares'), `${sharesOf(nice)}`)
       else writeFileSync(join(folder, 'cpu.weight.nice'), `${nice}`)
       const members = join(folder, version === 1 ? 'tasks' : 'cgroup.threads')

@@ -7,6 +7,8 @@ import { randomBytes, randomInt } from 'node:crypto'
 import { uptime } from 'node:os'
 import type { Clock, MonotonicMs, Random } from './base.ts'
 
+export { guestNice } from './guest-nice.ts'
+
 /** The maximum delay of `setTimeout`. A longer one would fire immediately. */
 const TIMEOUT_MS_MAX: number = 2 ** 31 - 1
 /** The maximum bound of `Random.below`. */

@@ -7,8 +7,6 @@ export interface CpuGroupLocation {
   readonly version: 1 | 2
   /** The directory of this process's cgroup, in which new groups are created. */
   readonly folder: string
-  /** True if that is the top of the hierarchy. */
-  readonly isTop: boolean
 }
 
 /**
@@ -43,7 +41,7 @@ export function findCpuGroup(groups: string, mounts: string): CpuGroupLocation |
     const [root, mountPoint] = before.split(' ').slice(3, 5)
     if (!isIt || root === undefined || mountPoint === undefined) continue
     const below = pathBelow(path, root)
-    if (below !== undefined) return { version, folder: mountPoint + below, isTop: path === '/' }
+    if (below !== undefined) return { version, folder: mountPoint + below }
   }
   return undefined
 }

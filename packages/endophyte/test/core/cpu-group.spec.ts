@@ -26,9 +26,8 @@ describe('the CPU cgroup of this process', () => {
     ['version 2 beside others', '4:cpuset:/\n0::/a\n', V1, 2, '/sys/fs/cgroup/unified/a'],
     ['a part of the tree', '3:cpu:/docker/ab/c\n', PART, 1, '/sys/fs/cgroup/cpu/c'],
     ['the root of a part', '3:cpu:/docker/ab\n', PART, 1, '/sys/fs/cgroup/cpu'],
-  ])('is found: %s', (name, groups, mounts, version, folder) => {
-    const isTop = name.endsWith('its root')
-    expect(findCpuGroup(groups, mounts)).toEqual({ version, folder, isTop })
+  ])('is found: %s', (_, groups, mounts, version, folder) => {
+    expect(findCpuGroup(groups, mounts)).toEqual({ version, folder })
   })
 
   it.each([

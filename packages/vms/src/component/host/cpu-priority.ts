@@ -4,24 +4,24 @@
  * ever less CPU time as guests are added (ADR 150).
  */
 import { readdirSync } from 'node:fs'
-import { constants, getPriority, setPriority } from 'node:os'
+import { getPriority, setPriority } from 'node:os'
+import { guestNice } from '@mycelium/interface/system'
 
-/** The difference in nice values from a daemon to its hosts, and from a host to its vCPUs. */
-export const NICE_STEP = 6
-
-/** Gives threads about a quarter of the weight of the calling one. That needs no privilege. */
-export function lowerPriority(threads: readonly number[]): void {
-  const nice = Math.min(getPriority() + NICE_STEP, constants.priority.PRIORITY_LOW)
-  for (const thread of threads) {
-    try {
-      setPriority(thread, nice)
-    } catch {
-      // The thread has ended, or its priority is lower already.
-    }
-  }
+/** Ranks this process between the daemon and the guests. Later threads and children inherit it. */
+export function lowerHostPriority(): void {
+  lower(readdirSync('/proc/self/task').map(Number), Math.floor(guestNice() / 2))
 }
 
-/** Lowers the priority of this process. Its later threads and children inherit that. */
-export function lowerOwnPriority(): void {
-  lowerPriority(readdirSync('/proc/self/task').map(Number))
+export function lowerGuestPriority(vcpuThreads: readonly number[]): void {
+  lower(vcpuThreads, guestNice())
+}
+
+function lower(threads: readonly number[], nice: number): void {
+  for (const thread of threads) {
+    try {
+      setPriority(thread, Math.max(nice, getPriority(thread)))
+    } catch {
+      // The thread has ended.
+    }
+  }
 }

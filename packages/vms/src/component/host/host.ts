@@ -35,7 +35,7 @@ import {
 import { shieldFromOomKiller } from '../grants/oom-score.ts'
 import { serveScreens } from '../screen/serve-screens.ts'
 import { remedyOfVms } from '../words.ts'
-import { lowerOwnPriority, lowerPriority } from './cpu-priority.ts'
+import { lowerGuestPriority, lowerHostPriority } from './cpu-priority.ts'
 import { DaemonChannels } from './daemon-channels.ts'
 import { hostWithDisk } from './disk-role.ts'
 import { type HostedGuest, linksOf, machineOf } from './guest-role.ts'
@@ -76,7 +76,7 @@ export interface VmHostInit {
  */
 export async function runVmHost(init: VmHostInit, signal: AbortSignal): Promise<number> {
   shieldFromOomKiller('host')
-  lowerOwnPriority()
+  lowerHostPriority()
   const clock = createBoottimeClock()
   const random = createSystemRandom()
   await using near = createUnixChannels(
@@ -416,7 +416,9 @@ class HostProcess implements AsyncDisposable {
         guest.host.addEventListener('lease', ({ detail }) => {
           this.#epoch = String(detail.epoch)
         })
-        guest.host.addEventListener('machine', ({ detail }) => lowerPriority(detail.vcpuThreads))
+        guest.host.addEventListener('machine', ({ detail }) =>
+          lowerGuestPriority(detail.vcpuThreads),
+        )
       },
     })
   }
