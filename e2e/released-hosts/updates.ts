@@ -5,7 +5,8 @@
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { REDIS_PORT } from '../../packages/drills/src/drill/failover-options.ts'
@@ -25,6 +26,7 @@ import {
 } from '../../scripts/release/released-network.ts'
 import { ONLY_LONG } from '../../test-support/long-form.ts'
 import { releasedCommits } from '../support/release-checkouts.ts'
+import { useFakeDebian } from '../updates/fake-debian.ts'
 
 /** Bounds a wait for a guest, which is emulated where there is no KVM. */
 const GUEST_MS_MAX = 300_000
@@ -157,11 +159,15 @@ class RedisClient {
   }
 }
 
-/** Runs the commands that the release lacks against its guest, and returns the output of `ps`. */
-async function useData(network: Network): Promise<string> {
+async function writeNote(network: Network): Promise<void> {
   const file = join(DIRECTORY, 'note')
   writeFileSync(file, NOTE)
   await network.run('1', ['cp', file, `${SHOP}/db:/data`])
+}
+
+/** Runs the commands that the release lacks against its guest, and returns the output of `ps`. */
+async function useData(network: Network): Promise<string> {
+  await writeNote(network)
   await assertNoteKept(network)
   const oneOff = ['exec', '--one-off', SHOP, 'db', 'cat', '/data/note']
   assert.equal(await network.run('1', oneOff), NOTE)
@@ -322,8 +328,14 @@ longTest('a project of the release keeps its client', hasProjects, (context) =>
   }),
 )
 
-longTest('update gives a project of the release the slim guest', hasProjects, (context) =>
-  withNetwork(async (network) => {
+// This comes last, because it changes the variables of this process.
+longTest('update gives a project of the release the slim guest', hasProjects, async (context) => {
+  const folder = mkdtempSync(join(tmpdir(), 'released-system-'))
+  context.after(() => rmSync(folder, { recursive: true }))
+  chmodSync(folder, 0o711) // QEMU runs as another user.
+  const publishSystem = await useFakeDebian(folder)
+  await publishSystem(2, (program) => program)
+  await withNetwork(async (network) => {
     const guest: Guest = { network, nodes: ['1', '2'], name: SHOP }
     await network.enroll(guest.nodes, released)
     await network.addWitness()
@@ -334,7 +346,7 @@ longTest('update gives a project of the release the slim guest', hasProjects, (c
       await network.update(node)
       await network.untilEitherMayFail()
     }
-    await useData(network)
+    await writeNote(network)
     const output = await network.run('1', ['update', SHOP, '--only', 'system'])
     context.diagnostic(output)
     assert.match(output, /newer devices/)
@@ -345,5 +357,5 @@ longTest('update gives a project of the release the slim guest', hasProjects, (c
     await failOver(guest)
     await assertNoteKept(network)
     context.diagnostic(await network.run('1', ['ps', SHOP]))
-  }),
-)
+  })
+})
