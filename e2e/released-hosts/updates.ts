@@ -5,7 +5,15 @@
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
@@ -352,7 +360,7 @@ longTest('update gives a project of the release the slim guest', hasProjects, as
     assert.match(output, /newer devices/)
     await protectedHosts(guest)
     const { here } = await network.ask<Shown>('1', ['vm', 'show', SHOP])
-    const command = commandLineOf(here?.qemuPid ?? 0).join(' ')
+    const command = readFileSync(`/proc/${here?.qemuPid}/cmdline`, 'utf8')
     for (const device of [/nvdimm/, /free-page-reporting=on/]) assert.match(command, device)
     await failOver(guest)
     await assertNoteKept(network)
