@@ -90,6 +90,8 @@ function addDrillRoles(internal: Command, act: Act): void {
     .requiredOption('--ports <count>', '', Number)
     .requiredOption('--delay-ms <ms>', '', Number)
     .requiredOption('--megabits <count>', '', Number)
+    .option('--loss-percent <percent>', '', Number)
+    .option('--sites <json>', '', (text) => JSON.parse(text) as number[])
     .action(
       act(
         asChild(async (init: SwitchInit, { signal }) => {

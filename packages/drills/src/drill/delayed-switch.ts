@@ -9,6 +9,8 @@ export interface DelayedLine {
   readonly megabits: number
   /** The percentage of frames that are lost at random. @default 0 */
   readonly lossPercent?: number
+  /** The site of each machine. Frames within a site bypass the link. @default each its own */
+  readonly sites?: readonly number[]
 }
 
 /** The queue limit, in milliseconds of sending. Further frames are dropped, as on any link. */
@@ -26,6 +28,7 @@ interface Waiting {
 
 interface Port {
   readonly segment: Segment
+  readonly site: number
   readonly queue: Waiting[]
   busyUntil: MonotonicMs
   isConnected: boolean
@@ -35,7 +38,7 @@ interface Port {
 export class DelayedSwitch {
   readonly #clock: Clock
   readonly #random: Random
-  readonly #line: DelayedLine
+  #line: DelayedLine
   readonly #ports: readonly Port[]
   /** The port of each learnt MAC address. */
   readonly #places = new Map<string, Port>()
@@ -48,8 +51,9 @@ export class DelayedSwitch {
     this.#clock = clock
     this.#random = random
     this.#line = line
-    this.#ports = all.map((segment) => {
-      return { segment, queue: [], busyUntil: -Infinity, isConnected: true }
+    this.#ports = all.map((segment, index) => {
+      const site = line.sites?.[index] ?? -1 - index
+      return { segment, site, queue: [], busyUntil: -Infinity, isConnected: true }
     })
     for (const port of this.#ports) {
       port.segment.receive(
@@ -65,11 +69,19 @@ export class DelayedSwitch {
     if (port) port.isConnected = isConnected
   }
 
+  setLoss(lossPercent: number): void {
+    this.#line = { ...this.#line, lossPercent }
+  }
+
   #sent(from: Port, frames: Uint8Array): void {
     const view = new DataView(frames.buffer, frames.byteOffset, frames.length)
     for (let at = 0; at < frames.length;) {
       const end = at + LENGTH_BYTES + view.getUint32(at)
-      this.#enqueue(from, frames.slice(at, end))
+      const frame = frames.slice(at, end)
+      this.#places.set(addressAt(frame, LENGTH_BYTES + ADDRESS_BYTES), from)
+      this.#forward(from, frame, true)
+      if (this.#places.get(addressAt(frame, LENGTH_BYTES))?.site !== from.site)
+        this.#enqueue(from, frame)
       at = end
     }
   }
@@ -93,15 +105,17 @@ export class DelayedSwitch {
     const now = this.#clock.now()
     const due = from.queue.findIndex(({ at }) => at > now)
     const arrived = from.queue.splice(0, due === -1 ? from.queue.length : due)
-    for (const { frame } of arrived) {
-      const to = addressAt(frame, LENGTH_BYTES)
-      this.#places.set(addressAt(frame, LENGTH_BYTES + ADDRESS_BYTES), from)
-      const place = this.#places.get(to)
-      for (const port of place ? [place] : this.#ports) {
-        if (port !== from && port.isConnected && from.isConnected) port.segment.send(frame)
-      }
-    }
+    for (const { frame } of arrived) this.#forward(from, frame, false)
     this.#wait(from)
+  }
+
+  /** Sends a frame to its receivers in the sender's site, or to those in the other sites. */
+  #forward(from: Port, frame: Uint8Array, isNear: boolean): void {
+    const place = this.#places.get(addressAt(frame, LENGTH_BYTES))
+    for (const port of place ? [place] : this.#ports) {
+      if (port === from || (port.site === from.site) !== isNear) continue
+      if (port.isConnected && from.isConnected) port.segment.send(frame)
+    }
   }
 }
 

@@ -41,6 +41,8 @@ export interface Wire extends AsyncDisposable {
   /** A description for the user. */
   readonly description: string
   readonly places: readonly Place[]
+  /** Changes the percentage of frames that are lost. Only delayed links have it. */
+  readonly setLoss?: ((percent: number) => Promise<void>) | undefined
 }
 
 /** The timeout for system tools such as `ip`. */
@@ -109,7 +111,7 @@ function loopback(count: number, why: string): Wire {
 }
 
 /** The bridge or switch that connects the machines. */
-interface Hub {
+interface Hub extends Pick<Wire, 'setLoss'> {
   /** Gives the machine an interface `eth0`. */
   plug(port: number, machine: Namespace): Promise<void>
   setConnected(port: number, isConnected: boolean): Promise<void>
@@ -136,11 +138,12 @@ async function createBridge(hub: Namespace, signal: AbortSignal): Promise<Hub> {
 async function createDelayedSwitch(
   made: AsyncDisposableStack,
   hub: Namespace,
-  { delayMs, megabits, ports }: SwitchInit,
+  { delayMs, megabits, ports, lossPercent = 0, sites = [] }: SwitchInit,
   signal: AbortSignal,
 ): Promise<Hub> {
   const waiting: (() => void)[] = []
   const args = ['--ports', ports, '--delay-ms', delayMs, '--megabits', megabits].map(String)
+  args.push('--loss-percent', `${lossPercent}`, '--sites', JSON.stringify(sites))
   const program = { ...ownProgram(), prefix: hub.prefix }
   const child = new Child<SwitchCommand, { readonly type: 'ready' }>(
     ['delayed-switch', ...args],
@@ -158,6 +161,10 @@ async function createDelayedSwitch(
     plug: (port, { pid }) => hub.ip([`link set port${port} netns ${pid} name eth0`], signal),
     setConnected: (port, isConnected) => {
       child.tell({ port, isConnected })
+      return nextAnswer()
+    },
+    setLoss: (percent) => {
+      child.tell({ lossPercent: percent })
       return nextAnswer()
     },
   }
@@ -226,6 +233,7 @@ async function createNamespaces(
       ? `${2 * line.delayMs} ms round trip between machines, with ${line.megabits} Mbit/s each`
       : 'each in a network namespace of its own, on one bridge',
     places,
+    setLoss: hub.setLoss,
     [Symbol.asyncDispose]: () => ends.disposeAsync(),
   }
 }

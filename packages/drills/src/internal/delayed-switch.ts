@@ -4,11 +4,10 @@ import { createBoottimeClock } from '@mycelium/ram'
 import { type DelayedLine, DelayedSwitch } from '../drill/delayed-switch.ts'
 import { aborted, tellParent, untilParentGone } from './parent.ts'
 
-/** Connects or disconnects a machine. */
-export interface SwitchCommand {
-  readonly port: number
-  readonly isConnected: boolean
-}
+/** Connects or disconnects a machine, or changes the share of frames that are lost. */
+export type SwitchCommand =
+  | { readonly port: number; readonly isConnected: boolean }
+  | { readonly lossPercent: number }
 
 export interface SwitchInit extends DelayedLine {
   /** The number of interfaces (`port0`, `port1`, ...), which the parent moves to the machines. */
@@ -24,8 +23,9 @@ export async function runDelayedSwitch(init: SwitchInit, signal: AbortSignal): P
     init,
     taps,
   )
-  process.on('message', ({ port, isConnected }: SwitchCommand) => {
-    made.setConnected(port, isConnected)
+  process.on('message', (command: SwitchCommand) => {
+    if ('port' in command) made.setConnected(command.port, command.isConnected)
+    else made.setLoss(command.lossPercent)
     tellParent({ type: 'ready' })
   })
   tellParent({ type: 'ready' })

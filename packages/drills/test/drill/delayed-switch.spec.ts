@@ -96,3 +96,16 @@ it('loses the given share of frames', async () => {
   await clock.advance(100)
   expect(two.heard.length / 2_000).toBeCloseTo(0.9, 1)
 })
+
+it('neither delays nor loses frames within a site', async () => {
+  const all = [new Machine(0), new Machine(1), new Machine(2)]
+  made = new DelayedSwitch({ clock, random }, { delayMs: 60, megabits: 100, sites: [0, 0, 1] }, all)
+  const counts = (): number[] => all.map((one) => one.heard.length)
+  all[0]?.say(EVERYBODY, 1)
+  expect(counts()).toEqual([0, 1, 0])
+  await clock.advance(100)
+  made.setLoss(100)
+  all[0]?.say(EVERYBODY, 2)
+  await clock.advance(100)
+  expect(counts()).toEqual([0, 2, 1])
+})
