@@ -50,7 +50,7 @@ it('seven daemons decide despite two Byzantine ones; an outsider checks the evid
   const others = [...HONEST.slice(1), ...LIARS]
   // A handshake has a deadline, which a busy machine may miss.
   for (const name of others) await eventually(() => garden.enter(name, 'a'))
-  for (const name of others) ends.use(up(garden, name))
+  const daemons = new Map(others.map((name) => [name, ends.use(up(garden, name))]))
   await garden.meet([...HONEST, ...LIARS])
   const liars = LIARS.map((name) => garden.ids[name]!).sort()
 
@@ -72,8 +72,17 @@ it('seven daemons decide despite two Byzantine ones; an outsider checks the evid
   await garden.propose('a', `exclude ${garden.ids['x']}`)
   await garden.shows(HONEST, 'decisions', '4 of 6 full nodes must agree')
   await garden.meet([...HONEST, 'y'])
+  await garden.shows('e', `trust ${garden.ids['y']}`, 'cannot connect again')
+  await daemons.get('y')?.[Symbol.asyncDispose]()
+  await garden.meet(HONEST)
+  ends.use(up(garden, 'y'))
+  await eventually(async () =>
+    expect((await garden.try('y', 'status')).stdout).toContain('mycelium propose pardon'),
+  )
+  await garden.meet(HONEST)
   await garden.propose('abcd', `pardon ${garden.ids['y']}`)
   await garden.shows('e', `trust ${garden.ids['y']}`, /was pardoned +10 /)
+  await garden.meet([...HONEST, 'y'])
 
   const home = garden.path('outside')
   mkdirSync(home)

@@ -10,6 +10,8 @@ export interface Standing {
    * none. A node about which nothing is known is `trusted`.
    */
   readonly rank: 'trusted' | 'unproven' | 'barred'
+  /** True if the node's handshakes are refused, because it is proven to be Byzantine. */
+  readonly isRefused?: boolean
 }
 
 /** A deterministic computation, which gives the same output on every node. */

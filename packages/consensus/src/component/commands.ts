@@ -128,6 +128,8 @@ export const CONSENSUS_COMMANDS = {
         name: nameOfNode,
         points: z.int().optional(),
         rank: z.enum(['trusted', 'unproven', 'barred']),
+        /** True if its handshakes are refused. */
+        isRefused: z.boolean().optional(),
         message: z.string(),
         events: z.array(
           z.object({

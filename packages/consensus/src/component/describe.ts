@@ -1,12 +1,12 @@
 /** Describes a log, its proposals and its members' trust for users. */
 import type { Finding, Standing } from '@mycelium/component'
-import { createCrypto } from '@mycelium/identity'
+import { accessLevelOf, createCrypto } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import type { TrustPoint } from '../consensus-types.ts'
 import { HEADER } from '../core/certificate.ts'
 import { faultsMaxOf, quorumOf } from '../core/members.ts'
 import { hashOf } from '../core/signed.ts'
-import { TRUST_PREFERRED, type TrustCause } from '../core/trust.ts'
+import { identityScoreOf, TRUST_PREFERRED, type TrustCause } from '../core/trust.ts'
 import { encodeDecisionCertificate } from '../documents.ts'
 import { encode } from '../wire.ts'
 import { FINDINGS } from './findings.ts'
@@ -118,8 +118,23 @@ export function openProposalsOf(
 export function standingOf(reconciler: Reconciler | undefined, node: NodeId): Standing {
   const points = reconciler?.consensus.trustOf(node)
   const known = points === undefined ? {} : { points }
-  if (reconciler?.consensus.barredUntil(node) !== undefined) return { ...known, rank: 'barred' }
+  if (reconciler?.consensus.barredUntil(node) !== undefined) {
+    return { ...known, rank: 'barred', ...(isRefused(reconciler, node) && { isRefused: true }) }
+  }
   return { ...known, rank: (points ?? Infinity) < TRUST_PREFERRED ? 'unproven' : 'trusted' }
+}
+
+/**
+ * Returns true for a member without any access, which only evidence of a Byzantine fault causes
+ * (ADR 157). Nobody is refused if the others could then not decide a pardon or an exclusion.
+ */
+function isRefused({ consensus }: Reconciler, node: NodeId): boolean {
+  const { members } = consensus.status
+  const proven = members.filter((one) => {
+    const trust = consensus.trustOf(one)
+    return trust !== undefined && accessLevelOf(identityScoreOf(trust)) === 'none'
+  })
+  return proven.includes(node) && proven.length <= faultsMaxOf(members.length)
 }
 
 export async function trustOf(
@@ -144,12 +159,14 @@ export async function trustOf(
   }
 }
 
-function standingInWords({ points, rank }: Standing, barredUntil: number | undefined): string {
+function standingInWords(standing: Standing, barredUntil: number | undefined): string {
+  const { points, rank } = standing
   if (points === undefined) return 'it has no trust score: only voting members have one'
   const trust = `trust ${points} of 1000`
   if (barredUntil !== undefined) {
     const until = barredUntil === Infinity ? 'it is pardoned' : new Date(barredUntil).toISOString()
-    return `${trust}; gets no work until ${until}. See mycelium evidence list`
+    const refused = standing.isRefused ? 'cannot connect again, and ' : ''
+    return `${trust}; ${refused}gets no work until ${until}. See mycelium evidence list`
   }
   return rank === 'trusted' ? trust : `${trust}; those with ${TRUST_PREFERRED} are asked first`
 }

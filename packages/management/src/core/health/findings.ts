@@ -103,4 +103,14 @@ export const FINDINGS = defineFindings({
       'the output of mycelium token create {options} on a full node that stayed on',
     ],
   },
+  distrusted: {
+    code: 'membership',
+    scope: 'network',
+    severity: 'warning',
+    message: 'other members distrust this node, and refuse it',
+    fix: [
+      'on a full node, mycelium trust NODE says why. If it is barred, remove the cause, and run',
+      'mycelium propose pardon NODE there',
+    ],
+  },
 })

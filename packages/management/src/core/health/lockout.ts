@@ -1,4 +1,4 @@
-/** Detects that only `mycelium rejoin` can readmit a node, as after a long absence. */
+/** Detects that the members will not readmit a node by themselves, as after a long absence. */
 import type { Finding } from '@mycelium/component/core'
 import type { MonotonicMs } from '@mycelium/interface'
 import { FINDINGS } from './findings.ts'
@@ -29,6 +29,8 @@ export class Lockout {
   /** When a peer last found this node's certificate invalid. */
   #invalidAt = -Infinity
   #renewedAt = -Infinity
+  /** When a peer last distrusted this node, unless a member has been connected since. */
+  #distrustedAt = -Infinity
 
   /** Reports that this node has a new certificate. */
   renewed(now: MonotonicMs): void {
@@ -40,6 +42,7 @@ export class Lockout {
   connected(now: MonotonicMs): void {
     this.#connectedAt = now
     this.#refused = undefined
+    this.#distrustedAt = -Infinity
   }
 
   /** Reports that a peer refused this node. */
@@ -47,6 +50,7 @@ export class Lockout {
     // A refusal of the former certificate can arrive after the renewal.
     if (reason === 'certificate-invalid' && now - this.#renewedAt >= REFUSED_MS_MIN)
       this.#invalidAt = now
+    if (reason === 'distrusted') this.#distrustedAt = now
     if (reason !== 'wrong-network' && reason !== 'stale-key-chain') return
     this.#refused = { since: this.#refusedSince(now) ?? now, last: now }
   }
@@ -56,6 +60,7 @@ export class Lockout {
     const options = [`--type ${type}`, ...own.roles.map((one) => `--role ${one}`)].join(' ')
     if (now - this.#invalidAt <= REFUSAL_MEMORY_MS)
       return FINDINGS['certificate-refused']({ options })
+    if (now - this.#distrustedAt <= REFUSAL_MEMORY_MS) return FINDINGS.distrusted()
     if (now - this.#connectedAt < RECENTLY_CONNECTED_MS) return undefined
     if (own.isPastRenewal) return FINDINGS['past-renewal']({ options })
     if (now - (this.#refusedSince(now) ?? now) < REFUSED_MS_MIN) return undefined

@@ -40,3 +40,11 @@ it('ignores a late refusal of the former certificate, but not one of the new', (
   lockout.refused('certificate-invalid', 31_000)
   expect(lockout.warning(OWN, 31_000)?.message).toContain('a compromised node')
 })
+
+it('reports that the members distrust it, until one is connected', () => {
+  const lockout = new Lockout()
+  lockout.refused('distrusted', 1_000)
+  expect(lockout.warning(OWN, 1_000)?.fix).toContain('propose pardon')
+  lockout.connected(2_000)
+  expect(lockout.warning(OWN, 2_000)).toBeUndefined()
+})
