@@ -40,6 +40,13 @@ export const FINDINGS = defineFindings({
     message: 'the shared state is {percent} % full; at 100 % it rejects new data',
     fix: FREE_STATE,
   },
+  /** `rotateIsolationKey` is on. The leader of the shared state reports it. */
+  'key-not-rotated': {
+    scope: 'machine',
+    severity: 'warning',
+    message: 'the rotation of the isolation key is overdue: {why}',
+    fix: 'mycelium identity rotate --what isolation-key',
+  },
   seeds: {
     scope: 'network',
     severity: 'warning',

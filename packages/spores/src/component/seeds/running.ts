@@ -2,15 +2,19 @@ import type { RunningComponent } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
 import { NODES_PREFIX } from '../../constants.ts'
+import type { KeyRotation } from './key-rotation.ts'
 import type { SeedContext, SeedReconciler } from './reconciler.ts'
+import type { SeedConfig } from './settings.ts'
 
 /** Creates the seeds component. A node without witnesses never loads the code for seed files. */
-export function createSeeds(context: SeedContext): RunningComponent {
+export function createSeeds(context: SeedContext, config: SeedConfig): RunningComponent {
   const { keptPlaces, membership, logger } = context
   const serial = new Serial()
   const stopped = new AbortController()
   const { signal } = stopped
   let reconciler: SeedReconciler | undefined
+  let rotation: KeyRotation | undefined
+  let rotating: Promise<void> | undefined
   const reconcile = (): Promise<void> =>
     serial
       .run(async () => {
@@ -31,11 +35,18 @@ export function createSeeds(context: SeedContext): RunningComponent {
         { signal },
       )
       await reconcile()
+      if (!config.rotateIsolationKey) return
+      rotation = new (await import('./key-rotation.ts')).KeyRotation(context)
+      rotating = rotation.run(signal)
     },
     status: () => reconciler?.status() ?? { fields: {} },
-    findings: ({ isPoll }) => (isPoll ? [] : (reconciler?.findings ?? [])),
+    findings: ({ isPoll }) => [
+      ...(rotation?.findings ?? []),
+      ...(isPoll ? [] : (reconciler?.findings ?? [])),
+    ],
     [Symbol.asyncDispose]: async () => {
       stopped.abort(new Error('the node stops'))
+      await rotating
       await serial.run(async () => await reconciler?.[Symbol.asyncDispose]())
     },
   }
