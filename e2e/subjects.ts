@@ -465,6 +465,19 @@ export const SUBJECTS: readonly Subject[] = [
     long: { covers: 'more seeds, and every known bug' },
   },
   {
+    name: 'sites',
+    packages: ['spores', 'storage', 'vms', 'events', 'management', 'fabric', 'drills'],
+    needs: ['root', 'qemu'],
+    short: {
+      covers: 'sites and trust domains, 30 s of a lossy link, and a VM whose site is lost',
+      isExclusive: true,
+    },
+    long: {
+      covers: 'half an hour of that link, and a project whose site is lost',
+      isExclusive: true,
+    },
+  },
+  {
     name: 'snapshots',
     packages: ['backup', 'lan', 'vms', 'drills'],
     needs: ['root', 'qemu'],

@@ -30,7 +30,8 @@ export const ruleTerm = z.string().refine(isNameOrId, 'is not a label, a node na
 /** A `PlacementRules`. In a command's input, the terms may also be the names of nodes. */
 export const placementRules = z.lazy(() => {
   const terms = z.array(ruleTerm).max(LABELS_MAX, `at most ${LABELS_MAX}`).optional()
-  return z.object({ require: terms, prefer: terms, avoid: terms })
+  const sites = z.enum(['one', 'spread', 'default']).optional()
+  return z.object({ require: terms, prefer: terms, avoid: terms, sites })
 })
 /**
  * The field `name` of a result's object that describes a `node`. The daemon fills it in. It is
@@ -56,6 +57,8 @@ export const member = z.lazy(() =>
     name: nameOfNode,
     /** Absent if it has none. */
     labels: nodeLabels.optional(),
+    /** Absent for a client node, and in a network with only one site. */
+    site: z.string().optional(),
     /** Absent until the member has connected once since this daemon started. */
     nodeType: z.enum(NODE_TYPES).optional(),
     roles: names.optional(),

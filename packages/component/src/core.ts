@@ -25,7 +25,17 @@ export {
   restoreRules,
   type RuledWork,
   type RuleVerdict,
+  type SitePolicy,
 } from './core/placement-rules.ts'
+export {
+  describeSiteDelay,
+  labelValue,
+  SITE_LABEL,
+  type SiteDistance,
+  type Sites,
+  TRUST_LABEL,
+  trustDomainOf,
+} from './core/sites.ts'
 export type {
   Forecast,
   MachineUsage,

@@ -16,6 +16,7 @@ import type { NodeNames } from './core/node-names.ts'
 import type { NodeLabels } from './core/placement-rules.ts'
 import type { Placer } from './core/placer.ts'
 import type { PortUse } from './core/ports.ts'
+import type { Sites } from './core/sites.ts'
 import type { ServiceReport } from './core/survey.ts'
 import type { DrainHooks, DrainState } from './departure.ts'
 import type { NamespacedRecords } from './records/namespaced.ts'
@@ -51,7 +52,7 @@ export interface NodeContext extends OfflineContext {
   /** In a large network, its `peers` include the live members that get a link on demand. */
   readonly fabric: Pick<
     Fabric,
-    'nodeId' | 'addresses' | 'peers' | 'roundTripMs' | 'learn' | 'checkPeers'
+    'nodeId' | 'addresses' | 'peers' | 'roundTripMs' | 'measureRoundTripMs' | 'learn' | 'checkPeers'
   >
   /**
    * Returns a named transport between members. A name yields the same one across component
@@ -64,6 +65,8 @@ export interface NodeContext extends OfflineContext {
   readonly members: () => readonly MemberStatus[]
   /** Returns the labels of the members. It is much cheaper than `members`. */
   readonly labels?: () => NodeLabels
+  /** Returns the site of each machine, once the component that finds them runs. */
+  readonly machineSites?: () => Sites | undefined
   /** Returns what sentences call the nodes: their names, or such as `the former nuc-2`. */
   readonly shownNames?: () => NodeNames
   /** Reads a node's name, or the last one of a revoked node, from the shared state. */

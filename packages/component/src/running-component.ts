@@ -9,6 +9,7 @@ import type { Metric } from './core/metric.ts'
 import type { NodeNames } from './core/node-names.ts'
 import type { NodeLabels } from './core/placement-rules.ts'
 import type { Placer } from './core/placer.ts'
+import type { Sites } from './core/sites.ts'
 import type { ServiceReport } from './core/survey.ts'
 import type { DrainHooks, Maintenance } from './departure.ts'
 import type { NodeDescription, Offer } from './node-context.ts'
@@ -105,6 +106,8 @@ export interface RunningComponent<Specs extends CommandSpecs = CommandSpecs>
   readonly management?: Management
   /** Set only by the component that names the network's nodes. */
   readonly naming?: Naming
+  /** Set only by the component that finds the sites of machines. It must not block. */
+  readonly sites?: () => Sites
   /** Set only by the component that knows where the members are. */
   readonly discovery?: Discovery
   /** Set only by the component that declares `isJudge`. */

@@ -106,6 +106,14 @@ export class ConnectionTable {
     this.#step({ type: 'opened', peer, connection: name, isOutbound, isRelayed })
   }
 
+  /** Pings the active connection. A failure is left to the heartbeats, which act on it. */
+  async measureRoundTripMs(peer: NodeId): Promise<number | undefined> {
+    const connection = this.used(peer)
+    if (connection === undefined) return undefined
+    const pong = pingConnection(connection, this.#deps, this.#config.pingTimeoutMs)
+    return (await pong.catch(() => undefined))?.roundTripMs
+  }
+
   /** Notes that the peer has sent something on this connection, which puts off the next ping. */
   heard(connection: Connection): void {
     const name = this.#names.get(connection)

@@ -254,6 +254,10 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     return this.#table.roundTripMs(peer)
   }
 
+  measureRoundTripMs(peer: NodeId): Promise<number | undefined> {
+    return this.#table.measureRoundTripMs(peer)
+  }
+
   compareClock(known: KnownPeer, options: AbortOptions = {}): Promise<PeerClock | undefined> {
     return this.#clocks.compare({ ...known, addresses: validAddresses(known.addresses) }, options)
   }

@@ -98,6 +98,8 @@ export interface Fabric extends TypedEvents<FabricEvents>, Startable {
    */
   checkPeers?(peers?: readonly NodeId[]): Promise<readonly NodeId[]>
   roundTripMs(peer: NodeId): number | undefined
+  /** Pings a peer once. Returns `undefined` if it has no connection, or does not answer. */
+  measureRoundTripMs?(peer: NodeId): Promise<number | undefined>
   /**
    * Reads a peer's clock without a full connection, in at most 5 s. Returns `undefined` if the peer
    * does not answer at a plain TCP address, or this fabric is not started or has no TLS.

@@ -79,6 +79,8 @@ it('a check reports a paused peer that is still connected, until it answers', as
   await whenever([fabric], () => fabric.peers.length === 1)
   await expect.poll(() => fabric.roundTripMs(child.nodeId), { timeout: 30_000 }).toBeDefined()
   await untilAnswering()
+  expect(await fabric.measureRoundTripMs?.(child.nodeId)).toBeGreaterThan(0)
+  expect(await fabric.measureRoundTripMs?.(fabric.nodeId)).toBeUndefined()
   child.signal('SIGSTOP')
   // The signal takes effect a moment later.
   await expect.poll(() => fabric.checkPeers?.(), { timeout: 30_000 }).toEqual([child.nodeId])

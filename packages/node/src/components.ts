@@ -28,6 +28,7 @@ import {
   placesComponent,
   seedsComponent,
   servicesComponent,
+  sitesComponent,
   stateComponent,
 } from '@mycelium/spores/component'
 import { sshComponent } from '@mycelium/ssh/component'
@@ -49,6 +50,7 @@ export const COMPONENTS: readonly Component[] = [
   placesComponent,
   seedsComponent,
   namesComponent,
+  sitesComponent,
   nodeTypesComponent,
   consensusComponent,
   servicesComponent,

@@ -49,6 +49,11 @@ export interface PrimaryDeps {
    */
   readonly isDrained?: (node: NodeId) => boolean
   /**
+   * Returns the site of a node. With three or more sites, the voters are chosen so that a majority
+   * remains without any one site, even if that takes fewer voters than `votersMax`.
+   */
+  readonly siteOf?: (node: NodeId) => string | undefined
+  /**
    * Probes another node's machine. With it, an election starts 250 ms after the leader's machine
    * has failed. Without it, that takes the election timeout unless the connection ends.
    */
@@ -112,6 +117,7 @@ const DEPS: Shape<PrimaryDeps> = {
   third: 'object?',
   hasDiskFault: 'function?',
   isDrained: 'function?',
+  siteOf: 'function?',
   watchMachine: 'function?',
 }
 

@@ -63,6 +63,7 @@ export interface ReplicaDeps {
   readonly hasDiskFault?: (node: NodeId) => boolean
   /** Returns whether a node is about to be switched off. */
   readonly isDrained?: ((node: NodeId) => boolean) | undefined
+  readonly siteOf?: ((node: NodeId) => string | undefined) | undefined
   /** If absent, only timeouts and ended connections reveal that a machine is down. */
   readonly watchMachine?: WatchMachine | undefined
   /**
@@ -184,14 +185,14 @@ export class Replica implements LocalServer, AsyncDisposable {
     { group, votersMax, votersMin, replaceAfterMs }: ReplicaInit,
     spaces: LeaderSpaces,
   ): LeaderMembership {
-    const { logger, isDrained } = this.#deps
+    const { logger, isDrained, siteOf } = this.#deps
     const { state, witnesses } = this
     const status = (): GroupStatus => this.#status()
     const admits = spaces.admits.bind(spaces)
     const isFaulty = (node: NodeId): boolean => this.isFaulty(node)
     const items = (prefix: string): ReturnType<typeof itemsOf> => itemsOf(state, prefix)
     return new LeaderMembership(
-      { group, state, witnesses, status, admits, isFaulty, isDrained, items },
+      { group, state, witnesses, status, admits, isFaulty, isDrained, siteOf, items },
       {
         change: (change, why) => {
           logger.log('info', 'changing the Raft members', { why, changes: change.changes })

@@ -8,12 +8,17 @@ export const LABELS_MAX = 16
 
 const KINDS = ['require', 'prefer', 'avoid'] as const
 
+/** Whether the hosts of a VM or the replicas of a volume stay in one site, or spread over all. */
+export type SitePolicy = 'one' | 'spread'
+
 /** Each term is a label or a node id. A user may also type a node's name. */
 export interface PlacementRules {
   /** A machine must have all of these labels, and be one of these nodes if there are any. */
   readonly require?: string[] | undefined
   readonly prefer?: string[] | undefined
   readonly avoid?: string[] | undefined
+  /** `default` removes this rule in a change, and is never stored. */
+  readonly sites?: SitePolicy | 'default' | undefined
 }
 
 /** The labels of the nodes that have any, by id. */
@@ -76,6 +81,7 @@ export function changeRules(
 ): PlacementRules | undefined {
   const rules = rulesOf(
     (kind) => change?.[kind]?.map((term) => resolveTerm(kind, term, members)) ?? before?.[kind],
+    change?.sites ?? before?.sites,
   )
   const { require = [], prefer = [], avoid = [] } = rules ?? {}
   const both = avoid.find((term) => require.includes(term) || prefer.includes(term))
@@ -101,7 +107,7 @@ export function restoreRules(
 ): { readonly rules: PlacementRules | undefined; readonly dropped: PlacementRules | undefined } {
   const isGone = (term: string): boolean =>
     isNodeId(term) && !members.some(({ node }) => node === term)
-  const rules = rulesOf((kind) => stored?.[kind]?.filter((term) => !isGone(term)))
+  const rules = rulesOf((kind) => stored?.[kind]?.filter((term) => !isGone(term)), stored?.sites)
   checkMet(rules?.require ?? [], members)
   return { rules, dropped: rulesOf((kind) => stored?.[kind]?.filter(isGone)) }
 }
@@ -109,6 +115,7 @@ export function restoreRules(
 /** Returns the rules as the options that set them, such as `--require ssd --avoid pi`. */
 export function describeRules(rules: PlacementRules | undefined): string {
   const options = KINDS.flatMap((kind) => rules?.[kind]?.map((term) => `--${kind} ${term}`) ?? [])
+  if (rules?.sites) options.push(`--sites ${rules.sites}`)
   return options.join(' ') || 'none'
 }
 
@@ -150,10 +157,12 @@ export function placementFindings(
 }
 
 function rulesOf(
-  termsOf: (kind: keyof PlacementRules) => readonly string[] | undefined,
+  termsOf: (kind: (typeof KINDS)[number]) => readonly string[] | undefined,
+  sites: PlacementRules['sites'] = 'default',
 ): PlacementRules | undefined {
   const lists = KINDS.map((kind) => [kind, [...new Set(termsOf(kind))]] as const)
   const used = lists.filter(([, terms]) => terms.length > 0)
+  if (sites !== 'default') return { ...Object.fromEntries(used), sites }
   return used.length > 0 ? Object.fromEntries(used) : undefined
 }
 

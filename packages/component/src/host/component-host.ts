@@ -6,6 +6,7 @@ import type { Component } from '../component.ts'
 import type { Finding } from '../core/findings.ts'
 import type { KnownSecret } from '../core/known-secrets.ts'
 import type { Metric } from '../core/metric.ts'
+import type { Sites } from '../core/sites.ts'
 import { isAboutTestCopy } from '../core/test-copies.ts'
 import { isDrained, type Maintenance } from '../departure.ts'
 import { NotReadyError } from '../errors.ts'
@@ -113,6 +114,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
 
   get naming(): Naming | undefined {
     return this.#slots.find(({ running }) => running?.naming)?.running?.naming
+  }
+
+  get sites(): Sites | undefined {
+    return this.#slots.find(({ running }) => running?.sites)?.running?.sites?.()
   }
 
   get discovery(): Discovery | undefined {

@@ -90,3 +90,9 @@ it('reports the nodes that break require, and the labels that are gone', () => {
     'web has --require gpu, but no machine has that label',
   ])
 })
+
+it('the rule on sites outlasts other changes and a restore, until it is removed', () => {
+  const rules = changeRules(changeRules({}, { sites: 'spread' }, members), { avoid: [] }, members)
+  expect(describeRules(restoreRules(rules, members).rules)).toBe('--sites spread')
+  expect(changeRules(rules, { sites: 'default' }, members)).toBeUndefined()
+})

@@ -275,6 +275,8 @@ export const PROJECT_COMMANDS = {
         /** As in `vm.plan`, and also for a project that has a guest. */
         emulationCost: z.string().optional(),
         link: VM_COMMANDS['vm.plan'].output.unwrap().shape.link,
+        /** As in `vm.plan`. */
+        siteDelay: z.string().optional(),
         /** A warning: a gateway lacks passt, which the guest needs to reach registries. */
         noWayOut: z.string().optional(),
         changes: lines,

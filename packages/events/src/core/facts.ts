@@ -18,6 +18,8 @@ export interface Survey {
   readonly services: readonly ServiceReport[]
   /** What the failure of each reachable machine would cost, by node id, the gravest first. */
   readonly shortfalls: ReadonlyMap<string, readonly Shortfall[]>
+  /** The same for each site with a machine in service, by name, if the network has several. */
+  readonly siteShortfalls?: ReadonlyMap<string, readonly Shortfall[]>
 }
 
 /** The network as one node sees it at one moment. */
@@ -26,6 +28,10 @@ export interface NetworkFacts {
   readonly observer: string
   /** The members, without client nodes. */
   readonly machines: readonly MachineFacts[]
+  /** The names of all sites, if there are several. */
+  readonly sites?: readonly string[]
+  /** True if the owner asks the network to survive the loss of a site. */
+  readonly survivesSiteLoss?: boolean | undefined
   /** The warnings of `status`. */
   readonly warnings: readonly StatusWarning[]
   /** The survey, or why there is none. */

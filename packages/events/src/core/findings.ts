@@ -160,6 +160,14 @@ export const VERDICT_FINDINGS = defineFindings({
     message: 'the network stops if {names} fails',
     fix: 'fix the faults, if any; it takes three full nodes, or two and mycelium witness add URL',
   },
+  /** `surviveSiteLoss` is on, and the voters cannot spread over three sites. */
+  'site-needed': {
+    scope: 'network',
+    severity: 'warning',
+    dependsOn: ['unreachable'],
+    message: 'the network stops if it loses {which}',
+    fix: 'run full nodes in three sites; mycelium nodes shows the site of each',
+  },
   'votes-missing': {
     code: 'no-spare-vote',
     scope: 'network',
@@ -180,6 +188,7 @@ export function findingsOf(facts: NetworkFacts): Finding[] {
     ...facts.machines.filter((one) => !isDead(one)).flatMap(machineFindings),
     ...facts.warnings.map((warning) => warningFinding(warning, facts.observer)),
     ...surveyFindings(facts),
+    ...siteFindings(facts),
   ]
   const death = VERDICT_FINDINGS[facts.survey === NO_MAJORITY ? 'needed' : 'unreachable']
   const deathFinding = ({ name, node }: MachineFacts): Finding => inVerdict(death({ name, node }))
@@ -291,6 +300,17 @@ function riskFindings({ shortfalls }: Survey, machines: readonly MachineFacts[])
   const names = needed.map(({ name }) => name).join(' or ')
   const areAllUp = machines.every(({ isReachable, drain }) => isReachable && drain === undefined)
   return [inVerdict(VERDICT_FINDINGS[areAllUp ? 'no-spare-vote' : 'votes-missing']({ names }))]
+}
+
+/** Reports the sites whose loss would stop a network that is to survive it. */
+function siteFindings({ survey, sites = [], survivesSiteLoss }: NetworkFacts): Finding[] {
+  if (!survivesSiteLoss || typeof survey === 'string' || 'failure' in survey) return []
+  const needed = sites.filter((site) =>
+    survey.siteShortfalls?.get(site)?.some(({ severity }) => severity === 'blocked'),
+  )
+  if (sites.length > 0 && needed.length === 0) return []
+  const which = sites.length > 0 ? `the site ${needed.join(' or ')}` : 'its only site'
+  return [inVerdict(VERDICT_FINDINGS['site-needed']({ which }))]
 }
 
 function capitalized(text: string): string {

@@ -1,5 +1,5 @@
 /** Decides whether all is well, which machine may fail, and what to do. */
-import type { ServiceReport } from '@mycelium/component/core'
+import type { ServiceReport, Shortfall } from '@mycelium/component/core'
 import type { Finding, MachineFacts, NetworkFacts, Survey } from './facts.ts'
 import { findingsOf } from './findings.ts'
 
@@ -13,6 +13,10 @@ export interface MachineOverview extends Pick<MachineFacts, 'witnessLink'> {
   readonly consequences: readonly string[]
 }
 
+export interface SiteOverview extends Pick<MachineOverview, 'mayFail' | 'consequences'> {
+  readonly name: string
+}
+
 export interface Overview {
   /** The severity of the gravest finding. Advice counts as `well`. */
   readonly level: 'well' | 'warning' | 'critical'
@@ -24,6 +28,8 @@ export interface Overview {
   readonly isComplete: boolean
   readonly services: readonly ServiceReport[]
   readonly machines: readonly MachineOverview[]
+  /** Absent in a network with one site. */
+  readonly sites?: readonly SiteOverview[] | undefined
   /** Dead machines first, and then the gravest. */
   readonly findings: readonly Finding[]
 }
@@ -34,16 +40,21 @@ export function overviewOf(facts: NetworkFacts): Overview {
     typeof facts.survey === 'string' || 'failure' in facts.survey ? undefined : facts.survey
   const findings = findingsOf(facts)
   const machines = facts.machines.map((one) => machineOverviewOf(one, survey))
+  const sites = (facts.sites ?? []).map((name) => ({
+    name,
+    ...effectOf(survey?.siteShortfalls?.get(name)),
+  }))
   const has = (level: Finding['severity']) => findings.some(({ severity }) => severity === level)
   return {
     level: (['critical', 'warning'] as const).find(has) ?? 'well',
-    verdict: [...stateSentences(findings), toleranceSentence(machines)]
+    verdict: [...stateSentences(findings), toleranceSentence(machines), ...siteSentence(sites)]
       .join(' ')
       .replace(/^All is well\. No /, 'All is well, but no '),
     observer: facts.observer,
     isComplete: survey !== undefined,
     services: survey?.services ?? [],
     machines,
+    ...(sites.length > 0 && { sites }),
     findings,
   }
 }
@@ -57,6 +68,12 @@ function machineOverviewOf(machine: MachineFacts, survey: Survey | undefined): M
     name,
     state,
     ...(witnessLink && { witnessLink: isReachable ? witnessLink : 'unknown' }),
+    ...effectOf(shortfalls),
+  }
+}
+
+function effectOf(shortfalls: readonly Shortfall[] | undefined): Omit<SiteOverview, 'name'> {
+  return {
     ...(shortfalls && { mayFail: shortfalls.every(({ severity }) => severity === 'weakened') }),
     consequences: shortfalls?.map(({ message }) => message) ?? [],
   }
@@ -71,6 +88,17 @@ function stateSentences(findings: readonly Finding[]): string[] {
   const more = problems.length - told.length
   if (more === 0) return told
   return [...told, more === 1 ? 'There is 1 more problem.' : `There are ${more} more problems.`]
+}
+
+/** Says which site may fail. Nothing is said if that is not known of any. */
+function siteSentence(sites: readonly SiteOverview[]): string[] {
+  const up = sites.filter(({ mayFail }) => mayFail !== undefined)
+  if (up.length === 0) return []
+  const site = up.length < sites.length ? 'further site' : 'site'
+  const spare = up.filter(({ mayFail }) => mayFail).map(({ name }) => name)
+  if (spare.length === 0) return [`No ${site} may fail.`]
+  if (spare.length === up.length) return [`Any one ${site} may fail.`]
+  return [`Of the sites, only ${spare.join(' or ')} may fail.`]
 }
 
 function toleranceSentence(machines: readonly MachineOverview[]): string {

@@ -1,5 +1,6 @@
 import type { ServiceReport, Shortfall } from '@mycelium/component/core'
 import { expect, it } from 'vitest'
+import type { Survey } from '../../src/core/facts.ts'
 import { type MachineFacts, type NetworkFacts, overviewOf } from '../../src/index.ts'
 
 const BLOCKED: Shortfall = { severity: 'blocked', message: 'there is no majority' }
@@ -185,4 +186,29 @@ it('names the known secrets after the services, in one order on every machine', 
     'secret-known/a',
     'secret-known/b',
   ])
+})
+
+/** A site without an entry in `costs` has no machine in service. */
+function withSites(costs: Record<string, Shortfall[]>, more: Partial<NetworkFacts> = {}) {
+  const facts = factsOf(THREE)
+  const survey = { ...(facts.survey as Survey), siteShortfalls: new Map(Object.entries(costs)) }
+  return overviewOf({ ...facts, survey, sites: ['x', 'y', 'z'], ...more })
+}
+
+it.each<[Record<string, Shortfall[]>, string]>([
+  [{ x: [], y: [WEAKENED], z: [] }, 'Any one site may fail.'],
+  [{ x: [STOPPED], y: [], z: [] }, 'Of the sites, only y or z may fail.'],
+  [{ x: [BLOCKED], y: [BLOCKED], z: [STOPPED] }, 'No site may fail.'],
+  [{ x: [BLOCKED], y: [BLOCKED] }, 'No further site may fail.'],
+])('says which site may fail: %j', (costs, sentence) => {
+  expect(withSites(costs).verdict).toBe(`All is well. Any one machine may fail. ${sentence}`)
+})
+
+it('warns if a network that is to survive the loss of a site would not', () => {
+  const asked = { survivesSiteLoss: true }
+  expect(withSites({ x: [], y: [STOPPED], z: [] }, asked).level).toBe('well')
+  expect(withSites({ x: [BLOCKED], y: [], z: [] }, asked).verdict).toMatch(
+    /^The network stops if it loses the site x\. /,
+  )
+  expect(withSites({}, { ...asked, sites: [] }).verdict).toContain('loses its only site')
 })

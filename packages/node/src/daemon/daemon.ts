@@ -315,6 +315,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       },
       members: () => this.view.members(),
       labels: () => host.naming?.labels?.() ?? new Map(),
+      machineSites: () => host.sites,
       shownNames: () => this.view.shownNames(),
       lastNameOf: async (...args) => await host.naming?.lastNameOf?.(...args),
       hasDiskFault: (node) => this.running?.faults.hasDiskFault(node) ?? false,

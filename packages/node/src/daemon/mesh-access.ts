@@ -37,6 +37,7 @@ export function fabricOfComponents(fabric: Fabric): NodeContext['fabric'] {
       return [...fabric.peers, ...unlinked]
     },
     roundTripMs: (peer) => fabric.roundTripMs(peer),
+    measureRoundTripMs: async (peer) => await fabric.measureRoundTripMs?.(peer),
     learn: (peer, addresses) => fabric.learn(peer, addresses),
     checkPeers: async (peers) => (await fabric.checkPeers?.(peers)) ?? [],
   }

@@ -201,6 +201,7 @@ export class DaemonView {
     const onDemand = new Set(fabric.onDemand?.map(({ peer }) => peer))
     const promotions = components.promotions?.all()
     const labels = components.naming?.labels?.()
+    const sites = components.sites?.byNode
     const known = new Set<NodeId>([
       self,
       ...clocks.keys(),
@@ -229,6 +230,7 @@ export class DaemonView {
         node,
         ...this.#nameOf(node),
         ...(labels?.has(node) && { labels: [...(labels.get(node) ?? [])] }),
+        ...(sites?.has(node) && { site: sites.get(node) }),
         ...(seen && { nodeType: seen.nodeType as NodeTypeName, roles: [...seen.roles] }),
         isSelf,
         isAuthority: authorities.has(node),

@@ -20,6 +20,7 @@ export { seedsComponent } from './seeds/component.ts'
 export type { PrimaryState } from './running.ts'
 export { SERVICE_COMMANDS } from './services/commands.ts'
 export { servicesComponent } from './services/component.ts'
+export { sitesComponent } from './sites/component.ts'
 export { explained } from './state-trouble.ts'
 export { PRIMARY_SERVICE } from './service.ts'
 

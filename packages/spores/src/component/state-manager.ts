@@ -64,6 +64,10 @@ export class StateManager implements AsyncDisposable {
         transports: { ...transports, leases: this.leaseListener },
         hasDiskFault: (node) => deps.hasDiskFault?.(node) ?? false,
         isDrained: (node) => isDrained(deps.workload?.drainOf?.(node)),
+        siteOf: (node) => {
+          const sites = deps.machineSites?.()
+          return sites?.isLossSurvived ? sites.byNode.get(node) : undefined
+        },
         watchMachine: (...watch) => deps.links.watchMachine(...watch),
         third: { signer: deps.signer, crypto, network: network.id, places },
         policy: createWritePolicy({

@@ -6,7 +6,14 @@ import type { KeyValue, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Membership, MembershipChange } from '@mycelium/raft/core'
 import { CANDIDATE_FRESH_MS, CANDIDATES_MAX, MEMBERS_PREFIX } from '../constants.ts'
 import type { Candidate, MembersChange, MembersView, MemberView, Operation } from './model.ts'
-import { type Replica, partnerOf, type Pin, planMembers, votersWanted } from './plan-members.ts'
+import {
+  type Replica,
+  partnerOf,
+  type Pin,
+  planMembers,
+  spreadOverSites,
+  votersWanted,
+} from './plan-members.ts'
 import { isWitness, machinesOf } from './witness-names.ts'
 
 /** Raft's view of its members. Only the leader has `progress`. */
@@ -44,6 +51,8 @@ export interface MembersDeps {
   isFaulty?(node: NodeId): boolean
   /** Returns whether a node is about to be switched off. */
   readonly isDrained?: ((node: NodeId) => boolean) | undefined
+  /** Returns a node's site, if the group is to survive the loss of one. */
+  readonly siteOf?: ((node: NodeId) => string | undefined) | undefined
   readonly group: string
   status(): GroupStatus
   /** Returns the locally applied records under a prefix. */
@@ -178,6 +187,7 @@ export class LeaderMembership {
         // is.
         ...(member && member.match > 0 && { lag: Math.max(0, lastIndex - member.match) }),
         uptimeMs: fresh?.uptimeMs ?? 0,
+        site: this.#deps.siteOf?.(node),
         ...(pin && { pin }),
         ...(this.#deps.isDrained?.(node) && { isDrained: true }),
       }
@@ -233,7 +243,9 @@ export class LeaderMembership {
       return pin !== 'learner' && pin !== 'removed'
     })
     const isPair = fit.length === 2 && membership.voters.some(isWitness)
-    const wanted = isPair ? 2 : votersWanted(fit.length, this.#init.votersMax)
+    const most = votersWanted(fit.length, this.#init.votersMax)
+    const sited = fit.map((id) => ({ site: this.#deps.siteOf?.(nodeOf(id)) }))
+    const wanted = isPair ? 2 : (spreadOverSites(sited, most)?.length ?? most)
     const { revision, compactRevision, stateBytes, quotaBytes } = this.#deps.state
     return {
       group: this.#deps.group,

@@ -8,6 +8,9 @@
  * that a majority never needs fewer nodes than before. Silence alone never reduces the number of
  * voters, and no change is made that the new voters could not commit at once.
  *
+ * If the replicas have sites, no site gets half of the votes, so that a majority remains without
+ * any one of them. Only this rule may take fewer voters than there could be.
+ *
  * Two nodes both vote if they have a witness as the third voter. A witness is no replica: it is
  * never silent, behind or pinned. It belongs to its pair, and is removed by the change that ends
  * the pair.
@@ -43,6 +46,8 @@ export interface Replica {
   readonly pin?: Pin
   /** True if its machine is about to go off. It then neither leads nor votes, if others can. */
   readonly isDrained?: boolean
+  /** Its site, if the group is to survive the loss of one. */
+  readonly site?: string | undefined
 }
 
 export interface PlanInput {
@@ -90,6 +95,25 @@ export function partnerOf(input: PlanInput): Replica | undefined {
 export function votersWanted(fit: number, votersMax: number): number {
   const most = Math.max(1, Math.min(fit, votersMax))
   return most % 2 === 1 ? most : most - 1
+}
+
+/**
+ * Returns the most voters, up to the odd number `wanted`, of which each site has fewer than half.
+ * Earlier candidates are taken first. Returns undefined if there are fewer than three sites.
+ */
+export function spreadOverSites<Candidate extends Pick<Replica, 'site'>>(
+  candidates: readonly Candidate[],
+  wanted: number,
+): Candidate[] | undefined {
+  for (let count = wanted; count >= 3; count -= 2) {
+    const taken: Candidate[] = []
+    for (const one of candidates) {
+      const near = taken.filter(({ site }) => site === one.site).length
+      if (one.site !== undefined && 2 * (near + 1) < count) taken.push(one)
+      if (taken.length === count) return taken
+    }
+  }
+  return undefined
 }
 
 function change(why: string, ...changes: MembershipChange['changes']): Plan {
@@ -213,8 +237,17 @@ function changeVoters(input: PlanInput): Plan | undefined {
   const spare = ready.filter(({ isDrained }) => !isDrained)
   // A drained machine votes only if no other can.
   const drained = [...present, ...ready].filter(({ isDrained }) => isDrained)
-  const next = chosen({ preferred: [...stays, ...spare, ...drained, ...lost], stays, wanted })
+  const next =
+    chosenBySite([...stays, ...spare], wanted) ??
+    chosen({ preferred: [...stays, ...spare, ...drained, ...lost], stays, wanted })
   return stepTo({ input, voters, next, self })
+}
+
+/** Spreads the voters over the sites, unless that would take the vote from a promoted node. */
+function chosenBySite(able: readonly Replica[], wanted: number): readonly Replica[] | undefined {
+  const pinned = able.filter(({ pin }) => pin === 'voter')
+  const spread = spreadOverSites([...new Set([...pinned, ...able])], wanted)
+  return pinned.every((one) => spread?.includes(one)) ? spread : undefined
 }
 
 /** Chooses the next voters: those that stay, then ready learners, then silent voters. */

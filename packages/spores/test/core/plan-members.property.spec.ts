@@ -237,3 +237,62 @@ it('keeps a witness only for its own pair, and adds one only for two active vote
     { numRuns: 1_000 },
   )
 })
+
+describe('with sites', () => {
+  /** Returns a healthy group. Each letter is the site of a node, and the first three vote. */
+  function groupIn(sites: string, more: Record<number, Partial<Replica>> = {}): PlanInput {
+    const ids = [...sites].map((_, at) => `n${at}`)
+    const replicas = ids.map((raftId, at) => ({
+      ...{ raftId, node: raftId as NodeId, site: sites.charAt(at), uptimeMs: 0, lag: 0 },
+      ...{ maySteer: true, isSuperseded: false, isActive: true, ...more[at] },
+    }))
+    const joint = { votersOutgoing: [], learnersNext: [], autoLeave: false }
+    const membership = { ...joint, voters: ids.slice(0, 3), learners: ids.slice(3) }
+    const limits = { votersMax: 5, replaceAfterMs: REPLACE_AFTER_MS }
+    return { self: 'n0', membership, replicas, now: NOW, ...limits }
+  }
+
+  function votingSites(input: PlanInput): string[] {
+    const last = settled(input).at(-1) ?? input
+    return last.membership.voters.map((id) => byId(last).get(id)?.site ?? '').sort()
+  }
+
+  const silent = (ms: number) => ({ isActive: false, silentSince: NOW - ms })
+  const PINNED = { pin: 'voter' } as const
+
+  it.each<[string, Record<number, Partial<Replica>>, string]>([
+    ['aaabc', {}, 'abc'],
+    ['aabbc', {}, 'aabbc'],
+    ['aaabb', {}, 'aaabb'],
+    ['abca', { 2: silent(1_000) }, 'abc'],
+    ['abca', { 2: silent(REPLACE_AFTER_MS) }, 'aab'],
+    ['abcac', { 2: silent(REPLACE_AFTER_MS) }, 'abc'],
+    ['abca', { 2: { isDrained: true } }, 'aab'],
+    ['aabc', { 0: PINNED, 1: PINNED }, 'aab'],
+  ])('of %s with %j, %s vote', (sites, more, expected) => {
+    expect(votingSites(groupIn(sites, more)).join('')).toBe(expected)
+  })
+
+  it('a majority remains without any one of three or more sites', () => {
+    const sites = fc.array(fc.constantFrom(...'abcd'), { minLength: 3, maxLength: 12 })
+    const several = sites.filter((all) => new Set(all).size >= 3)
+    fc.assert(
+      fc.property(several, fc.constantFrom(3, 5, 7), (all, votersMax) => {
+        const voting = votingSites({ ...groupIn(all.join('')), votersMax })
+        for (const site of all)
+          expect(2 * voting.filter((one) => one !== site).length).toBeGreaterThan(voting.length)
+      }),
+    )
+  })
+
+  it('the changes end in any state', () => {
+    const sites = fc.array(fc.constantFrom(undefined, ...'abc'), { minLength: 15, maxLength: 15 })
+    fc.assert(
+      fc.property(inputArbitrary, sites, (input, all) => {
+        const replicas = input.replicas.map((one, at) => ({ ...one, site: all[at] }))
+        expect(planMembers(settled({ ...input, replicas }).at(-1)!)).toBeUndefined()
+      }),
+      { numRuns: 1_000 },
+    )
+  })
+})

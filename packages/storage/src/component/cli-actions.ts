@@ -85,6 +85,7 @@ export const ACTIONS = {
     const how = view.isEncrypted ? ', encrypted' : ''
     return say(context, 'create', view, [
       `volume ${name} (${renderSize(view.sizeBytes)}${how}): ${view.message}`,
+      ...(view.siteDelay ? [view.siteDelay] : []),
       `Use it: mycelium volume mount ${name} DIRECTORY`,
     ])
   },
@@ -101,7 +102,8 @@ export const ACTIONS = {
     }
     if (!isChanged && !rules) {
       throw new UsageError(
-        'specify what to change: --copies, --on, --allow, --engine, --require, --prefer or --avoid',
+        'specify what to change: --copies, --on, --allow, --engine, --require, --prefer, ' +
+          '--avoid or --sites',
       )
     }
     const input = { name, copies, on, allow, rules }
@@ -177,6 +179,7 @@ function linesOf(view: VolumeView): readonly string[] {
       ['used on', view.usedOn ?? 'no node'],
       ['allowed', ['full nodes', ...view.allow].join(', ')],
       ...(view.rules ? [['rules', describeRules(view.rules)]] : []),
+      ...(view.siteDelay ? [['sites', view.siteDelay]] : []),
       ...(view.engine === 'ceph' ? [['engine', view.engine]] : ofReplicas),
     ],
   )

@@ -99,6 +99,8 @@ const view = z.lazy(() =>
         percent: z.int().optional(),
       }),
     ),
+    /** What it costs that the replicas and their user are in several sites, if they are. */
+    siteDelay: z.string().optional(),
     /** Only `volume.create` returns warnings. */
     warnings: z.array(z.string()).optional(),
   }),

@@ -50,7 +50,7 @@ export function withRules(
   { rules: _, ...volume }: VolumeDefinition,
   rules: PlacementRules = {},
 ): VolumeDefinition {
-  const hasRules = (rules.require ?? rules.prefer ?? rules.avoid) !== undefined
+  const hasRules = (rules.require ?? rules.prefer ?? rules.avoid ?? rules.sites) !== undefined
   return withVersion({ ...volume, ...(hasRules && { rules }) })
 }
 

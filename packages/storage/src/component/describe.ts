@@ -7,6 +7,7 @@ import type { CephProvider } from './ceph-provider.ts'
 import type { VolumeView } from './commands.ts'
 import type { VolumeDefinition } from './definition.ts'
 import { guestNameOf } from './guest-name.ts'
+import type { Members } from './members.ts'
 import { countInSync } from './metrics.ts'
 import type { ReplicaChecks } from './replica-checks.ts'
 import { renderBehind, renderSize } from './sizes.ts'
@@ -19,6 +20,7 @@ type DrainOf = NonNullable<Workload['drainOf']>
 interface Checks {
   readonly replicas: Pick<ReplicaChecks, 'checked'>
   readonly ceph: CephProvider
+  readonly members?: Pick<Members, 'describeDelay'>
 }
 
 const WAITS: Readonly<Record<WaitReason, string>> = {
@@ -38,13 +40,18 @@ const TROUBLES: Readonly<Record<CopyState, readonly string[]>> = {
 export function describeVolume(
   volume: VolumeDefinition,
   { record, holder, ...use }: LeaseState & PeerResponse<'use'>,
-  { replicas, ceph }: Checks,
+  { replicas, ceph, members }: Checks,
   drainOf: DrainOf = () => undefined,
 ): VolumeView {
   const { name, id, copies, dataClass, keys, allow, rules, belongsTo, scrub } = volume
   const { isFilling, rollback, move } = volume
   const { isUsed, isOpening, dataPath, waitsFor, copied = {} } = use
   const checked = record && replicas.checked({ id, record })
+  const users = isUsed && holder !== undefined ? [holder] : []
+  const siteDelay = members?.describeDelay([
+    ...users,
+    ...(record?.copies ?? []).map(({ node }) => node),
+  ])
   const facts = {
     name,
     id,
@@ -63,6 +70,7 @@ export function describeVolume(
     ...(move && { movesTo: engineOf(move.id) }),
     ...(waitsFor && { waitsFor }),
     ...(scrub && { scrub }),
+    ...(siteDelay && { siteDelay }),
     copies: (checked?.copies ?? []).map((copy) => ({
       node: copy.node,
       state: copy.state,

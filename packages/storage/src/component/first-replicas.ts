@@ -17,8 +17,8 @@ export async function placeFirstReplicas(
 ): Promise<NodeId[]> {
   if (isOnCeph(volume.id)) return []
   const { members } = deps
-  const { copies, dataClass, on, rules } = volume
-  const wish = { sizeBytes, copies, dataClass, prefer: on as NodeId[] }
+  const { dataClass, rules } = volume
+  const wish = { ...members.wishOf(volume), sizeBytes }
   const judge = (nodes: KnownNode[]): KnownNode[] => members.judge(volume, nodes)
   const candidates = await findCandidates({ ...deps, judge }, wish, signal)
   const nodes = chooseFit(wish, candidates, members.trust)

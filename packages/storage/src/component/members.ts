@@ -9,12 +9,17 @@ import {
   type Offer,
   type SharedState,
 } from '@mycelium/component'
-import { judgeNode, type NodeLabels } from '@mycelium/component/core'
+import {
+  describeSiteDelay,
+  judgeNode,
+  type NodeLabels,
+  trustDomainOf,
+} from '@mycelium/component/core'
 import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { COPIES_MAX } from '../constants.ts'
 import type { StorageTrust } from '../core/placement.ts'
-import type { KnownNode } from '../core/plan-volume.ts'
+import type { KnownNode, VolumeSituation } from '../core/plan-volume.ts'
 import type { PeerResponse, PeerRpc } from './peer-rpc.ts'
 import type { VolumeDefinition } from './definition.ts'
 import { copiesFolderOf } from './paths.ts'
@@ -41,6 +46,7 @@ type MembersDeps = Pick<
   | 'trust'
   | 'workload'
   | 'labels'
+  | 'machineSites'
 > &
   Pick<SharedState, 'directory'> & { readonly rpc: PeerRpc }
 
@@ -62,7 +68,7 @@ export class Members {
   get trust(): StorageTrust {
     return {
       scoreOf: (node) => SCORES[this.#deps.trust.standingOf(node).rank],
-      domainOf: (node) => node,
+      domainOf: (node) => trustDomainOf(node, this.labels.get(node)),
     }
   }
 
@@ -133,6 +139,18 @@ export class Members {
     return offers.filter(({ details }) => !details?.[feature]).map(({ node }) => node)
   }
 
+  /** Returns what placement needs to know of a volume, apart from its size. */
+  wishOf({ copies, dataClass, on, rules }: VolumeDefinition): VolumeSituation['wish'] {
+    const ofNetwork = this.#deps.machineSites?.()?.isLossSurvived ? 'spread' : undefined
+    const sites = rules?.sites === 'one' || rules?.sites === 'spread' ? rules.sites : ofNetwork
+    return { copies, dataClass, prefer: on as NodeId[], sites }
+  }
+
+  /** Says what replicas in several sites cost a writer on the first of these nodes. */
+  describeDelay(nodes: readonly string[]): string | undefined {
+    return describeSiteDelay(this.#deps.machineSites?.(), nodes, 'each write')
+  }
+
   /** Adds to each node what the volume's rules say of it. */
   judge(volume: VolumeDefinition, nodes: readonly KnownNode[]): KnownNode[] {
     const { labels } = this
@@ -175,6 +193,7 @@ export class Members {
   describe(nodes: readonly NodeId[]): KnownNode[] {
     const offers = new Map(this.#deps.directory.offersOf(SERVICE).map((one) => [one.node, one]))
     const members = this.#members
+    const sites = this.#deps.machineSites?.()?.byNode
     return [...new Set(nodes)].map((node) => {
       const details = offers.get(node)?.details
       const { nodeType, isAuthority } = members.get(node) ?? {}
@@ -185,6 +204,7 @@ export class Members {
         presence: this.isRemoved(node) ? 'removed' : this.isReached(node) ? 'reached' : 'away',
         takesCopies: !isClient && details?.['copies']?.[0] !== 'false',
         zone: details?.['zone']?.[0] ?? '',
+        site: sites?.get(node),
         freeBytes: Number.MAX_SAFE_INTEGER,
         load: 0,
         isUnproven: this.#deps.trust.standingOf(node).rank === 'unproven',

@@ -35,7 +35,10 @@ export async function plan(deps: HandlersDeps, options: AbortOptions): Promise<M
   return {
     moves: moves.map((move) => {
       const { volume, from, to } = move
-      return { kind: 'replica', name: volume.definition.name, from, to, message: describe(move) }
+      const rest = volume.record.copies.flatMap(({ node }) => (node === from ? [] : node))
+      const delay = deps.members.describeDelay([...rest, to])
+      const message = describe(move) + (delay === undefined ? '' : ` Then ${delay}.`)
+      return { kind: 'replica', name: volume.definition.name, from, to, message }
     }),
     obstacles: stuck.map(({ volume, node }) => {
       const why = isSteady(volume) ? 'no other machine can take it' : 'not all replicas are in sync'
@@ -131,6 +134,8 @@ function shortfallOf({
 function describe({ volume, from, to, reason, losesZone }: ReplicaMove<VolumeSurvey>): string {
   const why = {
     require: `${from} does not meet its --require`,
+    sites: `that is in ${volume.wish.sites === 'one' ? 'the site of the others' : 'another site'}`,
+    domains: 'that is in another trust domain',
     zones: 'that is in another zone',
     preference: 'of its --prefer or --avoid',
   }[reason]

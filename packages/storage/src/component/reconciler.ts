@@ -283,10 +283,10 @@ export class Reconciler {
     signal: AbortSignal,
   ): Promise<Maintenance | undefined> {
     const { clock, random, members } = this.#deps
-    const { copies, dataClass, on, scrub, createdAt } = this.volume
+    const { scrub, createdAt } = this.volume
     const scrubMs = this.#config.volumeScrubDays * DAY_MS
     const isScrubDue = scrubMs > 0 && Math.abs(clock.unixMs() - (scrub?.at ?? createdAt)) >= scrubMs
-    const wish = { copies, dataClass, prefer: on as NodeId[] }
+    const wish = members.wishOf(this.volume)
     const isNew = (node: NodeId): boolean => copyOn(record, node) === undefined
     const isSilent = (node: NodeId): boolean =>
       record.copies.some((copy) => copy.node === node && copy.finding === 'silent')

@@ -34,7 +34,7 @@ export async function surveyVolumes(
   const records = found.map(({ record }) => record)
   const { measured, writtenShares } = await measureNodes(deps, records, signal)
   return found.map(({ definition, record }) => {
-    const { copies, dataClass, on, belongsTo, isFilling, rollback } = definition
+    const { belongsTo, isFilling, rollback } = definition
     const own = record.copies.map(({ node }) => node)
     const isSilent = (node: NodeId): boolean =>
       record.copies.some((copy) => copy.node === node && !isAnswering(copy))
@@ -46,7 +46,7 @@ export async function surveyVolumes(
     return {
       definition,
       record,
-      wish: { copies, dataClass, prefer: on as NodeId[] },
+      wish: members.wishOf(definition),
       nodes: members.judge(definition, [...holding, ...others]),
       writtenBytes: Math.ceil(share * record.sizeBytes),
       isOwned: belongsTo !== undefined,

@@ -13,6 +13,8 @@ export interface StorageCandidate {
   readonly nodeClass: 'sclerotium' | 'rhizomorph' | 'hypha'
   /** The failure domain. Nodes in one zone may fail together. */
   readonly zone: string
+  /** Its site, in a network that has several. */
+  readonly site?: string | undefined
   readonly freeBytes: number
   /** The node's load, from 0 (idle) to 1. */
   readonly load: number
@@ -49,12 +51,17 @@ export interface PlacementWish {
   readonly keep?: readonly NodeId[]
   /** Nodes to choose before others, if they are eligible. */
   readonly prefer?: readonly NodeId[]
+  /**
+   * Whether the replicas stay in one site or spread over the sites, before any other spread.
+   * @default they stay in one site, unless zones, trust domains or `preference` suggest another
+   */
+  readonly sites?: 'one' | 'spread' | undefined
 }
 
 export const COPIES_DEFAULT = 3
 /**
  * The requirements of each data class. Those that name node classes also need their replicas in
- * different trust domains.
+ * different trust domains, which the others only prefer.
  */
 const DEMANDS: Readonly<Record<DataClass, { score: number; classes?: readonly string[] }>> = {
   critical: { score: 0.9, classes: ['sclerotium'] },
@@ -64,9 +71,9 @@ const DEMANDS: Readonly<Record<DataClass, { score: number; classes?: readonly st
 }
 
 /**
- * Chooses a volume's nodes among those with the required trust, class and free space. It spreads
- * them over as many zones as possible, then ranks by `preference`, and then by free space times
- * idleness. The order of the candidates does not matter.
+ * Chooses a volume's nodes among those with the required trust, class and free space. It follows
+ * `wish.sites`, spreads them over as many zones and then trust domains as possible, and then ranks
+ * by `preference` and by free space times idleness. The order of the candidates does not matter.
  *
  * @throws {StoragePlacementError} `ERR_STORAGE_PLACEMENT`
  * @throws {RangeError} a value of `wish` is out of range
@@ -82,6 +89,7 @@ export function placeCopies(
     dataClass: 'string?',
     keep: 'array?',
     prefer: 'array?',
+    sites: 'string?',
   })
   checkType('candidates', candidates, 'array')
   for (const one of candidates)
@@ -112,18 +120,32 @@ export function chooseFit(
       `dataClass must be one of ${Object.keys(DEMANDS).join()}, got ${dataClass}`,
     )
   }
+  if (![undefined, 'one', 'spread'].includes(wish.sites))
+    throw new RangeError(`sites must be one or spread, got ${wish.sites}`)
   const { score, classes } = DEMANDS[dataClass]
   const chosen: StorageCandidate[] = []
   const isKept = ({ node }: StorageCandidate): boolean => keep.includes(node)
   const isPreferred = ({ node }: StorageCandidate): boolean => wish.prefer?.includes(node) ?? false
-  const domainOf = ({ node }: StorageCandidate): string => (classes ? trust.domainOf(node) : node)
+  // A caller in JavaScript has so far needed `domainOf` only for the classes that demand it.
+  const domainOf = ({ node }: StorageCandidate): string =>
+    'domainOf' in trust ? trust.domainOf(node) : node
   const isFit = (one: StorageCandidate): boolean =>
     trust.scoreOf(one.node) >= score &&
     (classes?.includes(one.nodeClass) ?? true) &&
     (isKept(one) || (one.freeBytes >= sizeBytes && one.unmet === undefined)) &&
-    !chosen.some((other) => domainOf(other) === domainOf(one))
-  const neighbours = (one: StorageCandidate): number =>
-    chosen.filter(({ zone }) => zone === one.zone).length
+    !chosen.some((other) => (classes ? domainOf(other) === domainOf(one) : other.node === one.node))
+  const byFewest = (groupOf: (one: StorageCandidate) => string | undefined): Order => {
+    const sharing = (one: StorageCandidate): number =>
+      chosen.filter((other) => groupOf(other) === groupOf(one)).length
+    return (one, other) => sharing(one) - sharing(other)
+  }
+  const [bySite, byDomain] = [byFewest(({ site }) => site), byFewest(domainOf)]
+  const byZone = byFewest(({ zone }) => zone)
+  const byRoom = orderBySiteRoom(candidates.filter(isFit), copies)
+  const byNearness: Order = (one, other) => bySite(other, one) || byRoom(one, other)
+  // The first replica follows `preference`, and so chooses the site for the others.
+  const byPolicy: Order = (one, other) =>
+    wish.sites === 'spread' ? bySite(one, other) : wish.sites === 'one' ? bySite(other, one) : 0
   const worth = ({ freeBytes, load }: StorageCandidate): number => freeBytes * (1 - load)
   while (chosen.length < copies) {
     const [best] = candidates
@@ -134,8 +156,11 @@ export function chooseFit(
           Number(one.unmet !== undefined) - Number(other.unmet !== undefined) ||
           Number(isPreferred(other)) - Number(isPreferred(one)) ||
           Number(one.isUnproven === true) - Number(other.isUnproven === true) ||
-          neighbours(one) - neighbours(other) ||
+          byPolicy(one, other) ||
+          byZone(one, other) ||
+          byDomain(one, other) ||
           (other.preference ?? 0) - (one.preference ?? 0) ||
+          (wish.sites !== 'spread' && byNearness(one, other)) ||
           worth(other) - worth(one) ||
           (one.node < other.node ? -1 : 1),
       )
@@ -145,12 +170,22 @@ export function chooseFit(
   return chosen.map(({ node }) => node)
 }
 
+type Order = (one: StorageCandidate, other: StorageCandidate) => number
+
+/** Puts first the nodes whose site has machines for the most of the replicas. */
+function orderBySiteRoom(fit: readonly StorageCandidate[], copies: number): Order {
+  const counts = new Map<string | undefined, number>()
+  for (const { site } of fit) counts.set(site, Math.min(copies, (counts.get(site) ?? 0) + 1))
+  return (one, other) => (counts.get(other.site) ?? 0) - (counts.get(one.site) ?? 0)
+}
+
 /** The most nodes that are asked for their free space at once. Each may cost a new link. */
 export const MEASURED_MAX = 32
 
 /**
  * Orders candidates by how much it is worth asking them for their free space: preferred, eligible
- * and trusted ones first, one of each zone in turn, and otherwise by `preference` or at random.
+ * and trusted ones first, one of each site and zone in turn, and otherwise by `preference` or at
+ * random.
  */
 export function orderToMeasure<Candidate extends StorageCandidate>(
   { dataClass = 'standard', prefer = [] }: Pick<PlacementWish, 'dataClass' | 'prefer'>,
@@ -170,8 +205,9 @@ export function orderToMeasure<Candidate extends StorageCandidate>(
         a.rank - b.rank || (b.one.preference ?? 0) - (a.one.preference ?? 0) || a.lot - b.lot,
     )
     .map(({ one, rank }) => {
-      const turn = turns.get(one.zone) ?? 0
-      turns.set(one.zone, turn + 1)
+      const group = `${one.site} ${one.zone}`
+      const turn = turns.get(group) ?? 0
+      turns.set(group, turn + 1)
       return { one, rank, turn }
     })
     .sort((a, b) => a.rank - b.rank || a.turn - b.turn)

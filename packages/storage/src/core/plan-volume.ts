@@ -15,7 +15,8 @@ export interface KnownNode extends StorageCandidate {
 }
 
 export interface VolumeSituation {
-  readonly wish: Required<Pick<PlacementWish, 'copies' | 'dataClass' | 'prefer'>>
+  readonly wish: Required<Pick<PlacementWish, 'copies' | 'dataClass' | 'prefer'>> &
+    Pick<PlacementWish, 'sites'>
   readonly record: VolumeRecord
   /** All nodes that have a replica or could get one. */
   readonly nodes: readonly KnownNode[]

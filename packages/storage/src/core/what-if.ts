@@ -23,12 +23,16 @@ export interface ReplicaShortfall<Volume> {
   readonly missingBytes?: number
 }
 
+/** The groups over which replicas are arranged, the weightiest first. */
+const SPREADS = ['sites', 'zones', 'domains'] as const
+type Spread = (typeof SPREADS)[number]
+
 export interface ReplicaMove<Volume> {
   readonly volume: Volume
   readonly from: NodeId
   readonly to: NodeId
-  readonly reason: 'require' | 'zones' | 'preference'
-  /** True if the replicas are in fewer zones afterwards. Only `require` can cause that. */
+  readonly reason: 'require' | Spread | 'preference'
+  /** True if the replicas are in fewer zones afterwards. Only a weightier reason causes that. */
   readonly losesZone: boolean
 }
 
@@ -131,14 +135,15 @@ function nextMove<Volume extends SurveyedVolume>(
   )
   for (const from of worstFirst) {
     const rest = holders.filter((one) => one !== from)
-    const zonesWith = (one: KnownNode): number =>
-      new Set([...rest, one].map(({ zone }) => zone)).size
+    const scoresWith = (one: KnownNode) => spreadScores(wish, [...rest, one], trust)
     const isPinned = wish.prefer.includes(from.node)
     const reasonFor = (to: KnownNode): ReplicaMove<Volume>['reason'] | undefined => {
       if (from.unmet !== undefined) return 'require'
-      const gain = zonesWith(to) - zonesWith(from)
-      if (gain < 0 || (to.isUnproven && !from.isUnproven)) return undefined
-      if (gain > 0 && !isPinned) return 'zones'
+      const [before, after] = [scoresWith(from), scoresWith(to)]
+      const changed = SPREADS.find((one) => after[one] !== before[one])
+      const isWorse = changed !== undefined && after[changed] < before[changed]
+      if (isWorse || (to.isUnproven && !from.isUnproven)) return undefined
+      if (changed !== undefined && !isPinned) return changed
       const isBetter = (to.preference ?? 0) > (from.preference ?? 0)
       return isBetter && (isOwned || !isPinned) ? 'preference' : undefined
     }
@@ -154,10 +159,27 @@ function nextMove<Volume extends SurveyedVolume>(
       from: from.node,
       to: to.node,
       reason,
-      losesZone: zonesWith(to) < zonesWith(from),
+      losesZone: scoresWith(to).zones < scoresWith(from).zones,
     }
   }
   return undefined
+}
+
+/** Rates how well these replicas are arranged over each kind of group. Higher is better. */
+function spreadScores(
+  { sites: policy }: SurveyedVolume['wish'],
+  nodes: readonly KnownNode[],
+  trust: StorageTrust,
+): Readonly<Record<Spread, number>> {
+  const count = (groupOf: (one: KnownNode) => string | undefined): number =>
+    new Set(nodes.map(groupOf)).size
+  const together = nodes.map((one) => nodes.filter(({ site }) => site === one.site).length)
+  const sites = { one: Math.max(...together), spread: count(({ site }) => site) }
+  return {
+    sites: policy === undefined ? 0 : sites[policy],
+    domains: count(({ node }) => trust.domainOf(node)),
+    zones: count(({ zone }) => zone),
+  }
 }
 
 function replicaNodesOf({ record }: SurveyedVolume): NodeId[] {

@@ -44,13 +44,13 @@ test('rules exclude nodes from new replicas, and order the nodes of a zone', () 
   const unmet = judged('b', { unmet: 'it lacks a label' })
   expect(place({}, unmet)).toBe('acd')
   expect(place({ prefer: ['b' as NodeId] }, unmet)).toBe('acd')
-  expect(place({ keep: ['b' as NodeId] }, unmet)).toBe('bca')
+  expect(place({ keep: ['b' as NodeId] }, unmet)).toBe('bcd')
   expect(place({ copies: 1 }, judged('d', { preference: 1 }))).toBe('d')
   expect(place({ copies: 2 }, judged('c', { preference: -17 }))).toBe('bd')
 })
 
 test.each<[Partial<PlacementWish>, string]>([
-  [{}, 'bca'],
+  [{}, 'bcd'],
   [{ dataClass: 'public' }, 'fbc'],
   [{ dataClass: 'sensitive' }, 'bd'],
   [{ dataClass: 'critical' }, 'b'],
@@ -72,4 +72,28 @@ test('an explicit replica count that is invalid or cannot be met is rejected', (
   expect(() => place({ copies: 5 })).toThrow(StoragePlacementError)
   expect(() => place({}, [])).toThrow(StoragePlacementError)
   for (const copies of [0, 1.5, 6]) expect(() => place({ copies })).toThrow(RangeError)
+})
+
+test('replicas avoid sharing a trust domain, and secret data never shares one', () => {
+  const alike = [candidate('a', '', 90), candidate('b', '', 60), candidate('c', '', 10)]
+  expect(place({ copies: 2 }, alike)).toBe('ac')
+  expect(place({ copies: 3 }, alike)).toBe('acb')
+  expect(place({ dataClass: 'sensitive' }, alike)).toBe('ac')
+})
+
+test('replicas stay in a site that has room for them, or spread on request', () => {
+  const sited = [
+    candidate('p', '', 90, { site: 'far' }),
+    candidate('q', '', 60, { site: 'home' }),
+    candidate('r', '', 50, { site: 'home' }),
+    candidate('s', '', 10, { site: 'office' }),
+  ]
+  const zoned = sited.map((one) => (one.node === 'p' ? { ...one, zone: 'north' } : one))
+  expect(place({ copies: 2 }, sited)).toBe('qr')
+  expect(place({ copies: 3 }, sited)).toBe('qrp')
+  expect(place({ copies: 3, sites: 'spread' }, sited)).toBe('pqs')
+  expect(place({ copies: 2, sites: 'spread', keep: ['r' as NodeId] }, sited)).toBe('rp')
+  expect(place({ copies: 2 }, zoned)).toBe('qp')
+  expect(place({ copies: 2, sites: 'one' }, zoned)).toBe('qr')
+  expect(() => place({ sites: 'two' as 'one' })).toThrow(RangeError)
 })

@@ -49,3 +49,21 @@ it.each<[string, string, Nodes, Parameters<typeof volumeOn>[2], string]>([
   )
   expect([...told, ...stuck.map(({ node }) => `${node} stays`)].join()).toBe(expected)
 })
+
+it.each([
+  ['ab', 'spread', 'a>c sites'],
+  ['ac', 'spread', ''],
+  ['ac', 'one', 'c>b sites'],
+  ['ac', undefined, ''],
+  ['ab', undefined, ''],
+] as const)('replicas on %s with the sites %s move: %s', (holders, sites, expected) => {
+  const volume = volumeOn(holders, { a: { site: 'x' }, b: { site: 'x' }, c: { site: 'y' } })
+  const { moves } = planReplicaMoves([{ ...volume, wish: { ...volume.wish, sites } }], TRUST)
+  expect(moves.map(({ from, to, reason }) => `${from}>${to} ${reason}`).join()).toBe(expected)
+})
+
+it('a replica leaves a trust domain that it shares', () => {
+  const trust = { ...TRUST, domainOf: (node: string) => (node === 'c' ? node : 'rented') }
+  const { moves } = planReplicaMoves([volumeOn('ab', THREE)], trust)
+  expect(moves).toMatchObject([{ from: 'a', to: 'c', reason: 'domains' }])
+})

@@ -89,6 +89,8 @@ export const VM_COMMANDS = {
         /** What `survive: memory` costs and why, if only the other modes get KVM on these hosts. */
         emulationCost: z.string().optional(),
         link: hostLink.optional(),
+        /** What it costs that the hosts are in several sites, if they are. */
+        siteDelay: z.string().optional(),
         /** With `fits`, those settings. The plan of a VM that exists is then that of its change. */
         unmet: z
           .array(z.object({ setting: z.string(), instead: z.int().optional(), why: z.string() }))

@@ -10,7 +10,7 @@ import { type GuestSize, memoryFor } from '../core/vm-memory.ts'
 import { isAppliance, type VmDefinition, volumeNameOf } from './definition.ts'
 import { hasOwnCpu, type KnownHost } from './placement/fit-hosts.ts'
 import { describeCopies, describeFiles, lacksFiles } from './health/describe-files.ts'
-import { linkOf } from './placement/host-link.ts'
+import { distanceOf, linkOf } from './placement/host-link.ts'
 import { emulationCostOf, hostWarnings } from './placement/host-warnings.ts'
 import { stateOf, type VmState, type VmView } from './leases/vm-view.ts'
 import type { VmManager } from './manager/vm-manager.ts'
@@ -70,6 +70,7 @@ export function describeVm(
     cpus,
     unable: unableOf(definition, candidates),
     ...costsOf(definition, candidates),
+    ...distanceOf(definition, candidates, active),
     ...delayOf(definition, state === 'running' ? active : undefined, candidates),
     ...(pacing && { pacing }),
     ...(survive && { survive }),

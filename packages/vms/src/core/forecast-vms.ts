@@ -1,7 +1,7 @@
 /** Computes what becomes of the VMs when machines fail, with the planner that repairs them. */
 import type { Shortfall } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
-import { type HostCandidate, planVmHosts, whyNotNew } from './plan-vm-hosts.ts'
+import { guestFirst, type HostCandidate, mayJoin, planVmHosts, whyNotNew } from './plan-vm-hosts.ts'
 import { type SurveyedVm, VmLayout } from './vm-layout.ts'
 import { isElastic, memoryFor } from './vm-memory.ts'
 
@@ -103,11 +103,14 @@ function replaceHosts(
   const message = `${nounOf(vm)} has ${has}${isMute ? ', and so holds its output' : ''}`
   if (!mayRepair)
     return [{ severity, message: `${message}: ${repairer} is no full node, and cannot add one` }]
-  const others = candidates.filter(({ node }) => !hosts.includes(node))
+  const spare = candidates.filter(({ node }) => !hosts.includes(node))
+  const [guest] = guestFirst(hosts, { ...vm, candidates })
+  const others = spare.filter(mayJoin(guest, { ...vm, candidates }))
   const free = others.flatMap((one) => (whyNotNew(one) ? [] : (one.freeMebibytes ?? Infinity)))
   if (free.length > 0)
     return [{ severity, ...lacking(message, memoryFor(vm, 'backup') - Math.max(...free)) }]
   const isRuledOut = others.length > 0 && others.every(({ unmet }) => unmet !== undefined)
-  const why = isRuledOut ? 'meets its --require' : 'can host it'
+  const where = others.length < spare.length ? 'in its site ' : ''
+  const why = where + (isRuledOut ? 'meets its --require' : 'can host it')
   return [{ severity, message: `${message}: no other machine ${why}` }]
 }

@@ -213,6 +213,8 @@ function isPermitted(vm: SurveyedVm, move: Move): boolean {
   const hostOf = (node: NodeId): HostCandidate => candidates.find((one) => one.node === node)!
   const [from, to] = [hostOf(move.from), hostOf(move.to)]
   if ((whyNotNew(to) ?? to.failure) !== undefined || compareVerdicts(to, from) > 0) return false
+  // Load is no reason to change the distance to clients, or the sites that may fail.
+  if (to.siting?.site !== from.siting?.site) return false
   // A VM that lacks a standby needs the next suitable machine in addition.
   if (!hosts.includes(to.node) && (hosts.length <= vm.backups || to.rivals > 0)) return false
   return planVmMoves([afterMove(vm, move)]).moves.every((next) => next.from !== to.node)

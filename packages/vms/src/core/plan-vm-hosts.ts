@@ -1,6 +1,7 @@
 import { compareVerdicts, type RuleVerdict } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
 import { type GuestSize, type HostRole, memoryFor } from './vm-memory.ts'
+import { confiningSite, orderBySite, type Siting } from './vm-sites.ts'
 
 /** The most nodes that are listed in a message about insufficient memory. */
 const NAMED_MAX = 5
@@ -29,6 +30,10 @@ export interface HostCandidate extends RuleVerdict {
   readonly points?: number
   /** Its failure domain. Nodes that name none count as one. */
   readonly zone?: string | undefined
+  /** Its site, in a network that has several. */
+  readonly siting?: Siting | undefined
+  /** Its trust domain, if it would store a replica of the VM's volume. */
+  readonly domain?: string | undefined
   /** True for a demoted light node. It keeps the VMs that it hosts. */
   readonly isDemoted?: boolean
   /** True if it counts as demoted because it is drained. */
@@ -68,7 +73,8 @@ export interface VmHostsPlan extends GuestSize {
 
 /**
  * Returns the nodes that should host a VM. Current hosts stay unless they are lost or unfit.
- * Missing hosts are chosen from the fit nodes with enough memory, preferring in this order: fewer
+ * Missing hosts are chosen from the fit nodes with enough memory, preferring in this order: the
+ * site and trust domain (see `orderBySite` and {@link mayJoin}), fewer
  * anti-affinity conflicts, the VM's `prefer` and `avoid`, its `selection`, not a gateway, clearly
  * less load, fewer VMs, fewer active ones, trusted over unproven, and a shorter round trip. Nodes
  * that are barred, are demoted or do not meet its `require` get no new VM. They keep one that they
@@ -89,11 +95,20 @@ export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
     .filter(mayBe('backup'))
   const chosen = [...staying]
   while (chosen.length < wanted) {
-    const peers = candidates.filter(({ node, isDrained }) => chosen.includes(node) && !isDrained)
+    const all = guestFirst(chosen, plan)
+    const peers = all.filter(({ isDrained }) => !isDrained)
     // The first host must have the memory to run the VM. Without such a node, none is added.
     const [next] = able
       .filter(chosen.length === 0 ? mayBe('active') : ({ node }) => !chosen.includes(node))
-      .sort(orderOfHosts(plan.tuning, peers, orderByLoad(able)))
+      .filter(mayJoin(all[0], plan))
+      .sort(
+        orderOfHosts(
+          plan.tuning,
+          peers,
+          orderByRoom(able, chosen.length === 0 ? wanted : 0),
+          orderByLoad(able),
+        ),
+      )
     if (next === undefined) break
     chosen.push(next.node)
   }
@@ -103,6 +118,26 @@ export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
   const kept = all.length > 0 ? all.slice(0, wanted) : hosts.slice(0, 1)
   if (active === undefined || kept.includes(active) || !all.includes(active)) return kept
   return [...kept.slice(0, -1), active]
+}
+
+/** Returns those of the nodes that are candidates, the one that runs or boots the guest first. */
+export function guestFirst(
+  nodes: readonly NodeId[],
+  { active, candidates }: Pick<VmHostsPlan, 'active' | 'candidates'>,
+): HostCandidate[] {
+  return nodes
+    .toSorted((one, other) => Number(other === active) - Number(one === active))
+    .flatMap((node) => candidates.find((one) => one.node === node) ?? [])
+}
+
+/** Returns a test of whether a node's site allows it to be a standby of the guest on this host. */
+export function mayJoin(
+  guest: HostCandidate | undefined,
+  { backups, candidates }: Pick<VmHostsPlan, 'backups' | 'candidates'>,
+): (candidate: HostCandidate) => boolean {
+  const excluded = candidates.filter((one) => !one.unmet && whyNotNew(one) !== undefined)
+  const site = confiningSite(guest, backups + 1, excluded)
+  return ({ siting }) => site === undefined || siting?.site === site
 }
 
 type HostOrder = (one: HostCandidate, other: HostCandidate) => number
@@ -119,16 +154,31 @@ function orderByLoad(all: readonly HostCandidate[]): HostOrder {
   return (one, other) => stepsOf(one) - stepsOf(other)
 }
 
+/** Puts first the nodes whose site has room for the most of `wanted` hosts that stay together. */
+function orderByRoom(able: readonly HostCandidate[], wanted: number): HostOrder {
+  const counts = new Map<string | undefined, number>()
+  for (const { siting } of able) {
+    if (siting?.policy === 'one') counts.set(siting.site, (counts.get(siting.site) ?? 0) + 1)
+  }
+  const roomOf = ({ siting }: HostCandidate): number =>
+    Math.min(wanted, counts.get(siting?.site) ?? 0)
+  return (one, other) => roomOf(other) - roomOf(one)
+}
+
 function orderOfHosts(
   wishes: HostRequest | undefined,
   peers: readonly HostCandidate[],
+  byRoom: HostOrder,
   byLoad: HostOrder,
 ): HostOrder {
   const { selection } = wishes ?? {}
   const bySelection = lastingOrderOf(wishes, peers)
+  const bySite = orderBySite(peers)
   return (one, other) =>
+    bySite(one, other) ||
     one.rivals - other.rivals ||
     compareVerdicts(one, other) ||
+    byRoom(one, other) ||
     bySelection(one, other) ||
     (selection === 'trust' && (other.points ?? 0) - (one.points ?? 0)) ||
     (selection === 'latency-optimized' && byRoundTrip(one, other)) ||

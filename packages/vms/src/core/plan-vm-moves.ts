@@ -8,6 +8,7 @@ import {
 import type { NodeId } from '@mycelium/interface'
 import type { VM_MOVES } from '../constants.ts'
 import {
+  guestFirst,
   hasRoom,
   type HostCandidate,
   lastingOrderOf,
@@ -15,6 +16,9 @@ import {
   whyNotNew,
 } from './plan-vm-hosts.ts'
 import { type SurveyedVm, VmLayout } from './vm-layout.ts'
+import { orderBySite, siteDelayOf } from './vm-sites.ts'
+
+const OTHER_DOMAIN = 'that is in another trust domain'
 
 /** Returns true if the VM runs, and all its hosts are reachable and in sync. */
 export function isSteady({
@@ -66,9 +70,14 @@ export function whyNotMoved(vm: SurveyedVm, { kind, from, to }: Move): string | 
 }
 
 /** Orders hosts as `planVmHosts` does, but only by what the user has asked for. */
-function compareHosts(one: HostCandidate, other: HostCandidate): number {
+function compareHosts(
+  one: HostCandidate,
+  other: HostCandidate,
+  peers: readonly HostCandidate[] = [],
+): number {
   return (
     Number(one.unmet !== undefined) - Number(other.unmet !== undefined) ||
+    orderBySite(peers)(one, other) ||
     one.rivals - other.rivals ||
     compareVerdicts(one, other)
   )
@@ -86,21 +95,45 @@ function replacementsOf(vm: SurveyedVm, candidates: readonly HostCandidate[]): R
     .flatMap(byNode)
     .filter((host) => vm.survive !== 'restart' || !isActive(host))
     .sort((one, other) => compareHosts(other, one) || isActive(one) - isActive(other))
+  const home = homeOf(vm, candidates)
   const pairs: Replacement[] = []
   for (const from of worstFirst) {
     const hosts = [...vm.hosts, ...pairs.map(([, to]) => to.node)]
     const leaving = [from, ...pairs.map(([left]) => left)]
     const rest = candidates.filter((one) => !leaving.includes(one))
-    const wider = { hosts, backups: hosts.length, lost: new Set<NodeId>(), candidates: rest }
-    const [to] = planVmHosts({ ...vm, ...wider })
-      .filter((node) => !hosts.includes(node))
-      .flatMap(byNode)
-    // The selection is that of standbys, so it is no reason to move the guest.
     const peers = rest.filter(({ node }) => hosts.includes(node))
+    const choose = (among: readonly HostCandidate[]): HostCandidate | undefined => {
+      // The planner would keep to the site of the present guest.
+      const free = among.map((one) => (home ? { ...one, siting: undefined } : one))
+      const wider = { hosts, backups: hosts.length, lost: new Set<NodeId>(), candidates: free }
+      return planVmHosts({ ...vm, ...wider })
+        .filter((node) => !hosts.includes(node))
+        .flatMap(byNode)[0]
+    }
+    const near = rest.filter(
+      (one) => peers.includes(one) || one.siting?.site === home?.siting?.site,
+    )
+    const to = (home && choose(near)) ?? choose(rest)
+    // The selection is that of standbys, so it is no reason to move the guest.
     const bySelection = lastingOrderOf(isActive(from) ? {} : vm.tuning, peers)
-    if (to && (compareHosts(to, from) || bySelection(to, from)) < 0) pairs.push([from, to])
+    const around = home ? [home, ...peers] : peers
+    if (to && (compareHosts(to, from, around) || bySelection(to, from)) < 0) pairs.push([from, to])
   }
   return pairs
+}
+
+/**
+ * Returns the node in whose site the hosts of a VM gather: the one that suits its guest best, which
+ * among equals is the active host. Returns undefined unless the hosts are to stay in one site.
+ */
+function homeOf(vm: SurveyedVm, candidates: readonly HostCandidate[]): HostCandidate | undefined {
+  const hosts = guestFirst(vm.hosts, { ...vm, candidates })
+  const others = candidates.filter((one) => !hosts.includes(one) && whyNotNew(one) === undefined)
+  const [best] = [...hosts, ...others]
+    .filter((one) => one.node === vm.active || (vm.survive !== 'restart' && mayLead(one, vm)))
+    .sort(compareVerdicts)
+  // Only its site counts, and not its trust domain.
+  return best?.siting?.policy === 'one' ? { ...best, domain: undefined } : undefined
 }
 
 /** Orders the moves of one VM so that its guest moves at most once. */
@@ -145,29 +178,45 @@ function moveByRules(
   vm: SurveyedVm,
   [from, to]: Replacement,
 ): PlannedMove {
-  const { name, tuning } = vm
-  const why =
-    from.unmet !== undefined
-      ? `${from.node} does not meet its --require`
-      : to.rivals < from.rivals
-        ? 'of --apart-from or a dedicated VM'
-        : compareVerdicts(to, from) === 0 && tuning?.selection
-          ? 'of its selectionCriteria'
-          : 'of its --prefer or --avoid'
-  return describeMove(vm, { kind, name, from: from.node, to: to.node }, why)
+  return describeMove(
+    vm,
+    { kind, name: vm.name, from: from.node, to: to.node },
+    reasonOf(kind, vm, [from, to]),
+  )
+}
+
+/** Returns the words that follow "because". */
+function reasonOf(
+  kind: (typeof VM_MOVES)[number],
+  { tuning }: SurveyedVm,
+  [from, to]: Replacement,
+): string {
+  if (from.unmet !== undefined) return `${from.node} does not meet its --require`
+  if (to.rivals < from.rivals) return 'of --apart-from or a dedicated VM'
+  if (compareVerdicts(to, from) < 0) return 'of its --prefer or --avoid'
+  if (to.siting?.site !== from.siting?.site) {
+    const isFollowing = kind === 'standby' && to.siting?.policy === 'one'
+    return isFollowing ? 'that is in the site of its guest' : 'that is in another site'
+  }
+  return tuning?.selection ? 'of its selectionCriteria' : OTHER_DOMAIN
 }
 
 /** @param why - the words that follow "because" */
-export function describeMove(
-  { survive, backups: standbyCount }: SurveyedVm,
-  move: Move,
-  why: string,
-): PlannedMove {
+export function describeMove(vm: SurveyedVm, move: Move, why: string): PlannedMove {
+  const { survive, backups: standbyCount, active, hosts, candidates } = vm
   const { kind, name, from, to } = move
   const what = kind === 'guest' ? `The VM ${name}` : `A standby of the VM ${name}`
   const gap = standbyCount > 0 ? ' Its standbys are then out of sync for a moment.' : ''
   const effect = kind === 'standby' ? '' : survive === 'disk' ? ' It boots again there.' : gap
-  return { ...move, message: `${what} moves from ${from} to ${to}, because ${why}.${effect}` }
+  const [source, target] = guestFirst([from, to], { candidates })
+  const isFar = source?.siting?.site !== target?.siting?.site
+  const others = hosts.filter((node) => node !== from || hosts.includes(to))
+  const after = [kind === 'guest' ? to : (active ?? to), ...others, to]
+  const delay = isFar ? siteDelayOf({ survive, hosts: after }, candidates) : undefined
+  const isBehind = survive === 'disk' && (isFar || why === OTHER_DOMAIN)
+  const more = [delay && ` Then ${delay}.`, isBehind && ' The next rebalance moves its replica.']
+  const message = `${what} moves from ${from} to ${to}, because ${why}.${effect}`
+  return { ...move, message: message + more.filter(Boolean).join('') }
 }
 
 function obstacleOf(vm: SurveyedVm, { node }: HostCandidate, wasSteady: boolean): string {

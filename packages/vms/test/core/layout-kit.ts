@@ -1,9 +1,10 @@
 /** Builds the surveys of VMs from a short description of a network. */
-import { judgeNode, type PlacementRules } from '@mycelium/component/core'
+import { judgeNode, type PlacementRules, type Sites } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
 import type { ForecastVm } from '../../src/core/forecast-vms.ts'
 import { areApart } from '../../src/core/vm-layout.ts'
 import { memoryTaken } from '../../src/core/vm-memory.ts'
+import { sitePolicyOf } from '../../src/core/vm-sites.ts'
 
 export const ids = (nodes: string): NodeId[] => [...nodes] as NodeId[]
 
@@ -18,6 +19,19 @@ export interface NodeSketch {
   readonly mebibytes?: number
   readonly labels?: readonly string[]
   readonly isDemoted?: boolean
+  readonly site?: string
+  readonly domain?: string
+}
+
+/** Returns the sites of these nodes, which are all 120 ms apart. */
+function sitesOf(nodes: Record<string, NodeSketch>): Sites {
+  const sited = Object.entries(nodes).flatMap(([node, { site }]) =>
+    site === undefined ? [] : [[node, site] as const],
+  )
+  const distances = sited.flatMap(([, one]) =>
+    sited.map(([, other]) => ({ sites: [one, other] as const, roundTripMs: 120 })),
+  )
+  return { byNode: new Map(sited), distances, isLossSurvived: false }
 }
 
 export function surveyed(nodes: Record<string, NodeSketch>, sketches: readonly VmSketch[]) {
@@ -31,14 +45,17 @@ export function surveyed(nodes: Record<string, NodeSketch>, sketches: readonly V
       hosts: ids(hosts),
     }
   })
+  const sites = sitesOf(nodes)
   return vms.map((vm): ForecastVm => {
     const others = vms.filter((other) => other !== vm)
     const candidates = Object.entries(nodes).map(([name, sketch]) => {
-      const { mebibytes = 10_000, labels = [], isDemoted = false } = sketch
+      const { mebibytes = 10_000, labels = [], isDemoted = false, site, domain } = sketch
+      const hostCount = Object.values(nodes).filter((one) => one.site === site).length
       const node = name as NodeId
       const here = others.filter(({ hosts }) => hosts.includes(node))
       return {
-        ...{ node, vms: here.length, isGateway: false, isDemoted },
+        ...{ node, vms: here.length, isGateway: false, isDemoted, domain },
+        ...(site && { siting: { site, hostCount, sites, policy: sitePolicyOf(vm, sites) } }),
         rivals: here.filter((other) => areApart(vm, other)).length,
         freeMebibytes: mebibytes - memoryTaken(node, others),
         ...judgeNode(vm.rules, { node, labels: [node, ...labels] }),

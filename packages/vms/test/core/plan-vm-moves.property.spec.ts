@@ -64,6 +64,22 @@ it('repeated plans come to rest', () => {
   )
 })
 
+it('repeated plans come to rest across sites and trust domains', () => {
+  const letters = fc.array(fc.constantFrom(...'xyz'), { minLength: 5, maxLength: 5 })
+  const policy = fc.constantFrom('one', 'spread')
+  fc.assert(
+    fc.property(networks, letters, letters, policy, ([plain, first], site, domain, sites) => {
+      const nodes = Object.fromEntries(
+        NAMES.map((name, at) => [name, { ...plain[name], site: site[at]!, domain: domain[at]! }]),
+      )
+      let vms: VmSketch[] = first.map((one) => ({ ...one, rules: { ...one.rules, sites } }))
+      for (let round = 0; round < 10; round++) vms = rebalanced(nodes, vms)
+      expect(planVmMoves(surveyed(nodes, vms)).moves).toEqual([])
+    }),
+    { numRuns: 200 },
+  )
+})
+
 it('nothing moves without a rule', () => {
   fc.assert(
     fc.property(networks, ([nodes, vms]) => {

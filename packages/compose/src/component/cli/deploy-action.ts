@@ -40,6 +40,7 @@ const OF_PROJECTS = [
   'require',
   'prefer',
   'avoid',
+  'sites',
   'https',
   'public',
   'shared',

@@ -127,7 +127,7 @@ export function choiceLines(
   settings: Settings,
   shown: 'all' | 'chosen',
   guess: { readonly names: readonly string[]; readonly flag: string },
-  found?: Pick<Result<'project.plan'>, 'hosts' | 'link'>,
+  found?: Pick<Result<'project.plan'>, 'hosts' | 'link' | 'siteDelay'>,
 ): string[] {
   const { survive, memoryMebibytes, cpus, diskMebibytes, backups: standbyCount } = settings
   const { memoryFloorMebibytes } = settings
@@ -157,6 +157,7 @@ export function choiceLines(
       standbyCount === 0 ? ['--standbys 0: no other machine can take over'] : describe(survive),
     ),
     ...rows('link', found && isCopied ? linkLines({ ...found, memoryMebibytes }) : []),
+    ...rows('sites', found?.siteDelay ? [found.siteDelay] : []),
     ...rows(
       'or',
       others.map((one) => `--survive ${one}: ${SURVIVAL_COSTS[one].outcome}`),

@@ -106,6 +106,7 @@ export async function makePlan(
     isMemoryGuessed: guess.names.length > 0,
     selection,
     link: found?.link,
+    siteDelay: found?.siteDelay,
   }
   return { found, defaults, facts, lines, warnings }
 }

@@ -85,9 +85,10 @@ export async function plan(
     hashPauseMs,
     emulationCost,
     link,
+    siteDelay,
   } = await survey(context, input, call)
   const isNew = vm === undefined || record.stage === 'new'
-  const costs = { hashPauseMs, emulationCost, link }
+  const costs = { hashPauseMs, emulationCost, link, siteDelay }
   const known = { isNew, settings, hosts, lacks, noWayOut, changes, warnings, ...costs }
   if (isNew || lacks.length > 0) return known
   if (vm.state === 'running') {
@@ -127,7 +128,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const { model } = sourceOf(input, '')
   const serial = surveySerial(context, { record, model }, call)
   if (!vm) call.waitFor(`hosts to be chosen for ${name}`)
-  const { hosts, lacks, noWayOut, warnings, hashPauseMs, emulationCost, link } = vm
+  const { hosts, lacks, noWayOut, warnings, hashPauseMs, emulationCost, link, siteDelay } = vm
     ? {
         ...vm,
         hashPauseMs: undefined,
@@ -169,6 +170,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
     hashPauseMs,
     emulationCost,
     link,
+    siteDelay,
   }
 }
 

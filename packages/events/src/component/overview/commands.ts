@@ -39,6 +39,11 @@ export const OVERVIEW_COMMANDS = {
           mayFail: z.boolean().optional(),
           consequences: z.array(z.string()).readonly(),
         }),
+        sites: listOf({
+          name: z.string(),
+          mayFail: z.boolean().optional(),
+          consequences: z.array(z.string()).readonly(),
+        }).optional(),
         findings: listOf({
           key: z.string(),
           severity: z.enum(['critical', 'warning', 'advice']),

@@ -1,10 +1,10 @@
 /** Lays out the overview for a terminal. */
 import { type CommandContext, renderTable } from '@mycelium/component/cli'
 import { splitRemedy } from '@mycelium/component/core'
-import type { MachineOverview, Overview } from '../../core/overview.ts'
+import type { MachineOverview, Overview, SiteOverview } from '../../core/overview.ts'
 
 export function renderOverview(
-  { verdict, services, machines, findings }: Overview,
+  { verdict, services, machines, sites, findings }: Overview,
   context: Pick<CommandContext, 'typed'>,
 ): readonly string[] {
   const rows = services.map(({ name, kind, state, node = '', message }) => {
@@ -13,6 +13,7 @@ export function renderOverview(
   const sections = [
     rows.length > 0 ? renderTable(['SERVICE', 'KIND', 'STATE', 'MACHINE', 'MESSAGE'], rows) : [],
     renderTable(['MACHINE', 'STATE', 'MAY FAIL', 'WITHOUT IT'], machines.flatMap(machineRows)),
+    sites ? renderTable(['SITE', 'MAY FAIL', 'WITHOUT IT'], sites.flatMap(siteRows)) : [],
     findings.flatMap(({ severity, message, fix }) => [
       `${severity.padEnd(8)} ${message}`,
       `         -> ${context.typed(fix)}`,
@@ -22,8 +23,16 @@ export function renderOverview(
   return [verdict, ...lines]
 }
 
-function machineRows({ name, state, mayFail, consequences }: MachineOverview): string[][] {
-  if (mayFail === undefined) return [[name, state]]
+function machineRows(machine: MachineOverview): string[][] {
+  return siteRows(machine).map(([name = '', ...rest], at) => [
+    name,
+    at === 0 ? machine.state : '',
+    ...rest,
+  ])
+}
+
+function siteRows({ name, mayFail, consequences }: SiteOverview): string[][] {
+  if (mayFail === undefined) return [[name]]
   const [first = 'the others carry all its work', ...more] = consequences
-  return [[name, state, mayFail ? 'yes' : 'no', first], ...more.map((one) => ['', '', '', one])]
+  return [[name, mayFail ? 'yes' : 'no', first], ...more.map((one) => ['', '', one])]
 }

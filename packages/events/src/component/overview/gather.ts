@@ -34,7 +34,10 @@ export async function gatherFacts(context: Context, stopped: AbortSignal): Promi
         )
   stopped.throwIfAborted()
   const voters = context.primary.status()
+  const sites = context.machineSites?.()
   return {
+    sites: [...new Set(sites?.byNode.values())].sort(),
+    survivesSiteLoss: sites?.isLossSurvived,
     observer: ownName(context),
     machines: machinesOf(context.members()).map((one) => ({
       ...one,
@@ -49,7 +52,7 @@ export async function gatherFacts(context: Context, stopped: AbortSignal): Promi
 }
 
 async function surveyOf(context: Context, named: Namer, signal: AbortSignal): Promise<Survey> {
-  const [services = [], { machines, leaving = [] }] = await Promise.all([
+  const [services = [], { machines, leaving = [], sites = [] }] = await Promise.all([
     context.workload?.survey?.({ signal }),
     callerOf<typeof PLACEMENT_COMMANDS>(context)('placement.capacity', {}, { signal }),
   ])
@@ -58,5 +61,6 @@ async function surveyOf(context: Context, named: Namer, signal: AbortSignal): Pr
     shortfalls: new Map(
       [...machines, ...leaving].map(({ node, shortfalls }) => [node, shortfalls.map(named)]),
     ),
+    siteShortfalls: new Map(sites.map(({ site, shortfalls }) => [site, shortfalls.map(named)])),
   }
 }

@@ -1,11 +1,12 @@
-/** Finds out which machines and zones the network could lose. Pure. */
-import type { Forecast, MachineUsage, Shortfall } from '@mycelium/component/core'
+/** Finds out which machines, zones and sites the network could lose. Pure. */
+import type { Forecast, MachineUsage, Shortfall, SiteDistance } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
 
-/** The effect of losing one machine or one zone. It is harmless without shortfalls. */
+/** The effect of losing one machine, zone or site. It is harmless without shortfalls. */
 export interface Scenario {
-  /** Absent for a single machine. */
+  /** A single machine has neither a zone nor a site here. */
   readonly zone?: string | undefined
+  readonly site?: string | undefined
   readonly nodes: readonly NodeId[]
   /** The gravest first. */
   readonly shortfalls: readonly Shortfall[]
@@ -14,15 +15,17 @@ export interface Scenario {
 const SEVERITIES: readonly Shortfall['severity'][] = ['blocked', 'stopped', 'weakened']
 
 /**
- * Takes away each machine, and then each zone. A zone that has all machines is left out, since
+ * Takes away each machine, each zone and each site. A zone that has all machines is left out, since
  * nothing could remain.
  *
  * @param absent - further machines that are missing in every case
+ * @param siteOf - the site of each machine, if there are several
  */
 export function assessCapacity(
   machines: readonly NodeId[],
   forecasts: readonly Forecast[],
   absent: readonly NodeId[] = [],
+  siteOf: ReadonlyMap<string, string> = new Map(),
 ): readonly Scenario[] {
   const without = (nodes: readonly NodeId[]): Scenario => {
     const gone = new Set([...nodes, ...absent])
@@ -37,16 +40,20 @@ export function assessCapacity(
     .sort()
     .map((zone) => ({ zone, nodes: machines.filter((node) => zoneOf.get(node) === zone) }))
     .filter(({ nodes }) => nodes.length < machines.length)
+  const sites = [...new Set(machines.flatMap((node) => siteOf.get(node) ?? []))].sort()
+  const inSite = (site: string): NodeId[] => machines.filter((node) => siteOf.get(node) === site)
   return [
     ...machines.map((node) => without([node])),
     ...zones.map(({ zone, nodes }) => ({ zone, ...without(nodes) })),
+    ...sites.map((site) => ({ site, ...without(inSite(site)) })),
   ]
 }
 
 /** Returns the sentences for people: a summary, and one for each shortfall. */
 export function describeCapacity(scenarios: readonly Scenario[]): string[] {
-  const machines = scenarios.filter(({ zone }) => zone === undefined)
+  const machines = scenarios.filter(({ zone, site }) => (zone ?? site) === undefined)
   const zones = scenarios.filter(({ zone }) => zone !== undefined)
+  const sites = scenarios.filter(({ site }) => site !== undefined)
   const shortfalls = (among: readonly Scenario[]): string[] =>
     among.flatMap((one) =>
       one.shortfalls.map(({ message }) => `Without ${nameOf(one)}, ${message}.`),
@@ -55,7 +62,12 @@ export function describeCapacity(scenarios: readonly Scenario[]): string[] {
     summaryOf('machine', machines),
     ...shortfalls(machines),
     ...(zones.length > 0 ? [summaryOf('zone', zones), ...shortfalls(zones)] : []),
+    ...(sites.length > 0 ? [summaryOf('site', sites), ...shortfalls(sites)] : []),
   ]
+}
+
+export function describeDistance({ sites: [one, other], roundTripMs }: SiteDistance): string {
+  return `A round trip between the sites ${one} and ${other} takes ${roundTripMs} ms.`
 }
 
 /** Returns a sentence on what the guests of a machine reserve and use. */
@@ -73,7 +85,8 @@ export function isSurvived({ shortfalls }: Scenario): boolean {
   return shortfalls.every(({ severity }) => severity === 'weakened')
 }
 
-function nameOf({ zone, nodes }: Scenario): string {
+function nameOf({ zone, site, nodes }: Scenario): string {
+  if (site !== undefined) return `the site ${site}`
   return zone === undefined ? nodes.join() : `the zone ${zone}`
 }
 

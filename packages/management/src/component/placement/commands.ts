@@ -41,6 +41,10 @@ export const PLACEMENT_COMMANDS = {
       z.object({
         machines: z.array(z.object({ node: nodeId, name: nameOfNode, ...outcome() })),
         zones: z.array(z.object({ zone: z.string(), nodes: z.array(nodeId), ...outcome() })),
+        /** The sites that have a machine in service. It is absent in a network with one site. */
+        sites: z
+          .array(z.object({ site: z.string(), nodes: z.array(nodeId), ...outcome() }))
+          .optional(),
         /** The members that are unreachable now. They count as lost in every case. */
         unreachable: z.array(nodeId),
         /** The drained members, which also count as lost. */

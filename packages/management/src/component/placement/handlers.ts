@@ -17,6 +17,7 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import {
   assessCapacity,
   describeCapacity,
+  describeDistance,
   describeUsage,
   isSurvived,
   type Scenario,
@@ -50,12 +51,14 @@ export async function capacity(
   const isOut = (node: NodeId): boolean => isDrained(context.workload?.drainOf?.(node))
   const drained = [...nodesThat(true), ...nodesThat(false)].filter(isOut)
   const unreachable = nodesThat(true).filter((node) => !isOut(node))
+  const { byNode: siteOf, distances = [] } = context.machineSites?.() ?? {}
   // A forecast may still count a machine that has only just stopped answering.
   const scenariosOf = (areOut: boolean) =>
     assessCapacity(
       nodesThat(false).filter((node) => isOut(node) === areOut),
       forecasts,
       [...drained, ...unreachable],
+      siteOf,
     )
   const scenarios = scenariosOf(false)
   const outcomeOf = (one: Scenario) => ({
@@ -64,19 +67,24 @@ export async function capacity(
   })
   const machinesIn = (all: readonly Scenario[]) =>
     all.flatMap((one) =>
-      one.zone === undefined ? { node: one.nodes.join(), ...outcomeOf(one) } : [],
+      (one.zone ?? one.site) === undefined ? { node: one.nodes.join(), ...outcomeOf(one) } : [],
     )
+  const sites = scenarios.flatMap((one) =>
+    one.site === undefined ? [] : { site: one.site, nodes: [...one.nodes], ...outcomeOf(one) },
+  )
   return {
     machines: machinesIn(scenarios),
     zones: scenarios.flatMap((one) =>
       one.zone === undefined ? [] : { zone: one.zone, nodes: [...one.nodes], ...outcomeOf(one) },
     ),
+    ...(sites.length > 0 && { sites }),
     unreachable,
     drained,
     ...(drained.length > 0 && { leaving: machinesIn(scenariosOf(true)) }),
     ...(withUsage && { usage }),
     lines: [
       ...describeCapacity(scenarios),
+      ...distances.map(describeDistance),
       ...unreachable.map((node) => `${node} is unreachable, and counts as lost already.`),
       ...drained.map((node) => `${node} is drained, and counts as lost already.`),
       ...usage.map(describeUsage),

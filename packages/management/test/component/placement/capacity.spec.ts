@@ -50,3 +50,12 @@ it('takes away each zone, unless it has all machines', () => {
   ])
   expect(told([pair, zoned({ a: 'north', b: 'north', c: 'north' })])).toHaveLength(1)
 })
+
+it('says which sites may fail', () => {
+  const siteOf = new Map(Object.entries({ a: 'home', b: 'home', c: 'cloud' }))
+  const scenarios = assessCapacity(ids('abc'), [needing('ab', 'stopped')], [], siteOf)
+  expect(describeCapacity(scenarios).slice(1)).toEqual([
+    'Any one site may fail, except the site home.',
+    'Without the site home, it is stopped.',
+  ])
+})

@@ -182,19 +182,25 @@ function renderMembers(
   const ifTrust = (cell: string): string[] => (hasTrust ? [cell] : [])
   const hasLabels = members.some(({ labels }) => labels !== undefined)
   const ifLabels = (cell: string): string[] => (hasLabels ? [cell] : [])
+  const hasSites = members.some(({ site }) => site !== undefined)
+  const ifSites = (cell: string): string[] => (hasSites ? [cell] : [])
   const rows = members.map(({ node, nodeType, isSelf, isAuthority, state, rttMs, ...rest }) => [
     `${rest.name ?? node}${isSelf ? ' *' : ''}`,
     ...ifIds(node),
     nodeTypeLabel(nodeType),
     isAuthority ? 'yes' : '',
     ...ifTrust(`${rest.trust ?? ''} ${rest.isBarred ? 'barred' : ''}`.trim()),
+    ...ifSites(rest.site ?? ''),
     ...ifLabels(rest.labels?.join(',') ?? ''),
     stateLabel(state, rest),
     rttMs === undefined ? '' : `${rttMs.toFixed(1)} ms`,
     rest.message + promotionNoteOf(rest) + (rest.drain ? `, ${rest.drain}` : ''),
   ])
   const heads = ['NODE', ...ifIds('ID'), 'TYPE', 'AUTHORITY', ...ifTrust('TRUST')]
-  return renderTable([...heads, ...ifLabels('LABELS'), 'STATE', 'RTT', 'MESSAGE'], rows)
+  return renderTable(
+    [...heads, ...ifSites('SITE'), ...ifLabels('LABELS'), 'STATE', 'RTT', 'MESSAGE'],
+    rows,
+  )
 }
 
 function promotionNoteOf({ promotion }: Pick<MemberStatus, 'promotion'>): string {

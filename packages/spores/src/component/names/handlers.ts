@@ -7,7 +7,7 @@ import {
   type RunningComponent,
   UsageError,
 } from '@mycelium/component'
-import { LABELS_MAX } from '@mycelium/component/core'
+import { LABELS_MAX, SITE_LABEL, TRUST_LABEL } from '@mycelium/component/core'
 import type { PrimaryState } from '../running.ts'
 import type { NAME_COMMANDS } from './commands.ts'
 import type { NameReconciler } from './reconciler.ts'
@@ -79,5 +79,11 @@ function changed(before: Machine | undefined, change: Change): Machine {
     throw new UsageError(`${name} has no label ${unknown}: it has ${had.join(', ') || 'none'}`)
   const all = new Set([...had.filter((label) => !removeLabels.includes(label)), ...addLabels])
   if (all.size > LABELS_MAX) throw new UsageError(`a node has at most ${LABELS_MAX} labels`)
+  for (const prefix of [SITE_LABEL, TRUST_LABEL]) {
+    const [first, second] = [...all].filter((label) => label.startsWith(prefix))
+    if (second === undefined || !addLabels.some((label) => label.startsWith(prefix))) continue
+    const fix = had.includes(first!) ? `add --remove-label ${first}` : 'give only one'
+    throw new UsageError(`${name} cannot have both ${first} and ${second}: ${fix}`)
+  }
   return { ...before, node, name, labels: all.size > 0 ? [...all].sort() : undefined }
 }

@@ -147,7 +147,7 @@ async function showPlan(
     if (codeOf(error) !== 'ERR_NODE_NOT_RUNNING') throw error
     return { wanted: vm, hosts: [], warnings: unknownWithoutNode(vm), changes: [] }
   })
-  const { wanted, hosts, changes, link } = found
+  const { wanted, hosts, changes, link, siteDelay } = found
   const { name, image, memoryMebibytes, cpus, diskMebibytes, pacing, maxDelayMs, survive } = wanted
   const all = [...warnings, ...found.warnings]
   const plan = {
@@ -158,6 +158,7 @@ async function showPlan(
     ...(maxDelayMs && { maxDelayMs }),
     ...(survive && { survive }),
     ...(link && { link }),
+    ...(siteDelay && { siteDelay }),
   }
   const rows = changes.map(({ setting, from, to, effect }) => [setting, from, to, EFFECTS[effect]])
   context.result('mycelium.deploy/1', { outcome: 'planned', plan, warnings: all }, () => [
@@ -167,6 +168,7 @@ async function showPlan(
       [[name, image, `${memoryMebibytes} MiB`, `${wanted.backups}`, hosts.join(' ')]],
     ),
     ...linkLines({ link, hosts, memoryMebibytes }).map((line) => context.typed(line)),
+    ...(siteDelay ? [siteDelay] : []),
     ...(rows.length > 0
       ? ['', ...renderTable(['SETTING', 'NOW', 'MANIFEST', 'CHANGE'], rows)]
       : []),
@@ -180,6 +182,7 @@ interface Found {
   readonly warnings: readonly string[]
   readonly changes: readonly VmChange[]
   readonly link?: Vm['link']
+  readonly siteDelay?: Vm['siteDelay']
 }
 
 async function planWithNode(
@@ -194,8 +197,8 @@ async function planWithNode(
   const lines = existing
     ? [`there is a VM ${vm.name} already: ${how}`, ...(review.plan.unmet ? lacks : [])]
     : [...warnings, ...lacks, ...unable.map(({ node, why }) => `${node} cannot host it: ${why}`)]
-  const { hosts, link } = existing ?? review.plan
-  return { ...review, hosts, link, warnings: [...review.warnings, ...lines] }
+  const { hosts, link, siteDelay } = existing ?? review.plan
+  return { ...review, hosts, link, siteDelay, warnings: [...review.warnings, ...lines] }
 }
 
 function unknownWithoutNode({ image, ...guest }: NewVm): string[] {

@@ -42,6 +42,7 @@ export async function createVm(
     const { vm } = await execute('vm.create', input, { paths: pathsOf(options), signal })
     for (const line of ignoredDelay(input, vm)) context.note(warningLine(line))
     if (context.isForPeople) for (const line of linkLines(vm)) context.progress(context.typed(line))
+    if (context.isForPeople && vm.siteDelay) context.progress(vm.siteDelay)
     return vm
   } finally {
     made.abort()

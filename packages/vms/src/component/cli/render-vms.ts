@@ -63,6 +63,7 @@ export function renderVm(
     ...(vm.rules ? ['', `rules: ${describeRules(vm.rules)}`] : []),
     ...(vm.hostMemory ? ['', `memory: ${vm.hostMemory.message}`] : []),
     ...(vm.delay ? ['', `delay: ${vm.delay.message}`] : []),
+    ...(vm.siteDelay ? ['', `sites: ${vm.siteDelay}`] : []),
     ...renderUnable(vm),
     ...(vm.warnings ? ['', ...vm.warnings.map((one) => warningLine(typed(one)))] : []),
     ...(vm.unreachable === undefined ? [] : ['', `unreachable from here: ${vm.unreachable}`]),

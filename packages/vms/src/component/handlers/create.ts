@@ -16,7 +16,7 @@ import { unableOf } from '../describe.ts'
 import { planPlatform, type PlatformPlan } from '../placement/fit-hosts.ts'
 import { checkKernelArguments } from '../reconciler/host-setup.ts'
 import { emulationCostOf, hashCostOf, hostWarnings } from '../placement/host-warnings.ts'
-import { linkOf } from '../placement/host-link.ts'
+import { distanceOf, linkOf } from '../placement/host-link.ts'
 import type { FoundImage } from '../images/image-manager.ts'
 import { portsOf } from '../images/made-images.ts'
 import { planOwnLoader } from '../own-loader/plan.ts'
@@ -291,13 +291,17 @@ async function planNew(
 function costsOf(
   input: CommandInput<'vm.plan'>,
   { platform, hosts, candidates }: PlatformPlan,
-): Pick<CommandResult<'vm.plan'>, 'warnings' | 'hashPauseMs' | 'emulationCost' | 'link'> {
+): Pick<
+  CommandResult<'vm.plan'>,
+  'warnings' | 'hashPauseMs' | 'emulationCost' | 'link' | 'siteDelay'
+> {
   const keepsAccelerator = input.accelerator !== undefined
   const vm = { ...input, ...platform, keepsAccelerator, hosts: [...hosts] }
   const cost = hashCostOf(vm, candidates)
   return {
     ...hostWarnings(vm, candidates),
     ...linkOf(vm, candidates),
+    ...distanceOf(vm, candidates),
     ...(cost && { hashPauseMs: cost.pauseMs }),
     // Another mode may choose other hosts.
     ...emulationCostOf({ ...vm, hosts: [] }, candidates),

@@ -1,6 +1,7 @@
 /** Estimates the link between the hosts of a VM, from what they have published. */
 import type { HostLink } from '../../core/link-estimate.ts'
 import type { GuestSize } from '../../core/vm-memory.ts'
+import { siteDelayOf } from '../../core/vm-sites.ts'
 import type { VmDefinition } from '../definition.ts'
 import type { KnownHost } from './fit-hosts.ts'
 
@@ -9,6 +10,16 @@ const BYTES_PER_MBIT = 117_500
 const ASSUMED_MBIT = 1_000
 /** A host that is further away is not on this LAN, so its port says little about the link. */
 const LAN_ROUND_TRIP_MS_MAX = 10
+
+/** The field `siteDelay` of a VM or a plan. It is absent while all hosts are in one site. */
+export function distanceOf(
+  { hosts, survive }: Pick<VmDefinition, 'hosts'> & GuestSize,
+  known: readonly KnownHost[],
+  active?: string,
+): { siteDelay?: string } {
+  const siteDelay = siteDelayOf({ survive, hosts: active ? [active, ...hosts] : hosts }, known)
+  return siteDelay === undefined ? {} : { siteDelay }
+}
 
 /** The field `link` of a VM or a plan. It is absent unless memory is copied to a standby. */
 export function linkOf(

@@ -1,6 +1,7 @@
 /** Warnings about hosts that run a VM more slowly than its owner expects. */
 import { hostArchitecture } from '@mycelium/images'
 import type { NodeId } from '@mycelium/interface'
+import { guestFirst, mayJoin, whyNotNew } from '../../core/plan-vm-hosts.ts'
 import type { GuestSize } from '../../core/vm-memory.ts'
 import type { VmDefinition } from '../definition.ts'
 import { type KnownHost, planPlatform, type PlatformPlan } from './fit-hosts.ts'
@@ -22,6 +23,7 @@ export function hostWarnings(vm: PlacedVm, known: readonly KnownHost[]): { warni
     ...(isFallback ? whyEmulated(vm, hostsOf(vm, known)) : []),
     ...whyPaused(vm, known),
     ...whyNoTarget(vm, known),
+    ...whyConfined(vm, known),
     ...tuningWarnings(vm, hostsOf(vm, known)),
   ]
   return warnings.length > 0 ? { warnings } : {}
@@ -58,6 +60,20 @@ function whyPaused(vm: PlacedVm, known: readonly KnownHost[]): string[] {
     `each checkpoint pauses the guest for up to ${cost.pauseMs} ms, and each response waits for ` +
       `one. On ${cost.nodes.join(', ')} changed pages are found only by hashing all ` +
       `${vm.memoryMebibytes} MiB. To do: see what doctor says there, or choose --survive disk`,
+  ]
+}
+
+/** Explains a missing standby that a machine in another site could be. */
+function whyConfined({ hosts, backups }: PlacedVm, candidates: readonly KnownHost[]): string[] {
+  const present = guestFirst(hosts, { candidates })
+  const [guest] = present
+  if (present.length > backups || guest?.siting === undefined) return []
+  const isNear = mayJoin(guest, { backups, candidates })
+  const spare = candidates.filter((one) => !present.includes(one) && !whyNotNew(one))
+  if (spare.every(isNear)) return []
+  return [
+    `a standby is missing, and stays in the site ${guest.siting.site}. To do: start a machine or ` +
+      'free memory there, or accept the delay to another site with --sites spread',
   ]
 }
 

@@ -12,6 +12,7 @@ import {
   type LabeledNode,
   type MachineUsage,
   placementFindings,
+  trustDomainOf,
 } from '@mycelium/component/core'
 import type { Fabric } from '@mycelium/fabric'
 import type { Clock, NodeId } from '@mycelium/interface'
@@ -23,6 +24,7 @@ import { abilitiesIn, readsVersion } from '../hosting/abilities.ts'
 import { VMS_SERVICE } from '../../constants.ts'
 import { planVmHosts } from '../../core/plan-vm-hosts.ts'
 import { type GuestSize, memoryKept, memoryTaken } from '../../core/vm-memory.ts'
+import { sitePolicyOf, type Siting } from '../../core/vm-sites.ts'
 import { versionOf, type VmDefinition, volumeNameOf } from '../definition.ts'
 import { drainedLast, mayBeOff, standbysWanted } from './drained-hosts.ts'
 import { dependsOnActive, judgeHosts, type KnownHost, TOO_OLD } from './fit-hosts.ts'
@@ -55,7 +57,9 @@ const FEATURES: ReadonlyMap<number, string> = new Map([
 ])
 
 export interface PlacementDeps
-  extends Pick<PrimaryState, 'directory' | 'listLeases'>, Pick<NodeContext, 'members' | 'labels'> {
+  extends
+    Pick<PrimaryState, 'directory' | 'listLeases'>,
+    Pick<NodeContext, 'members' | 'labels' | 'machineSites'> {
   readonly clock: Clock
   readonly cephNodesFor?: VolumesOfNode['cephNodesFor']
   readonly workload?: Pick<Workload, 'drainOf'>
@@ -213,6 +217,7 @@ export class Placement {
     const zones = new Map(offersOf(ZONE_SERVICE).map((one) => [one.node, one.details?.['zone']]))
     const able = this.#cephNodesFor(vm)
     const offered = new Map(offersOf(VMS_SERVICE).map((one) => [one.node, one.details]))
+    const sitingOf = this.#sitingFor(vm)
     return hosts.map((host) => ({
       ...host,
       // An outage of Ceph must not remove standbys, so such a host is not `unfit`.
@@ -224,6 +229,8 @@ export class Placement {
       ...(isShortIn(offered.get(host.node)) && { isShort: true }),
       ...trust.standingOf(host.node),
       zone: zones.get(host.node)?.[0],
+      siting: sitingOf(host.node),
+      ...(vm.survive === 'disk' && { domain: trustDomainOf(host.node, labels?.get(host.node)) }),
       ...(demoted.some(({ node }) => node === host.node) && { isDemoted: true }),
       ...(isDrained(this.#deps.workload?.drainOf?.(host.node)) && DRAINED),
     }))
@@ -286,6 +293,23 @@ export class Placement {
   async unfitFor(definition: VmDefinition): Promise<ReadonlySet<NodeId>> {
     const candidates = await this.candidates(definition)
     return new Set(candidates.flatMap(({ node, unfit }) => (unfit === undefined ? [] : node)))
+  }
+
+  /** Returns a function that gives the site of a node, with what the VM asks of it. */
+  #sitingFor(vm: VmToPlace): (node: NodeId) => Siting | undefined {
+    const sites = this.#deps.machineSites?.()
+    if (sites === undefined || sites.byNode.size === 0) return () => undefined
+    const labels = this.#deps.labels?.()
+    const hostSites = this.#deps.directory
+      .offersOf(VMS_SERVICE)
+      .filter(({ node }) => !judgeNode(vm.rules, { node, labels: labels?.get(node) }).unmet)
+      .map(({ node }) => sites.byNode.get(node))
+    const policy = sitePolicyOf(vm, sites)
+    return (node) => {
+      const site = sites.byNode.get(node)
+      const hostCount = hostSites.filter((one) => one === site).length
+      return site === undefined ? undefined : { site, policy, hostCount, sites }
+    }
   }
 
   /** Returns what a host's offers say about its way to other hosts. */

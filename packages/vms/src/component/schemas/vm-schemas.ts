@@ -170,6 +170,8 @@ export const vm = z.lazy(() =>
     /** What replication costs its clients, as its active host has published it. */
     delay: delayReport.unwrap().extend({ message: z.string() }).optional(),
     link: hostLink.optional(),
+    /** What it costs that its hosts are in several sites, if they are. */
+    siteDelay: z.string().optional(),
     tuning: vmTuning.optional(),
     ...deviceFields(),
     /** What survives a host failure. Absent means `memory`. */
