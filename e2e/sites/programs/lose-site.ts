@@ -18,13 +18,15 @@ process.argv[1] = bundle
 const { signal } = new AbortController()
 const WAIT_MS_MAX = 300_000
 const POLL_INTERVAL_MS = 2_000
+const REPORT = '/dev/shm/report'
 const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
 
 /** It counts the unbroken rows that it finds, and reports each further row once it is flushed. */
 const WRITER = `row=0; : >> $ROWS
 while read next && [ "$next" = $((row + 1)) ]; do row=$next; done < $ROWS
 echo "found $row rows"
-while sleep 0.5; do row=$((row + 1)); echo $row >> $ROWS; sync $ROWS && echo "flushed $row rows"; done`
+while sleep 0.5; do row=$((row + 1)); echo $row >> $ROWS
+sync $ROWS && echo "flushed $row rows"; done`
 
 const wire = await createWire(4, signal, { delayMs: 60, megabits: 1_000, sites: [0, 0, 1, 2] })
 assert(wire.setLoss, wire.description)
@@ -112,7 +114,8 @@ async function deploy(): Promise<void> {
   const db = {
     ...{ image: tag, restart: 'always', network_mode: 'none', volumes: ['data:/data'] },
     environment: { ROWS: '/data/rows' },
-    command: ['sh', '-c', WRITER.replaceAll('$', '$$$$')],
+    // The engine's log is not flushed, and may be unreadable after a power failure.
+    command: ['sh', '-c', `exec > ${REPORT}; ${WRITER}`.replaceAll('$', '$$$$')],
   }
   const project = join(folder, 'shop')
   mkdirSync(project)
@@ -124,7 +127,7 @@ async function deploy(): Promise<void> {
 }
 
 async function outputOn(node: DrillNode): Promise<string> {
-  if (kind === 'project') return await node.type(['logs', 'shop'])
+  if (kind === 'project') return await node.type(['exec', 'shop', 'db', 'cat', REPORT])
   return (await node.command('vm.console', { name: 'shop' })).lines.join('\n')
 }
 
@@ -150,10 +153,11 @@ async function endureLoss(): Promise<void> {
     assert.deepEqual(epochsOf(vms), epochs, `a false takeover: ${JSON.stringify(vms)}`)
     if (vms.some(({ protectedBy }) => protectedBy.length === 0)) unprotected++
   }
+  const elected = (await formation.probeElections()) - elections
   const written = lastCount('flushed', await outputOn(ann)) - rows
   note(
     `no takeover in ${seconds} s with 1 % loss: ${written} rows, a standby missing in ` +
-      `${unprotected} of ${polls} polls, ${(await formation.probeElections()) - elections} elections`,
+      `${unprotected} of ${polls} polls, ${elected} elections`,
   )
   assert(written > 0)
   await run(ann, 'vm stop cache')

@@ -188,7 +188,6 @@ export function findingsOf(facts: NetworkFacts): Finding[] {
     ...facts.machines.filter((one) => !isDead(one)).flatMap(machineFindings),
     ...facts.warnings.map((warning) => warningFinding(warning, facts.observer)),
     ...surveyFindings(facts),
-    ...siteFindings(facts),
   ]
   const death = VERDICT_FINDINGS[facts.survey === NO_MAJORITY ? 'needed' : 'unreachable']
   const deathFinding = ({ name, node }: MachineFacts): Finding => inVerdict(death({ name, node }))
@@ -249,7 +248,8 @@ export function warningFinding(warning: StatusWarning, observer: string): Findin
   }
 }
 
-function surveyFindings({ survey, observer, machines }: NetworkFacts): Finding[] {
+function surveyFindings(facts: NetworkFacts): Finding[] {
+  const { survey, observer, machines } = facts
   if (survey === 'no-majority') return [noMajorityFinding(observer)]
   if (survey === 'revoked') return [inVerdict(VERDICT_FINDINGS.revoked({ observer }))]
   if ('failure' in survey)
@@ -261,7 +261,7 @@ function surveyFindings({ survey, observer, machines }: NetworkFacts): Finding[]
     .map((one) =>
       machines.length === 1 && one.key.endsWith('#unprotected') ? { ...one, ...alone } : one,
     )
-  const all = [...ofServices, ...riskFindings(survey, machines)]
+  const all = [...ofServices, ...riskFindings(survey, machines), ...siteFindings(survey, facts)]
   const isMaintenance = machines.some(({ drain }) => drain !== undefined)
   return all.map((one) =>
     isMaintenance && one.severity === 'warning' ? { ...one, isExpected: true } : one,
@@ -303,8 +303,8 @@ function riskFindings({ shortfalls }: Survey, machines: readonly MachineFacts[])
 }
 
 /** Reports the sites whose loss would stop a network that is to survive it. */
-function siteFindings({ survey, sites = [], survivesSiteLoss }: NetworkFacts): Finding[] {
-  if (!survivesSiteLoss || typeof survey === 'string' || 'failure' in survey) return []
+function siteFindings(survey: Survey, { sites = [], survivesSiteLoss }: NetworkFacts): Finding[] {
+  if (!survivesSiteLoss) return []
   const needed = sites.filter((site) =>
     survey.siteShortfalls?.get(site)?.some(({ severity }) => severity === 'blocked'),
   )

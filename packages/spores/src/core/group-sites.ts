@@ -1,5 +1,4 @@
 /** Groups machines into sites, by their labels and the round trips between them (ADR 155). */
-import type { Sites } from '@mycelium/component/core'
 
 /**
  * Machines with a shorter round trip are in one site. Ethernet and Wi-Fi stay below it, and a path
@@ -16,6 +15,16 @@ export interface SitedMachine {
   readonly roundTrips: ReadonlyMap<string, number>
 }
 
+export interface GroupedSites {
+  /** It is empty unless there are at least two sites. */
+  readonly byNode: ReadonlyMap<string, string>
+  /** The shortest round trip for each pair of sites that has one. */
+  readonly distances: readonly {
+    readonly sites: readonly [string, string]
+    readonly roundTripMs: number
+  }[]
+}
+
 type Edge = readonly [one: SitedMachine, other: SitedMachine, ms: number]
 
 /**
@@ -23,7 +32,7 @@ type Edge = readonly [one: SitedMachine, other: SitedMachine, ms: number]
  * two are apart only if a measurement says so, since a site that does not exist would promise
  * protection that does not exist. The order of the machines does not matter.
  */
-export function groupSites(unsorted: readonly SitedMachine[]): Omit<Sites, 'isLossSurvived'> {
+export function groupSites(unsorted: readonly SitedMachine[]): GroupedSites {
   const machines = unsorted.toSorted((one, other) => (one.name < other.name ? -1 : 1))
   const edges = edgesOf(machines)
   const groups = new Groups(machines)
@@ -46,7 +55,7 @@ export function groupSites(unsorted: readonly SitedMachine[]): Omit<Sites, 'isLo
     const { label, name } = groups.rootOf(machine)
     return label ?? `near-${name}`
   }
-  const distances = new Map<string, Sites['distances'][number]>()
+  const distances = new Map<string, GroupedSites['distances'][number]>()
   for (const [one, other, roundTripMs] of edges) {
     const [from, to] = [siteOf(one), siteOf(other)]
     const sites = from < to ? ([from, to] as const) : ([to, from] as const)

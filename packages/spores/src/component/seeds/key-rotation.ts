@@ -49,7 +49,7 @@ export class KeyRotation {
     this.#step = this.#plan()
     if (this.#step.type !== 'rotate') this.#failure = undefined
     if (this.#step.type !== 'rotate' || !primary.status().isLeader) return
-    // Any read proves that this leader has a majority, which a deposed one may not have noticed yet.
+    // Any read needs a majority, which a leader may have lost without noticing.
     await primary.state.get('config/key-rotation', { signal })
     this.#isConfirmed = !wasConfirmed
     if (!wasConfirmed || this.#plan().type !== 'rotate') return

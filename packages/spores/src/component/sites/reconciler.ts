@@ -2,8 +2,9 @@
 import { type NodeContext, type Offer, ReconcileLoop } from '@mycelium/component'
 import { labelValue, SITE_LABEL, type Sites } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
+import { unlessAborted } from '@mycelium/interface/system'
 import { RECORD_LIST_MAX } from '../../constants.ts'
-import { groupSites, SAME_SITE_MS } from '../../core/group-sites.ts'
+import { type GroupedSites, groupSites, SAME_SITE_MS } from '../../core/group-sites.ts'
 import type { RoundTripMeter } from '../../core/round-trip-meter.ts'
 import type { PrimaryState, WithRegistry } from '../running.ts'
 import type { SiteConfig } from './settings.ts'
@@ -13,7 +14,7 @@ import { writeRoundTrips } from './store.ts'
 const SERVICE = 'mycelium-round-trips'
 /** The time between two samples of a peer that is being measured. */
 const SAMPLE_INTERVAL_MS = 1_000
-/** The time between two reads of the heartbeats' round trips, which send nothing. */
+/** The time between two passes otherwise. They send nothing while all peers are near. */
 const POLL_INTERVAL_MS = 5_000
 
 /** The most peers that are measured at once. Their pings would wait for each other. */
@@ -27,6 +28,7 @@ export class SiteReconciler implements AsyncDisposable {
   readonly #isLossSurvived: boolean
   #running: Promise<void> | undefined
   #isSampling = false
+  #passes = 0
   /** The round trips that this node publishes. A network on one LAN publishes none. */
   #published: readonly (readonly [string, number])[]
   #offers: readonly Offer[] = []
@@ -47,7 +49,8 @@ export class SiteReconciler implements AsyncDisposable {
     this.#running = loop.run(async () => {
       // A change of a name has no event.
       this.#cached = undefined
-      await this.#measure()
+      // A ping to a machine that has just failed must not delay the end of the daemon.
+      await unlessAborted(this.#measure(), signal)
       await this.#publish()
     })
   }
@@ -85,7 +88,7 @@ export class SiteReconciler implements AsyncDisposable {
     )
   }
 
-  #group(): ReturnType<typeof groupSites> {
+  #group(): GroupedSites {
     if (!this.#isInUse) return groupSites([])
     const { directory, labels, shownNames } = this.#context
     const [names, labeled] = [shownNames?.(), labels?.()]
@@ -121,7 +124,10 @@ export class SiteReconciler implements AsyncDisposable {
       const ms = await fabric.measureRoundTripMs?.(peer)
       if (ms !== undefined) meter.add(peer, ms)
     }
-    await Promise.all(open.slice(0, PINGS_MAX).map(sample))
+    // A peer may have seemed far only because it was busy, so each pass tries one of them again.
+    const far = peers.filter(({ peer }) => (meter.results.get(peer) ?? 0) >= SAME_SITE_MS)
+    const again = far[this.#passes++ % far.length]
+    await Promise.all((this.#isSampling || !again ? open.slice(0, PINGS_MAX) : [again]).map(sample))
   }
 
   async #publish(): Promise<void> {
