@@ -114,6 +114,7 @@ class Scene implements AsyncDisposable {
       drainOf: () => undefined,
       outdatedFor: () => [],
       judge: (_: unknown, nodes: object[]) => nodes,
+      wishOf: ({ copies, dataClass, on }: VolumeDefinition) => ({ copies, dataClass, prefer: on }),
     }
   }
 
