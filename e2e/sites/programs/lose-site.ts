@@ -80,7 +80,18 @@ async function protection(node: DrillNode, name: string): Promise<string> {
 }
 
 async function formSites(): Promise<void> {
-  await formation.gather()
+  await ann.found('garden')
+  ann.up()
+  await formation.waitReady([ann])
+  for (const node of [bob, cat, dan]) {
+    // A handshake has a deadline, which a busy machine may miss.
+    const enter = async (): Promise<string> => {
+      await node.join((await ann.command('token.create', {})).token)
+      return 'joined'
+    }
+    await until(node.name, enter, /^joined$/)
+    node.up()
+  }
   await formation.waitReady(nodes)
   const measured = /^ann near-ann,bob near-ann,cat near-cat,dan near-dan$/
   for (const node of nodes) await until('measured sites', sitesOn(node), measured)
