@@ -160,6 +160,14 @@ export const VERDICT_FINDINGS = defineFindings({
     message: 'the network stops if {names} fails',
     fix: 'fix the faults, if any; it takes three full nodes, or two and mycelium witness add URL',
   },
+  /** `surviveSiteLoss` is on, and the voters cannot spread over three sites. */
+  'site-needed': {
+    scope: 'network',
+    severity: 'warning',
+    dependsOn: ['unreachable'],
+    message: 'the network stops if it loses {which}',
+    fix: 'run full nodes in three sites; mycelium nodes shows the site of each',
+  },
   'votes-missing': {
     code: 'no-spare-vote',
     scope: 'network',
@@ -240,7 +248,8 @@ export function warningFinding(warning: StatusWarning, observer: string): Findin
   }
 }
 
-function surveyFindings({ survey, observer, machines }: NetworkFacts): Finding[] {
+function surveyFindings(facts: NetworkFacts): Finding[] {
+  const { survey, observer, machines } = facts
   if (survey === 'no-majority') return [noMajorityFinding(observer)]
   if (survey === 'revoked') return [inVerdict(VERDICT_FINDINGS.revoked({ observer }))]
   if ('failure' in survey)
@@ -252,7 +261,7 @@ function surveyFindings({ survey, observer, machines }: NetworkFacts): Finding[]
     .map((one) =>
       machines.length === 1 && one.key.endsWith('#unprotected') ? { ...one, ...alone } : one,
     )
-  const all = [...ofServices, ...riskFindings(survey, machines)]
+  const all = [...ofServices, ...riskFindings(survey, machines), ...siteFindings(survey, facts)]
   const isMaintenance = machines.some(({ drain }) => drain !== undefined)
   return all.map((one) =>
     isMaintenance && one.severity === 'warning' ? { ...one, isExpected: true } : one,
@@ -291,6 +300,17 @@ function riskFindings({ shortfalls }: Survey, machines: readonly MachineFacts[])
   const names = needed.map(({ name }) => name).join(' or ')
   const areAllUp = machines.every(({ isReachable, drain }) => isReachable && drain === undefined)
   return [inVerdict(VERDICT_FINDINGS[areAllUp ? 'no-spare-vote' : 'votes-missing']({ names }))]
+}
+
+/** Reports the sites whose loss would stop a network that is to survive it. */
+function siteFindings(survey: Survey, { sites = [], survivesSiteLoss }: NetworkFacts): Finding[] {
+  if (!survivesSiteLoss) return []
+  const needed = sites.filter((site) =>
+    survey.siteShortfalls?.get(site)?.some(({ severity }) => severity === 'blocked'),
+  )
+  if (sites.length > 0 && needed.length === 0) return []
+  const which = sites.length > 0 ? `the site ${needed.join(' or ')}` : 'its only site'
+  return [inVerdict(VERDICT_FINDINGS['site-needed']({ which }))]
 }
 
 function capitalized(text: string): string {
