@@ -962,6 +962,9 @@ importers:
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
+      '@mycelium/tasks':
+        specifier: workspace:^
+        version: link:../tasks
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
@@ -1112,6 +1115,9 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
+      '@mycelium/tasks':
+        specifier: workspace:^
+        version: link:../tasks
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms

@@ -16,6 +16,7 @@ export type Need =
   | 'arm64'
   | 'browser'
   | 'ceph'
+  | 'curl'
   | 'discovery'
   | 'format'
   | 'lintian'

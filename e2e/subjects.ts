@@ -531,6 +531,16 @@ export const SUBJECTS: readonly Subject[] = [
     long: { covers: 'violations for the slow checks too' },
   },
   {
+    name: 'tasks',
+    packages: ['tasks', 'processes', 'names'],
+    needs: ['root'],
+    short: { covers: 'WASI tasks by HTTP, and `task map` on three workers through a pulled plug' },
+    long: {
+      covers: 'a container with and without a grant, and a module and an input of 256 MiB',
+      needs: ['qemu', 'curl'],
+    },
+  },
+  {
     name: 'tutorial',
     packages: ['page', 'compose', 'node', 'membership', 'setup'],
     needs: ['root', 'qemu', 'registry', 'browser'],

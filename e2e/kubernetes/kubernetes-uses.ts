@@ -1,10 +1,12 @@
 /** Test steps for the normal use of a Kubernetes cluster, without failures. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { primaryFolder } from '@mycelium/spores/component'
+import { ECHO } from '../../packages/tasks/test/kit/wasm.ts'
 import { type Cluster, NODE_NAME } from './kubernetes-cluster.ts'
 import { IMAGE } from './kubernetes-images.ts'
 
@@ -69,6 +71,24 @@ export async function reachPods(cluster: Cluster): Promise<void> {
     assert.deepEqual((await fetch(cluster, 'plain-0', WEB_PODS)).sort(), ['one', 'three', 'two'])
     await cluster.kubectl('exec plain-0 -- timeout 2 nc kubernetes 443 -e true')
   })
+}
+
+/** Has the pod `plain-0` run a task, which it may only while its namespace has a grant. */
+export async function submitTask(cluster: Cluster): Promise<void> {
+  const [host, hash] = ['mycelium-tasks.internal', createHash('sha256').update(ECHO).digest('hex')]
+  const head = `POST /v1/blobs HTTP/1.0\r\nContent-Length: ${ECHO.length}\r\n\r\n`
+  // BusyBox's wget sends only text.
+  const script = `nc ${host} 80 -e sh -c 'echo $0 | base64 -d; cat >&3' "$0" 3>&1`
+  const request = Buffer.concat([Buffer.from(head), ECHO]).toString('base64')
+  const untilUploadSays = (what: string, pattern: RegExp) =>
+    cluster.until(what, async () =>
+      assert.match(await cluster.kubectl('exec plain-0 -- sh -c', script, request), pattern),
+    )
+  await untilUploadSays('a pod without a grant is refused', / 403 .*task grant pods\/default/s)
+  await cluster.typedOn.node.type(['task', 'grant', 'pods/default'])
+  await untilUploadSays('a pod with a grant sends a module', new RegExp(hash))
+  const run = `exec plain-0 -- wget -qO- --post-data hello http://${host}/v1/run/${hash}`
+  assert.equal(await cluster.kubectl(run), 'hello')
 }
 
 /** Applies a network policy under which only the pod `plain-0` reaches the pods of `web`. */

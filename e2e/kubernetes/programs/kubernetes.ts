@@ -6,7 +6,7 @@
  * durations, and fails if a guarantee is violated.
  */
 import assert from 'node:assert/strict'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { admitAndRevoke, exposeApi } from '../kubernetes-access.ts'
@@ -189,12 +189,15 @@ async function dropVolume(): Promise<void> {
   )
 }
 
+mkdirSync(join(folder, 'no-config'), { recursive: true })
+writeFileSync(join(folder, 'no-config/config.yaml'), 'taskThreads: 1')
 await cluster.runAndExit(async () => {
   await cluster.apply(uses.WEB, statefulSet('keeper'), statefulSet('plain'))
   await uses.applyExamples(cluster)
   await uses.keepSecret(cluster)
   await waitForHomes('one')
   await uses.reachPods(cluster)
+  await uses.submitTask(cluster)
   await uses.applyPolicy(cluster)
   await uses.useServices(cluster, Number(services))
   if (IS_LONG_FORM) await uses.useVm(cluster)

@@ -31,6 +31,7 @@ export type {
   PodNetworkFault,
   PodNetworkInit,
   PodNetworkStatus,
+  PodRedirect,
   RuntimeInit,
 } from './pod-network-types.ts'
 

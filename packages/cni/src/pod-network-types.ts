@@ -50,6 +50,14 @@ export interface PodNetworkStatus {
   readonly machines: readonly { readonly node: NodeId; readonly isReached: boolean }[]
 }
 
+/** An IPv4 address and a TCP port that lead pods to a server on their own machine. */
+export interface PodRedirect {
+  readonly address: string
+  readonly port: number
+  readonly localAddress: string
+  readonly localPort: number
+}
+
 /** The pod network of one machine. Disposing of it calls `stop`. */
 export interface PodNetwork extends AsyncDisposable {
   /** Starts serving the pods of an earlier run. New pods are accepted only after an `update`. */
@@ -69,6 +77,15 @@ export interface PodNetwork extends AsyncDisposable {
    * @throws {RangeError} if a port is invalid
    */
   closePorts(ports: readonly number[]): Promise<void>
+  /**
+   * Replaces the redirects, to which no network policy applies. The server sees the pod's own
+   * address. Resolves as `update` does.
+   *
+   * @throws {RangeError} if an address or a port is invalid
+   */
+  redirect(redirects: readonly PodRedirect[]): Promise<void>
+  /** Returns the pod on this machine that has an address. A pod cannot send from another's. */
+  podAt(address: string): { readonly namespace: string; readonly name: string } | undefined
   status(): PodNetworkStatus
   /**
    * Stops the network. Pods keep their addresses, policies and egress, but reach no other machine.

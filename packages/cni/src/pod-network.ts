@@ -4,15 +4,15 @@ import { PASST_GID } from '@mycelium/gateway'
 import type { NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
-import { formatIpv4 } from '@mycelium/interface/ipv4'
+import { formatIpv4, parseIpv4 } from '@mycelium/interface/ipv4'
 import { Serial } from '@mycelium/interface/serial'
 import { REPAIR_MS, RETRY_MS } from './constants.ts'
 import { AddressPlan, gatewayOf, nextAddress } from './core/address-plan.ts'
-import { type Attachment, vethOf } from './core/attachment.ts'
+import { type Attachment, isPort, vethOf } from './core/attachment.ts'
 import type { Cluster, Machine } from './core/cluster.ts'
 import { formatRange, parseRange, type Range } from './core/ipv4.ts'
 import { isolate } from './core/policies.ts'
-import { renderBoundary, renderClosing, renderRules } from './core/rule-set.ts'
+import { type Redirect, renderBoundary, renderClosing, renderRules } from './core/rule-set.ts'
 import { udpPortsOf } from './core/udp-flows.ts'
 import { CniSystemError, Refusal } from './errors.ts'
 import { FirewallCheck } from './firewall-check.ts'
@@ -25,6 +25,7 @@ import type {
   PodNetworkFault,
   PodNetworkInit,
   PodNetworkStatus,
+  PodRedirect,
 } from './pod-network-types.ts'
 import { install, type RuntimeFolders, uninstall } from './runtime-files.ts'
 import { serveShim } from './shim-server.ts'
@@ -52,6 +53,17 @@ function rangeOf(name: string, text: string): Range {
   return range
 }
 
+function redirectOf(given: PodRedirect): Redirect {
+  const [address, localAddress] = [parseIpv4(given.address), parseIpv4(given.localAddress)]
+  if (
+    address === undefined ||
+    localAddress === undefined ||
+    ![given.port, given.localPort].every(isPort)
+  )
+    throw new RangeError(`redirects must have addresses and ports, got ${JSON.stringify(given)}`)
+  return { ...given, address, localAddress }
+}
+
 /** The {@link PodNetwork} for Linux. All changes to the machine run one at a time. */
 export class KernelPodNetwork implements PodNetwork {
   readonly #deps: PodNetworkDeps
@@ -70,6 +82,7 @@ export class KernelPodNetwork implements PodNetwork {
   #cluster: Cluster | undefined
   #machines: readonly Machine[] | undefined
   #closedPorts: readonly number[] | undefined
+  #redirects: readonly Redirect[] = []
   #applied: Applied = {}
   #flowsFault: PodNetworkFault | undefined
   #waiting: Promise<void> | undefined
@@ -123,6 +136,15 @@ export class KernelPodNetwork implements PodNetwork {
       throw new RangeError(`ports must be 1 to 65535, got ${ports.join()}`)
     this.#closedPorts = [...ports]
     return this.#scheduleReconcile()
+  }
+
+  redirect(redirects: readonly PodRedirect[]): Promise<void> {
+    this.#redirects = redirects.map(redirectOf)
+    return this.#scheduleReconcile()
+  }
+
+  podAt(address: string): Attachment | undefined {
+    return this.#saved.attachments.find((one) => one.address === parseIpv4(address))
   }
 
   status(): PodNetworkStatus {
@@ -266,7 +288,8 @@ export class KernelPodNetwork implements PodNetwork {
   async #filter(): Promise<void> {
     if (!this.#cluster) return
     const { attachments } = this.#saved
-    const rules = renderRules(this.#clusterRange, attachments, isolate(this.#cluster, attachments))
+    const isolations = isolate(this.#cluster, attachments)
+    const rules = renderRules(this.#clusterRange, attachments, isolations, this.#redirects)
     if (rules !== this.#applied.rules) await kernel.applyRules(rules)
     this.#applied.rules = rules
   }

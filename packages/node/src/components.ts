@@ -16,9 +16,9 @@ import { httpsComponent } from '@mycelium/https/component'
 import { kubernetesComponent } from '@mycelium/kubernetes/component'
 import { managementComponents, nodeKeyComponent } from '@mycelium/management/component'
 import { membershipComponent } from '@mycelium/membership/component'
-import { networksComponent } from '@mycelium/names/component'
+import { guestTasksComponent, networksComponent } from '@mycelium/names/component'
 import { pageComponents } from '@mycelium/page/component'
-import { processesComponent } from '@mycelium/processes/component'
+import { loadWasiHost, processesComponent } from '@mycelium/processes/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
 import { setupComponent } from '@mycelium/setup/component'
 import {
@@ -32,7 +32,7 @@ import {
 } from '@mycelium/spores/component'
 import { sshComponent } from '@mycelium/ssh/component'
 import { volumesComponent } from '@mycelium/storage/component'
-import { tasksComponent } from '@mycelium/tasks/component'
+import { tasksComponentWith } from '@mycelium/tasks/component'
 import { tracesComponent } from '@mycelium/traces/component'
 import { vmComponents } from '@mycelium/vms'
 import { vpnComponent } from '@mycelium/vpn/component'
@@ -53,7 +53,7 @@ export const COMPONENTS: readonly Component[] = [
   consensusComponent,
   servicesComponent,
   endpointsComponent,
-  tasksComponent,
+  tasksComponentWith(loadWasiHost),
   processesComponent,
   nodeKeyComponent,
   volumesComponent,
@@ -63,6 +63,7 @@ export const COMPONENTS: readonly Component[] = [
   csiComponent,
   ...vmComponents,
   networksComponent,
+  guestTasksComponent,
   sharesComponent,
   projectsComponent,
   ...backupComponentsWith(joinBridge),

@@ -23,7 +23,7 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
   'it waits for a state that the fake daemon never reaches': ['resume'],
   'it relays raw bytes': ['cp', 'exec', 'process attach', 'process logs'],
   'it needs a real project, image, disk, module or token': [
-    ...['backup files', 'deploy', 'image import', 'process run', 'rejoin'],
+    ...['backup files', 'deploy', 'image import', 'process run', 'rejoin', 'task map'],
   ],
 }
 

@@ -144,6 +144,17 @@ export class TaskFailedError extends KnownError<typeof TaskFailedError> {
   }
 }
 
+/** A module, an input or an output that a task names by its hash is not available. */
+export class TaskBlobError extends KnownError<typeof TaskBlobError> {
+  static readonly kind = { name: 'TaskBlobError', code: 'ERR_TASKS_BLOB' } as const
+  readonly hash: string
+
+  constructor({ hash, why }: { hash: string; why: string }, options?: ErrorOptions) {
+    super(`the blob ${hash} is not available: ${why}`, options)
+    this.hash = hash
+  }
+}
+
 /** The peer violated the protocol, and the channel is aborted. */
 export class TaskFrameError extends KnownError<typeof TaskFrameError> {
   static readonly kind = { name: 'TaskFrameError', code: 'ERR_TASKS_FRAME' } as const

@@ -4,12 +4,20 @@
  *
  * @packageDocumentation
  */
+export type {
+  CommandInit,
+  CommandOutcome,
+  CommandThread,
+  WasiHostLoader,
+} from './by-hash/wasi-host.ts'
 export type { ModuleDemands } from './core/inspect-module.ts'
 export type { Capability, LimitExceeded, SuitedWorker, WorkerRank } from './core/dispatch-types.ts'
+export type { DispatchOptions } from './dispatch-options.ts'
 export type { TaskDispatcherInit } from './dispatcher-config.ts'
 export {
   TASK_LIMITS,
   type TaskAttempt,
+  TaskBlobError,
   TaskCrashedError,
   TaskFailedError,
   TaskFrameError,
@@ -35,7 +43,6 @@ export {
 export type { TaskRunnerConfig, TaskRunnerInit } from './runner-config.ts'
 export {
   createTaskDispatcher,
-  type DispatchOptions,
   type TaskDispatcher,
   type TaskDispatcherDeps,
   type TaskDispatcherEvents,

@@ -1,4 +1,4 @@
-import { type BulkChannel, CodedError } from '@mycelium/interface'
+import { type AbortOptions, type BulkChannel, CodedError } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import {
   FRAME_OVERHEAD_BYTES,
@@ -22,6 +22,14 @@ import type { TaskRunner } from './task-runner.ts'
 import { decodeRequesterFrame, encodeWorkerFrame, type RequesterFrame } from './wire.ts'
 
 type TaskFrame = Extract<RequesterFrame, { type: 'task' }>
+type Run = (signal: AbortSignal) => Promise<Uint8Array>
+
+interface ServedChannelDeps {
+  readonly runner: TaskRunner
+  readonly manifests:
+    | { run(manifest: Uint8Array, options: AbortOptions): Promise<Uint8Array> }
+    | undefined
+}
 
 /** The code with which a withdrawal is confirmed. */
 const WITHDRAWN = 'ERR_TASKS_WITHDRAWN'
@@ -30,6 +38,7 @@ const WITHDRAWN = 'ERR_TASKS_WITHDRAWN'
 export class ServedChannel {
   readonly #frames: FrameChannel
   readonly #runner: TaskRunner
+  readonly #manifests: ServedChannelDeps['manifests']
   readonly #offer: WorkerOffer
   /** The modules received over this channel, or the reason why each was rejected. */
   readonly #modules: ModuleCache<TaskModule | TaskModuleError> = new ModuleCache({
@@ -43,10 +52,11 @@ export class ServedChannel {
   #isLoadSending = false
   #reportedOthersCount = 0
 
-  constructor(channel: BulkChannel, runner: TaskRunner, offer: WorkerOffer) {
+  constructor(channel: BulkChannel, { runner, manifests }: ServedChannelDeps, offer: WorkerOffer) {
     const frameBytesMax = Math.max(MODULE_BYTES_MAX, offer.inputBytesMax) + FRAME_OVERHEAD_BYTES
     this.#frames = new FrameChannel(channel, { frameBytesMax })
     this.#runner = runner
+    this.#manifests = manifests
     this.#offer = offer
   }
 
@@ -82,7 +92,12 @@ export class ServedChannel {
       case 'module':
         return this.#keep(frame.bytes)
       case 'task':
-        return this.#begin(frame)
+        return this.#begin(frame.assignment, this.#runOf(frame))
+      case 'manifest': {
+        const manifests = this.#manifests
+        if (manifests === undefined) throw new TaskFrameError('this channel takes no tasks by hash')
+        return this.#begin(frame.assignment, (signal) => manifests.run(frame.manifest, { signal }))
+      }
       case 'withdraw':
         // If the task is unknown, its response is already on the way.
         return this.#tasks.get(frame.assignment)?.abort()
@@ -105,31 +120,31 @@ export class ServedChannel {
     this.#modules.put(hash, module, bytes.length)
   }
 
-  #begin(frame: TaskFrame): void {
+  #runOf({ module: hash, input, timeoutMs, outputBytesMax }: TaskFrame): Run {
+    const module = this.#modules.use(hash)
+    if (module === undefined) throw new TaskFrameError('a task without its module')
+    return async (signal) => {
+      if (module instanceof TaskModuleError) throw module
+      return await this.#runner.run(module, input, { timeoutMs, outputBytesMax, signal })
+    }
+  }
+
+  #begin(assignment: number, run: Run): void {
     const { slots } = this.#offer
     if (this.#tasks.size >= slots) throw new TaskFrameError(`more than ${slots} tasks at a time`)
-    if (this.#tasks.has(frame.assignment)) throw new TaskFrameError('an assignment comes twice')
-    const module = this.#modules.use(frame.module)
-    if (module === undefined) throw new TaskFrameError('a task without its module')
+    if (this.#tasks.has(assignment)) throw new TaskFrameError('an assignment comes twice')
     const task = new AbortController()
-    this.#tasks.set(frame.assignment, task)
-    const answered = this.#answer(frame, module, task.signal)
+    this.#tasks.set(assignment, task)
+    const answered = this.#answer(assignment, run, task.signal)
     this.#answers.add(answered)
     void answered.finally(() => this.#answers.delete(answered))
   }
 
   /** Runs a task and sends its response. Never rejects. */
-  async #answer(
-    { assignment, input, timeoutMs, outputBytesMax }: TaskFrame,
-    module: TaskModule | TaskModuleError,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #answer(assignment: number, run: Run, signal: AbortSignal): Promise<void> {
     let answer: WorkerAnswer
     try {
-      if (module instanceof TaskModuleError) throw module
-      const limits = { timeoutMs, outputBytesMax }
-      const output = await this.#runner.run(module, input, { ...limits, signal })
-      answer = { type: 'output', output }
+      answer = { type: 'output', output: await run(signal) }
     } catch (error) {
       answer = signal.aborted
         ? { type: 'failure', code: WITHDRAWN, why: 'as asked' }

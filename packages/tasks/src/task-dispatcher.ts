@@ -1,25 +1,18 @@
-import {
-  type AbortOptions,
-  type BulkChannel,
-  checkRange,
-  type Clock,
-  type Defaulted,
-  type NodeId,
-} from '@mycelium/interface'
+import { type BulkChannel, type Clock, type Defaulted, type NodeId } from '@mycelium/interface'
 import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClock } from '@mycelium/interface/system'
-import { CAPABILITIES_MAX, FRAME_OVERHEAD_BYTES, TIMEOUT_MS_MAX } from './constants.ts'
+import { FRAME_OVERHEAD_BYTES } from './constants.ts'
 import { DispatchCore } from './core/dispatch.ts'
 import type {
-  Capability,
   DispatchEffect,
   DispatchInput,
   SuitedWorker,
   TaskDemand,
   TaskEnd,
 } from './core/dispatch-types.ts'
+import { demandOf, type DispatchOptions, withoutAlso } from './dispatch-options.ts'
 import {
   resolveDispatcherConfig,
   type TaskDispatcherConfig,
@@ -43,7 +36,7 @@ import {
   type TaskResult,
   type WholeTask,
 } from './result-verifier.ts'
-import { bytesOfModule, type TaskModule } from './task-module.ts'
+import { bytesOfModule, ModuleReference, type TaskModule } from './task-module.ts'
 import { decodeWorkerFrame, encodeRequesterFrame } from './wire.ts'
 import type { WorkerTrust } from './worker-trust.ts'
 
@@ -56,30 +49,6 @@ export interface TaskDispatcherDeps {
    * @default all are trusted
    */
   readonly trust?: WorkerTrust
-}
-
-export interface DispatchOptions extends AbortOptions {
-  /**
-   * Required capabilities, at most 64, each at this version or higher.
-   * @default none
-   */
-  readonly requires?: readonly Capability[]
-  /**
-   * How long the task may run on a worker, in ms, up to an hour.
-   * @default 10,000
-   */
-  readonly timeoutMs?: number
-  /**
-   * The time by which the task settles in any case, in ms, up to a day.
-   * @default 60,000
-   */
-  readonly deadlineMs?: number
-  /**
-   * Whether to wait for a suitable worker to connect. If false, the task rejects as soon as no
-   * connected worker is suitable, with `ERR_TASKS_LIMIT` if it exceeds all their limits.
-   * @default true
-   */
-  readonly waitsForWorkers?: boolean
 }
 
 /** A worker as the dispatcher sees it. */
@@ -118,10 +87,6 @@ export interface TaskDispatcher extends TypedTarget<TaskDispatcherEvents>, Async
   /** Ends all tasks and channels. Idempotent; settles when the channels are over. */
   stop(): Promise<void>
 }
-
-const TIMEOUT_MS_DEFAULT = 10_000
-const DEADLINE_MS_DEFAULT = 60_000
-const DEADLINE_MS_MAX = 86_400_000
 
 const TASK_DISPATCHER_INIT: Shape<TaskDispatcherInit> = {
   tasksMax: 'number?',
@@ -207,15 +172,15 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
     input: Uint8Array,
     options: DispatchOptions = {},
   ): Promise<TaskResult> {
-    const { signal } = options
+    const { signal, verifier = this.#verifier } = options
     const demand = demandOf(module, input, options)
-    const compute = this.#verifier.compute?.bind(this.#verifier)
+    const compute = verifier.compute?.bind(verifier)
     if (compute !== undefined)
       return await this.#handOver(compute, { module, input, demand }, signal)
     const again = async (without: readonly NodeId[]): Promise<TaskClaim> =>
-      (await this.#submit(module, input, { ...demand, without }, signal)) as TaskClaim
+      (await this.#submit(module, input, withoutAlso(demand, without), signal)) as TaskClaim
     const context = { module: module.hash, input, again, ...(signal && { signal }) }
-    const { worker, answer } = await this.#verifier.verify(await again([]), context)
+    const { worker, answer } = await verifier.verify(await again([]), context)
     if (answer.type === 'output') return { output: answer.output, worker }
     if (answer.type === 'limit') throw new TaskLimitError(answer.what, answer)
     throw answer.code === 'ERR_TASKS_TRAP'
@@ -250,7 +215,7 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
     const own = new AbortController()
     const signal = callers === undefined ? own.signal : AbortSignal.any([own.signal, callers])
     const workers: WholeTask['workers'] = async ({ countMin: suitedMin, without }) => {
-      const asked = { ...demand, suitedMin, without }
+      const asked = { ...withoutAlso(demand, without), suitedMin }
       return (await this.#submit(module, input, asked, signal)) as readonly SuitedWorker[]
     }
     const { timeoutMs, deadlineMs } = demand
@@ -344,6 +309,8 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
     const pending = this.#tasks.get(task)
     if (frames === undefined || pending === undefined) return // its channel is just ending
     const { module, input, demand } = pending
+    if (module instanceof ModuleReference)
+      return frames.send(encodeRequesterFrame({ type: 'manifest', assignment, manifest: input }))
     if (sendsModule) {
       frames.send(encodeRequesterFrame({ type: 'module', bytes: bytesOfModule(module) }))
     }
@@ -381,32 +348,5 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
       case 'failed':
         return task.reject(new TaskFailedError(end.attempts))
     }
-  }
-}
-
-/**
- * @throws {RangeError} an option is out of bounds
- * @throws {TypeError} `module` is not from `loadTaskModule`
- */
-function demandOf(module: TaskModule, input: Uint8Array, options: DispatchOptions): TaskDemand {
-  const {
-    requires = [],
-    timeoutMs = TIMEOUT_MS_DEFAULT,
-    deadlineMs = DEADLINE_MS_DEFAULT,
-    waitsForWorkers = true,
-  } = options
-  checkRange('timeoutMs', timeoutMs, [1, TIMEOUT_MS_MAX])
-  checkRange('deadlineMs', deadlineMs, [1, DEADLINE_MS_MAX])
-  checkRange('requires.length', requires.length, [0, CAPABILITIES_MAX])
-  return {
-    module: module.hash,
-    moduleBytes: bytesOfModule(module).length,
-    inputBytes: input.length,
-    memoryPagesMax: module.memoryPagesMax,
-    timeoutMs,
-    deadlineMs,
-    requires,
-    without: [],
-    waitsForWorkers,
   }
 }

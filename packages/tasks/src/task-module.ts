@@ -38,6 +38,23 @@ class LoadedModule implements TaskModule {
   }
 }
 
+/** A module that workers fetch by its hash. The input of its task is an encoded manifest. */
+export class ModuleReference implements TaskModule {
+  readonly hash: string
+  readonly byteLength: number
+  readonly memoryPagesMin: number = 0
+  readonly memoryPagesMax: number
+  /** How long a worker may take besides the task's own time limit. */
+  readonly setupMs: number
+
+  constructor(init: Omit<ModuleReference, 'memoryPagesMin'>) {
+    this.hash = init.hash
+    this.byteLength = init.byteLength
+    this.memoryPagesMax = init.memoryPagesMax
+    this.setupMs = init.setupMs
+  }
+}
+
 /**
  * Reads a WebAssembly binary, which is copied, and checks that it is a task: no imports, one memory
  * with a maximum, the exports that the README names, no threads and no relaxed SIMD. Synchronous,

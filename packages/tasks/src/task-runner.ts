@@ -1,7 +1,7 @@
 import { type AbortOptions, checkRange, type Clock, type Defaulted } from '@mycelium/interface'
 import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { TypedTarget } from '@mycelium/interface/events'
-import { withClock } from '@mycelium/interface/system'
+import { unlessAborted, withClock, withTimeout } from '@mycelium/interface/system'
 import { COMPILED_MODULES_MAX, REASON_CHARS_MAX } from './constants.ts'
 import { ModuleCache } from './core/module-cache.ts'
 import {
@@ -62,15 +62,30 @@ export interface TaskRunner extends TypedTarget<TaskRunnerEvents>, AsyncDisposab
   stop(): Promise<void>
 }
 
+/** A runner whose limit of threads also covers tasks with limits or a thread of their own. */
+export interface SharedRunner extends TaskRunner {
+  /** Queues `work` like a task. Its signal aborts with the call, and when the runner stops. */
+  occupy(work: Work, options: AbortOptions): Promise<Uint8Array>
+}
+
+/** Runs a module on one of the runner's threads, whatever the runner's limits of size are. */
+export type RunModule = (task: ModuleRun) => Promise<Uint8Array>
+type Work = (signal: AbortSignal, runModule: RunModule) => Promise<Uint8Array>
+
 const TIMEOUT_MS_DEFAULT = 10_000
 
-interface Job extends PromiseWithResolvers<Uint8Array> {
+interface ModuleRun {
   readonly module: TaskModule
   readonly input: Uint8Array
   readonly timeoutMs: number
   readonly outputBytesMax: number
-  /** Set while the job runs. Rejects the job and terminates its thread. */
-  kill?: (reason: unknown) => void
+}
+
+interface Job extends PromiseWithResolvers<Uint8Array> {
+  readonly work: Work
+  readonly inputBytes: number
+  /** Aborting it terminates the job's thread. */
+  readonly ended: AbortController
 }
 
 const TASK_RUNNER_INIT: Shape<TaskRunnerInit> = {
@@ -93,10 +108,15 @@ export function createTaskRunner(
   init: TaskRunnerInit = {},
 ): TaskRunner {
   checkFactory('createTaskRunner', [deps, {}], [init, TASK_RUNNER_INIT])
-  return new ThreadRunner(withClock(deps), resolveRunnerConfig(init))
+  return createSharedRunner(withClock(deps), init)
 }
 
-class ThreadRunner extends TypedTarget<TaskRunnerEvents> implements TaskRunner {
+/** @throws {RangeError} a value of `init` is out of bounds */
+export function createSharedRunner(deps: TaskRunnerDeps, init: TaskRunnerInit): SharedRunner {
+  return new ThreadRunner(deps, resolveRunnerConfig(init))
+}
+
+class ThreadRunner extends TypedTarget<TaskRunnerEvents> implements SharedRunner {
   readonly config: TaskRunnerConfig
   readonly #clock: Clock
   readonly #compiled: ModuleCache<EngineModule>
@@ -129,8 +149,25 @@ class ThreadRunner extends TypedTarget<TaskRunnerEvents> implements TaskRunner {
     checkRange('timeoutMs', timeoutMs, [1, Number.MAX_SAFE_INTEGER])
     this.#checkLimits(module, input, timeoutMs)
     const outputBytesMax = Math.min(options.outputBytesMax ?? Infinity, config.outputBytesMax)
-    const limits = { timeoutMs, outputBytesMax }
-    const job: Job = { ...Promise.withResolvers<Uint8Array>(), module, input, ...limits }
+    const work: Work = (_, runModule) => runModule({ module, input, timeoutMs, outputBytesMax })
+    return await this.#submit({ work, inputBytes: input.length }, signal)
+  }
+
+  async occupy(work: Work, { signal }: AbortOptions): Promise<Uint8Array> {
+    if (this.#isStopped) throw new TasksClosedError('runner')
+    signal?.throwIfAborted()
+    return await this.#submit({ work, inputBytes: 0 }, signal)
+  }
+
+  async #submit(
+    task: Pick<Job, 'work' | 'inputBytes'>,
+    signal: AbortSignal | undefined,
+  ): Promise<Uint8Array> {
+    const job: Job = {
+      ...Promise.withResolvers<Uint8Array>(),
+      ...task,
+      ended: new AbortController(),
+    }
     this.#enqueue(job)
     const abort = (): void => this.#end(job, signal?.reason)
     signal?.addEventListener('abort', abort, { once: true })
@@ -168,18 +205,18 @@ class ThreadRunner extends TypedTarget<TaskRunnerEvents> implements TaskRunner {
     const { threadsMax, queueMax, queueBytesMax } = this.config
     if (this.#running.size >= threadsMax) {
       if (this.#waiting.size >= queueMax) throw new TaskQueueFullError('tasks', queueMax)
-      if (this.#waitingBytes + job.input.length > queueBytesMax) {
+      if (this.#waitingBytes + job.inputBytes > queueBytesMax) {
         throw new TaskQueueFullError('bytes of input', queueBytesMax)
       }
     }
     this.#waiting.add(job)
-    this.#waitingBytes += job.input.length
+    this.#waitingBytes += job.inputBytes
     this.#begin()
   }
 
   #leaveQueue(job: Job): boolean {
     if (!this.#waiting.delete(job)) return false
-    this.#waitingBytes -= job.input.length
+    this.#waitingBytes -= job.inputBytes
     return true
   }
 
@@ -195,59 +232,65 @@ class ThreadRunner extends TypedTarget<TaskRunnerEvents> implements TaskRunner {
 
   #end(job: Job, reason: unknown): void {
     job.reject(reason)
-    job.kill?.(reason)
+    job.ended.abort(reason)
     if (this.#leaveQueue(job)) this.emit('load', this.load)
   }
 
-  /** Never rejects. Resolves when the thread is free again, or gone. */
+  /** Never rejects. Resolves when the job's thread is free again, or gone. */
   async #execute(job: Job): Promise<void> {
+    const { signal } = job.ended
+    const [outcome] = await Promise.allSettled([
+      job.work(signal, (task) => this.#runOnThread(task, signal)),
+    ])
+    this.#running.delete(job)
+    this.#begin()
+    if (outcome.status === 'fulfilled') job.resolve(outcome.value)
+    else job.reject(outcome.reason)
+  }
+
+  async #runOnThread(task: ModuleRun, signal: AbortSignal): Promise<Uint8Array> {
+    signal.throwIfAborted()
+    const { timeoutMs, input, outputBytesMax } = task
     const thread = this.#idle.pop() ?? new TaskThread()
-    job.kill = (reason) => {
-      job.reject(reason)
-      void thread.kill()
-    }
-    await thread.ready // thread startup does not count against the time limit
-    const { timeoutMs } = job
-    const cancelTimer = this.#clock.schedule(this.#clock.now() + timeoutMs, () =>
-      job.kill?.(new TaskTimeoutError(timeoutMs)),
-    )
+    const createError = (): Error => new TaskTimeoutError(timeoutMs)
     try {
-      const { outputBytesMax } = job
-      const module = this.#compiled.use(job.module.hash) ?? bytesOfModule(job.module)
-      const reply = await thread.run({ module, input: job.input, outputBytesMax })
-      this.#settle(job, reply)
-    } catch (error) {
-      job.reject(error)
+      await unlessAborted(thread.ready, signal) // startup does not count against the time limit
+      const module = this.#compiled.use(task.module.hash) ?? bytesOfModule(task.module)
+      const reply = await withTimeout(
+        { clock: this.#clock, ms: timeoutMs, signal, createError },
+        (limit) => unlessAborted(thread.run({ module, input, outputBytesMax }), limit),
+      )
+      this.#idle.push(thread)
+      return this.#outputOf(task, reply)
     } finally {
-      cancelTimer()
-      if (thread.isAlive) this.#idle.push(thread)
-      else await thread.kill() // it counts as running until it has exited
-      this.#running.delete(job)
-      this.#begin()
+      // The task counts as running until its thread has exited.
+      if (!this.#idle.includes(thread)) await thread.kill()
     }
   }
 
-  #settle(job: Job, reply: ThreadReply): void {
+  #outputOf(task: ModuleRun, reply: ThreadReply): Uint8Array {
     switch (reply.kind) {
       case 'output': {
-        const { hash, byteLength } = job.module
+        const { hash, byteLength } = task.module
         if (reply.compiled !== undefined) this.#compiled.put(hash, reply.compiled, byteLength)
-        return job.resolve(reply.output)
+        return reply.output
       }
-      case 'too-long': {
-        const excess = { got: reply.outputBytes, max: job.outputBytesMax }
-        return job.reject(new TaskLimitError('output bytes', excess))
-      }
-      case 'no-room': {
-        const excess = { got: job.input.length, max: reply.inputBytesMax }
-        return job.reject(new TaskLimitError('input bytes', excess))
-      }
+      case 'too-long':
+        throw new TaskLimitError('output bytes', {
+          got: reply.outputBytes,
+          max: task.outputBytesMax,
+        })
+      case 'no-room':
+        throw new TaskLimitError('input bytes', {
+          got: task.input.length,
+          max: reply.inputBytesMax,
+        })
       case 'trap':
-        return job.reject(new TaskTrapError(cut(reply.why)))
+        throw new TaskTrapError(cut(reply.why))
       case 'refused':
-        return job.reject(new TaskModuleError(cut(reply.why)))
+        throw new TaskModuleError(cut(reply.why))
       case 'exhausted':
-        return job.reject(new TaskCrashedError(cut(reply.why)))
+        throw new TaskCrashedError(cut(reply.why))
     }
   }
 }

@@ -1,8 +1,9 @@
-import { type BulkChannel, checkRange } from '@mycelium/interface'
+import { type AbortOptions, type BulkChannel, checkRange } from '@mycelium/interface'
 import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import {
   CAPABILITIES_MAX,
   CAPABILITY_NAME_BYTES_MAX,
+  MANIFESTS_PURPOSE,
   SLOTS_MAX,
   SPECIALTIES_MAX,
 } from './constants.ts'
@@ -14,6 +15,14 @@ export interface TaskServiceDeps {
   readonly runner: TaskRunner
   /** Channels from authorized dispatchers, for example from `provider.accept('tasks/')`. */
   readonly channels: AsyncIterable<BulkChannel> | Iterable<BulkChannel>
+  /**
+   * Runs the tasks that name their module and inputs by hash, as a node's component sends them.
+   * @default they are refused
+   */
+  readonly manifests?: {
+    readonly memoryPagesMax: number
+    run(manifest: Uint8Array, options: AbortOptions): Promise<Uint8Array>
+  }
 }
 
 export interface TaskServiceInit {
@@ -77,7 +86,7 @@ export function serveTasks(deps: TaskServiceDeps, init: TaskServiceInit = {}): T
 }
 
 class RunnerService implements TaskService {
-  readonly #runner: TaskRunner
+  readonly #deps: TaskServiceDeps
   readonly #offer: WorkerOffer
   readonly #channelsMax: number
   readonly #served: Map<ServedChannel, Promise<void>> = new Map()
@@ -86,8 +95,9 @@ class RunnerService implements TaskService {
   readonly #accepting: Promise<void>
   #isStopped = false
 
-  constructor({ runner, channels }: TaskServiceDeps, init: TaskServiceInit) {
-    this.#runner = runner
+  constructor(deps: TaskServiceDeps, init: TaskServiceInit) {
+    const { runner, channels } = deps
+    this.#deps = deps
     this.#offer = resolveOffer(runner, init)
     this.#channelsMax = init.channelsMax ?? CHANNELS_MAX_DEFAULT
     checkRange('channelsMax', this.#channelsMax, [1, CHANNELS_MAX])
@@ -137,7 +147,10 @@ class RunnerService implements TaskService {
       channel.abort(new Error(`already ${this.#channelsMax} channels`))
       return
     }
-    const served = new ServedChannel(channel, this.#runner, this.#offer)
+    const { runner } = this.#deps
+    const manifests = channel.purpose === MANIFESTS_PURPOSE ? this.#deps.manifests : undefined
+    const offer = { ...this.#offer, ...(manifests && { memoryPagesMax: manifests.memoryPagesMax }) }
+    const served = new ServedChannel(channel, { runner, manifests }, offer)
     this.#served.set(
       served,
       served.serve().finally(() => this.#served.delete(served)),

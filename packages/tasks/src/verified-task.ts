@@ -6,16 +6,26 @@ import { makeDeterministic } from './core/deterministic.ts'
 import { ModuleCache } from './core/module-cache.ts'
 import { TaskFrameError, TaskModuleError, TaskTrapError } from './errors.ts'
 import type { WholeTask } from './result-verifier.ts'
-import { bytesOfModule, hashOfModule, loadTaskModule, type TaskModule } from './task-module.ts'
+import {
+  bytesOfModule,
+  hashOfModule,
+  loadTaskModule,
+  ModuleReference,
+  type TaskModule,
+} from './task-module.ts'
 import type { TaskRunner } from './task-runner.ts'
 
 /** The program name under which workers sign results. Any change to outputs needs a new name. */
 const PROGRAM = 'mycelium-wasm/1'
+/** The same for a task by hash, whose input and output are manifests. */
+export const MANIFEST_PROGRAM = 'mycelium-manifest/1'
 /** The header has three 32-bit numbers: the timeout, the output limit and the module size. */
 const HEADER_BYTES = 12
 
 /** Packs a task. The input includes the module, so that a later judge has everything it needs. */
 export function packTask(task: WholeTask): Task {
+  if (task.module instanceof ModuleReference)
+    return { program: MANIFEST_PROGRAM, input: task.input }
   const head = Buffer.alloc(HEADER_BYTES)
   head.writeUInt32LE(task.timeoutMs, 0)
   head.writeUInt32LE(task.outputBytesMax, 4)
@@ -48,9 +58,13 @@ export function computeWith(
       moduleCache.put(hash, module, module.byteLength)
       return await runner.run(module, input.subarray(inputAt), { ...options, ...limits })
     } catch (error) {
-      if (!(error instanceof TaskTrapError || error instanceof TaskModuleError)) throw error
-      // Only the code and message are sent. The requester rebuilds the error from them.
-      throw Object.assign(new Error(error.why, { cause: error }), { code: error.code })
+      throw asFailure(error)
     }
   }
+}
+
+/** Prepares an error for the requester, which rebuilds it from only its code and message. */
+export function asFailure(error: unknown): unknown {
+  if (!(error instanceof TaskTrapError || error instanceof TaskModuleError)) return error
+  return Object.assign(new Error(error.why, { cause: error }), { code: error.code })
 }

@@ -39,6 +39,8 @@ export type RequesterFrame =
       readonly outputBytesMax: number
       readonly input: Uint8Array
     }
+  /** A task by hash. Released workers refuse this frame, so only those that offer it get one. */
+  | { readonly type: 'manifest'; readonly assignment: number; readonly manifest: Uint8Array }
   | { readonly type: 'withdraw'; readonly assignment: number }
   | { readonly type: 'ping'; readonly nonce: number }
 
@@ -141,18 +143,21 @@ function readRequesterFrame(map: FieldReader): RequesterFrame {
   switch (type) {
     case 'module':
       return { type, bytes: map.bytes('bytes', MODULE_BYTES_MAX) }
-    case 'task': {
-      const module = map.text('module', 64)
-      if (!HASH.test(module)) throw new TaskFrameError('module is not a hash')
+    case 'task':
       return {
         type,
-        module,
+        module: map.hash('module'),
         assignment: map.assignment(),
         timeoutMs: map.integer('timeoutMs', 1, TIMEOUT_MS_MAX),
         outputBytesMax: map.integer('outputBytesMax', 0, PAYLOAD_BYTES_MAX),
         input: map.bytes('input', PAYLOAD_BYTES_MAX),
       }
-    }
+    case 'manifest':
+      return {
+        type,
+        assignment: map.assignment(),
+        manifest: map.bytes('manifest', PAYLOAD_BYTES_MAX),
+      }
     case 'withdraw':
       return { type, assignment: map.assignment() }
     case 'ping':
@@ -163,7 +168,7 @@ function readRequesterFrame(map: FieldReader): RequesterFrame {
 }
 
 /** Reads and validates the fields of one CBOR map, each once. */
-class FieldReader {
+export class FieldReader {
   readonly #fields: Map<string, unknown>
 
   /** @throws {TaskFrameError} not exactly one CBOR map */
@@ -175,6 +180,13 @@ class FieldReader {
 
   text(key: string, bytesMax: number): string {
     return checkText(key, this.#take(key), bytesMax)
+  }
+
+  /** Reads a SHA-256 in lower-case hex. */
+  hash(key: string): string {
+    const hash = this.text(key, 64)
+    if (!HASH.test(hash)) throw new TaskFrameError(`${key} is not a hash`)
+    return hash
   }
 
   bytes(key: string, lengthMax: number): Uint8Array {
@@ -191,6 +203,11 @@ class FieldReader {
       throw new TaskFrameError(`${key} must be an integer from ${min} to ${max}`)
     }
     return value
+  }
+
+  map(key: string): FieldReader {
+    const value = this.#take(key)
+    return new FieldReader(value instanceof Map ? value : undefined)
   }
 
   assignment(): number {

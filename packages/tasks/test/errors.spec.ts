@@ -17,6 +17,7 @@ const samples = [
   new errors.TaskUnplacedError(10, { cause }),
   new errors.TaskTooFewError({ got: 1, liarsMax: 1 }, { cause }),
   new errors.TaskFailedError([attempt], { cause }),
+  new errors.TaskBlobError({ hash: 'ab', why: 'it is gone' }, { cause }),
   new errors.TaskFrameError('not a map', { cause }),
   new errors.TasksClosedError('runner', { cause }),
 ]

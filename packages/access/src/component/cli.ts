@@ -23,6 +23,7 @@ interface Limits extends Named {
   readonly memory?: Limit
   readonly disk?: Limit
   readonly projects?: Limit
+  readonly tasks?: Limit
   readonly lan?: boolean
 }
 
@@ -84,18 +85,19 @@ function addNamespaces(program: Command, act: Act): void {
   add('namespace.list', {
     isDefault: true,
     table: {
-      head: ['NAMESPACE', 'PROJECTS', 'MEMORY', 'DISK', 'LAN'],
+      head: ['NAMESPACE', 'PROJECTS', 'MEMORY', 'DISK', 'LAN', 'TASKS'],
       rows: ({ namespaces }) =>
         namespaces.map(({ name, usage, quota, reachesLan }) => {
           const used = (key: keyof typeof usage): string =>
             quota[key] === undefined ? `${usage[key]}` : `${usage[key]} of ${quota[key]}`
           const sizes = [`${used('memoryMebibytes')} MiB`, `${used('diskMebibytes')} MiB`]
-          return [name, used('projects'), ...sizes, reachesLan ? 'yes' : 'no']
+          const tasks = quota.tasks === undefined ? 'any' : `at most ${quota.tasks}`
+          return [name, used('projects'), ...sizes, reachesLan ? 'yes' : 'no', tasks]
         }),
     },
   })
-  const input = ({ name, memory, disk, projects, lan }: Limits) => {
-    return { name, memoryMebibytes: memory, diskMebibytes: disk, projects, reachesLan: lan }
+  const input = ({ name, memory, disk, projects, tasks, lan }: Limits) => {
+    return { name, memoryMebibytes: memory, diskMebibytes: disk, projects, tasks, reachesLan: lan }
   }
   withLimits(add('namespace.create', { ...changing('namespace', 'created'), input }))
   const set = add('namespace.set', { ...changing('namespace', 'changed'), input })
@@ -163,5 +165,6 @@ function withLimits(command: Command): Command {
     .option('--memory <size>', 'memory of all guests and standbys (8g), or none', size)
     .option('--disk <size>', 'disks of all guests and standbys (200g), or none', size)
     .option('--projects <count>', 'number of projects, or none', orNone(integer(0)))
+    .option('--tasks <count>', 'number of tasks that run at once, or none', orNone(integer(0)))
     .option('--lan', 'let its guests connect to the LAN and to other guests')
 }

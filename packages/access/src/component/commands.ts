@@ -57,6 +57,8 @@ const namespaceChange = z.lazy(() => {
     memoryMebibytes: limit,
     diskMebibytes: limit,
     projects: limit,
+    /** The most tasks that run at once. Each running one is a lease in the shared state. */
+    tasks: z.union([wholeNumber(0, 1_024), z.literal('none')]).optional(),
     reachesLan: z.boolean().optional(),
   })
 })
@@ -144,7 +146,8 @@ export const ACCESS_COMMANDS = {
         diskMebibytes: z.int(),
         projects: z.int(),
       })
-      const namespace = z.object({ name, usage, quota: usage.partial(), reachesLan: z.boolean() })
+      const quota = usage.extend({ tasks: z.int() }).partial()
+      const namespace = z.object({ name, usage, quota, reachesLan: z.boolean() })
       return z.object({ namespaces: z.array(namespace) })
     }),
   },

@@ -32,11 +32,20 @@ const elements = (all: readonly string[]): string[] =>
 const span = ([first, last]: Range, format: (end: number) => string): string =>
   first === last ? format(first) : `${format(first)}-${format(last)}`
 
+/** An address and a TCP port that lead this machine's pods to a local server. */
+export interface Redirect {
+  readonly address: number
+  readonly port: number
+  readonly localAddress: number
+  readonly localPort: number
+}
+
 /** Renders the main table (anti-spoofing, policies, NAT) as one transaction that replaces it. */
 export function renderRules(
   clusterRange: Range,
   attachments: readonly Attachment[],
   isolations: readonly Isolation[],
+  redirects: readonly Redirect[] = [],
 ): string {
   const cluster = formatRange(clusterRange)
   const veths = attachments.map((one) => `"${vethOf(one)}" . ${formatIpv4(one.address)}`)
@@ -59,6 +68,7 @@ export function renderRules(
       'ip daddr vmap @ingress',
     ]),
     ...natParts(cluster, attachments),
+    ...redirectParts(redirects),
   ])}\n`
 }
 
@@ -153,6 +163,14 @@ function policyParts(isolations: readonly Isolation[]): string[] {
   const setOf = ([list, name]: [string, string]): string =>
     block(`set ${name}`, ['type ipv4_addr', 'flags interval', ...elements([list])])
   return [...[...sets].map(setOf), ...parts]
+}
+
+function redirectParts(redirects: readonly Redirect[]): string[] {
+  const rules = redirects.map(({ address, port, localAddress, localPort }) => {
+    const to = `${formatIpv4(localAddress)}:${localPort}`
+    return `iifname ${VETHS} ip daddr ${formatIpv4(address)} tcp dport ${port} dnat ip to ${to}`
+  })
+  return rules.length === 0 ? [] : [hooked('redirects', 'nat hook prerouting priority -101', rules)]
 }
 
 function natParts(cluster: string, attachments: readonly Attachment[]): string[] {

@@ -1,4 +1,5 @@
 import type { AbortOptions, Defaulted } from '@mycelium/interface'
+import type { Mirror } from '@mycelium/interface/mirror'
 import type { ZodType } from 'zod'
 import {
   jsonCodec,
@@ -23,7 +24,7 @@ export class NamedStore<Value> {
   }
 
   /** Keeps {@link all} up to date until the result is disposed of. */
-  follow(changed?: () => void): AsyncDisposable {
+  follow(changed?: () => void): AsyncDisposable & Pick<Mirror, 'whole'> {
     return this.#records.follow({ prefix: this.#prefix }, changed)
   }
 

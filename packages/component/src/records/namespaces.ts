@@ -12,7 +12,12 @@ const schema = z.lazy(() => {
   return z.looseObject({
     version: z.literal(1),
     name: z.string(),
-    quota: z.looseObject({ memoryMebibytes: limit, diskMebibytes: limit, projects: limit }),
+    quota: z.looseObject({
+      memoryMebibytes: limit,
+      diskMebibytes: limit,
+      projects: limit,
+      tasks: limit,
+    }),
     /** True if its guests may open connections to private addresses. */
     reachesLan: z.boolean(),
   })

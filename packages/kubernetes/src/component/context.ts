@@ -2,9 +2,16 @@ import type { CniOfNode } from '@mycelium/cni/component'
 import type { Links, NodeContext, StateService } from '@mycelium/component'
 import type { CsiOfNode } from '@mycelium/csi/component'
 import type { EtcdOfNode } from '@mycelium/etcd/component'
+import type { TasksOfNode } from '@mycelium/tasks/component'
 import type { Machine } from '../core/roster.ts'
 
-export type Context = NodeContext & Links & StateService & EtcdOfNode & CniOfNode & CsiOfNode
+export type Context = NodeContext &
+  Links &
+  StateService &
+  EtcdOfNode &
+  CniOfNode &
+  CsiOfNode &
+  TasksOfNode
 
 /** The settings with which `enable` has added this machine. */
 export interface Enabled extends Machine {

@@ -1,7 +1,14 @@
-/** Gives CoreDNS the `.internal` names of projects and VMs, as a zone file (RFC 1035). */
+/** Gives CoreDNS the `.internal` names of projects, VMs and tasks, as zone files (RFC 1035). */
 
 const TTL_SECONDS = 10
 const RELOAD = 'reload 2s'
+
+export interface ZoneFile {
+  /** The name of its file in the ConfigMap of K3s. */
+  readonly key: string
+  readonly zone: string
+  readonly text: string
+}
 
 /** @param serial - CoreDNS reloads the file when this number differs from the one that it has */
 export function zoneFileOf(
@@ -24,9 +31,10 @@ export function zoneDirectivesOf(folder: string): string[] {
 }
 
 /** Returns our entries of the ConfigMap that K3s mounts in CoreDNS and imports in its Corefile. */
-export function k3sZoneFilesOf(zone: string, zoneFile: string): Record<string, string> {
-  return {
-    'mycelium.override': `file /etc/coredns/custom/mycelium.zone ${zone} {\n  ${RELOAD}\n}\n`,
-    'mycelium.zone': zoneFile,
-  }
+export function k3sZoneFilesOf(zones: readonly ZoneFile[]): Record<string, string> {
+  const directives = zones.map(
+    ({ key, zone }) => `file /etc/coredns/custom/${key} ${zone} {\n  ${RELOAD}\n}\n`,
+  )
+  const files = Object.fromEntries(zones.map(({ key, text }) => [key, text]))
+  return { ...files, 'mycelium.override': directives.join('') }
 }

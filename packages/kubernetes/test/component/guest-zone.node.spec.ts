@@ -55,6 +55,9 @@ it.skipIf(NO_STOCK_PROGRAMS).concurrent.for(['upstream', 'K3s'])(
     const probe = () => resolver.resolve4('other.test')
     await startServer(ends, { command: [join(STOCK_PROGRAMS, 'coredns')], folder, probe })
 
+    await eventually(async () =>
+      expect(await resolver.resolve4('mycelium-tasks.internal')).toEqual(['198.19.0.255']),
+    )
     const ask = () => resolver.resolve4('shop.my-garden.internal')
     await put('shop', false)
     await eventually(async () => expect(await ask()).toEqual(['10.77.0.2']))

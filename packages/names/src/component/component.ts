@@ -1,4 +1,5 @@
 import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
+import { GUEST_GRANTS_PREFIX, TASKS_SERVICE } from '@mycelium/tasks/component'
 import { VMS_PREFIX, VMS_SERVICE } from '@mycelium/vms'
 import { addNetwork } from './cli.ts'
 import { NETWORK_COMMANDS } from './commands.ts'
@@ -13,4 +14,12 @@ export const networksComponent: Component = defineComponent({
   cli: addNetwork,
   loadNamespaced: async () => (await import('./namespaced.ts')).NAMESPACED_NETWORKS,
   load: async () => (await import('./running.ts')).createNetworks,
+})
+
+/** Lets guests submit tasks at an internal name. It runs while a guest has a grant. */
+export const guestTasksComponent: Component = defineComponent({
+  name: 'guest-tasks',
+  needs: [VMS_SERVICE, TASKS_SERVICE],
+  records: GUEST_GRANTS_PREFIX,
+  load: async () => (await import('./guest-tasks.ts')).createGuestTasks,
 })

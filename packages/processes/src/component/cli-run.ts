@@ -11,11 +11,18 @@ import {
 } from '@mycelium/component/cli'
 import { type Caller, converse } from '@mycelium/component/conversation'
 import { formatTarget, parseTarget } from '@mycelium/endpoints/component'
-import { MEMORY_BYTES_MAX, MODULE_BYTES_MAX, PROCESS_NAME, REPLICA_COUNT } from '../constants.ts'
+import { readCopies } from '@mycelium/tasks/component'
+import {
+  MEMORY_BYTES_MAX,
+  MODULE_BYTES_MAX,
+  PROCESS_NAME,
+  REPLICA_COUNT,
+  START_FILES_BYTES_MAX,
+  START_FILES_MAX,
+} from '../constants.ts'
 import type { ProcessAddress } from '../core/definition.ts'
 import { ProcessConflictError, ProcessNotFoundError, ProcessUnavailableError } from '../errors.ts'
 import { inspectProgram } from '../program/prepare-module.ts'
-import { readStartFiles } from './cli-files.ts'
 import { prepareAloud } from './cli-prepare.ts'
 import { PROCESS_COMMANDS, type ProcessView } from './commands.ts'
 
@@ -81,7 +88,10 @@ async function readInputs(options: RunOptions) {
   const settings = settingsOf(options)
   const source = await readBounded({ file, what: 'the module', bytesMax: MODULE_BYTES_MAX })
   const program = inspectProgram(source)
-  const files = await readStartFiles(copy)
+  const files = await readCopies(copy, {
+    filesMax: START_FILES_MAX,
+    bytesMax: START_FILES_BYTES_MAX,
+  })
   const contents = files.flatMap(({ bytes }) => (bytes ? [bytes] : []))
   const neededBytes = contents.reduce((sum, { length }) => sum + length, program.initialMemoryBytes)
   if (neededBytes > settings.memoryBytesMax) {

@@ -35,26 +35,37 @@ const REFUSED_OPCODES: Readonly<Record<number, string>> = {
 /** These follow the prefix in `table.init`, `table.copy`, `table.grow` and `table.fill`. */
 const TABLE_OPCODES: readonly number[] = [12, 14, 15, 17]
 
+interface ProgramLimits {
+  readonly moduleBytesMax: number
+  readonly memoryBytesMax: number
+}
+
+const PROCESS_LIMITS = { moduleBytesMax: MODULE_BYTES_MAX, memoryBytesMax: MEMORY_BYTES_MAX }
+
 /**
  * Checks a module, which may be prepared already.
  * @throws {MalformedError} with the reason for a refusal
  */
-export function checkProgram(bytes: Uint8Array): {
+export function checkProgram(
+  bytes: Uint8Array,
+  limits: ProgramLimits = PROCESS_LIMITS,
+): {
   readonly module: ModuleOutline
   readonly initialMemoryBytes: number
 } {
   const head = String.fromCharCode(...bytes.subarray(0, HEAD_BYTES))
   for (const [pattern, why] of OTHER_FORMATS) if (pattern.test(head)) refuse(why)
-  if (bytes.length > MODULE_BYTES_MAX)
-    refuse(`it has ${bytes.length} bytes, more than ${MODULE_BYTES_MAX}`)
+  const { moduleBytesMax, memoryBytesMax } = limits
+  if (bytes.length > moduleBytesMax)
+    refuse(`it has ${bytes.length} bytes, more than ${moduleBytesMax}`)
   const module = readProgram(bytes)
   const ours = preparedImportOf(module)
   for (const item of module.imports) if (item !== ours) checkImport(module, item)
   checkEntry(module)
   const { min } = ours?.memory ?? module.memory ?? refuse('it declares no memory')
   const initialMemoryBytes = min * PAGE_BYTES
-  if (initialMemoryBytes > MEMORY_BYTES_MAX) {
-    refuse(`it starts with ${initialMemoryBytes} bytes of memory, more than ${MEMORY_BYTES_MAX}`)
+  if (initialMemoryBytes > memoryBytesMax) {
+    refuse(`it starts with ${initialMemoryBytes} bytes of memory, more than ${memoryBytesMax}`)
   }
   mutableGlobalsOf(module)
   checkCode(module, (offset) => {

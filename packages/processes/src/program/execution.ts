@@ -10,9 +10,10 @@ import {
   WAIT,
   WASI_MODULE,
 } from '../core/wasi/abi.ts'
-import { WasiHost } from '../core/wasi/host.ts'
+import { WasiHost, type WasiHostInit } from '../core/wasi/host.ts'
 import { ProgramExit, type RandomStream } from '../core/wasi/process-calls.ts'
-import { engine, type EngineMemory } from './engine.ts'
+import type { HostState } from '../core/wasi/state.ts'
+import { engine, type EngineMemory, type EngineModule } from './engine.ts'
 import {
   MEMORY_IMPORT,
   PAGE_BYTES,
@@ -24,6 +25,16 @@ import {
 import { decodeSnapshot, encodeSnapshot } from './snapshot-format.ts'
 
 export type ExecutionInit = Parameters<StartProgram>[0]
+
+/** A prepared module that the engine has compiled, for any number of runs. */
+export interface CompiledProgram {
+  readonly compiled: EngineModule
+  readonly initialPageCount: number
+}
+
+interface RunInit extends WasiHostInit, Pick<ExecutionInit, 'seed' | 'snapshot'> {
+  readonly module: Uint8Array | CompiledProgram
+}
 
 /** The surroundings of a program. Each method may block. */
 export interface ExecutionPort {
@@ -37,6 +48,8 @@ export interface ExecutionPort {
   resumed(): void
   /** Receives the size of the memory and files when it has changed. */
   resized(memoryBytes: number): void
+  /** Receives the files and streams as the program has left them, before the output `exit`. */
+  exited?(state: HostState): void
 }
 
 /** The exit code of a trap, which a shell gives for SIGABRT. */
@@ -52,11 +65,18 @@ const OTHER_TRAP = 'invalid indirect call or table access'
 /** Asyncify's header holds the current and the highest address of the unwound stack. */
 const STACK_HEADER_BYTES = 8
 
+/** Compiles a prepared module. It throws if that is invalid. */
+export function compileProgram(bytes: Uint8Array): CompiledProgram {
+  const declared = preparedImportOf(readProgram(bytes))?.memory
+  if (declared === undefined) throw new Error('the module is not prepared')
+  return { compiled: new engine.Module(bytes), initialPageCount: declared.min }
+}
+
 /**
  * Runs a program until it exits or fails.
  * @param loaded - is called when the module, the files and the snapshot are no longer needed
  */
-export function execute(init: ExecutionInit, port: ExecutionPort, loaded?: () => void): void {
+export function execute(init: RunInit, port: ExecutionPort, loaded?: () => void): void {
   try {
     const execution = new Execution(init, port)
     loaded?.()
@@ -86,11 +106,10 @@ class Execution {
   /** The original content of the memory that Asyncify uses while it unwinds or rewinds. */
   #borrowed: Uint8Array | undefined
 
-  constructor(init: ExecutionInit, port: ExecutionPort) {
-    const declared = preparedImportOf(readProgram(init.module))?.memory
-    if (declared === undefined) throw new Error('the module is not prepared')
+  constructor(init: RunInit, port: ExecutionPort) {
+    const program = 'compiled' in init.module ? init.module : compileProgram(init.module)
     const snapshot = init.snapshot && decodeSnapshot(init.snapshot)
-    const pageCount = snapshot?.pageCount ?? declared.min
+    const pageCount = snapshot?.pageCount ?? program.initialPageCount
     if (pageCount * PAGE_BYTES > init.memoryBytesMax) {
       throw new RangeError(`it starts with more than ${init.memoryBytesMax} bytes of memory`)
     }
@@ -100,7 +119,7 @@ class Execution {
       initial: Math.max(pageCount, STACK_BYTES / PAGE_BYTES),
       maximum: Math.floor(Math.max(init.memoryBytesMax, STACK_BYTES) / PAGE_BYTES),
     })
-    this.#exports = this.#instantiate(init.module)
+    this.#exports = this.#instantiate(program.compiled)
     this.#exports.page_count.value = pageCount
     this.#visible = new Uint8Array(this.#memory.buffer, 0, pageCount * PAGE_BYTES)
     const deps = {
@@ -123,14 +142,15 @@ class Execution {
     const exit = this.#runToExit()
     this.#account()
     this.#host.closeStreams()
+    this.#port.exited?.(this.#host.state)
     this.#port.emit({ type: 'exit', ...exit })
   }
 
-  #instantiate(bytes: Uint8Array): PreparedExports {
+  #instantiate(compiled: EngineModule): PreparedExports {
     const calls = (Object.keys(PARAMETERS) as CallName[]).map(
       (name) => [name, (...args: (number | bigint)[]) => this.#call(name, args)] as const,
     )
-    return new engine.Instance(new engine.Module(bytes), {
+    return new engine.Instance(compiled, {
       [WASI_MODULE]: Object.fromEntries(calls),
       [MEMORY_IMPORT.module]: { [MEMORY_IMPORT.name]: this.#memory },
     }).exports as PreparedExports

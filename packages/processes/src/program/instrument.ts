@@ -88,21 +88,27 @@ export function mutableGlobalsOf({ bytes, sections }: ModuleOutline): ReadonlyMa
  * Makes `_start` the only entry, and lets it call the start function. That would otherwise run
  * again in each restored instance, and could not be unwound.
  */
-export function withSingleEntry(module: ModuleOutline): Uint8Array {
+export function withSingleEntry(
+  module: ModuleOutline,
+  bytesMax: number = PREPARED_BYTES_MAX,
+): Uint8Array {
   const editor = new ModuleEditor(module)
   const entries = [editor.firstNumberOf('start'), module.exports.get('_start')?.index]
   const calls = entries.flatMap((index) => (index === undefined ? [] : [OP.call, ...leb128(index)]))
   editor.remove('start')
   editor.remove('export')
   editor.addExport('_start', { kind: KIND.function, index: editor.addFunction(calls) })
-  return editor.encode()
+  return editor.encode(bytesMax)
 }
 
 /**
  * Turns Asyncify's output into a prepared module. NaNs are canonicalized last, so that no optimizer
- * can remove the checks.
+ * can remove the checks. A module that has skipped Asyncify runs too, but gives no snapshots.
  */
-export function instrument(module: ModuleOutline): Uint8Array {
+export function instrument(
+  module: ModuleOutline,
+  bytesMax: number = PREPARED_BYTES_MAX,
+): Uint8Array {
   const editor = new ModuleEditor(module)
   const { min = 0, max = PAGES_MAX } = module.memory ?? {}
   const addGlobal = (name: keyof PreparedExports): Code => {
@@ -122,7 +128,7 @@ export function instrument(module: ModuleOutline): Uint8Array {
     // Passive segments are never dropped, so a snapshot need not say which of them were.
     return opcode === PREFIX_MISC && immediates.u32() === DATA_DROP ? [OP.nop] : undefined
   }
-  editor.replace('code', rewriteCode(module, { bytesMax: PREPARED_BYTES_MAX, replace }))
+  editor.replace('code', rewriteCode(module, { bytesMax, replace }))
   editor.addFunction(growCode(globals, max), { takes: [I32], gives: [I32] })
   addGlobalCopies(editor, mutableGlobalsOf(module))
   editor.remove('memory')
@@ -132,7 +138,7 @@ export function instrument(module: ModuleOutline): Uint8Array {
   for (const table of module.tables) {
     editor.append('table', [table.type, 1, ...leb128(table.min), ...leb128(table.min)])
   }
-  return editor.encode()
+  return editor.encode(bytesMax)
 }
 
 /** Returns the function that replaces `memory.grow`. */

@@ -7,7 +7,6 @@ import {
   type ModuleOutline,
   SECTION,
 } from '@mycelium/tasks/core'
-import { PREPARED_BYTES_MAX } from '../constants.ts'
 
 const ORDER = [
   'type',
@@ -95,8 +94,8 @@ export class ModuleEditor {
     this.append('export', [...encodeName(name), kind, ...leb128(index)])
   }
 
-  encode(): Uint8Array {
-    const file = new ByteWriter(PREPARED_BYTES_MAX).add(MODULE_HEAD)
+  encode(bytesMax: number): Uint8Array {
+    const file = new ByteWriter(bytesMax).add(MODULE_HEAD)
     for (const name of ORDER) {
       const section = this.#sections.get(name)
       if (section === undefined) continue

@@ -1,4 +1,4 @@
-import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads'
+import { MessageChannel, receiveMessageOnPort, type Worker } from 'node:worker_threads'
 import { checkFields, checkType } from '@mycelium/interface/arguments'
 import type {
   ProgramFailure,
@@ -10,19 +10,12 @@ import type {
 import { CpuMeter } from './cpu-meter.ts'
 import type { ExecutionInit } from './execution.ts'
 import { OutputBatch } from './output-batch.ts'
-import { STACK_BYTES } from './prepared-format.ts'
 import { createRing, readRing, type Report } from './report-ring.ts'
-import { THREAD_ENTRY } from './thread-entry.ts'
+import { startThread } from './start-thread.ts'
 import type { ThreadData, ThreadLink, ThreadMessage } from './thread-port.ts'
 
 /** How often a program that is not waiting is checked. An idle one needs no timer. */
 const CHECK_INTERVAL_MS = 50
-/** The heap holds inodes, names and tables. The memory and the files' contents are outside it. */
-const RESOURCE_LIMITS = {
-  maxOldGenerationSizeMb: 256,
-  maxYoungGenerationSizeMb: 4,
-  stackSizeMb: STACK_BYTES / 2 ** 20,
-}
 const SEED_BYTES = 32
 
 /**
@@ -200,17 +193,9 @@ function spawnThread(init: ExecutionInit, link: ThreadLink): Worker {
     ...link,
     init: { ...init, ...state, module: copyOf(init.module), seed: copyOf(init.seed) },
   }
-  const isBundled = typeof THREAD_ENTRY === 'string'
-  return new Worker(THREAD_ENTRY, {
+  return startThread({
     name: 'mycelium-process',
-    eval: isBundled,
-    execArgv: isBundled ? [] : ['--conditions=@mycelium/source'],
-    ...(isBundled && { env: {} }), // The sources keep it, for Node's compile cache.
     workerData,
     transferList: [link.port, ...buffers],
-    // Nothing writes to these, and piping them would add listeners to the daemon's own streams.
-    stdout: true,
-    stderr: true,
-    resourceLimits: RESOURCE_LIMITS,
   })
 }

@@ -2,7 +2,7 @@
  * Result verification in a daemon. Only nodes that offer CPU time or request verified results load
  * it.
  */
-import type { NodeContext } from '@mycelium/component'
+import type { NodeContext, Trust } from '@mycelium/component'
 import {
   createVerifier,
   encodeEvidence,
@@ -10,9 +10,7 @@ import {
   type Verifier,
 } from '@mycelium/consensus'
 import type { ResultVerifier } from '../result-verifier.ts'
-import type { TaskRunner } from '../task-runner.ts'
 import { verifiedBy } from '../verified-by.ts'
-import { computeWith } from '../verified-task.ts'
 import type { ExcludedWorkers } from './excluded-workers.ts'
 
 /** The smallest group that tolerates a Byzantine member, and so can judge results. */
@@ -28,9 +26,8 @@ export class NodeVerifier implements AsyncDisposable {
   readonly #isWorker: boolean
   readonly #reports = new Set<AbortController>()
 
-  constructor(deps: NodeContext, runner: TaskRunner | undefined) {
+  constructor(deps: NodeContext, compute: Trust['compute']) {
     const { clock, random, signer, trust } = deps
-    const compute = runner && computeWith(runner)
     const transport = deps.transport('task-results')
     this.#deps = deps
     this.#verifier = createVerifier({

@@ -1,19 +1,38 @@
-import type { RunningComponent } from '@mycelium/component'
+import type { Providing } from '@mycelium/component'
+import type { WasiHostLoader } from '../by-hash/wasi-host.ts'
 import type { TASKS_COMMANDS } from './commands.ts'
-import { taskHandlers } from './handlers.ts'
-import { TaskManager, type TaskManagerInit, type TaskManagerDeps } from './task-manager.ts'
+import { grantHandlers } from './handlers/grants.ts'
+import { mapTasks } from './handlers/map.ts'
+import { runTask } from './handlers/run.ts'
+import type { TasksOfNode } from './service.ts'
+import { TaskSubmitter } from './submitter.ts'
+import { TaskManager, type TaskManagerDeps, type TaskManagerInit } from './task-manager.ts'
 
-/** Creates the component that computes tasks for other nodes, and sends tasks to them. */
-export function createTasks(
-  context: TaskManagerDeps,
-  init: TaskManagerInit,
-): RunningComponent<typeof TASKS_COMMANDS> {
-  const tasks = new TaskManager(context, init)
-  return {
-    start: () => tasks.start(),
-    handlers: taskHandlers(tasks),
-    isBusy: () => tasks.isBusy(),
-    offers: () => tasks.offers(),
-    [Symbol.asyncDispose]: () => tasks[Symbol.asyncDispose](),
+/** Returns the factory of the component that computes tasks for other nodes, and sends them some. */
+export function tasksWith(loadHost: WasiHostLoader | undefined) {
+  return (
+    context: TaskManagerDeps,
+    init: TaskManagerInit,
+  ): Providing<typeof TASKS_COMMANDS, TasksOfNode> => {
+    const tasks = new TaskManager(context, { ...init, loadHost })
+    const submitter = new TaskSubmitter(tasks)
+    const parts = { context, blobs: tasks.blobs, submitter }
+    return {
+      start: () => tasks.start(),
+      handlers: {
+        'task.run': (input, options) => runTask(tasks, input, options),
+        'task.map': (input, options) => mapTasks(parts, input, options),
+        ...grantHandlers(context),
+      },
+      provides: {
+        serveTaskApi: async (api) => await (await import('./http/server.ts')).serveApi(parts, api),
+      },
+      isBusy: () => tasks.isBusy(),
+      offers: () => tasks.offers(),
+      [Symbol.asyncDispose]: async () => {
+        await submitter[Symbol.asyncDispose]()
+        await tasks[Symbol.asyncDispose]()
+      },
+    }
   }
 }

@@ -1,5 +1,5 @@
 import { type Settings, wholeNumber } from '@mycelium/component'
-import { taskCapabilities } from './commands.ts'
+import { TASK_MEBIBYTES_MAX, taskCapabilities } from './commands.ts'
 
 const shape = {
   /**
@@ -7,6 +7,8 @@ const shape = {
    * docs/how-to/tasks.md.
    */
   taskThreads: wholeNumber(0, 256).default(0),
+  /** The most memory that this node gives one WASI task, including the task's files. */
+  taskMemoryMebibytes: wholeNumber(1, TASK_MEBIBYTES_MAX).default(512),
   /** The capabilities that this node offers to `task run --requires`, such as `ffmpeg@6`. */
   taskCapabilities: taskCapabilities.default([]),
 }
@@ -15,6 +17,9 @@ export const TASKS_SETTINGS: Settings<typeof shape> = {
   shape,
   sharing: {
     taskThreads: { localBecause: 'one authority could make every machine run its tasks' },
+    taskMemoryMebibytes: {
+      localBecause: "it is the owner's limit on what others run on a machine",
+    },
     taskCapabilities: 'network',
   },
 }

@@ -39,6 +39,11 @@ export interface TaskDemand {
   readonly memoryPagesMax: number
   /** How long the task may run on a worker. */
   readonly timeoutMs: number
+  /**
+   * How long a worker may take before and after that, to fetch, compile and store by hash.
+   * @default 0
+   */
+  readonly setupMs?: number
   /** The time from submission by which the task settles, whatever happens. */
   readonly deadlineMs: number
   readonly requires: readonly Capability[]

@@ -274,7 +274,8 @@ export class DispatchCore {
 
   #assign(task: TaskState, worker: WorkerState, now: MonotonicMs): void {
     const { demand } = task
-    const answerMs = 2 * demand.timeoutMs + worker.rttMs + transferMs(worker, task)
+    const { timeoutMs, setupMs = 0 } = demand
+    const answerMs = 2 * timeoutMs + setupMs + worker.rttMs + transferMs(worker, task)
     const assignment: Assignment = {
       id: ++this.#assignmentsMade,
       worker: worker.id,

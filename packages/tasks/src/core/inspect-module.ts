@@ -28,6 +28,22 @@ export interface ModuleDemands {
 const ALLOC_TYPE = '7f>7f'
 const RUN_TYPE = '7f,7f>7e'
 
+const OUTLINE_LIMITS = { typesMax: TYPES_MAX, functionsMax: FUNCTIONS_MAX, exportsMax: EXPORTS_MAX }
+
+/**
+ * True unless a file is a module without imports and without `_start`. A WASI host gives the better
+ * reason for refusing any other file.
+ */
+export function isCommand(bytes: Uint8Array): boolean {
+  try {
+    const { imports, exports } = readModule(bytes, OUTLINE_LIMITS)
+    return imports.length > 0 || exports.has('_start')
+  } catch (error) {
+    if (error instanceof MalformedError) return true
+    throw error
+  }
+}
+
 /**
  * Checks that a module is a valid task.
  * @throws {TaskModuleError} `ERR_TASKS_MODULE`, with the reason
@@ -44,8 +60,7 @@ export function outlineOfTask(
     throw new TaskModuleError(`${bytes.length} bytes, more than ${MODULE_BYTES_MAX}`)
   }
   return refusingMalformed(() => {
-    const limits = { typesMax: TYPES_MAX, functionsMax: FUNCTIONS_MAX, exportsMax: EXPORTS_MAX }
-    const module = readModule(bytes, limits)
+    const module = readModule(bytes, OUTLINE_LIMITS)
     const { imports, tables, memory } = module
     if (imports.length > 0) throw new MalformedError('it imports something')
     const elements = tables.reduce((sum, table) => sum + maximumOf(table, 'table'), 0)

@@ -1,8 +1,10 @@
 import { crc32 } from 'node:zlib'
 import { ReconcileLoop, writeStateFile } from '@mycelium/component'
+import { unlessAborted } from '@mycelium/interface/system'
 import { GuestStore } from '@mycelium/names'
+import { TASK_API } from '@mycelium/tasks/component'
 import type { KubernetesClient } from '../../client.ts'
-import { k3sZoneFilesOf, zoneFileOf, zonePathOf } from '../../core/guest-zone.ts'
+import { k3sZoneFilesOf, type ZoneFile, zoneFileOf, zonePathOf } from '../../core/guest-zone.ts'
 import type { NodeRoleDeps } from '../node-role.ts'
 
 const RETRY_MS = 5_000
@@ -13,10 +15,16 @@ const K3S_CONFIG_MAP = {
   kind: 'ConfigMap',
   metadata: { namespace: 'kube-system', name: 'coredns-custom' },
 }
+/** The name of the tasks' API is a zone with one record. */
+const TASKS_ZONE: ZoneFile = {
+  key: 'mycelium-tasks.zone',
+  zone: TASK_API.name,
+  text: zoneFileOf([{ name: '@', address: TASK_API.address }], 1),
+}
 
 /**
- * Keeps the names of projects and VMs in CoreDNS until `signal` aborts: in the ConfigMap of K3s,
- * or else in this machine's file. It writes nothing in a network without VMs. Never rejects.
+ * Keeps the names of projects, VMs and the tasks' API in CoreDNS until `signal` aborts: in the
+ * ConfigMap of K3s, or else in this machine's files. Never rejects.
  */
 export async function publishGuestZone(
   { context, machine }: Pick<NodeRoleDeps, 'context' | 'machine'>,
@@ -28,16 +36,21 @@ export async function publishGuestZone(
   const loop = new ReconcileLoop(context, { name: 'names of guests', ...timing, signal })
   const store = new GuestStore(context)
   let serial: number | undefined
-  await using _following = store.follow(() => {
+  await using following = store.follow(() => {
     const before = serial
     serial = crc32(zoneFileOf(store.guests, 0))
     if (serial !== before) loop.wake()
   })
   await loop.run(async () => {
-    if (serial === undefined) return
-    const text = zoneFileOf(store.guests, serial)
-    const configMap = { ...K3S_CONFIG_MAP, data: k3sZoneFilesOf(store.zone, text) }
-    if (isK3s) await client.apply(configMap, { signal })
-    else await writeStateFile(zonePathOf(context.folder, store.zone), text)
+    await unlessAborted(following.whole, signal)
+    const zones = [TASKS_ZONE]
+    if (serial !== undefined)
+      zones.push({ key: 'mycelium.zone', zone: store.zone, text: zoneFileOf(store.guests, serial) })
+    if (isK3s)
+      return void (await client.apply(
+        { ...K3S_CONFIG_MAP, data: k3sZoneFilesOf(zones) },
+        { signal },
+      ))
+    for (const { zone, text } of zones) await writeStateFile(zonePathOf(context.folder, zone), text)
   })
 }

@@ -20,6 +20,7 @@ import { Server } from '../server.ts'
 import type { NodeRoleDeps } from '../node-role.ts'
 import { SupervisorLink } from '../supervisor-link.ts'
 import { publishGuestZone } from './guest-zone.ts'
+import { servePodTasks } from './pod-tasks.ts'
 
 /**
  * The TTL of the machine's lease. If it is longer, the pods of a failed machine move later. If it
@@ -247,6 +248,7 @@ export class RunningMachine {
     const tasks = [
       this.nodeRole.serve(client, signal),
       publishSpores(this.#deps, client, offer, signal),
+      servePodTasks(this.#deps, network, signal),
       feedNetwork(this.#deps, { client, network }, signal).then(async () => {
         if (this.nodeRole instanceof Server) await this.nodeRole.untilNameIsFree(client, signal)
         if (!signal.aborted) this.state = 'running'

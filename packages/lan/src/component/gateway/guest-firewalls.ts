@@ -9,7 +9,8 @@ export interface GuestFirewallsDeps {
 
 /** A redirected address, with the VMs that may connect to it even if they are confined. */
 export interface GuestRedirect extends Redirect {
-  readonly vms: readonly string[]
+  /** @default all */
+  readonly vms?: readonly string[]
 }
 
 /**
@@ -46,7 +47,7 @@ export class GuestFirewalls {
       firewall.open(this.publishedPortsOf(vm))
       const isConfined = namespace !== undefined && !this.#deps.reachesLan?.(namespace)
       if (isConfined) subnets ??= [this.#gateway, ...localSubnets()]
-      const servers = this.#redirects.filter(({ vms }) => vms.includes(name))
+      const servers = this.#redirects.filter(({ vms }) => vms?.includes(name) ?? true)
       firewall.confine(isConfined ? { subnets, nameServer: network.router, servers } : undefined)
       this.#byAddress.set(guest, firewall)
       this.#byName.set(name, firewall)

@@ -85,6 +85,7 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
   readonly #gateway: Gateway
   readonly #segment: ProxyArpSegment
   readonly #redirects: RedirectSegment
+  readonly #redirectsOf = new Map<string, readonly GuestRedirect[]>()
   readonly #self: NodeId
   readonly #address: Ipv4Interface
   /** The passt segment, if this machine has no TAP interface in the VM subnet. */
@@ -284,10 +285,11 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
     this.#firewalls.publish(ports)
   }
 
-  /** Replaces the addresses that lead guests to local ports. It needs {@link hasInterface}. */
-  redirect(redirects: readonly GuestRedirect[]): void {
-    this.#redirects.redirect(redirects)
-    this.#firewalls.permit(redirects)
+  /** Replaces an owner's addresses that lead guests to local ports. It needs {@link hasInterface}. */
+  redirect(redirects: readonly GuestRedirect[], owner = ''): void {
+    const all = [...this.#redirectsOf.set(owner, redirects).values()].flat()
+    this.#redirects.redirect(all)
+    this.#firewalls.permit(all)
   }
 
   /** Replaces the names at the shared address. The firewalls admit each spliced connection. */

@@ -15,8 +15,10 @@ export class Descriptors {
   readonly #table: Map<number, Descriptor>
   readonly #files: FileSystem
   readonly #streams: Streams
+  readonly #hasTerminal: boolean
 
-  constructor(state: HostState, files: FileSystem, streams: Streams) {
+  constructor(state: HostState, files: FileSystem, streams: Streams, hasTerminal: boolean) {
+    this.#hasTerminal = hasTerminal
     this.#table = state.descriptors
     this.#files = files
     this.#streams = streams
@@ -33,13 +35,13 @@ export class Descriptors {
   }
 
   /**
-   * Returns the WASI file type. The standard outputs are terminals, so that the C library flushes
-   * each line. The standard input is none, so that programs print no prompts.
+   * Returns the WASI file type. The standard outputs of a process are terminals, so that the C
+   * library flushes each line. The standard input is none, so that programs print no prompts.
    */
   typeOf(descriptor: Descriptor): number {
     const { target, id } = descriptor
     if (target === TARGET.stream && id < FIRST_CONNECTION) {
-      return id === STDIN ? FILE_TYPE.unknown : FILE_TYPE.terminal
+      return id === STDIN || !this.#hasTerminal ? FILE_TYPE.unknown : FILE_TYPE.terminal
     }
     return this.inodeOf(descriptor)?.type ?? FILE_TYPE.socket
   }

@@ -25,6 +25,22 @@ export function existing({ inode, hasSlash }: Location): Inode {
   return hasSlash && !isDirectory(inode) ? fail('notdir') : inode
 }
 
+/**
+ * Yields the regular files beneath a directory in the root, with their relative paths. It follows
+ * no symbolic link.
+ */
+export function* filesIn({ inodes }: HostState, name: string): Generator<Required<ProgramFile>> {
+  const [root] = inodes.values()
+  const pending = [{ prefix: '', directory: inodes.get(root?.entries.get(name)?.id ?? 0) }]
+  for (const { prefix, directory } of pending) {
+    for (const [child, { id }] of directory?.entries ?? []) {
+      const inode = inodes.get(id)
+      if (inode?.type === FILE_TYPE.file) yield { path: prefix + child, bytes: inode.content.bytes }
+      else pending.push({ prefix: `${prefix}${child}/`, directory: inode })
+    }
+  }
+}
+
 /** A program's files, in memory. An operation that fails changes nothing. */
 export class FileSystem {
   readonly #state: HostState

@@ -36,7 +36,13 @@ export interface WasiHostDeps {
   readonly emit: (output: ProgramOutput) => void
 }
 
-export type WasiHostInit = Omit<ProgramInit, 'module' | 'seed' | 'computeMsMax'>
+export interface WasiHostInit extends Omit<ProgramInit, 'module' | 'seed' | 'computeMsMax'> {
+  /**
+   * True if the standard outputs are terminals. Compressors refuse to write to those.
+   * @default true
+   */
+  readonly hasTerminal?: boolean
+}
 
 /** A WASI preview 1 host whose answers follow from its state and the applied events alone. */
 export class WasiHost {
@@ -53,7 +59,7 @@ export class WasiHost {
     const memory = new GuestMemory(deps.memory)
     const files = new FileSystem(state, () => init.memoryBytesMax - memory.size)
     const streams = new Streams(state, deps.emit)
-    const descriptors = new Descriptors(state, files, streams)
+    const descriptors = new Descriptors(state, files, streams, init.hasTerminal ?? true)
     const startNs = nanoseconds(init.startMs)
     const context = { state, memory, files, streams, descriptors, startNs, deadlineNs: undefined }
     const env = init.listens ? [...init.env, ...LISTENER_ENV] : init.env

@@ -4,8 +4,12 @@ import { basename, join, posix, resolve } from 'node:path'
 import { UsageError } from '@mycelium/component'
 import { readBounded } from '@mycelium/component/cli'
 import { messageOf } from '@mycelium/interface/errors'
-import { START_FILES_BYTES_MAX, START_FILES_MAX } from '../constants.ts'
-import type { ProgramFile } from '../core/program.ts'
+
+/** A file with which a program starts, or a directory if it has no bytes. */
+export interface CopiedFile {
+  readonly path: string
+  readonly bytes?: Uint8Array
+}
 
 /**
  * Reads each `PATH` or `PATH:/TARGET`. Symbolic links are followed, and a later file replaces an
@@ -13,16 +17,18 @@ import type { ProgramFile } from '../core/program.ts'
  *
  * @throws {UsageError} if one cannot be read, or they are too many or too large
  */
-export async function readStartFiles(copies: readonly string[]): Promise<ProgramFile[]> {
-  const files = new Map<string, ProgramFile>()
+export async function readCopies(
+  copies: readonly string[],
+  { filesMax, bytesMax }: { readonly filesMax: number; readonly bytesMax: number },
+): Promise<CopiedFile[]> {
+  const files = new Map<string, CopiedFile>()
   let totalBytes = 0
   const add = async (source: string, path: string): Promise<void> => {
     const found = await stat(source)
     if (found.isFile()) totalBytes += found.size
-    if (files.size >= START_FILES_MAX || totalBytes > START_FILES_BYTES_MAX) {
+    if (files.size >= filesMax || totalBytes > bytesMax) {
       throw new Error(
-        `a process starts with at most ${START_FILES_MAX} files ` +
-          `and ${START_FILES_BYTES_MAX / 2 ** 20} MiB`,
+        `a program starts with at most ${filesMax} files and ${bytesMax / 2 ** 20} MiB`,
       )
     }
     if (found.isDirectory()) {
@@ -36,7 +42,7 @@ export async function readStartFiles(copies: readonly string[]): Promise<Program
       const bytes = await readBounded({
         file: source,
         what: 'a file',
-        bytesMax: START_FILES_BYTES_MAX,
+        bytesMax,
       })
       files.set(target, { path: target, bytes })
     } else throw new Error(`${source} is neither a file nor a directory`)
