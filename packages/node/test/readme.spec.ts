@@ -231,7 +231,7 @@ it('the docs list every configuration key with its default', () => {
 const GROUPS = new RegExp(
   '^(backup|bench|decisions|endpoint|etcd|house|key|kubernetes|links|namespace|person|' +
     'alerts|bridge|ca|domain|events|https|overview|page|secrets|ssh|vpn|' +
-    'log|kv|members|node|place|service|snapshot|upgrades|vm|volume|image|lease)[.].*',
+    'log|kv|members|node|place|service|snapshot|task|upgrades|vm|volume|image|lease)[.].*',
 )
 
 const TYPED: Readonly<Record<string, string>> = {

@@ -24,7 +24,7 @@ const KEPT = `
   config/components config/etcd config/kubernetes config/machines config/overview config/page
   config/places config/settings config/turn config/upgrade config/vpn placement/backups
   placement/deleted-volumes placement/house placement/https placement/networks placement/shares
-  placement/updates placement/vm-gateway-guard`
+  placement/task-grants placement/updates placement/vm-gateway-guard`
   .split(/\s+/)
   .filter(Boolean)
 

@@ -1,4 +1,4 @@
-/** The stored form of a waiting program. `docs/reference/wasi.md` describes it. */
+/** The stored form of a waiting program. The README describes it. */
 import { ByteBuffer } from '../core/wasi/byte-buffer.ts'
 import type { Descriptor, HostState, Inode, Stream } from '../core/wasi/state.ts'
 import { FieldReader, FieldWriter, type SparseBytes } from './snapshot-fields.ts'
