@@ -1,10 +1,16 @@
-/** Tests the HTTP API and the commands of tasks with the real WASI host, on nodes in one process. */
+/** Tests the HTTP API and the commands of tasks with the real WASI host, in one process. */
 import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { type IncomingMessage, request } from 'node:http'
 import { text } from 'node:stream/consumers'
-import { defineComponent, type StateService } from '@mycelium/component'
+import {
+  type Component,
+  defineComponent,
+  type Links,
+  type NodeContext,
+  type StateService,
+} from '@mycelium/component'
 import { NAMESPACES_PREFIX, namespaceStore } from '@mycelium/component/records'
 import { createTestNetwork, type TestNode } from '@mycelium/component/testing'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
@@ -45,12 +51,14 @@ class Garden {
   runningMax = 0
   /** Is called with each outcome, and the number of its thread. */
   alter = async (outcome: CommandOutcome, _thread: number): Promise<CommandOutcome> => outcome
+  /** The number of channels for blobs that the first node still fails to open. */
+  lostChannelCount = 0
   #threadCount = 0
 
   static async start(taskThreads = 1): Promise<Garden> {
     const garden = new Garden()
     onTestFinished(() => garden.ends.disposeAsync())
-    const components = [vms, tasksComponentWith(garden.#loadHost)]
+    const components = [vms, garden.#withLosses(tasksComponentWith(garden.#loadHost))]
     const init = { components, settings: { taskThreads } }
     const network = garden.ends.use(await createTestNetwork({}, init))
     garden.nodes = [network.nodes[0]!, await network.add('light'), await network.add('light')]
@@ -59,6 +67,24 @@ class Garden {
     await garden.limit(undefined)
     await garden.nodes[0].run('task', 'grant', 'photos')
     return garden
+  }
+
+  #withLosses(component: Component): Component {
+    const load: Component['load'] = async () => {
+      const create = await component.load!()
+      return (context, config) => {
+        const { channels, fabric } = context as NodeContext & Links
+        const open: Links['channels']['open'] = async (node, purpose, options) => {
+          const isLost = purpose.startsWith('task-blobs/') && fabric.nodeId === this.nodes[0].id
+          if (!isLost || this.lostChannelCount === 0)
+            return await channels.open(node, purpose, options)
+          this.lostChannelCount--
+          throw new Error('the worker has lost power')
+        }
+        return create(Object.assign(context, { channels: { ...channels, open } }), config)
+      }
+    }
+    return { ...component, load }
   }
 
   readonly #loadHost: WasiHostLoader = async () => {
@@ -249,6 +275,16 @@ describe.skipIf(noBinaryen)(`the HTTP API ${noBinaryen ?? ''}`, () => {
     await vi.waitFor(async () => {
       expect(await saidBy(clients[0]!.post(`run/${sha256Of(module)}`))).toMatch(/^403 .*no tasks/)
     }, PATIENCE)
+  })
+
+  it('runs a task again if its worker does not deliver the output', async () => {
+    const garden = await Garden.start()
+    const { post, put } = await garden.client(PHOTOS)
+    const path = `run/${await put(await upperCase())}`
+    garden.lostChannelCount = 1
+    const said = await Promise.all(['a', 'b', 'c'].map((one) => saidBy(post(path, one))))
+    expect(said).toEqual(['200 A', '200 B', '200 C'])
+    expect([garden.lostChannelCount, garden.runCount]).toEqual([0, 4])
   })
 
   it('outvotes a worker that falsifies its output', async () => {

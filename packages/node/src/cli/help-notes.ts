@@ -33,8 +33,8 @@ export const NOTES: Readonly<Record<string, string>> = {
     'endpoints, each a URL, a multiaddr or HOST:PORT.',
   'task run': '--liars is from 1 to 15, and one more node than that must give the same result.',
   'task map':
-    'It skips the inputs that have a result, and exits with 1 if one has failed. The files that a ' +
-    'program writes to /out go into a directory beside its result, with the suffix .files.',
+    'It skips the inputs that have a result, and exits with 1 if one has failed. The files that ' +
+    'a program writes to /out go into a directory beside its result, with the suffix .files.',
   'process run':
     'A name has 1 to 63 of a-z, 0-9 and -. A port alone is on 127.0.0.1, and 0 picks a free one. ' +
     '--env without a value takes it from your shell, which keeps a secret out of the command ' +

@@ -12,7 +12,7 @@ const NICE = 3
 function runProcess({ init, ...link }: ThreadData): void {
   const port = new ThreadPort(link, () => parentPort?.postMessage(undefined))
   port.send({ type: 'started', statPath: `/proc/${readlinkSync('/proc/thread-self')}/stat` })
-  // The thread's data lives as long as the thread, so the copies that were loaded are freed by hand.
+  // The thread's data lives as long as the thread, so the loaded copies are freed by hand.
   execute(init, port, () => {
     const loaded = [init.module, init.snapshot, ...init.files.map(({ bytes }) => bytes)]
     for (const bytes of loaded) (bytes?.buffer as ArrayBuffer | undefined)?.transfer(0)

@@ -1,7 +1,7 @@
 /**
  * Copies blobs between nodes. A request is a hash (32 bytes) and an offset (4 bytes, big-endian).
- * Its response is 1 and the piece at that offset, or 0 if the blob is unknown. Responses come in the
- * order of the requests, so all transfers from one node share a channel.
+ * Its response is 1 and the piece at that offset, or 0 if the blob is unknown. Responses come in
+ * the order of the requests, so all transfers from one node share a channel.
  */
 import { open } from 'node:fs/promises'
 import type {
@@ -31,15 +31,15 @@ const SILENCE_MS_MAX = 10_000
 export async function serveBlobs(store: BlobStore, channel: BulkChannel): Promise<void> {
   for await (const { bytes } of channel.receive()) {
     if (bytes.length !== REQUEST_BYTES) throw new TaskFrameError('it is no request for a blob')
-    const request = Buffer.from(bytes)
-    using blob = store.hold(request.toString('hex', 0, HASH_BYTES))
-    const offset = request.readUInt32BE(HASH_BYTES)
-    await channel.send(blob ? await readPiece(blob, offset) : Uint8Array.of(UNKNOWN))
+    await channel.send(await responseTo(store, Buffer.from(bytes)))
   }
   await channel.close()
 }
 
-async function readPiece({ file, sizeBytes }: HeldBlob, offset: number): Promise<Uint8Array> {
+async function responseTo(store: BlobStore, request: Buffer): Promise<Uint8Array> {
+  using blob = store.hold(request.toString('hex', 0, HASH_BYTES))
+  if (blob === undefined) return Uint8Array.of(UNKNOWN)
+  const [{ file, sizeBytes }, offset] = [blob, request.readUInt32BE(HASH_BYTES)]
   const response = Buffer.alloc(1 + Math.max(0, Math.min(PIECE_BYTES, sizeBytes - offset)), FOUND)
   await using handle = await open(file)
   const { bytesRead } = await handle.read(response, 1, response.length - 1, offset)
@@ -48,7 +48,7 @@ async function readPiece({ file, sizeBytes }: HeldBlob, offset: number): Promise
 
 export interface BlobFetcherDeps {
   readonly clock: Clock
-  readonly channels: BulkChannelProvider
+  readonly channels: Pick<BulkChannelProvider, 'open'>
   readonly store: BlobStore
 }
 

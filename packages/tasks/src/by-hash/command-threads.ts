@@ -7,7 +7,7 @@ import type { CommandInit, CommandOutcome, CommandThread, WasiHostLoader } from 
 
 /** How long an idle thread waits for another task of its module. */
 const IDLE_MS_MAX = 10_000
-/** A thread that has used more memory ends, because it would keep that until its next collection. */
+/** A thread that has used more memory ends, because an idle one would keep that. */
 const KEPT_BYTES_MAX = 2 ** 26
 
 /** Returns how long the compilation of a module may take. It needs about 1 s for 2 MiB of code. */

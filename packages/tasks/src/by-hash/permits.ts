@@ -4,7 +4,7 @@ export class Permits {
   readonly #waiting = new Set<() => void>()
   #count = 0
 
-  /** @param countMax - returns the present limit, which is read when a permit is taken or returned */
+  /** @param countMax - returns the limit, which is read when a permit is taken or returned */
   constructor(countMax: () => number) {
     this.#countMax = countMax
   }

@@ -13,6 +13,9 @@ import { TASKS_COMMANDS } from './commands.ts'
 import { TASKS_SERVICE } from './service.ts'
 import { TASKS_SETTINGS } from './settings.ts'
 
+const UNPLACED_FIX =
+  'compare --requires with taskCapabilities of the nodes that offer CPU time, or try later'
+
 /**
  * Returns the component that runs tasks for other members and sends tasks to them.
  * @param loadHost - without it, the node refuses WASI programs as a worker
@@ -31,10 +34,7 @@ export function tasksComponentWith(loadHost?: WasiHostLoader): Component {
         ERR_TASKS_LIMIT: EXIT_USAGE,
         ERR_TASKS_UNPLACED: EXIT_NOT_READY,
       },
-      remedyOf: (error) =>
-        codeOf(error) === 'ERR_TASKS_UNPLACED'
-          ? 'compare --requires with taskCapabilities of the nodes that offer CPU time, or try later'
-          : undefined,
+      remedyOf: (error) => (codeOf(error) === 'ERR_TASKS_UNPLACED' ? UNPLACED_FIX : undefined),
     },
     loadNamespaced: async () => (await import('./namespaced.ts')).NAMESPACED_GRANTS,
     loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,

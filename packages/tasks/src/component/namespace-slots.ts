@@ -121,7 +121,7 @@ export class NamespaceSlots implements AsyncDisposable {
   }
 
   async #tryToTake(index: number): Promise<HeldSlot | undefined> {
-    // A task's own signal is not given, because a lease that is granted after an abort would linger.
+    // The task's signal is left out, because a lease that is granted after an abort would linger.
     const options = { wait: false, signal: this.#stopped.signal }
     try {
       const lock = await acquireLock(this.#deps, `tasks/${this.#namespace}/${index}`, options)

@@ -8,7 +8,7 @@ import type { TasksOfNode } from './service.ts'
 import { TaskSubmitter } from './submitter.ts'
 import { TaskManager, type TaskManagerDeps, type TaskManagerInit } from './task-manager.ts'
 
-/** Returns the factory of the component that computes tasks for other nodes, and sends them some. */
+/** Returns the factory of the running component, which is both a worker and a requester. */
 export function tasksWith(loadHost: WasiHostLoader | undefined) {
   return (
     context: TaskManagerDeps,

@@ -150,14 +150,17 @@ export class TaskSubmitter implements AsyncDisposable {
     options: { readonly owner: string; readonly signal: AbortSignal },
   ): Promise<TaskOutcome> {
     const report = { ...decodeResultManifest(result.output), ...attributionOf(this.#tasks, result) }
+    const fetchFrom = async (from: NodeId): Promise<TaskOutcome> => {
+      await using held = new AsyncDisposableStack()
+      const outputs = []
+      for (const blob of [report.output, ...report.files])
+        outputs.push(held.use(await this.#tasks.fetcher.fetch(blob, { ...options, from })))
+      return Object.assign(held.move(), { report, outputs })
+    }
     let failure: unknown
     for (const from of result.verified?.agreeing ?? [result.worker]) {
-      await using held = new AsyncDisposableStack()
       try {
-        const outputs = []
-        for (const blob of [report.output, ...report.files])
-          outputs.push(held.use(await this.#tasks.fetcher.fetch(blob, { ...options, from })))
-        return Object.assign(held.move(), { report, outputs })
+        return await fetchFrom(from)
       } catch (error) {
         if (!(error instanceof TaskBlobError)) throw error
         failure = error

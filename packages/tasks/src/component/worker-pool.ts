@@ -37,7 +37,7 @@ export class WorkerPool implements AsyncDisposable {
     return (this.#dispatcher?.workers ?? []).reduce((sum, { slots }) => sum + slots, 0)
   }
 
-  /** Calls `work` once there is a worker. Rejects with `ERR_NODE_NOT_READY` if there are too few. */
+  /** Calls `work` once connected. Rejects with `ERR_NODE_NOT_READY` if workers are too few. */
   async use<Result>(
     work: (dispatcher: TaskDispatcher) => Promise<Result>,
     signal: AbortSignal,

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
+import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair } from '@mycelium/interface/testing'
 import { createVirtualClock } from '@mycelium/simulator'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -39,7 +39,7 @@ describe('the store', () => {
     expect(stored('abklmnxy')).toBe('abmnxy')
   })
 
-  it('refuses a blob rather than evict a held one, and gets the room of a failed one back', async () => {
+  it('refuses a blob rather than evict a held one, and frees its room', async () => {
     const { store, add, stored } = createStore(4 * CHARGE)
     using _held = await store.put('ann', [blob('a')])
     await expect(store.put('ann', [blob('b'), Uint8Array.of(1)])).rejects.toMatchObject({
@@ -79,7 +79,7 @@ describe('a transfer', () => {
       opened.push(opener)
       return opener
     }
-    const fetcher = new BlobFetcher({ clock, store, channels: { open } as BulkChannelProvider })
+    const fetcher = new BlobFetcher({ clock, store, channels: { open } })
     onTestFinished(() => fetcher[Symbol.dispose]())
     const bytes = randomBytes(5_000_001)
     const held = await source.put('ann', [bytes])

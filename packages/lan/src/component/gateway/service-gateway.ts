@@ -285,7 +285,7 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
     this.#firewalls.publish(ports)
   }
 
-  /** Replaces an owner's addresses that lead guests to local ports. It needs {@link hasInterface}. */
+  /** Replaces an owner's addresses that lead guests to local ports. Needs {@link hasInterface}. */
   redirect(redirects: readonly GuestRedirect[], owner = ''): void {
     const all = [...this.#redirectsOf.set(owner, redirects).values()].flat()
     this.#redirects.redirect(all)

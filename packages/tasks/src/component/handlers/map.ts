@@ -1,7 +1,7 @@
 /**
  * The conversation of `task.map`. After the daemon's `{}`, the caller sends the bytes of the module
- * and of the files, then for each input `{ sizeBytes }` and its bytes, and last `{}`. For each input,
- * in any order, the daemon sends a `MappedInput`, and the bytes of its output and of its files.
+ * and of the files, then for each input `{ sizeBytes }` and its bytes, and last `{}`. For each
+ * input, in any order, the daemon sends a `MappedInput`, and the bytes of its output and files.
  */
 import { createReadStream } from 'node:fs'
 import { type Conversation, type HandlerOptions, UsageError } from '@mycelium/component'
@@ -17,7 +17,7 @@ import type { SubmitterParts } from '../submitter.ts'
 const MESSAGE_BYTES = 2 ** 20
 const announcement = z.object({ sizeBytes: blobSize.optional() })
 
-/** Runs a module for each input that the caller sends. It reads ahead only as far as there is room. */
+/** Runs a module for each input that the caller sends. It reads ahead only while there is room. */
 export async function mapTasks(
   { blobs, submitter }: SubmitterParts,
   {

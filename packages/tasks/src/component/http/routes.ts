@@ -51,7 +51,7 @@ export async function route(call: Call): Promise<void> {
       return await map(call, requestOf(`${hash}`), hold)
     default:
       throw new NoRouteError(
-        'the routes are POST /v1/blobs, GET /v1/blobs/HASH, POST /v1/run/HASH and POST /v1/map/HASH',
+        'the routes are GET /v1/blobs/HASH, and POST /v1/blobs, /v1/run/HASH and /v1/map/HASH',
       )
   }
 }
