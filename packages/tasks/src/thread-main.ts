@@ -1,4 +1,5 @@
 import type { MessagePort } from 'node:worker_threads'
+import { guestNice } from '@mycelium/interface/system'
 
 /** A compiled module: opaque, shared between threads by the engine. */
 export type EngineModule = object & { readonly __engineModule: true }
@@ -102,6 +103,9 @@ function threadMain(port: MessagePort): void {
 }
 
 const PORT = "require('node:worker_threads').parentPort"
+/** A task ranks with the guests. On Linux, a priority belongs to the calling thread. */
+const LOWER = `os => os.setPriority(Math.max(os.getPriority(), ${guestNice()}))`
 
 /** The thread's program, as CommonJS source. */
-export const THREAD_SOURCE: string = `(${threadMain.toString()})(${PORT})`
+export const THREAD_SOURCE: string = `(${LOWER})(require('node:os'));
+(${threadMain.toString()})(${PORT})`

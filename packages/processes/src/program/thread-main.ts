@@ -2,12 +2,13 @@
 import { readlinkSync } from 'node:fs'
 import { getPriority, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
+import { guestNice } from '@mycelium/interface/system'
 import { serveCommand } from '../task/serve-command.ts'
 import { execute } from './execution.ts'
 import { type ThreadData, ThreadPort } from './thread-port.ts'
 
-/** A program gets half of the daemon's share of a core. With much less, a busy guest starves it. */
-const NICE = 3
+/** A program gets half of a guest's share of a core. With much less, a busy guest starves it. */
+const NICE = guestNice() + 3
 
 function runProcess({ init, ...link }: ThreadData): void {
   const port = new ThreadPort(link, () => parentPort?.postMessage(undefined))
