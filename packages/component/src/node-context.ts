@@ -51,7 +51,7 @@ export interface NodeContext extends OfflineContext {
   /** In a large network, its `peers` include the live members that get a link on demand. */
   readonly fabric: Pick<
     Fabric,
-    'nodeId' | 'addresses' | 'peers' | 'roundTripMs' | 'learn' | 'checkPeers'
+    'nodeId' | 'addresses' | 'peers' | 'roundTripMs' | 'learn' | 'checkPeers' | 'useOutsideRelay'
   >
   /**
    * Returns a named transport between members. A name yields the same one across component

@@ -10,16 +10,18 @@ const EARLY_PUBLIC_MAX = 4
 /**
  * Orders a node's addresses for its peers, which take only the first 16. Private ones lead, since
  * they are the shorter way within a LAN. But a machine has one for each bridge of its containers,
- * and those must not displace the public ones.
+ * and those must not displace the public ones, or those behind relays.
  */
 export function inAdvertisedOrder<Address>(own: {
   readonly privates: readonly Address[]
   readonly publics: readonly Address[]
+  readonly relayed?: readonly Address[]
 }): Address[] {
-  const { privates, publics } = own
+  const { privates, publics, relayed = [] } = own
   return [
     ...privates.slice(0, LEADING_MAX),
     ...publics.slice(0, EARLY_PUBLIC_MAX),
+    ...relayed,
     ...privates.slice(LEADING_MAX),
     ...publics.slice(EARLY_PUBLIC_MAX),
   ]
@@ -28,6 +30,11 @@ export function inAdvertisedOrder<Address>(own: {
 /** Returns true if there are listen addresses, and no other machine can reach any of them. */
 export function isLoopbackOnly(listen: readonly string[]): boolean {
   return listen.length > 0 && listen.every((one) => LOOPBACK.test(one) || LOCALHOST.test(one))
+}
+
+/** Returns true if the multiaddr leads through a relay. */
+export function isRelayedAddress(address: string): boolean {
+  return address.includes('/p2p-circuit')
 }
 
 /** Returns the host with which a multiaddr begins, such as `192.0.2.1`. */
@@ -58,5 +65,5 @@ export function reachableAddresses(addresses: readonly string[], cameFrom: strin
 export function isOwnAddress(address: string, own: readonly string[]): boolean {
   const socketOf = (one: string): string => one.replace(/\/p2p\/\w+$/, '')
   const socket = socketOf(address)
-  return !socket.includes('/p2p-circuit') && own.some((one) => socketOf(one) === socket)
+  return !isRelayedAddress(socket) && own.some((one) => socketOf(one) === socket)
 }

@@ -75,6 +75,12 @@ export interface FabricInit {
    * @default by node type
    */
   readonly relay?: boolean
+  /**
+   * Whether to dial through relays that are no members, as `startOutsideRelay` makes them. No
+   * protocol of the host answers such a relay, but its connections appear in libp2p's events.
+   * @default false
+   */
+  readonly outsideRelays?: boolean
   /** Further libp2p services, by name. */
   readonly services?: NonNullable<Libp2pInit['services']>
   /**
@@ -103,6 +109,7 @@ export interface FabricConfig {
   readonly mdns: MulticastDNSInit | undefined
   readonly quietMdns: FabricInit['quietMdns']
   readonly isRelay: boolean
+  readonly usesOutsideRelays: boolean
   readonly services: NonNullable<Libp2pInit['services']>
   readonly reconnect: ReconnectConfig
   readonly links: ConnectionTableConfig
@@ -155,6 +162,7 @@ export function resolveConfig(init: FabricInit): FabricConfig {
     mdns: mdns === false ? undefined : mdns === true ? {} : mdns,
     quietMdns: init.quietMdns,
     isRelay: init.relay ?? preset.isRelay,
+    usesOutsideRelays: init.outsideRelays ?? false,
     services: init.services ?? {},
     reconnect: {
       peersMax: PEERS_MAX,

@@ -130,3 +130,12 @@ export const IDLE_LINK_MS = 30_000
 
 /** How often links are checked for being idle. */
 export const IDLE_POLL_INTERVAL_MS = 5_000
+
+/**
+ * The limits of a relay: how many members may be reachable through it, and how many connections
+ * each may have. libp2p's limits of duration and bytes do not apply.
+ */
+export const RELAY_SERVER = {
+  reservations: { maxReservations: 128, applyDefaultLimit: false },
+  maxInboundHopStreams: 256,
+} as const

@@ -3,15 +3,23 @@ import type { AbortOptions, Defaulted, NodeId } from '@mycelium/interface'
 import {
   ABORT_OPTIONS,
   checkFactory,
+  checkOptions,
   givenOptions,
   type Shape,
 } from '@mycelium/interface/arguments'
-import { type FabricConfig, type FabricInit, resolveConfig } from './config.ts'
+import {
+  checkAddresses,
+  type FabricConfig,
+  type FabricInit,
+  type KnownPeer,
+  resolveConfig,
+} from './config.ts'
 import { STOP_TIMEOUT_MS } from './constants.ts'
 import { Deadline } from './deadline.ts'
 import { FabricListenError, FabricStoppedError } from './errors.ts'
+import type { FabricHost } from './host.ts'
 import { Mesh } from './mesh.ts'
-import type { Fabric, FabricDeps } from './types.ts'
+import type { Fabric, FabricDeps, OutsideRelay, OutsideRelayInit } from './types.ts'
 
 const FABRIC_INIT: Shape<FabricInit> = {
   privateKey: 'object',
@@ -24,6 +32,7 @@ const FABRIC_INIT: Shape<FabricInit> = {
   mdns: 'boolean|object?',
   quietMdns: 'object?',
   relay: 'boolean?',
+  outsideRelays: 'boolean?',
   services: 'object?',
   heartbeatMs: 'number?',
   pingTimeoutMs: 'number?',
@@ -41,9 +50,25 @@ export function createFabric(deps: Defaulted<FabricDeps>, init: FabricInit): Fab
   return new HostingFabric(deps, resolveConfig(init))
 }
 
+/**
+ * Starts a relay that is no member of any network. It sees only encrypted connections. Fabrics with
+ * `outsideRelays` can use it.
+ *
+ * Rejects with a `TypeError` for a wrong option, and with `ERR_FABRIC_LISTEN`.
+ */
+export async function startOutsideRelay(init: OutsideRelayInit): Promise<OutsideRelay> {
+  const shape = { privateKey: 'object', listen: 'array', mayReserve: 'function' } as const
+  checkOptions('startOutsideRelay', init, shape)
+  checkAddresses('listen', init.listen)
+  const { startRelayHost } = await import('./outside-relay.ts')
+  return await startRelayHost(init).catch((cause: unknown) => {
+    throw new FabricListenError(init.listen, { cause })
+  })
+}
+
 class HostingFabric extends Mesh implements Fabric {
   readonly #config: FabricConfig
-  #host: Libp2p | undefined
+  #host: FabricHost | undefined
   #lan: Disposable | undefined
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
@@ -54,6 +79,20 @@ class HostingFabric extends Mesh implements Fabric {
   }
 
   get libp2p(): Libp2p {
+    return this.#started.host
+  }
+
+  useOutsideRelay(relay: KnownPeer | undefined): void {
+    if (!this.#config.usesOutsideRelays) throw new TypeError('outsideRelays must be set')
+    checkAddresses('addresses', relay?.addresses ?? [])
+    if (this.#config.listen.length > 0) this.#started.reservations.useOutside(relay)
+  }
+
+  async dialAddress(address: string, options: AbortOptions = {}): Promise<unknown> {
+    return await this.#started.dialAddress(address, options)
+  }
+
+  get #started(): FabricHost {
     if (this.#host === undefined) throw new TypeError('fabric must be started to have a host')
     return this.#host
   }
@@ -68,9 +107,10 @@ class HostingFabric extends Mesh implements Fabric {
   async #start(): Promise<void> {
     // libp2p is loaded only by processes that start a fabric.
     const { createHost } = await import('./host.ts')
-    const { host, meshHost } = await createHost(this.#config, (peer) => this.mayConnect(peer))
+    const created = await createHost(this.deps, this.#config, (peer) => this.mayConnect(peer))
+    const { host, meshHost } = created
     if (this.#stopping !== undefined) throw new FabricStoppedError()
-    this.#host = host
+    this.#host = created
     host.addEventListener('peer:discovery', ({ detail }) => this.discovered(detail))
     await this.attach(meshHost)
     try {
@@ -109,10 +149,11 @@ class HostingFabric extends Mesh implements Fabric {
       // The caller of `start` has received this error.
     }
     this.#lan?.[Symbol.dispose]()
+    this.#host?.reservations[Symbol.dispose]()
     using deadline = new Deadline(this.deps.clock, STOP_TIMEOUT_MS)
     const { promise, resolve } = Promise.withResolvers<void>()
     deadline.signal.addEventListener('abort', () => resolve())
-    await Promise.race([this.#host?.stop(), promise])
+    await Promise.race([this.#host?.host.stop(), promise])
     this.deps.logger.log('info', 'fabric stopped', { nodeId: this.nodeId })
   }
 

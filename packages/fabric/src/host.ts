@@ -1,14 +1,21 @@
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { identify, type Identify } from '@libp2p/identify'
-import type { ConnectionGater, Libp2p, PeerId, ServiceMap } from '@libp2p/interface'
+import type {
+  Connection,
+  ConnectionGater,
+  Libp2p,
+  PeerId,
+  ServiceMap,
+  Transport,
+} from '@libp2p/interface'
 import { ping, type Ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
-import type { Multiaddr } from '@multiformats/multiaddr'
-import type { NodeId } from '@mycelium/interface'
+import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { guestSubnetTest } from '@mycelium/interface/net'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
-import { hostOf, inAdvertisedOrder, isOwnAddress } from './addresses.ts'
+import { hostOf, inAdvertisedOrder, isOwnAddress, isRelayedAddress } from './addresses.ts'
 import {
   ADDRESSES_MAX,
   CONNECTIONS_MAX,
@@ -16,18 +23,39 @@ import {
   DIALS_MAX,
   INBOUND_PER_SECOND_MAX,
   PENDING_INBOUND_MAX,
+  RELAY_SERVER,
   SERVICE_STREAMS_MAX,
 } from './constants.ts'
 import type { FabricConfig } from './config.ts'
+import { Deadline } from './deadline.ts'
 import { lazyTls } from './lazy-tls.ts'
 import type { MeshHost } from './mesh-host.ts'
 import { patchedYamux } from './muxer.ts'
+import { isOfMember, refuseOutsideStreams, toOutsideRelays } from './outside-relay.ts'
+import { Reservations, type ReservationStore } from './reservations.ts'
+import type { FabricDeps } from './types.ts'
 
 /** The timeout per address, so that one that drops packets leaves time for the others. */
 const ADDRESS_DIAL_TIMEOUT_MS = 4_000
+/** The timeout of a join through a relay, which takes two handshakes one after the other. */
+const RELAYED_JOIN_MS = 20_000
 
-/** The maximum number of members that may be reachable through one relay. */
-const RELAY_RESERVATIONS_MAX = 128
+const SERVICE_STREAMS = {
+  maxInboundStreams: SERVICE_STREAMS_MAX,
+  maxOutboundStreams: SERVICE_STREAMS_MAX,
+}
+
+const CONNECTION_MANAGER: NonNullable<Libp2pOptions['connectionManager']> = {
+  maxConnections: CONNECTIONS_MAX,
+  maxParallelDials: DIALS_MAX,
+  maxPeerAddrsToDial: ADDRESSES_MAX,
+  dialTimeout: DIAL_TIMEOUT_MS,
+  addressDialTimeout: ADDRESS_DIAL_TIMEOUT_MS,
+  // Keep the fabric's order, which rotates on each attempt.
+  addressSorter: () => 0,
+  inboundConnectionThreshold: INBOUND_PER_SECOND_MAX,
+  maxIncomingPendingConnections: PENDING_INBOUND_MAX,
+}
 
 /** Services that every fabric has. */
 interface FabricServices extends ServiceMap {
@@ -35,76 +63,86 @@ interface FabricServices extends ServiceMap {
   ping: Ping
 }
 
-/** The part of libp2p's transport manager that knows where the listeners are. */
-interface Transports {
-  getAddrs(): Multiaddr[]
+/** The parts of libp2p that its host does not expose. */
+interface Internals {
+  readonly transportManager: {
+    getAddrs(): Multiaddr[]
+    getTransports(): readonly (Transport & { readonly reservationStore?: ReservationStore })[]
+    /** Dials without the queue, which joins all dials of a peer and limits the time of each. */
+    dial(address: Multiaddr, options: { readonly signal: AbortSignal }): Promise<Connection>
+  }
+  readonly registrar: Pick<Libp2p, 'handle'>
+}
+
+export interface FabricHost {
+  readonly host: Libp2p
+  readonly meshHost: MeshHost
+  readonly reservations: Reservations
+  dialAddress(address: string, options: AbortOptions): Promise<unknown>
 }
 
 /** Creates a fabric's libp2p host without starting it. */
 export async function createHost(
+  deps: Required<FabricDeps>,
   config: FabricConfig,
   mayConnect: (peer: NodeId) => boolean,
-): Promise<{ readonly host: Libp2p; readonly meshHost: MeshHost }> {
+): Promise<FabricHost> {
   const { connectionEncrypters = [lazyTls()], mdns } = config
   const encryptions: string[] = []
-  let transports: Transports | undefined
-  const options: Libp2pOptions<FabricServices> = {
+  let internals: Internals | undefined
+  const announceFilter = (verified: Multiaddr[]): Multiaddr[] => {
+    const relayed = reservations.addresses.map((address) => multiaddr(address))
+    if (config.announce.length > 0) return [...verified, ...relayed]
+    const listening = internals?.transportManager.getAddrs() ?? []
+    return advertised({ verified, listening, relayed }, config, host.peerId)
+  }
+  const host: Libp2p<FabricServices> = await createLibp2p({
     start: false,
     privateKey: config.privateKey,
-    addresses: {
-      listen: [...config.listen],
-      announce: [...config.announce],
-      announceFilter: (verified) =>
-        config.announce.length > 0 ? verified : advertised(verified, transports, host.peerId),
-    },
+    addresses: { listen: [...config.listen], announce: [...config.announce], announceFilter },
     transports: [
-      (components: Parameters<ReturnType<typeof tcp>>[0] & { transportManager: Transports }) => {
-        transports = components.transportManager
+      (components: Parameters<ReturnType<typeof tcp>>[0] & Internals) => {
+        internals = components
+        if (config.usesOutsideRelays) refuseOutsideStreams(components.registrar)
         return tcp()(components)
       },
       circuitRelayTransport(),
     ],
-    connectionEncrypters: connectionEncrypters.map((create) => (components) => {
-      const encrypter = create(components)
-      encryptions.push(encrypter.protocol)
-      return encrypter
-    }),
+    connectionEncrypters: [
+      ...connectionEncrypters.map((create): typeof create => (components) => {
+        const encrypter = create(components)
+        encryptions.push(encrypter.protocol)
+        return encrypter
+      }),
+      ...(config.usesOutsideRelays ? [toOutsideRelays] : []),
+    ],
     streamMuxers: [() => patchedYamux(yamux()())],
     connectionGater: createGater(mayConnect, () => host.getMultiaddrs().map(String)),
-    connectionManager: {
-      maxConnections: CONNECTIONS_MAX,
-      maxParallelDials: DIALS_MAX,
-      maxPeerAddrsToDial: ADDRESSES_MAX,
-      dialTimeout: DIAL_TIMEOUT_MS,
-      addressDialTimeout: ADDRESS_DIAL_TIMEOUT_MS,
-      // Keep the fabric's order, which rotates on each attempt.
-      addressSorter: () => 0,
-      inboundConnectionThreshold: INBOUND_PER_SECOND_MAX,
-      maxIncomingPendingConnections: PENDING_INBOUND_MAX,
-    },
+    connectionManager: CONNECTION_MANAGER,
     // The fabric has heartbeats of its own.
     connectionMonitor: { enabled: false },
     peerDiscovery: mdns === undefined ? [] : [(await import('@libp2p/mdns')).mdns(mdns)],
     services: {
-      identify: identify({
-        maxInboundStreams: SERVICE_STREAMS_MAX,
-        maxOutboundStreams: SERVICE_STREAMS_MAX,
-      }),
-      ping: ping({
-        maxInboundStreams: SERVICE_STREAMS_MAX,
-        maxOutboundStreams: SERVICE_STREAMS_MAX,
-      }),
-      // Members relay for members without libp2p's default limits.
-      ...(config.isRelay && {
-        relay: circuitRelayServer({
-          reservations: { maxReservations: RELAY_RESERVATIONS_MAX, applyDefaultLimit: false },
-        }),
-      }),
+      identify: identify(SERVICE_STREAMS),
+      ping: ping(SERVICE_STREAMS),
+      ...(config.isRelay && { relay: circuitRelayServer(RELAY_SERVER) }),
       ...config.services,
     },
+  })
+  const transports = internals?.transportManager
+  const store = transports?.getTransports().find((one) => one.reservationStore)?.reservationStore
+  if (!transports || !store) throw new Error('libp2p has no relay transport')
+  const reservations: Reservations = new Reservations({ ...deps, host, store })
+  host.addEventListener('peer:identify', ({ detail }) => {
+    if (config.listen.length > 0 && isOfMember(detail.connection)) reservations.identified(detail)
+  })
+  const dialAddress: FabricHost['dialAddress'] = async (address, { signal }) => {
+    if (!isRelayedAddress(address)) return await host.dial(multiaddr(address), signal && { signal })
+    using deadline = new Deadline(deps.clock, RELAYED_JOIN_MS)
+    const signals = [deadline.signal, ...(signal ? [signal] : [])]
+    return await transports.dial(multiaddr(address), { signal: AbortSignal.any(signals) })
   }
-  const host: Libp2p<FabricServices> = await createLibp2p(options)
-  return { host, meshHost: meshHostOf(host, encryptions) }
+  return { host, meshHost: meshHostOf(host, transports, encryptions), reservations, dialAddress }
 }
 
 /**
@@ -112,36 +150,49 @@ export async function createHost(
  * it, which no member offers, so this adds those of the listeners.
  */
 function advertised(
-  verified: readonly Multiaddr[],
-  transports: Transports | undefined,
+  own: Readonly<Record<'verified' | 'listening' | 'relayed', readonly Multiaddr[]>>,
+  { listen }: FabricConfig,
   self: PeerId,
 ): Multiaddr[] {
   const suffix = `/p2p/${self.toString()}`
-  const listening = (transports?.getAddrs() ?? []).map((address) =>
+  const listening = own.listening.map((address) =>
     address.toString().endsWith(suffix) ? address : address.encapsulate(suffix),
   )
+  // Unasked, libp2p adds every address of a relay, even that of its loopback interface.
+  const listensAtRelay = listen.some(isRelayedAddress)
   const isOfGuests = guestSubnetTest()
   const seen = new Set<string>()
   const isWanted = (address: Multiaddr): boolean => {
     const text = address.toString()
     const isNew = !seen.has(text)
     seen.add(text)
-    return isNew && !isOfGuests(hostOf(text))
+    return isNew && !isOfGuests(hostOf(text)) && (listensAtRelay || !isRelayedAddress(text))
   }
-  const privates = verified.filter(isWanted)
-  return inAdvertisedOrder({ privates, publics: listening.filter(isWanted) })
+  const privates = own.verified.filter(isWanted)
+  return inAdvertisedOrder({ privates, publics: listening.filter(isWanted), relayed: own.relayed })
 }
 
-function meshHostOf(host: Libp2p<FabricServices>, encryptions: readonly string[]): MeshHost {
+function meshHostOf(
+  host: Libp2p<FabricServices>,
+  transports: Internals['transportManager'],
+  encryptions: readonly string[],
+): MeshHost {
+  const proven = (connection: Connection): void => {
+    if (isOfMember(connection)) return
+    const error = new Error('no proof of membership')
+    connection.abort(error)
+    throw error
+  }
   return {
     events: host,
     encryptions,
     addresses: () => host.getMultiaddrs(),
     connections: () => host.getConnections(),
-    // Every encrypter of this host was configured as sufficient proof.
-    isProven: () => true,
+    // Every other encrypter of this host was configured as sufficient proof.
+    isProven: isOfMember,
     handle: (...handler) => host.handle(...handler),
-    dial: (_, addresses, signal) => host.dial(addresses, { signal }),
+    dial: async (_, addresses, signal) => proven(await host.dial(addresses, { signal })),
+    dialRelayed: async (address, signal) => proven(await transports.dial(address, { signal })),
     identify: (connection) => host.services.identify.identify(connection),
   }
 }

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { createFabric } from './fabric.ts'
+export { createFabric, startOutsideRelay } from './fabric.ts'
 export { fabric } from './service.ts'
 export type { FabricComponents, FabricServiceInit } from './service.ts'
 export { lazyTls } from './lazy-tls.ts'
@@ -17,6 +17,7 @@ export type {
   LanDiscoveryInit,
 } from './lan-discovery.ts'
 export type { Fabric, FabricDeps, FabricEvents, FabricService, PeerView } from './types.ts'
+export type { OutsideRelay, OutsideRelayInit } from './types.ts'
 export type { FabricInit, KnownPeer } from './config.ts'
 export type { LinkLimit } from './core/link-demand.ts'
 export type { PeerClock } from './peer-clocks.ts'

@@ -20,6 +20,8 @@ export interface MeshHost {
   handle(protocol: string, handler: StreamHandler, options: StreamHandlerOptions): Promise<void>
   /** Makes an authenticated connection, or rejects. */
   dial(peer: NodeId, addresses: Multiaddr[], signal: AbortSignal): Promise<unknown>
+  /** Dials one relayed address, independently of `dial`. If absent, `dial` takes those too. */
+  dialRelayed?(address: Multiaddr, signal: AbortSignal): Promise<unknown>
   /** Triggers a `peer:identify` event, or rejects. */
   identify(connection: Connection): Promise<unknown>
 }

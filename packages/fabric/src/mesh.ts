@@ -1,6 +1,6 @@
 import type { Connection, IdentifyResult, PeerInfo, Stream } from '@libp2p/interface'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
-import { multiaddr } from '@multiformats/multiaddr'
+import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { checkType } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import type { AbortOptions, Defaulted, Logger, NodeId } from '@mycelium/interface'
@@ -27,12 +27,17 @@ import { mayClose } from './idle-links.ts'
 import { handleProven, type MeshHost } from './mesh-host.ts'
 import { type PeerClock, PeerClocks } from './peer-clocks.ts'
 import { heartbeatHandlers } from './ping.ts'
+import { RelayFallback } from './relay-fallback.ts'
 import { resolveTransport, type TransportInit } from './transport-config.ts'
 import { type FabricTransport, ProtocolTransport } from './transport.ts'
 import { type DuplicatePair, DuplicateIdentities, type TwinsFound } from './duplicate-identity.ts'
 import type { FabricDeps, FabricEvents, FabricService, PeerView } from './types.ts'
 
 const SILENT: Logger = { log: () => {} }
+
+function multiaddrsOf(peer: NodeId, addresses: readonly string[]): Multiaddr[] {
+  return dialableAddresses(peer, addresses).map((address) => multiaddr(address))
+}
 
 /** The part of a fabric that manages peers and transports, whoever owns the libp2p host. */
 export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricService {
@@ -41,6 +46,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   readonly #config: MeshConfig
   readonly #table: ConnectionTable
   readonly #dialler: Dialler
+  readonly #fallback: RelayFallback
   readonly #life: Incarnation
   readonly #twins: DuplicateIdentities
   readonly #clocks: PeerClocks
@@ -75,6 +81,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
       {
         up: (peer) => this.#up(peer),
         moved: (peer) => {
+          this.#noteRelayed(peer)
           for (const transport of this.#transports.values()) transport.moved(peer)
         },
         down: (peer) => this.#down(peer),
@@ -90,6 +97,13 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
       },
       config.reconnect,
     )
+    this.#fallback = new RelayFallback({
+      ...this.deps,
+      addressesOf: (peer) => this.known.find((one) => one.peer === peer)?.addresses ?? [],
+      dialDirect: async (peer, addresses, signal) =>
+        await this.#host?.dial(peer, multiaddrsOf(peer, addresses), signal),
+      dialRelayed: (...dial) => this.#dialRelayed(...dial),
+    })
     for (const { peer, addresses } of config.peers) this.learn(peer, addresses)
   }
 
@@ -301,7 +315,12 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     })
   }
 
+  #noteRelayed(peer: NodeId): void {
+    this.#fallback.changed(peer, this.#table.used(peer)?.direct === false)
+  }
+
   #up(peer: NodeId): void {
+    this.#noteRelayed(peer)
     this.#demand.up(peer, this.deps.clock.now())
     this.#dialler.step({ type: 'up', peer })
     this.#clocks.forget(peer)
@@ -311,6 +330,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   }
 
   #down(peer: NodeId): void {
+    this.#noteRelayed(peer)
     this.#demand.down(peer, this.deps.clock.now())
     this.#dialler.step({ type: 'down', peer })
     this.#clocks.forget(peer)
@@ -357,8 +377,8 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     using deadline = new Deadline(this.deps.clock, DIAL_TIMEOUT_MS)
     const signal = AbortSignal.any([cancelled, deadline.signal])
     try {
-      const dialable = dialableAddresses(peer, addresses).map((address) => multiaddr(address))
-      await this.#host?.dial(peer, dialable, signal)
+      if (this.#host?.dialRelayed) await this.#fallback.dial(peer, addresses, signal)
+      else await this.#host?.dial(peer, multiaddrsOf(peer, addresses), signal)
     } catch (error) {
       const isMissed = !this.#table.used(peer) && this.known.some((one) => one.peer === peer)
       if (isMissed) void this.#clocks.dialFailed({ peer, addresses }, error)
@@ -366,6 +386,20 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     } finally {
       this.#notOpened(peer)
     }
+  }
+
+  /** Tries the relays one after the other. The fabric rotates them between dials. */
+  async #dialRelayed(peer: NodeId, all: readonly string[], signal: AbortSignal): Promise<void> {
+    let failure: unknown
+    for (const address of multiaddrsOf(peer, all)) {
+      signal.throwIfAborted()
+      try {
+        return void (await this.#host?.dialRelayed?.(address, signal))
+      } catch (error) {
+        failure = error
+      }
+    }
+    throw failure
   }
 
   /** Learns a peer's addresses. Only peers that passed the encrypter and the gate get here. */

@@ -80,6 +80,18 @@ export interface Fabric extends TypedEvents<FabricEvents>, Startable {
    * without a message. Links that peers open are always accepted.
    */
   limitLinks?(limit: LinkLimit | undefined): void
+  /**
+   * Keeps this node reachable through a relay that is no member, or no longer if it is `undefined`.
+   * Relays among the members need no such call.
+   *
+   * @throws {TypeError} the fabric is not started or lacks `outsideRelays`, or an address is invalid
+   */
+  useOutsideRelay?(relay: KnownPeer | undefined): void
+  /**
+   * Connects to one multiaddr, as a join does. A relayed one gets more time than libp2p gives it.
+   * Rejects with a `TypeError` if the fabric is not started.
+   */
+  dialAddress?(address: string, options?: AbortOptions): Promise<unknown>
   /** Stops dialling the peer. An existing connection stays open. */
   forget(peer: NodeId): void
   /**
@@ -106,4 +118,22 @@ export interface Fabric extends TypedEvents<FabricEvents>, Startable {
 }
 
 /** A fabric inside an existing libp2p host, with which it starts and stops. */
-export type FabricService = Omit<Fabric, keyof Startable | 'libp2p'>
+export type FabricService = Omit<
+  Fabric,
+  keyof Startable | 'libp2p' | 'useOutsideRelay' | 'dialAddress'
+>
+
+export interface OutsideRelayInit {
+  /** The relay's Ed25519 key: 32 bytes of seed, and then the public key. */
+  readonly privateKey: Uint8Array
+  /** The multiaddrs to listen on. */
+  readonly listen: readonly string[]
+  /** Returns true for the nodes that may be reachable through it. Anyone may call those. */
+  readonly mayReserve: (node: NodeId) => boolean
+}
+
+/** A running relay that is no member. */
+export interface OutsideRelay extends AsyncDisposable {
+  /** The multiaddrs that it listens on. */
+  readonly addresses: readonly string[]
+}

@@ -6,7 +6,7 @@
  */
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
-import { type AddressInfo, isIP, type Server } from 'node:net'
+import { type AddressInfo, BlockList, isIP, type Server } from 'node:net'
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os'
 import { parseIpv4 } from './ipv4.ts'
 
@@ -153,4 +153,20 @@ export function dialableHosts(
   const outside = hosts.filter((host) => !LOOPBACK.test(host) && !isOfGuests(host))
   const foreign = outside.filter((host) => !own.includes(host))
   return [...(foreign.length > 0 ? foreign : outside), ...hosts.filter((one) => LOOPBACK.test(one))]
+}
+
+/**
+ * Returns true if packets for this host pass a router, which may keep out connections in the other
+ * direction. A DNS name counts as such a host.
+ */
+export function isBehindRouter(
+  host: string,
+  interfaces: Interfaces = networkInterfaces(),
+): boolean {
+  const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 6 ? 'ipv6' : 'ipv4')
+  if (LOOPBACK.test(host)) return false
+  const near = new BlockList()
+  for (const { address, cidr } of Object.values(interfaces).flatMap((all = []) => all))
+    if (cidr) near.addSubnet(address, Number(cidr.split('/')[1]), familyOf(address))
+  return isIP(host) === 0 || !near.check(host, familyOf(host))
 }

@@ -1,5 +1,4 @@
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
-import { multiaddr } from '@multiformats/multiaddr'
 import { createFabric, createSystemClock, createSystemRandom, lazyTls } from '@mycelium/fabric'
 import { type JoinInit, recoveryOf } from '@mycelium/identity'
 import type { AbortOptions } from '@mycelium/interface'
@@ -24,14 +23,15 @@ export async function joinNetwork(
     connectionEncrypters: [membership.secure(lazyTls())],
     services: { membership: membership.service },
     listen: [],
+    outsideRelays: true,
   })
   await fabric.start(options)
   let mayRedial = true
   const init: JoinInit = {
     ...options,
     dial: async (address, { signal }) => {
-      const dial = (): Promise<unknown> =>
-        fabric.libp2p.dial(multiaddr(address), signal && { signal })
+      const dial = async (): Promise<unknown> =>
+        await fabric.dialAddress?.(address, signal && { signal })
       const since = deps.clock.now()
       await dial().catch((error: unknown) => {
         if (!mayRedial || deps.clock.now() - since < SLOW_DIAL_MS) throw error

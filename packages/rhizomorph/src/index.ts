@@ -37,6 +37,14 @@ export type {
   NodeChannelsInit,
   NodeOpenOptions,
 } from './node-types.ts'
+export {
+  dialLinkRelay,
+  type LinkRelay,
+  type LinkRelayDeps,
+  type LinkRelayInit,
+  startLinkRelay,
+} from './outside-relay.ts'
+export type { RendezvousPoint } from './rendezvous.ts'
 export type { WebSocketsInit } from './link-listeners.ts'
 export type { NodeKeys } from './link-peer.ts'
 export type { TlsCredentials, TlsEngine } from './tls-sockets.ts'

@@ -9,6 +9,7 @@ import {
   INTRODUCTION_VERSION,
   type IntroductionAnswer,
   PROBES_VERSION,
+  SPARE_HOSTS_VERSION,
 } from './introduction-wire.ts'
 import {
   isSameMac,
@@ -30,6 +31,8 @@ export interface IntroducerDeps {
   readonly hasSession: (key: string) => boolean
   /** Returns true if another connection can be relayed. */
   readonly mayRelay: () => boolean
+  /** Starts to connect to a relay. Returns false if this node cannot do that. */
+  readonly meet?: (relay: NodeId, id: Uint8Array) => boolean
   /** Where this node listens now. */
   readonly where: () => Omit<IntroductionAnswer, 'token'>
   /** Returns those of this machine's addresses that are not wired. */
@@ -73,8 +76,8 @@ export class Introducer {
     if (!mayLink(from)) {
       throw new NotIntroducedError('ERR_RHIZOMORPH_NOT_ALLOWED', `${from} may have no links`)
     }
-    const { version = 1 } = request.op === 'relay' ? {} : request
-    const where = this.#where(version)
+    const { version = 1 } = 'id' in request ? {} : request
+    const where = this.#where(version, from)
     switch (request.op) {
       case 'where':
         return encodeAnswer({ ...where, ...(version >= PROBES_VERSION && { probes: true }) })
@@ -93,12 +96,20 @@ export class Introducer {
         const token = this.#issue(from, id, { purpose: '', relayTo: to })
         return encodeAnswer({ token, ...where })
       }
+      case 'meet':
+        if (this.#deps.meet?.(request.at, request.id)) return encodeAnswer(where)
+        throw new NotIntroducedError(
+          'ERR_RHIZOMORPH_NO_RELAY',
+          `this node cannot use ${request.at}`,
+        )
     }
   }
 
   /** Returns this node's addresses. Wired ones come first, since peers use only the first few. */
-  #where(version: number): IntroductionAnswer {
-    const { hosts: all, port, webSockets } = this.#deps.where()
+  #where(version: number, asker: NodeId): IntroductionAnswer {
+    const { hosts: all, port, webSockets, meetsAt = [] } = this.#deps.where()
+    // A node that only this one can connect to must find itself among the relays.
+    const relays = meetsAt.toSorted((one, other) => +(other === asker) - +(one === asker))
     const spare = this.#deps.spareAmong(all)
     const hosts = [...all.filter((host) => !spare.includes(host)), ...spare].slice(0, LINKS_MAX)
     const spareHosts = hosts.filter((host) => spare.includes(host))
@@ -106,7 +117,8 @@ export class Introducer {
       hosts,
       port,
       ...(version > 1 && webSockets && { webSockets: webSockets.slice(0, LINKS_MAX) }),
-      ...(version >= INTRODUCTION_VERSION && { spareHosts }),
+      ...(version >= SPARE_HOSTS_VERSION && { spareHosts }),
+      ...(version >= INTRODUCTION_VERSION && { meetsAt: relays.slice(0, LINKS_MAX) }),
     }
   }
 
@@ -138,6 +150,7 @@ export class Introducer {
       if (known?.node !== ends.from || !isRight(known.secret)) return undefined
       return { for: 'session', key, purpose: known.purpose }
     }
+    if (proof.purpose === 'meet' || proof.purpose === 'serve') return undefined
     const now = this.#deps.clock.now()
     const introduction = this.#introductions.take(key, ends.from, now)
     if (introduction === undefined || !isRight(introduction.token)) return undefined

@@ -20,8 +20,10 @@ const HOST_CHARS_MAX = 64
 const WEB_SOCKET_ADDRESS = /^wss?:\/\/[^\s/?#@\\]+$/
 /** Long enough for a host name of 253 characters. */
 const WEB_SOCKET_ADDRESS_CHARS_MAX = 270
-/** The protocol version, whose responses have `spareHosts`. Version 1 is implicit. */
-export const INTRODUCTION_VERSION = 4
+/** The protocol version, whose responses have `meetsAt`. Version 1 is implicit. */
+export const INTRODUCTION_VERSION = 5
+/** The first version whose responses have `spareHosts`. */
+export const SPARE_HOSTS_VERSION = 4
 /** The version of a request for the ports to probe, whose response has `probes`. */
 export const PROBES_VERSION = 3
 /** The error code with which a peer rejects a request that it does not understand. */
@@ -41,6 +43,8 @@ export type IntroductionRequest =
   | { readonly op: 'where'; readonly version?: number }
   /** Requests a token for a connection to `to` that this node relays. */
   | { readonly op: 'relay'; readonly id: Uint8Array; readonly to: NodeId }
+  /** Asks this node to connect to the relay `at`, where the caller waits under `id`. */
+  | { readonly op: 'meet'; readonly id: Uint8Array; readonly at: NodeId }
 
 export interface IntroductionAnswer {
   /** Absent in the answer to `where`. */
@@ -56,6 +60,8 @@ export interface IntroductionAnswer {
    * field also understands the rank in a hello.
    */
   readonly spareHosts?: readonly string[]
+  /** The relays to which this node connects on request, since version 5. */
+  readonly meetsAt?: readonly NodeId[]
 }
 
 /** Formats a host for use before a port, with brackets around an IPv6 address. */
@@ -99,6 +105,13 @@ export function decodeRequest(bytes: Uint8Array): IntroductionRequest {
         to: textIn(map, 'to', NODE_ID_BYTES_MAX) as NodeId,
         ...noOther(map, ['op', 'id', 'to']),
       }
+    case 'meet':
+      return {
+        op,
+        id: bytesIn(map, 'id', SESSION_ID_BYTES),
+        at: textIn(map, 'at', NODE_ID_BYTES_MAX) as NodeId,
+        ...noOther(map, ['op', 'id', 'at']),
+      }
     default:
       throw new IntroductionError('an unknown request')
   }
@@ -109,11 +122,12 @@ export function decodeAnswer(bytes: Uint8Array): IntroductionAnswer {
   const map = mapIn(bytes)
   const { port } = map
   const isHost = ({ length }: string): boolean => length > 0 && length <= HOST_CHARS_MAX
+  const isNode = ({ length }: string): boolean => length > 0 && length <= NODE_ID_BYTES_MAX
   const hosts = textsIn(map, 'hosts', isHost)
   if (typeof port !== 'number' || !Number.isInteger(port) || port < 0 || port > 65_535) {
     throw new IntroductionError('an invalid port')
   }
-  noOther(map, ['token', 'hosts', 'port', 'webSockets', 'probes', 'spareHosts'])
+  noOther(map, ['token', 'hosts', 'port', 'webSockets', 'probes', 'spareHosts', 'meetsAt'])
   return {
     ...('token' in map && { token: bytesIn(map, 'token', TOKEN_BYTES) }),
     hosts,
@@ -121,6 +135,7 @@ export function decodeAnswer(bytes: Uint8Array): IntroductionAnswer {
     ...('webSockets' in map && { webSockets: textsIn(map, 'webSockets', isWebSocketAddress) }),
     ...('probes' in map && { probes: map['probes'] === true }),
     ...('spareHosts' in map && { spareHosts: textsIn(map, 'spareHosts', isHost) }),
+    ...('meetsAt' in map && { meetsAt: textsIn(map, 'meetsAt', isNode) as NodeId[] }),
   }
 }
 

@@ -20,9 +20,11 @@ export const TOKEN_BYTES = 32
 /**
  * The role of a connection. `introduce` is a session's first link, proven by a token. `resume` is a
  * further link, proven by a secret derived on the first. `relay` asks to be relayed, by a token.
+ * `meet` asks to be joined with the other connection of the same id, and `serve` is for the service
+ * of an outside relay. For those two the certificate is all the proof, and the MAC is empty.
  */
-export type LinkPurpose = 'introduce' | 'resume' | 'relay'
-const PURPOSES: readonly LinkPurpose[] = ['introduce', 'resume', 'relay']
+export type LinkPurpose = 'introduce' | 'resume' | 'relay' | 'meet' | 'serve'
+const PURPOSES: readonly LinkPurpose[] = ['introduce', 'resume', 'relay', 'meet', 'serve']
 
 /** The first message on each connection, sent by the dialer. */
 export interface LinkProof {

@@ -24,6 +24,7 @@ const INIT: Shape<NodeChannelsInit> = {
   linksMin: 'number?',
   localAddresses: 'function?',
   relays: 'function?',
+  rendezvous: 'function?',
   isRelay: 'boolean?',
   engine: 'string?',
   webSockets: 'object?',

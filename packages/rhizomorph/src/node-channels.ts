@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream'
 import type { LinkSocket } from './link-socket.ts'
 import {
   type AbortOptions,
@@ -53,6 +54,8 @@ import type {
   NodeOpenOptions,
 } from './node-types.ts'
 import { ProviderState } from './provider-state.ts'
+import { RendezvousGuest } from './rendezvous-guest.ts'
+import { meetAt, Rendezvous, type RendezvousPoint } from './rendezvous.ts'
 import { SessionDialler, type SessionDiallerInit } from './session-dialler.ts'
 import { spareAmong } from './spare-addresses.ts'
 import { refuse, type TlsCredentials, type TlsInit } from './tls-sockets.ts'
@@ -95,6 +98,7 @@ class IntroducedChannels implements NodeChannels {
   readonly #acceptor: ChannelAcceptor
   readonly #introducer: Introducer
   readonly #relays = new LinkRelays()
+  readonly #rendezvous: Rendezvous
   readonly #opened = new Set<DuplexChannel>()
   readonly #listeners: LinkListeners
   readonly #attempts: DirectAttempts
@@ -115,6 +119,7 @@ class IntroducedChannels implements NodeChannels {
       localAddresses: _____,
       relays: ______,
       isRelay: _______,
+      rendezvous: _________,
       engine,
       webSockets: ________,
       ...rest
@@ -133,6 +138,11 @@ class IntroducedChannels implements NodeChannels {
       { ...deps, onSocket },
       { ...init, tls: this.#tls, handshakeMs: connectMs, sessionsMax },
     )
+    this.#rendezvous = new Rendezvous(deps.clock)
+    const failed = (relay: NodeId, error: unknown): void =>
+      this.#log('debug', 'no rendezvous', { relay, error: String(error) })
+    const meeting = { tls: this.#tls, points: () => this.#points, signal: this.#ends.signal }
+    const guest = new RendezvousGuest({ ...deps, ...meeting, onSocket, failed }, connectMs)
     this.#acceptor = new ChannelAcceptor(
       { ...deps, idleKeepAlive: this.#idleKeepAlive },
       deps.transport.self,
@@ -145,11 +155,18 @@ class IntroducedChannels implements NodeChannels {
       expects: (purpose) => this.#acceptor.expects(purpose),
       hasSession: (key) => this.#acceptor.has(key),
       mayRelay: () => init.isRelay === true && this.#relays.hasRoom,
-      where: () => {
-        const hosts = init.reachable()
-        return { hosts, port: this.port ?? 0, webSockets: this.#listeners.webSocketsAt(hosts) }
-      },
+      meet: (relay, id) => guest.meet(relay, id),
+      where: () => this.#where(),
     })
+  }
+
+  #where(): IntroductionAnswer {
+    const [hosts, meetsAt] = [this.#init.reachable(), this.#points.map(({ node }) => node)]
+    return { hosts, port: this.port ?? 0, webSockets: this.#listeners.webSocketsAt(hosts), meetsAt }
+  }
+
+  get #points(): readonly RendezvousPoint[] {
+    return this.#init.rendezvous?.() ?? []
   }
 
   renew(credentials: TlsCredentials): void {
@@ -179,6 +196,11 @@ class IntroducedChannels implements NodeChannels {
 
   get #local(): NodeId {
     return this.#deps.transport.self
+  }
+
+  /** A delegate has the id of its node, but not the port at which that relays. */
+  get #isRendezvous(): boolean {
+    return this.#points.some(({ node, port }) => node === this.#local && port === this.port)
   }
 
   // ---- lifecycle
@@ -214,6 +236,7 @@ class IntroducedChannels implements NodeChannels {
     const closed = this.#listeners.close()
     for (const channel of this.#opened) channel.abort(reason)
     this.#relays.drop()
+    this.#rendezvous.drop(() => true)
     await this.#acceptor.stop(reason)
     await closed
   }
@@ -226,6 +249,7 @@ class IntroducedChannels implements NodeChannels {
     checkType('node', node, 'string')
     this.#introducer.drop(node)
     this.#relays.drop(node)
+    this.#rendezvous.drop((one) => one === node)
     for (const channel of [...this.#opened, ...this.#acceptor.channels]) {
       if (channel.remote === node) channel.abort(reason)
     }
@@ -239,6 +263,7 @@ class IntroducedChannels implements NodeChannels {
         if (!trust.mayLink(remote))
           this.drop(remote, new Error(`${remote} is no longer authorized`))
       }
+      this.#rendezvous.drop((node) => !trust.mayLink(node))
       if (!this.#ends.signal.aborted) this.#recheckLater()
     })
     this.#ends.signal.addEventListener('abort', cancel, { once: true })
@@ -260,7 +285,11 @@ class IntroducedChannels implements NodeChannels {
     const { link } = options
     const dialler = this.#diallerFor({ remote, purpose, session, token: answer.token, link })
     const pathsOf = (now: IntroductionAnswer, links: readonly LinkStats[]): ChannelPath[] =>
-      dialler.paths(now, { relays: this.#relaysTo(remote), up: links.map(({ name }) => name) })
+      dialler.paths(now, {
+        relays: this.#relaysTo(remote),
+        meetsAt: remote === this.#local ? [] : this.#points.map(({ node }) => node),
+        up: links.map(({ name }) => name),
+      })
     const paths = pathsOf(answer, [])
     if (paths.length === 0) throw new BulkUnreachableError(remote, 'it has no address')
     const init = { local: this.#local, remote, purpose, sessionId: session, paths }
@@ -306,7 +335,7 @@ class IntroducedChannels implements NodeChannels {
   /** Sends a request with the newest version, and again without one if the peer is too old. */
   async #requestNewest(
     remote: NodeId,
-    request: Exclude<IntroductionRequest, { readonly op: 'relay' }>,
+    request: Exclude<IntroductionRequest, { readonly op: 'relay' | 'meet' }>,
     options: AbortOptions,
   ): Promise<IntroductionAnswer> {
     try {
@@ -341,10 +370,24 @@ class IntroducedChannels implements NodeChannels {
       peerOf: (socket: LinkSocket) => identifyPeer(socket, this.#deps),
       askRelay: async (relay: NodeId, id: Uint8Array, options: AbortOptions) =>
         await this.#ask(relay, { op: 'relay', id, to: init.remote }, options),
+      meet: (relay: NodeId, signal: AbortSignal) => this.#meetAt(relay, init.remote, signal),
     }
     const { linksMin = 1, linksMax = LINKS_DEFAULT, localAddresses = () => [] } = this.#init
     const local = this.#local
     return new SessionDialler(deps, { ...init, local, linksMin, linksMax, localAddresses })
+  }
+
+  /** Connects to a relay, and at the same time asks the peer to do so. */
+  async #meetAt(relay: NodeId, remote: NodeId, signal: AbortSignal): Promise<Duplex> {
+    const point = this.#points.find(({ node }) => node === relay)
+    if (point === undefined) throw new IntroductionError(`${relay} is no longer a relay`)
+    const id = this.#deps.random.bytes(SESSION_ID_BYTES)
+    const refused = new AbortController()
+    this.#ask(remote, { op: 'meet', id, at: relay }, { signal }).catch((error: unknown) =>
+      refused.abort(error),
+    )
+    const deps = { ...this.#deps, tls: this.#tls }
+    return await meetAt(deps, point, id, AbortSignal.any([signal, refused.signal]))
   }
 
   #relaysTo(remote: NodeId): readonly NodeId[] {
@@ -423,6 +466,8 @@ class IntroducedChannels implements NodeChannels {
     { node: from, delegation }: LinkPeer,
     proof: LinkProof,
   ): Promise<void> {
+    if (proof.purpose === 'meet' && this.#isRendezvous)
+      return this.#rendezvous.add(socket, from, proof.id)
     const ends = { from, to: this.#local }
     const proven = this.#introducer.check(proof, ends, exporterOf(socket))
     if (proven === undefined) return refuse(socket)

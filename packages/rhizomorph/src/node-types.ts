@@ -14,6 +14,7 @@ import type { ChannelInit, IdleKeepAliveRule } from './channel-config.ts'
 import type { WebSocketsInit } from './link-listeners.ts'
 import type { NodeKeys } from './link-peer.ts'
 import type { LinkedChannel } from './linked-channel.ts'
+import type { RendezvousPoint } from './rendezvous.ts'
 import type { TlsCredentials, TlsEngine } from './tls-sockets.ts'
 
 /** Identifies nodes and decides which may have links. */
@@ -74,6 +75,12 @@ export interface NodeChannelsInit extends ChannelInit {
    * @default none
    */
   readonly relays?: (remote: NodeId) => readonly NodeId[]
+  /**
+   * Returns the relays to which this end can connect, the best first. If no direct link works, a
+   * channel uses one that both ends have. A provider that lists itself is such a relay.
+   * @default none
+   */
+  readonly rendezvous?: () => readonly RendezvousPoint[]
   /**
    * Whether this node relays connections for others.
    * @default false

@@ -14,6 +14,9 @@ import { encodeLinkProof, exporterOf, macOf, readExactly, resumeSecretOf } from 
 import { pathNameOf, type TlsAddress } from './tls-address.ts'
 import { dialTls, refuse, type TlsInit, type TlsTarget } from './tls-sockets.ts'
 
+/** The most relays at which the two ends of a session meet. The second is for when one fails. */
+const RENDEZVOUS_MAX = 2
+
 const LOOPBACK = /^(?:127\..*|::1|\[::1\]|localhost)$/
 
 /** Requests a relay token over the fabric. */
@@ -29,6 +32,8 @@ export interface SessionDiallerDeps {
   /** Identifies the peer by its certificate. */
   readonly peerOf: (socket: LinkSocket) => LinkPeer | undefined
   readonly askRelay: AskRelay
+  /** Meets the peer at a relay, and resolves to a stream that leads to it. */
+  readonly meet?: (relay: NodeId, signal: AbortSignal) => Promise<Duplex>
   readonly attempts: DirectAttempts
   /** Returns those of this machine's addresses that are not wired. */
   readonly spareAmong: (addresses: readonly string[]) => readonly string[]
@@ -53,6 +58,8 @@ export interface SessionDiallerInit {
 /** The current relays and links, which affect the choice of paths. */
 export interface PathsNow {
   readonly relays: readonly NodeId[]
+  /** The relays to which this end can connect. */
+  readonly meetsAt?: readonly NodeId[]
   /** Names of the links that work. */
   readonly up: readonly string[]
 }
@@ -65,6 +72,11 @@ export class SessionDialler {
   #secret: Uint8Array | undefined
   /** The names of the direct paths. */
   #direct: readonly string[] = []
+  /**
+   * True once a direct link has worked. The session then never falls back on a rendezvous, whose
+   * attempts would hide that the peer's process has ended.
+   */
+  #wasDirect = false
 
   constructor(deps: SessionDiallerDeps, init: SessionDiallerInit) {
     this.#deps = deps
@@ -82,11 +94,11 @@ export class SessionDialler {
   }
 
   /**
-   * Returns the paths to the peer: direct, WebSocket and relayed. WebSocket paths are a fallback.
-   * No new one is offered while a direct link works, and each waits until all direct paths have
-   * failed. This is decided here, not in the session, because failures are shared between channels.
+   * Returns the paths to the peer: direct, WebSocket and relayed. WebSocket paths and rendezvous are
+   * fallbacks. No new one is offered while a direct link works, and each waits until all direct
+   * paths have failed. This is decided here, not in the session, because channels share failures.
    */
-  paths(answer: IntroductionAnswer, { relays, up }: PathsNow): ChannelPath[] {
+  paths(answer: IntroductionAnswer, { relays, meetsAt = [], up }: PathsNow): ChannelPath[] {
     const { linksMax, link } = this.#init
     const isWanted = ({ key }: ChannelPath): boolean => link === undefined || key === link
     const { webSockets = [], spareHosts = [] } = answer
@@ -104,7 +116,15 @@ export class SessionDialler {
       .filter((address) => !isDirect || up.includes(address))
       .slice(0, linksMax)
       .map((address) => this.#webSocketPath(address))
-    const others = [...fallback, ...relays.map((relay) => this.#relayedPath(relay))]
+    this.#wasDirect ||= isDirect
+    const shared = meetsAt
+      .filter((relay) => !this.#wasDirect && answer.meetsAt?.includes(relay))
+      .slice(0, RENDEZVOUS_MAX)
+    const others = [
+      ...fallback,
+      ...shared.map((relay) => this.#rendezvousPath(relay)),
+      ...relays.filter((relay) => !shared.includes(relay)).map((relay) => this.#relayedPath(relay)),
+    ]
     const more = [...others, ...this.#repeated(wired.length > 0 ? wired : spare)]
     return [...direct, ...more.filter(isWanted)].slice(0, LINKS_MAX)
   }
@@ -170,6 +190,16 @@ export class SessionDialler {
       return await this.#connectThrough(await dialWebSocket(address, signal), signal)
     }
     return { key: address, connect }
+  }
+
+  #rendezvousPath(relay: NodeId): ChannelPath {
+    const connect: ChannelPath['connect'] = async ({ signal }) => {
+      await this.#deps.attempts.allFailed(() => this.#direct, signal)
+      const outer = await this.#deps.meet?.(relay, signal)
+      if (outer === undefined) throw new LinkProofError(`this end cannot use ${relay}`)
+      return await this.#connectThrough(outer, signal)
+    }
+    return { key: `through ${relay}`, connect }
   }
 
   #relayedPath(relay: NodeId): ChannelPath {

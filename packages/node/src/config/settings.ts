@@ -34,8 +34,8 @@ const shape = {
    */
   mdns: yesOrNo.default(false),
   /**
-   * Whether to relay connections between nodes that cannot reach each other, and to relay links in
-   * addition to their direct ones.
+   * Whether a light node relays links in addition to their direct ones. Every full or light node
+   * relays between members that cannot reach each other, whatever this setting is.
    */
   relay: yesOrNo.default(false),
   /** The least severe level that the daemon logs. `log --level` changes it without a restart. */

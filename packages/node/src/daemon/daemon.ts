@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
-import { multiaddr } from '@multiformats/multiaddr'
 import {
   AlreadyRunningError,
   type Component,
@@ -206,7 +205,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       createCode: (init) => codes.create(init, fabric),
       rejoin: async (token) => {
         await recoveryOf(parts.membership).rejoin(token, {
-          dial: (address, options) => fabric.libp2p.dial(multiaddr(address), options),
+          dial: async (address, options) => await fabric.dialAddress?.(address, options),
         })
         // An earlier refusal concerned a certificate, such as that of a former full node.
         this.isRevoked = false
@@ -277,7 +276,9 @@ class RunningNode implements AsyncDisposable, ViewedNode {
         listen: config.listen,
         announce: config.announce,
         ...(config.mdns && network && { quietMdns: { network: network.id } }),
-        ...(config.relay && { relay: true }),
+        // Any member may be the only one that two others can reach.
+        relay: config.relay || network?.certificate.nodeType !== 'hypha',
+        outsideRelays: true,
       },
     )
   }

@@ -38,6 +38,7 @@ export function fabricOfComponents(fabric: Fabric): NodeContext['fabric'] {
     },
     roundTripMs: (peer) => fabric.roundTripMs(peer),
     learn: (peer, addresses) => fabric.learn(peer, addresses),
+    useOutsideRelay: (relay) => fabric.useOutsideRelay?.(relay),
     checkPeers: async (peers) => (await fabric.checkPeers?.(peers)) ?? [],
   }
 }

@@ -7,10 +7,12 @@ import type { IdleKeepAliveRule } from '../channel-config.ts'
 import type { LinkedChannel } from '../linked-channel.ts'
 import { createNodeChannels } from '../node-channels.ts'
 import type { NodeChannels } from '../node-types.ts'
+import type { RendezvousPoint } from '../rendezvous.ts'
 import { certifyNodeKey } from '../self-signed-certificate.ts'
 import { LinkAuthorization } from './link-authorization.ts'
 import { NetBenchServer } from './net-bench.ts'
 import { PortCheck, type PortCheckDeps } from './port-check.ts'
+import { RendezvousPoints } from './rendezvous-points.ts'
 import { type NodeWatchInit, watchNode } from './watch-node.ts'
 import type { LinksConfig } from './settings.ts'
 
@@ -25,6 +27,8 @@ const LINK_TIMES = { keepAliveMs: 500, silenceMs: 2_000 } as const
 const SESSIONS_MAX = 4_096
 /** The most members whose ports one check tests. */
 const CHECKED_MAX = 32
+/** The loopback address that belongs to each wildcard. */
+const WILDCARDS: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' }
 /** Captures the host and the port of a multiaddr that is not relayed. */
 const DIRECT_HOST = /^\/(?:ip4|ip6|dns4|dns6|dns)\/([^/]+)\/tcp\/(\d+)(?:\/p2p\/[^/]+)?$/
 
@@ -34,6 +38,7 @@ export class LinksPart implements AsyncDisposable {
   /** The ports for listeners that come and go. Undefined if they pick free ones. */
   readonly portRange: PortRange | undefined
   readonly #deps: NodeContext
+  readonly #points: RendezvousPoints
   readonly #bench: NetBenchServer
   readonly #failures: ConnectionFailures
   readonly #portCheck: PortCheck
@@ -59,6 +64,8 @@ export class LinksPart implements AsyncDisposable {
     this.#trust = trust
     this.#transport = deps.transport('links')
     this.#failures = new ConnectionFailures({ clock })
+    const own = (): RendezvousPoint | undefined => this.#ownPoint
+    this.#points = new RendezvousPoints({ ...deps, transport: this.#transport, own })
     this.#portCheck = new PortCheck({
       ...deps,
       hosts: () => this.hosts,
@@ -77,6 +84,7 @@ export class LinksPart implements AsyncDisposable {
         localAddresses: () => this.#sources(this.#linksFrom),
         reachable: () => hostsIn(fabric.addresses),
         relays: (remote) => this.#relaysTo(remote),
+        rendezvous: () => this.rendezvous,
         isRelay: deps.isRelay,
         ...(port > 0 && { webSockets: { port, addresses } }),
       },
@@ -131,6 +139,23 @@ export class LinksPart implements AsyncDisposable {
   /** See {@link NodeChannels.setIdleKeepAlive}. There is one rule for the whole daemon. */
   setIdleKeepAlive(rule: IdleKeepAliveRule): void {
     this.channels.setIdleKeepAlive(rule)
+  }
+
+  /** The relays at which this machine meets others that it cannot reach directly. */
+  get rendezvous(): readonly RendezvousPoint[] {
+    return this.#points.all
+  }
+
+  /** Adds a relay that is no member to {@link rendezvous}, in place of an earlier one. */
+  useOutsideRelay(relay: RendezvousPoint | undefined): void {
+    this.#points.outside = relay
+  }
+
+  /** Where the processes of this machine reach its daemon's links. */
+  get #ownPoint(): RendezvousPoint | undefined {
+    const [[first], { port }] = [hostsIn(this.#deps.listen), this.channels]
+    if (first === undefined || port === undefined) return undefined
+    return { node: this.#deps.membership.node, host: WILDCARDS[first] ?? first, port }
   }
 
   /** The hosts on which this node listens, and those at which others reach it. */
@@ -231,6 +256,7 @@ export class LinksPart implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#portCheck[Symbol.dispose]()
     this.#failures[Symbol.dispose]()
+    this.#points[Symbol.dispose]()
     await this.channels.stop()
     await this.#bench[Symbol.asyncDispose]()
   }

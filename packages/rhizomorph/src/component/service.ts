@@ -6,7 +6,8 @@ export interface NodeLinks extends Links {
   readonly links: Pick<
     LinksPart,
     'ask' | 'hosts' | 'portRange' | 'setIdleKeepAlive' | 'standings' | 'watchMachine'
-  >
+  > &
+    Partial<Pick<LinksPart, 'rendezvous' | 'useOutsideRelay'>>
 }
 
 /** The links of this node, with what a child process needs for its own. */

@@ -194,6 +194,8 @@ const surroundings = z.object({
   reachable: z.array(z.string()),
   /** The ports to listen on. If absent, any free ones are used. */
   portRange: z.object({ first: z.int(), last: z.int() }).optional(),
+  /** The relays at which this machine meets those that it cannot reach directly. */
+  rendezvous: z.array(z.object({ node, host: z.string(), port: z.int() })).optional(),
   /** The nodes that may open links, each until a Unix time in milliseconds. */
   members: z.array(z.object({ node, until: z.number() })),
   /** The reachable nodes among the VM's hosts and gateways and the voters. */

@@ -435,7 +435,8 @@ class HostProcess implements AsyncDisposable {
       mayLink: (node: NodeId) => this.#mayLink(node),
     }
     const reachable = (): readonly string[] => this.#surroundings?.reachable ?? []
-    const init = { credentials, reachable, ...CHANNEL_TIMES }
+    const rendezvous = () => this.#surroundings?.rendezvous ?? []
+    const init = { credentials, reachable, rendezvous, ...CHANNEL_TIMES }
     const changed = (): void =>
       this.#reporter.cannotConnect([...toDaemons.lasting, ...toHosts.lasting])
     const toDaemons: ConnectionFailures = this.#parts.use(

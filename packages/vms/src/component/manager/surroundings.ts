@@ -32,9 +32,11 @@ export class SurroundingsSurvey {
       authorities: this.#nodes.authorities,
     })
     const common = { ...links.hosts, members: [...links.standings], keepers: [...keepers] }
+    const rendezvous = [...(links.rendezvous ?? [])]
     const isConnected = (node: NodeId) => node !== membership.node && isReachable(this.#deps, node)
     return ({ hosts, gateways, maxDelayMs, ...vm }) => ({
       ...common,
+      rendezvous,
       ...(isElastic(vm) && { bootMebibytes: leastGrant(vm) }),
       maxDelayMs,
       portRange: links.portRange,

@@ -1,0 +1,85 @@
+/**
+ * A relay that is no member (ADR 153). Its connections prove only keys, so a member lets it do one
+ * thing on them: announce a relayed connection, whose caller then has to prove its membership.
+ */
+import { circuitRelayServer, RELAY_V2_STOP_CODEC } from '@libp2p/circuit-relay-v2'
+import type { Connection, ConnectionEncrypter, Libp2p, StreamHandler } from '@libp2p/interface'
+import { privateKeyFromRaw } from '@libp2p/crypto/keys'
+import { ping } from '@libp2p/ping'
+import { tcp } from '@libp2p/tcp'
+import type { TLSComponents } from '@libp2p/tls'
+import { yamux } from '@libp2p/yamux'
+import type { NodeId } from '@mycelium/interface'
+import { createLibp2p } from 'libp2p'
+import { INBOUND_PER_SECOND_MAX, PENDING_INBOUND_MAX, RELAY_SERVER } from './constants.ts'
+import { lazyTls } from './lazy-tls.ts'
+import { patchedYamux } from './muxer.ts'
+import type { OutsideRelay, OutsideRelayInit } from './types.ts'
+
+/** The protocol ID of plain TLS with such a relay. */
+const OUTSIDE_PROTOCOL = '/mycelium/outside-relay/1.0'
+/** Beyond this, libp2p closes connections, first those without a reservation. */
+const CONNECTIONS_MAX = 512
+
+/** Returns true unless the connection leads to an outside relay. */
+export function isOfMember({ encryption }: Connection): boolean {
+  return encryption !== OUTSIDE_PROTOCOL
+}
+
+/** A member's encrypter for outside relays. Nobody can use it to connect to the member. */
+export function toOutsideRelays(components: TLSComponents): ConnectionEncrypter {
+  return {
+    ...lazyTls()(components),
+    protocol: OUTSIDE_PROTOCOL,
+    secureInbound: () => Promise.reject(new Error('this node is no outside relay')),
+  }
+}
+
+/** Makes every handler that a host registers from now on refuse the streams of outside relays. */
+export function refuseOutsideStreams(registrar: Pick<Libp2p, 'handle'>): void {
+  const handle = registrar.handle.bind(registrar)
+  const guard =
+    (handler: StreamHandler): StreamHandler =>
+    (stream, connection) =>
+      isOfMember(connection)
+        ? handler(stream, connection)
+        : stream.abort(new Error('no proof of membership'))
+  registrar.handle = (protocol, handler, options) =>
+    handle(protocol, protocol === RELAY_V2_STOP_CODEC ? handler : guard(handler), options)
+}
+
+export async function startRelayHost(init: OutsideRelayInit): Promise<OutsideRelay> {
+  const host = await createLibp2p({
+    privateKey: privateKeyFromRaw(init.privateKey),
+    addresses: { listen: [...init.listen] },
+    transports: [tcp()],
+    connectionEncrypters: [(parts) => ({ ...lazyTls()(parts), protocol: OUTSIDE_PROTOCOL })],
+    streamMuxers: [() => patchedYamux(yamux()())],
+    connectionGater: {
+      denyDialMultiaddr: () => true,
+      denyInboundRelayReservation: (peer) => !init.mayReserve(peer.toString() as NodeId),
+      denyOutboundRelayedConnection: (_, to) => !init.mayReserve(to.toString() as NodeId),
+    },
+    connectionManager: {
+      maxConnections: CONNECTIONS_MAX,
+      inboundConnectionThreshold: INBOUND_PER_SECOND_MAX,
+      maxIncomingPendingConnections: PENDING_INBOUND_MAX,
+    },
+    // Members answer no ping of this host.
+    connectionMonitor: { enabled: false },
+    services: { ping: ping(), relay: circuitRelayServer(RELAY_SERVER) },
+  })
+  // libp2p relays over a peer's oldest connection, which may have ended with a power cut.
+  host.addEventListener('connection:open', ({ detail }) => {
+    for (const other of host.getConnections(detail.remotePeer))
+      if (other !== detail) other.abort(new Error('the peer has a newer connection'))
+  })
+  // Strangers can bring any number of keys.
+  host.addEventListener('peer:disconnect', ({ detail }) => {
+    host.peerStore.delete(detail).catch(() => {}) // it fails only while the host stops
+  })
+  return {
+    addresses: host.getMultiaddrs().map(String),
+    [Symbol.asyncDispose]: async () => await host.stop(),
+  }
+}
