@@ -980,9 +980,15 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../fabric
       '@mycelium/gateway':
         specifier: workspace:^
         version: link:../gateway
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
@@ -1002,9 +1008,6 @@ importers:
       '@mycelium/cni':
         specifier: workspace:^
         version: link:../cni
-      '@mycelium/identity':
-        specifier: workspace:^
-        version: link:../identity
       '@mycelium/images':
         specifier: workspace:^
         version: link:../images

@@ -222,6 +222,18 @@ export const SUBJECTS: readonly Subject[] = [
     long: { covers: 'PostgreSQL through the loss of each host and of all, and 20 power cuts' },
   },
   {
+    name: 'edge',
+    packages: ['fabric', 'rhizomorph', 'gateway', 'lan', 'vpn'],
+    needs: ['root'],
+    reads: ['packages/node/test/homes-kit.ts'],
+    short: { covers: 'two homes behind NAT form a network through a member, and through an edge' },
+    long: {
+      covers:
+        'both at 20 and 120 ms, and a download and the VPN through a restart and a pulled plug',
+      needs: ['qemu', 'acme', 'browser'],
+    },
+  },
+  {
     name: 'etcd',
     packages: ['etcd', 'grpc', 'spores'],
     needs: ['root', 'stock-programs'],

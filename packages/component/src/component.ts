@@ -1,4 +1,4 @@
-import type { AbortOptions } from '@mycelium/interface'
+import type { AbortOptions, Logger } from '@mycelium/interface'
 import type * as z from 'zod'
 import type { Advice } from './advice.ts'
 import type { AddCommand } from './cli/context.ts'
@@ -93,6 +93,8 @@ export interface Component<
   loadPeers?(): Promise<readonly PeerDeclaration[]>
   /** Imports the code that it runs without a daemon. */
   loadOffline?(): Promise<OfflinePart<Specs>>
+  /** Returns what `up` runs in place of a node, if this machine is no member and is set up for it. */
+  loadStandalone?(paths: Paths): Promise<Standalone | undefined>
   /** Its metrics while it is stopped, so that a collector always sees the same names. */
   readonly idleMetrics?: readonly Metric[]
   readonly status?: StatusPart
@@ -189,6 +191,16 @@ export interface OfflinePart<Specs extends CommandSpecs = CommandSpecs> {
   irreplaceable?(context: OfflineContext): Promise<readonly string[]>
   /** Runs right after `init` has created the network with this node as its first member. */
   found?(context: OfflineContext): Promise<void>
+}
+
+/** A program that serves a network from a machine that is no member of it. */
+export interface Standalone {
+  /** Its name in a sentence, such as `the edge 203.0.113.7`. */
+  readonly what: string
+  /** Runs it until `signal` aborts. Rejects if it cannot start or go on. */
+  run(deps: { readonly logger: Logger; readonly signal: AbortSignal }): Promise<void>
+  /** Checks whether another process of this machine runs it. */
+  isRunning(): Promise<boolean>
 }
 
 /** What a component adds to the output of `status`. */

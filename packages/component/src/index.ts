@@ -92,6 +92,7 @@ export {
   type KeyedComponent,
   type Providing,
   type SetupOffer,
+  type Standalone,
   type OfflinePart,
   type StatusPart,
   type SupportInit,

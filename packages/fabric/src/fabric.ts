@@ -57,7 +57,7 @@ export function createFabric(deps: Defaulted<FabricDeps>, init: FabricInit): Fab
  * Rejects with a `TypeError` for a wrong option, and with `ERR_FABRIC_LISTEN`.
  */
 export async function startOutsideRelay(init: OutsideRelayInit): Promise<OutsideRelay> {
-  const shape = { privateKey: 'object', listen: 'array', mayReserve: 'function' } as const
+  const shape = { privateKey: 'bytes', listen: 'array', mayReserve: 'function' } as const
   checkOptions('startOutsideRelay', init, shape)
   checkAddresses('listen', init.listen)
   const { startRelayHost } = await import('./outside-relay.ts')
@@ -111,7 +111,9 @@ class HostingFabric extends Mesh implements Fabric {
     const { host, meshHost } = created
     if (this.#stopping !== undefined) throw new FabricStoppedError()
     this.#host = created
-    host.addEventListener('peer:discovery', ({ detail }) => this.discovered(detail))
+    // libp2p also reports each relay that it dials, and an outside one is no peer.
+    if (!this.#config.usesOutsideRelays || this.#config.mdns)
+      host.addEventListener('peer:discovery', ({ detail }) => this.discovered(detail))
     await this.attach(meshHost)
     try {
       await host.start()

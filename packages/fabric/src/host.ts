@@ -178,10 +178,7 @@ function meshHostOf(
   encryptions: readonly string[],
 ): MeshHost {
   const proven = (connection: Connection): void => {
-    if (isOfMember(connection)) return
-    const error = new Error('no proof of membership')
-    connection.abort(error)
-    throw error
+    if (!isOfMember(connection)) throw new Error('no proof of membership')
   }
   return {
     events: host,

@@ -5,6 +5,7 @@
 import { circuitRelayServer, RELAY_V2_STOP_CODEC } from '@libp2p/circuit-relay-v2'
 import type { Connection, ConnectionEncrypter, Libp2p, StreamHandler } from '@libp2p/interface'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
+import { peerIdFromString } from '@libp2p/peer-id'
 import { ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
 import type { TLSComponents } from '@libp2p/tls'
@@ -80,6 +81,10 @@ export async function startRelayHost(init: OutsideRelayInit): Promise<OutsideRel
   })
   return {
     addresses: host.getMultiaddrs().map(String),
+    hasReservation: (node) => {
+      const peer = peerIdFromString(node)
+      return host.services.relay.reservations.has(peer) && host.getConnections(peer).length > 0
+    },
     [Symbol.asyncDispose]: async () => await host.stop(),
   }
 }

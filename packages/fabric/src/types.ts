@@ -136,4 +136,6 @@ export interface OutsideRelayInit {
 export interface OutsideRelay extends AsyncDisposable {
   /** The multiaddrs that it listens on. */
   readonly addresses: readonly string[]
+  /** Returns true if the node is connected, and reachable through the relay. */
+  hasReservation(node: NodeId): boolean
 }

@@ -85,6 +85,14 @@ export {
   whyNoListeningVirtualIp,
 } from './listening-virtual-ip.ts'
 export { openRawVirtualIp, type RawVirtualIp, type RawVirtualIpInit } from './raw-virtual-ip.ts'
+export { EDGE_PORTS } from './core/edge-filter.ts'
+export {
+  type EdgeForwarder,
+  type EdgeForwarderDeps,
+  openEdgeForwarder,
+  removeEdgeRules,
+} from './edge-forwarder.ts'
+export { type EdgeClaim, EdgePath, type EdgeUplink } from './edge-path.ts'
 export type { TunnelTarget } from './core/tunnel-filter.ts'
 export { type Tunnel, type TunnelInit, type TunnelSegment, withTunnel } from './tunnel-segment.ts'
 export { PASST_GID, VMS_MAX } from './constants.ts'

@@ -1,10 +1,11 @@
 import type { Clock } from '@mycelium/interface'
 import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { withClock } from '@mycelium/interface/system'
-import { framesIn } from './core/frame-batch.ts'
+import { batchOf, framesIn } from './core/frame-batch.ts'
 import { answerTo } from './core/icmp.ts'
 import { addressOf, readPacket, UDP } from './core/packet.ts'
 import { TcpConnections } from './core/tcp-prompts.ts'
+import type { EdgePath } from './edge-path.ts'
 import { LanCards } from './lan-cards.ts'
 import {
   CardVirtualIp,
@@ -17,6 +18,8 @@ import {
 export interface RawVirtualIpInit extends VirtualIpInit {
   /** The only UDP port that is delivered. @default none */
   readonly udpPort?: number
+  /** The path by which public clients reach `udpPort`, if an edge forwards it. @default none */
+  readonly edge?: EdgePath | undefined
   /** Gets the length-prefixed frames for the address. */
   readonly deliver: (frames: Uint8Array) => void
 }
@@ -29,6 +32,7 @@ export interface RawVirtualIp extends VirtualIp {
 
 const RAW_VIRTUAL_IP_INIT: Shape<RawVirtualIpInit> = {
   udpPort: 'number?',
+  edge: 'object?',
   deliver: 'function',
   link: 'object',
   address: 'string',
@@ -45,7 +49,7 @@ export function openRawVirtualIp(
   options: RawVirtualIpInit,
 ): RawVirtualIp {
   checkFactory('openRawVirtualIp', [deps, {}], [options, RAW_VIRTUAL_IP_INIT])
-  const { udpPort, deliver, ...init } = options
+  const { udpPort, edge: path, deliver, ...init } = options
   const nat: VirtualIpDeps['nat'] = {
     fromLan: (packet) => {
       const { protocol, part, to, frame } = packet
@@ -58,7 +62,14 @@ export function openRawVirtualIp(
   }
   const [{ clock }, own] = [withClock(deps), addressOf(init.address)]
   const [cards, connections] = [new LanCards(), new TcpConnections()]
-  const card = new CardVirtualIp({ clock, cards, nat, connections, deliver }, init)
+  const ports = udpPort === undefined ? [] : [udpPort]
+  const edge: VirtualIpDeps['edge'] = path && {
+    path,
+    ports: () => ports,
+    receive: (packets) => deliver(batchOf(packets.map(({ frame }) => frame))),
+  }
+  const parts = { clock, cards, nat, connections, deliver, ...(edge && { edge }) }
+  const card = new CardVirtualIp(parts, init)
   return {
     get state() {
       return card.state

@@ -1,6 +1,7 @@
 import { createHmac } from 'node:crypto'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import { formatIpv4 } from '@mycelium/interface/ipv4'
+import { EDGE_PORTS } from './core/edge-filter.ts'
 import type { Firewall } from './core/firewall.ts'
 import { batchOf } from './core/frame-batch.ts'
 import type { Outgoing } from './core/nat.ts'
@@ -15,6 +16,11 @@ import { Splicer, type SpliceStats } from './core/splice.ts'
 import type { CardVirtualIp } from './virtual-ip.ts'
 
 const TICK_MS = 1_000
+const PORTS = {
+  none: [],
+  https: [EDGE_PORTS.https],
+  both: [EDGE_PORTS.https, EDGE_PORTS.http],
+} as const
 
 export interface SplicingInit extends SplicedAddress {
   /** A random text that all gateways share. Whoever knows it can predict sequence numbers. */
@@ -97,6 +103,18 @@ export class SegmentSplicing implements Splicing {
   fromLan(packet: Packet, link: SpliceLink, now: MonotonicMs): readonly Uint8Array[] | undefined {
     const effects = this.#core?.fromLan(packet, link, now)
     return effects && this.#execute(effects)
+  }
+
+  /** Returns the ports of a virtual IP that are spliced. */
+  portsAt(address: number): readonly number[] {
+    if (this.#init === undefined || address !== this.#address) return PORTS.none
+    return this.#init.guestPorts.http === undefined ? PORTS.https : PORTS.both
+  }
+
+  /** Takes packets from the edge. None counts as local, and none reaches a published port. */
+  fromEdge(packets: readonly Packet[], mtu: number): void {
+    const [link, now] = [{ mtu, isLocal: () => false }, this.#deps.clock.now()]
+    this.#deliver(packets.flatMap((packet) => this.fromLan(packet, link, now) ?? []))
   }
 
   /** Returns true if the packet came from a spliced port. */

@@ -6,6 +6,7 @@ import { type PublishedPort, Nat } from './core/nat.ts'
 import type { OutgoingRoute } from './core/outgoing-routes.ts'
 import { localTest } from './core/splice-routes.ts'
 import { TcpConnections } from './core/tcp-prompts.ts'
+import type { EdgePath } from './edge-path.ts'
 import { LanCards } from './lan-cards.ts'
 import { SegmentSplicing, type Splicing } from './splicing.ts'
 import {
@@ -42,15 +43,15 @@ export interface SplicingSegment extends VirtualIpSegment {
 /**
  * Adds virtual IPs to a segment.
  * @param segment - the result takes ownership of it
- * @param deps - `clock` must be the clock of the leases
+ * @param deps - `clock` must be the clock of the leases. By `edge`, public clients reach the names.
  * @param init - with `segmentationOffload: false`, each TCP segment is sent as a frame of its own
  */
 export function withVirtualIps(
   segment: Segment,
-  deps: { readonly clock?: Clock } = {},
+  deps: { readonly clock?: Clock; readonly edge?: EdgePath } = {},
   { segmentationOffload = true }: { readonly segmentationOffload?: boolean | undefined } = {},
 ): SplicingSegment {
-  return new NatSegment(segment, withClock(deps).clock, segmentationOffload)
+  return new NatSegment(segment, withClock(deps), segmentationOffload)
 }
 
 /** Returns the cards of a result of {@link withVirtualIps}, and new ones for any other segment. */
@@ -64,6 +65,7 @@ class NatSegment implements SplicingSegment {
   readonly cards = new LanCards()
   readonly #segment: Segment
   readonly #clock: Clock
+  readonly #edge: EdgePath | undefined
   readonly #mayJoinSegments: boolean
   readonly #nat = new Nat()
   readonly #connections = new TcpConnections()
@@ -72,7 +74,12 @@ class NatSegment implements SplicingSegment {
   #corked: Set<CardVirtualIp> | undefined
   #deliver: (frames: Uint8Array) => void = () => {}
 
-  constructor(segment: Segment, clock: Clock, mayJoinSegments: boolean) {
+  constructor(
+    segment: Segment,
+    { clock, edge }: { readonly clock: Clock; readonly edge?: EdgePath },
+    mayJoinSegments: boolean,
+  ) {
+    this.#edge = edge
     this.#mayJoinSegments = mayJoinSegments
     this.#segment = segment
     this.#clock = clock
@@ -103,6 +110,13 @@ class NatSegment implements SplicingSegment {
           this.splicing.translate(packet, isHeld) ?? this.#nat.fromGuest(packet, isHeld),
       },
       splice: (packet, now) => this.splicing.fromLan(packet, link, now),
+      ...(this.#edge && {
+        edge: {
+          path: this.#edge,
+          ports: () => this.splicing.portsAt(address),
+          receive: (packets, mtu) => this.splicing.fromEdge(packets, mtu),
+        },
+      }),
       connections: this.#connections,
       deliver,
     }

@@ -14,7 +14,9 @@ import { type LanLink, Neighbours } from './core/neighbours.ts'
 import { addressOf, IP_AT, type Packet, readPacket } from './core/packet.ts'
 import { joinSegments } from './core/segment-runs.ts'
 import type { Nat } from './core/nat.ts'
+import { localTest } from './core/splice-routes.ts'
 import { type TcpConnections, TcpPrompts } from './core/tcp-prompts.ts'
+import type { EdgePath, EdgePort, EdgeUser } from './edge-path.ts'
 import type { CardPort, LanCards } from './lan-cards.ts'
 
 /** How often a holder whose lease is late checks whether it may still act, or may act again. */
@@ -77,6 +79,8 @@ export interface VirtualIpDeps {
   readonly nat: Pick<Nat, 'fromLan' | 'fromGuest'>
   /** Sees each packet before the NAT. If it takes one, it returns the frames for guests. */
   readonly splice?: (packet: Packet, now: MonotonicMs) => readonly Uint8Array[] | undefined
+  /** The path to the edge, and what this address does with it. */
+  readonly edge?: Pick<EdgeUser, 'ports' | 'receive'> & { readonly path: EdgePath }
   readonly connections: TcpConnections
   /** Receives length-prefixed frames for guests. */
   deliver(frames: Uint8Array): void
@@ -113,6 +117,7 @@ export class CardVirtualIp implements VirtualIp {
   readonly #holder: AddressHolder
   readonly #neighbours: Neighbours
   readonly #card: CardPort
+  readonly #edge: EdgePort | undefined
   readonly #machineMac: Uint8Array
   /** The frames that wait for {@link uncork}. */
   #corked: Uint8Array[] | undefined
@@ -141,6 +146,12 @@ export class CardVirtualIp implements VirtualIp {
       this.#card.close()
       throw error
     }
+    this.#edge = deps.edge?.path.attach({
+      ...deps.edge,
+      ...{ address: this.#address, epoch: lasts?.epoch ?? 0n },
+      isLocal: localTest(link.address),
+      isHeld: () => this.isHeld,
+    })
     this.#tick()
   }
 
@@ -157,6 +168,7 @@ export class CardVirtualIp implements VirtualIp {
   }
 
   send(to: number, frame: Uint8Array): void {
+    if (this.#edge?.takes(frame)) return
     const now = this.#deps.clock.now()
     for (const one of this.#fitted(frame)) {
       const frames = this.#neighbours.send(to, one, now)
@@ -186,6 +198,7 @@ export class CardVirtualIp implements VirtualIp {
     if (this.#init.lease.lost.aborted) this.#put([])
     this.isClosed = true
     this.#cancelTick()
+    this.#edge?.close()
     this.#card.close()
   }
 
@@ -225,6 +238,7 @@ export class CardVirtualIp implements VirtualIp {
     const { validUntil } = this.#init.lease
     this.#tickAt = Infinity
     this.#put([])
+    this.#edge?.changed()
     const now = clock.now()
     this.#prompts = this.isHeld
       ? (this.#prompts ?? new TcpPrompts({ connections, nat }, this.#address, now))
@@ -264,6 +278,7 @@ export class CardVirtualIp implements VirtualIp {
     const [{ address }, mac] = [packet.from, frame.subarray(6, 12)]
     if (!isUnicast(address) || isGroup(mac)) return undefined
     this.#put(this.#neighbours.learn(address, mac, now))
+    this.#edge?.fromLan(packet, now)
     const spliced = this.#deps.splice?.(packet, now)
     if (spliced) return spliced
     const { toGuest, answer } = this.#deps.nat.fromLan(packet)

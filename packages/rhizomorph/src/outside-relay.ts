@@ -94,7 +94,7 @@ export async function dialLinkRelay(
   checkFactory(
     'dialLinkRelay',
     [deps, { trust: ['nodeOf'] }],
-    [init, { credentials: 'object', relay: 'object', signal: 'object?' }],
+    [init, { credentials: 'object', relay: 'object', signal: 'signal?' }],
   )
   const signal = AbortSignal.any([AbortSignal.timeout(CONNECT_MS), ...[init.signal ?? []].flat()])
   const dialling = { ...withClock(deps), tls: init.credentials }

@@ -2,7 +2,6 @@
 import {
   AlreadyRunningError,
   isAnswering,
-  type NodeStatus,
   NotReadyError,
   type Paths,
   systemPaths,
@@ -34,16 +33,16 @@ export interface ServiceInit {
 }
 
 /**
- * Resolves to the status of the started node. If it does not start, this restores the earlier unit
+ * Resolves to the result of `untilReady`. If it does not start, this restores the earlier unit
  * and rejects with `ERR_NODE_NOT_READY`. An abort leaves the new unit in place.
  *
  * @param untilReady - waits for the node; its argument rejects once the daemon has failed
  */
-export async function startService(
+export async function startService<Status>(
   init: ServiceInit,
   context: CommandContext,
-  untilReady: (check: () => Promise<void>) => Promise<NodeStatus>,
-): Promise<NodeStatus> {
+  untilReady: (check: () => Promise<void>) => Promise<Status>,
+): Promise<Status> {
   const { paths, args, answers, keepsOptions } = init
   const [earlier, state] = [await readUnit(), await unitState()]
   if (!state.isActive && (await isAnswering(paths.socket))) {

@@ -34,6 +34,8 @@ export interface ServiceReport {
   readonly isSilent?: boolean | undefined
   /** The codes of the findings that can cause this state, whose alert then covers it. */
   readonly dependsOn?: readonly string[] | undefined
+  /** False if it is itself a machine, for which nothing can take over. The verdict says so. */
+  readonly mayFail?: false | undefined
   /** The command that tells more. */
   readonly details: string
 }

@@ -41,6 +41,8 @@ export interface Wire extends AsyncDisposable {
   /** A description for the user. */
   readonly description: string
   readonly places: readonly Place[]
+  /** Changes the one-way delay of a wire that has one. */
+  setDelay?(delayMs: number): Promise<void>
 }
 
 /** The timeout for system tools such as `ip`. */
@@ -109,7 +111,7 @@ function loopback(count: number, why: string): Wire {
 }
 
 /** The bridge or switch that connects the machines. */
-interface Hub {
+interface Hub extends Pick<Wire, 'setDelay'> {
   /** Gives the machine an interface `eth0`. */
   plug(port: number, machine: Namespace): Promise<void>
   setConnected(port: number, isConnected: boolean): Promise<void>
@@ -158,6 +160,10 @@ async function createDelayedSwitch(
     plug: (port, { pid }) => hub.ip([`link set port${port} netns ${pid} name eth0`], signal),
     setConnected: (port, isConnected) => {
       child.tell({ port, isConnected })
+      return nextAnswer()
+    },
+    setDelay: (delayMs) => {
+      child.tell({ delayMs })
       return nextAnswer()
     },
   }
@@ -226,6 +232,7 @@ async function createNamespaces(
       ? `${2 * line.delayMs} ms round trip between machines, with ${line.megabits} Mbit/s each`
       : 'each in a network namespace of its own, on one bridge',
     places,
+    ...(hub.setDelay && { setDelay: hub.setDelay }),
     [Symbol.asyncDispose]: () => ends.disposeAsync(),
   }
 }

@@ -4,11 +4,10 @@ import { createBoottimeClock } from '@mycelium/ram'
 import { type DelayedLine, DelayedSwitch } from '../drill/delayed-switch.ts'
 import { aborted, tellParent, untilParentGone } from './parent.ts'
 
-/** Connects or disconnects a machine. */
-export interface SwitchCommand {
-  readonly port: number
-  readonly isConnected: boolean
-}
+/** Connects or disconnects a machine, or changes the delay of all. */
+export type SwitchCommand =
+  | { readonly port: number; readonly isConnected: boolean }
+  | Pick<DelayedLine, 'delayMs'>
 
 export interface SwitchInit extends DelayedLine {
   /** The number of interfaces (`port0`, `port1`, ...), which the parent moves to the machines. */
@@ -19,13 +18,15 @@ export interface SwitchInit extends DelayedLine {
 export async function runDelayedSwitch(init: SwitchInit, signal: AbortSignal): Promise<number> {
   const ended = untilParentGone(signal)
   const taps = Array.from({ length: init.ports }, (_, port) => openTap({ name: `port${port}` }))
+  const line = { ...init }
   const made = new DelayedSwitch(
     { clock: createBoottimeClock(), random: createSystemRandom() },
-    init,
+    line,
     taps,
   )
-  process.on('message', ({ port, isConnected }: SwitchCommand) => {
-    made.setConnected(port, isConnected)
+  process.on('message', (command: SwitchCommand) => {
+    if ('port' in command) made.setConnected(command.port, command.isConnected)
+    else line.delayMs = command.delayMs
     tellParent({ type: 'ready' })
   })
   tellParent({ type: 'ready' })

@@ -37,7 +37,7 @@ export function overviewOf(facts: NetworkFacts): Overview {
   const has = (level: Finding['severity']) => findings.some(({ severity }) => severity === level)
   return {
     level: (['critical', 'warning'] as const).find(has) ?? 'well',
-    verdict: [...stateSentences(findings), toleranceSentence(machines)]
+    verdict: [...stateSentences(findings), toleranceSentence(machines), ...soleSentences(survey)]
       .join(' ')
       .replace(/^All is well\. No /, 'All is well, but no '),
     observer: facts.observer,
@@ -83,4 +83,11 @@ function toleranceSentence(machines: readonly MachineOverview[]): string {
   const spare = up.filter(({ mayFail }) => mayFail).map(({ name }) => name)
   if (spare.length < needed.length) return `Only ${spare.join(' or ')} may fail.`
   return `Any one ${machine} may fail${needed.length > 0 ? `, except ${needed.join(', ')}` : ''}.`
+}
+
+/** Names the machines that are no members, and for which nothing can take over. */
+function soleSentences(survey: Survey | undefined): string[] {
+  return (survey?.services ?? [])
+    .filter(({ mayFail, state }) => mayFail === false && state !== 'down')
+    .map(({ kind, name }) => `The ${kind} ${name} may not fail.`)
 }

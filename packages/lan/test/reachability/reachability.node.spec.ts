@@ -6,6 +6,7 @@
  *
  * - a network namespace for each guest and pod, with a TAP interface for a guest's card;
  * - a TAP interface for the decrypted packets of each VPN device;
+ * - a TAP interface in front of the tunnel, for an edge that a stranger has taken over;
  * - DNAT rules for kube-proxy, and plain listeners for the engine, the API, kubelets and DNS;
  * - unix sockets for the links. A client node asks the gateway for the engine through them; the
  *   link by which agents reach the API is not part of this site.
@@ -14,13 +15,23 @@
  */
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
+import { isIPv4 } from 'node:net'
 import { hasPasst } from '@mycelium/gateway'
 import { ENGINE_PORT } from '@mycelium/images'
 import { SPLICED_PORTS } from '@mycelium/interface'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { clientHello } from '@mycelium/test-support/client-hello'
 import type { Probe } from './programs/place.ts'
-import { ENDPOINT_PORT, LAN_CARD, type Name, PUBLISHED_SOURCE_PORT, SHARED, Site } from './site.ts'
+import {
+  EDGE,
+  ENDPOINT_PORT,
+  FORGED,
+  LAN_CARD,
+  type Name,
+  PUBLISHED_SOURCE_PORT,
+  SHARED,
+  Site,
+} from './site.ts'
 
 /** A path to a target. `control` is a source that must reach it, which proves that it listens. */
 type Uplink = Omit<Probe, 'token'> & { readonly control: Name }
@@ -52,6 +63,8 @@ const SOURCES = {
   'VPN device': 'phone',
   'program on the gateway': 'ann',
 } as const
+/** These are measured while the gateway has a tunnel to their edge. */
+const EDGE_SOURCES = { 'public side of the edge': 'visitor', edge: 'takenEdge' } as const
 const TARGETS = {
   LAN: both('lan', 80, '192.168.1.1'),
   'VPN device': both('tablet', 80, '10.76.0.3'),
@@ -119,8 +132,23 @@ interface Cell {
   readonly isOpen: boolean | undefined
 }
 
-const textOf = ({ protocol, host, port, fromPort }: Cell['ways'][number]): string =>
-  `${protocol} ${host} port ${port}${fromPort ? ` from port ${fromPort}` : ''}`
+const textOf = ({ protocol, host, port, fromPort, fromAddress }: Cell['ways'][number]): string =>
+  `${protocol} ${host} port ${port} from ${fromAddress ?? '*'}:${fromPort ?? '*'}`
+
+/** Returns the probes of a source. A visitor knows only the edge, which may forge any address. */
+function waysFrom(from: Name, ways: readonly Uplink[]): Cell['ways'] {
+  const ofPackets = ways.filter(({ protocol }) => protocol !== 'link')
+  if (from === 'visitor') return ofPackets.map((way) => ({ ...way, host: EDGE }))
+  if (from === 'takenEdge') {
+    const overIpv4 = ofPackets.filter(({ host }) => isIPv4(host))
+    return overIpv4.flatMap((way) => FORGED.map((fromAddress) => ({ ...way, fromAddress })))
+  }
+  // On the gateway, only the daemon can use the link, and other programs cannot.
+  if (from === 'client') return ways
+  // What a guest sends from a published port takes another path.
+  const more = from === 'blog' ? ways : []
+  return [...ofPackets, ...more.map((way) => ({ ...way, fromPort: PUBLISHED_SOURCE_PORT }))]
+}
 
 function cellsOf(sources: Record<string, Name>, targets: Record<string, Uplink[]>, page: Table) {
   return Object.entries(targets).flatMap(([target, ways]): Cell[] => [
@@ -130,14 +158,7 @@ function cellsOf(sources: Record<string, Name>, targets: Record<string, Uplink[]
     ...Object.entries(sources).map(([source, from]) => ({
       name: `${source} -> ${target}`,
       from,
-      ways: [
-        // On the gateway, only the daemon can use the link, and other programs cannot.
-        ...ways.filter(({ protocol }) => protocol !== 'link' || from === 'client'),
-        // What a guest sends from a published port takes another path.
-        ...(from === 'blog'
-          ? ways.map((way) => ({ ...way, fromPort: PUBLISHED_SOURCE_PORT }))
-          : []),
-      ],
+      ways: waysFrom(from, ways),
       isOpen: page[source]?.[target],
     })),
   ])
@@ -214,11 +235,29 @@ describe.skipIf(!mayRun)(
     function measureWith(page: Table): Promise<string[]> {
       const sources = { ...SOURCES, pod: 'job' } as const
       const targets = { ...TARGETS, ...KUBERNETES_TARGETS }
-      expect(Object.keys(page).sort()).toEqual(Object.keys(sources).sort())
+      expect(Object.keys(page).sort()).toEqual(Object.keys({ ...sources, ...EDGE_SOURCES }).sort())
       expect(Object.keys(page['pod'] ?? {})).toEqual(Object.keys(targets))
       const ways = tcp('blog', ENDPOINT_PORT, '10.77.0.1')
       const endpoint = { name: 'an endpoint', from: 'blog', ways, isOpen: true } as const
       return measure([...cellsOf(sources, targets, page), endpoint])
+    }
+
+    /** A router may go on forwarding its ports, so its public side is measured too. */
+    async function measureEdges(targets: Record<string, Uplink[]>): Promise<string[]> {
+      const { edge, ...ofVisitor } = EDGE_SOURCES
+      await site.useEdge('edge')
+      const sources = { ...ofVisitor, 'public side': 'outside' } as const
+      const byVisitors = await measure(cellsOf(sources, targets, readPage(false)))
+      await site.useEdge('takenEdge')
+      // Guests trust private addresses, so not even a public name may be reached from one.
+      const forged = waysFrom(edge, TARGETS['public HTTPS name']).filter(
+        ({ fromAddress }) => fromAddress !== FORGED[0],
+      )
+      const asLocal = { name: 'a private source', from: edge, ways: forged, isOpen: false }
+      return [
+        ...byVisitors,
+        ...(await measure([...cellsOf({ edge }, targets, readPage(false)), asLocal])),
+      ]
     }
 
     const forwarding = (): Promise<string> => site.at.ann.run('sysctl -n net.ipv4.ip_forward')
@@ -236,6 +275,10 @@ describe.skipIf(!mayRun)(
     it('with Kubernetes, which is enabled while the guests and their passts run', async () => {
       await site.enableKubernetes()
       expect(await measureWith(readPage(false))).toEqual([])
+    })
+
+    it('through the edge, and from an edge that a stranger has taken over', async () => {
+      expect(await measureEdges({ ...TARGETS, ...KUBERNETES_TARGETS })).toEqual([])
     })
 
     it('after a killed and restarted daemon has disabled Kubernetes', async () => {

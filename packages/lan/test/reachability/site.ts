@@ -45,6 +45,9 @@ const DEVICES = { phone: '10.76.0.2', tablet: '10.76.0.3' }
 const NAMES = [
   'lan',
   'outside',
+  'edge',
+  'visitor',
+  'takenEdge',
   ...keysOf(ON_LAN),
   ...keysOf(GUESTS),
   ...keysOf(DEVICES),
@@ -93,6 +96,18 @@ const PLAN: LanPlan = {
   },
 }
 
+/** The public address of the edge, and that of one which a stranger has taken over. */
+export const EDGE = '198.51.100.7'
+const TAKEN_EDGE = '198.51.100.8'
+/** The source addresses of the latter: a public one, and those of the LAN, a guest and a device. */
+export const FORGED = [
+  '203.0.113.200',
+  '192.168.1.9',
+  '10.77.0.1',
+  '10.77.0.3',
+  '10.76.0.2',
+] as const
+
 /** The LAN's router lets the public side through only to the ports of the shared address. */
 const PORT_FORWARDING = `nft -f - <<END
 table ip router {
@@ -100,6 +115,7 @@ table ip router {
   chain passing {
     type filter hook forward priority 0
     iifname wan ip daddr ${SHARED} tcp dport { 80, 443 } accept
+    iifname wan ct state established ip saddr { ${EDGE}, ${TAKEN_EDGE} } accept
     iifname wan drop
   }
 }
@@ -177,6 +193,11 @@ export class Site implements AsyncDisposable {
     await this.#connectLanCard()
   }
 
+  /** Lets the gateway dial out to the edge, or to one that has been taken over. */
+  async useEdge(name: 'edge' | 'takenEdge'): Promise<void> {
+    await this.at.ann.ask('useEdge', name === 'edge' ? EDGE : TAKEN_EDGE)
+  }
+
   async enableKubernetes(): Promise<void> {
     const daemons = { ann: await this.#restartDaemon(), bob: this.at.bob }
     const enabled = keysOf(daemons).map(async (name) => {
@@ -249,17 +270,44 @@ export class Site implements AsyncDisposable {
   }
 
   async #connectOutside(): Promise<void> {
-    const { lan, outside } = this.at
-    await outside.run(
-      `ip link add eth0 up type veth peer name wan netns ${lan.namespace}`,
-      'ip addr add 198.51.100.2/24 dev eth0',
-      'ip route add default via 198.51.100.1',
-    )
+    const { lan } = this.at
     await lan.run(
       PORT_FORWARDING,
-      'ip link set wan up',
+      'ip link add wan up type bridge',
       'ip addr add 198.51.100.1/24 dev wan',
       'sysctl net.ipv4.ip_forward=1',
+    )
+    const addresses = {
+      outside: '198.51.100.2',
+      visitor: '198.51.100.3',
+      edge: EDGE,
+      takenEdge: TAKEN_EDGE,
+    }
+    for (const name of keysOf(addresses)) {
+      await this.at[name].run(
+        `ip link add eth0 up type veth peer name ${name} netns ${lan.namespace}`,
+        `ip addr add ${addresses[name]}/24 dev eth0`,
+        'ip route add default via 198.51.100.1',
+      )
+      await lan.run(`ip link set ${name} master wan up`)
+    }
+    await this.#startEdges()
+  }
+
+  async #startEdges(): Promise<void> {
+    const { edge, takenEdge } = this.at
+    await vi.waitUntil(
+      async () => (await edge.run('ip link show eth0')).includes('state UP'),
+      60_000,
+    )
+    await edge.ask('runEdge', EDGE)
+    const mac = [2, 0, 0, 0, 0, 2]
+    await takenEdge.ask('runTakenEdge', mac, SHARED)
+    await takenEdge.run(
+      `ip link set tunnel address ${mac.join(':')} arp off`,
+      'sysctl net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.tunnel.rp_filter=0',
+      'ip route add default dev tunnel table 1',
+      ...FORGED.map((one) => `ip addr add ${one}/32 dev tunnel; ip rule add from ${one} table 1`),
     )
   }
 

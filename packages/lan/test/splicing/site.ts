@@ -33,7 +33,9 @@ const GUESTS = { photos: '10.77.0.10', vault: '10.77.0.11' }
 
 const programOf = (name: string): string =>
   fileURLToPath(new URL(`programs/${name}.ts`, import.meta.url))
-const peer = () => new NamespaceProcess<PeerVerbs>({ program: programOf('peer') })
+/** Starts programs/peer.ts, by default in a new namespace. */
+export const peer = (namespace?: string) =>
+  new NamespaceProcess<PeerVerbs>({ program: programOf('peer'), namespace })
 
 export function run(place: Pick<NamespaceProcess<never>, 'execute'>, ...lines: string[]) {
   return place.execute(['sh', '-ec', lines.join('\n')])

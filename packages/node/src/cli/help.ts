@@ -59,6 +59,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'namespace',
     'ca',
     'vpn',
+    'edge',
     'ssh',
     'bridge',
   ],

@@ -1,6 +1,6 @@
 /** Declares the VM components. Their implementations are loaded lazily. */
 import { type Component, defineComponent } from '@mycelium/component'
-import { CONNECT_COMMANDS, lan, lanDevices, networkAddress } from '@mycelium/lan'
+import { CONNECT_COMMANDS, edge, lan, lanDevices, networkAddress } from '@mycelium/lan'
 import { NODE_LINKS_SERVICE } from '@mycelium/rhizomorph/component'
 import { PRIMARY_SERVICE } from '@mycelium/spores/component'
 import { VOLUMES_SERVICE } from '@mycelium/storage/component'
@@ -78,4 +78,5 @@ export const vmComponents: readonly Component[] = [
   lan,
   lanDevices,
   networkAddress,
+  edge,
 ]

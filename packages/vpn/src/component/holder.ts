@@ -1,4 +1,5 @@
 import {
+  type EdgePath,
   openRawVirtualIp,
   type RawVirtualIp,
   type Tunnel,
@@ -16,6 +17,7 @@ const POLL_INTERVAL_MS = 500
 export interface HolderDeps {
   readonly clock: Clock
   readonly tunnel: Tunnel
+  readonly edge?: EdgePath | undefined
   readonly sightings: Sightings
   devices(): readonly Peer[]
   failed(error: unknown): void
@@ -33,7 +35,8 @@ export class Holder {
   constructor(deps: HolderDeps, server: ServerInit, init: VirtualIpInit) {
     this.#deps = deps
     const deliver = (frames: Uint8Array): void => this.send(frames)
-    this.virtualIp = openRawVirtualIp(deps, { ...init, udpPort: LISTEN_PORT, deliver })
+    const { edge } = deps
+    this.virtualIp = openRawVirtualIp(deps, { ...init, udpPort: LISTEN_PORT, edge, deliver })
     this.ended = this.#serve(server, init.address)
       .catch((error: unknown) => deps.failed(error))
       .finally(() => this.stop())

@@ -170,7 +170,8 @@ export class Reconciler implements AsyncDisposable {
       this.#readiness.failed(error)
       this.address.wake()
     }
-    const deps = { clock, tunnel, sightings: this.sightings, devices, failed }
+    const edge = this.#context.vms.own.gateway?.edge
+    const deps = { clock, tunnel, edge, sightings: this.sightings, devices, failed }
     const holder = new Holder(deps, { ...this.#settingsOf(record), command }, init)
     this.#holders.add(holder)
     void holder.ended.then(() => this.#holders.delete(holder))

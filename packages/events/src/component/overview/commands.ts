@@ -29,6 +29,7 @@ export const OVERVIEW_COMMANDS = {
           delayed: z.string().optional(),
           slowed: z.string().optional(),
           dependsOn: z.array(z.string()).readonly().optional(),
+          mayFail: z.literal(false).optional(),
           details: z.string(),
         }),
         machines: listOf({

@@ -2,6 +2,7 @@ import { connect, type Socket } from 'node:net'
 import type { Finding, Offer } from '@mycelium/component'
 import {
   createGateway,
+  EdgePath,
   type GatewayTakeover,
   type SplicingInit,
   type SplicingSegment,
@@ -95,6 +96,8 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
   readonly address: string
   /** The segment that forwards virtual IPs on the LAN to the VMs. */
   readonly virtualIps: SplicingSegment
+  /** The path by which public clients reach the names and the VPN. */
+  readonly edge: EdgePath
   /** The segment by which the VMs reach their own LAN addresses. */
   readonly hairpin: HairpinSegment
   /** The segment by which the devices of the VPN reach the VMs. */
@@ -152,7 +155,8 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
       return carriesBetween(this.#self, both, this.#reached)
     }
     this.address = address
-    this.virtualIps = withVirtualIps(segment, deps, { segmentationOffload })
+    const edge = (this.edge = new EdgePath(deps))
+    this.virtualIps = withVirtualIps(segment, { ...deps, edge }, { segmentationOffload })
     this.lanDevices = new LanDevices({ clock: deps.clock, virtualIps: this.virtualIps })
     this.tunnel = withTunnel(this.virtualIps, mac)
     this.hairpin = withHairpin(this.tunnel, mac)

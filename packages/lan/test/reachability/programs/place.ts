@@ -12,6 +12,7 @@ import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import type { LanPlan } from '../../../src/core/plan.ts'
 import type { NetworkedVm } from '../../../src/core/networked-vm.ts'
 import type { ServiceGateway } from '../../../src/component/gateway/service-gateway.ts'
+import type { Uplink } from '../../../src/component/edge/uplink.ts'
 import type { Cards } from '../plug-in.ts'
 
 /** One attempt to reach a target. */
@@ -21,6 +22,7 @@ export interface Probe {
   readonly host: string
   readonly port: number
   readonly fromPort?: number
+  readonly fromAddress?: string
   /** What a TCP probe sends before its token, on a line of its own. */
   readonly hello?: Uint8Array
   /** The payload, which the target reports when it arrives. */
@@ -35,6 +37,7 @@ const closers: (() => void)[] = []
 let self: NodeId
 let channels: BulkChannelProvider
 let ownGateway: ServiceGateway
+let uplink: Uplink | undefined
 let vmPort: GatewaysVmPort
 let lanCard: LanDevice
 let network: PodNetwork | undefined
@@ -44,16 +47,18 @@ let connectPrivately: ((vm: string, port: number) => Promise<Duplex>) | undefine
 const responseAt = (offset: number, bytes: number): Buffer =>
   Buffer.alloc(bytes).map((_, at) => (offset + at) % 251) as Buffer
 
-function send({ protocol, host, port, fromPort, hello, token }: Probe): void {
+function send({ protocol, host, port, fromPort, fromAddress, hello, token }: Probe): void {
   if (protocol === 'tcp') {
-    const socket = connect({ host, port, ...(fromPort && { localPort: fromPort }) })
+    const socket = connect({ host, port, localAddress: fromAddress, localPort: fromPort })
     socket
       .on('error', ignore)
       .end(hello ? Buffer.concat([hello, Buffer.from(`\n${token}`)]) : token)
     closers.push(() => socket.destroy())
   } else if (protocol === 'udp') {
     const socket = createSocket({ type: 'udp4', reuseAddr: true }).on('error', ignore)
-    socket.bind(fromPort ?? 0, () => socket.send(token, port, host, () => socket.close()))
+    socket.bind(fromPort ?? 0, fromAddress, () =>
+      socket.send(token, port, host, () => socket.close()),
+    )
   } else {
     connectPrivately?.(host, port).then((stream) => stream.end(token), ignore)
   }
@@ -195,6 +200,18 @@ const verbs = {
     for (const card of cards) card.receive((frames) => tunnel.send(frames), ignore)
     const clients = Object.values(devices)
     setInterval(() => tunnel.allow(ownGateway.guests.map((one) => ({ ...one, clients }))), 250)
+  },
+
+  runEdge: async (address: string) => await (await import('../../edge-kit.ts')).runEdge(address),
+  /** Runs an edge in a stranger's hands, which sends into the tunnel all that its machine routes. */
+  async runTakenEdge(mac: readonly number[], address: string) {
+    await (await import('../taken-edge.ts')).runTakenEdge(mac, address)
+  },
+  /** Connects the gateway to an edge, in place of an earlier one. */
+  async useEdge(host: string) {
+    const { connectToEdge } = await import('../../edge-kit.ts')
+    await uplink?.[Symbol.asyncDispose]()
+    uplink = connectToEdge(ownGateway, 1, host)
   },
 
   /** Lets the gateway answer every name with one address. */

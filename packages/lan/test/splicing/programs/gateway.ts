@@ -6,6 +6,7 @@ import { createLeaseClient } from '@mycelium/lease'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 import { serveProcedures } from '@mycelium/test-support/namespace-process'
 import type { NetworkedVm } from '../../../src/core/networked-vm.ts'
+import type { Uplink } from '../../../src/component/edge/uplink.ts'
 import { ServiceGateway } from '../../../src/component/gateway/service-gateway.ts'
 import { AddressChecker } from '../../../src/component/lan/address-checker.ts'
 import { Publisher } from '../../../src/component/lan/publisher.ts'
@@ -39,6 +40,7 @@ export interface View {
 let view: View
 let gateway: ServiceGateway
 let publisher: Publisher
+let uplink: Uplink | undefined
 let checker: AddressChecker
 const watches = new Map<string, (isDown: boolean) => void>()
 
@@ -87,6 +89,11 @@ const verbs = {
     }
     return [gateway.offer, ...publisher.offers, ...checker.offers]
   },
+  async useEdge(key: number, host: string) {
+    const { connectToEdge } = await import('../../edge-kit.ts')
+    uplink = connectToEdge(gateway, key, host)
+  },
+  edgeStatus: async () => uplink?.status,
   reportDown: async (node: string) => watches.get(node)?.(true),
   status: async () => ({
     ...gateway.virtualIps.splicing.stats,

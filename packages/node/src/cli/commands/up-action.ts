@@ -13,6 +13,7 @@ import type { UpInit } from '@mycelium/setup'
 import { checkConfig, configOf } from '../../config/read-config.ts'
 import type { Daemon } from '../../daemon/daemon.ts'
 import { version } from '../../version.ts'
+import { upStandalone } from './up-standalone.ts'
 
 /** How long `up` waits for the node to be ready before it reports that it is not yet. */
 const READY_MS_MAX = 5_000
@@ -47,6 +48,8 @@ export async function up(
   const { systemd, openPorts, yes, name, create = false } = options
   const isAsked = systemd === true || given.offers.some(([, answer]) => answer === true)
   const isMember = await hasMember(paths.dataFolder)
+  const alone = { paths, effective, args: given.flags.args, isService: systemd === true }
+  if (!isMember && (await upStandalone(alone, context))) return EXIT_OK
   if (dev === undefined && (isAsked || !isMember)) {
     const { setUp } = await import('@mycelium/setup')
     const answers = { systemd, openPorts, yes, name, create }

@@ -1,0 +1,79 @@
+/** The actions and the output of `mycelium edge`. */
+import { clientOf, ConflictError, EXIT_OK, NotReadyError } from '@mycelium/component'
+import {
+  type CommandContext,
+  hasMember,
+  type NodeOptions,
+  pathsOf,
+  type PlainLines,
+  readToken,
+} from '@mycelium/component/cli'
+import { EDGE_PORTS, removeEdgeRules } from '@mycelium/gateway'
+import { messageOf } from '@mycelium/interface/errors'
+import { EDGE_COMMANDS } from './commands.ts'
+import { edgeMessage } from './describe.ts'
+import { decodeEdgeToken, removeEdgeIdentity, writeEdgeIdentity } from './identity.ts'
+import { isEdgeRunning } from './standalone.ts'
+import { RELAY_PORTS } from './wire.ts'
+
+export interface EdgeOptions extends NodeOptions {
+  readonly tokenFile?: string
+}
+
+type Action = (
+  options: EdgeOptions,
+  context: CommandContext,
+  args: readonly string[],
+) => Promise<number>
+
+export const showLines: PlainLines<(typeof EDGE_COMMANDS)['edge.show']> = ({ edge }, typed) => [
+  edge
+    ? `The edge is ${edge.address}: ${edgeMessage(edge)}.`
+    : typed('The network has no edge. To add one: mycelium edge add ADDRESS'),
+]
+
+/** A running edge would write its file again, and a node has the same ports. */
+async function refuseIfRunning(): Promise<void> {
+  if (!(await isEdgeRunning())) return
+  const fix = 'stop it first, as with systemctl disable --now mycelium'
+  throw new NotReadyError('an edge or a node runs on this machine', { fix })
+}
+
+export const ACTIONS = {
+  /** Prints nothing but the token on standard output, so that it can be redirected. */
+  add: async (options, context, [address = '']) => {
+    const at = { paths: pathsOf(options), signal: context.signal }
+    const result = await clientOf(EDGE_COMMANDS)('edge.add', { address }, at)
+    context.result('mycelium.edge.add/1', result, () => [result.token])
+    context.hint(`On ${address}, give this token to: sudo mycelium edge enable --token-file -`)
+    return EXIT_OK
+  },
+  enable: async (options, context) => {
+    const paths = pathsOf(options)
+    if (await hasMember(paths.dataFolder))
+      throw new ConflictError('this machine is a member of a network, which an edge must not be')
+    await refuseIfRunning()
+    const source = { what: 'token', flag: '--token-file', file: options.tokenFile }
+    const identity = decodeEdgeToken((await readToken(source, context)).reveal())
+    await writeEdgeIdentity(paths, identity)
+    const { address } = identity
+    context.result('mycelium.edge.enable/1', { address }, () => [
+      `This machine is the edge ${address}. Its firewall must admit TCP ports ` +
+        `${RELAY_PORTS.fabric} and ${RELAY_PORTS.links}.`,
+      `It takes over TCP ports ${EDGE_PORTS.http} and ${EDGE_PORTS.https}, ` +
+        `and UDP port ${EDGE_PORTS.vpn}.`,
+      context.typed('To start it, now and at each boot: mycelium up --systemd'),
+    ])
+    return EXIT_OK
+  },
+  disable: async (options, context) => {
+    await refuseIfRunning()
+    await removeEdgeIdentity(pathsOf(options))
+    await removeEdgeRules().catch((cause: unknown) => {
+      const why = `the key is deleted, but the ports are still taken: ${messageOf(cause)}`
+      throw new NotReadyError(why, { cause, fix: 'repeat this as root, or reboot' })
+    })
+    context.result('mycelium.edge.disable/1', {}, () => ['This machine is no edge.'])
+    return EXIT_OK
+  },
+} satisfies Record<string, Action>

@@ -1,0 +1,45 @@
+import {
+  type AddCommand,
+  addNodeOptions,
+  addPlaceOptions,
+  plainCommands,
+} from '@mycelium/component/cli'
+import type { ACTIONS, EdgeOptions } from './cli-actions.ts'
+import { EDGE_COMMANDS } from './commands.ts'
+
+/** Adds `mycelium edge`. */
+export const addEdge: AddCommand = (program, act) => {
+  const group = program
+    .command('edge')
+    .description('Reach the network through a machine with a public address')
+  const action = (verb: keyof typeof ACTIONS, args: () => readonly string[] = () => []) =>
+    act(async (options: EdgeOptions, context) => {
+      const { ACTIONS } = await import('./cli-actions.ts')
+      return await ACTIONS[verb](options, context, args())
+    })
+  const addPlain = plainCommands(group, act, EDGE_COMMANDS)
+  addPlain('edge.show', {
+    isDefault: true,
+    loadLines: async () => (await import('./cli-actions.ts')).showLines,
+  })
+  const add = group
+    .command('add')
+    .description(EDGE_COMMANDS['edge.add'].summary)
+    .argument('<address>', 'public IPv4 address of the machine')
+  addNodeOptions(add).action(action('add', () => add.args))
+  addPlain('edge.remove', {
+    sentence: () => 'The network has no edge. On that machine, run: mycelium edge disable',
+  })
+  addPlaceOptions(
+    group
+      .command('enable')
+      .description('Make this machine the edge of a network')
+      .option(
+        '--token-file <file>',
+        'read the token of edge add from this file; - for standard input',
+      ),
+  ).action(action('enable'))
+  addPlaceOptions(
+    group.command('disable').description("Delete this edge's key, and give back its ports"),
+  ).action(action('disable'))
+}

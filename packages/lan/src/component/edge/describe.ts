@@ -1,0 +1,36 @@
+import type { ServiceReport } from '@mycelium/component/core'
+import type { EdgeView } from './commands.ts'
+
+const NOUNS = { names: 'HTTPS names', vpn: 'the VPN' } as const
+
+/** Says what works. The text may end with a remedy. */
+export function edgeMessage({ failure, forwards, isRelaying }: EdgeView): string {
+  if (failure !== undefined) {
+    const remedy = 'start it with mycelium up, and open its TCP ports 7752 and 7755'
+    return `this node cannot connect to it: ${failure}. To do: ${remedy}`
+  }
+  const forwarded = forwards.map((what) => NOUNS[what]).join(' and ') || 'nothing'
+  return `it forwards ${forwarded}, and ${isRelaying ? 'relays' : 'does not relay'} for this node`
+}
+
+/** Returns the edge's part in the verdict. */
+export function edgeReport(
+  view: EdgeView,
+  wanted: { readonly names: boolean; readonly relay: boolean },
+): ServiceReport {
+  const report = {
+    kind: 'edge',
+    name: view.address,
+    mayFail: false,
+    details: 'mycelium edge',
+  } as const
+  if (view.failure !== undefined) return { ...report, state: 'down', message: edgeMessage(view) }
+  if (wanted.names && !view.forwards.includes('names')) {
+    const remedy = 'the shared address must be a virtual IP; see mycelium lan'
+    const message = `no gateway serves the public names to it. To do: ${remedy}`
+    return { ...report, state: 'degraded', message, dependsOn: ['unreachable'] }
+  }
+  const risk = 'it does not relay for this node. To do: open its TCP port 7752'
+  const isAtRisk = wanted.relay && !view.isRelaying
+  return { ...report, state: 'running', message: edgeMessage(view), ...(isAtRisk && { risk }) }
+}

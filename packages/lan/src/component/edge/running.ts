@@ -1,0 +1,91 @@
+import {
+  ConflictError,
+  requireFullNode,
+  type RunningComponent,
+  type StateService,
+  UsageError,
+} from '@mycelium/component'
+import { EDGE_PORTS } from '@mycelium/gateway'
+import { createSigner, nodeIdOf } from '@mycelium/identity'
+import type { AbortOptions } from '@mycelium/interface'
+import { isUnicast, parseIpv4 } from '@mycelium/interface/ipv4'
+import { isPublicAddress } from '../../core/links.ts'
+import { routesOf } from '../../core/routes.ts'
+import { StoredPlan } from '../lan/store.ts'
+import { type EDGE_COMMANDS, EDGE_KEY, type EdgeView } from './commands.ts'
+import { edgeReport } from './describe.ts'
+import { encodeEdgeToken } from './identity.ts'
+import { Reconciler, type ReconcilerDeps } from './reconciler.ts'
+import { createStore, type EdgeRecord, type EdgeStore } from './store.ts'
+
+const SEED_BYTES = 32
+
+type Context = ReconcilerDeps & StateService
+
+/** Creates the component with which a node uses the edge. */
+export function createEdge(context: Context): RunningComponent<typeof EDGE_COMMANDS> {
+  const store = createStore(context)
+  const reconciler = new Reconciler(context, store)
+  return {
+    start: () => reconciler.start(),
+    isBusy: () => reconciler.record !== undefined,
+    handlers: {
+      'edge.add': ({ address }, options) => addEdge(context, store, address, options),
+      'edge.remove': async (_, options) => {
+        requireFullNode(context, 'remove the edge')
+        const remove = (now: EdgeRecord | undefined) => ({ value: undefined, isUnchanged: !now })
+        await context.askState(() => store.update(EDGE_KEY, remove, options))
+        return {}
+      },
+      'edge.show': async (_, options) => {
+        // Without the edge there may be no majority, and this command must say why.
+        const record =
+          reconciler.record ?? (await context.askState(() => store.read(EDGE_KEY, options)))?.value
+        return { edge: record && viewOf(record, reconciler) }
+      },
+    },
+    survey: async (options) => {
+      const { record } = reconciler
+      if (record === undefined) return []
+      const { plan } = await new StoredPlan(context).read(options)
+      const names = routesOf(plan).some(({ isPublic }) => isPublic)
+      return [edgeReport(viewOf(record, reconciler), { names, relay: context.listen.length > 0 })]
+    },
+    [Symbol.asyncDispose]: () => reconciler[Symbol.asyncDispose](),
+  }
+}
+
+function viewOf({ address }: EdgeRecord, { uplink }: Reconciler): EdgeView {
+  const { status, failure = 'it has just been added' } = uplink ?? {}
+  if (status === undefined) return { address, failure, forwards: [], isRelaying: false }
+  const forwards = (['names', 'vpn'] as const).filter((what) =>
+    status.served.includes(EDGE_PORTS[what === 'names' ? 'https' : what]),
+  )
+  return { address, forwards, isRelaying: status.isRelaying }
+}
+
+/** Makes the edge's key. The network keeps only the public part. */
+async function addEdge(
+  context: Context,
+  store: EdgeStore,
+  address: string,
+  options: AbortOptions,
+): Promise<{ token: string }> {
+  requireFullNode(context, 'add an edge')
+  if (
+    !isPublicAddress(address) ||
+    !isUnicast(parseIpv4(address) ?? 0) ||
+    address.startsWith('127.')
+  )
+    throw new UsageError(`the address of an edge must be public, got ${address}`)
+  const seed = Buffer.from(context.random.bytes(SEED_BYTES))
+  const node = nodeIdOf(createSigner(seed).publicKey)
+  const add = (now: EdgeRecord | undefined) => {
+    if (now === undefined) return { value: { version: 1, node, address } as const }
+    throw new ConflictError(`the network has the edge ${now.address}. To do: mycelium edge remove`)
+  }
+  await context.askState(() => store.update(EDGE_KEY, add, options))
+  const fullNodes = context.membership.status().network?.authorities ?? []
+  const roster = { fullNodes, members: [], revoked: [] }
+  return { token: encodeEdgeToken({ version: 1, seed: seed.toString('hex'), address, roster }) }
+}

@@ -1,0 +1,184 @@
+/** The program of the edge itself, which is no node (ADR 153). */
+import type { Duplex } from 'node:stream'
+import { NotReadyError } from '@mycelium/component'
+import { type OutsideRelay, startOutsideRelay } from '@mycelium/fabric'
+import { EDGE_PORTS, type EdgeForwarder, openEdgeForwarder } from '@mycelium/gateway'
+import { createSigner, nodeIdOf } from '@mycelium/identity'
+import type { Clock, Logger, NodeId } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { messageOf } from '@mycelium/interface/errors'
+import { Serial } from '@mycelium/interface/serial'
+import { certifyNodeKey, type LinkRelay, startLinkRelay } from '@mycelium/rhizomorph'
+import type * as z from 'zod'
+import { mergeRosters, type Roster } from '../../core/edge-roster.ts'
+import { hostOf } from '../../core/networked-vm.ts'
+import { linksTo } from '../lan/link.ts'
+import type { EdgeIdentity } from './identity.ts'
+import { Tunnel } from './tunnel.ts'
+import { type FromEdge, NODE_KEYS, RELAY_PORTS, toEdge } from './wire.ts'
+
+export interface EdgeServerDeps {
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Stores a changed roster. */
+  save(identity: EdgeIdentity): Promise<void>
+}
+
+interface Client {
+  readonly node: NodeId
+  readonly tunnel: Tunnel<FromEdge, z.output<typeof toEdge>>
+  claims: ReadonlyMap<number, bigint>
+  /** The status that it was last sent. */
+  told: string
+}
+
+/** Relays between members, and forwards public ports to the gateways that claim them. */
+export class EdgeServer implements AsyncDisposable {
+  readonly #deps: EdgeServerDeps
+  readonly #ends = new AsyncDisposableStack()
+  readonly #saving = new Serial()
+  readonly #lost = Promise.withResolvers<Error>()
+  readonly #clients = new Map<NodeId, Client>()
+  #holders: ReadonlyMap<number, Client> = new Map()
+  #identity: EdgeIdentity
+  #allowed: ReadonlySet<NodeId>
+  #forwarder: EdgeForwarder | undefined
+  #fabric: OutsideRelay | undefined
+  #links: LinkRelay | undefined
+
+  constructor(deps: EdgeServerDeps, identity: EdgeIdentity) {
+    this.#deps = deps
+    this.#identity = identity
+    this.#allowed = allowedBy(identity.roster)
+  }
+
+  /** Resolves if the edge can no longer forward. */
+  get lost(): Promise<Error> {
+    return this.#lost.promise
+  }
+
+  /** Rejects with `ERR_NODE_NOT_READY` if it cannot forward, or if one of its ports is taken. */
+  async start(): Promise<void> {
+    const { clock, logger } = this.#deps
+    const seed = Buffer.from(this.#identity.seed, 'hex')
+    const { publicKey } = createSigner(seed)
+    const mayLink = (node: NodeId): boolean => this.#allowed.has(node)
+    // A second edge fails here, before it takes the ports of the first.
+    this.#fabric = this.#ends.use(
+      await startOutsideRelay({
+        privateKey: Buffer.concat([seed, publicKey]),
+        listen: [`/ip4/0.0.0.0/tcp/${RELAY_PORTS.fabric}`],
+        mayReserve: mayLink,
+      }),
+    )
+    const forwarder = (this.#forwarder = this.#ends.use(await this.#openForwarder()))
+    const credentials = certifyNodeKey(nodeIdOf(publicKey), seed)
+    const serve = (socket: Duplex, from: NodeId): void => this.#serve(socket, from)
+    this.#links = this.#ends.use(
+      await startLinkRelay(
+        { clock, trust: { ...NODE_KEYS, mayLink }, serve },
+        { credentials, listen: { hosts: ['0.0.0.0'], port: RELAY_PORTS.links } },
+      ),
+    )
+    logger.log('info', 'edge started', { address: forwarder.address })
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#ends.disposeAsync()
+    await this.#saving.run(async () => {})
+  }
+
+  /** Behind one-to-one NAT, no interface has the public address, and the default route counts. */
+  async #openForwarder(): Promise<EdgeForwarder> {
+    const links = linksTo('own')
+    const link = links.find((one) => hostOf(one.address) === this.#identity.address) ?? links[0]
+    if (link === undefined)
+      throw new NotReadyError('this machine has no IPv4 address', { fix: 'check its network' })
+    const deliver = (port: number, frames: readonly Uint8Array[]): void =>
+      this.#holders.get(port)?.tunnel.send(frames)
+    const deps = { clock: this.#deps.clock, deliver, lost: this.#lost.resolve }
+    return await openEdgeForwarder(deps, { link }).catch((cause: unknown) => {
+      throw new NotReadyError(`the edge cannot forward on ${link.name}: ${messageOf(cause)}`, {
+        cause,
+        fix: 'run it as root, on Ethernet, with nftables installed',
+      })
+    })
+  }
+
+  #serve(socket: Duplex, node: NodeId): void {
+    const { clock, logger } = this.#deps
+    this.#clients.get(node)?.tunnel.close(new Error('it has a newer connection'))
+    const tunnel: Client['tunnel'] = new Tunnel(
+      {
+        clock,
+        schema: toEdge,
+        control: ({ claims, roster }) => {
+          if (roster) this.#merge(roster, node)
+          if (claims === undefined) return
+          client.claims = new Map(claims.map(({ port, epoch }) => [port, BigInt(epoch)]))
+          this.#chooseHolders()
+        },
+        frames: (frames) =>
+          this.#forwarder?.send(frames, (port) => this.#holders.get(port) === client),
+        tick: () => this.#tellStatus(client),
+      },
+      socket,
+    )
+    const client: Client = { node, tunnel, claims: new Map(), told: '' }
+    this.#clients.set(node, client)
+    logger.log('info', 'peer up', { peer: node })
+    this.#chooseHolders()
+    this.#tellRoster(client)
+    void tunnel.ended.then(({ message: why }) => {
+      if (this.#clients.get(node) !== client) return
+      this.#clients.delete(node)
+      logger.log('info', 'peer down', { peer: node, why })
+      this.#chooseHolders()
+    })
+  }
+
+  /** The connection of a holder that has lost power lingers, so its successor outbids it. */
+  #chooseHolders(): void {
+    const holders = new Map<number, Client>()
+    for (const client of this.#clients.values())
+      for (const [port, epoch] of client.claims)
+        if (epoch >= (holders.get(port)?.claims.get(port) ?? 0n)) holders.set(port, client)
+    this.#holders = holders
+    for (const client of this.#clients.values()) this.#tellStatus(client)
+  }
+
+  #tellStatus(client: Client): void {
+    if (this.#forwarder === undefined) return
+    const { address, mtu } = this.#forwarder
+    const served = Object.values(EDGE_PORTS).filter((port) => this.#holders.has(port))
+    const isRelaying = this.#fabric?.hasReservation(client.node) === true
+    const status = { address, mtu, served, isRelaying }
+    const text = JSON.stringify(status)
+    if (text !== client.told) client.tunnel.tell({ status })
+    client.told = text
+  }
+
+  #tellRoster({ node, tunnel }: Client): void {
+    const { fullNodes, members } = this.#identity.roster
+    if (fullNodes.includes(node)) tunnel.tell({ roster: { fullNodes, members } })
+  }
+
+  #merge(news: Roster, from: NodeId): void {
+    const { logger } = this.#deps
+    const before = this.#identity.roster
+    if (!before.fullNodes.includes(from)) throw new Error('only full nodes change the roster')
+    const roster = mergeRosters(before, news)
+    if (JSON.stringify(roster) === JSON.stringify(before)) return
+    this.#identity = { ...this.#identity, roster }
+    this.#allowed = allowedBy(roster)
+    this.#links?.recheck()
+    for (const client of this.#clients.values()) this.#tellRoster(client)
+    this.#saving
+      .run(() => this.#deps.save(this.#identity))
+      .catch((error: unknown) => logger.log('error', 'roster not saved', { why: messageOf(error) }))
+  }
+}
+
+function allowedBy({ fullNodes, members }: Roster): ReadonlySet<NodeId> {
+  return new Set([...fullNodes, ...members])
+}

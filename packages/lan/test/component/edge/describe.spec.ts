@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest'
+import type { EdgeView } from '../../../src/component/edge/commands.ts'
+import { edgeReport } from '../../../src/component/edge/describe.ts'
+
+const WELL: EdgeView = { address: '203.0.113.7', forwards: ['names', 'vpn'], isRelaying: true }
+const reportOf = (change: Partial<EdgeView>, names = true) =>
+  edgeReport({ ...WELL, ...change }, { names, relay: true })
+
+it('says what the edge does, and that it may not fail', () => {
+  const message = 'it forwards HTTPS names and the VPN, and relays for this node'
+  expect(reportOf({})).toMatchObject({ state: 'running', mayFail: false, message })
+  expect(reportOf({ forwards: [] }, false).state).toBe('running')
+})
+
+it('reports each part that does not work', () => {
+  expect(reportOf({ failure: 'it is silent' }).state).toBe('down')
+  expect(reportOf({ forwards: ['vpn'] }).state).toBe('degraded')
+  expect(reportOf({ isRelaying: false }).risk).toMatch(/7752/)
+})
