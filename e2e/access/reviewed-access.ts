@@ -26,7 +26,7 @@ const REVIEWED = {
     project.deploy-text project.plan-text snapshot.rollback vm.delete vm.protect vm.rules`,
   'network=read': `
     alerts.list bridge.list backup.show domain.show events.list load.show overview.show
-    bridge.backups ceph.show process.list
+    bridge.backups ceph.show edge.show process.list
     component.list image.list links.list machines.show members.list nodes placement.capacity
     placement.plan secrets.list settings.rollout status upgrades.status volume.list volume.show`,
   'network=operate': `
@@ -35,7 +35,7 @@ const REVIEWED = {
     ca.renewals secrets.accept project.schedule-all
     bridge.accept bridge.commands bridge.export bridge.import bridge.invite bridge.remove
     bridge.allow-deletion bridge.set bridge.unexport bridge.unimport
-    process.attach process.change process.kill process.pipe
+    process.attach process.change process.kill process.pipe edge.add edge.remove
     vpn.add vpn.disable vpn.enable vpn.list vpn.remove
     code.create domain.remove page.invite page.off page.on ssh.off ssh.on
     audit.show audit.verify house.range image.remove image.upload machines.cancel-reboots

@@ -10,7 +10,9 @@ const other = library.createFabric({}, { privateKey: await generateKeyPair('Ed25
 test('the factory', async () => {
   const more = { nodeType: 'hypha', heartbeatMs: 1_000, peers: [{ peer: other, addresses: [] }] }
   const createFabric = { args: [{}, { ...init, ...more }], accepts: ['1.peers.0.peer'] }
-  await checkMisuse({ target: library, calls: { createFabric }, isPartial: true })
+  const relay = { privateKey: init.privateKey.raw, listen: init.listen, mayReserve: () => false }
+  const calls = { createFabric, startOutsideRelay: [relay] }
+  await checkMisuse({ target: library, calls, isPartial: true })
 })
 
 test('a fabric', async () => {

@@ -31,12 +31,17 @@ const INIT: Shape<NodeChannelsInit> = {
   ...CHANNEL_INIT,
 }
 
-/** @throws {TypeError} if an argument of `createNodeChannels` has a wrong type */
-export function checkNodeChannels(deps: Defaulted<NodeChannelsDeps>, init: NodeChannelsInit): void {
-  checkProvider('createNodeChannels', [deps, DEPS], [init, INIT])
+/** @throws {TypeError} if the credentials or the addresses to listen on have a wrong type */
+export function checkEndpoint(init: Pick<NodeChannelsInit, 'credentials' | 'listen'>): void {
   checkFields('credentials', init.credentials, CREDENTIALS)
   checkReleasedOptions('listen', init.listen, { hosts: 'array', port: 'number' })
   for (const host of init.listen.hosts) checkType('each of hosts', host, 'string')
+}
+
+/** @throws {TypeError} if an argument of `createNodeChannels` has a wrong type */
+export function checkNodeChannels(deps: Defaulted<NodeChannelsDeps>, init: NodeChannelsInit): void {
+  checkProvider('createNodeChannels', [deps, DEPS], [init, INIT])
+  checkEndpoint(init)
   if (init.webSockets !== undefined) {
     checkType('webSockets', init.webSockets, 'object')
     checkReleasedOptions('webSockets', init.webSockets, { port: 'number', addresses: 'array?' })

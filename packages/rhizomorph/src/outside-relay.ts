@@ -1,12 +1,14 @@
 /** A relay for links that is no member of the network, and the connections to its own service. */
 import type { Duplex } from 'node:stream'
 import type { AbortOptions, Clock, Defaulted, NodeId } from '@mycelium/interface'
-import { checkFactory } from '@mycelium/interface/arguments'
+import { checkFactory, checkFields, checkOptions } from '@mycelium/interface/arguments'
 import { withClock } from '@mycelium/interface/system'
+import { CREDENTIALS } from './arguments.ts'
 import { LinkListeners } from './link-listeners.ts'
 import { identifyPeer, type NodeKeys } from './link-peer.ts'
 import { readLinkProof } from './link-proof.ts'
 import type { LinkSocket } from './link-socket.ts'
+import { checkEndpoint } from './node-arguments.ts'
 import type { LinkTrust } from './node-types.ts'
 import { dialRelay, Rendezvous, type RendezvousPoint } from './rendezvous.ts'
 import { refuse, type TlsCredentials } from './tls-sockets.ts'
@@ -49,6 +51,7 @@ export async function startLinkRelay(
     [given, { trust: ['mayLink', 'nodeOf'], serve: 'function' }],
     [init, { credentials: 'object', listen: 'object' }],
   )
+  checkEndpoint(init)
   const deps = withClock(given)
   const { clock, trust, serve } = deps
   const rendezvous = new Rendezvous(clock)
@@ -96,6 +99,9 @@ export async function dialLinkRelay(
     [deps, { trust: ['nodeOf'] }],
     [init, { credentials: 'object', relay: 'object', signal: 'signal?' }],
   )
+  checkFields('credentials', init.credentials, CREDENTIALS)
+  checkOptions('relay', init.relay, { node: 'string', host: 'string', port: 'number' })
+  init.signal?.throwIfAborted()
   const signal = AbortSignal.any([AbortSignal.timeout(CONNECT_MS), ...[init.signal ?? []].flat()])
   const dialling = { ...withClock(deps), tls: init.credentials }
   return await dialRelay(dialling, init.relay, { purpose: 'serve' }, signal)

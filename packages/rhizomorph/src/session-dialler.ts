@@ -5,6 +5,7 @@ import type { LinkSocket } from './link-socket.ts'
 import type { NodeId, Random } from '@mycelium/interface'
 import type { ChannelPath } from './channel-links.ts'
 import { LINKS_MAX, SESSION_ID_BYTES } from './core/session-constants.ts'
+import type { LinkRank } from './core/session-types.ts'
 import type { DirectAttempts } from './direct-attempts.ts'
 import { LinkProofError, PeerKeyError } from './errors.ts'
 import type { LinkPeer } from './link-peer.ts'
@@ -16,6 +17,8 @@ import { dialTls, refuse, type TlsInit, type TlsTarget } from './tls-sockets.ts'
 
 /** The most relays at which the two ends of a session meet. The second is for when one fails. */
 const RENDEZVOUS_MAX = 2
+/** Such a link ranks after all direct ones, so it is only a spare once one of those works. */
+const RENDEZVOUS_RANK = 4
 
 const LOOPBACK = /^(?:127\..*|::1|\[::1\]|localhost)$/
 
@@ -199,7 +202,8 @@ export class SessionDialler {
       if (outer === undefined) throw new LinkProofError(`this end cannot use ${relay}`)
       return await this.#connectThrough(outer, signal)
     }
-    return { key: `through ${relay}`, connect }
+    const rankOf = (): LinkRank => ({ rank: RENDEZVOUS_RANK, isRankShared: true })
+    return { key: `through ${relay}`, connect, rankOf }
   }
 
   #relayedPath(relay: NodeId): ChannelPath {

@@ -2,6 +2,7 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { join } from 'node:path'
+import type { Duplex } from 'node:stream'
 import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
 import { createSystemClock, createSystemRandom } from '@mycelium/interface/system'
 import { ABORTABLE, type Calls, checkMisuse, filesIn } from '@mycelium/test-support/misuse'
@@ -42,6 +43,14 @@ it('the exports', async () => {
   const trust = { nodeOf: () => OPENER, keyOf: () => seed, mayLink: () => false }
   const { certificate } = key
   const own = { addresses: {}, folder }
+  const named = rhizomorph.certifyNodeKey('relay', seed)
+  const credentials = { certificate: named.certificate, privateKey: named.privateKey }
+  const relayArgs = [
+    { trust: { ...trust, mayLink: () => true }, serve() {} },
+    { credentials, listen: { hosts: [HOST], port: 0 } },
+  ] as const
+  await using running = await rhizomorph.startLinkRelay(...relayArgs)
+  const relay = { node: OPENER, host: HOST, port: running.port }
   await checkMisuse({
     target: rhizomorph,
     calls: {
@@ -65,6 +74,12 @@ it('the exports', async () => {
           },
         ],
         accepts: ['1.credentials.certificate', '1.credentials.privateKey'],
+      },
+      startLinkRelay: { args: relayArgs, accepts: ['0.trust', '1.credentials'] },
+      dialLinkRelay: {
+        args: [{ trust }, { credentials, relay, ...ABORTABLE }],
+        accepts: ['0.trust', '1.credentials'],
+        end: (socket: Duplex) => socket.destroy(),
       },
       createNodeCertificate: ['name'],
       certifyNodeKey: ['name', seed],

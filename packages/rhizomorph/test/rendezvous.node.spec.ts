@@ -48,12 +48,13 @@ async function setUp() {
   return { net, opener, acceptor, third, points, startOutside }
 }
 
-it('meets at a member, and leaves it once a direct link works', async () => {
+it('meets at a member, and carries nothing there once a direct link works', async () => {
   const world = await setUp()
   const { near, far } = await open(world)
   const names = (): string =>
     near
       .links()
+      .filter(({ share }) => share > 0)
       .map(({ name }) => name)
       .join()
   expect(names()).toBe(`through ${world.third.node}`)
@@ -63,6 +64,14 @@ it('meets at a member, and leaves it once a direct link works', async () => {
   world.net.wires.connect(world.opener.node, world.acceptor.node)
   await until(() => names() === `${HOST}:${world.acceptor.channels.port}`)
   await exchange(far, near)
+})
+
+it('meets at the opener, if only that accepts connections', async () => {
+  const world = await setUp()
+  world.points[0] = { node: world.opener.node, host: HOST, port: world.opener.channels.port ?? 0 }
+  const { near, far } = await open(world)
+  expect(near.links()).toMatchObject([{ name: `through ${world.opener.node}` }])
+  await exchange(near, far)
 })
 
 it('meets at an outside relay, also after its restart', async () => {

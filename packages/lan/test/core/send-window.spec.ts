@@ -5,7 +5,9 @@ import { SendWindow, WINDOW_BYTES_MIN } from '../../src/core/send-window.ts'
 function run(megabits: number, roundTripMs: number): { share: number; queueMs: number } {
   const [window, bytesPerMs] = [new SendWindow(), megabits * 125]
   const carried = [0]
-  let sent = 0
+  // The first message is short, like the control message with which a tunnel begins.
+  let sent = 100
+  window.sent(sent, 0)
   for (let now = 0; now < 10_000; now++) {
     window.acknowledged(carried[now - roundTripMs] ?? 0, now)
     const bytes = Math.max(0, window.room)

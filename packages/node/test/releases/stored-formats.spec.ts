@@ -21,6 +21,8 @@ const NUMBERED = {
   'ceph-record': 'ceph/src/component/store.ts',
   'discovery-record': 'spores/src/discovery/signed-json.ts',
   'domain-record': 'https/src/component/store.ts',
+  'edge-identity': 'lan/src/component/edge/identity.ts',
+  'edge-record': 'lan/src/component/edge/store.ts',
   'identity-log': 'identity/src/disk/frame-log.ts',
   'image-store': 'images/src/core/store-manifest.ts',
   'key-file': 'identity/src/key-file.ts',
