@@ -115,6 +115,7 @@ table ip router {
   chain passing {
     type filter hook forward priority 0
     iifname wan ip daddr ${SHARED} tcp dport { 80, 443 } accept
+    iifname wan oifname wan accept comment "br_netfilter shows bridged frames here"
     iifname wan ct state established ip saddr { ${EDGE}, ${TAKEN_EDGE} } accept
     iifname wan drop
   }
