@@ -11,7 +11,7 @@ import type { DrillNode } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
 import { Homes, runAt, SERVER, shellAt, VISITOR } from '../../../packages/node/test/homes-kit.ts'
 import { Browser } from '../../support/browser.ts'
-import { ROUTER as PHONE_ROUTER, shell, VpnDevice } from '../../support/vpn-device.ts'
+import { ROUTER, shell, VpnDevice } from '../../support/vpn-device.ts'
 
 const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle
@@ -92,12 +92,13 @@ await step('a phone reaches the project by the VPN', async () => {
   await ann.type(['vpn', 'add', 'eve', 'phone', '--file', file])
   await shellAt(
     visitor,
-    `ip link add wan up type bridge; ip addr add ${PHONE_ROUTER}/24 dev wan`,
+    `ip link add wan up type bridge; ip addr add ${ROUTER}/24 dev wan`,
     'echo 1 > /proc/sys/net/ipv4/ip_forward',
-    "nft 'table ip n { chain c { type nat hook postrouting priority 100; iifname wan masquerade; }; }'",
+    "nft 'table ip n { chain c { type nat hook postrouting priority 100; }; }'",
+    'nft add rule ip n c iifname wan masquerade',
   )
   const phone = await VpnDevice.start(visitor, readFileSync(file, 'utf8'), 1)
-  shell(phone, `ip route add ${SERVER} via ${PHONE_ROUTER}`)
+  shell(phone, `ip route add ${SERVER} via ${ROUTER}`)
   const { vm } = await ann.command('vm.show', { name: 'shop' })
   const guest = vm.address?.replace(/\/.*/, '') ?? ''
   const check = async (): Promise<void> => {

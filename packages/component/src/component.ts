@@ -93,7 +93,7 @@ export interface Component<
   loadPeers?(): Promise<readonly PeerDeclaration[]>
   /** Imports the code that it runs without a daemon. */
   loadOffline?(): Promise<OfflinePart<Specs>>
-  /** Returns what `up` runs in place of a node, if this machine is no member and is set up for it. */
+  /** Returns what `up` runs in place of a node, on a non-member that is set up for it. */
   loadStandalone?(paths: Paths): Promise<Standalone | undefined>
   /** Its metrics while it is stopped, so that a collector always sees the same names. */
   readonly idleMetrics?: readonly Metric[]

@@ -21,7 +21,7 @@ export interface RelayFallbackDeps {
   readonly dialRelayed: Dial
 }
 
-/** Uses relays for the peers that cannot be reached directly, and only for as long as that holds. */
+/** Uses relays for peers as long as they cannot be reached directly. */
 export class RelayFallback {
   readonly #deps: RelayFallbackDeps
   readonly #upgrades = new Map<NodeId, AbortController>()
@@ -66,9 +66,14 @@ export class RelayFallback {
     void this.#upgrade(peer, ended.signal)
   }
 
+  async #dialOnce(peer: NodeId, addresses: readonly string[], signal: AbortSignal): Promise<void> {
+    using deadline = new Deadline(this.#deps.clock, DIAL_TIMEOUT_MS)
+    await this.#deps.dialDirect(peer, addresses, AbortSignal.any([signal, deadline.signal]))
+  }
+
   /** Never rejects. */
   async #upgrade(peer: NodeId, signal: AbortSignal): Promise<void> {
-    const { clock, logger, addressesOf, dialDirect } = this.#deps
+    const { clock, logger, addressesOf } = this.#deps
     for (let turn = 0; ; turn++) {
       await pause(Math.min(UPGRADE_MS_MIN * 2 ** turn, UPGRADE_MS_MAX), signal, clock)
       if (signal.aborted) return
@@ -76,10 +81,8 @@ export class RelayFallback {
       if (direct.length === 0) continue
       // The first addresses may use up the time, so each turn begins with another.
       const rotated = [...direct.splice(turn % direct.length), ...direct]
-      using deadline = new Deadline(clock, DIAL_TIMEOUT_MS)
-      await dialDirect(peer, rotated, AbortSignal.any([signal, deadline.signal])).catch(
-        (error: unknown) =>
-          logger.log('debug', 'peer stays relayed', { peer, error: String(error) }),
+      await this.#dialOnce(peer, rotated, signal).catch((error: unknown) =>
+        logger.log('debug', 'peer stays relayed', { peer, error: String(error) }),
       )
     }
   }

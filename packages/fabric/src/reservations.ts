@@ -142,19 +142,20 @@ export class Reservations implements Disposable {
     const relay = peerIdFromString(peer)
     const cut = (error: Error): void =>
       host.getConnections(relay).forEach((one) => one.abort(error))
-    for (let pingAt = 0; !signal.aborted; await pause(OUTSIDE_POLL_MS, signal, clock)) {
-      if (store.hasReservation(relay) && clock.now() < pingAt) continue
+    const ping = async (): Promise<void> => {
       using deadline = new Deadline(clock, DIAL_TIMEOUT_MS)
       const options = { signal: AbortSignal.any([signal, deadline.signal]) }
+      const dialable = dialableAddresses(peer, addresses).map((one) => multiaddr(one))
+      await host.dial(dialable, options)
+      await host.services.ping.ping(relay, options).catch((cause: unknown) => {
+        cut(new Error('the relay does not answer', { cause }))
+        throw cause
+      })
+    }
+    for (let pingAt = 0; !signal.aborted; await pause(OUTSIDE_POLL_MS, signal, clock)) {
+      if (store.hasReservation(relay) && clock.now() < pingAt) continue
       try {
-        await host.dial(
-          dialableAddresses(peer, addresses).map((one) => multiaddr(one)),
-          options,
-        )
-        await host.services.ping.ping(relay, options).catch((cause: unknown) => {
-          cut(new Error('the relay does not answer', { cause }))
-          throw cause
-        })
+        await ping()
         pingAt = clock.now() + OUTSIDE_PING_MS
         if (store.hasReservation(relay)) continue
         await store.addRelay(relay, 'configured')

@@ -84,7 +84,7 @@ export interface Fabric extends TypedEvents<FabricEvents>, Startable {
    * Keeps this node reachable through a relay that is no member, or no longer if it is `undefined`.
    * Relays among the members need no such call.
    *
-   * @throws {TypeError} the fabric is not started or lacks `outsideRelays`, or an address is invalid
+   * @throws {TypeError} it is not started or lacks `outsideRelays`, or an address is invalid
    */
   useOutsideRelay?(relay: KnownPeer | undefined): void
   /**

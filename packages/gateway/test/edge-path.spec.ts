@@ -80,7 +80,7 @@ describe('EdgePath', () => {
     expect(arrive(udp(CLIENT, `${EDGE}:443`, new Uint8Array(8)))).toEqual([])
   })
 
-  it('replies through the edge to a client that it has never seen, as after a takeover', async () => {
+  it('replies through the edge to an unknown client, as after a takeover', async () => {
     const { port, sent } = setUp()
     expect(port.takes(tcp(`${SHARED}:443`, CLIENT).frame)).toBe(true)
     expect(port.takes(tcp(`${SHARED}:443`, '192.168.1.9:1').frame)).toBe(false)

@@ -5,7 +5,6 @@
  */
 export { placeOfAddress } from './component/gateway/address-place.ts'
 export { lanDevices } from './component/devices/component.ts'
-export { EDGE_COMMANDS } from './component/edge/commands.ts'
 export { edge } from './component/edge/component.ts'
 export { ChannelStream } from './component/gateway/channel-stream.ts'
 export { checkPrivate } from './component/gateway/check-private.ts'

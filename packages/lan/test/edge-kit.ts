@@ -1,13 +1,13 @@
 /** Fixed keys for an edge and its gateways, and the two sides as a daemon and `up` run them. */
 import { createSigner, nodeIdOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
-import { withClock } from '@mycelium/interface/system'
+import { createSystemClock } from '@mycelium/interface/system'
 import type { ServiceGateway } from '../src/component/gateway/service-gateway.ts'
 import { EdgeServer } from '../src/component/edge/server.ts'
 import { Uplink } from '../src/component/edge/uplink.ts'
 import { RELAY_PORTS } from '../src/component/edge/wire.ts'
 
-const logger = { log: () => {} }
+const [clock, logger] = [createSystemClock(), { log: () => {} }]
 /** The edge has the key 0, and knows the keys 1 and 2. */
 export const seedOf = (key: number): Buffer => Buffer.alloc(32, key)
 export const idOf = (key: number): NodeId => nodeIdOf(createSigner(seedOf(key)).publicKey)
@@ -15,12 +15,12 @@ export const idOf = (key: number): NodeId => nodeIdOf(createSigner(seedOf(key)).
 export async function runEdge(address: string): Promise<void> {
   const roster = { fullNodes: [], members: [idOf(1), idOf(2)], revoked: [] }
   const identity = { version: 1, seed: seedOf(0).toString('hex'), address, roster } as const
-  await new EdgeServer(withClock({ logger, save: async () => {} }), identity).start()
+  await new EdgeServer({ clock, logger, save: async () => {} }, identity).start()
 }
 
 export function connectToEdge(gateway: ServiceGateway, key: number, host: string): Uplink {
   const membership = { node: idOf(key), addEventListener: () => {} } as never
-  const deps = withClock({ logger, seed: seedOf(key), membership })
+  const deps = { clock, logger, seed: seedOf(key), membership }
   const uplink = new Uplink(deps, { node: idOf(0), host, port: RELAY_PORTS.links })
   uplink.serve(gateway.edge)
   return uplink

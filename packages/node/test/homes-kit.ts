@@ -18,7 +18,7 @@ export type Place = Wire['places'][number]
 export const SERVER = '203.0.113.7'
 export const VISITOR = '203.0.113.9'
 /** The public address of the first home. */
-export const ROUTER = '203.0.113.1'
+const ROUTER = '203.0.113.1'
 const SLACK = 10
 export const MEGABITS = 100
 
@@ -165,16 +165,14 @@ export class Homes implements AsyncDisposable {
   }
 
   async untilRelayed(node: DrillNode): Promise<void> {
-    await this.until('the edge', async () => {
-      const { edge } = await node.command('edge.show', {})
-      assert(edge?.isRelaying, edge?.failure)
-    })
+    await this.until('the edge', async () => assert.match(await node.type(['edge']), /and relays/))
   }
 
   /** Sets the domain `example.test`, with an ACME server on the laptop. Resolves to its CA. */
   async setDomain(): Promise<string> {
     const { folder } = this.#init
-    const code = `import { startPebble } from '${import.meta.resolve('@mycelium/test-support/pebble')}'
+    const module = import.meta.resolve('@mycelium/test-support/pebble')
+    const code = `import { startPebble } from '${module}'
       console.log(JSON.stringify(await startPebble({ defer: () => {} }, '${this.laptop.address}')))`
     const [program = '', ...args] = [...this.laptop.prefix, process.execPath, '--eval', code]
     const child = spawn(program, args, {

@@ -24,7 +24,6 @@ import {
   type IdleKeepAliveRule,
   resolveChannelConfig,
 } from './channel-config.ts'
-import type { ChannelPath } from './channel-links.ts'
 import { openChannel } from './channel-opener.ts'
 import { TOKEN_MS } from './core/introductions.ts'
 import { SESSION_ID_BYTES } from './core/session-constants.ts'
@@ -45,7 +44,7 @@ import { exporterOf, type LinkProof, readLinkProof } from './link-proof.ts'
 import { identifyPeer, type LinkPeer } from './link-peer.ts'
 import { LinkListeners } from './link-listeners.ts'
 import { LinkRelays } from './link-relays.ts'
-import type { LinkedChannel, LinkStats } from './linked-channel.ts'
+import type { LinkedChannel } from './linked-channel.ts'
 import { checkNodeChannels } from './node-arguments.ts'
 import type {
   NodeChannels,
@@ -53,6 +52,7 @@ import type {
   NodeChannelsInit,
   NodeOpenOptions,
 } from './node-types.ts'
+import { PathRefresher, type PathsOf } from './path-refresher.ts'
 import { ProviderState } from './provider-state.ts'
 import { RendezvousGuest } from './rendezvous-guest.ts'
 import { meetAt, Rendezvous, type RendezvousPoint } from './rendezvous.ts'
@@ -100,6 +100,10 @@ class IntroducedChannels implements NodeChannels {
   readonly #relays = new LinkRelays()
   readonly #rendezvous: Rendezvous
   readonly #opened = new Set<DuplexChannel>()
+  readonly #paths = new PathRefresher({
+    where: (peer) => this.#requestNewest(peer, { op: 'where' }, { signal: this.#ends.signal }),
+    lost: (fields) => this.#log('info', 'link lost', fields),
+  })
   readonly #listeners: LinkListeners
   readonly #attempts: DirectAttempts
   readonly #ends = new AbortController()
@@ -221,7 +225,9 @@ class IntroducedChannels implements NodeChannels {
       if (isRelay && !trust.mayLink(request.to)) await this.#meet(request.to, asked)
       return this.#introducer.answer(from, message)
     })
-    transport.addEventListener('peer:up', ({ detail }) => this.#refresh(detail.peer), { signal })
+    transport.addEventListener('peer:up', ({ detail }) => this.#paths.refresh(detail.peer), {
+      signal,
+    })
     signal.addEventListener('abort', unhandle)
     this.#recheckLater()
   }
@@ -284,7 +290,7 @@ class IntroducedChannels implements NodeChannels {
     if (answer.token === undefined) throw new BulkUnreachableError(remote, 'it gives no token')
     const { link } = options
     const dialler = this.#diallerFor({ remote, purpose, session, token: answer.token, link })
-    const pathsOf = (now: IntroductionAnswer, links: readonly LinkStats[]): ChannelPath[] =>
+    const pathsOf: PathsOf = (now, links) =>
       dialler.paths(now, {
         relays: this.#relaysTo(remote),
         meetsAt: remote === this.#local ? [] : this.#points.map(({ node }) => node),
@@ -299,7 +305,7 @@ class IntroducedChannels implements NodeChannels {
       const channel = await openChannel(deps, { ...init, ...rest }, options)
       dialler.established()
       this.#deps.failures?.clear(remote)
-      this.#watch(channel, answer, pathsOf)
+      this.#paths.watch(channel, answer, pathsOf)
       return channel
     } catch (error) {
       dialler.failed(error as Error)
@@ -392,43 +398,6 @@ class IntroducedChannels implements NodeChannels {
 
   #relaysTo(remote: NodeId): readonly NodeId[] {
     return this.#init.relays?.(remote).filter((one) => one !== remote && one !== this.#local) ?? []
-  }
-
-  /** Logs its links, and asks the peer for its addresses again when one is lost. */
-  #watch(
-    channel: DuplexChannel,
-    answer: IntroductionAnswer,
-    pathsOf: (now: IntroductionAnswer, links: readonly LinkStats[]) => ChannelPath[],
-  ): void {
-    let latest = answer
-    const update = (): void => {
-      if (channel.state !== 'closed') channel.setPaths(pathsOf(latest, channel.links()))
-    }
-    const refresh = (): void => {
-      this.#requestNewest(channel.remote, { op: 'where' }, { signal: this.#ends.signal }).then(
-        (now) => {
-          latest = now
-          update()
-        },
-        () => {}, // unreachable now, so the known paths are retried
-      )
-    }
-    this.#refreshers.set(channel, refresh)
-    void channel.ended().then(() => this.#refreshers.delete(channel))
-    channel.addEventListener('link-down', ({ detail: { link, path, why } }) => {
-      const { remote: peer, purpose } = channel
-      this.#log('info', 'link lost', { peer, purpose, link, path, why })
-      update()
-      refresh()
-    })
-    channel.addEventListener('link-up', update)
-    update()
-  }
-
-  readonly #refreshers = new Map<DuplexChannel, () => void>()
-
-  #refresh(peer: NodeId): void {
-    for (const [channel, refresh] of this.#refreshers) if (channel.remote === peer) refresh()
   }
 
   // ---- the accepting side

@@ -97,7 +97,7 @@ export class SessionDialler {
   }
 
   /**
-   * Returns the paths to the peer: direct, WebSocket and relayed. WebSocket paths and rendezvous are
+   * Returns the paths to the peer: direct, WebSocket and relayed. WebSockets and rendezvous are
    * fallbacks. No new one is offered while a direct link works, and each waits until all direct
    * paths have failed. This is decided here, not in the session, because channels share failures.
    */

@@ -50,6 +50,11 @@ it.each([
     'All is well. Any one machine may fail, except bob.',
     factsOf({ ...THREE, bob: { costs: STOPPED } }),
   ],
+  [
+    'well',
+    'All is well. Any one machine may fail. The edge 192.0.2.7 may not fail.',
+    factsOf(THREE, { ...web('running'), kind: 'edge', name: '192.0.2.7', mayFail: false }),
+  ],
   ['well', 'All is well, but no machine may fail.', factsOf({ ann: { costs: BLOCKED } })],
   [
     'well',

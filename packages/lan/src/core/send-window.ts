@@ -36,7 +36,7 @@ export class SendWindow {
     this.#probe ??= { end: this.#sent, at: now }
   }
 
-  /** Takes the number of all bytes that the peer has received. Returns false if that is impossible. */
+  /** Takes the total of bytes that the peer has received. Returns false if it is impossible. */
   acknowledged(total: number, now: MonotonicMs): boolean {
     if (total < this.#acknowledged || total > this.#sent) return false
     if (this.#probe !== undefined && total >= this.#probe.end) {

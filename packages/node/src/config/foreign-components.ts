@@ -27,6 +27,7 @@ const DECLARATION = z.strictObject({
   secretRecords: z.array(z.string()).optional(),
   loadPeers: callback,
   isWantedAtStart: callback,
+  loadStandalone: callback,
   dev: callback,
   offer: z
     .object({

@@ -9,9 +9,7 @@ import { EDGE_COMMANDS } from './commands.ts'
 
 /** Adds `mycelium edge`. */
 export const addEdge: AddCommand = (program, act) => {
-  const group = program
-    .command('edge')
-    .description('Reach the network through a machine with a public address')
+  const group = program.command('edge').description('Reach the network through a public machine')
   const action = (verb: keyof typeof ACTIONS, args: () => readonly string[] = () => []) =>
     act(async (options: EdgeOptions, context) => {
       const { ACTIONS } = await import('./cli-actions.ts')

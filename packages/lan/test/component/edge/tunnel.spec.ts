@@ -32,7 +32,7 @@ function message(type: number, body: string | Uint8Array): Buffer {
   return Buffer.concat([Uint8Array.of(type, length >> 16, length >> 8, length), Buffer.from(body)])
 }
 
-it('drops the frames beyond its window, and has room again once they are acknowledged', async () => {
+it('drops frames beyond its window, and has room again after an acknowledgment', async () => {
   const { deps, far, received } = setUp()
   const sender = new Tunnel(deps, far)
   const frames = Array.from({ length: 1_000 }, () => new Uint8Array(1_020))

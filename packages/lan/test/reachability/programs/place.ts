@@ -203,7 +203,7 @@ const verbs = {
   },
 
   runEdge: async (address: string) => await (await import('../../edge-kit.ts')).runEdge(address),
-  /** Runs an edge in a stranger's hands, which sends into the tunnel all that its machine routes. */
+  /** Runs an edge in a stranger's hands, which tunnels all that its machine routes. */
   async runTakenEdge(mac: readonly number[], address: string) {
     await (await import('../taken-edge.ts')).runTakenEdge(mac, address)
   },
