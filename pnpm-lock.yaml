@@ -1149,9 +1149,6 @@ importers:
       '@libp2p/tls':
         specifier: 3.1.10
         version: 3.1.10
-      '@multiformats/multiaddr':
-        specifier: 13.0.3
-        version: 13.0.3
       '@mycelium/access':
         specifier: workspace:^
         version: link:../access
