@@ -983,9 +983,15 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../fabric
       '@mycelium/gateway':
         specifier: workspace:^
         version: link:../gateway
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
@@ -1005,9 +1011,6 @@ importers:
       '@mycelium/cni':
         specifier: workspace:^
         version: link:../cni
-      '@mycelium/identity':
-        specifier: workspace:^
-        version: link:../identity
       '@mycelium/images':
         specifier: workspace:^
         version: link:../images
@@ -1152,9 +1155,6 @@ importers:
       '@libp2p/tls':
         specifier: 3.1.10
         version: 3.1.10
-      '@multiformats/multiaddr':
-        specifier: 13.0.3
-        version: 13.0.3
       '@mycelium/access':
         specifier: workspace:^
         version: link:../access

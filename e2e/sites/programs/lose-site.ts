@@ -29,7 +29,7 @@ while sleep 0.5; do row=$((row + 1)); echo $row >> $ROWS
 sync $ROWS && echo "flushed $row rows"; done`
 
 const wire = await createWire(4, signal, { delayMs: 60, megabits: 1_000, sites: [0, 0, 1, 2] })
-assert(wire.setLoss, wire.description)
+assert(wire.changeLine, wire.description)
 await configureNodes(folder, { surviveSiteLoss: true })
 const nodes = ['ann', 'bob', 'cat', 'dan'].map((name, at) => {
   const args = ['--node-name', name]
@@ -156,7 +156,7 @@ async function endureLoss(): Promise<void> {
   const epochs = epochsOf(await look())
   const elections = await formation.probeElections()
   const rows = lastCount('flushed', await outputOn(ann))
-  await wire.setLoss?.(1)
+  await wire.changeLine?.({ lossPercent: 1 })
   let [polls, unprotected] = [0, 0]
   for (const end = performance.now() + 1_000 * Number(seconds); performance.now() < end; polls++) {
     await setTimeout(POLL_INTERVAL_MS)

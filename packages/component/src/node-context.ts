@@ -52,7 +52,14 @@ export interface NodeContext extends OfflineContext {
   /** In a large network, its `peers` include the live members that get a link on demand. */
   readonly fabric: Pick<
     Fabric,
-    'nodeId' | 'addresses' | 'peers' | 'roundTripMs' | 'measureRoundTripMs' | 'learn' | 'checkPeers'
+    | 'nodeId'
+    | 'addresses'
+    | 'peers'
+    | 'roundTripMs'
+    | 'measureRoundTripMs'
+    | 'learn'
+    | 'checkPeers'
+    | 'useOutsideRelay'
   >
   /**
    * Returns a named transport between members. A name yields the same one across component

@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream'
 import type { LinkSocket } from './link-socket.ts'
 import {
   type AbortOptions,
@@ -23,7 +24,6 @@ import {
   type IdleKeepAliveRule,
   resolveChannelConfig,
 } from './channel-config.ts'
-import type { ChannelPath } from './channel-links.ts'
 import { openChannel } from './channel-opener.ts'
 import { TOKEN_MS } from './core/introductions.ts'
 import { SESSION_ID_BYTES } from './core/session-constants.ts'
@@ -44,7 +44,7 @@ import { exporterOf, type LinkProof, readLinkProof } from './link-proof.ts'
 import { identifyPeer, type LinkPeer } from './link-peer.ts'
 import { LinkListeners } from './link-listeners.ts'
 import { LinkRelays } from './link-relays.ts'
-import type { LinkedChannel, LinkStats } from './linked-channel.ts'
+import type { LinkedChannel } from './linked-channel.ts'
 import { checkNodeChannels } from './node-arguments.ts'
 import type {
   NodeChannels,
@@ -52,7 +52,10 @@ import type {
   NodeChannelsInit,
   NodeOpenOptions,
 } from './node-types.ts'
+import { PathRefresher, type PathsOf } from './path-refresher.ts'
 import { ProviderState } from './provider-state.ts'
+import { RendezvousGuest } from './rendezvous-guest.ts'
+import { meetAt, Rendezvous, type RendezvousPoint } from './rendezvous.ts'
 import { SessionDialler, type SessionDiallerInit } from './session-dialler.ts'
 import { spareAmong } from './spare-addresses.ts'
 import { refuse, type TlsCredentials, type TlsInit } from './tls-sockets.ts'
@@ -95,7 +98,12 @@ class IntroducedChannels implements NodeChannels {
   readonly #acceptor: ChannelAcceptor
   readonly #introducer: Introducer
   readonly #relays = new LinkRelays()
+  readonly #rendezvous: Rendezvous
   readonly #opened = new Set<DuplexChannel>()
+  readonly #paths = new PathRefresher({
+    where: (peer) => this.#requestNewest(peer, { op: 'where' }, { signal: this.#ends.signal }),
+    lost: (fields) => this.#log('info', 'link lost', fields),
+  })
   readonly #listeners: LinkListeners
   readonly #attempts: DirectAttempts
   readonly #ends = new AbortController()
@@ -115,6 +123,7 @@ class IntroducedChannels implements NodeChannels {
       localAddresses: _____,
       relays: ______,
       isRelay: _______,
+      rendezvous: _________,
       engine,
       webSockets: ________,
       ...rest
@@ -133,6 +142,11 @@ class IntroducedChannels implements NodeChannels {
       { ...deps, onSocket },
       { ...init, tls: this.#tls, handshakeMs: connectMs, sessionsMax },
     )
+    this.#rendezvous = new Rendezvous(deps.clock)
+    const failed = (relay: NodeId, error: unknown): void =>
+      this.#log('debug', 'no rendezvous', { relay, error: String(error) })
+    const meeting = { tls: this.#tls, points: () => this.#points, signal: this.#ends.signal }
+    const guest = new RendezvousGuest({ ...deps, ...meeting, onSocket, failed }, connectMs)
     this.#acceptor = new ChannelAcceptor(
       { ...deps, idleKeepAlive: this.#idleKeepAlive },
       deps.transport.self,
@@ -145,11 +159,18 @@ class IntroducedChannels implements NodeChannels {
       expects: (purpose) => this.#acceptor.expects(purpose),
       hasSession: (key) => this.#acceptor.has(key),
       mayRelay: () => init.isRelay === true && this.#relays.hasRoom,
-      where: () => {
-        const hosts = init.reachable()
-        return { hosts, port: this.port ?? 0, webSockets: this.#listeners.webSocketsAt(hosts) }
-      },
+      meet: (relay, id) => guest.meet(relay, id),
+      where: () => this.#where(),
     })
+  }
+
+  #where(): IntroductionAnswer {
+    const [hosts, meetsAt] = [this.#init.reachable(), this.#points.map(({ node }) => node)]
+    return { hosts, port: this.port ?? 0, webSockets: this.#listeners.webSocketsAt(hosts), meetsAt }
+  }
+
+  get #points(): readonly RendezvousPoint[] {
+    return this.#init.rendezvous?.() ?? []
   }
 
   renew(credentials: TlsCredentials): void {
@@ -181,6 +202,11 @@ class IntroducedChannels implements NodeChannels {
     return this.#deps.transport.self
   }
 
+  /** A delegate has the id of its node, but not the port at which that relays. */
+  get #isRendezvous(): boolean {
+    return this.#points.some(({ node, port }) => node === this.#local && port === this.port)
+  }
+
   // ---- lifecycle
 
   /** Rejects with the system's error when there is a port on which it cannot listen at all. */
@@ -199,7 +225,9 @@ class IntroducedChannels implements NodeChannels {
       if (isRelay && !trust.mayLink(request.to)) await this.#meet(request.to, asked)
       return this.#introducer.answer(from, message)
     })
-    transport.addEventListener('peer:up', ({ detail }) => this.#refresh(detail.peer), { signal })
+    transport.addEventListener('peer:up', ({ detail }) => this.#paths.refresh(detail.peer), {
+      signal,
+    })
     signal.addEventListener('abort', unhandle)
     this.#recheckLater()
   }
@@ -214,6 +242,7 @@ class IntroducedChannels implements NodeChannels {
     const closed = this.#listeners.close()
     for (const channel of this.#opened) channel.abort(reason)
     this.#relays.drop()
+    this.#rendezvous.drop(() => true)
     await this.#acceptor.stop(reason)
     await closed
   }
@@ -226,6 +255,7 @@ class IntroducedChannels implements NodeChannels {
     checkType('node', node, 'string')
     this.#introducer.drop(node)
     this.#relays.drop(node)
+    this.#rendezvous.drop((one) => one === node)
     for (const channel of [...this.#opened, ...this.#acceptor.channels]) {
       if (channel.remote === node) channel.abort(reason)
     }
@@ -239,6 +269,7 @@ class IntroducedChannels implements NodeChannels {
         if (!trust.mayLink(remote))
           this.drop(remote, new Error(`${remote} is no longer authorized`))
       }
+      this.#rendezvous.drop((node) => !trust.mayLink(node))
       if (!this.#ends.signal.aborted) this.#recheckLater()
     })
     this.#ends.signal.addEventListener('abort', cancel, { once: true })
@@ -259,8 +290,12 @@ class IntroducedChannels implements NodeChannels {
     if (answer.token === undefined) throw new BulkUnreachableError(remote, 'it gives no token')
     const { link } = options
     const dialler = this.#diallerFor({ remote, purpose, session, token: answer.token, link })
-    const pathsOf = (now: IntroductionAnswer, links: readonly LinkStats[]): ChannelPath[] =>
-      dialler.paths(now, { relays: this.#relaysTo(remote), up: links.map(({ name }) => name) })
+    const pathsOf: PathsOf = (now, links) =>
+      dialler.paths(now, {
+        relays: this.#relaysTo(remote),
+        meetsAt: remote === this.#local ? [] : this.#points.map(({ node }) => node),
+        up: links.map(({ name }) => name),
+      })
     const paths = pathsOf(answer, [])
     if (paths.length === 0) throw new BulkUnreachableError(remote, 'it has no address')
     const init = { local: this.#local, remote, purpose, sessionId: session, paths }
@@ -270,7 +305,7 @@ class IntroducedChannels implements NodeChannels {
       const channel = await openChannel(deps, { ...init, ...rest }, options)
       dialler.established()
       this.#deps.failures?.clear(remote)
-      this.#watch(channel, answer, pathsOf)
+      this.#paths.watch(channel, answer, pathsOf)
       return channel
     } catch (error) {
       dialler.failed(error as Error)
@@ -306,7 +341,7 @@ class IntroducedChannels implements NodeChannels {
   /** Sends a request with the newest version, and again without one if the peer is too old. */
   async #requestNewest(
     remote: NodeId,
-    request: Exclude<IntroductionRequest, { readonly op: 'relay' }>,
+    request: Exclude<IntroductionRequest, { readonly op: 'relay' | 'meet' }>,
     options: AbortOptions,
   ): Promise<IntroductionAnswer> {
     try {
@@ -341,51 +376,28 @@ class IntroducedChannels implements NodeChannels {
       peerOf: (socket: LinkSocket) => identifyPeer(socket, this.#deps),
       askRelay: async (relay: NodeId, id: Uint8Array, options: AbortOptions) =>
         await this.#ask(relay, { op: 'relay', id, to: init.remote }, options),
+      meet: (relay: NodeId, signal: AbortSignal) => this.#meetAt(relay, init.remote, signal),
     }
     const { linksMin = 1, linksMax = LINKS_DEFAULT, localAddresses = () => [] } = this.#init
     const local = this.#local
     return new SessionDialler(deps, { ...init, local, linksMin, linksMax, localAddresses })
   }
 
+  /** Connects to a relay, and at the same time asks the peer to do so. */
+  async #meetAt(relay: NodeId, remote: NodeId, signal: AbortSignal): Promise<Duplex> {
+    const point = this.#points.find(({ node }) => node === relay)
+    if (point === undefined) throw new IntroductionError(`${relay} is no longer a relay`)
+    const id = this.#deps.random.bytes(SESSION_ID_BYTES)
+    const refused = new AbortController()
+    this.#ask(remote, { op: 'meet', id, at: relay }, { signal }).catch((error: unknown) =>
+      refused.abort(error),
+    )
+    const deps = { ...this.#deps, tls: this.#tls }
+    return await meetAt(deps, point, id, AbortSignal.any([signal, refused.signal]))
+  }
+
   #relaysTo(remote: NodeId): readonly NodeId[] {
     return this.#init.relays?.(remote).filter((one) => one !== remote && one !== this.#local) ?? []
-  }
-
-  /** Logs its links, and asks the peer for its addresses again when one is lost. */
-  #watch(
-    channel: DuplexChannel,
-    answer: IntroductionAnswer,
-    pathsOf: (now: IntroductionAnswer, links: readonly LinkStats[]) => ChannelPath[],
-  ): void {
-    let latest = answer
-    const update = (): void => {
-      if (channel.state !== 'closed') channel.setPaths(pathsOf(latest, channel.links()))
-    }
-    const refresh = (): void => {
-      this.#requestNewest(channel.remote, { op: 'where' }, { signal: this.#ends.signal }).then(
-        (now) => {
-          latest = now
-          update()
-        },
-        () => {}, // unreachable now, so the known paths are retried
-      )
-    }
-    this.#refreshers.set(channel, refresh)
-    void channel.ended().then(() => this.#refreshers.delete(channel))
-    channel.addEventListener('link-down', ({ detail: { link, path, why } }) => {
-      const { remote: peer, purpose } = channel
-      this.#log('info', 'link lost', { peer, purpose, link, path, why })
-      update()
-      refresh()
-    })
-    channel.addEventListener('link-up', update)
-    update()
-  }
-
-  readonly #refreshers = new Map<DuplexChannel, () => void>()
-
-  #refresh(peer: NodeId): void {
-    for (const [channel, refresh] of this.#refreshers) if (channel.remote === peer) refresh()
   }
 
   // ---- the accepting side
@@ -423,6 +435,8 @@ class IntroducedChannels implements NodeChannels {
     { node: from, delegation }: LinkPeer,
     proof: LinkProof,
   ): Promise<void> {
+    if (proof.purpose === 'meet' && this.#isRendezvous)
+      return this.#rendezvous.add(socket, from, proof.id)
     const ends = { from, to: this.#local }
     const proven = this.#introducer.check(proof, ends, exporterOf(socket))
     if (proven === undefined) return refuse(socket)

@@ -13,6 +13,8 @@ export interface DelayedLine {
   readonly sites?: readonly number[]
 }
 
+export type LineChange = Partial<Pick<DelayedLine, 'delayMs' | 'lossPercent'>>
+
 /** The queue limit, in milliseconds of sending. Further frames are dropped, as on any link. */
 const QUEUE_MS = 100
 /** The size of each frame's length prefix. */
@@ -69,8 +71,8 @@ export class DelayedSwitch {
     if (port) port.isConnected = isConnected
   }
 
-  setLoss(lossPercent: number): void {
-    this.#line = { ...this.#line, lossPercent }
+  change(change: LineChange): void {
+    this.#line = { ...this.#line, ...change }
   }
 
   #sent(from: Port, frames: Uint8Array): void {

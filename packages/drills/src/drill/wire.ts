@@ -6,7 +6,7 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
 import { Child, ownProgram } from '../demo/child.ts'
 import type { SwitchCommand, SwitchInit } from '../internal/delayed-switch.ts'
-import type { DelayedLine } from './delayed-switch.ts'
+import type { DelayedLine, LineChange } from './delayed-switch.ts'
 
 /** A simulated machine. The optional members are absent where namespaces are not available. */
 export interface Place {
@@ -41,8 +41,8 @@ export interface Wire extends AsyncDisposable {
   /** A description for the user. */
   readonly description: string
   readonly places: readonly Place[]
-  /** Changes the percentage of frames that are lost. Only delayed links have it. */
-  readonly setLoss?: ((percent: number) => Promise<void>) | undefined
+  /** Changes the delay or the loss. Only delayed links have it. */
+  readonly changeLine?: ((change: LineChange) => Promise<void>) | undefined
 }
 
 /** The timeout for system tools such as `ip`. */
@@ -111,7 +111,7 @@ function loopback(count: number, why: string): Wire {
 }
 
 /** The bridge or switch that connects the machines. */
-interface Hub extends Pick<Wire, 'setLoss'> {
+interface Hub extends Pick<Wire, 'changeLine'> {
   /** Gives the machine an interface `eth0`. */
   plug(port: number, machine: Namespace): Promise<void>
   setConnected(port: number, isConnected: boolean): Promise<void>
@@ -163,8 +163,8 @@ async function createDelayedSwitch(
       child.tell({ port, isConnected })
       return nextAnswer()
     },
-    setLoss: (percent) => {
-      child.tell({ lossPercent: percent })
+    changeLine: (change) => {
+      child.tell(change)
       return nextAnswer()
     },
   }
@@ -233,7 +233,7 @@ async function createNamespaces(
       ? `${2 * line.delayMs} ms round trip between machines, with ${line.megabits} Mbit/s each`
       : 'each in a network namespace of its own, on one bridge',
     places,
-    setLoss: hub.setLoss,
+    changeLine: hub.changeLine,
     [Symbol.asyncDispose]: () => ends.disposeAsync(),
   }
 }

@@ -1,13 +1,11 @@
 import { openTap } from '@mycelium/gateway'
 import { createSystemRandom } from '@mycelium/interface/system'
 import { createBoottimeClock } from '@mycelium/ram'
-import { type DelayedLine, DelayedSwitch } from '../drill/delayed-switch.ts'
+import { type DelayedLine, DelayedSwitch, type LineChange } from '../drill/delayed-switch.ts'
 import { aborted, tellParent, untilParentGone } from './parent.ts'
 
-/** Connects or disconnects a machine, or changes the share of frames that are lost. */
-export type SwitchCommand =
-  | { readonly port: number; readonly isConnected: boolean }
-  | { readonly lossPercent: number }
+/** Connects or disconnects a machine, or changes the links of all. */
+export type SwitchCommand = { readonly port: number; readonly isConnected: boolean } | LineChange
 
 export interface SwitchInit extends DelayedLine {
   /** The number of interfaces (`port0`, `port1`, ...), which the parent moves to the machines. */
@@ -25,7 +23,7 @@ export async function runDelayedSwitch(init: SwitchInit, signal: AbortSignal): P
   )
   process.on('message', (command: SwitchCommand) => {
     if ('port' in command) made.setConnected(command.port, command.isConnected)
-    else made.setLoss(command.lossPercent)
+    else made.change(command)
     tellParent({ type: 'ready' })
   })
   tellParent({ type: 'ready' })

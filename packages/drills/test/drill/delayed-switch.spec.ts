@@ -104,7 +104,7 @@ it('neither delays nor loses frames within a site', async () => {
   all[0]?.say(EVERYBODY, 1)
   expect(counts()).toEqual([0, 1, 0])
   await clock.advance(100)
-  made.setLoss(100)
+  made.change({ lossPercent: 100 })
   all[0]?.say(EVERYBODY, 2)
   await clock.advance(100)
   expect(counts()).toEqual([0, 2, 1])

@@ -39,6 +39,7 @@ export function fabricOfComponents(fabric: Fabric): NodeContext['fabric'] {
     roundTripMs: (peer) => fabric.roundTripMs(peer),
     measureRoundTripMs: async (peer) => await fabric.measureRoundTripMs?.(peer),
     learn: (peer, addresses) => fabric.learn(peer, addresses),
+    useOutsideRelay: (relay) => fabric.useOutsideRelay?.(relay),
     checkPeers: async (peers) => (await fabric.checkPeers?.(peers)) ?? [],
   }
 }
