@@ -37,7 +37,7 @@ it.skipIf(NO_STOCK_PROGRAMS).concurrent.for(['upstream', 'K3s'])(
     // This stands for the kubelet, which mounts the ConfigMap.
     const apply = async ({ data }: { readonly data: Record<string, string> }): Promise<void> => {
       for (const [name, text] of Object.entries(data))
-        writeFileSync(join(folder, name), text.replace('/etc/coredns/custom', folder))
+        writeFileSync(join(folder, name), text.replaceAll('/etc/coredns/custom', folder))
     }
     const stopped = new AbortController()
     const deps = { context, machine: { binaries: kind === 'K3s' ? undefined : STOCK_PROGRAMS } }
