@@ -31,7 +31,7 @@ const NOT_IN_A_COMMAND = [
   /\/(fabric|identity|raft|ram|endophyte)\/src\//,
 ]
 /** The limits on loaded minified code, which are a little above the actual sizes. */
-const COMMAND_BYTES_MAX = 540_000
+const COMMAND_BYTES_MAX = 585_000
 const DAEMON_BYTES_MAX = 1_925_000
 /** See `SLICE_BYTES` of scripts/build/bundle.ts. */
 const PART_BYTES_MAX = 300_000

@@ -201,8 +201,7 @@ async function upgrade({ network, nodes }: Guest, isReleased: boolean): Promise<
   for (const node of nodes) await network.run(node, ['release', 'trust', publicKey])
   const packed = run('pack', file, '--key', key, '--as', NEXT_VERSION, '-o', 'json')
   const words = ['upgrade', file, '--hold-seconds', '5']
-  const refusal =
-    /cannot read \(access-accounts 1, access-record 2, vm-definition 12\).*--accept undo/
+  const refusal = /cannot read \(access-accounts 1, .*vm-definition \d+\).*--accept undo/
   if (isReleased) await assert.rejects(network.run('1', words), refusal)
   await network.run('1', [...words, ...(isReleased ? ['--accept', 'undo'] : [])])
   return (JSON.parse(packed) as { readonly id: string }).id

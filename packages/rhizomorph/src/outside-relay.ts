@@ -91,7 +91,7 @@ export async function startLinkRelay(
  * node. Rejects with the system's error, or with `ERR_RHIZOMORPH_PEER_KEY` if another key answers.
  */
 export async function dialLinkRelay(
-  deps: Defaulted<{ readonly clock: Clock; readonly trust: NodeKeys }>,
+  deps: Defaulted<Pick<LinkRelayDeps, 'clock'>> & { readonly trust: NodeKeys },
   init: { readonly credentials: TlsCredentials; readonly relay: RendezvousPoint } & AbortOptions,
 ): Promise<Duplex> {
   checkFactory(
