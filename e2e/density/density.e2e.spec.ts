@@ -121,11 +121,17 @@ async function allocateWithoutEnd(machines: SmallMachines, at: DrillNode): Promi
   const findings = await findingsOf(at)
   machines.say(`the verdict:\n${findings}`)
   for (const name of GREEDY) expect(findings).toContain(name)
-  const { projects } = await at.command('project.list', {})
-  const killed = projects.filter(({ services }) =>
-    services.some(({ restarts }) => restarts?.reason === 'out-of-memory'),
+  // A stalled guest is named before its engine answers again, and gives the reason.
+  const killed = new Set<string>()
+  await vi.waitFor(
+    async () => {
+      for (const { name, services } of (await at.command('project.list', {})).projects) {
+        if (services.some(({ restarts }) => restarts?.reason === 'out-of-memory')) killed.add(name)
+      }
+      expect([...killed].toSorted()).toEqual(GREEDY)
+    },
+    { ...PATIENCE, interval: 15_000 },
   )
-  expect(killed.map(({ name }) => name).toSorted()).toEqual(GREEDY)
 }
 
 /** Without its driver, a guest takes back all that was in its balloon. */

@@ -60,12 +60,15 @@ export function restartsOf(
 
 /**
  * The engine may report a kill for memory after the exit. In a guest that has run out of memory as
- * a whole, the report can even follow the next start, and then only the exit code connects them.
+ * a whole, the report can even follow the next start, or precede the exit by minutes. Then only the
+ * exit code connects them.
  */
 function isOutOfMemory(exit: ContainerEvent, events: readonly ContainerEvent[]): boolean {
   const starts = events.filter(({ action }) => action === 'start').map(({ atMs }) => atMs)
-  const from = Math.max(exit.atMs - OUT_OF_MEMORY_MS_MAX, ...starts.filter((at) => at < exit.atMs))
-  const lateUntil = exit.exitCode === EXIT_CODE_KILLED ? exit.atMs + OUT_OF_MEMORY_MS_MAX : 0
+  const isKilled = exit.exitCode === EXIT_CODE_KILLED
+  const earliest = exit.atMs - (isKilled ? RESTART_WINDOW_MS : OUT_OF_MEMORY_MS_MAX)
+  const from = Math.max(earliest, ...starts.filter((at) => at < exit.atMs))
+  const lateUntil = isKilled ? exit.atMs + OUT_OF_MEMORY_MS_MAX : 0
   const until = Math.max(starts.find((at) => at > exit.atMs) ?? Infinity, lateUntil)
   return events.some(({ action, atMs }) => action === 'oom' && atMs >= from && atMs < until)
 }

@@ -47,6 +47,8 @@ it.each([
   ['die 2 137, start 3, oom 33', 'exited'],
   ['start 0, oom 1, die 31', 'out-of-memory'],
   ['start 0, oom 1, die 32', 'exited'],
+  ['start 0, oom 1, die 50 137', 'out-of-memory'],
+  ['oom 1, start 2, die 50 137', 'exited'],
   ['start 3', 'unknown'],
 ])('finds the reason of the last restart in %s', (history, reason) => {
   expect(count(history)?.reason).toBe(reason)
