@@ -71,7 +71,7 @@ export interface VmConfig extends PacerInit {
   readonly outlastsLease?: boolean
   /**
    * How long a checkpoint waits for a standby whose channel has lost its link. The standby is then
-   * dropped. While no checkpoint waits, the channel's own grace period applies, which may be longer.
+   * dropped. While no checkpoint waits, the channel's own grace period applies.
    * @default the channel's grace period
    */
   readonly linkGraceMs?: number

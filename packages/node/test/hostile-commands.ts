@@ -15,7 +15,7 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
   'it starts nodes or programs': ['demo', 'doctor', 'drill', 'internal', 'up'],
   'it inspects or changes this machine': [
     ...['install', 'kubernetes disable', 'kubernetes enable', 'support-bundle'],
-    ...['volume mount', 'volume unmount'],
+    ...['edge disable', 'edge enable', 'volume mount', 'volume unmount'],
   ],
   'it connects to other servers, or listens': [
     ...['image pull', 'login', 'logout', 'run', 'vm screen'],

@@ -33,9 +33,9 @@ describe('link proof', () => {
       changed[at] = (changed[at] ?? 0) ^ 0x80
       expect(() => decodeLinkProof(changed), `byte ${at}`).toThrow(refused)
     }
-    const fourth = Uint8Array.from(bytes)
-    fourth[5] = 3
-    expect(() => decodeLinkProof(fourth)).toThrow(refused)
+    const sixth = Uint8Array.from(bytes)
+    sixth[5] = 5
+    expect(() => decodeLinkProof(sixth)).toThrow(refused)
     expect(() => decodeLinkProof(bytes.subarray(1))).toThrow(refused)
     expect(() => decodeLinkProof(Buffer.concat([bytes, Buffer.of(0)]))).toThrow(refused)
   })

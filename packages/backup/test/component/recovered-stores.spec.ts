@@ -21,7 +21,8 @@ const DROPPED: Readonly<Record<string, string>> = {
 /** The parts that return as they were, with the backup of the shared state. */
 const KEPT = `
   config/access config/alerts config/backup-identities config/bridges config/ceph
-  config/components config/etcd config/kubernetes config/machines config/overview config/page
+  config/components config/edge config/etcd config/key-rotation config/kubernetes
+  config/machines config/overview config/page
   config/places config/settings config/turn config/upgrade config/vpn placement/backups
   placement/deleted-volumes placement/house placement/https placement/networks placement/shares
   placement/task-grants placement/updates placement/vm-gateway-guard`
@@ -50,9 +51,11 @@ const FILES: Readonly<Record<string, readonly string[]>> = {
     'management/releases/ledger.ts',
   ],
   'excluded: caches of what the shared state or other nodes have': [
+    'lan/component/edge/store.ts',
     'node/config/network-settings.ts',
     'spores/component/gossip/store.ts',
     'spores/component/names/cached-names.ts',
+    'spores/component/sites/store.ts',
     'spores/component/witness/cached-witnesses.ts',
   ],
   'excluded: the progress of work on one machine, or what only that machine offers': [
@@ -64,7 +67,8 @@ const FILES: Readonly<Record<string, readonly string[]>> = {
     'spores/component/node-types/store.ts',
     'spores/component/services/store.ts',
   ],
-  'excluded: logins of a client, which are not on a node': [
+  'excluded: the key of an edge and logins of a client, which are not on a node': [
+    'lan/component/edge/identity.ts',
     'access/component/cli-contexts.ts',
     'component/client/context-addresses.ts',
   ],

@@ -336,7 +336,7 @@ describe('trust', () => {
     [60, NOW, 'barred'],
     [undefined, Infinity, 'barred'],
   ])('of %s, barred until %s, ranks a node as %s', (points, until, rank) => {
-    const consensus = { trustOf: () => points, barredUntil: () => until }
+    const consensus = { trustOf: () => points, barredUntil: () => until, status: { members: [] } }
     expect(standingOf({ consensus } as unknown as Reconciler, node)).toEqual({ points, rank })
   })
 })

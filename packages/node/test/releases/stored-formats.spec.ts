@@ -45,6 +45,7 @@ const NUMBERED = {
   'snapshot-catalog': 'volume/src/snapshots/catalog.ts',
   'ssh-record': 'ssh/src/component/store.ts',
   'state-snapshot': 'spores/src/core/primary-snapshot.ts',
+  'task-grant': 'tasks/src/component/store.ts',
   'vm-definition': 'vms/src/component/definition.ts',
   'vm-disk-state': 'endophyte/src/core/disk-state.ts',
   'vm-record': 'endophyte/src/core/vm-record.ts',

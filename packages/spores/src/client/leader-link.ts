@@ -63,8 +63,8 @@ export class LeaderLink implements LeaseLink {
   /** A session that awaits its welcome. Until then the established one continues. */
   #next: LinkSession | undefined
   /**
-   * The sessions whose welcome has not come in time, since the link was last up. Each is tried again
-   * under its id, and a late welcome counts. Otherwise a slow leader would never be reached.
+   * The sessions without a timely welcome since the link was last up. Each is tried again under
+   * its id, and a late welcome counts. Otherwise a slow leader would never be reached.
    */
   readonly #overdue = new Map<NodeId, LinkSession>()
   #unfollow: (() => void) | undefined

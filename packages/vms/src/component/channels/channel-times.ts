@@ -23,6 +23,12 @@ export const QUIET_MS: number = PEER_TIMES.keepAliveMs + 20
  */
 export const DAEMON_TIMES = { keepAliveMs: 500, silenceMs: 5_000, graceMs: 1_000 } as const
 
+/** A host process drops a standby or a daemon at once if its process has died. */
+export const HOST_TIMES: typeof DAEMON_TIMES & { readonly isRefusalFinal: true } = {
+  ...DAEMON_TIMES,
+  isRefusalFinal: true,
+}
+
 /**
  * Returns the idle time of a channel whose silence finds a hung host. A standby finds it before its
  * lease can expire, which is two thirds of the lease duration after the last sign of life.

@@ -2,20 +2,14 @@ import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { withRemedy } from '@mycelium/component'
 import { POWER_BUTTON_MS } from '@mycelium/endophyte'
 import { createVmPort, type GatewaysVmPort } from '@mycelium/gateway'
-import { createSystemRandom, nodeIdOf, publicKeyIn } from '@mycelium/identity'
+import { createSystemRandom } from '@mycelium/identity'
 import type { BulkChannel, Clock, NodeId, Random } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { ConnectionFailures, portsToTry } from '@mycelium/interface/net'
 import { createBoottimeClock } from '@mycelium/ram'
-import { createNodeChannels, createUnixChannels, type NodeChannels } from '@mycelium/rhizomorph'
+import { createUnixChannels, type NodeChannels } from '@mycelium/rhizomorph'
 import { createPrimaryLeases } from '@mycelium/spores'
-import {
-  DAEMON_TIMES,
-  IDLE_GRACE_MS,
-  idleKeepAliveOf,
-  PEER_TIMES,
-} from '../channels/channel-times.ts'
+import { HOST_TIMES, idleKeepAliveOf } from '../channels/channel-times.ts'
 import {
   DAEMON,
   decodeToHost,
@@ -38,7 +32,8 @@ import { remedyOfVms } from '../words.ts'
 import { lowerGuestPriority, lowerHostPriority } from './cpu-priority.ts'
 import { DaemonChannels } from './daemon-channels.ts'
 import { hostWithDisk } from './disk-role.ts'
-import { type HostedGuest, linksOf, machineOf } from './guest-role.ts'
+import { type HostedGuest, machineOf } from './guest-role.ts'
+import { createHostLinks } from './host-links.ts'
 import { StateReporter } from './state-reporter.ts'
 import { ReplicaLinks } from './replica-links.ts'
 import { hostWithMemory } from './memory-role.ts'
@@ -47,8 +42,6 @@ import { serveSnapshots } from './serve-snapshots.ts'
 import { LeaseRelease } from './lease-release.ts'
 import { PeerWatches } from './peer-watches.ts'
 
-/** A standby or a daemon whose process has died is dropped at once. */
-const CHANNEL_TIMES = { ...DAEMON_TIMES, isRefusalFinal: true } as const
 /** The roles, keyed by what survives a host failure. */
 const ROLES = { memory: hostWithMemory, disk: hostWithDisk } as const
 /** How long a standby waits for the active host to record that the guest has ended. */
@@ -81,7 +74,7 @@ export async function runVmHost(init: VmHostInit, signal: AbortSignal): Promise<
   const random = createSystemRandom()
   await using near = createUnixChannels(
     { clock, random, idleKeepAlive: idleKeepAliveOf },
-    { local: hostSocketName(init.vm), folder: init.folder, ...CHANNEL_TIMES },
+    { local: hostSocketName(init.vm), folder: init.folder, ...HOST_TIMES },
   )
   await near.start() // fails if another host process of this VM runs
   await using host = new HostProcess({ clock, random, near }, init)
@@ -424,10 +417,11 @@ class HostProcess implements AsyncDisposable {
   }
 
   async #openLinks(
-    { self, certificate, tuning, survive, ttlMs }: HostSetup,
-    { listen, portRange }: Surroundings,
+    setup: HostSetup,
+    first: Surroundings,
   ): Promise<{ readonly daemons: DaemonChannels; readonly hosts: NodeChannels }> {
     const { clock, random, near } = this.#deps
+    const { self, certificate, survive, ttlMs } = setup
     const relayed = {
       self,
       nextId: () => ++this.#lastId,
@@ -439,47 +433,13 @@ class HostProcess implements AsyncDisposable {
     }
     this.#transports = transports
     const credentials = { certificate, privateKey: pemOf(this.#key.privateKey) }
-    const trust = {
-      nodeOf: nodeIdOf,
-      keyOf: publicKeyIn,
-      mayLink: (node: NodeId) => this.#mayLink(node),
-    }
-    const reachable = (): readonly string[] => this.#surroundings?.reachable ?? []
-    const rendezvous = () => this.#surroundings?.rendezvous ?? []
-    const init = { credentials, reachable, rendezvous, ...CHANNEL_TIMES }
-    const changed = (): void =>
-      this.#reporter.cannotConnect([...toDaemons.lasting, ...toHosts.lasting])
-    const toDaemons: ConnectionFailures = this.#parts.use(
-      new ConnectionFailures({ clock, changed }),
-    )
-    const toHosts: ConnectionFailures = this.#parts.use(new ConnectionFailures({ clock, changed }))
-    const far = createNodeChannels(
-      { clock, random, trust, transport: transports.node, failures: toDaemons },
-      { ...init, listen: { hosts: [], port: 0 } }, // outbound only, so never started
-    )
-    const hasMemory = survive === undefined
-    const links = {
-      ...linksOf(tuning),
-      ...PEER_TIMES,
-      ...(hasMemory && { graceMs: IDLE_GRACE_MS }),
-    }
-    const [port = 0, ...fallbackPorts] = portsToTry(portRange)
-    const hosts = createNodeChannels(
-      { clock, random, trust, transport: transports.vm, failures: toHosts },
-      { ...init, ...links, listen: { hosts: listen, port }, fallbackPorts },
-    )
-    this.#parts.use(far)
-    this.#parts.use(hosts)
+    const own = { reporter: this.#reporter, parts: this.#parts, credentials, transports }
+    const surroundings = (): Surroundings => this.#surroundings ?? first
+    const { far, hosts } = createHostLinks({ clock, random, ...own, surroundings }, setup)
     this.#links = [far, hosts]
-    this.#watches.slowDown(this.#links, { hasMemory, ttlMs })
+    this.#watches.slowDown(this.#links, { hasMemory: survive === undefined, ttlMs })
     await hosts.start()
     return { daemons: new DaemonChannels({ self, near, far }), hosts }
-  }
-
-  #mayLink(node: NodeId): boolean {
-    const { members = [] } = this.#surroundings ?? {}
-    const until = members.find((member) => member.node === node)?.until ?? 0
-    return until > this.#deps.clock.unixMs()
   }
 }
 
