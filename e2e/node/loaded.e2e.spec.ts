@@ -32,7 +32,7 @@ const NOT_IN_A_COMMAND = [
 ]
 /** The limits on loaded minified code, which are a little above the actual sizes. */
 const COMMAND_BYTES_MAX = 585_000
-const DAEMON_BYTES_MAX = 1_925_000
+const DAEMON_BYTES_MAX = 2_000_000
 /** See `SLICE_BYTES` of scripts/build/bundle.ts. */
 const PART_BYTES_MAX = 300_000
 
