@@ -211,7 +211,7 @@ it('a private network belongs to its namespace, and stays while it has members',
 it('lists and errors show nothing of other namespaces', async () => {
   expect(await as('ann', 'ps')).toMatch(/^cart is unfinished.*\n {2}namespace: shop\n(?: .*\n)*$/)
   expect(await as('network-admin', 'ps')).toContain('There are no projects')
-  expect(await as('ann', 'namespace')).toMatch(/LAN\nshop +0 of 5 +0 of 8192 MiB .* no\n$/)
+  expect(await as('ann', 'namespace')).toMatch(/TASKS\nshop +0 of 5 +0 of 8192 MiB .* no +any\n$/)
   await local('volume create cart --size 1M --copies 1')
   expect(await call('network-read', 'backup.show', {})).toHaveProperty(
     'items.0.name',
@@ -341,7 +341,7 @@ it.each([
 it('a namespace is changed, and is removed once it is empty', async () => {
   await local('namespace create lab --projects 1 --memory 1g --lan')
   await local('namespace set lab --projects none')
-  expect(await local('namespace')).toMatch(/^lab +0 +0 of 1024 MiB +0 MiB +yes$/m)
+  expect(await local('namespace')).toMatch(/^lab +0 +0 of 1024 MiB +0 MiB +yes +any$/m)
   await addProject('probe', 'lab')
   await expect(local('namespace remove lab')).rejects.toThrow('still has the project probe')
   await local('rm probe')
