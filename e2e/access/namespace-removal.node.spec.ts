@@ -122,5 +122,5 @@ it('removes a namespace, makes another of that name, and finds nothing inherited
 
   await run(`namespace create ${NAME}`)
   expect(await naming()).toEqual([NAMESPACES_PREFIX + NAME])
-  expect(await run('namespace')).toMatch(/^lodger +0 +0 MiB +0 MiB +no$/m)
+  expect(await run('namespace')).toMatch(/^lodger +0 +0 MiB +0 MiB +no +any$/m)
 })

@@ -75,7 +75,7 @@ async function open() {
 it('manages namespaces, people, keys and contexts', async () => {
   const { local, login } = await open()
   await local('namespace create shop --memory 1g --projects none')
-  expect(await local('namespace')).toMatch(/^shop +0 +0 of 1024 MiB +0 MiB +no$/m)
+  expect(await local('namespace')).toMatch(/^shop +0 +0 of 1024 MiB +0 MiB +no +any$/m)
   expect(await login('home', 'person add ann --grant shop=admin')).toContain('You are ann in test')
   await expect(login('home', 'person invite ann')).rejects.toThrow('there is a context home')
   await login('ci', 'key create ci --grant shop=read')
