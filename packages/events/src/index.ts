@@ -7,4 +7,9 @@
 export { type AlertStep, FindingAges, type Incident, nextAlert } from './core/alerts.ts'
 export type { Finding, MachineFacts, NetworkFacts, Survey } from './core/facts.ts'
 export { describeEvent, mergeEvents, type NetworkEvent } from './core/merge-events.ts'
-export { type MachineOverview, type Overview, overviewOf } from './core/overview.ts'
+export {
+  type MachineOverview,
+  type Overview,
+  overviewOf,
+  type SiteOverview,
+} from './core/overview.ts'

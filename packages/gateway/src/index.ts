@@ -92,7 +92,13 @@ export {
   openEdgeForwarder,
   removeEdgeRules,
 } from './edge-forwarder.ts'
-export { type EdgeClaim, EdgePath, type EdgeUplink } from './edge-path.ts'
+export {
+  type EdgeClaim,
+  EdgePath,
+  type EdgePort,
+  type EdgeUplink,
+  type EdgeUser,
+} from './edge-path.ts'
 export type { TunnelTarget } from './core/tunnel-filter.ts'
 export { type Tunnel, type TunnelInit, type TunnelSegment, withTunnel } from './tunnel-segment.ts'
 export { PASST_GID, VMS_MAX } from './constants.ts'
