@@ -23,6 +23,7 @@ const EXERCISED: readonly (readonly [command: string, input: object])[] = [
   ['person.add', { name: 'ann', grants: [`${NAME}=admin`] }],
   ['person.set', { name: 'bob', grants: ['default=read', `${NAME}=use`] }],
   ['key.create', { name: 'ci', grants: [`${NAME}=read`] }],
+  ['task.grant', { name: 'pods/batch', namespace: NAME }],
   ['network.create', { name: 'backend', namespace: NAME }],
   ['bridge.export', { bridge: 'parents', target: 'commands', grants: [`${NAME}=admin`] }],
   ['bridge.export', { bridge: 'parents', target: 'web:80' }],
@@ -41,6 +42,7 @@ const NOT_EXERCISED = {
   'project.plan': STORES_NOTHING,
   'project.plan-git': STORES_NOTHING,
   'project.plan-text': STORES_NOTHING,
+  'task.map': STORES_NOTHING,
   'vm.create': NEEDS_GUEST,
   'vm.plan': STORES_NOTHING,
 }
@@ -114,6 +116,7 @@ it('removes a namespace, makes another of that name, and finds nothing inherited
     'person remove ann',
     'person set bob --grant default=read',
     'rm draft',
+    'task revoke pods/batch',
     'vm delete web',
   ])
   expect(await naming()).toEqual([])

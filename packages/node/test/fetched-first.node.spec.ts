@@ -20,6 +20,7 @@ const COMMANDS: Readonly<Record<string, boolean>> = {
   'drill state': false,
   'drill majority': true,
   'drill service': false,
+  'drill rebalance': true,
   'drill memory': true,
   'drill failover': true,
   'drill volume': false,
