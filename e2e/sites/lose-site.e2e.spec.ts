@@ -1,5 +1,5 @@
 /** Runs programs/lose-site.ts: four machines in three sites, of which one site loses power. */
-import { prepareComposeGuest, prepareContainerArchive } from '@mycelium/images'
+import { prepareComposeGuest, prepareContainerArchive, prepareRedisGuest } from '@mycelium/images'
 import { ONLY_LONG, shortOrLong } from '@mycelium/test-support/long-form'
 import { it } from 'vitest'
 import { NOT_CONTAINED, runContained } from '../support/contained-kit.ts'
@@ -13,6 +13,7 @@ it.skipIf(noVm)(
   `${LOSS_SECONDS} s of lost frames cause no takeover, and a VM outlives its site${noVm}`,
   { timeout: 1_200_000 + 1_000 * LOSS_SECONDS },
   async ({ signal }) => {
+    await prepareRedisGuest({ signal })
     console.log(await runContained('lose-site', signal, 'vm', `${LOSS_SECONDS}`))
   },
 )

@@ -7,14 +7,13 @@ import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 import { type Deployed, type DrillNode, DrillLan } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
+import { note } from './steps.ts'
 
 const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle
 const SLACK = 10
 const DNSMASQ = '/usr/sbin/dnsmasq'
 
-export const note = (line: string): void =>
-  console.log(`${Math.round(process.uptime())} s: ${line}`)
 export const lan: DrillLan = await DrillLan.form(
   { folder, signal: new AbortController().signal, note },
   SLACK,
@@ -31,25 +30,6 @@ const LONG_PAGES = 30
 export const LONG_TEXT: readonly string[] = ['a', 'b', 'c', 'd', 'e', 'f'].map((one) =>
   one.repeat(230),
 )
-
-const failures: string[] = []
-
-/** Runs a step. A failure does not end the program, because its guests took minutes to boot. */
-export async function step(name: string, work: () => Promise<unknown>): Promise<void> {
-  try {
-    await work()
-    note(`ok: ${name}`)
-  } catch (error) {
-    failures.push(name)
-    note(`FAILED: ${name}: ${String(error)}`)
-  }
-}
-
-/** Exiting ends the PID namespace, and with it every process that was started. */
-export function finish(): never {
-  assert.deepEqual(failures, [])
-  process.exit(0)
-}
 
 /** Runs ip(8) commands on the two machines and the laptop. `N` stands for each one's number. */
 export function configureAll(...lines: readonly string[]): void {

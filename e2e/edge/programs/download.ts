@@ -11,11 +11,11 @@ import type { DrillNode } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
 import { Homes, runAt, SERVER, shellAt, VISITOR } from '../../../packages/node/test/homes-kit.ts'
 import { Browser } from '../../support/browser.ts'
+import { finish, note, step as runStep } from '../../support/steps.ts'
 import { ROUTER, shell, VpnDevice } from '../../support/vpn-device.ts'
 
 const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle
-const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
 const { signal } = new AbortController()
 const homes = await Homes.create({ folder, signal, note, roundTripMs: 20 })
 const { ann, bob, cat, server, visitor } = homes
@@ -25,18 +25,9 @@ const DOWNLOAD = String.raw`#!/bin/sh
 printf 'Content-Type: text/plain\r\n\r\n'
 while printf '%16000d\n' $((count += 1)); do sleep 0.1; done`
 
-const failures: string[] = []
-/** A failure does not end the program, because its guest took minutes to boot. */
-async function step(name: string, work: () => Promise<unknown>): Promise<void> {
-  try {
-    await work()
-    note(`ok: ${name}`)
-  } catch (error) {
-    failures.push(name)
-    note(`FAILED: ${name}: ${String(error)}`)
-    for (const node of [ann, bob, server]) note([node.name, ...node.logLines.slice(-15)].join('\n'))
-  }
-}
+const logs = (): string =>
+  [ann, bob, server].flatMap((node) => ['', node.name, ...node.logLines.slice(-15)]).join('\n')
+const step = (name: string, work: () => Promise<unknown>) => runStep(name, work, logs)
 
 async function deploy(...options: string[]): Promise<void> {
   const files = join(folder, 'shop/app/cgi-bin')
@@ -161,6 +152,4 @@ for (const ms of [20, 120]) {
     await homes.formation.waitReady([holder])
   })
 }
-assert.deepEqual(failures, [])
-// Exiting ends the PID namespace, and with it every process that was started.
-process.exit(0)
+finish()

@@ -13,15 +13,8 @@ import type { DrillNode } from '@mycelium/drills/testing'
 import { IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
 import type { Pebble } from '@mycelium/test-support/pebble'
 import { Numbers, writeSite } from '../https-kit.ts'
-import {
-  deploy,
-  finish,
-  lan,
-  note,
-  onLaptop,
-  publicationOf,
-  step,
-} from '../../support/project-network-kit.ts'
+import { deploy, lan, onLaptop, publicationOf } from '../../support/project-network-kit.ts'
+import { finish, note, step } from '../../support/steps.ts'
 
 const folder = process.argv[3] ?? ''
 const [one, other] = lan.nodes

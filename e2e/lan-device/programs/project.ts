@@ -8,15 +8,8 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ENGINE_PORT } from '@mycelium/images'
-import {
-  deploy,
-  finish,
-  lan,
-  note,
-  onLaptop,
-  publicationOf,
-  step,
-} from '../../support/project-network-kit.ts'
+import { deploy, lan, onLaptop, publicationOf } from '../../support/project-network-kit.ts'
+import { finish, note, step } from '../../support/steps.ts'
 import { ECHO_PORT, eventually, Household, inTime } from '../household.ts'
 
 const [folder = ''] = process.argv.slice(3)

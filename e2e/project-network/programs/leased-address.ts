@@ -11,15 +11,13 @@ import {
   deploy,
   device,
   fetchInside,
-  finish,
   lan,
-  note,
   PAGE_HASH,
   publicationOf,
-  step,
   upload,
   writeProject,
 } from '../../support/project-network-kit.ts'
+import { finish, note, step } from '../../support/steps.ts'
 
 const [one, other] = lan.nodes
 const [folder = ''] = process.argv.slice(3)

@@ -7,7 +7,8 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { deploy, finish, lan, note, step } from '../../support/project-network-kit.ts'
+import { deploy, lan } from '../../support/project-network-kit.ts'
+import { finish, note, step } from '../../support/steps.ts'
 
 const WAIT_MS_MAX = 600_000
 /** Counts the lines that return on one connection. It ends at the first that does not. */

@@ -15,17 +15,15 @@ import {
   device,
   echoInside,
   fetchInside,
-  finish,
   lan,
   LONG_TEXT,
-  note,
   onLaptop,
   PAGE_HASH,
   publicationOf,
-  step,
   upload,
   writeProject,
 } from '../../support/project-network-kit.ts'
+import { finish, note, step } from '../../support/steps.ts'
 
 const [one, other] = lan.nodes
 configureAll('address add 172.18.0.N/24 dev eth0')
