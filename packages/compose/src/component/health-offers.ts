@@ -1,8 +1,9 @@
 /** Publishes a project's health in the service directory, where every node can read it. */
 import type { Directory, Offer } from '@mycelium/component'
+import { CONDITIONS, RESTART_REASONS } from '../constants.ts'
 import type { Unanswered } from '../core/client-view.ts'
-import { conditionOf, CONDITIONS, type Conditions, conditionsOf } from '../core/project-health.ts'
-import { RESTART_REASONS, type Restarts } from '../core/restarts.ts'
+import { conditionOf, type Conditions, conditionsOf } from '../core/project-health.ts'
+import type { Restarts } from '../core/restarts.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
 import type { ProjectFacts } from '../core/troubles.ts'
 

@@ -1,6 +1,6 @@
 import { type ConfigOf, type Settings, textList, wholeNumber, yesOrNo } from '@mycelium/component'
 import * as z from 'zod'
-import { SERIAL_PATH } from '../core/serial/devices.ts'
+import { SERIAL_PATH } from '../constants.ts'
 
 const shape = {
   /**

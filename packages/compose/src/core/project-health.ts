@@ -1,31 +1,11 @@
+import { CONDITIONS, type PROJECT_STATES } from '../constants.ts'
 import { keepsRestarting } from './restarts.ts'
 import type { ServiceStatus } from './service-status.ts'
 
-/** The conditions of a service, worst first. `done` means that it exited successfully by itself. */
-export const CONDITIONS = [
-  'failed',
-  'restarting',
-  'unhealthy',
-  'paused',
-  'waiting',
-  'starting',
-  'running',
-  'healthy',
-  'stopped',
-  'done',
-] as const
 export type Condition = (typeof CONDITIONS)[number]
 /** The condition of each service, by name. */
 export type Conditions = Readonly<Record<string, Condition>>
 
-export const PROJECT_STATES = [
-  'running',
-  'degraded',
-  'starting',
-  'stopped',
-  'lost',
-  'unfinished',
-] as const
 export type ProjectState = (typeof PROJECT_STATES)[number]
 
 export function conditionOf(service: ServiceStatus): Condition {

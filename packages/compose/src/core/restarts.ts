@@ -1,4 +1,5 @@
 /** Counts the restarts that a container's restart policy caused, and finds their reason. */
+import type { RESTART_REASONS } from '../constants.ts'
 
 /** Restarts are counted over this time. */
 export const RESTART_WINDOW_MS = 600_000
@@ -10,8 +11,6 @@ const TROUBLED_RESTARTS_MIN = 3
 const OUT_OF_MEMORY_MS_MAX = 30_000
 /** The exit code after SIGKILL. */
 const EXIT_CODE_KILLED = 137
-
-export const RESTART_REASONS = ['out-of-memory', 'exited', 'unknown'] as const
 
 /** The recent restarts of a container. Those by its owner do not count. */
 export interface Restarts {

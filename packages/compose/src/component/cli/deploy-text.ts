@@ -5,7 +5,7 @@ import { EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '@mycelium/compo
 import { type CommandContext, confirm, pathsOf, readBounded } from '@mycelium/component/cli'
 import { decodeYaml } from '@mycelium/component/yaml'
 import { entriesAt } from '../../core/read/outline.ts'
-import { projectNameOf } from '../../core/read/tidy-model.ts'
+import { projectNameOf } from '../../core/project-name.ts'
 import { inStandardYaml, outlineYaml } from '../../read/outline-yaml.ts'
 import { usualFilesIn } from '../../read/project-folder.ts'
 import type { ReadProjectInit } from '../../read/read-init.ts'

@@ -1,7 +1,7 @@
 import { UsageError } from '@mycelium/component'
 import { type CommandContext, readBounded } from '@mycelium/component/cli'
 import { decodeText } from '@mycelium/component/core'
-import { projectNameOf } from '../../core/read/tidy-model.ts'
+import { projectNameOf } from '../../core/project-name.ts'
 import { TEXT_BYTES_MAX } from '../../read/stage.ts'
 import { warningLine } from './deploy-lines.ts'
 import { planAndDeploy } from './deploy-project.ts'

@@ -1,6 +1,7 @@
 /** Says what is known about the updates of a project, for `ps`, the page and the verdict. */
 import type { Finding } from '@mycelium/component'
-import { type GuardedChange, STEPS } from '../../core/updates/guarded-change.ts'
+import { STEPS } from '../../constants.ts'
+import type { GuardedChange } from '../../core/updates/guarded-change.ts'
 import { isHalted } from '../../core/updates/outcomes.ts'
 import { type Part, UPDATED_PARTS, windowOf, windowText } from '../../core/updates/schedule.ts'
 import type { ProjectView } from '../commands.ts'

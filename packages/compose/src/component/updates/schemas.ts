@@ -1,6 +1,6 @@
 /** What the records of projects and of the network store about updates. */
 import * as z from 'zod'
-import { OUTCOMES, STEPS } from '../../core/updates/guarded-change.ts'
+import { OUTCOMES, STEPS } from '../../constants.ts'
 import { DAYS } from '../../core/updates/schedule.ts'
 
 const texts = z.lazy(() => z.array(z.string()).readonly())

@@ -1,5 +1,5 @@
 /** Parses the URL of a git repository. Git gets only the parts that were checked here. */
-import { projectNameOf } from '../read/tidy-model.ts'
+import { projectNameOf } from '../project-name.ts'
 
 export interface RepositoryAddress {
   readonly protocol: 'https' | 'ssh'

@@ -1,11 +1,12 @@
 /**
  * Finds the settings that fail or behave differently in a single guest that moves between hosts.
  */
+import { SERIAL_PATH } from '../../constants.ts'
 import { asksForRollback } from '../failure-action.ts'
 import { asksToStartFirst } from '../https/start-first.ts'
 import { HOST_MODE_OFFER } from '../lan-device.ts'
 import type { ComposeModel, ComposeService } from '../project-source.ts'
-import { devicesOf, SERIAL_PATH } from '../serial/devices.ts'
+import { devicesOf } from '../serial/devices.ts'
 import { LAN_DRIVERS } from './lan-networks.ts'
 import { ELSEWHERE } from './move-paths.ts'
 import { checkExternalNetwork } from './networks.ts'

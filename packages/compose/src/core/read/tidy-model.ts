@@ -3,7 +3,6 @@ import { mapValues } from './move-paths.ts'
 
 /** Keys that Compose has already resolved. They name files or choices that the guest lacks. */
 const SPENT_KEYS = ['profiles', 'develop', 'env_file', 'label_file', 'extends']
-const NAME_LENGTH_MAX = 32
 
 /** Turns Compose's output into a file that Compose accepts again, with the same meaning. */
 export function tidyModel(model: ComposeModel): ComposeModel {
@@ -27,13 +26,4 @@ export function tidyModel(model: ComposeModel): ComposeModel {
     }
   })
   return { ...without(model, (key) => key.startsWith('x-')), services }
-}
-
-/** Returns the closest valid VM name. */
-export function projectNameOf(wanted: string): string {
-  return wanted
-    .toLowerCase()
-    .replaceAll(/[^a-z0-9-]+/g, '-')
-    .replace(/^(?![a-z])/, 'app-')
-    .slice(0, NAME_LENGTH_MAX)
 }

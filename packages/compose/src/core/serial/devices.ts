@@ -1,11 +1,10 @@
 /** Finds the serial devices that a model names, and the machines that have them. See ADR 149. */
+import { SERIAL_PATH } from '../../constants.ts'
 import type { ComposeModel, ComposeService, ProjectSource } from '../project-source.ts'
 
 /** The guest's directory of ports. It has as many as a project may have devices. */
 export const PORTS_FOLDER = '/run/serial'
 const DEVICES_MAX = 4
-export const SERIAL_PATH: RegExp =
-  /^\/dev\/(?:tty(?:USB|ACM|AMA|S)\d+|serial\d|pts\/\d+|serial\/by-(?:id|path)\/\w[\w.+@=#-]*)$/
 
 /** A device that a project was given. Its place in the project's list is the number of its port. */
 export interface SerialDevice {

@@ -11,9 +11,6 @@ export const MOUNTED_FOLDER = '/run/mycelium-shares'
 export const SHARES_FOLDER = '/srv/mycelium-shares'
 /** The longest line of a mount table that BusyBox's `mount` reads, with a margin. */
 export const ENTRY_BYTES_MAX = 480
-/** The options of an SMB volume that reach the mount. */
-export const KEPT_OPTION: RegExp =
-  /^(?:(?:uid|gid|file_mode|dir_mode)=\d{1,10}|nobrl|mfsymlinks|noserverino|seal)$/
 
 /** A share that has been added to the network. */
 export interface KnownShare extends ShareLocation {

@@ -1,9 +1,10 @@
 /** Finds the share that a Compose volume of type `nfs` or `cifs` names. */
+import { KEPT_OPTION } from '../../constants.ts'
 import type { ComposeResource } from '../project-source.ts'
 import type { Remarks } from '../read/outline.ts'
 import { unescaped } from '../read/variables.ts'
 import { formatShareUrl, parseShareUrl, pathBelow, type ShareLocation } from './share-location.ts'
-import { KEPT_OPTION, type KnownShare } from './share-mount.ts'
+import type { KnownShare } from './share-mount.ts'
 
 /** A path in a share. */
 export interface PlaceOnShare {

@@ -4,6 +4,7 @@
  * each step, and each step can be repeated, so any node can go on with it. See ADR 146.
  */
 import type { UnixMs } from '@mycelium/interface'
+import type { OUTCOMES, STEPS } from '../../constants.ts'
 
 /** A step that fails this often has failed. It may fail once because its guest has just moved. */
 const FAILURES_MAX = 2
@@ -14,27 +15,8 @@ const SNAPSHOT_AGE_MS_MAX = 600_000
 /** `failure_action` drops no more data than was written in this time. */
 export const DROPPED_MS_MAX: number = 3 * 3_600_000
 
-export const STEPS = [
-  'snapshot',
-  'apply',
-  'judge',
-  'return',
-  'judge-return',
-  'roll-back',
-  'judge-rollback',
-  'report',
-] as const
 export type Step = (typeof STEPS)[number]
 
-export const OUTCOMES = [
-  'updated',
-  'not-started',
-  'refused',
-  'returned',
-  'rolled-back',
-  'stuck',
-  'replaced',
-] as const
 export type Outcome = (typeof OUTCOMES)[number]
 
 /** The version to which a change leads. It is in the shared state, so it has no secrets. */

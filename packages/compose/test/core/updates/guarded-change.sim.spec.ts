@@ -3,7 +3,7 @@ import { shortOrLong } from '@mycelium/test-support/long-form'
 import { importPatched } from '@mycelium/test-support/patched-sources'
 import { expect, it } from 'vitest'
 import * as simulation from '../../../sim/guarded-change.sim.ts'
-import { STEPS } from '../../../src/core/updates/guarded-change.ts'
+import { STEPS } from '../../../src/constants.ts'
 
 const MACHINE = 'compose/src/core/updates/guarded-change.ts'
 const DRIVER = 'compose/src/component/updates/drive.ts'

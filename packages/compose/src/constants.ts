@@ -1,0 +1,56 @@
+/** The values that schemas accept. Every command loads them, so they are apart from the logic. */
+
+/** The conditions of a service, worst first. `done` means that it exited successfully by itself. */
+export const CONDITIONS = [
+  'failed',
+  'restarting',
+  'unhealthy',
+  'paused',
+  'waiting',
+  'starting',
+  'running',
+  'healthy',
+  'stopped',
+  'done',
+] as const
+
+export const PROJECT_STATES = [
+  'running',
+  'degraded',
+  'starting',
+  'stopped',
+  'lost',
+  'unfinished',
+] as const
+
+export const RESTART_REASONS = ['out-of-memory', 'exited', 'unknown'] as const
+
+/** The steps of an update, and how it can end. */
+export const STEPS = [
+  'snapshot',
+  'apply',
+  'judge',
+  'return',
+  'judge-return',
+  'roll-back',
+  'judge-rollback',
+  'report',
+] as const
+
+export const OUTCOMES = [
+  'updated',
+  'not-started',
+  'refused',
+  'returned',
+  'rolled-back',
+  'stuck',
+  'replaced',
+] as const
+
+/** The options of an SMB volume that reach the mount. */
+export const KEPT_OPTION: RegExp =
+  /^(?:(?:uid|gid|file_mode|dir_mode)=\d{1,10}|nobrl|mfsymlinks|noserverino|seal)$/
+
+/** The paths of the serial devices that a project may use. */
+export const SERIAL_PATH: RegExp =
+  /^\/dev\/(?:tty(?:USB|ACM|AMA|S)\d+|serial\d|pts\/\d+|serial\/by-(?:id|path)\/\w[\w.+@=#-]*)$/
