@@ -19,6 +19,7 @@ const NEVER = [
   /\/(gateway|nbd|volume)\/src\//,
   /\/(tasks|endpoints|processes)\/src\/(?!component\/|constants|errors)/,
   /\/ceph\/src\/(?!component\/(cli|commands|component|index)\.|constants|core\/cluster)/,
+  /\/compose\/src\/core\/(restarts|project-health|serial|shares|read\/(?!survival)|updates\/guard)/,
   /\/images\/src\/(guest|import|store)\//,
   /\/ram\/src\/core\//,
   /\/vms\/src\/component\/(running|host\/)/,
@@ -31,8 +32,8 @@ const NOT_IN_A_COMMAND = [
   /\/(fabric|identity|raft|ram|endophyte)\/src\//,
 ]
 /** The limits on loaded minified code, which are a little above the actual sizes. */
-const COMMAND_BYTES_MAX = 585_000
-const DAEMON_BYTES_MAX = 2_000_000
+const COMMAND_BYTES_MAX = 540_000
+const DAEMON_BYTES_MAX = 1_925_000
 /** See `SLICE_BYTES` of scripts/build/bundle.ts. */
 const PART_BYTES_MAX = 300_000
 

@@ -64,6 +64,31 @@ const withProgramThread: Plugin = {
   load: { filter: { id: THREAD_ENTRY_PATH }, handler: embedThread },
 }
 
+/** How Rolldown exports a name to other parts, before minification. */
+const EXPORT_GETTER =
+  /^Object\.defineProperty\(exports, (\S+), \{\s+enumerable: true,[^}]+return (\S+);\s+\}\s+\}\);$/gm
+
+/**
+ * Exports constants and functions by assignment. Only a variable needs the getter that Rolldown
+ * writes, and getters would be a tenth of the code that a command loads. They follow all mapped
+ * code, so the source map stays valid.
+ */
+const withPlainExports: Plugin = {
+  name: 'with-plain-exports',
+  renderChunk: (code, { fileName }) => {
+    const fixed = new Set(
+      parseSync(fileName, code).program.body.flatMap((node) => {
+        if (node.type === 'FunctionDeclaration') return node.id?.name ?? []
+        if (node.type !== 'VariableDeclaration' || node.kind !== 'const') return []
+        return node.declarations.flatMap(({ id }) => (id.type === 'Identifier' ? id.name : []))
+      }),
+    )
+    const plain = (getter: string, key: string, name: string): string =>
+      fixed.has(name) ? `exports[${key}] = ${name};` : getter
+    return { code: code.replace(EXPORT_GETTER, plain), map: null }
+  },
+}
+
 const common: BuildOptions = {
   cwd: root,
   platform: 'node',
@@ -92,7 +117,7 @@ async function split(slices: readonly Slice[]): Promise<readonly OutputChunk[]> 
     ...common,
     input: join(sources, 'cli.ts'),
     preserveEntrySignatures: 'allow-extension',
-    plugins: [polyfillInPlace, withoutSshAddons, withProgramThread],
+    plugins: [polyfillInPlace, withoutSshAddons, withProgramThread, withPlainExports],
     external: ['bufferutil', 'utf-8-validate'],
     transform: {
       target,
