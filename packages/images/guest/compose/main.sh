@@ -43,6 +43,8 @@ prepare_system() {
   # Redis and Elasticsearch need these host settings, and users cannot log in to set them.
   echo 1 > /proc/sys/vm/overcommit_memory
   echo 1048576 > /proc/sys/vm/max_map_count
+  # Each lone packet costs a checkpoint, so ARP checks an old entry along with its next use.
+  echo 0 > /proc/sys/net/ipv4/neigh/eth0/delay_first_probe_time
   # When memory runs out, containers go first.
   echo -500 > /proc/self/oom_score_adj
   ulimit -n 524288
