@@ -32,7 +32,8 @@ export class TaskLimitError extends KnownError<typeof TaskLimitError> {
   readonly max: number
 
   constructor(what: TaskLimit, { got, max }: TaskLimitExcess, options?: ErrorOptions) {
-    super(`the task has ${got} ${LIMIT_UNITS[what]}, at most ${max} are possible`, options)
+    const size = what === 'memory pages' && max % 16 === 0 ? ` (${max / 16} MiB)` : ''
+    super(`the task has ${got} ${LIMIT_UNITS[what]}, at most ${max}${size} are possible`, options)
     this.what = what
     this.got = got
     this.max = max
@@ -100,7 +101,7 @@ export class TaskUnplacedError extends KnownError<typeof TaskUnplacedError> {
   readonly deadlineMs: number
 
   constructor(deadlineMs: number, options?: ErrorOptions) {
-    super(`no suitable worker is connected, or had a free slot within ${deadlineMs} ms`, options)
+    super('no suitable worker is connected, or had a free slot in time', options)
     this.deadlineMs = deadlineMs
   }
 }
