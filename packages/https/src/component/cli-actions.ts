@@ -27,6 +27,9 @@ export interface Options extends NodeOptions {
 
 type Action = (argument: string, options: Options, context: CommandContext) => Promise<number>
 
+const NO_ADDRESS =
+  'No gateway holds its address now. One does while a project has --https, and mycelium domain ' +
+  'then shows the DNS records.'
 const TO_DEPLOY = 'To serve a project: mycelium deploy --https SERVICE:PORT'
 
 const ask = clientOf(HTTPS_COMMANDS)
@@ -66,7 +69,8 @@ export function domainLines(view: DomainView, typed: CommandContext['typed']): s
   const lines = domain
     ? [
         `Projects get names in ${domain}, with certificates from ${server} (DNS: ${provider}).`,
-        ...(address ? recordLines(view) : ['No gateway holds its address now: see mycelium lan']),
+        ...(address ? recordLines(view) : [NO_ADDRESS]),
+        'Outside the LAN, a public name must lead to your edge or router instead.',
         ...providerWarnings(provider),
         TO_DEPLOY,
       ]

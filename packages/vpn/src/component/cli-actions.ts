@@ -32,9 +32,10 @@ const at = (options: Options, { signal }: CommandContext) => ({ paths: pathsOf(o
 
 function serverLines({ endpoint, address, holder, lack }: ServerView): string[] {
   const [, port] = endpoint.split(':')
+  const forwarding = `your router must forward UDP port ${port} to ${address}:${LISTEN_PORT}`
   return [
     `Devices connect to ${endpoint}${holder ? `, through ${holder}` : ''}`,
-    ...(address ? [`Your router must forward UDP port ${port} to ${address}:${LISTEN_PORT}`] : []),
+    ...(address ? [`Unless that is an edge, ${forwarding}`] : []),
     ...(lack ? [`The VPN does not work now: ${lack}`] : []),
   ]
 }

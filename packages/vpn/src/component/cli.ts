@@ -30,7 +30,7 @@ export const addVpn: AddCommand = (program, act) => {
     loadLines: async () => (await import('./cli-actions.ts')).listLines,
   })
   add('enable')
-    .requiredOption('--endpoint <host[:port]>', 'public name or address of your router')
+    .requiredOption('--endpoint <host[:port]>', 'public name or address of your router or edge')
     .option('--subnet <cidr>', `private /24 for the devices (default: ${SUBNET_DEFAULT})`)
   addPlain('vpn.disable', {
     sentence: () => 'The VPN is disabled. Remove the port forwarding from your router.',

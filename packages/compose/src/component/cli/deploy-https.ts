@@ -39,7 +39,7 @@ export function httpsLines({ https }: ProjectSource): string[] {
   return rows('https', [
     ...routes.map((route) => `${urlOf(route)} leads to ${route.service}:${route.port}`),
     choice.isPublic
-      ? 'public: it also answers the Internet, if your router forwards port 443'
+      ? 'public: it also answers the Internet, through an edge or a router that forwards port 443'
       : `for the LAN and the VPN only${domain ? '; --public opens it' : ''}`,
     ...(isPassedThrough ? ['the project ends TLS itself, with its own certificates'] : []),
     ...(isPassedThrough || domain ? [] : [fromNetwork]),
