@@ -52,6 +52,8 @@ if (relay === 'member') {
     assert.equal(verdict, `All is well. Any one machine may fail. The edge ${SERVER} may not fail.`)
   })
   await assert.rejects(ann.type(['edge', 'add', SERVER]), /has the edge/)
+  await assert.rejects(server.type(['status']), /no node, but the edge .*, which runs/)
+  assert.match(server.logLines.join('\n'), new RegExp(ann.id))
 }
 await areOneNetwork()
 await hasLinks(ann, cat)
@@ -78,6 +80,7 @@ if (relay === 'edge') {
   await homes.until('the removal', async () => assert.match(await bob.type(['edge']), /no edge/))
   await assert.rejects(server.type(['edge', 'disable']), /runs on this machine/)
   await server.stopDaemon()
+  await assert.rejects(server.type(['edge']), /which is stopped/)
   assert.match(await server.type(['edge', 'disable']), /no edge/)
 }
 

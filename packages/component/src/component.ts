@@ -197,6 +197,8 @@ export interface OfflinePart<Specs extends CommandSpecs = CommandSpecs> {
 export interface Standalone {
   /** Its name in a sentence, such as `the edge 203.0.113.7`. */
   readonly what: string
+  /** The TCP ports that the machine's firewall must admit. */
+  readonly ports: readonly number[]
   /** Runs it until `signal` aborts. Rejects if it cannot start or go on. */
   run(deps: { readonly logger: Logger; readonly signal: AbortSignal }): Promise<void>
   /** Checks whether another process of this machine runs it. */

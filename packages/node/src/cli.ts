@@ -114,7 +114,13 @@ export async function run(
       using _stale = onStaleAnswer(() => context.note(STALE_NOTE))
       chosen = found
       if (seeksNode(command)) found = await findNode(found, context)
-      exitCode = await action(found as Options, context)
+      try {
+        exitCode = await action(found as Options, context)
+      } catch (error) {
+        if (codeOf(error) !== 'ERR_NODE_NOT_RUNNING') throw error
+        const { explainMissingNode } = await import('./cli/standalone.ts')
+        throw await explainMissingNode(error, composition, pathsOf(found))
+      }
     }
   let composition = BUILT_IN
   let program = createProgram(streams, act)

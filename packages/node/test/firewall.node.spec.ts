@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
 import { DEFAULT_PORTS, firewallPortsOf, formatPorts, portUsesOf } from '@mycelium/component/core'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { resolveConfig } from '../src/config/config.ts'
-import { offerPorts } from '@mycelium/setup/firewall'
+import { offerPorts, portsOfNode } from '@mycelium/setup/firewall'
 import { BUNDLE } from './bundle.ts'
 import { must, Place } from './commands-kit.ts'
 import { Terminal } from './terminal.ts'
@@ -40,7 +40,7 @@ const configWith = (values: object) => resolveConfig([{ name: 'test', values }])
 async function offer(answer: boolean, values: object = {}): Promise<string[]> {
   const notes: string[] = []
   const context = { signal: new AbortController().signal, note: (line: string) => notes.push(line) }
-  await offerPorts(configWith(values), answer, context)
+  await offerPorts(portsOfNode(configWith(values)), answer, context)
   return notes
 }
 

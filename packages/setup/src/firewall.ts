@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { NotReadyError } from '@mycelium/component'
 import { type CommandContext, type LocalConfig } from '@mycelium/component/cli'
-import { firewallPortsOf, formatPorts, portUsesOf } from '@mycelium/component/core'
+import { firewallPortsOf, formatPorts, type Ports, portUsesOf } from '@mycelium/component/core'
 import { messageOf } from '@mycelium/interface/errors'
 import {
   closedPorts,
@@ -22,17 +22,21 @@ const COMMAND_MS_MAX = 30_000
 
 type Asker = Pick<CommandContext, 'signal' | 'note'>
 
+/** Returns the ports that a firewall must admit for a node. */
+export function portsOfNode(config: LocalConfig): Ports[] {
+  return firewallPortsOf(portUsesOf(config))
+}
+
 /**
- * Opens the node's ports in an active firewall, or else prints the commands for that. Rejects with
+ * Opens the wanted ports in an active firewall, or else prints the commands for that. Rejects with
  * `ERR_NODE_NOT_READY` only if the answer is `true` and a command fails.
  */
 export async function offerPorts(
-  config: LocalConfig,
+  wanted: readonly Ports[],
   answer: Answer,
   context: Asker,
 ): Promise<void> {
   const { signal, note } = context
-  const wanted = firewallPortsOf(portUsesOf(config))
   const firewall = wanted.length === 0 ? undefined : await findFirewall(signal)
   const closed = firewall ? closedPorts(firewall, wanted) : []
   if (firewall === undefined || closed.length === 0) return

@@ -2,9 +2,7 @@
  * The first start of a node, which `up` and `join` with a code share. All questions come before the
  * first change, so Ctrl-C at any of them leaves the machine as it was.
  */
-import { readFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
-import { isatty } from 'node:tty'
 import {
   clientOf,
   codeOf,
@@ -20,16 +18,16 @@ import {
 import {
   type CommandContext,
   type ConfigFlags,
-  hasMember,
   localNodeOf,
   prompt,
   serveUntilEnd,
 } from '@mycelium/component/cli'
 import { messageOf } from '@mycelium/interface/errors'
-import { answerOf, creates, isForeground, obstacleOf, type Situation } from './core/setup-plan.ts'
+import { answerOf, creates, obstacleOf, type Situation } from './core/setup-plan.ts'
 import { setupLines, undoLine, upLines } from './core/up-lines.ts'
-import { offerPorts } from './firewall.ts'
+import { offerPorts, portsOfNode } from './firewall.ts'
 import { isAccepted } from './is-accepted.ts'
+import { situationOf } from './situation.ts'
 import { startService } from './start-service.ts'
 import { examineMachine, unitState } from './systemd.ts'
 
@@ -173,19 +171,6 @@ async function explainUndo(paths: Paths, context: CommandContext): Promise<void>
   note(undoLine({ dataFolder: paths.dataFolder, isService }))
 }
 
-async function situationOf(init: SetupInit, { isLive }: CommandContext): Promise<Situation> {
-  // `up &` has a terminal too. Without job control it even stays in the foreground process group,
-  // but then the shell redirects its input.
-  // `isTTY` is not used, because it is undefined for a pipe although its type is boolean.
-  const hasTerminal = isLive && isatty(0) && isatty(2)
-  return {
-    isMember: await hasMember(init.paths.dataFolder),
-    isAttended: hasTerminal && isForeground(readFileSync('/proc/self/stat', 'utf8')),
-    isUnit: process.env['SYSTEMD_EXEC_PID'] === String(process.pid),
-    isAgreed: init.yes === true,
-  }
-}
-
 async function askName(context: CommandContext): Promise<string> {
   const answer = await prompt(`Name of the new network [${NETWORK_NAME_DEFAULT}]:`, context)
   // This question is the only chance to refuse, so a refusal must not become the name.
@@ -219,7 +204,7 @@ async function offerFirewall(
   context: CommandContext,
 ): Promise<void> {
   const config = await (await localNodeOf(context)).configOf(paths, flags)
-  await offerPorts(config, answerOf(openPorts, situation), context)
+  await offerPorts(portsOfNode(config), answerOf(openPorts, situation), context)
 }
 
 async function start(init: Start, context: CommandContext): Promise<number> {

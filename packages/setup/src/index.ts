@@ -4,4 +4,4 @@
  * @packageDocumentation
  */
 export { joinAndStart, joinOnly, setUp, type UpInit } from './first-start.ts'
-export { installStandalone } from './install-standalone.ts'
+export { setUpStandalone } from './standalone.ts'

@@ -45,7 +45,7 @@ export const ACTIONS = {
     const at = { paths: pathsOf(options), signal: context.signal }
     const result = await clientOf(EDGE_COMMANDS)('edge.add', { address }, at)
     context.result('mycelium.edge.add/1', result, () => [result.token])
-    context.hint(`On ${address}, give this token to: sudo mycelium edge enable --token-file -`)
+    context.note(`On ${address}, give this token to: sudo mycelium edge enable --token-file -`)
     return EXIT_OK
   },
   enable: async (options, context) => {
@@ -62,7 +62,7 @@ export const ACTIONS = {
         `${RELAY_PORTS.fabric} and ${RELAY_PORTS.links}.`,
       `It takes over TCP ports ${EDGE_PORTS.http} and ${EDGE_PORTS.https}, ` +
         `and UDP port ${EDGE_PORTS.vpn}.`,
-      context.typed('To start it, now and at each boot: mycelium up --systemd'),
+      context.typed('To start it, now and at each boot: mycelium up --systemd --open-ports'),
     ])
     return EXIT_OK
   },

@@ -19,6 +19,7 @@ export async function standaloneEdge(paths: Paths): Promise<Standalone | undefin
   if (identity === undefined) return undefined
   return {
     what: `the edge ${identity.address}`,
+    ports: [RELAY_PORTS.fabric, RELAY_PORTS.links],
     isRunning: isEdgeRunning,
     run: async ({ logger, signal }) => {
       const { EdgeServer } = await import('./server.ts')

@@ -62,7 +62,8 @@ export class Uplink implements AsyncDisposable {
         const { message } = await tunnel.ended
         this.failure = this.status ? message : 'it does not know this node'
       } catch (error) {
-        this.failure = messageOf(error)
+        const isTimeout = error instanceof Error && error.name === 'TimeoutError'
+        this.failure = isTimeout ? 'it does not answer' : messageOf(error)
       }
       if (this.status) {
         logger.log('info', 'edge disconnected', { why: this.failure })

@@ -13,7 +13,7 @@ import type { UpInit } from '@mycelium/setup'
 import { checkConfig, configOf } from '../../config/read-config.ts'
 import type { Daemon } from '../../daemon/daemon.ts'
 import { version } from '../../version.ts'
-import { upStandalone } from './up-standalone.ts'
+import { upStandalone } from '../standalone.ts'
 
 /** How long `up` waits for the node to be ready before it reports that it is not yet. */
 const READY_MS_MAX = 5_000
@@ -49,15 +49,15 @@ export async function up(
   const isAsked = systemd === true || given.offers.some(([, answer]) => answer === true)
   const isMember = await hasMember(paths.dataFolder)
   const alone = { paths, effective, args: given.flags.args, isService: systemd === true }
-  if (!isMember && (await upStandalone(alone, context))) return EXIT_OK
+  if (!isMember && (await upStandalone({ ...alone, openPorts, yes }, context))) return EXIT_OK
   if (dev === undefined && (isAsked || !isMember)) {
     const { setUp } = await import('@mycelium/setup')
     const answers = { systemd, openPorts, yes, name, create }
     const exitCode = await setUp({ ...given, ...answers, paths }, context)
     if (exitCode !== undefined) return exitCode
   } else if (process.env['SYSTEMD_EXEC_PID'] !== String(process.pid)) {
-    const { offerPorts } = await import('@mycelium/setup/firewall')
-    await offerPorts(effective.config, openPorts ?? false, context)
+    const { offerPorts, portsOfNode } = await import('@mycelium/setup/firewall')
+    await offerPorts(portsOfNode(effective.config), openPorts ?? false, context)
   }
   const kind = dev && { isDev: true, isTemporary: options.dataDir === undefined }
   const { signal, isLive, progress, hint, typed } = context
