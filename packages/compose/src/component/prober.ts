@@ -27,7 +27,7 @@ import { isInFirstDeploy } from './troubles.ts'
 /** The service by which a node says that it probes, and which subnets it is on. */
 const SERVICE = 'mycelium-probes'
 /** The time between two rounds while a project answers, and after a failure. */
-export const PROBE_INTERVAL_MS = 20_000
+export const PROBE_INTERVAL_MS = 25_000
 const RETRY_MS = 5_000
 const CONNECT_MS_MAX = 5_000
 

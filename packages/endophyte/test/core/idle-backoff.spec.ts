@@ -16,7 +16,7 @@ function after(gapMs: number, pages: number): [restMs: number, isWorthCompressin
 it('doubles the interval of small checkpoints up to a limit, and compresses rare ones', () => {
   expect(after(20, 0)).toEqual([40, false])
   expect(after(400, 100)).toEqual([800, true])
-  expect(after(QUIET_MS_MAX, QUIET_PAGES_MAX / 2)).toEqual([QUIET_MS_MAX, true])
+  expect(after(QUIET_MS_MAX, 0.75 * QUIET_PAGES_MAX)).toEqual([QUIET_MS_MAX, true])
   expect(after(IDLE_MS_MAX, 100)).toEqual([IDLE_MS_MAX, true])
 })
 
@@ -34,6 +34,8 @@ it('keeps a long interval through a few responses, but not through many or large
     return [Math.round(quiet.until - 10 * responses), quiet.isWorthCompressing]
   }
   expect(restAfter(3, 100)).toEqual([IDLE_MS_MAX, true])
+  // A project's disks were measured.
+  expect(restAfter(2, 1_500)).toEqual([IDLE_MS_MAX, true])
   expect(restAfter(90, 100)).toEqual([20, false])
   expect(restAfter(1, QUIET_PAGES_MAX)).toEqual([10, false])
 })
