@@ -4,7 +4,7 @@
  * Two homes behind NAT form one network through a rented server, which is a member or the edge.
  */
 import assert from 'node:assert/strict'
-import type { DrillNode } from '@mycelium/drills/testing'
+import { DrillNode } from '@mycelium/drills/testing'
 import { Homes, SERVER } from '../../../packages/node/test/homes-kit.ts'
 
 const [bundle = '', folder = '', relay, roundTrip] = process.argv.slice(2)
@@ -76,6 +76,12 @@ if (relay === 'edge') {
   await formation.waitVoters()
   await ann.type(['revoke', cat.id])
   await homes.until('the refusal', async () => assert.match(await cat.type(['edge']), /not know/))
+  // Unlike a full node, a light one is known only by its connections.
+  await cat.stopDaemon()
+  const dan = new DrillNode({ name: 'dan', place: homes.secondHome, folder, signal })
+  await homes.join(dan, ann, 'rhizomorph')
+  await homes.untilRelayed(dan)
+  await dan.stopDaemon()
   await ann.type(['edge', 'remove'])
   await homes.until('the removal', async () => assert.match(await bob.type(['edge']), /no edge/))
   await assert.rejects(server.type(['edge', 'disable']), /runs on this machine/)

@@ -85,6 +85,8 @@ export class Homes implements AsyncDisposable {
   readonly server: DrillNode
   readonly laptop: Place
   readonly visitor: Place
+  /** The machine of `cat`. */
+  readonly secondHome: Place
   readonly formation: Formation
   readonly #init: HomesInit
   readonly #internet: Wire
@@ -103,6 +105,7 @@ export class Homes implements AsyncDisposable {
     this.bob = nodeAt('bob', 1)
     this.laptop = places[2]!
     this.cat = nodeAt('cat', 3)
+    this.secondHome = places[3]!
     this.server = nodeAt('server', 4)
     this.visitor = places[5]!
     const nodes = [this.ann, this.bob, this.cat]

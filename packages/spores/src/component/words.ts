@@ -29,7 +29,7 @@ export const remedyOfState: RemedyOf = (error) => {
     case 'ERR_KV_FULL':
       return FREE_STATE
     case 'ERR_LEASE_UNAVAILABLE':
-      return 'see mycelium status; after kv restore, wait a minute until leases are granted again'
+      return 'repeat this when mycelium status shows a leader; after kv restore, wait a minute'
     case 'ERR_RAFT_LOG_FOREIGN':
       return 'move it out of its directory'
     case 'ERR_RAFT_LOG_VERSION':

@@ -29,6 +29,7 @@ export async function placeFirstReplicas(
     `nodes needed: ${needed}, reachable: ${candidates.length}, ` +
       (rules?.require ? `meeting --require: ${meeting.length}, ` : '') +
       `with ${renderSize(sizeBytes)} free: ${roomy.length}, ` +
-      `and eligible for ${dataClass} data: ${nodes.length}`,
+      `and eligible for ${dataClass} data: ${nodes.length}` +
+      (dataClass === 'critical' || dataClass === 'sensitive' ? ', one in each trust domain' : ''),
   )
 }

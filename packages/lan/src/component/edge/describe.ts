@@ -3,10 +3,16 @@ import type { EdgeView } from './commands.ts'
 
 const NOUNS = { names: 'HTTPS names', vpn: 'the VPN' } as const
 
+/** The failure of a node that the edge's roster lacks. */
+export const UNKNOWN_NODE = 'it does not know this node'
+
 /** Says what works. The text may end with a remedy. */
 export function edgeMessage({ failure, forwards, isRelaying }: EdgeView): string {
   if (failure !== undefined) {
-    const remedy = 'start it with mycelium up, and open its TCP ports 7752 and 7755'
+    const remedy =
+      failure === UNKNOWN_NODE
+        ? 'check with mycelium status that this node is a member, and reaches a full node'
+        : 'start it with mycelium up, and open its TCP ports 7752 and 7755'
     return `this node cannot connect to it: ${failure}. To do: ${remedy}`
   }
   const forwarded = forwards.map((what) => NOUNS[what]).join(' and ') || 'nothing'

@@ -6,6 +6,7 @@ import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { certifyNodeKey, dialLinkRelay, type RendezvousPoint } from '@mycelium/rhizomorph'
 import { rosterNews } from '../../core/edge-roster.ts'
+import { UNKNOWN_NODE } from './describe.ts'
 import { Tunnel } from './tunnel.ts'
 import { type EdgeStatus, type FromEdge, fromEdge, NODE_KEYS, type ToEdge } from './wire.ts'
 
@@ -20,6 +21,8 @@ export class Uplink implements AsyncDisposable {
   readonly #deps: UplinkDeps
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
+  /** A member is proven before its connection counts, so the membership does not yet list it. */
+  readonly #proven = new Set<NodeId>()
   #tunnel: Tunnel<ToEdge, FromEdge> | undefined
   #path: EdgePath | undefined
   #roster: FromEdge['roster']
@@ -31,6 +34,9 @@ export class Uplink implements AsyncDisposable {
   constructor(deps: UplinkDeps, edge: RendezvousPoint) {
     this.#deps = deps
     const options = { signal: this.#stopped.signal }
+    const note = (event: { readonly detail: { readonly node: NodeId } }): void =>
+      void this.#proven.add(event.detail.node)
+    deps.membership.addEventListener('member:proven', note, options)
     for (const type of ['member:proven', 'member:revoked', 'fact'] as const)
       deps.membership.addEventListener(type, () => this.#tellRoster(), options)
     this.#running = this.#run(edge)
@@ -60,7 +66,7 @@ export class Uplink implements AsyncDisposable {
         const tunnel = (this.#tunnel = new Tunnel(this.#tunnelDeps, socket))
         if (signal.aborted) socket.destroy()
         const { message } = await tunnel.ended
-        this.failure = this.status ? message : 'it does not know this node'
+        this.failure = this.status ? message : UNKNOWN_NODE
       } catch (error) {
         const isTimeout = error instanceof Error && error.name === 'TimeoutError'
         this.failure = isTimeout ? 'it does not answer' : messageOf(error)
@@ -112,7 +118,7 @@ export class Uplink implements AsyncDisposable {
     if (!network?.isAuthority) return
     const roster = rosterNews(this.#roster, {
       fullNodes: network.authorities,
-      members: members.map(({ node }) => node),
+      members: [...new Set([...members.map(({ node }) => node), ...this.#proven])],
       isRevoked: (node: NodeId) => membership.state?.isNodeRevoked(publicKeyOf(node)) === true,
     })
     if (roster) this.#tunnel?.tell({ roster })
