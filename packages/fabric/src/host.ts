@@ -103,7 +103,8 @@ export async function createHost(
     transports: [
       (components: Parameters<ReturnType<typeof tcp>>[0] & Internals) => {
         internals = components
-        if (config.usesOutsideRelays) refuseOutsideStreams(components.registrar)
+        if (config.usesOutsideRelays)
+          refuseOutsideStreams(components.registrar, (relay) => reservations.isOutside(relay))
         return tcp()(components)
       },
       circuitRelayTransport(),

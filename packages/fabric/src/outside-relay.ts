@@ -36,17 +36,24 @@ export function toOutsideRelays(components: TLSComponents): ConnectionEncrypter 
   }
 }
 
-/** Makes every handler that a host registers from now on refuse the streams of outside relays. */
-export function refuseOutsideStreams(registrar: Pick<Libp2p, 'handle'>): void {
+/**
+ * Makes every handler that a host registers from now on refuse the streams of outside relays. Only
+ * the relay in use may pass on connections: a former one still has this node's reservation.
+ */
+export function refuseOutsideStreams(
+  registrar: Pick<Libp2p, 'handle'>,
+  isInUse: (relay: string) => boolean,
+): void {
   const handle = registrar.handle.bind(registrar)
   const guard =
-    (handler: StreamHandler): StreamHandler =>
+    (protocol: string, handler: StreamHandler): StreamHandler =>
     (stream, connection) =>
-      isOfMember(connection)
+      isOfMember(connection) ||
+      (protocol === RELAY_V2_STOP_CODEC && isInUse(connection.remotePeer.toString()))
         ? handler(stream, connection)
         : stream.abort(new Error('no proof of membership'))
   registrar.handle = (protocol, handler, options) =>
-    handle(protocol, protocol === RELAY_V2_STOP_CODEC ? handler : guard(handler), options)
+    handle(protocol, guard(protocol, handler), options)
 }
 
 export async function startRelayHost(init: OutsideRelayInit): Promise<OutsideRelay> {

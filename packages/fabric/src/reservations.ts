@@ -89,6 +89,10 @@ export class Reservations implements Disposable {
     this.#reserve()
   }
 
+  isOutside(relay: string): boolean {
+    return this.#outside?.relay.peer === relay
+  }
+
   /** Replaces the relay that is no member. */
   useOutside(relay: KnownPeer | undefined): void {
     if (JSON.stringify(relay) === JSON.stringify(this.#outside?.relay)) return

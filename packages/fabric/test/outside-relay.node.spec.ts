@@ -59,6 +59,17 @@ it('reserves again after a restart of the relay, and keeps its address meanwhile
   expect(hidden.addresses).not.toContain(relayed)
 })
 
+it('accepts no connection through a former relay, even while it dials through that', async () => {
+  const { known, hidden, relayed } = await startRelayed()
+  const relay = peerIdFromString(known.peer)
+  hidden.useOutsideRelay?.(undefined)
+  await vi.waitUntil(() => hidden.libp2p.getConnections(relay).length === 0, PATIENCE)
+  const caller = await start({ listen: [] })
+  const unreserved = relayed.replace(hidden.nodeId, caller.nodeId)
+  await expect(hidden.dialAddress?.(unreserved)).rejects.toThrow(/NO_RESERVATION/)
+  await expect(caller.dialAddress?.(relayed)).rejects.toThrow(/failed to connect via relay/)
+})
+
 it('relays to no node that it does not know', async () => {
   const { known, hidden } = await startRelayed()
   const stranger = await start()

@@ -26,7 +26,9 @@ export const addEdge: AddCommand = (program, act) => {
     .argument('<address>', 'public IPv4 address of the machine')
   addNodeOptions(add).action(action('add', () => add.args))
   addPlain('edge.remove', {
-    sentence: () => 'The network has no edge. On that machine, run: mycelium edge disable',
+    sentence: () =>
+      'The network has no edge, so homes without another relay are separated. ' +
+      'On that machine, run: mycelium edge disable',
   })
   addPlaceOptions(
     group
