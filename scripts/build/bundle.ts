@@ -66,7 +66,7 @@ const withProgramThread: Plugin = {
 
 /** How Rolldown exports a name to other parts, before minification. */
 const EXPORT_GETTER =
-  /^Object\.defineProperty\(exports, (\S+), \{\s+enumerable: true,[^}]+return (\S+);\s+\}\s+\}\);$/gm
+  /^Object\.defineProperty\(exports, (\S+), \{\s+enumerable:[^}]+return (\S+);\s+\}\s+\}\);$/gm
 
 /**
  * Exports constants and functions by assignment. Only a variable needs the getter that Rolldown

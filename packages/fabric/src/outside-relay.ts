@@ -46,7 +46,7 @@ export function refuseOutsideStreams(
 ): void {
   const handle = registrar.handle.bind(registrar)
   const guard =
-    (protocol: string, handler: StreamHandler): StreamHandler =>
+    (protocol: string | string[], handler: StreamHandler): StreamHandler =>
     (stream, connection) =>
       isOfMember(connection) ||
       (protocol === RELAY_V2_STOP_CODEC && isInUse(connection.remotePeer.toString()))

@@ -114,13 +114,7 @@ export async function run(
       using _stale = onStaleAnswer(() => context.note(STALE_NOTE))
       chosen = found
       if (seeksNode(command)) found = await findNode(found, context)
-      try {
-        exitCode = await action(found as Options, context)
-      } catch (error) {
-        if (codeOf(error) !== 'ERR_NODE_NOT_RUNNING') throw error
-        const { explainMissingNode } = await import('./cli/standalone.ts')
-        throw await explainMissingNode(error, composition, pathsOf(found))
-      }
+      exitCode = await explaining(() => action(found as Options, context), composition, found)
     }
   let composition = BUILT_IN
   let program = createProgram(streams, act)
@@ -198,6 +192,21 @@ function servicesOf(): Omit<CommandContext, keyof Output> {
       const { node, script } = ownLaunch().installed
       return { version: version(), installed: [node, ...process.execArgv, script] }
     },
+  }
+}
+
+/** Runs an action. If that finds no node, the error says what this machine is instead. */
+async function explaining(
+  action: () => Promise<number>,
+  composition: Composition,
+  options: NodeOptions,
+): Promise<number> {
+  try {
+    return await action()
+  } catch (error) {
+    if (codeOf(error) !== 'ERR_NODE_NOT_RUNNING') throw error
+    const { explainMissingNode } = await import('./cli/standalone.ts')
+    throw await explainMissingNode(error, composition, pathsOf(options))
   }
 }
 

@@ -45,7 +45,8 @@ export async function explainMissingNode(
   composition: Composition,
   paths: Paths,
 ): Promise<unknown> {
-  const standalone = await findStandalone(composition, paths)
+  // The directory of a node may be unreadable, and that must not hide the first error.
+  const standalone = await findStandalone(composition, paths).catch(() => undefined)
   if (standalone === undefined) return cause
   const problem = `this machine is no node, but ${standalone.what}`
   return (await standalone.isRunning())
