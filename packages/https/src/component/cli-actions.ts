@@ -28,8 +28,8 @@ export interface Options extends NodeOptions {
 type Action = (argument: string, options: Options, context: CommandContext) => Promise<number>
 
 const NO_ADDRESS =
-  'No gateway holds its address now. One does while a project has --https, and mycelium domain ' +
-  'then shows the DNS records.'
+  'No gateway holds its address now. One does while a project has --https. ' +
+  'To see the DNS records then: mycelium domain'
 const TO_DEPLOY = 'To serve a project: mycelium deploy --https SERVICE:PORT'
 
 const ask = clientOf(HTTPS_COMMANDS)

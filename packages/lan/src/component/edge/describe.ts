@@ -11,7 +11,7 @@ export function edgeMessage({ failure, forwards, isRelaying }: EdgeView): string
   if (failure !== undefined) {
     const remedy =
       failure === UNKNOWN_NODE
-        ? 'check with mycelium status that this node is a member, and reaches a full node'
+        ? 'check that this node is a member, and reaches a full node: mycelium status'
         : 'start it with mycelium up, and open its TCP ports 7752 and 7755'
     return `this node cannot connect to it: ${failure}. To do: ${remedy}`
   }
