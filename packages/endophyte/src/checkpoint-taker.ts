@@ -71,7 +71,7 @@ export class CheckpointTaker {
     this.#deps = deps
   }
 
-  /** The device state of the last checkpoint. */
+  /** The device state of the last checkpoint. The next one overwrites its tail. */
   get state(): DeviceState | undefined {
     return this.#lastState
   }
@@ -194,8 +194,11 @@ export class CheckpointTaker {
   #attachment(head: Uint8Array, tail: Uint8Array, primary: RamPrimary): EpochAttachment {
     const last = this.#lastState
     const state = { head, tail, memory: this.#deps.machine.deviceMemory?.pack() }
-    this.#lastState = state
     const difference = last && encodeStateChanges(last, state)
+    // The new tail then dies young. Kept ones would cause full collections in an idle process.
+    const kept = last?.tail.length === tail.length ? last.tail : new Uint8Array(tail.length)
+    kept.set(tail)
+    this.#lastState = { ...state, tail: kept }
     // Only a joining standby needs the full state (256 KiB). It was attached before the capture.
     const isWanted = primary.standbys().some(({ phase }) => phase !== 'in-sync')
     const full = isWanted || !difference ? encodeFullState(state) : NOTHING

@@ -34,7 +34,10 @@ export function decodeFullState(bytes: Uint8Array, hasMemory: boolean): DeviceSt
   return { ...decodeDeviceState(rest), memory }
 }
 
-/** @throws {StateError} `ERR_ENDOPHYTE_STATE` if they are malformed */
+/**
+ * Returns the changed state, which may have overwritten the tail of `base`.
+ * @throws {StateError} `ERR_ENDOPHYTE_STATE` if they are malformed
+ */
 export function applyStateChanges(base: DeviceState, bytes: Uint8Array): DeviceState {
   const { rest, ...chunks } = base.memory ? readChunks(bytes, base.memory) : { rest: bytes }
   return { head: base.head, tail: applyStateDifference(base.tail, rest), ...chunks }

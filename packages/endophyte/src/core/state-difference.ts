@@ -53,16 +53,16 @@ function isEqual(base: DataView, next: DataView, start: number, end: number): bo
 }
 
 /**
- * Applies a delta.
- * @throws {StateError} `ERR_ENDOPHYTE_STATE` if it is malformed
+ * Applies a delta. It overwrites and returns `base` unless the length changes, because a new array
+ * for each checkpoint would pile up in V8's old generation.
+ * @throws {StateError} `ERR_ENDOPHYTE_STATE` if it is malformed. `base` is then unchanged.
  */
 export function applyStateDifference(base: Uint8Array, difference: Uint8Array): Uint8Array {
   if (difference.byteLength < 4) throw new StateError('device state: difference too short')
   const view = viewOf(difference)
   const length = view.getUint32(0, true)
   if (length > STATE_BYTES_MAX) throw new StateError(`device state of ${length} bytes`)
-  const next = new Uint8Array(length)
-  next.set(base.subarray(0, length))
+  const runs: { start: number; bytes: Uint8Array }[] = []
   let offset = 4
   while (offset < difference.byteLength) {
     if (offset + 8 > difference.byteLength) {
@@ -74,9 +74,12 @@ export function applyStateDifference(base: Uint8Array, difference: Uint8Array): 
     if (bytes === 0 || start + bytes > length || offset + bytes > difference.byteLength) {
       throw new StateError(`device state: run of ${bytes} bytes at ${start}`)
     }
-    next.set(difference.subarray(offset, offset + bytes), start)
+    runs.push({ start, bytes: difference.subarray(offset, offset + bytes) })
     offset += bytes
   }
+  const next = length === base.length ? base : new Uint8Array(length)
+  if (next !== base) next.set(base.subarray(0, length))
+  for (const { start, bytes } of runs) next.set(bytes, start)
   return next
 }
 
@@ -109,6 +112,7 @@ export function decodeDeviceState(bytes: Uint8Array): DeviceState {
   if (headBytes > bytes.byteLength - 4 || bytes.byteLength > STATE_BYTES_MAX) {
     throw new StateError(`device state of ${bytes.byteLength} bytes with a head of ${headBytes}`)
   }
-  const head = bytes.slice(4, 4 + headBytes)
-  return { head, tail: bytes.slice(4 + headBytes) }
+  // The method `slice` of a Buffer would not copy.
+  const head = new Uint8Array(bytes.subarray(4, 4 + headBytes))
+  return { head, tail: new Uint8Array(bytes.subarray(4 + headBytes)) }
 }

@@ -81,8 +81,9 @@ export class StateTrialCore {
   #applied(state: DeviceState, at: MonotonicMs): StateTrialEffect[] {
     if (this.#phase === 'started') {
       this.#phase = 'loading'
-      this.#state = state
-      return [{ type: 'load', state, isAlone: this.#isDoubted }]
+      // The next checkpoint overwrites the tail.
+      this.#state = { ...state, tail: new Uint8Array(state.tail) }
+      return [{ type: 'load', state: this.#state, isAlone: this.#isDoubted }]
     }
     if (this.#phase !== 'none' || at < this.#nextAt) return []
     this.#nextAt = at + POLL_INTERVAL_MS

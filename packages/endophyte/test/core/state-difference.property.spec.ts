@@ -42,10 +42,9 @@ describe('a diff of two device states', () => {
   test('turns the base into the new state, whatever their lengths', () => {
     fc.assert(
       fc.property(pair, ([base, next]) => {
-        const before = base.slice()
-        const difference = encodeStateDifference(base, next)
-        expect(applyStateDifference(base, difference)).toEqual(next)
-        expect(base).toEqual(before)
+        const applied = applyStateDifference(base, encodeStateDifference(base, next))
+        expect(applied).toEqual(next)
+        expect(applied === base).toBe(base.length === next.length)
       }),
       { numRuns: 5_000 },
     )
@@ -109,6 +108,13 @@ describe('a diff of two device states', () => {
     ['a sum above 32 bits', [...u32(8), ...u32(2 ** 32 - 1), ...u32(2 ** 32 - 1), 1]],
   ])('with %s is refused', (_, bytes) => {
     expect(() => applyStateDifference(new Uint8Array(8), new Uint8Array(bytes))).toThrow(StateError)
+  })
+
+  test('that is refused leaves the state as it was', () => {
+    const base = new Uint8Array(8)
+    const cutOff = new Uint8Array([...u32(8), ...u32(0), ...u32(1), 7, ...u32(4)])
+    expect(() => applyStateDifference(base, cutOff)).toThrow(StateError)
+    expect(base).toEqual(new Uint8Array(8))
   })
 
   test('can produce a state of the maximum size', () => {
