@@ -49,6 +49,8 @@ import { checkApart, openUplink } from './uplink.ts'
 
 /** The smallest burst of a rate limit: two frames of the maximum size. */
 const BURST_BYTES_MIN = 20_000
+/** Each response to a keepalive costs a checkpoint, and a reboot closes the connections anyway. */
+const GUEST_KEEP_ALIVE_MS = 300_000
 
 export interface ServiceGatewayDeps extends GuestFirewallsDeps {
   readonly clock: Clock
@@ -311,7 +313,7 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
     const line = network && this.#passt?.lineTo(network.mac)
     if (network === undefined || (this.#passt && !line)) return undefined
     const { host, port } = line ?? { host: hostOf(network.address), port: guest }
-    const socket = connect({ host, port, ...STREAM })
+    const socket = connect({ host, port, ...STREAM, keepAliveInitialDelay: GUEST_KEEP_ALIVE_MS })
     // The connection may fail before a caller that awaits has added its listener.
     this.#dialled.set(
       socket.on('error', () => {}),
