@@ -524,6 +524,9 @@ importers:
       '@mycelium/events':
         specifier: workspace:^
         version: link:../events
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../fabric
       '@mycelium/gateway':
         specifier: workspace:^
         version: link:../gateway

@@ -4,6 +4,7 @@ import { open, readFile } from 'node:fs/promises'
 import { arch, release } from 'node:os'
 import { dirname } from 'node:path'
 import { probeAccelerator, probeQemu, probeTiers } from '@mycelium/endophyte'
+import { measureMemory } from '@mycelium/fabric'
 import { hasPasst } from '@mycelium/gateway'
 import { GuestImageError, prepareGuestImage, probeApt } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
@@ -100,27 +101,23 @@ export async function findGuest(options: DoctorOptions): Promise<GuestFacts> {
 }
 
 async function findSystem(): Promise<Omit<DoctorFacts, keyof GuestFacts>> {
-  const [status, memory, scope, maps, clock] = await Promise.all([
+  const [status, scope, maps, clock] = await Promise.all([
     read('/proc/self/status'),
-    read('/proc/meminfo'),
     read('/proc/sys/kernel/yama/ptrace_scope'),
     read('/proc/self/smaps'),
     read('/sys/devices/system/clocksource/clocksource0/current_clocksource'),
   ])
   const capabilities = BigInt(`0x${/^CapEff:\s*([\da-f]+)$/m.exec(status)?.[1] ?? '0'}`)
-  const kilobytes = (text: string, name: string): number | undefined => {
-    const match = new RegExp(`^${name}:\\s*(\\d+) kB$`, 'm').exec(text)
-    return match ? Number(match[1]) * 1_024 : undefined
-  }
+  const pageKilobytes = /^KernelPageSize:\s*(\d+) kB$/m.exec(maps)?.[1]
   return {
     kernelRelease: release(),
     architecture: MACHINES[arch()] ?? arch(),
-    pageBytes: kilobytes(maps, 'KernelPageSize'),
+    pageBytes: pageKilobytes === undefined ? undefined : Number(pageKilobytes) * 1_024,
     clockSource: clock.trim() || undefined,
     ptraceScope: scope === '' ? undefined : Number(scope),
     mayTraceAll: (capabilities & (1n << CAP_SYS_PTRACE)) !== 0n,
     isRoot: process.getuid?.() === 0,
-    memoryAvailableBytes: kilobytes(memory, 'MemAvailable'),
+    memoryAvailableBytes: measureMemory().availableBytes,
     temporaryFolder: await attempt(async () => {
       await using folder = await createDemoFolder()
       return dirname(folder.path)
