@@ -70,6 +70,8 @@ export const GUESSED_MEBIBYTES_MIN = 1_024
 /** What a guest with a guessed size always reserves, beside the sizes that its services state. */
 export const FLOOR_MEBIBYTES = 256
 const MEMORY_STEP_MEBIBYTES = 128
+/** The largest size of a VM. A larger guess would be refused as a malformed request. */
+const MEMORY_MEBIBYTES_MAX = 1_048_576
 /** The base disk size. The disk is sparse, so it uses space only as it fills. */
 const DISK_MEBIBYTES = 16_384
 /** Disk space per uploaded byte. Archives are unpacked, and two versions coexist for a while. */
@@ -91,15 +93,16 @@ export function selectModel(
 ): Selection {
   const needed = workloads.reduce((sum, one) => sum + one.replicas * memoryOf(one), GUEST_MEBIBYTES)
   const least = workloads.every((one) => one.memoryMebibytes > 0) ? 0 : GUESSED_MEBIBYTES_MIN
-  const memoryMebibytes =
-    Math.ceil(Math.max(needed, least) / MEMORY_STEP_MEBIBYTES) * MEMORY_STEP_MEBIBYTES
+  const steps = Math.ceil(Math.max(needed, least) / MEMORY_STEP_MEBIBYTES)
+  const memoryMebibytes = Math.min(steps * MEMORY_STEP_MEBIBYTES, MEMORY_MEBIBYTES_MAX)
   const stated = workloads.reduce((sum, one) => sum + one.replicas * statedMemoryOf(one), 0)
+  const floor = FLOOR_MEBIBYTES + Math.ceil(stated)
   const usual = Math.min(known.cpus, workloads.length > 4 ? 4 : 2)
   const contentGibibytes = Math.floor((DISK_PER_CONTENT * (known.contentBytes ?? 0)) / 2 ** 30)
   return {
     ...survivalOf(workloads),
     memoryMebibytes,
-    ...(least > 0 && { memoryFloorMebibytes: FLOOR_MEBIBYTES + Math.ceil(stated) }),
+    ...(least > 0 && { memoryFloorMebibytes: Math.min(floor, MEMORY_MEBIBYTES_MAX) }),
     cpus: Math.ceil(Math.max(usual, ...workloads.map(({ cpus }) => cpus))),
     diskMebibytes: DISK_MEBIBYTES + 1_024 * contentGibibytes,
   }

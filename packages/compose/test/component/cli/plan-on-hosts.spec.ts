@@ -64,6 +64,14 @@ it.each([
   })
 })
 
+it('a limit beyond the largest VM gives a size that a node can judge', () => {
+  const services = { app: { image: 'nginx', mem_limit: `${2 ** 42}` }, other: { image: 'nginx' } }
+  expect(selectModel(workloadsOf({ services }), { cpus: 2 })).toMatchObject({
+    memoryMebibytes: 1_048_576,
+    memoryFloorMebibytes: 1_048_576,
+  })
+})
+
 it('an obstacle that passes during the plan is not blamed on the mode', async () => {
   const workloads = workloadsOf({ services: { app: { image: 'redis' } } })
   const passing = ['no node lists the device']
