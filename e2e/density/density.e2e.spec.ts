@@ -180,3 +180,41 @@ test(
     machines.say(`the machines have used at most ${peaks.join(' and ')} of ${LIMIT_MEBIBYTES} MiB`)
   },
 )
+
+test(
+  'a machine refuses guests while other programs have its memory, and says so',
+  { timeout: 1_200_000 },
+  async ({ signal, skip }) => {
+    if (PARENT === undefined) return skip('it needs root, and the memory controller of cgroups')
+    const limitMebibytes = 2_048
+    await using machines = await SmallMachines.start(PARENT, limitMebibytes, signal)
+    const [[at], group] = [machines.lan.nodes, machines.groups[1]!]
+    const guest = { image: 'redis', network: false, memoryMebibytes: 256 }
+    {
+      await using _other = await group.hold(limitMebibytes - group.usedMebibytes - 450)
+      const { vm } = await at.command('vm.create', { ...guest, name: 'named' })
+      expect(vm.warnings?.join()).toMatch(/other programs use \d+ of its 2048 free MiB/)
+    }
+    await at.command('vm.stop', { name: 'named' })
+    await at.command('vm.create', { ...guest, name: 'guessed', memoryFloorMebibytes: 128 })
+    const isProtected = async (): Promise<boolean> =>
+      (await at.command('vm.show', { name: 'guessed' })).vm.protectedBy.length > 0
+    await vi.waitUntil(isProtected, PATIENCE)
+    const start = (): Promise<unknown> => at.command('vm.start', { name: 'named' })
+    const isShort = async (): Promise<boolean> => /short of memory/.test(await findingsOf(at))
+    {
+      await using _large = await group.hold(1_000)
+      await expect(start()).rejects.toThrow(/no room to start named: .*other programs use \d+ MiB/)
+      await using _rest = await group.hold(limitMebibytes - group.usedMebibytes - 160)
+      await vi.waitUntil(isShort, PATIENCE)
+      await expect(at.command('vm.create', { ...guest, name: 'new' })).rejects.toThrow(
+        /0 MiB on \S+ \(it is short of memory, and other programs use \d+ MiB\)/,
+      )
+      machines.say(await at.type(['capacity']))
+      expect(await isProtected()).toBe(true)
+    }
+    await vi.waitUntil(async () => !(await isShort()), PATIENCE)
+    await vi.waitFor(start, PATIENCE)
+    expect(machines.groups.map(({ killCount }) => killCount)).toEqual([0, 0])
+  },
+)

@@ -2,6 +2,8 @@
  * A cgroup of either version that limits the memory of one simulated machine. Its processes also
  * share CPU time among themselves, as those of the service do on a real machine.
  */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import {
   existsSync,
   mkdtempSync,
@@ -76,6 +78,23 @@ export class MachineGroup implements AsyncDisposable {
   /** How many of its processes the OOM killer has killed. */
   get killCount(): number {
     return this.#figure(this.#isFirstVersion ? 'memory.oom_control' : 'memory.events', 'oom_kill')
+  }
+
+  /** Starts a program in the group that holds this much memory until the result is disposed of. */
+  async hold(mebibytes: number): Promise<AsyncDisposable> {
+    const script = `globalThis.held = Buffer.alloc(${mebibytes * MEBIBYTE}, 1)
+      console.log('filled')
+      process.stdin.resume()`
+    const [program = '', ...args] = [...this.prefix, process.execPath, '--eval', script]
+    const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] })
+    const exited = once(child, 'exit')
+    await Promise.race([once(child.stdout, 'data'), exited])
+    return {
+      [Symbol.asyncDispose]: async () => {
+        child.stdin.end()
+        await exited
+      },
+    }
   }
 
   /** Removes the group, once its processes have ended. */

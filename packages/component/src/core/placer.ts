@@ -30,6 +30,10 @@ export interface MachineUsage {
   readonly reservedMebibytes: number
   /** It is absent if the machine does not report it. */
   readonly usedMebibytes?: number | undefined
+  /** What all its other programs use, including the node. */
+  readonly othersMebibytes?: number | undefined
+  /** What new guests may reserve. */
+  readonly freeMebibytes?: number | undefined
   /** How busy all its programs kept its CPUs in the last minute. */
   readonly cpuPercent?: number | undefined
   /** True if it lacks memory for the guests that it has. */

@@ -33,7 +33,8 @@ it('capacity shows used beside reserved memory, which the verdict does not ask f
   Object.assign(guest, { node: two.id, standbys: [three.id] })
   const text = await say(one, 'capacity')
   expect(text).toContain(
-    `On ${two.id}, guests reserve 2000 of 8000 MiB and use 700 MiB. Its CPUs are 35 % busy.\n`,
+    `On ${two.id}, guests reserve 2000 of 8000 MiB and use 700 MiB. Other programs use 300 MiB. ` +
+      `New guests may reserve 5488 MiB. Its CPUs are 35 % busy.\n`,
   )
   expect(text).toContain(`On ${three.id}, guests reserve 2000 of 8000 MiB.\n`)
   expect(await time.during(one.call('placement.capacity'))).not.toHaveProperty('usage')

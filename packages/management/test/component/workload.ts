@@ -78,7 +78,12 @@ function placerOf({ clock }: NodeContext, guest: Guest): Placer {
     usage: async () =>
       [guest.node ?? [], guest.standbys].flat().map((node) => ({
         ...{ node, memoryMebibytes: 8_000, reservedMebibytes: 2_000 },
-        ...(node === guest.node && { usedMebibytes: 700, cpuPercent: 35 }),
+        ...(node === guest.node && {
+          usedMebibytes: 700,
+          othersMebibytes: 300,
+          freeMebibytes: 5_488,
+          cpuPercent: 35,
+        }),
       })),
     mover: {
       planByLoad: async () => {

@@ -1,6 +1,7 @@
 /** What a machine reports of its load. CPU time is in thousandths of a core, over a minute. */
 import type { NodeId } from '@mycelium/interface'
-import { FREE_MEBIBYTES_MIN, KEPT_MEBIBYTES } from './vm-memory.ts'
+import type { HostCandidate } from './plan-vm-hosts.ts'
+import { keptBeside, KEPT_MEBIBYTES } from './vm-memory.ts'
 
 /** What one host process and its QEMU take of their machine. */
 export interface GuestLoad {
@@ -34,6 +35,9 @@ export interface MachineLoad {
 /** The reports by machine. One that runs an older release, or has not answered, has none. */
 export type Loads = ReadonlyMap<NodeId, MachineLoad>
 
+/** The fields of a host that say how much memory it has left. */
+export type Room = Pick<HostCandidate, 'freeMebibytes' | 'admitsByUse'>
+
 /** Returns the used share of a machine's CPU time or memory, whichever is larger. */
 export function usedShareOf(load: MachineLoad | undefined): number | undefined {
   if (load?.usedMilliCores === undefined) return undefined
@@ -41,8 +45,21 @@ export function usedShareOf(load: MachineLoad | undefined): number | undefined {
   return Math.max(usedMilliCores / (1_000 * cores), usedMebibytes / memoryMebibytes)
 }
 
-/** Returns the MiB that a machine's other programs use, beyond what it keeps for them anyway. */
-export function foreignMemoryOf(load: MachineLoad | undefined): number {
-  const ofGuests = load?.guests.reduce((sum, { usedMebibytes }) => sum + usedMebibytes, 0) ?? 0
-  return Math.max(0, (load?.usedMebibytes ?? 0) - ofGuests + FREE_MEBIBYTES_MIN - KEPT_MEBIBYTES)
+/** Returns the MiB that a machine's guests use, and those that all its other programs use. */
+export function memoryUseOf(load: MachineLoad): { guests: number; others: number } {
+  const guests = load.guests.reduce((sum, { usedMebibytes }) => sum + usedMebibytes, 0)
+  return { guests, others: Math.max(0, load.usedMebibytes - guests) }
+}
+
+/**
+ * Adds its load to a host. Where a size is guessed, other programs reduce the free memory, or the
+ * machine would be short at once. Elsewhere only reservations count, as in earlier releases.
+ */
+export function withLoad<Host extends Room>(host: Host, load: MachineLoad | undefined): Host {
+  const { freeMebibytes, admitsByUse } = host
+  const loaded = { ...host, usedShare: usedShareOf(load) }
+  const othersMebibytes = load ? memoryUseOf(load).others : 0
+  const excess = keptBeside(othersMebibytes) - KEPT_MEBIBYTES
+  if (freeMebibytes === undefined || excess === 0) return loaded
+  return { ...loaded, freeMebibytes: freeMebibytes - (admitsByUse ? excess : 0), othersMebibytes }
 }

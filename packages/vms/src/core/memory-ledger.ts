@@ -14,7 +14,7 @@ import {
   type GuestSize,
   type HostRole,
   isElastic,
-  KEPT_MEBIBYTES,
+  keptBeside,
   leastGrant,
   memoryFor,
   overheadOf,
@@ -26,6 +26,8 @@ const POOL_MEBIBYTES = 512
 /** A smaller change is not worth a message, unless a guest waits for memory. */
 const CHANGE_MEBIBYTES_MIN = 3 * STEP_MEBIBYTES
 const BURST_MEBIBYTES_MIN = 4
+/** What a short machine must regain, so that its warning does not come and go. */
+const RECOVERY_MEBIBYTES = 128
 
 export interface LedgerGuest extends GuestSize {
   readonly id: string
@@ -69,6 +71,8 @@ export class MemoryLedger {
   /** The machine's memory without what it keeps from its guests. */
   #usableMebibytes = 0
   #availableMebibytes = Infinity
+  /** True if the machine was short at its last measurement. */
+  #wasShort = false
 
   constructor(self: NodeId) {
     this.#self = self
@@ -94,8 +98,9 @@ export class MemoryLedger {
       return Math.min(ram, granted) + Math.min(processes, overheadOf(guest))
     })
     const outside = memoryMebibytes - availableMebibytes - inGrants
-    this.#usableMebibytes = memoryMebibytes - Math.max(KEPT_MEBIBYTES, outside + FREE_MEBIBYTES_MIN)
+    this.#usableMebibytes = memoryMebibytes - keptBeside(outside)
     this.#availableMebibytes = availableMebibytes
+    this.#wasShort = this.isShort
   }
 
   /** Answers a claim. Returns undefined if it is outdated, or its guest's grant is not known. */
@@ -142,8 +147,10 @@ export class MemoryLedger {
   /** True if the machine cannot give its guests what they need, or has next to nothing left. */
   get isShort(): boolean {
     if (this.#availableMebibytes === Infinity) return false // It is not measured yet.
-    if (this.#entries.size > 0 && this.#availableMebibytes < FREE_MEBIBYTES_MIN / 2) return true
-    return this.#elastic.length > 0 && this.#spareMebibytes < 0
+    const margin = this.#wasShort ? RECOVERY_MEBIBYTES : 0
+    const isExhausted = this.#availableMebibytes < FREE_MEBIBYTES_MIN / 2 + margin
+    if (this.#entries.size > 0 && isExhausted) return true
+    return this.#elastic.length > 0 && this.#spareMebibytes < margin
   }
 
   /** Returns what a guest with a ceiling has said that it needs. */

@@ -48,6 +48,10 @@ export interface HostCandidate extends RuleVerdict {
    * The memory that its VMs leave free, in MiB. If absent, it is unknown and assumed to suffice.
    */
   readonly freeMebibytes?: number
+  /** True if other programs reduce `freeMebibytes`: it has a ceiling, or the VM a guessed size. */
+  readonly admitsByUse?: boolean
+  /** The MiB that its other programs use, if that is more than a machine keeps for them. */
+  readonly othersMebibytes?: number
   /** See `usedShareOf`. Only a new VM asks for it. If absent, it counts as low. */
   readonly usedShare?: number | undefined
 }
@@ -233,6 +237,24 @@ export function hasRoom(
   return !isShort && freeMebibytes >= memoryFor(guest, role)
 }
 
+/** Returns the MiB that a node can give to a new guest. */
+export function roomOn({
+  freeMebibytes = 0,
+  isShort,
+}: Pick<HostCandidate, 'freeMebibytes' | 'isShort'>): number {
+  return isShort ? 0 : Math.max(0, freeMebibytes)
+}
+
+/** Returns a remark in parentheses if more than reservations limit a node's room. */
+export function whyLittleRoom(host: HostCandidate): string {
+  const { isShort, admitsByUse, othersMebibytes } = host
+  const causes = [
+    ...(isShort ? ['it is short of memory'] : []),
+    ...(admitsByUse && othersMebibytes ? [`other programs use ${othersMebibytes} MiB`] : []),
+  ]
+  return causes.length > 0 ? ` (${causes.join(', and ')})` : ''
+}
+
 /** Returns a message that compares the memory a VM needs with what the nodes have free. */
 export function describeLack({
   backups: standbyCount,
@@ -242,10 +264,8 @@ export function describeLack({
   const needs = [`${memoryFor(guest, 'active')} MiB on the node that runs it`]
   if (standbyCount > 0) needs.push(`${memoryFor(guest, 'backup')} MiB on each standby`)
   const free = candidates
-    .toSorted((one, other) => (other.freeMebibytes ?? 0) - (one.freeMebibytes ?? 0))
-    .map(({ node, freeMebibytes = 0, isShort }) =>
-      isShort ? `none on ${node}, which is short` : `${Math.max(0, freeMebibytes)} MiB on ${node}`,
-    )
+    .toSorted((one, other) => roomOn(other) - roomOn(one))
+    .map((host) => `${roomOn(host)} MiB on ${host.node}${whyLittleRoom(host)}`)
   const others = free.length > NAMED_MAX ? [`less on ${free.length - NAMED_MAX} more`] : []
   return (
     `a guest with ${guest.memoryMebibytes} MiB needs ${needs.join(' and ')}; there are ` +

@@ -64,11 +64,21 @@ export const KEPT_MEBIBYTES: number = 2 * BURST_MEBIBYTES
 /** If more is in use outside the grants, it keeps that and this much. */
 export const FREE_MEBIBYTES_MIN = 128
 
+/** Returns the MiB that such a machine keeps while this much is in use outside the grants. */
+export function keptBeside(outsideMebibytes: number): number {
+  return Math.max(KEPT_MEBIBYTES, outsideMebibytes + FREE_MEBIBYTES_MIN)
+}
+
+/** Returns true if nobody has named the guest's size. */
+export function isGuessed(guest: Partial<GuestSize>): boolean {
+  const { memoryMebibytes = 0, memoryFloorMebibytes = Infinity } = guest
+  return memoryFloorMebibytes < memoryMebibytes
+}
+
 /** Returns true if the guest's size is a ceiling. That needs a balloon and replicated memory. */
 export function isElastic(guest: Partial<GuestSize>): boolean {
-  const { memoryMebibytes = 0, memoryFloorMebibytes = Infinity, survive = 'memory' } = guest
   const hasBalloon = guest.hardware === undefined || guest.hardware.deviceVersion === 2
-  return memoryFloorMebibytes < memoryMebibytes && survive === 'memory' && hasBalloon
+  return isGuessed(guest) && (guest.survive ?? 'memory') === 'memory' && hasBalloon
 }
 
 /** Returns the MiB of its RAM that are reserved for a guest with a ceiling. */

@@ -49,6 +49,23 @@ it.each([
   expect(ledger.isShort).toBe(true)
 })
 
+it('stays short until it has regained a margin', () => {
+  const ledger = ledgerOf([guestOf('one')], 3_072)
+  const isShortWith = (availableMebibytes: number): boolean => {
+    ledger.measured({ memoryMebibytes: 3_072, availableMebibytes, guests: new Map() })
+    return ledger.isShort
+  }
+  // The guest reserves 656 MiB, and the machine keeps 128 MiB free.
+  expect([790, 780, 790, 900, 920, 790].map(isShortWith)).toEqual([
+    false,
+    true,
+    true,
+    true,
+    false,
+    false,
+  ])
+})
+
 it('is not short before its first measurement', () => {
   const ledger = new MemoryLedger(SELF)
   ledger.setGuests([guestOf('one')])

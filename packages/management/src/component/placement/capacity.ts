@@ -74,10 +74,13 @@ export function describeDistance({ sites: [one, other], roundTripMs }: SiteDista
 export function describeUsage(usage: MachineUsage): string {
   const { node, memoryMebibytes, reservedMebibytes, usedMebibytes, cpuPercent } = usage
   const used = usedMebibytes === undefined ? '' : ` and use ${usedMebibytes} MiB`
+  const { othersMebibytes, freeMebibytes } = usage
+  const others = othersMebibytes === undefined ? '' : ` Other programs use ${othersMebibytes} MiB.`
+  const free = freeMebibytes === undefined ? '' : ` New guests may reserve ${freeMebibytes} MiB.`
   const cpu = cpuPercent === undefined ? '' : ` Its CPUs are ${cpuPercent} % busy.`
-  const short = usage.isShort ? ' It is short of memory, and takes no new guests.' : ''
+  const room = usage.isShort ? ' It is short of memory, and takes no new guests.' : free
   const reserved = `${reservedMebibytes} of ${memoryMebibytes} MiB`
-  return `On ${node}, guests reserve ${reserved}${used}.${cpu}${short}`
+  return `On ${node}, guests reserve ${reserved}${used}.${others}${room}${cpu}`
 }
 
 /** Returns true if everything goes on, even if with less protection. */

@@ -59,6 +59,8 @@ export const PLACEMENT_COMMANDS = {
               memoryMebibytes: z.int(),
               reservedMebibytes: z.int(),
               usedMebibytes: z.int().optional(),
+              othersMebibytes: z.int().optional(),
+              freeMebibytes: z.int().optional(),
               cpuPercent: z.int().optional(),
               isShort: z.boolean().optional(),
             }),

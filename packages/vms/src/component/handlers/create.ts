@@ -15,7 +15,12 @@ import { versionOf, type VmDefinition } from '../definition.ts'
 import { unableOf } from '../describe.ts'
 import { planPlatform, type PlatformPlan } from '../placement/fit-hosts.ts'
 import { checkKernelArguments } from '../reconciler/host-setup.ts'
-import { emulationCostOf, hashCostOf, hostWarnings } from '../placement/host-warnings.ts'
+import {
+  emulationCostOf,
+  hashCostOf,
+  hostWarnings,
+  whyCrowded,
+} from '../placement/host-warnings.ts'
 import { distanceOf, linkOf } from '../placement/host-link.ts'
 import type { FoundImage } from '../images/image-manager.ts'
 import { portsOf } from '../images/made-images.ts'
@@ -45,9 +50,12 @@ export async function vmCreate(
   const find = () => vms.images[input.systemDisk ? 'findSystem' : 'find'](input.image, options)
   const { view } = await vms.leases.view(input.name)
   const definition = await defineVm(vms, withResolvedRules(vms, input), { ...options, find })
-  if (!definition.volume) return { vm: await describeNow(vms, definition, { view }) }
-  await vms.volumes.prepareNew(definition, options)
-  return await vmStart(vms, definition, options)
+  const crowded = whyCrowded(definition, await vms.findHosts(definition, options))
+  if (definition.volume) await vms.volumes.prepareNew(definition, options)
+  const vm = definition.volume
+    ? (await vmStart(vms, definition, options)).vm
+    : await describeNow(vms, definition, { view })
+  return { vm: crowded.length > 0 ? { ...vm, warnings: [...(vm.warnings ?? []), ...crowded] } : vm }
 }
 
 /**
@@ -360,7 +368,7 @@ async function platformFor(
   if (plan.hosts.length >= Math.min(request.backups + 1, fit.length)) return plan
   const lack = { ...request, accelerator: plan.platform.accelerator, candidates: fit }
   throw new NotReadyError(describeLack(lack), {
-    fix: 'choose a smaller --memory or fewer --standbys, or stop other VMs',
+    fix: 'choose a smaller --memory or fewer --standbys, or stop other guests or programs',
   })
 }
 

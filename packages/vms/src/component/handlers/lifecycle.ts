@@ -193,7 +193,7 @@ export async function vmStart(
   await vms.volumes.prepare(before, options)
   const planned = await planBoot(vms, before)
   if (!reservesMemory(before))
-    planned.hosts = checkRoomToBoot({ ...before, ...planned }, await vms.placement.hosts(before))
+    planned.hosts = checkRoomToBoot({ ...before, ...planned }, await vms.findHosts(before, options))
   const definition = await vms.definitions.change(
     name,
     (latest) => {

@@ -1,6 +1,8 @@
 /** Puts the memory that guests use beside the memory that is reserved for them. */
 import type { MachineUsage } from '@mycelium/component/core'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { memoryUseOf, withLoad } from '../../core/machine-load.ts'
+import { roomOn } from '../../core/plan-vm-hosts.ts'
 import { isElastic, memoryReserved } from '../../core/vm-memory.ts'
 import type { CommandResult } from '../commands.ts'
 import type { VmManager } from '../manager/vm-manager.ts'
@@ -32,6 +34,11 @@ export async function describeHostMemory(
     const used = usedMebibytes === undefined ? '' : `${usedMebibytes} MiB used, `
     return `${used}${reservedMebibytes} MiB reserved on ${node}`
   })
+  const isAbove = hosts.some((one) => (one.usedMebibytes ?? 0) > one.reservedMebibytes)
+  if (isAbove) {
+    const what = vm.accelerator === 'tcg' ? 'caches and translated code' : 'caches'
+    clauses.push(`${what} are not reserved`)
+  }
   const ceiling = isElastic(vm) && { ceilingMebibytes: vm.memoryMebibytes }
   if (ceiling) clauses.push(`it may grow to ${vm.memoryMebibytes} MiB while its hosts have room`)
   return { hostMemory: { hosts, ...ceiling, message: clauses.join('; ') } }
@@ -44,13 +51,14 @@ export async function describeMachines(
 ): Promise<MachineUsage[]> {
   await vms.untilKnown(options)
   const [machines, reports] = await Promise.all([vms.placement.reservations(), vms.loads.ask()])
-  return machines.map((machine) => {
+  return machines.map(({ admitsByUse = false, ...machine }) => {
     const load = reports.get(machine.node)
-    if (load === undefined) return machine
-    const { guests, usedMilliCores, cores } = load
+    const freeMebibytes = roomOn(withLoad({ ...machine, admitsByUse }, load))
+    if (load === undefined) return { ...machine, freeMebibytes }
+    const { usedMilliCores, cores } = load
+    const { guests: usedMebibytes, others: othersMebibytes } = memoryUseOf(load)
     return {
-      ...machine,
-      usedMebibytes: guests.reduce((sum, { usedMebibytes }) => sum + usedMebibytes, 0),
+      ...{ ...machine, freeMebibytes, usedMebibytes, othersMebibytes },
       cpuPercent: usedMilliCores && Math.round(usedMilliCores / (10 * cores)),
     }
   })

@@ -15,8 +15,7 @@ import {
 import type { GatewayOffer } from '@mycelium/lan/core'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
 import type { PairStanding } from '@mycelium/spores'
-import { foreignMemoryOf, usedShareOf } from '../../core/machine-load.ts'
-import { isElastic } from '../../core/vm-memory.ts'
+import { withLoad } from '../../core/machine-load.ts'
 import { LocalGrants } from '../grants/local-grants.ts'
 import { LoadSurvey } from '../load/peer-rpc.ts'
 import { readerDetails } from '../hosting/abilities.ts'
@@ -302,17 +301,11 @@ export class VmManager implements AsyncDisposable {
     return this.#nodes.findGateways(options)
   }
 
-  /** Returns the hosts for a new VM, as {@link KnownNodes.findHosts} does, with their load. */
+  /** Returns the hosts for a boot, as {@link KnownNodes.findHosts} does, with their load. */
   async findHosts(vm: VmToPlace, options?: AbortOptions): Promise<readonly KnownHost[]> {
     const hosts = await this.#nodes.findHosts(this.placement, vm, options)
     const loads = await this.loads.ask()
-    return hosts.map(({ freeMebibytes: free, ...host }) => {
-      const load = loads.get(host.node)
-      // A guest with a ceiling would wait for the memory that other programs have.
-      const foreign = isElastic(vm) ? foreignMemoryOf(load) : 0
-      const room = free !== undefined && { freeMebibytes: free - foreign }
-      return { ...host, ...room, usedShare: usedShareOf(load) }
-    })
+    return hosts.map((host) => withLoad(host, loads.get(host.node)))
   }
 
   /** Fetches an image, unless it is here. */

@@ -9,6 +9,7 @@ import {
   type GuestSize,
   type HostedVm,
   isElastic,
+  isGuessed,
   KEPT_MEBIBYTES,
   memoryKept,
   memoryTaken,
@@ -80,6 +81,7 @@ export function hostCandidates(
       ...(abilities && { abilities }),
       ...(rttMs !== undefined && { rttMs }),
       ...(memoryBytes > 0 && { freeMebibytes }),
+      ...((kept > 0 || isGuessed(vm)) && { admitsByUse: true }),
     }
   })
 }

@@ -1,8 +1,8 @@
-/** Warnings about hosts that run a VM more slowly than its owner expects. */
+/** Warnings about hosts that serve a VM worse than its owner expects. */
 import { hostArchitecture } from '@mycelium/images'
 import type { NodeId } from '@mycelium/interface'
 import { guestFirst, mayJoin, whyNotNew } from '../../core/plan-vm-hosts.ts'
-import type { GuestSize } from '../../core/vm-memory.ts'
+import { type GuestSize, memoryFor } from '../../core/vm-memory.ts'
 import type { VmDefinition } from '../definition.ts'
 import { type KnownHost, planPlatform, type PlatformPlan } from './fit-hosts.ts'
 import { tuningWarnings } from '../tuning/warnings.ts'
@@ -24,6 +24,7 @@ export function hostWarnings(vm: PlacedVm, known: readonly KnownHost[]): { warni
     ...whyPaused(vm, known),
     ...whyNoTarget(vm, known),
     ...whyConfined(vm, known),
+    ...whyCrowded(vm, known),
     ...tuningWarnings(vm, hostsOf(vm, known)),
   ]
   return warnings.length > 0 ? { warnings } : {}
@@ -75,6 +76,20 @@ function whyConfined({ hosts, backups }: PlacedVm, candidates: readonly KnownHos
     `a standby is missing, and stays in the site ${guest.siting.site}. To do: start a machine or ` +
       'free memory there, or accept the delay to another site with --sites spread',
   ]
+}
+
+/** A named size is admitted by reservations alone, although other programs may have the memory. */
+export function whyCrowded(vm: PlacedVm, known: readonly KnownHost[]): string[] {
+  return hostsOf(vm, known).flatMap((host, index) => {
+    const { node, freeMebibytes = Infinity, admitsByUse, othersMebibytes } = host
+    if (admitsByUse || othersMebibytes === undefined) return []
+    const needed = memoryFor(vm, index === 0 ? 'active' : 'backup')
+    if (needed + othersMebibytes <= freeMebibytes) return []
+    return (
+      `the guest may need ${needed} MiB on ${node}, but other programs use ${othersMebibytes} of ` +
+      `its ${freeMebibytes} free MiB, and could be killed. To do: end some, or choose a smaller size`
+    )
+  })
 }
 
 function whyNoTarget(vm: PlacedVm, known: readonly KnownHost[]): string[] {

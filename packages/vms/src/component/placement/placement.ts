@@ -22,6 +22,7 @@ import type { PrimaryState } from '@mycelium/spores/component'
 import { type VolumesOfNode, ZONE_SERVICE } from '@mycelium/storage/component'
 import { abilitiesIn, readsVersion } from '../hosting/abilities.ts'
 import { VMS_SERVICE } from '../../constants.ts'
+import type { Room } from '../../core/machine-load.ts'
 import { planVmHosts } from '../../core/plan-vm-hosts.ts'
 import { type GuestSize, memoryKept, memoryTaken } from '../../core/vm-memory.ts'
 import { sitePolicyOf, type Siting } from '../../core/vm-sites.ts'
@@ -237,7 +238,7 @@ export class Placement {
   }
 
   /** Returns the memory of each node that hosts VMs and has reported it, and what they reserve. */
-  async reservations(): Promise<readonly MachineUsage[]> {
+  async reservations(): Promise<readonly (MachineUsage & Room)[]> {
     const { directory, offersOf, definitions } = this.#deps
     const hosted = withHolders(
       definitions().map((vm) => this.withNeed(vm)),
@@ -245,9 +246,14 @@ export class Placement {
     )
     return offersOf(VMS_SERVICE).flatMap(({ node, details }) => {
       const memoryMebibytes = Math.floor((directory.node(node)?.memoryBytes ?? 0) / 2 ** 20)
-      const reservedMebibytes = memoryTaken(node, hosted) + memoryKept(node, hosted)
+      if (memoryMebibytes === 0) return []
+      const [reservedMebibytes, kept] = [memoryTaken(node, hosted), memoryKept(node, hosted)]
+      const freeMebibytes = memoryMebibytes - reservedMebibytes - kept
       const short = isShortIn(details) && { isShort: true }
-      return memoryMebibytes > 0 ? { node, memoryMebibytes, reservedMebibytes, ...short } : []
+      return {
+        ...{ node, memoryMebibytes, reservedMebibytes, freeMebibytes },
+        ...{ admitsByUse: kept > 0, ...short },
+      }
     })
   }
 

@@ -1,6 +1,12 @@
 import { NotReadyError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
-import { hasRoom, type HostCandidate, whyNotNew } from '../../core/plan-vm-hosts.ts'
+import {
+  hasRoom,
+  type HostCandidate,
+  roomOn,
+  whyLittleRoom,
+  whyNotNew,
+} from '../../core/plan-vm-hosts.ts'
 import { type HostRole, memoryFor } from '../../core/vm-memory.ts'
 import type { VmDefinition } from '../definition.ts'
 
@@ -17,8 +23,8 @@ export function checkRoomToBoot(vm: VmDefinition, known: readonly HostCandidate[
     serving.flatMap((host) => {
       const role: HostRole = host.node === first ? 'active' : 'backup'
       if (hasRoom(host, vm, role)) return []
-      const free = host.isShort ? 0 : Math.max(0, host.freeMebibytes ?? 0)
-      return `${memoryFor(vm, role)} MiB on ${host.node}, which has ${free} MiB free`
+      const free = `${roomOn(host)} MiB free${whyLittleRoom(host)}`
+      return `${memoryFor(vm, role)} MiB on ${host.node}, which has ${free}`
     })
   // It may have run on another host than the first, which then needed room only for a standby.
   const others = survive ? [] : serving.filter((host) => whyNotNew(host) === undefined)
@@ -28,7 +34,7 @@ export function checkRoomToBoot(vm: VmDefinition, known: readonly HostCandidate[
   throw new NotReadyError(
     `there is no room to start ${name}: it needs ${lacksOf(hosts).join(', and ')}`,
     {
-      fix: 'stop another project or VM there. mycelium capacity shows what is reserved',
+      fix: 'stop another project, VM or program there. mycelium capacity shows what is reserved',
     },
   )
 }

@@ -31,6 +31,7 @@ let silent: NodeId[]
 
 const vms = {
   voterCount: 3,
+  findHosts: () => candidates,
   definitions: {
     find: () => vm,
     get: () => vm,
@@ -104,7 +105,7 @@ describe('a migration', () => {
     [[], 'is unreachable'],
     [[{ node: c, unfit: 'it has no KVM' }], 'cannot run on c: it has no KVM'],
     [[{ node: c, freeMebibytes: 1 }], 'there are 1 MiB on c'],
-    [[{ node: c, freeMebibytes: 9_000, isShort: true }], 'there are none on c, which is short'],
+    [[{ node: c, freeMebibytes: 9_000, isShort: true }], '0 MiB on c (it is short of memory)'],
   ])('to %j is refused, and changes nothing', async (known, words) => {
     candidates = known
     await expect(migrate(c)).rejects.toThrow(words)
