@@ -36,7 +36,7 @@ export interface MachineLoad {
 export type Loads = ReadonlyMap<NodeId, MachineLoad>
 
 /** The fields of a host that say how much memory it has left. */
-export type Room = Pick<HostCandidate, 'freeMebibytes' | 'admitsByUse'>
+export type Room = Pick<HostCandidate, 'freeMebibytes' | 'keptMebibytes'>
 
 /** Returns the used share of a machine's CPU time or memory, whichever is larger. */
 export function usedShareOf(load: MachineLoad | undefined): number | undefined {
@@ -56,10 +56,10 @@ export function memoryUseOf(load: MachineLoad): { guests: number; others: number
  * machine would be short at once. Elsewhere only reservations count, as in earlier releases.
  */
 export function withLoad<Host extends Room>(host: Host, load: MachineLoad | undefined): Host {
-  const { freeMebibytes, admitsByUse } = host
   const loaded = { ...host, usedShare: usedShareOf(load) }
   const othersMebibytes = load ? memoryUseOf(load).others : 0
-  const excess = keptBeside(othersMebibytes) - KEPT_MEBIBYTES
-  if (freeMebibytes === undefined || excess === 0) return loaded
-  return { ...loaded, freeMebibytes: freeMebibytes - (admitsByUse ? excess : 0), othersMebibytes }
+  const needed = keptBeside(othersMebibytes)
+  const { freeMebibytes, keptMebibytes = needed } = host
+  if (freeMebibytes === undefined || needed === KEPT_MEBIBYTES) return loaded
+  return { ...loaded, freeMebibytes: freeMebibytes + keptMebibytes - needed, othersMebibytes }
 }

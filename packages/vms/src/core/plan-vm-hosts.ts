@@ -48,8 +48,11 @@ export interface HostCandidate extends RuleVerdict {
    * The memory that its VMs leave free, in MiB. If absent, it is unknown and assumed to suffice.
    */
   readonly freeMebibytes?: number
-  /** True if other programs reduce `freeMebibytes`: it has a ceiling, or the VM a guessed size. */
-  readonly admitsByUse?: boolean
+  /**
+   * What `freeMebibytes` leaves for its other programs. It is absent if their use does not count,
+   * because no guest there has a ceiling and the VM's size is named.
+   */
+  readonly keptMebibytes?: number | undefined
   /** The MiB that its other programs use, if that is more than a machine keeps for them. */
   readonly othersMebibytes?: number
   /** See `usedShareOf`. Only a new VM asks for it. If absent, it counts as low. */
@@ -247,10 +250,12 @@ export function roomOn({
 
 /** Returns a remark in parentheses if more than reservations limit a node's room. */
 export function whyLittleRoom(host: HostCandidate): string {
-  const { isShort, admitsByUse, othersMebibytes } = host
+  const { isShort, keptMebibytes, othersMebibytes } = host
   const causes = [
     ...(isShort ? ['it is short of memory'] : []),
-    ...(admitsByUse && othersMebibytes ? [`other programs use ${othersMebibytes} MiB`] : []),
+    ...(keptMebibytes !== undefined && othersMebibytes
+      ? [`other programs use ${othersMebibytes} MiB`]
+      : []),
   ]
   return causes.length > 0 ? ` (${causes.join(', and ')})` : ''
 }

@@ -9,7 +9,7 @@ const HOST = {
   rivals: 0,
   isGateway: false,
   freeMebibytes: 1_700,
-  admitsByUse: true,
+  keptMebibytes: 512,
 }
 
 const loadWith = (othersMebibytes: number) => ({
@@ -26,6 +26,11 @@ it('takes from the free memory what other programs use beyond what the machine k
   )
 })
 
-it('counts only reservations on a machine where no guest has a ceiling', () => {
-  expect(withLoad({ ...HOST, admitsByUse: false }, loadWith(1_900)).freeMebibytes).toBe(1_700)
+it('leaves a guessed guest no more room if its memory is not replicated', () => {
+  const withDisk = { ...HOST, freeMebibytes: 1_700 + 512, keptMebibytes: 0 }
+  expect(withLoad(withDisk, loadWith(1_900)).freeMebibytes).toBe(184)
+})
+
+it('counts only reservations on a machine where no size is guessed', () => {
+  expect(withLoad({ ...HOST, keptMebibytes: undefined }, loadWith(1_900)).freeMebibytes).toBe(1_700)
 })

@@ -51,9 +51,9 @@ export async function describeMachines(
 ): Promise<MachineUsage[]> {
   await vms.untilKnown(options)
   const [machines, reports] = await Promise.all([vms.placement.reservations(), vms.loads.ask()])
-  return machines.map(({ admitsByUse = false, ...machine }) => {
+  return machines.map(({ keptMebibytes, ...machine }) => {
     const load = reports.get(machine.node)
-    const freeMebibytes = roomOn(withLoad({ ...machine, admitsByUse }, load))
+    const freeMebibytes = roomOn(withLoad({ ...machine, keptMebibytes }, load))
     if (load === undefined) return { ...machine, freeMebibytes }
     const { usedMilliCores, cores } = load
     const { guests: usedMebibytes, others: othersMebibytes } = memoryUseOf(load)

@@ -81,7 +81,7 @@ export function hostCandidates(
       ...(abilities && { abilities }),
       ...(rttMs !== undefined && { rttMs }),
       ...(memoryBytes > 0 && { freeMebibytes }),
-      ...((kept > 0 || isGuessed(vm)) && { admitsByUse: true }),
+      ...((kept > 0 || isGuessed(vm)) && { keptMebibytes: kept }),
     }
   })
 }

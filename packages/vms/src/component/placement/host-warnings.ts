@@ -81,8 +81,8 @@ function whyConfined({ hosts, backups }: PlacedVm, candidates: readonly KnownHos
 /** A named size is admitted by reservations alone, although other programs may have the memory. */
 export function whyCrowded(vm: PlacedVm, known: readonly KnownHost[]): string[] {
   return hostsOf(vm, known).flatMap((host, index) => {
-    const { node, freeMebibytes = Infinity, admitsByUse, othersMebibytes } = host
-    if (admitsByUse || othersMebibytes === undefined) return []
+    const { node, freeMebibytes = Infinity, keptMebibytes, othersMebibytes } = host
+    if (keptMebibytes !== undefined || othersMebibytes === undefined) return []
     const needed = memoryFor(vm, index === 0 ? 'active' : 'backup')
     if (needed + othersMebibytes <= freeMebibytes) return []
     return (

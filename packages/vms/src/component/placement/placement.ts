@@ -252,7 +252,7 @@ export class Placement {
       const short = isShortIn(details) && { isShort: true }
       return {
         ...{ node, memoryMebibytes, reservedMebibytes, freeMebibytes },
-        ...{ admitsByUse: kept > 0, ...short },
+        ...{ keptMebibytes: kept || undefined, ...short },
       }
     })
   }
