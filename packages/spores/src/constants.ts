@@ -360,6 +360,12 @@ export const LEASE_WELCOME_MS = 300
 /** The interval of hellos to the voters that do not lead. It is well below `LEASE_SILENT_MS`. */
 export const LEASE_GREETING_MS = 3_000
 
+/**
+ * The interval of all hellos while a reliable transport has brought every response. None is lost,
+ * so one in each `LEASE_SILENT_MS` is enough.
+ */
+export const LEASE_RELIABLE_BEAT_MS = 6_000
+
 /** How long a client may be silent before it counts as gone and its requests are dropped. */
 export const LEASE_SILENT_MS = 10_000
 

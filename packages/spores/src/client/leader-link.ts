@@ -3,8 +3,8 @@ import type { LeaseClientFrame, LeaseServerFrame } from '@mycelium/lease/core'
 import type { LeaseLink, LeaseLinkHandlers } from '@mycelium/lease'
 import {
   LEASE_BEAT_MS,
-  LEASE_GREETING_MS,
   LEASE_LINK_TIMEOUT_MS,
+  LEASE_RELIABLE_BEAT_MS,
   LEASE_WELCOME_MS,
 } from '../constants.ts'
 import type { LeaseLoop } from '../lease-loop.ts'
@@ -252,7 +252,7 @@ export class LeaderLink implements LeaseLink {
     session.until = this.#deps.clock.now() + LEASE_LINK_TIMEOUT_MS
     if (!this.#deps.isReliable || !isAnswered) return
     session.until = Infinity
-    session.beatAt = session.helloAt + LEASE_GREETING_MS
+    session.beatAt = session.helloAt + LEASE_RELIABLE_BEAT_MS
     this.#arm()
   }
 

@@ -35,7 +35,7 @@ export interface PrimaryLeasesInit {
   readonly unavailableAfterMs?: number
   /**
    * Says that the transport loses messages only to a peer that it reports as down. The leader is
-   * then greeted every 3 s instead of twice a second, unless a request goes unanswered.
+   * then greeted every 6 s instead of twice a second, unless a request goes unanswered.
    *
    * @default false
    */

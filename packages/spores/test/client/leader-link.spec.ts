@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import {
   LEASE_BEAT_MS,
-  LEASE_GREETING_MS,
   LEASE_LINK_TIMEOUT_MS,
+  LEASE_RELIABLE_BEAT_MS,
   LEASE_SILENT_MS,
   LEASE_WELCOME_MS,
 } from '../../src/constants.ts'
@@ -234,7 +234,7 @@ describe('a link from a member to itself', () => {
 describe('a link over a reliable transport', () => {
   it('greets the leader rarely while its requests are answered', async () => {
     await using scene = await Scene.linked(true)
-    await scene.elapse(LEASE_GREETING_MS)
+    await scene.elapse(LEASE_RELIABLE_BEAT_MS)
     scene.own.sentCount = 0
     for (let id = 0; id < 30; id++) {
       scene.ask(id)
@@ -242,13 +242,13 @@ describe('a link over a reliable transport', () => {
       scene.a.end.reply(SELF, reply(id))
       await scene.elapse(999)
     }
-    expect(scene.own.sentCount).toBe(30 + 30_000 / LEASE_GREETING_MS)
+    expect(scene.own.sentCount).toBe(30 + 30_000 / LEASE_RELIABLE_BEAT_MS)
     expect(scene.log).not.toContain('down')
   })
 
   it.each([
     { isAsked: true, downMs: LEASE_LINK_TIMEOUT_MS },
-    { isAsked: false, downMs: LEASE_GREETING_MS + LEASE_LINK_TIMEOUT_MS - LEASE_BEAT_MS },
+    { isAsked: false, downMs: LEASE_RELIABLE_BEAT_MS + LEASE_LINK_TIMEOUT_MS - LEASE_BEAT_MS },
   ])('goes down $downMs ms after its member stops responding', async ({ isAsked, downMs }) => {
     await using scene = await Scene.linked(true)
     await scene.elapse(LEASE_BEAT_MS)
