@@ -26,6 +26,11 @@ const DROP_BYTECODE = { during: '--bytecode-old-age=1', after: '--bytecode-old-a
 /** Over how many intervals a process must be quiet. V8 often frees its garbage sooner. */
 const QUIET_INTERVALS = 30
 /**
+ * After this many such periods without load, memory is released only once in as many. An idle
+ * process would otherwise keep faulting in the few pages that it needs again and again.
+ */
+const CALM_PERIODS = 6
+/**
  * The growth of anonymous memory that is worth V8's last-resort collection, and the intervals until
  * the next one. It stalls a host process for about 40 ms.
  */
@@ -147,7 +152,7 @@ export function tuneOldGeneration(trim: TrimMalloc): void {
   let percent = 0 // V8 chooses by itself.
   const release = releaseWhenQuiet(trim)
   watchLoad((hasLoad) => {
-    release()
+    release(hasLoad)
     const mayGrow = hasLoad && getHeapStatistics().used_heap_size <= OLD_GROWTH.heapBytesMax
     const wanted = mayGrow ? OLD_GROWTH.percent : 0
     if (wanted !== percent) setFlagsFromString(`--heap-growing-percent=${wanted}`)
@@ -159,9 +164,10 @@ export function tuneOldGeneration(trim: TrimMalloc): void {
  * Returns a listener for {@link watchLoad} that gives the memory of a past load back to the system.
  * Otherwise dead buffers, V8's spare pages and what `malloc` has free would stay (ADR 137).
  */
-function releaseWhenQuiet(trim: TrimMalloc): () => void {
+function releaseWhenQuiet(trim: TrimMalloc): (hasLoad: boolean) => void {
   let from = read()
   let intervals = 0
+  let calmPeriods = 0
   let waitIntervals = 0
   let leastBytes = 0
   const release = async (): Promise<void> => {
@@ -174,11 +180,13 @@ function releaseWhenQuiet(trim: TrimMalloc): () => void {
     await trim()
     leastBytes = anonymousBytes()
   }
-  return () => {
+  return (hasLoad) => {
     waitIntervals--
+    if (hasLoad) calmPeriods = 0
     if (++intervals % QUIET_INTERVALS !== 0) return
     const to = read()
-    if (isQuiet({ from, to })) void release()
+    const isDue = ++calmPeriods < CALM_PERIODS || calmPeriods % CALM_PERIODS === 0
+    if (isDue && isQuiet({ from, to })) void release()
     from = to
   }
 }

@@ -52,7 +52,9 @@ it('a quiet process gives the memory of a past load back, at most every three mi
   const flags = ['--no-warnings', '--expose-gc', '--no-memory-reducer']
   const args = [...flags, '--conditions=@mycelium/source', program]
   expect(spawnSync(process.execPath, args, { encoding: 'utf8' })).toMatchObject({
-    stdout: 'under load: false\nquiet: true\nsoon again: false\nlater, under light load: true\n',
+    stdout:
+      'under load: false\nquiet: true\nsoon again: false\nlater, under light load: true\n' +
+      'trims in six idle minutes: 2\n',
     stderr: '',
   })
 }, 70_000)

@@ -38,10 +38,18 @@ async function releases(seconds: number, cpuShare: number): Promise<boolean> {
 mock.timers.enable({ apis: ['setInterval'] })
 process.uptime = () => clocks.seconds
 process.cpuUsage = () => clocks
-tuneOldGeneration(() => (trimming = trimMalloc()))
+let trimCount = 0
+tuneOldGeneration(() => {
+  trimCount++
+  return (trimming = trimMalloc())
+})
 burst()
 console.log('under load:', await releases(60, 1))
 console.log('quiet:', await releases(30, 0))
 burst()
 console.log('soon again:', await releases(150, 0))
 console.log('later, under light load:', await releases(30, 0.2))
+await releases(360, 0)
+trimCount = 0
+await releases(360, 0)
+console.log('trims in six idle minutes:', trimCount)
