@@ -193,7 +193,7 @@ test(
     {
       await using _other = await group.hold(limitMebibytes - group.usedMebibytes - 450)
       const { vm } = await at.command('vm.create', { ...guest, name: 'named' })
-      expect(vm.warnings?.join()).toMatch(/other programs use \d+ of its 2048 free MiB/)
+      expect(vm.warnings?.join()).toMatch(/other programs use \d+ of the 2048 MiB/)
     }
     await at.command('vm.stop', { name: 'named' })
     await at.command('vm.create', { ...guest, name: 'guessed', memoryFloorMebibytes: 128 })

@@ -87,7 +87,8 @@ export function whyCrowded(vm: PlacedVm, known: readonly KnownHost[]): string[] 
     if (needed + othersMebibytes <= freeMebibytes) return []
     return (
       `the guest may need ${needed} MiB on ${node}, but other programs use ${othersMebibytes} of ` +
-      `its ${freeMebibytes} free MiB, and could be killed. To do: end some, or choose a smaller size`
+      `the ${freeMebibytes} MiB that are not reserved, and could be killed. ` +
+      'To do: end some, or choose a smaller size'
     )
   })
 }
