@@ -15,6 +15,7 @@ import {
   type Target,
 } from '../core/client-view.ts'
 import type { Conditions } from '../core/project-health.ts'
+import { untilNextRound } from '../core/round-times.ts'
 import type { Context, Lan, Vm } from './context.ts'
 import { stateOf } from './describe.ts'
 import { findGuest } from './guest.ts'
@@ -26,8 +27,7 @@ import { isInFirstDeploy } from './troubles.ts'
 
 /** The service by which a node says that it probes, and which subnets it is on. */
 const SERVICE = 'mycelium-probes'
-/** The time between two rounds while a project answers, and after a failure. */
-export const PROBE_INTERVAL_MS = 25_000
+/** The time between the starts of two rounds after a failure. */
 const RETRY_MS = 5_000
 const CONNECT_MS_MAX = 5_000
 
@@ -58,8 +58,15 @@ export class Prober {
 
   /** Runs until `signal` aborts. Never rejects. */
   async run(signal: AbortSignal): Promise<void> {
-    const init = { name: 'probes', intervalMs: RETRY_MS, failureLevel: 'debug', signal } as const
+    const times = { intervalMs: () => this.#untilNextPass(), retryMs: RETRY_MS }
+    const init = { name: 'probes', ...times, failureLevel: 'debug', signal } as const
     await new ReconcileLoop(this.#context, init).run(() => this.#pass(signal))
+  }
+
+  /** A new project is found within `RETRY_MS`. */
+  #untilNextPass(): number {
+    const dueAt = Math.min(...Array.from(this.#probed.values(), (one) => one.dueAt))
+    return Math.max(0, Math.min(RETRY_MS, dueAt - this.#context.clock.now()))
   }
 
   async #pass(signal: AbortSignal): Promise<void> {
@@ -90,6 +97,7 @@ export class Prober {
     const { clock, directory } = this.#context
     const probed = this.#probedOf(record)
     const startedAt = clock.now()
+    const calmMs = untilNextRound(record.id, clock.unixMs())
     const vm = await findGuest(this.#context, record, { signal })
     const conditions = offeredHealth(directory, record.name)
     const state = stateOf(record, vm, conditions)
@@ -121,7 +129,7 @@ export class Prober {
       ...unanswered,
       late: [...unanswered.late, ...first.late],
     })
-    probed.dueAt = startedAt + (failed.length + awaited.length > 0 ? 0 : PROBE_INTERVAL_MS)
+    probed.dueAt = startedAt + (failed.length + awaited.length > 0 ? RETRY_MS : calmMs)
     // A change may have closed ports that it opens again.
     if (own.length === 0 || !isSettled || record.pending) return
     const answered = own.flatMap((one, index) => {

@@ -2,6 +2,7 @@ import { isFullNode, type Offer, ReconcileLoop } from '@mycelium/component'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause, within } from '@mycelium/interface/system'
 import { stateBy } from '../core/project-health.ts'
+import { untilNextRound } from '../core/round-times.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
 import { TroubleChanges } from '../core/trouble-changes.ts'
 import { troublesOf } from '../core/troubles.ts'
@@ -22,12 +23,7 @@ import { hasJustChanged, offeredFacts } from './troubles.ts'
 const SERVICE = 'mycelium-projects'
 /** The interval for acting on changes, and for retrying an engine. */
 const POLL_INTERVAL_MS = 2_000
-/**
- * The time between two measurements of a guest's disks and shares. Each costs checkpoints, so it is
- * as long as a verdict within a minute allows.
- */
-const MEASURE_INTERVAL_MS = 40_000
-/** The same after a measurement that has failed, or has found a shortage. */
+/** The wait after a measurement of disks and shares that has failed, or has found a shortage. */
 const MEASURE_AGAIN_MS = 20_000
 /** A measurement counts until this many later ones have failed. */
 const FAILURES_MAX = 3
@@ -152,10 +148,12 @@ export class Reconciler {
   /** Runs until the watch ends. Never rejects. */
   async #keepMeasuring(engine: ProjectEngine, record: ProjectRecord, watch: Watch): Promise<void> {
     const { signal } = watch.end
+    const { clock } = this.#context
     for (;;) {
       const found = watch.room && Object.values(shortagesOf(watch.room, [])).flat()
       const isCalm = watch.failure === undefined && found?.length === 0
-      await pause(isCalm ? MEASURE_INTERVAL_MS : MEASURE_AGAIN_MS, signal, this.#context.clock)
+      const waitMs = isCalm ? untilNextRound(record.id, clock.unixMs()) : MEASURE_AGAIN_MS
+      await pause(waitMs, signal, clock)
       if (signal.aborted) return
       await this.#measure(engine, record, watch)
     }

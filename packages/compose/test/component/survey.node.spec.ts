@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { acquireLock } from '@mycelium/component'
 import type { ServiceReport } from '@mycelium/component/core'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { PROBE_INTERVAL_MS } from '../../src/component/prober.ts'
+import { ROUND_INTERVAL_MS } from '../../src/core/round-times.ts'
 import { type ProjectRecord, ProjectStore } from '../../src/component/store.ts'
 import { PATIENCE_MS } from '../../src/core/client-view.ts'
 import { deployed, name, OTHER, type ProjectsKit, SHOP, useSharedState } from './projects-kit.ts'
@@ -25,6 +25,9 @@ const probeLines = (freeMebibytes: number, freeInodes = 900): string[] => [
 
 async function start(): Promise<ProjectsKit> {
   const kit = await deployed(SHOP, { diskMebibytes: 4_096 })
+  // The rounds of probes follow the wall clock.
+  const offsetMs = Date.now() - kit.clock.now()
+  kit.clock.unixMs = () => Math.round(offsetMs + kit.clock.now())
   kit.engine.probeLines = probeLines(900)
   kit.seesOwnOffers = true
   await kit.component.start?.({ signal: new AbortController().signal })
@@ -208,8 +211,8 @@ describe('probes', () => {
   it('a port that answers gets one connection in each interval', async () => {
     const { kit, service } = await startAnswering()
     const [from, before] = [kit.clock.now(), service.connections]
-    await expectQuiet(kit, 5 * PROBE_INTERVAL_MS)
-    const rounds = (kit.clock.now() - from) / PROBE_INTERVAL_MS
+    await expectQuiet(kit, 5 * ROUND_INTERVAL_MS)
+    const rounds = (kit.clock.now() - from) / ROUND_INTERVAL_MS
     expect(service.connections - before).toBeLessThanOrEqual(rounds + 2)
   })
 
@@ -278,7 +281,7 @@ describe('probes', () => {
     const kit = await start()
     kit.offers = [probes('127.0.0.2/8')]
     const service = await publish(kit)
-    await expectQuiet(kit, 3 * PROBE_INTERVAL_MS)
+    await expectQuiet(kit, 3 * ROUND_INTERVAL_MS)
     expect(service.connections).toBe(0)
     kit.offers = [probes('192.0.2.1/24')]
     await kit.until(() => expect(service.connections).toBeGreaterThan(0))

@@ -9,9 +9,9 @@ import type { MonotonicMs } from '@mycelium/interface'
 export const QUIET_MS_MAX = 4_000
 /**
  * The same after a small checkpoint, which has little but the pages that any kernel rewrites. A
- * project's probes cause a checkpoint every 25 s, so it needs no others.
+ * project's probes cause a checkpoint every 35 s, so it needs no others.
  */
-export const IDLE_MS_MAX = 30_000
+export const IDLE_MS_MAX = 40_000
 /** The target size of a checkpoint, 16 MiB. The next output has to wait until that much is sent. */
 export const QUIET_PAGES_MAX = 4_096
 /** Checkpoints at least this far apart are worth the milliseconds that compression takes. */
@@ -20,8 +20,8 @@ const SELDOM_MS = 200
 const PROBE = { countMax: 8, pauseMs: 1_000 } as const
 /** The share of the interval that is left after each further one that output brings forward. */
 const KEPT_SHARE = 0.9
-/** The size up to which a checkpoint is small, 8 MiB. Measuring a project's disks writes 6. */
-const SMALL_PAGES_MAX = QUIET_PAGES_MAX / 2
+/** The size up to which a checkpoint is small, 12 MiB. An idle project writes up to 8. */
+const SMALL_PAGES_MAX = 3_072
 
 export class IdleBackoff {
   #startedAt: MonotonicMs | undefined

@@ -16,7 +16,7 @@ function after(gapMs: number, pages: number): [restMs: number, isWorthCompressin
 it('doubles the interval of small checkpoints up to a limit, and compresses rare ones', () => {
   expect(after(20, 0)).toEqual([40, false])
   expect(after(400, 100)).toEqual([800, true])
-  expect(after(QUIET_MS_MAX, 0.75 * QUIET_PAGES_MAX)).toEqual([QUIET_MS_MAX, true])
+  expect(after(QUIET_MS_MAX, 0.8 * QUIET_PAGES_MAX)).toEqual([QUIET_MS_MAX, true])
   expect(after(IDLE_MS_MAX, 100)).toEqual([IDLE_MS_MAX, true])
 })
 
