@@ -135,10 +135,12 @@ export function choiceLines(
     const { outcome, traffic, waiting } = SURVIVAL_COSTS[one]
     const guest = { memoryMebibytes, memoryFloorMebibytes, survive: one }
     const [active, standby] = [memoryFor(guest, 'active'), memoryFor(guest, 'backup')]
+    const emulated = memoryFor({ ...guest, accelerator: 'tcg' }, 'active')
     return [
       `--survive ${one}: ${outcome}`,
       isElastic(guest)
-        ? `  memory:  each host reserves ${active} MiB at first, and then what the guest needs`
+        ? `  memory:  each host reserves ${active} MiB (${emulated} without KVM), ` +
+          'and later what the guest needs'
         : `  memory:  up to ${active} MiB on the active host, ${standby} MiB reserved on a standby`,
       `  traffic: ${traffic}`,
       `  latency: ${waiting}`,
