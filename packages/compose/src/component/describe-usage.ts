@@ -1,6 +1,7 @@
 /** Adds the use of disk and memory to a project's status, and explains a lack of memory. */
 import { within } from '@mycelium/interface/system'
 import { isElastic } from '@mycelium/vms/core'
+import { ranOutOfMemory } from '../core/service-status.ts'
 import {
   type ProjectUsage,
   type Shortages,
@@ -58,14 +59,12 @@ export function outOfMemoryNotes({ services, vm }: Pick<ProjectView, 'services' 
   const guest = `deploy with a larger --memory than ${vm?.memoryMebibytes} MiB`
   const short =
     vm && isElastic(vm) ? ' Or its machines had no more to grant: see mycelium capacity.' : ''
-  const notes = services
-    .filter((one) => one.isOutOfMemory === true || one.restarts?.reason === 'out-of-memory')
-    .map(({ name, containerId, memoryLimitBytes }) => {
-      const cause = `A process of ${name} was killed for lack of memory.`
-      if (memoryLimitBytes === undefined && containerId !== undefined)
-        return `${cause} It has no limit, so the guest is too small: ${guest}.${short}`
-      const size = memoryLimitBytes === undefined ? '' : ` of ${sizeText(memoryLimitBytes)}`
-      return `${cause} Raise its memory limit${size}. If it stays below that, ${guest}.`
-    })
+  const notes = services.filter(ranOutOfMemory).map(({ name, containerId, memoryLimitBytes }) => {
+    const cause = `A process of ${name} was killed for lack of memory.`
+    if (memoryLimitBytes === undefined && containerId !== undefined)
+      return `${cause} It has no limit, so the guest is too small: ${guest}.${short}`
+    const size = memoryLimitBytes === undefined ? '' : ` of ${sizeText(memoryLimitBytes)}`
+    return `${cause} Raise its memory limit${size}. If it stays below that, ${guest}.`
+  })
   return [...new Set(notes)]
 }

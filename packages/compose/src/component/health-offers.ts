@@ -4,7 +4,7 @@ import { CONDITIONS, RESTART_REASONS } from '../constants.ts'
 import type { Unanswered } from '../core/client-view.ts'
 import { conditionOf, type Conditions, conditionsOf } from '../core/project-health.ts'
 import type { Restarts } from '../core/restarts.ts'
-import type { ServiceStatus } from '../core/service-status.ts'
+import { ranOutOfMemory, type ServiceStatus } from '../core/service-status.ts'
 import type { ProjectFacts } from '../core/troubles.ts'
 
 /** The maximum length of a list in the service directory. */
@@ -67,6 +67,7 @@ type Measured = Pick<ProjectFacts, 'shortages' | 'unmeasured'>
 interface Signs extends Measured {
   /** The services whose container was created, and has not been started. */
   readonly unstarted: readonly string[]
+  readonly outOfMemory: readonly string[]
   /** When a container was last started, by the guest's clock. */
   readonly startedAt: string | undefined
 }
@@ -84,6 +85,7 @@ export function signsOffer(
     ...shortages,
     unmeasured: unmeasured ? [unmeasured] : [],
     unstarted,
+    outOfMemory: containers.filter(ranOutOfMemory).map(({ name }) => name),
     startedAt: startedAt.slice(-1),
   }
   return { service: `${SIGNS_PREFIX}${project}`, details: bounded(details) }
@@ -95,7 +97,7 @@ export function offeredSigns(directory: Directory, project: string): Signs | und
   const { fullDisks = [], fillingDisks = [], silentShares = [], unstarted = [] } = details
   const shortages = { fullDisks, fillingDisks, silentShares }
   const [unmeasured, startedAt] = [details['unmeasured']?.[0], details['startedAt']?.[0]]
-  return { shortages, unmeasured, unstarted, startedAt }
+  return { shortages, unmeasured, unstarted, outOfMemory: details['outOfMemory'] ?? [], startedAt }
 }
 
 /** Returns the announcement of what a prober misses, unless it misses nothing. */

@@ -21,6 +21,7 @@ export function offeredFacts({ directory }: Context, record: ProjectRecord): Pro
     hasFailedChange: mayGoBack(record),
     isUnderway: (record.underway ?? record.guarded) !== undefined,
     conditions: offeredHealth(directory, name),
+    outOfMemory: offeredSigns(directory, name)?.outOfMemory,
     shortages: offeredSigns(directory, name)?.shortages,
     unmeasured: offeredSigns(directory, name)?.unmeasured,
     unanswered: offeredUnanswered(directory, name),

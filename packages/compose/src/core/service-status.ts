@@ -26,6 +26,14 @@ export interface ServiceStatus {
   readonly memoryLimitBytes?: number
 }
 
+/** True if the kernel has killed a process of the container, in this run or the one before. */
+export function ranOutOfMemory(one: {
+  readonly isOutOfMemory?: boolean | undefined
+  readonly restarts?: Restarts | undefined
+}): boolean {
+  return one.isOutOfMemory === true || one.restarts?.reason === 'out-of-memory'
+}
+
 /**
  * Checks that a project has the services that a command names.
  * @throws {NoServiceError} if one of `names` is not in `known`

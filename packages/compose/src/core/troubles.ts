@@ -7,6 +7,7 @@ import type { Shortages } from './usage.ts'
 
 /** The most ports and names that a message lists. */
 const LISTED_MAX = 3
+const MORE_MEMORY = "unless it leaks, raise its mem_limit or the project's --memory; "
 
 /** The kinds, with the state that each gives a project. Causes come before their effects. */
 const STATES = {
@@ -43,6 +44,8 @@ export interface ProjectFacts extends Omit<DelayedGuest, 'isProject'> {
   /** True if a command or the network works on a change. */
   readonly isUnderway?: boolean | undefined
   readonly conditions?: Conditions | undefined
+  /** The services of which the kernel has killed a process for lack of memory. */
+  readonly outOfMemory?: readonly string[] | undefined
   readonly shortages?: Shortages | undefined
   /** Why its disks could not be measured. They may then be full. */
   readonly unmeasured?: string | undefined
@@ -117,7 +120,10 @@ function listed(start: string, labels: readonly string[] = []): string[] {
 function serviceTroubles(facts: ProjectFacts): Trouble[] {
   const troubled = Object.entries(facts.conditions ?? {}).filter(([, one]) => isTroubled(one))
   if (troubled.length === 0) return []
-  const message = troubled.map(([service, one]) => `${service} (${one})`).join(', ')
+  const lacksMemory = (service: string): boolean => facts.outOfMemory?.includes(service) ?? false
+  const message = troubled
+    .map(([service, one]) => `${service} (${one}${lacksMemory(service) ? ', out of memory' : ''})`)
+    .join(', ')
   // A container that a change has stopped often exits with a code other than 0.
   if (facts.isUnderway && troubled.every(([, one]) => one === 'failed')) {
     const names = troubled.map(([service]) => service)
@@ -128,7 +134,8 @@ function serviceTroubles(facts: ProjectFacts): Trouble[] {
     broken.length > 0
       ? restartOf(facts, broken)
       : `bring back the share that it waits for; see mycelium ps ${facts.name}`
-  return each('services', [message], fix)
+  const more = !facts.isUnderway && broken.some(lacksMemory) ? MORE_MEMORY : ''
+  return each('services', [message], more + fix)
 }
 
 /** A restart would only prolong a slow boot. */

@@ -160,6 +160,15 @@ it('a service that a command has stopped has not failed, until the command ends'
   expect(await reportOf(kit)).toMatchObject({ state: 'degraded', message: saying('web (failed)') })
 })
 
+it('the verdict says that a service has run out of memory, and what helps', async () => {
+  const kit = await start()
+  kit.engine.change('web', { Status: 'exited', ExitCode: 137, OOMKilled: true })
+  kit.engine.change('db', { Status: 'exited', ExitCode: 1 })
+  await untilReported(kit, { state: 'degraded', message: saying('web (failed, out of memory)') })
+  await untilReported(kit, { message: saying('db (failed)') })
+  expect((await reportOf(kit)).message).toContain('To do: unless it leaks, raise its mem_limit')
+})
+
 describe('probes', () => {
   /** Publishes the port of a local server, which stands for the project's. */
   async function publish(kit: ProjectsKit) {
