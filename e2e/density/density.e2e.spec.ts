@@ -1,6 +1,7 @@
 /** Many projects with default settings on two small machines. */
 import { getPriority } from 'node:os'
 import type { DrillNode } from '@mycelium/drills/testing'
+import { prepareRedisGuest } from '@mycelium/images'
 import { shortOrLong } from '@mycelium/test-support/long-form'
 import { expect, test, vi } from 'vitest'
 import { findParentGroup } from './machine-group.ts'
@@ -186,16 +187,25 @@ test(
   { timeout: 1_200_000 },
   async ({ signal, skip }) => {
     if (PARENT === undefined) return skip('it needs root, and the memory controller of cgroups')
+    await prepareRedisGuest({ signal }) // The machines have no route to a package server.
     const limitMebibytes = 2_048
     await using machines = await SmallMachines.start(PARENT, limitMebibytes, signal)
     const [[at], group] = [machines.lan.nodes, machines.groups[1]!]
     const guest = { image: 'redis', network: false, memoryMebibytes: 256 }
+    // A node reuses the reports of load for a few seconds.
+    const untilOthersUse = (isExpected: (mebibytes: number) => boolean): Promise<unknown> =>
+      vi.waitUntil(async () => {
+        const { usage = [] } = await at.command('placement.capacity', { withUsage: true })
+        return isExpected(Math.max(...usage.map((one) => one.othersMebibytes ?? Number.NaN)))
+      }, PATIENCE)
     {
       await using _other = await group.hold(limitMebibytes - group.usedMebibytes - 450)
+      await untilOthersUse((mebibytes) => mebibytes >= 1_000)
       const { vm } = await at.command('vm.create', { ...guest, name: 'named' })
       expect(vm.warnings?.join()).toMatch(/other programs use \d+ of the 2048 MiB/)
     }
     await at.command('vm.stop', { name: 'named' })
+    await untilOthersUse((mebibytes) => mebibytes < 1_000)
     await at.command('vm.create', { ...guest, name: 'guessed', memoryFloorMebibytes: 128 })
     const isProtected = async (): Promise<boolean> =>
       (await at.command('vm.show', { name: 'guessed' })).vm.protectedBy.length > 0
@@ -204,6 +214,7 @@ test(
     const isShort = async (): Promise<boolean> => /short of memory/.test(await findingsOf(at))
     {
       await using _large = await group.hold(1_000)
+      await untilOthersUse((mebibytes) => mebibytes >= 1_000)
       await expect(start()).rejects.toThrow(/no room to start named: .*other programs use \d+ MiB/)
       await using _rest = await group.hold(limitMebibytes - group.usedMebibytes - 160)
       await vi.waitUntil(isShort, PATIENCE)
