@@ -1,5 +1,6 @@
 /** Many projects with default settings on two small machines. */
 import { getPriority } from 'node:os'
+import { rootCertificates } from 'node:tls'
 import type { DrillNode } from '@mycelium/drills/testing'
 import { prepareRedisGuest } from '@mycelium/images'
 import { shortOrLong } from '@mycelium/test-support/long-form'
@@ -28,6 +29,17 @@ async function findingsOf(at: DrillNode): Promise<string> {
 async function qemuPidsOn(at: DrillNode): Promise<(number | undefined)[]> {
   const shown = await Promise.all(NAMES.map((name) => at.command('vm.show', { name })))
   return shown.map(({ here }) => here?.qemuPid)
+}
+
+/** A node reuses the reports of load for a few seconds. */
+async function untilOthersUse(
+  at: DrillNode,
+  isExpected: (mebibytes: number) => boolean,
+): Promise<void> {
+  await vi.waitUntil(async () => {
+    const { usage = [] } = await at.command('placement.capacity', { withUsage: true })
+    return isExpected(Math.max(...usage.map((one) => one.othersMebibytes ?? Number.NaN)))
+  }, PATIENCE)
 }
 
 async function expectDaemonBeforeHostBeforeGuest(runner: DrillNode): Promise<void> {
@@ -192,20 +204,14 @@ test(
     await using machines = await SmallMachines.start(PARENT, limitMebibytes, signal)
     const [[at], group] = [machines.lan.nodes, machines.groups[1]!]
     const guest = { image: 'redis', network: false, memoryMebibytes: 256 }
-    // A node reuses the reports of load for a few seconds.
-    const untilOthersUse = (isExpected: (mebibytes: number) => boolean): Promise<unknown> =>
-      vi.waitUntil(async () => {
-        const { usage = [] } = await at.command('placement.capacity', { withUsage: true })
-        return isExpected(Math.max(...usage.map((one) => one.othersMebibytes ?? Number.NaN)))
-      }, PATIENCE)
     {
       await using _other = await group.hold(limitMebibytes - group.usedMebibytes - 450)
-      await untilOthersUse((mebibytes) => mebibytes >= 1_000)
+      await untilOthersUse(at, (mebibytes) => mebibytes >= 1_000)
       const { vm } = await at.command('vm.create', { ...guest, name: 'named' })
       expect(vm.warnings?.join()).toMatch(/other programs use \d+ of the 2048 MiB/)
     }
     await at.command('vm.stop', { name: 'named' })
-    await untilOthersUse((mebibytes) => mebibytes < 1_000)
+    await untilOthersUse(at, (mebibytes) => mebibytes < 1_000)
     await at.command('vm.create', { ...guest, name: 'guessed', memoryFloorMebibytes: 128 })
     const isProtected = async (): Promise<boolean> =>
       (await at.command('vm.show', { name: 'guessed' })).vm.protectedBy.length > 0
@@ -214,7 +220,7 @@ test(
     const isShort = async (): Promise<boolean> => /short of memory/.test(await findingsOf(at))
     {
       await using _large = await group.hold(1_000)
-      await untilOthersUse((mebibytes) => mebibytes >= 1_000)
+      await untilOthersUse(at, (mebibytes) => mebibytes >= 1_000)
       await expect(start()).rejects.toThrow(/no room to start named: .*other programs use \d+ MiB/)
       await using _rest = await group.hold(limitMebibytes - group.usedMebibytes - 160)
       await vi.waitUntil(isShort, PATIENCE)
@@ -227,5 +233,51 @@ test(
     await vi.waitUntil(async () => !(await isShort()), PATIENCE)
     await vi.waitFor(start, PATIENCE)
     expect(machines.groups.map(({ killCount }) => killCount)).toEqual([0, 0])
+  },
+)
+
+test(
+  'a guest that waits for the memory to boot is stopped without its time to shut down',
+  { timeout: 1_800_000 },
+  async ({ signal, skip }) => {
+    if (PARENT === undefined) return skip('it needs root, and the memory controller of cgroups')
+    await using machines = await SmallMachines.start(PARENT, 2_048, signal)
+    const { nodes } = machines.lan
+    const name = 'waiting'
+    const bootFiles = { 'ca.pem': rootCertificates[0] ?? '' }
+    const guest = {
+      image: 'compose',
+      systemDisk: true,
+      network: false,
+      diskMebibytes: 2_048,
+      bootFiles,
+    }
+    const memory = { memoryMebibytes: 1_024, memoryFloorMebibytes: 256 }
+    const shutdownSeconds = 480
+    await nodes[0].command('vm.create', { name, ...guest, ...memory, backups: 0, shutdownSeconds })
+    const untilBooted = (): Promise<{ index: number; pid: number }> =>
+      vi.waitFor(async () => {
+        const shown = await Promise.all(nodes.map((one) => one.command('vm.show', { name })))
+        const index = shown.findIndex(({ here }) => here?.role === 'active')
+        expect(shown[index]?.output.join()).toContain('disks are mounted')
+        return { index, pid: shown[index]?.here?.pid ?? Number.NaN }
+      }, PATIENCE)
+    const { index, pid } = await untilBooted()
+    const runner = nodes[index]!
+    {
+      // What remains is enough for the running guest, but not for a boot.
+      await using _other = await machines.groups[index]!.hold(1_150)
+      await untilOthersUse(runner, (mebibytes) => mebibytes >= 1_150)
+      process.kill(pid, 'SIGKILL')
+      await vi.waitFor(async () => {
+        expect(await findingsOf(runner)).toContain(`${name} waits for the memory to boot`)
+      }, PATIENCE)
+      const stopping = runner.command('vm.stop', { name })
+      const { vm } = await vi.waitFor(() => stopping, { timeout: (shutdownSeconds - 60) * 1_000 })
+      expect(vm.state).toBe('stopped')
+      expect(vm.message).not.toContain('failure')
+    }
+    await vi.waitFor(() => runner.command('vm.start', { name }), PATIENCE)
+    await untilBooted()
   },
 )

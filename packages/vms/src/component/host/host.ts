@@ -272,6 +272,7 @@ class HostProcess implements AsyncDisposable {
     if (survive && this.#epoch === undefined) return
     const until = clock.now() + shutdownSeconds * 1_000
     while (!signal.aborted && !this.#isForced && clock.now() < until) {
+      if (this.#guest?.governor?.isBootWaiting) return // Nothing runs that could shut down.
       this.#guest?.host.pressPowerButton()
       await pause(POWER_BUTTON_MS, signal, clock)
     }

@@ -46,7 +46,8 @@ export class MemoryGovernor {
   /** What the host was last told, so that an idle guest's checkpoint loop is not woken. */
   #applied = ''
   #wake: () => void = () => {}
-  #resized: () => void = () => {}
+  /** It is set while a boot waits for its memory. */
+  #resized: (() => void) | undefined
 
   constructor(deps: MemoryGovernorDeps, setup: Pick<HostSetup, 'self' | 'memoryMebibytes'>) {
     this.#deps = deps
@@ -76,6 +77,10 @@ export class MemoryGovernor {
     void host.ended.then(() => this.#end())
   }
 
+  get isBootWaiting(): boolean {
+    return this.#resized !== undefined
+  }
+
   setSituation(situation: Situation): void {
     this.#situation = situation
     const balloon = this.#memory?.balloon
@@ -94,6 +99,7 @@ export class MemoryGovernor {
     signal.addEventListener('abort', () => resolve(), { once: true })
     const cancel = clock.schedule(clock.now() + PATIENCE_MS, () => reporter.lacksMemory('awaited'))
     if (!signal.aborted) await promise
+    this.#resized = undefined
     cancel()
     reporter.lacksMemory(undefined)
     signal.throwIfAborted()
@@ -189,7 +195,7 @@ export class MemoryGovernor {
     if (target !== undefined && target !== term.asked) {
       await balloon.resize(target * MEBIBYTE)
       term.asked = target
-      this.#resized()
+      this.#resized?.()
     }
     if (this.#memory === undefined || !grant.isReadingDue(clock.now())) return
     const { sizeBytes, guest } = await balloon.read()
