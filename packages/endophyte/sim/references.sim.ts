@@ -32,6 +32,8 @@ import { GuestDisk } from '../src/disk/guest-disk.ts'
 export const name = 'references'
 
 const CHECKPOINTS = 40
+/** A primary drops a standby that refuses more checkpoints in a row. */
+const REFUSALS_MAX = 3
 /** The guest works on runs of 16 blocks. Memory and disk have few of them, so that they meet. */
 const RUN_BYTES = 16 * PAGE_BYTES
 const RUNS = 6
@@ -56,6 +58,8 @@ class Pair {
   readonly #diskContent = Buffer.alloc(BYTES)
   #channel: BulkChannel | undefined
   #refuses = false
+  /** How many checkpoints the standby has refused since it last applied one. */
+  #refusalCount = 0
   /** The standby applies a checkpoint only once this resolves. */
   #applying = Promise.resolve()
   #fault: Error | undefined
@@ -99,7 +103,8 @@ class Pair {
   async checkpoint(): Promise<void> {
     const { random, coverage } = this.#world
     for (let count = 1 + random.below(5); count > 0; count--) await this.#work()
-    this.#refuses = this.#channel !== undefined && random.below(12) === 0
+    const isChosen = this.#channel !== undefined && random.below(12) === 0
+    this.#refuses = isChosen && ++this.#refusalCount <= REFUSALS_MAX
     const isOwn = random.below(10) === 0
     this.#source.compress(!isOwn && random.below(3) === 0)
     this.primary.setCompression(isOwn ? 'zstd' : 'none')
@@ -120,6 +125,7 @@ class Pair {
     assert.ifError(this.#fault)
     if (this.#refuses) coverage.hit('a checkpoint was refused')
     if (by.length === 0) return await this.#untilReady()
+    this.#refusalCount = 0
     if ((cost?.savedBytes ?? 0) > RUN_BYTES / 2) coverage.hit('pages were not sent')
     await this.#compare(captured)
   }
