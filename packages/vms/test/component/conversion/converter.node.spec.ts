@@ -159,6 +159,7 @@ class Site {
         isReadByAll: () => this.isReadByAll,
       },
       images: { findSystem: () => ({ ref: { name: 'compose', digest: 'e'.repeat(64) } }) },
+      findHosts: hosts,
       ensureImage: unused,
       withNewDevices: (vm: VmDefinition) => vm,
     } as unknown as VmManager
