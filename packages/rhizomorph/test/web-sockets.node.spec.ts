@@ -315,7 +315,9 @@ describe('the WebSocket port', () => {
     const now = { ...before, webSockets: [`ws://${HOST}:${webSocketPort}`] }
     expect(await ask({ version: 2 })).toEqual(now)
     expect(await ask({ version: 3 })).toEqual({ ...now, probes: true })
-    expect(await ask({ version: 5 })).toEqual({ ...now, probes: true, spareHosts: [] })
+    const fourth = { ...now, probes: true, spareHosts: [] }
+    expect(await ask({ version: 4 })).toEqual(fourth)
+    expect(await ask({ version: 5 })).toEqual({ ...fourth, meetsAt: [] })
   })
 
   it('can be requested from an older peer without breaking the channel', async () => {
