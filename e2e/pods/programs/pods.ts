@@ -93,7 +93,9 @@ const untilJoined = (): Promise<number> =>
   until('the links of pods', async () => {
     for (const node of nodes) {
       const { network } = await ask<{ network: PodNetworkStatus }>(node, 'status')
-      const reached = network.machines.filter(({ isReached }) => isReached)
+      // The two machines behind routers may also reach each other, by meeting at ann.
+      const needed = network.machines.filter((one) => node === ann || one.node === ann.id)
+      const reached = needed.filter(({ isReached }) => isReached)
       assert.equal(reached.length, node === ann ? 2 : 1, `${node.name}: ${JSON.stringify(network)}`)
     }
   })
