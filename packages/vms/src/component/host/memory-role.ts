@@ -63,7 +63,7 @@ async function runRole(
   const isProbed = pacing?.outputCommit !== 'best-effort'
   const lasting = { outlastsLease: true, ...(!isProbed && { linkGraceMs: PEER_TIMES.graceMs }) }
   const host = createEndophyteHost(
-    { ...deps, channels: copyTurns.over(deps.channels) },
+    { ...deps, channels: copyTurns.over(deps.channels, unprotected) },
     { ...options, ...own, ...lasting },
   )
   host.addEventListener('takeover', () => copyTurns.tookOver())

@@ -1,4 +1,5 @@
 import type { AbortOptions, BulkChannelProvider, NodeId } from '@mycelium/interface'
+import type { HostSetup } from '../channels/host-wire.ts'
 import { partsOf } from '../channels/purposes.ts'
 import type { HostTurns } from './host-turns.ts'
 
@@ -17,8 +18,9 @@ export class CopyTurns {
     this.#turns = turns
   }
 
-  /** Returns channels whose `open` waits for the turn. */
-  over(channels: BulkChannelProvider): BulkChannelProvider {
+  /** Returns channels whose `open` waits for the turn, unless clients wait for the copy. */
+  over(channels: BulkChannelProvider, unprotected: HostSetup['unprotected']): BulkChannelProvider {
+    if (unprotected === 'hold') return channels
     return {
       accept: (...args) => channels.accept(...args),
       open: async (peer, purpose, options) => {

@@ -46,7 +46,7 @@ test('only a standby that needs a whole copy waits for a turn', async () => {
   const network = new MemoryNetwork()
   network.provider(OTHER).accept('vm/')
   const copies = new CopyTurns(turns)
-  const dial = () => copies.over(network.provider(SELF)).open(OTHER, 'vm/db')
+  const dial = () => copies.over(network.provider(SELF), 'continue').open(OTHER, 'vm/db')
   const types = (): string[] => told.splice(0).map(({ type }) => type)
 
   copies.setConnected([OTHER])
@@ -66,6 +66,17 @@ test('only a standby that needs a whole copy waits for a turn', async () => {
   copies.tookOver()
   await dial()
   expect(types()).toEqual(['ask-turn', 'end-turn'])
+})
+
+test('a copy that clients wait for needs no turn', async () => {
+  const { told, turns } = createHost()
+  const network = new MemoryNetwork()
+  network.provider(OTHER).accept('vm/')
+  const copies = new CopyTurns(turns)
+  copies.setConnected([OTHER])
+  const dialled = copies.over(network.provider(SELF), 'hold').open(OTHER, 'vm/db')
+  expect(told).toEqual([])
+  await dialled
 })
 
 function createDaemon(order: readonly string[], active: Record<string, NodeId> = {}) {
