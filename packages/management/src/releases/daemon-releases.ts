@@ -40,7 +40,8 @@ export class DaemonReleases implements Releases {
   #ledger: ReleaseLedger
   /** They are read once, because an update of the package replaces the file under this process. */
   #ownLaterFormats: StoredFormats | undefined
-  #lasting: { readonly floor: string | undefined; readonly formats: StoredFormats } | undefined
+  /** The last reading. One that has failed has no formats, and is repeated. */
+  #lasting: { readonly floor: string | undefined; readonly formats?: StoredFormats } | undefined
   isInTry: boolean
 
   constructor(deps: DaemonReleasesDeps, init: DaemonReleasesInit) {
@@ -83,9 +84,18 @@ export class DaemonReleases implements Releases {
 
   lastingFormats(): StoredFormats {
     const { floor } = this.#ledger
-    if (this.#lasting === undefined || this.#lasting.floor !== floor)
-      this.#lasting = { floor, formats: this.#readLastingFormats(floor) }
-    return this.#lasting.formats
+    const known = this.#lasting?.floor === floor ? this.#lasting : undefined
+    if (known?.formats) return known.formats
+    try {
+      const formats = this.#readLastingFormats(floor)
+      this.#lasting = { floor, formats }
+      return formats
+    } catch (error) {
+      if (!known)
+        this.#deps.logger.log('warn', 'failed to read the formats of a release', { error })
+      this.#lasting = { floor }
+      return {}
+    }
   }
 
   async raiseFloor(floor: string): Promise<void> {
@@ -129,17 +139,11 @@ export class DaemonReleases implements Releases {
 
   /** A machine takes no release that is older than its floor, or than its installed program. */
   #readLastingFormats(floor: string = '0.0.0'): StoredFormats {
-    try {
-      const own = this.laterFormatsOf(this.running)
-      if (this.running === undefined || compareVersions(this.running.version, floor) <= 0)
-        return own
-      const isFloorNewer = compareVersions(floor, this.installedVersion) > 0
-      const oldest = isFloorNewer ? findSlot(this.folder, floor) : undefined
-      return commonFormats(own, this.laterFormatsOf(oldest))
-    } catch (error) {
-      this.#deps.logger.log('warn', 'failed to read the formats of a release', { error })
-      return {}
-    }
+    const own = this.laterFormatsOf(this.running)
+    if (this.running === undefined || compareVersions(this.running.version, floor) <= 0) return own
+    const isFloorNewer = compareVersions(floor, this.installedVersion) > 0
+    const oldest = isFloorNewer ? findSlot(this.folder, floor) : undefined
+    return commonFormats(own, this.laterFormatsOf(oldest))
   }
 
   async #pass(id: string): Promise<void> {

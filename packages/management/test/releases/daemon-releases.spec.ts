@@ -68,10 +68,12 @@ it('a machine that has missed the former release promises what is installed', as
   expect(releases.lastingFormats()).toEqual(LATER[1])
 })
 
-it('a machine promises nothing if it cannot read the former release', async () => {
+it('a machine promises nothing while it cannot read the former release', async () => {
   const { releases, slotOf, warnings } = await open(2, 3)
   writeFileSync(join(slotOf(2), 'package.json'), '{')
   await releases.raiseFloor('2.0.0')
-  expect(releases.lastingFormats()).toEqual({})
+  expect([releases.lastingFormats(), releases.lastingFormats()]).toEqual([{}, {}])
   expect(warnings).toEqual(['failed to read the formats of a release'])
+  putProgram(slotOf(2), 2)
+  expect(releases.lastingFormats()).toEqual(LATER[2])
 })
