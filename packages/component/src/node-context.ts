@@ -85,6 +85,8 @@ export interface NodeContext extends OfflineContext {
   readonly hasDiskFault?: (node: NodeId) => boolean
   /** Records a stall of one of the component's processes, such as `the host of web`. */
   readonly recordStall?: (process: string, stall: Stall) => void
+  /** Calls the listener after each stall of any process of this node. */
+  readonly followStalls?: (listener: (stall: Stall) => void) => Disposable
   /** The queue in which all components of this machine wait with boots, copies and scrubs. */
   readonly heavyWork?: HeavyWork
   /** Returns the warnings of `status`, which include the faults of all connected members. */

@@ -9,6 +9,7 @@ import { StallHistory } from '../core/health/stall-history.ts'
 export class StallWatch {
   readonly #deps: { readonly clock: Clock; readonly logger: Logger }
   readonly #history = new StallHistory()
+  readonly #listeners = new Set<(stall: Stall) => void>()
 
   constructor(deps: { readonly clock?: Clock; readonly logger: Logger }) {
     this.#deps = withClock(deps)
@@ -25,5 +26,12 @@ export class StallWatch {
     // A stall of the machine would otherwise be logged once for each guest.
     const isNew = this.#history.add(stall, clock.now())
     logger.log(isNew ? 'info' : 'debug', 'process stalled', { process, ...stall })
+    if (isNew) for (const listener of this.#listeners) listener(stall)
+  }
+
+  /** Calls the listener once for each stall, however many processes report it. */
+  follow(listener: (stall: Stall) => void): Disposable {
+    this.#listeners.add(listener)
+    return { [Symbol.dispose]: () => void this.#listeners.delete(listener) }
   }
 }

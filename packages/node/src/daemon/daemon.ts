@@ -312,6 +312,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       lastNameOf: async (...args) => await host.naming?.lastNameOf?.(...args),
       hasDiskFault: (node) => this.running?.faults.hasDiskFault(node) ?? false,
       recordStall: (...args) => this.stalls.record(...args),
+      followStalls: (listener) => this.stalls.follow(listener),
       heavyWork: this.#heavyWork,
       call: async (name, input, options) => {
         await this.network.supplyFor(name, options)

@@ -103,6 +103,8 @@ const fromHost = z.discriminatedUnion('type', [
     release: z.string().exactOptional(),
     /** True if it understands `heard`. */
     sharesKeepAlive: z.boolean().exactOptional(),
+    /** True if it understands `stalled`. */
+    followsStalls: z.boolean().exactOptional(),
   }),
   z.object({ type: z.literal('state'), state: hostState }),
   z.object({
@@ -238,6 +240,8 @@ const toHost = z.discriminatedUnion('type', [
   z.object({ type: z.literal('surroundings'), surroundings }),
   /** The nodes whose machines the daemon hears now. It holds until the next one. */
   z.object({ type: z.literal('heard'), nodes: z.array(node).readonly() }),
+  /** A process of this machine has just stalled for lack of CPU time or memory. */
+  z.object({ type: z.literal('stalled'), ms: z.number() }),
   z.object({ type: z.literal('asked'), id: z.int(), from: node, question: base64 }),
   z.object({ type: z.literal('answer'), id: z.int(), answer: base64 }),
   z.object({ type: z.literal('refusal'), id: z.int(), failure }),

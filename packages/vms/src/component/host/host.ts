@@ -163,7 +163,7 @@ class HostProcess implements AsyncDisposable {
     try {
       const { publicKey } = this.#network
       const release = this.#release
-      const own = { pid: process.pid, publicKey, sharesKeepAlive: true }
+      const own = { pid: process.pid, publicKey, sharesKeepAlive: true, followsStalls: true }
       this.#tell({ type: 'hello', ...own, ...(release && { release }) })
       this.#reporter.tellAll()
       for await (const { bytes } of channel.receive()) this.#told(decodeToHost(bytes))
@@ -200,6 +200,9 @@ class HostProcess implements AsyncDisposable {
         break
       case 'heard':
         this.#network.setHeard(message.nodes)
+        break
+      case 'stalled':
+        this.#guest?.host.reportStall(message.ms)
         break
       case 'answer':
       case 'refusal':

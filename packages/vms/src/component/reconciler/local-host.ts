@@ -48,6 +48,7 @@ export class LocalHost {
   #lastId = 0
   #surroundings = ''
   #sharesKeepAlive = false
+  #followsStalls = false
   #peers: readonly NodeId[] = []
   #heard = ''
   state: HostState = { role: 'starting', text: 'starting' }
@@ -121,6 +122,10 @@ export class LocalHost {
     this.tell({ type: 'heard', nodes })
   }
 
+  tellStall(ms: number): void {
+    if (this.#followsStalls) this.tell({ type: 'stalled', ms })
+  }
+
   /** Relays a request from a peer's host process. Rejects with the local host's error code. */
   async asked(from: NodeId, question: Uint8Array): Promise<Uint8Array> {
     if (this.#questions.size >= QUESTIONS_MAX) throw new Error('too many requests are pending')
@@ -166,6 +171,7 @@ export class LocalHost {
         this.publicKey = message.publicKey
         this.release = message.release
         this.#sharesKeepAlive = message.sharesKeepAlive === true
+        this.#followsStalls = message.followsStalls === true
         this.tellHeard()
         break
       case 'ask':

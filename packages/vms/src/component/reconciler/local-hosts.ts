@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isAnswering, type NodeContext, NotReadyError, withRemedy } from '@mycelium/component'
+import type { Stall } from '@mycelium/component/core'
 import type { PeerRequestDeps } from '@mycelium/component/peers'
 import type { BootImage } from '@mycelium/images'
 import type { BulkChannel, Logger, NodeId, UnixMs } from '@mycelium/interface'
@@ -46,7 +47,8 @@ const NEVER = -Infinity
 /** How long a host process that is bound to its daemon has to exit before it is killed. */
 const STOP_MS_MAX = 5_000
 
-export interface LocalHostsDeps extends PeerRequestDeps, Pick<NodeContext, 'recordStall'> {
+export interface LocalHostsDeps
+  extends PeerRequestDeps, Pick<NodeContext, 'recordStall' | 'followStalls'> {
   readonly logger: Logger
   /** The Unix socket channels on this machine. */
   readonly near: UnixChannels
@@ -130,6 +132,7 @@ export class LocalHosts implements AsyncDisposable {
   /** The processes that must not outlive this one. */
   readonly #bound = new Set<ChildProcess>()
   readonly #served: Disposable
+  readonly #stalls: Disposable | undefined
 
   constructor(deps: LocalHostsDeps, init: LocalHostsInit) {
     this.#deps = deps
@@ -139,6 +142,7 @@ export class LocalHosts implements AsyncDisposable {
       if (host === undefined) throw new NotReadyError(`no host of ${vm} is here`)
       return await host.asked(from, question)
     })
+    this.#stalls = deps.followStalls?.((stall) => this.#tellStall(stall))
   }
 
   /** VMs whose host process is attached. */
@@ -261,8 +265,20 @@ export class LocalHosts implements AsyncDisposable {
   /** Leaves the host processes running, unless they are bound to this process. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#served[Symbol.dispose]()
+    this.#stalls?.[Symbol.dispose]()
     if (!this.#init.areBound) return
     await Promise.all([...this.#bound].map(endChild))
+  }
+
+  /**
+   * A process that waits to boot a guest on a volume needs so little CPU time that it does not
+   * notice an overload of its machine (ADR 163).
+   */
+  #tellStall({ cause, ms }: Stall): void {
+    if (cause !== 'cpu' && cause !== 'memory') return
+    for (const { definition, host } of this.#wanted.values()) {
+      if (definition.survive !== undefined) host?.tellStall(ms)
+    }
   }
 
   // ---- starting

@@ -1,5 +1,6 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto'
 import { createSigner, createSystemRandom, nodeIdOf } from '@mycelium/identity'
+import type { Stall } from '@mycelium/component/core'
 import type { BulkChannel, Clock, Logger, NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair, createMemoryTransports } from '@mycelium/interface/testing'
 import { createUnixChannels } from '@mycelium/rhizomorph'
@@ -25,6 +26,8 @@ import { someVm } from '../../some-vm.ts'
 const seed = new Uint8Array(32).fill(1)
 const SELF = nodeIdOf(createSigner(seed).publicKey)
 const OTHER = 'other' as NodeId
+const { publicKey: hostKey } = generateKeyPairSync('ed25519')
+const PEM = hostKey.export({ type: 'spki', format: 'pem' }).toString()
 const WHO = Uint8Array.from(Buffer.from('who?'))
 const surroundings: Surroundings = {
   ...{ peers: [OTHER], listen: [], reachable: [], members: [], connected: [], keepers: [] },
@@ -40,6 +43,7 @@ let changeCount: number
 let isDrained: boolean
 let refused: FailedStarts
 let failed: FailedStarts
+let stalled: (stall: Stall) => void
 let askOther: (message: Uint8Array) => Promise<Uint8Array>
 
 beforeEach(() => {
@@ -88,6 +92,7 @@ beforeEach(() => {
         refusals: (refused = new FailedStarts(clock)),
       },
       failures: (failed = new FailedStarts(clock, 'failed')),
+      followStalls: (listener) => ((stalled = listener), { [Symbol.dispose]: () => {} }),
       claim: () => Promise.resolve([]),
       serveDisk: () => Promise.resolve(),
       ttlMsMin: () => db.ttlMs + 0.5,
@@ -132,13 +137,31 @@ it('tells a host which peers are heard, if its release understands that', async 
   }
 })
 
+it.for([
+  { survive: 'disk', followsStalls: true, cause: 'cpu', isTold: true },
+  { survive: 'disk', followsStalls: true, cause: 'busy', isTold: false },
+  { survive: 'disk', followsStalls: false, cause: 'cpu', isTold: false },
+  { survive: undefined, followsStalls: true, cause: 'cpu', isTold: false },
+] as const)('tells only hosts of guests on volumes of an overload: %o', async (one) => {
+  const { survive, followsStalls, cause, isTold } = one
+  const channel = come(controlPurpose('db'))
+  await channel.send(encodeControl({ type: 'hello', pid: 7, publicKey: PEM, followsStalls }))
+  await vi.waitFor(() => expect(hosts.get('db')?.pid).toBe(7))
+  hosts.want({ ...db, ...(survive && { survive }) }, surroundings)
+  stalled({ cause, ms: 700 } as Stall)
+  hosts.get('db')?.end()
+  const told: ToHost[] = []
+  for (const messages = channel.receive(); told.at(-1)?.type !== 'end';)
+    told.push(await next(messages))
+  const stalls = told.filter(({ type }) => type === 'stalled')
+  expect(stalls).toEqual(isTold ? [{ type: 'stalled', ms: 700 }] : [])
+})
+
 it('a host that connects is set up once, gets updates, and is told to exit', async () => {
   const channel = come(controlPurpose('db'))
   const messages = channel.receive()
   const tell = async (message: FromHost): Promise<void> => channel.send(encodeControl(message))
-  const { publicKey } = generateKeyPairSync('ed25519')
-  const pem = publicKey.export({ type: 'spki', format: 'pem' }).toString()
-  await tell({ type: 'hello', pid: 7, publicKey: pem })
+  await tell({ type: 'hello', pid: 7, publicKey: PEM })
   await vi.waitFor(() => expect(hosts.get('db')?.pid).toBe(7))
   hosts.want(db, surroundings)
   hosts.want(db, surroundings)
@@ -183,8 +206,7 @@ it('reports what the next pass must act on, and is settled only in between', asy
     await channel.send(encodeControl({ type: 'state', state }))
     await vi.waitFor(() => expect(hosts.get('db')?.state).toEqual(state))
   }
-  const pem = generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'pem' })
-  await channel.send(encodeControl({ type: 'hello', pid: 7, publicKey: pem.toString() }))
+  await channel.send(encodeControl({ type: 'hello', pid: 7, publicKey: PEM }))
   await vi.waitFor(() => expect(changeCount).toBe(1))
   hosts.want(db, surroundings)
   expect(hosts.isSettled).toBe(false)
@@ -200,9 +222,7 @@ it('reports what the next pass must act on, and is settled only in between', asy
 it('a host gets a currently valid certificate after each clock correction', async () => {
   const channel = come(controlPurpose('db'))
   const messages = channel.receive()
-  const { publicKey } = generateKeyPairSync('ed25519')
-  const pem = publicKey.export({ type: 'spki', format: 'pem' }).toString()
-  await channel.send(encodeControl({ type: 'hello', pid: 7, publicKey: pem }))
+  await channel.send(encodeControl({ type: 'hello', pid: 7, publicKey: PEM }))
   await vi.waitFor(() => expect(hosts.get('db')?.pid).toBe(7))
   for (const days of [0, -8, 30]) {
     unixMs += days * 86_400_000
@@ -286,8 +306,7 @@ it.each([
   isDrained = drained
   const channel = come(controlPurpose('db'))
   const messages = channel.receive()
-  const pem = generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'pem' })
-  await channel.send(encodeControl({ type: 'hello', pid: 7, publicKey: pem.toString(), release }))
+  await channel.send(encodeControl({ type: 'hello', pid: 7, publicKey: PEM, release }))
   await vi.waitFor(() => expect(hosts.get('db')?.pid).toBe(7))
   const move = { to: OTHER, epoch: '7', attempt: 'one' }
   hosts.want({ ...db, hosts: listed, move }, surroundings)
