@@ -90,12 +90,21 @@ export class Rig {
       assert.equal((await this.hostOf(name))?.name, host.name, `the host of ${name}`)
   }
 
-  /** Lets a fault last, at least until these guests answer again or have had their time. */
-  async endure(served: readonly Guest[]): Promise<void> {
-    await setTimeout(FAULT_MS.min)
+  /**
+   * Lets a fault last, at least until these guests answer again or have had their time. A guest
+   * that has moved to the healthy machine by then also gets the time for its boot.
+   */
+  async endure(served: readonly Guest[], healthy: DrillNode): Promise<void> {
     const isWaiting = ({ name }: Guest): boolean => !this.#wasServed(name, Infinity)
-    while (served.some(isWaiting) && Date.now() < this.#beganAt + FAULT_MS.max)
-      await setTimeout(250)
+    const awaitAnswers = async (guests: readonly Guest[], ms: number): Promise<void> => {
+      while (guests.some(isWaiting) && Date.now() < this.#beganAt + ms) await setTimeout(250)
+    }
+    await setTimeout(FAULT_MS.min)
+    await awaitAnswers(served, FAULT_MS.max)
+    for (const guest of served.filter((one) => isWaiting(one) && one.host !== healthy)) {
+      const { vm } = await healthy.command('vm.show', { name: guest.name })
+      if (vm.node === healthy.id) await awaitAnswers([guest], RECOVERY_MS_MAX)
+    }
   }
 
   /** Runs a fault, which returns its cure, and waits until all is well again. */

@@ -16,7 +16,8 @@ await Rig.run(async (rig, { fault, role, modes, waiting }: SickPlan) => {
   assert((await chooseVictim(rig.lan.formation, role)).victim === victim, 'the leader has changed')
   return await rig.observe(async () => {
     const cure = await rig.machines.inject(rig.lan, victim, fault)
-    await rig.endure(guests.filter(({ mode, host }) => host === other || !waiting.includes(mode)))
+    const served = guests.filter(({ mode, host }) => host === other || !waiting.includes(mode))
+    await rig.endure(served, other)
     return cure
   })
 })

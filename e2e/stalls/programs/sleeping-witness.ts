@@ -15,7 +15,7 @@ await Rig.run(async (rig, { role, modes }: SleepPlan) => {
   return await rig.observe(async () => {
     const wake = await rig.machines.inject(rig.lan, other, 'hung-witness')
     await victim.pullPlug()
-    await Promise.all([setTimeout(WAKING_MS).then(wake), rig.endure(guests)])
+    await Promise.all([setTimeout(WAKING_MS).then(wake), rig.endure(guests, other)])
     return () => victim.restorePower()
   })
 })
