@@ -112,7 +112,7 @@ export class SessionPaths {
 
   /** True if `isRefusalFinal` is set and the last attempt on every path was refused. */
   get isPeerGone(): boolean {
-    const isFinal = this.#config.isRefusalFinal === true
+    const isFinal = this.#config.isRefusalFinal === true && this.#paths.size > 0
     return isFinal && [...this.#paths.values()].every(({ isRefused }) => isRefused)
   }
 

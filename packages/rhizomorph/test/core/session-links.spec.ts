@@ -329,8 +329,8 @@ describe('several links: at the acceptor', () => {
   const attach = (link: number, path: number, attempt: number) =>
     ({ type: 'attached', link, path, attempt, state: zero }) as const
 
-  function acceptor(): SessionRig {
-    const rig = new SessionRig({ role: 'acceptor', strategy: 'least-connections' })
+  function acceptor({ isRefusalFinal = false } = {}): SessionRig {
+    const rig = new SessionRig({ role: 'acceptor', strategy: 'least-connections', isRefusalFinal })
     expect(rig.session.start(0)).toEqual([])
     expect(rig.step(attach(1, 0, 2))).toEqual([
       { type: 'opened' },
@@ -338,6 +338,12 @@ describe('several links: at the acceptor', () => {
     ])
     return rig
   }
+
+  it('waits for a new link even with isRefusalFinal, since nobody has refused it', () => {
+    const rig = acceptor({ isRefusalFinal: true })
+    expect(typesOf(rig.cut(1))).toEqual(['link-down', 'suspended'])
+    expect(typesOf(rig.step(attach(2, 0, 3)))).toEqual(['link-up', 'resumed'])
+  })
 
   it('a new path adds a link; the same path replaces its link without interruption', () => {
     const rig = acceptor()
