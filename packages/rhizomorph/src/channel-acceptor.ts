@@ -23,6 +23,9 @@ export interface Authenticated {
   readonly session?: { readonly key: string; readonly purpose: string }
 }
 
+/** Returns why a connection may not be used by the node that its hello names, if it may not. */
+export type Admission = (from: NodeId) => RefusalReason | undefined
+
 interface Listener {
   readonly prefix: string
   offer(channel: DuplexChannel): boolean
@@ -57,7 +60,7 @@ export class ChannelAcceptor {
    * claimed identity is trusted, which is safe only if the operating system restricts who can
    * connect.
    */
-  handle(duplex: Duplex, name: string, authenticated?: Authenticated): void {
+  handle(duplex: Duplex, name: string, authenticated?: Authenticated | Admission): void {
     if (this.#greeting.size >= GREETING_MAX) {
       duplex.on('error', () => {}) // errors of a rejected connection do not matter
       duplex.destroy()
@@ -119,12 +122,17 @@ export class ChannelAcceptor {
   #greet(
     link: ChannelLink,
     hello: Hello,
-    authenticated: Authenticated | undefined,
+    authenticated: Authenticated | Admission | undefined,
   ): RefusalReason | undefined {
     const remote = hello.from as NodeId
     if (hello.to !== this.#local) return 'not-allowed'
     const key = sessionKeyOf(hello.sessionId)
-    if (authenticated !== undefined && !isFor(authenticated, hello, key)) return 'not-allowed'
+    if (typeof authenticated === 'function') {
+      const refusal = authenticated(remote)
+      if (refusal !== undefined) return refusal
+    } else if (authenticated !== undefined && !isFor(authenticated, hello, key)) {
+      return 'not-allowed'
+    }
     const known = this.#sessions.get(key)
     if (known !== undefined) {
       if (known.remote !== remote) return 'unknown-session'

@@ -63,7 +63,9 @@ export {
   fingerprintOf,
   type NodeCertificate,
 } from './self-signed-certificate.ts'
+export type { TlsGuestsInit } from './tls-guests.ts'
 export {
+  type CertifiedTlsPeer,
   createTlsChannels,
   type TlsChannels,
   type TlsChannelsDeps,

@@ -1,3 +1,4 @@
+import type { X509Certificate } from 'node:crypto'
 import type { AddressInfo } from 'node:net'
 import type { Server } from 'node:net'
 import type { LinkSocket } from './link-socket.ts'
@@ -26,6 +27,7 @@ import type { LinkedChannel } from './linked-channel.ts'
 import { ProviderState } from './provider-state.ts'
 import { FINGERPRINT, fingerprintOf, type NodeCertificate } from './self-signed-certificate.ts'
 import { pathNameOf, type TlsAddress } from './tls-address.ts'
+import { TlsGuests, type TlsGuestsInit } from './tls-guests.ts'
 import {
   closeServer,
   createTlsServer,
@@ -41,10 +43,12 @@ const INIT: Shape<TlsChannelsInit & NodeCertificate> = {
   fingerprint: 'any', // It comes along when a whole certificate is spread into the options.
   peers: 'array',
   listen: 'object?',
+  guests: 'object?',
   engine: 'string?',
   ...CHANNEL_INIT,
 }
 const PEER: Shape<TlsPeer> = { node: 'string', fingerprint: 'string', paths: 'array?' }
+const CERTIFIED: Shape<CertifiedTlsPeer> = { node: 'string', verify: 'function', paths: 'array' }
 const PATH: Shape<TlsPath> = {
   host: 'string?',
   port: 'number',
@@ -77,13 +81,23 @@ export interface TlsPeer {
   readonly paths?: readonly TlsPath[]
 }
 
+/** A node whose key is not known beforehand. This side opens all channels to it. */
+export interface CertifiedTlsPeer {
+  readonly node: NodeId
+  /** Returns whether a certificate, whose key the other end has proven, is this node's. */
+  verify(certificate: X509Certificate): boolean
+  readonly paths: readonly TlsPath[]
+}
+
 export interface TlsChannelsInit extends ChannelInit {
   readonly local: NodeId
   /** PEM of this node's certificate and its private key: {@link createNodeCertificate}. */
   readonly certificate: string
   readonly privateKey: string
-  /** The allowed peers. All others are refused. */
-  readonly peers: readonly TlsPeer[]
+  /** The allowed peers. All others are refused, unless they are guests. */
+  readonly peers: readonly (TlsPeer | CertifiedTlsPeer)[]
+  /** @default none */
+  readonly guests?: TlsGuestsInit
   /**
    * The address to listen on; port 0 picks a free one. If absent, this node accepts no channels.
    */
@@ -116,7 +130,7 @@ export interface TlsChannels extends BulkChannelProvider, Startable {
    * @throws {TypeError} a fingerprint is malformed or belongs to two nodes
    * @throws {RangeError} a peer has more than 16 paths
    */
-  setPeers(peers: readonly TlsPeer[]): void
+  setPeers(peers: readonly (TlsPeer | CertifiedTlsPeer)[]): void
 }
 
 /**
@@ -144,8 +158,9 @@ class PinnedTls implements TlsChannels {
   readonly #init: TlsChannelsInit
   readonly #config: ChannelConfig
   readonly #acceptor: ChannelAcceptor
+  readonly #guests: TlsGuests | undefined
   #nodes = new Map<string, NodeId>()
-  #peers = new Map<NodeId, TlsPeer>()
+  #peers = new Map<NodeId, TlsPeer | CertifiedTlsPeer>()
   readonly #opened = new Set<DuplexChannel>()
   readonly #state = new ProviderState()
   #server: Server | undefined
@@ -160,18 +175,25 @@ class PinnedTls implements TlsChannels {
       peers,
       listen: ___,
       engine: ____,
+      guests,
       ...channelInit
     } = init
     this.#config = resolveChannelConfig(channelInit)
     this.#acceptor = new ChannelAcceptor(deps, local, this.#config)
+    this.#guests = guests && new TlsGuests(deps, local, guests)
     this.setPeers(peers)
   }
 
-  setPeers(peers: readonly TlsPeer[]): void {
+  setPeers(peers: readonly (TlsPeer | CertifiedTlsPeer)[]): void {
     const nodes = new Map<string, NodeId>()
     checkType('peers', peers, 'array')
     for (const peer of peers) {
       checkType('each of peers', peer, 'object')
+      if ('verify' in peer) {
+        checkReleasedOptions('a peer', peer, CERTIFIED)
+        checkPaths(peer.paths)
+        continue
+      }
       checkReleasedOptions('a peer', peer, PEER)
       const { node, fingerprint, paths = [] } = peer
       if (!FINGERPRINT.test(fingerprint)) {
@@ -201,11 +223,12 @@ class PinnedTls implements TlsChannels {
   async #listen(): Promise<void> {
     const { listen } = this.#init
     if (listen === undefined) return
+    const guestsMax = this.#guests ? this.#guests.connectionsMax + GREETING_MAX : 0
     const server = createTlsServer(
       this.#init,
       {
         handshakeTimeout: this.#config.connectMs,
-        maxConnections: this.#config.sessionsMax + GREETING_MAX,
+        maxConnections: this.#config.sessionsMax + GREETING_MAX + guestsMax,
       },
       (socket) => this.#take(socket),
     )
@@ -217,14 +240,23 @@ class PinnedTls implements TlsChannels {
   /** Accepts a connection if its key, which the TLS handshake has proven, is pinned. */
   #take(socket: LinkSocket): void {
     const node = this.#nodeOf(socket)
-    if (node === undefined) return refuse(socket)
     const { remoteAddress = '', remotePort = 0 } = socket
-    this.#acceptor.handle(socket, `${remoteAddress}:${remotePort}`, { node })
+    const address = `${remoteAddress}:${remotePort}`
+    if (node !== undefined) this.#acceptor.handle(socket, address, { node })
+    else if (this.#guests === undefined) refuse(socket)
+    else this.#guests.take(socket, address)
   }
 
   #nodeOf(socket: LinkSocket): NodeId | undefined {
     const certificate = socket.getPeerX509Certificate()
     return certificate === undefined ? undefined : this.#nodes.get(fingerprintOf(certificate))
+  }
+
+  #isPeer(node: NodeId, socket: LinkSocket): boolean {
+    const peer = this.#peers.get(node)
+    if (peer === undefined || !('verify' in peer)) return this.#nodeOf(socket) === node
+    const certificate = socket.getPeerX509Certificate()
+    return certificate !== undefined && peer.verify(certificate)
   }
 
   async stop(): Promise<void> {
@@ -235,7 +267,7 @@ class PinnedTls implements TlsChannels {
     const reason = new Error('the provider of the channel was stopped')
     const closed = closeServer(this.#server)
     for (const channel of this.#opened) channel.abort(reason)
-    await this.#acceptor.stop(reason)
+    await Promise.all([this.#acceptor.stop(reason), this.#guests?.stop(reason)])
     await closed
   }
 
@@ -269,7 +301,7 @@ class PinnedTls implements TlsChannels {
     }
   }
 
-  #pathsOf({ node, paths = [] }: TlsPeer): readonly ChannelPath[] {
+  #pathsOf({ node, paths = [] }: TlsPeer | CertifiedTlsPeer): readonly ChannelPath[] {
     return paths.map((path) => ({
       key: pathNameOf(path),
       ...(path.weight === undefined ? {} : { weight: path.weight }),
@@ -284,7 +316,7 @@ class PinnedTls implements TlsChannels {
   async #connect(remote: NodeId, path: TlsPath, signal: AbortSignal): Promise<LinkSocket> {
     const { weight: _, ...target } = path
     const check = (socket: LinkSocket): void => {
-      if (this.#nodeOf(socket) !== remote) throw new PeerKeyError(remote)
+      if (!this.#isPeer(remote, socket)) throw new PeerKeyError(remote)
     }
     return await dialTls(target, this.#init, check, signal)
   }
