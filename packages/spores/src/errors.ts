@@ -90,3 +90,15 @@ export class ForeignDirectoryError extends KnownError<typeof ForeignDirectoryErr
     this.owner = owner
   }
 }
+
+/** No listed member is of the store whose member has made the token. */
+export class TokenRefusedError extends KnownError<typeof TokenRefusedError> {
+  static readonly kind = { name: 'TokenRefusedError', code: 'ERR_SPORES_TOKEN' } as const
+
+  constructor(members: readonly string[]) {
+    super(
+      `the token does not fit ${members.join(', ')}: it was made with another secret, the ` +
+        'members spell the address differently, or they run a version without clients',
+    )
+  }
+}

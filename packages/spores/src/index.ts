@@ -7,6 +7,8 @@
  * @packageDocumentation
  */
 export { openStore } from './store/open-store.ts'
+export { connectStore } from './store/connect-store.ts'
+export type { ConnectOptions, StoreClient } from './store/store-types.ts'
 export type { Store, StoreChange, StoreOptions } from './store/store-types.ts'
 export type { FencedCalls, FencedLock, FencedWork, FencedWrites } from './fenced-writes.ts'
 export type {
@@ -152,6 +154,7 @@ export {
   SporesRecordError,
   SporesWireError,
   StoreInUseError,
+  TokenRefusedError,
 } from './errors.ts'
 export {
   decodeAnswers,

@@ -344,7 +344,7 @@ export class LocalReplica {
     signal: AbortSignal,
   ): Promise<readonly PrimaryAnswer[]> {
     const asked = requests.map((request) => ({ request }))
-    return await this.#serve(this.#deps.transports.primary.self, asked, signal)
+    return await this.serve(this.#deps.transports.primary.self, asked, signal)
   }
 
   async #servePeer(
@@ -357,10 +357,11 @@ export class LocalReplica {
       requests.some(({ request }) => request.type !== 'members')
     if (isDoubtful) await this.#rivals.ask(from)
     if (isDoubtful && this.#rivals.has(from)) return requests.map(() => NOT_LEADER)
-    return await this.#serve(from, requests, signal)
+    return await this.serve(from, requests, signal)
   }
 
-  async #serve(
+  /** Serves the requests of an authenticated node that belongs to no rival group. */
+  async serve(
     from: NodeId,
     requests: readonly AskedRequest[],
     signal: AbortSignal,

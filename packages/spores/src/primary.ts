@@ -14,7 +14,8 @@ import { checkMembersChange } from './client/check-arguments.ts'
 import { reasonOf } from './client/failures.ts'
 import { GroupClient } from './client/primary-client.ts'
 import { createPrimaryLeases, type PrimaryLeases } from './client/primary-leases.ts'
-import type { MembersChange, MembersView } from './core/model.ts'
+import type { MembersChange, MembersView, PrimaryAnswer } from './core/model.ts'
+import type { AskedRequest } from './core/primary-server.ts'
 import { ForeignDirectoryError, PrimaryRefusedError } from './errors.ts'
 import { type FencedCalls, withFencedLock } from './fenced-writes.ts'
 import { type KeySpace, KeySpaces } from './key-spaces.ts'
@@ -38,13 +39,31 @@ export function createPrimary(
   deps: Defaulted<Omit<PrimaryDeps, 'logger'>> & { readonly logger?: Logger },
   init: PrimaryInit = {},
 ): Primary & FencedCalls & WithKeySpaces {
-  checkPrimaryArguments(deps, init)
-  const { logger = { log: (): void => {} } } = deps
-  const primary = new NodePrimary(withClockAndRandom({ ...deps, logger }, createUptimeClock), init)
+  const primary = createServingPrimary(deps, init)
   return Object.assign(primary, withFencedLock(createSimpleCalls(primary), primary.state))
 }
 
-class NodePrimary implements Primary {
+/** A node whose replica also serves requests that have not come over its transports. */
+export interface ServingPrimary extends Primary, WithKeySpaces {
+  /** Serves the requests of an authenticated node. */
+  serve(
+    from: NodeId,
+    requests: readonly AskedRequest[],
+    signal: AbortSignal,
+  ): Promise<readonly PrimaryAnswer[]>
+}
+
+/** Like {@link createPrimary}, without the shortcuts. */
+export function createServingPrimary(
+  deps: Parameters<typeof createPrimary>[0],
+  init: PrimaryInit,
+): ServingPrimary {
+  checkPrimaryArguments(deps, init)
+  const { logger = { log: (): void => {} } } = deps
+  return new NodePrimary(withClockAndRandom({ ...deps, logger }, createUptimeClock), init)
+}
+
+class NodePrimary implements ServingPrimary {
   readonly #deps: PrimaryDeps
   readonly #client: GroupClient
   readonly #spaces: KeySpaces
@@ -169,6 +188,14 @@ class NodePrimary implements Primary {
 
   status(): PrimaryStatus {
     return this.#local.status()
+  }
+
+  serve(
+    from: NodeId,
+    requests: readonly AskedRequest[],
+    signal: AbortSignal,
+  ): Promise<readonly PrimaryAnswer[]> {
+    return this.#local.serve(from, requests, signal)
   }
 
   async checkPlace(): Promise<void> {

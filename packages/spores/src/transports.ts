@@ -11,6 +11,9 @@ const PRIMARY_HANDLERS = 1_024
  */
 const LEASE_QUEUE = 8_192
 
+export const PRIMARY_TRANSPORT = 'primary'
+export const LEASES_TRANSPORT = 'primary-leases'
+
 /** A factory of named transports, such as a fabric of `@mycelium/fabric`. */
 export interface TransportSource {
   transport(
@@ -34,7 +37,10 @@ export function createPrimaryTransports(
   const messageBytesMax = MESSAGE_BYTES
   return {
     raft: fabric.transport('raft', { messageBytesMax }),
-    primary: fabric.transport('primary', { messageBytesMax, handlersMax: PRIMARY_HANDLERS }),
-    leases: fabric.transport('primary-leases', { queueMax: LEASE_QUEUE }),
+    primary: fabric.transport(PRIMARY_TRANSPORT, {
+      messageBytesMax,
+      handlersMax: PRIMARY_HANDLERS,
+    }),
+    leases: fabric.transport(LEASES_TRANSPORT, { queueMax: LEASE_QUEUE }),
   }
 }

@@ -12,6 +12,7 @@ const samples: readonly CodedError[] = [
   new api.NotKeeperError(),
   new api.StoreInUseError('/folder'),
   new api.ForeignDirectoryError('/folder', { owner: 'a', self: 'b' }),
+  new api.TokenRefusedError(['a:1']),
 ]
 
 it('all error classes are exported, with their names and codes', () => {
@@ -32,6 +33,7 @@ it('all error classes are exported, with their names and codes', () => {
     'ERR_SPORES_NOT_KEEPER',
     'ERR_SPORES_IN_USE',
     'ERR_SPORES_FOREIGN_DIRECTORY',
+    'ERR_SPORES_TOKEN',
   ])
   for (const error of samples) expect(error).toBeInstanceOf(CodedError)
 })

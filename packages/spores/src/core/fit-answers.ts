@@ -37,7 +37,7 @@ function fixedBytesOf(answer: PrimaryAnswer): number {
 }
 
 /** Returns an upper estimate of the size of a response's variable part. */
-function dataBytesOf(answer: PrimaryAnswer): number {
+export function dataBytesOf(answer: PrimaryAnswer): number {
   switch (answer.type) {
     case 'range':
       return answer.items.reduce((sum, item) => sum + itemBytesOf(item), 0)

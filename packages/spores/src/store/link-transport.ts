@@ -50,6 +50,8 @@ export class LinkTransport extends TypedTarget<MessageTransportEvents> implement
   readonly #pending = new Map<number, Pending>()
   /** The requests that are being handled, by link and id. */
   readonly #handling = new Map<MemberLink, Map<number, AbortController>>()
+  /** The links of the clients that may be sent messages. They are not among the peers. */
+  readonly #clients = new Map<NodeId, MemberLink>()
   #handler: Handler | undefined
   #lastId = 0
 
@@ -67,7 +69,7 @@ export class LinkTransport extends TypedTarget<MessageTransportEvents> implement
 
   send(to: NodeId, message: Bytes): boolean {
     const payload = this.#checked(message)
-    const link = this.#deps.outbound.get(to)
+    const link = this.#deps.outbound.get(to) ?? this.#clients.get(to)
     if (link === undefined || link.isFull) return false
     this.#send(link, 'message', 0, payload)
     return true
@@ -110,6 +112,11 @@ export class LinkTransport extends TypedTarget<MessageTransportEvents> implement
     this.emit(type, { peer })
   }
 
+  /** Lets `send` reach a client. The end of its link is announced as `peer:down`. */
+  admit(link: MemberLink): void {
+    this.#clients.set(link.peer, link)
+  }
+
   receive(link: MemberLink, { kind, id, payload }: LinkFrame): void {
     const found = this.#pending.get(id)
     const pending = found?.link === link ? found : undefined
@@ -137,13 +144,17 @@ export class LinkTransport extends TypedTarget<MessageTransportEvents> implement
     }
     for (const handling of this.#handling.get(link)?.values() ?? []) handling.abort(cause)
     this.#handling.delete(link)
+    if (this.#clients.get(link.peer) !== link) return
+    this.#clients.delete(link.peer)
+    this.announce('peer:down', link.peer)
   }
 
   async #respond(link: MemberLink, id: number, message: Uint8Array): Promise<void> {
     const refuse = (code: string): void => this.#send(link, 'refusal', id, Buffer.from(code))
     const handling = this.#handling.get(link) ?? new Map<number, AbortController>()
     if (this.#handler === undefined) return refuse('ERR_TRANSPORT_NO_HANDLER')
-    if (handling.size >= this.#init.handlersMax) return refuse('ERR_TRANSPORT_BUSY')
+    const isBusy = handling.size >= this.#init.handlersMax || handling.has(id)
+    if (isBusy) return refuse('ERR_TRANSPORT_BUSY')
     const gone = new AbortController()
     this.#handling.set(link, handling.set(id, gone))
     try {

@@ -1,5 +1,5 @@
 /**
- * The frames between the members of a store. Each is one message of a channel.
+ * The frames between the members and clients of a store. Each is one message of a channel.
  *
  * | bytes | what                                                    |
  * | ----- | ------------------------------------------------------- |
@@ -12,6 +12,9 @@ import { SporesWireError } from '../errors.ts'
 
 const KINDS = ['message', 'request', 'response', 'refusal', 'cancel'] as const
 const HEAD_BYTES = 6
+
+/** The transport on which a member sends a new client its `members`, separated by commas. */
+export const MEMBER_LIST_TRANSPORT = 'member-list'
 
 export interface LinkFrame {
   readonly kind: (typeof KINDS)[number]

@@ -1,4 +1,4 @@
-/** One channel between two members, with the requests that are open on it. */
+/** One channel of a member to another or to a client, with the requests that are open on it. */
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { decodeLinkFrame, encodeLinkFrame, type LinkFrame } from './link-wire.ts'
 
@@ -28,6 +28,11 @@ export class MemberLink {
       this.#channel.abort(error as Error)
       return error as Error
     }
+  }
+
+  /** Ends the link. `read` then resolves with `reason`. */
+  abort(reason: Error): void {
+    this.#channel.abort(reason)
   }
 
   get isFull(): boolean {

@@ -2,6 +2,7 @@
  * Keeps a channel open to every other member of a store, and provides message transports over
  * them. Each member dials each other, so no rule has to choose between two connections.
  */
+import assert from 'node:assert'
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
 import { warnOnce } from '@mycelium/interface/arguments'
 import { pause } from '@mycelium/interface/system'
@@ -10,7 +11,7 @@ import type { TransportSource } from '../transports.ts'
 import { LinkTransport } from './link-transport.ts'
 import { MemberLink } from './member-link.ts'
 
-const PURPOSE = 'store/1'
+export const LINK_PURPOSE = 'store/1'
 /** The first delay before a member is dialled again. It doubles up to the maximum. */
 const REDIAL_MS_MIN = 50
 const REDIAL_MS_MAX = 2_000
@@ -21,6 +22,11 @@ export interface MemberLinksDeps {
   readonly clock: Clock
   readonly logger: Logger
   readonly channels: BulkChannelProvider
+  /**
+   * Returns why a dial has failed, in words for the user.
+   * @default the words for a member
+   */
+  readonly explain?: (peer: NodeId, error: Error) => string
 }
 
 export class MemberLinks implements TransportSource {
@@ -45,6 +51,13 @@ export class MemberLinks implements TransportSource {
     return transport
   }
 
+  /** Returns a transport that was created before. */
+  transportOf(name: string): LinkTransport {
+    const transport = this.#transports.get(name)
+    assert(transport !== undefined, `the transport ${name} exists`)
+    return transport
+  }
+
   peers(): readonly NodeId[] {
     return [...this.#outbound.keys()]
   }
@@ -56,22 +69,23 @@ export class MemberLinks implements TransportSource {
 
   /** Dials and accepts links. Resolves once `signal` has aborted and the channels have stopped. */
   async run(peers: readonly NodeId[], signal: AbortSignal): Promise<void> {
-    await Promise.all([this.#accept(), ...peers.map((peer) => this.#dial(peer, signal))])
+    await Promise.all([this.#accept(), ...peers.map((peer) => this.dial(peer, signal))])
   }
 
   async #accept(): Promise<void> {
-    for await (const channel of this.#deps.channels.accept(PURPOSE)) {
+    for await (const channel of this.#deps.channels.accept(LINK_PURPOSE)) {
       this.#delays.get(channel.remote)?.abort()
       void this.#read(new MemberLink(channel))
     }
   }
 
-  async #dial(peer: NodeId, signal: AbortSignal): Promise<void> {
+  /** Keeps a link to one member. Resolves once `signal` has aborted and the link has ended. */
+  async dial(peer: NodeId, signal: AbortSignal): Promise<void> {
     const { clock, channels } = this.#deps
     for (let delayMs = REDIAL_MS_MIN; !signal.aborted;) {
       const delay = new AbortController()
       this.#delays.set(peer, delay)
-      const channel = await channels.open(peer, PURPOSE, { signal }).catch((error: Error) => {
+      const channel = await channels.open(peer, LINK_PURPOSE, { signal }).catch((error: Error) => {
         if (!signal.aborted) this.#failed(peer, error)
       })
       if (channel !== undefined) await this.#use(new MemberLink(channel))
@@ -81,9 +95,7 @@ export class MemberLinks implements TransportSource {
   }
 
   #failed(peer: NodeId, error: Error): void {
-    const hasOtherKey = error.cause instanceof PeerKeyError
-    const why = hasOtherKey ? `${peer} has another secret, or another address` : error.message
-    if (hasOtherKey) warnOnce('MYCELIUM_MISUSE', `the store's member ${why}`)
+    const why = (this.#deps.explain ?? explainToMember)(peer, error)
     if (this.#failures.get(peer) !== why) this.#deps.logger.log('warn', why, { peer })
     this.#failures.set(peer, why)
   }
@@ -108,4 +120,11 @@ export class MemberLinks implements TransportSource {
     }
     if (isOutbound) this.#deps.logger.log('info', 'member disconnected', { peer, why: why.message })
   }
+}
+
+function explainToMember(peer: NodeId, error: Error): string {
+  if (!(error.cause instanceof PeerKeyError)) return error.message
+  const why = `${peer} has another secret, or another address`
+  warnOnce('MYCELIUM_MISUSE', `the store's member ${why}`)
+  return why
 }

@@ -75,7 +75,7 @@ export function parseAddress(name: string, text: string): HostPort {
   return { host, port: Number(port) }
 }
 
-function checkMembers(members: readonly string[]): readonly NodeId[] {
+export function checkMembers(members: readonly string[]): readonly NodeId[] {
   checkRange('members.length', members.length, [1, MEMBERS_MAX])
   for (const [index, member] of members.entries()) {
     if (WILDCARDS.has(parseAddress(`members[${index}]`, member).host)) {

@@ -1,4 +1,4 @@
-/** The interfaces of `openStore`. */
+/** The interfaces of `openStore` and `connectStore`. */
 import type {
   AbortOptions,
   BulkChannelProvider,
@@ -41,16 +41,48 @@ export interface StoreChange {
   readonly value: string | undefined
 }
 
-/** One member of a replicated key-value store. */
-export interface Store extends FencedCalls, AsyncDisposable {
-  /** This member's node id, which is its address. It stays the same after a lost directory. */
-  readonly self: NodeId
-  /** All listed members, sorted. */
-  readonly members: readonly NodeId[]
+/** `signal` cancels the connecting, and has no effect on the connected client. */
+export interface ConnectOptions extends AbortOptions {
+  /** The addresses of one or more members, spelled as in their `members`. It learns the others. */
+  readonly members: readonly string[]
+  /** From `createToken`. `undefined`, as from an unset environment variable, is refused. */
+  readonly token: string | undefined
+  /** @default none */
+  readonly logger?: Logger
+}
+
+/** The calls for keys, watches and locks. A member has them too. */
+export interface StoreClient extends FencedCalls, AsyncDisposable {
   /** The clock by which leases are valid. */
   readonly clock: Clock
   /** Bytes, transactions, ranges and revisions. */
   readonly state: KeyValueState
+  /**
+   * Waits without a timeout until the store accepts writes. Rejects with `signal.reason`, or with
+   * `ERR_KV_CLOSED` or `ERR_LEASE_CLOSED`.
+   */
+  ready(options?: AbortOptions): Promise<void>
+  /**
+   * Yields the keys that have a prefix, and then every change to them. It throws as `state.watch`
+   * does, and a `TypeError` for a value that is not UTF-8.
+   */
+  watch(prefix: string, options?: AbortOptions): AsyncIterable<StoreChange>
+  /**
+   * Elects one process to run `work`, under the lock `name`. If the lock is lost, or `work` fails
+   * because the store has no majority, this process campaigns again, and `work` may run again. The
+   * call settles as `work` does otherwise, or when `signal` aborts or the store closes.
+   */
+  lead<T>(name: string, work: FencedWork<T>, options?: Omit<LockOptions, 'wait'>): Promise<T>
+  /** Ends the connections. Its locks expire. It is idempotent. */
+  close(): Promise<void>
+}
+
+/** One member of a replicated key-value store. */
+export interface Store extends StoreClient {
+  /** This member's node id, which is its address. It stays the same after a lost directory. */
+  readonly self: NodeId
+  /** All listed members, sorted. */
+  readonly members: readonly NodeId[]
   readonly leases: FencingLeases
   /** Encrypted channels to the other members. Purposes that begin with `store/` are taken. */
   readonly channels: BulkChannelProvider
@@ -64,16 +96,10 @@ export interface Store extends FencedCalls, AsyncDisposable {
   ready(options?: ReadyOptions): Promise<void>
   status(): PrimaryStatus
   /**
-   * Yields the keys that have a prefix, and then every change to them. It throws as `state.watch`
-   * does, and a `TypeError` for a value that is not UTF-8.
+   * Returns a new token for `connectStore`. Any number of processes may share it. It is valid as
+   * long as the secret is, and nothing is stored.
    */
-  watch(prefix: string, options?: AbortOptions): AsyncIterable<StoreChange>
-  /**
-   * Elects one member to run `work`, under the lock `name`. If the lock is lost, or `work` fails
-   * because the store has no majority, this member campaigns again, and `work` may run again. The
-   * call settles as `work` does otherwise, or when `signal` aborts or the store closes.
-   */
-  lead<T>(name: string, work: FencedWork<T>, options?: Omit<LockOptions, 'wait'>): Promise<T>
+  createToken(): Promise<string>
   /** Stops this member, and frees its port and directory. Its locks expire. It is idempotent. */
   close(): Promise<void>
 }

@@ -4,7 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts } from '@mycelium/test-support/member-process'
 import { onTestFinished } from 'vitest'
-import { openStore, type Store, type StoreOptions } from '../../src/index.ts'
+import {
+  type ConnectOptions,
+  connectStore,
+  openStore,
+  type Store,
+  type StoreClient,
+  type StoreOptions,
+} from '../../src/index.ts'
 
 export const SECRET = '3f9c1d7a5be2480c96d1e7b3a4c85f02'
 
@@ -13,6 +20,10 @@ export interface StoreKit {
   optionsOf(index: number): StoreOptions
   /** Opens a member, which is closed when the test ends. */
   open(index: number, options?: Partial<StoreOptions>): Promise<Store>
+  /** Opens all members, and waits until all vote. */
+  openAll(): Promise<Store[]>
+  /** Connects a client with a new token of a member. It is closed when the test ends. */
+  connect(member: Store | undefined, options?: Partial<ConnectOptions>): Promise<StoreClient>
   wipe(index: number): Promise<void>
 }
 
@@ -20,7 +31,7 @@ export interface StoreKit {
 export async function createStoreKit(count: number): Promise<StoreKit> {
   const root = await mkdtemp(join(tmpdir(), 'mycelium-store-'))
   const members = (await freePorts(count)).map((port) => `127.0.0.1:${port}`).toSorted()
-  const opened: Store[] = []
+  const opened: StoreClient[] = []
   onTestFinished(async () => {
     await Promise.all(opened.map((store) => store.close()))
     await rm(root, { recursive: true })
@@ -29,7 +40,7 @@ export async function createStoreKit(count: number): Promise<StoreKit> {
     const listen = members[index] ?? ''
     return { directory: join(root, String(index)), listen, members, secret: SECRET }
   }
-  return {
+  const kit: StoreKit = {
     members,
     optionsOf,
     open: async (index, options) => {
@@ -37,6 +48,17 @@ export async function createStoreKit(count: number): Promise<StoreKit> {
       opened.push(store)
       return store
     },
+    openAll: async () => {
+      const stores = await Promise.all(members.map((_, index) => kit.open(index)))
+      await Promise.all(stores.map((store) => store.ready({ voters: count })))
+      return stores
+    },
+    connect: async (member, options) => {
+      const client = await connectStore({ members, token: await member?.createToken(), ...options })
+      opened.push(client)
+      return client
+    },
     wipe: (index) => rm(optionsOf(index).directory, { recursive: true }),
   }
+  return kit
 }

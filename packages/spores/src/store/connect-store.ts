@@ -1,0 +1,63 @@
+/** Wires a client of a store: its links to the members, and the calls that go over them. */
+import { ABORT_OPTIONS, checkOptions, checkType, type Shape } from '@mycelium/interface/arguments'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { createSystemRandom, createUptimeClock } from '@mycelium/interface/system'
+import { GroupClient } from '../client/primary-client.ts'
+import { createPrimaryLeases } from '../client/primary-leases.ts'
+import { untilStateAnswers } from '../primary-ready.ts'
+import { createPrimaryTransports } from '../transports.ts'
+import { ClientLinks } from './client-links.ts'
+import { createStoreCalls } from './store-calls.ts'
+import { checkMembers } from './store-config.ts'
+import type { ConnectOptions, StoreClient } from './store-types.ts'
+import { decodeToken } from './token.ts'
+
+const OPTIONS: Shape<ConnectOptions> = {
+  members: 'array',
+  token: 'string',
+  logger: 'object?',
+  signal: 'signal?',
+}
+
+/**
+ * Connects to a store as a client, which needs no directory and no port, and has no vote. It
+ * resolves once one member has accepted it, and reconnects by itself from then on.
+ *
+ * @throws {TypeError} if an option is unknown, missing or malformed, as the members' secret is
+ * @throws {TokenRefusedError} `ERR_SPORES_TOKEN` if no listed member is of the token's store
+ * @throws {KeyValueUnavailableError} `ERR_KV_UNAVAILABLE` if no member accepts it within 10 s. With
+ * a `signal`, it tries until that aborts.
+ */
+export async function connectStore(options: ConnectOptions): Promise<StoreClient> {
+  checkType('options', options, 'object')
+  checkOptions('connectStore', options, OPTIONS)
+  const logger = options.logger ?? { log: (): void => {} }
+  checkType('logger', logger, ['log'])
+  const init = { members: checkMembers(options.members), token: decodeToken(options.token ?? '') }
+  options.signal?.throwIfAborted()
+  const deps = { clock: createUptimeClock(), random: createSystemRandom(), logger }
+  await using opening = new AsyncDisposableStack()
+  const members = opening.use(new ClientLinks(deps, init))
+  const transports = createPrimaryTransports(members.links)
+  const nodes = (): ReturnType<typeof members.links.peers> => members.links.peers()
+  const state = opening.use(new GroupClient({ ...deps, transport: transports.primary, nodes }, {}))
+  const leases = opening.use(
+    createPrimaryLeases(
+      { ...deps, transport: transports.leases, leaders: state.leaders },
+      { isTransportReliable: true },
+    ),
+  )
+  await members.connect(options.signal)
+  const parts = opening.move()
+  return createStoreCalls({
+    clock: deps.clock,
+    state,
+    leases,
+    ready: async (given) => {
+      checkOptions('ready', given, ABORT_OPTIONS)
+      await untilStateAnswers(state, given ?? {})
+      await leases.ready(given)
+    },
+    close: () => parts.disposeAsync(),
+  })
+}

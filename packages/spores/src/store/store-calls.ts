@@ -1,0 +1,66 @@
+/** The calls that a member, a client and the store in memory share. */
+import type { Clock, FencingLeases, KeyValueState } from '@mycelium/interface'
+import { ABORT_OPTIONS, checkOptions, checkType } from '@mycelium/interface/arguments'
+import { READ_OPTIONS } from '../client/check-arguments.ts'
+import { libraryPrefixOf } from '../core/library-leases.ts'
+import { withFencedLock } from '../fenced-writes.ts'
+import { LOCK_OPTIONS } from '../lock.ts'
+import { createSimpleCalls, PUT_OPTIONS } from '../simple-calls.ts'
+import { lead } from './lead.ts'
+import type { StoreClient } from './store-types.ts'
+import { watchPrefix } from './watch-prefix.ts'
+
+export interface StoreCallsDeps extends Pick<StoreClient, 'ready'> {
+  readonly clock: Clock
+  readonly state: KeyValueState
+  readonly leases: FencingLeases
+  /** Frees everything that the calls use. It is called once. */
+  close(): Promise<void>
+}
+
+/** A lock replaces its lease's record, in which a volume or a replicated memory keeps its state. */
+function checkLockName(name: string): void {
+  checkType('name', name, 'string')
+  const prefix = libraryPrefixOf(name)
+  if (prefix === undefined) return
+  throw new RangeError(`name must not begin with ${prefix}, which a library uses, got ${name}`)
+}
+
+/** Creates the public calls. Unlike those that they pass on to, they refuse unknown options. */
+export function createStoreCalls(deps: StoreCallsDeps): StoreClient {
+  const { clock, state, leases, ready } = deps
+  const calls = withFencedLock(createSimpleCalls({ state, leases }), state)
+  let closing: Promise<void> | undefined
+  const close = (): Promise<void> => (closing ??= deps.close())
+  const store: StoreClient = {
+    clock,
+    state,
+    ready,
+    put: async (key, value, options) => {
+      checkOptions('put', options, PUT_OPTIONS)
+      return await calls.put(key, value, options)
+    },
+    get: async (key, options) => {
+      checkOptions('get', options, READ_OPTIONS)
+      return await calls.get(key, options)
+    },
+    delete: async (key, options) => {
+      checkOptions('delete', options, ABORT_OPTIONS)
+      return await calls.delete(key, options)
+    },
+    lock: async (name, work, options) => {
+      checkOptions('lock', options, LOCK_OPTIONS)
+      checkLockName(name)
+      return await calls.lock(name, work, options)
+    },
+    lead: (name, work, options) => lead(store, { name, work }, options),
+    watch: (prefix, options) => {
+      checkType('prefix', prefix, 'string')
+      checkOptions('watch', options, ABORT_OPTIONS)
+      return watchPrefix(state, prefix, options ?? {})
+    },
+    close,
+    [Symbol.asyncDispose]: close,
+  }
+  return store
+}

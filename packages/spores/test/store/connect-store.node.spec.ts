@@ -1,0 +1,55 @@
+import { once } from 'node:events'
+import { expect, it } from 'vitest'
+import { connectStore, type StoreChange } from '../../src/index.ts'
+import { createStoreKit } from './store-kit.ts'
+
+it('a client that knows one member follows the leader, and its watch misses nothing', async () => {
+  const kit = await createStoreKit(3)
+  const stores = await kit.openAll()
+  const leader = stores.find((store) => store.status().isLeader)
+  const client = await kit.connect(leader, { members: [leader?.self ?? ''] })
+  const watch = client.watch('k/')[Symbol.asyncIterator]()
+  const next = async (): Promise<StoreChange> => (await watch.next()).value as StoreChange
+  await client.put('k/0', 'before')
+  expect(await next()).toMatchObject({ key: 'k/0', value: 'before' })
+
+  const writes = Array.from({ length: 50 }, (_, at) => client.put(`k/${at + 1}`, 'during'))
+  await leader?.close()
+  expect(new Set(await Promise.all(writes)).size).toBe(50)
+  await client.lock('after', ({ fenced }) => fenced.put('k/51', 'after'))
+  const keys: string[] = []
+  while (keys.at(-1) !== 'k/51') keys.push((await next()).key)
+  expect(keys.toSorted()).toEqual(Array.from({ length: 51 }, (_, at) => `k/${at + 1}`).toSorted())
+})
+
+it('a client outlasts a restart of all members, and loses its lock by the TTL', async () => {
+  const kit = await createStoreKit(1)
+  const first = await kit.open(0)
+  const client = await kit.connect(first)
+  await client.put('k', 'kept')
+  const work = async ({ signal }: { readonly signal: AbortSignal }): Promise<void> => {
+    await Promise.all([once(signal, 'abort'), first.close()])
+  }
+  await expect(client.lock('job', work, { ttlMs: 1_000 })).rejects.toMatchObject({
+    code: 'ERR_LEASE_LOST',
+  })
+  const second = await kit.open(0)
+  await client.ready()
+  expect(await client.get('k')).toBe('kept')
+  expect(await second.lock('job', ({ epoch }) => epoch)).toBe(2n)
+})
+
+it('a client with a signal waits for a member that starts later', async () => {
+  const kit = await createStoreKit(1)
+  const first = await kit.open(0)
+  const token = await first.createToken()
+  await first.close()
+  const failed = Promise.withResolvers<string>()
+  const logger = { log: (_: string, message: string) => failed.resolve(message) }
+  const { signal } = new AbortController()
+  const connecting = connectStore({ members: kit.members, token, logger, signal })
+  expect(await failed.promise).toContain('ECONNREFUSED')
+  await kit.open(0)
+  await using client = await connecting
+  expect(await client.get('absent')).toBeUndefined()
+})
