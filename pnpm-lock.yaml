@@ -466,6 +466,9 @@ importers:
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
+      fast-check:
+        specifier: 4.10.2
+        version: 4.10.2
       libp2p:
         specifier: 3.3.11
         version: 3.3.11

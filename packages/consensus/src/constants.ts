@@ -70,12 +70,14 @@ export const TURN_MESSAGES_MAX = 1_024
 export const COMMAND_BYTES_MAX = 60_000
 /** The maximum number of calls that wait in a service. */
 export const SUBMISSIONS_MAX = 1_024
-/** The maximum size of a service's state as JSON. Each change copies and hashes all of it. */
+/** The maximum size of a service's state as JSON. By default, each change copies all of it. */
 export const STATE_BYTES_MAX = 4_194_304
 /** How deep a command or a state may nest. No member's stack may decide whether it is valid. */
 export const JSON_DEPTH_MAX = 64
 /** After how many heights a service saves its state. A restart applies at most this many again. */
 export const STATE_SAVE_HEIGHTS = 128
+/** How often a group may be founded again. The name of its latest log has each earlier end. */
+export const REFOUNDINGS_MAX = 8
 /** The bounds of the send queue for one peer of `peerTransport`. Further messages are dropped. */
 export const SEND_QUEUE_MAX = 4_096
 export const SEND_QUEUE_BYTES_MAX: number = 4 * CONSENSUS_MESSAGE_BYTES

@@ -44,6 +44,7 @@ test('the service limits in the README match the constants', () => {
       limits.SUBMISSIONS_MAX,
       limits.SEND_QUEUE_MAX,
       limits.MEMBER_CHANGES_MAX,
+      limits.REFOUNDINGS_MAX,
     ].map((limit) => limit.toLocaleString('en')),
   )
 })

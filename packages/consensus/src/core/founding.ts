@@ -77,7 +77,10 @@ export class Founding {
     const { terms, seat, choice } = hello
     const crypto = this.#crypto
     this.forget(from)
-    demand(terms === this.#hello.terms, 'it has other members, or another initial state')
+    demand(
+      terms === this.#hello.terms,
+      'it has other members, another initial state, or another value of incremental',
+    )
     demand(seat.signer === from && isSigned(crypto, SEAT_BODY, seat), 'it has not signed its seat')
     const { genesis } = choice ?? {}
     demand(!genesis || termsOf(crypto, genesis) === terms, 'its genesis is of another group')

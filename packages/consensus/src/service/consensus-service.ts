@@ -2,18 +2,19 @@
 import { join } from 'node:path'
 import { readPrivateFile, replaceFile } from '@mycelium/disk'
 import { checkRange, type AbortOptions, type NodeId } from '@mycelium/interface'
-import { ABORT_OPTIONS, checkOptions } from '@mycelium/interface/arguments'
+import { ABORT_OPTIONS, checkOptions, checkType } from '@mycelium/interface/arguments'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { Serial } from '@mycelium/interface/serial'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import {
   COMMAND_BYTES_MAX,
   MEMBERS_MAX,
+  REFOUNDINGS_MAX,
   STATE_BYTES_MAX,
   VIEW_MS_DEFAULT,
   VIEW_MS_MAX,
 } from '../constants.ts'
-import type { Lineage } from '../core/lineage.ts'
+import type { Lineage, LogGenesis } from '../core/lineage.ts'
 import { createPlatform } from '../create-consensus.ts'
 import { foundLog } from '../documents.ts'
 import { ConsensusClosedError } from '../errors.ts'
@@ -21,12 +22,12 @@ import { signerOf } from '../peer-arguments.ts'
 import { Reporter } from '../reporter.ts'
 import { openVoteFolder } from '../vote-folder.ts'
 import type { Files } from './founder.ts'
-import { addressBookOf, protocolOf, type HostComponents } from './host.ts'
+import { addressBookOf, protocolOf, selfOf, type HostComponents } from './host.ts'
 import { jsonOf, parseFrozen } from './json.ts'
 import { HostTransport } from './peer-transport.ts'
 import type * as Api from './service-types.ts'
-import { hashOfState, StateMachine } from './state-machine.ts'
-import { StateReplica, type ReplicaEvent, type StateReplicaInit } from './state-replica.ts'
+import { StateMachine } from './state-machine.ts'
+import { StateReplica, type ReplicaEvent } from './state-replica.ts'
 
 /**
  * Creates a service for `services` of `createLibp2p`: one member of a BFT replicated state machine.
@@ -49,6 +50,8 @@ export function consensus<State extends object, Command = unknown, Result = void
     apply: 'function',
     name: 'string?',
     viewMs: 'number?',
+    incremental: 'boolean?',
+    refoundedAt: 'array?',
   })
   const [name, viewMs] = [init.name ?? 'default', init.viewMs ?? VIEW_MS_DEFAULT]
   const protocol = protocolOf('state-machine', name)
@@ -58,22 +61,52 @@ export function consensus<State extends object, Command = unknown, Result = void
   const { directory } = init
   checkRange('directory.length', directory.length, [1, Infinity])
   const machine = new StateMachine(init as Api.StateMachineInit<unknown, unknown, unknown>)
-  const data = Buffer.from(hashOfState(machine.initial), 'hex')
-  const draft = foundLog({ name, founders: [...book.keys()], foundedAt: 0, data })
+  const ends = endsOf(init.refoundedAt ?? [])
+  const genesis = { founders: [...book.keys()], foundedAt: 0, data: machine.genesisData }
   return (host) => {
-    const transport = new HostTransport(host, protocol, book)
-    if (!book.has(transport.self)) {
+    const self = selfOf(host)
+    if (!book.has(self)) {
       throw new RangeError(
-        `members must include this host, ${transport.self}: ` +
-          'give it the same privateKey at every start',
+        `members must include this host, ${self}: give it the same privateKey at every start`,
       )
     }
-    return new Service(host, transport, { directory, draft, machine, viewMs })
+    const logs = [...ends, undefined].map((lastHeight, index): Log => {
+      const suffix = ends
+        .slice(0, index)
+        .map((end) => `/after-${end}`)
+        .join('')
+      return {
+        directory: directory + suffix,
+        draft: foundLog({ ...genesis, name: name + suffix }),
+        transport: new HostTransport(host, protocol + suffix, book),
+        lastHeight,
+      }
+    })
+    return new Service(host, { logs, machine, viewMs })
   }
 }
 
-interface ServiceConfig extends StateReplicaInit {
+function endsOf(refoundedAt: readonly (bigint | number)[]): bigint[] {
+  checkRange('refoundedAt.length', refoundedAt.length, [0, REFOUNDINGS_MAX])
+  return Array.from(refoundedAt, (height, index) => {
+    checkType(`refoundedAt[${index}]`, height, 'bigint|number')
+    checkRange(`refoundedAt[${index}]`, Number(height), [0, Number.MAX_SAFE_INTEGER])
+    return BigInt(height)
+  })
+}
+
+/** One log of a group, with votes and a protocol of its own. All but the last have ended. */
+interface Log {
   readonly directory: string
+  readonly draft: LogGenesis
+  readonly transport: HostTransport
+  readonly lastHeight: bigint | undefined
+}
+
+interface ServiceConfig {
+  readonly logs: readonly Log[]
+  readonly machine: StateMachine
+  readonly viewMs: number
 }
 
 class Service<State, Command, Result>
@@ -81,33 +114,31 @@ class Service<State, Command, Result>
   implements Api.ConsensusService<State, Command, Result>
 {
   readonly #host: HostComponents
-  readonly #transport: HostTransport
   readonly #config: ServiceConfig
   readonly #serial = new Serial()
   /** The latest run, which stays after a stop so that its state can be read. */
   #replica: StateReplica | undefined
   /** The resources of the present run. */
   #held: AsyncDisposableStack | undefined
-  #parsed: { readonly json: string; readonly state: State } | undefined
+  /** The frozen state before the first start. */
+  #initial: unknown
 
-  constructor(host: HostComponents, transport: HostTransport, config: ServiceConfig) {
+  constructor(host: HostComponents, config: ServiceConfig) {
     super()
     this.#host = host
-    this.#transport = transport
     this.#config = config
   }
 
   get state(): Readonly<State> {
-    const json = this.#replica?.state ?? this.#config.machine.initial
-    if (this.#parsed?.json !== json) this.#parsed = { json, state: parseFrozen(json) as State }
-    return this.#parsed.state
+    const state = this.#replica?.state.frozen
+    return (state ?? (this.#initial ??= parseFrozen(this.#config.machine.initial))) as State
   }
 
   get status(): Api.ConsensusServiceStatus {
     const status = this.#replica?.status ?? { phase: 'stopped', height: 0n, unreachable: {} }
     const unreachable: Record<NodeId, string> = {
       ...status.unreachable,
-      ...this.#transport.unreachable,
+      ...this.#config.logs.at(-1)?.transport.unreachable,
     }
     return { ...status, unreachable }
   }
@@ -119,7 +150,10 @@ class Service<State, Command, Result>
       if (this.#held !== undefined) return
       this.#held = new AsyncDisposableStack()
       try {
-        this.#replica = await this.#run(this.#held)
+        let replica: StateReplica | undefined
+        for (const log of this.#config.logs) replica = await this.#run(this.#held, log, replica)
+        this.#replica = replica
+        for (const { transport } of this.#config.logs) await transport.start()
       } catch (error) {
         await this.#release()
         throw error
@@ -150,20 +184,23 @@ class Service<State, Command, Result>
     return this.#started().lineage()
   }
 
-  async #run(held: AsyncDisposableStack): Promise<StateReplica> {
-    const { directory } = this.#config
+  async #run(held: AsyncDisposableStack, log: Log, previous?: StateReplica): Promise<StateReplica> {
+    const { directory } = log
     const votes = held.use(await openVoteFolder({ folder: directory }))
     const files: Files = {
       read: (name) => readPrivateFile(join(directory, name), 2 * STATE_BYTES_MAX),
       write: (name, bytes) => replaceFile(join(directory, name), bytes),
     }
     const signer = signerOf('privateKey', this.#host.privateKey)
-    const transport = held.use(this.#transport)
-    const deps = { signer, transport, votes, files, platform: createPlatform(), emit: this.#emit }
-    const replica = new StateReplica({ ...withClockAndRandom({}), ...deps }, this.#config)
+    const transport = held.use(log.transport)
+    const emit = log.lastHeight === undefined ? this.#emit : this.#emitOfEnded
+    const deps = { signer, transport, votes, files, platform: createPlatform(), emit, previous }
+    const replica = new StateReplica(
+      { ...withClockAndRandom({}), ...deps },
+      { ...this.#config, ...log },
+    )
     held.defer(() => replica.stop())
     await replica.start()
-    await transport.start()
     return replica
   }
 
@@ -176,6 +213,11 @@ class Service<State, Command, Result>
   #started(): StateReplica {
     if (this.#replica !== undefined) return this.#replica
     throw new ConsensusClosedError(undefined, 'the service is not started: start its host first')
+  }
+
+  /** The replica of the next log reports the failure of an ended one as its own. */
+  readonly #emitOfEnded = (...event: ReplicaEvent): void => {
+    if (event[0] !== 'error') this.#emit(...event)
   }
 
   readonly #emit = (...[type, detail]: ReplicaEvent): void => {

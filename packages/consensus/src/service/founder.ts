@@ -51,8 +51,8 @@ export class Founder {
     if (choice && termsOf(deps.crypto, choice.genesis) !== termsOf(deps.crypto, draft)) {
       const members = choice.genesis.founders.map(({ signer }) => signer).join(', ')
       throw new VoteFolderError(
-        'the directory belongs to a group with another name, other members or another initial ' +
-          `state: "${choice.genesis.name}" of ${members}`,
+        'the directory belongs to a group with another name, other members, another initial ' +
+          `state or another value of incremental: "${choice.genesis.name}" of ${members}`,
       )
     }
     return new Founder(deps, new Founding(deps.crypto, draft, { seat, choice }))

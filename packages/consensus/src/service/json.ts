@@ -8,8 +8,13 @@ import { JSON_DEPTH_MAX } from '../constants.ts'
  * @throws {TypeError} JSON cannot represent it
  * @throws {RangeError} the JSON has more than `bytesMax` bytes
  */
-export function jsonOf(name: string, value: unknown, bytesMax: number): string {
-  const flaw = flawIn(value, JSON_DEPTH_MAX)
+export function jsonOf(
+  name: string,
+  value: unknown,
+  bytesMax: number,
+  depthMax: number = JSON_DEPTH_MAX,
+): string {
+  const flaw = flawIn(value, depthMax)
   if (flaw !== undefined) throw new TypeError(`${name}${flaw}`)
   const json = JSON.stringify(value)
   checkRange(`${name}'s size as JSON`, Buffer.byteLength(json), [0, bytesMax])

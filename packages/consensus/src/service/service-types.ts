@@ -29,6 +29,14 @@ export interface StateMachineInit<State, Command, Result> {
    * the command.
    */
   readonly apply: (state: State, command: Command, context: CommandContext) => Result
+  /**
+   * Makes a command cost time by what it reads and changes, and not by the size of the state.
+   * `approve` and `apply` then get a proxy of the state, which `structuredClone` refuses. It is
+   * chosen when the group is founded, is the same on all members, and never changes.
+   *
+   * @default false
+   */
+  readonly incremental?: boolean
 }
 
 export interface ConsensusServiceInit<State, Command, Result = void> extends StateMachineInit<
@@ -50,13 +58,21 @@ export interface ConsensusServiceInit<State, Command, Result = void> extends Sta
    * @default 1000
    */
   readonly viewMs?: number
+  /**
+   * The last height of each log that has lost its quorum for good, oldest first. The group goes on
+   * in a new log, from the state at the last of these heights. To add one, take the greatest
+   * `status.height` of the members, and restart them all with it. It stays for every later start.
+   *
+   * @default []
+   */
+  readonly refoundedAt?: readonly (bigint | number)[]
 }
 
 /** The commands of one member that were decided together. */
 export interface StateChange<Command> extends CommandContext {
   readonly height: bigint
   readonly commands: readonly Command[]
-  /** Its entry is the JSON `{ commands, state }`, with the SHA-256 of the new state's JSON. */
+  /** Its entry is the JSON `{ commands, state }`, with the hash of the new state. */
   readonly certificate: DecisionCertificate
 }
 

@@ -20,6 +20,7 @@ import {
   ExpiredError,
   RejectedError,
   SupersededError,
+  VoteFolderError,
 } from '../errors.ts'
 import type { Resolved } from '../verifier-types.ts'
 import { Waiters } from '../waiters.ts'
@@ -27,7 +28,8 @@ import { decode, encode, integer, pair, text } from '../wire.ts'
 import { checkNewSeat } from './new-seat.ts'
 import { Founder, type Files } from './founder.ts'
 import type { ConsensusServiceEvents, ConsensusServiceStatus, Receipt } from './service-types.ts'
-import { decodeTransition, hashOfState, STATE_KEY, type StateMachine } from './state-machine.ts'
+import { decodeTransition, STATE_KEY, type StateMachine } from './state-machine.ts'
+import type { State } from './state.ts'
 import { Submissions, type Submission } from './submissions.ts'
 import { Turns } from './turns.ts'
 
@@ -43,6 +45,8 @@ export interface StateReplicaDeps extends Resolved<Omit<ConsensusDeps, 'approve'
   readonly files: Files
   readonly platform: Platform
   readonly emit: (...event: ReplicaEvent) => void
+  /** The started replica of the log before this one, whose last state is this log's first. */
+  readonly previous?: StateReplica | undefined
 }
 
 export interface StateReplicaInit {
@@ -50,20 +54,29 @@ export interface StateReplicaInit {
   readonly draft: LogGenesis
   readonly machine: StateMachine
   readonly viewMs: number
+  /**
+   * The height at which this log has ended. The replica then approves and proposes nothing. It only
+   * learns the log up to there, and serves it to members that have lost their directory.
+   */
+  readonly lastHeight?: bigint | undefined
 }
 
 export class StateReplica {
-  /** The state after `#height`, as JSON. */
-  state: string
   readonly #deps: StateReplicaDeps
   readonly #init: StateReplicaInit
   readonly #stopping = new AbortController()
   readonly #submissions = new Submissions()
   readonly #progress = new Waiters<void>()
   readonly #turns: Turns
+  /** The replica of the previous log, until this one has taken over its state. */
+  #previous: StateReplica | undefined
   #founder: Founder | undefined
   #member: Member | undefined
+  /** The state after `#height`. */
+  #state: State
   #height = 0n
+  /** The height of the log in the directory, as it was before this run. */
+  #storedHeight = 0n
   #savedHeight = 0n
   /** Whether the log in the directory has been applied. */
   #isOpen = false
@@ -72,8 +85,13 @@ export class StateReplica {
   constructor(deps: StateReplicaDeps, init: StateReplicaInit) {
     this.#deps = deps
     this.#init = init
+    this.#previous = deps.previous
     this.#turns = new Turns({ ...deps, signal: this.#stopping.signal }, init.viewMs)
-    this.state = init.machine.initial
+    this.#state = init.machine.load(deps.previous ? '{}' : init.machine.initial)
+  }
+
+  get state(): State {
+    return this.#previous?.state ?? this.#state
   }
 
   get status(): ConsensusServiceStatus {
@@ -87,11 +105,16 @@ export class StateReplica {
     const founderDeps = { ...this.#deps, crypto: this.#deps.platform.crypto, signal }
     const founder = await Founder.open(founderDeps, this.#init.draft, createSeat(this.#deps))
     this.#founder = founder
-    const wasFounded = founder.isFounded
-    const opened = founder.found().then((genesis) => this.#open(genesis))
-    if (wasFounded) await opened
+    const { previous } = this.#deps
+    if (previous !== undefined && !founder.isFounded) previous.#checkEnd()
+    const isStored = founder.isFounded && (previous === undefined || previous.#hasEnded)
+    const opened = this.#inherit().then(async () => this.#open(await founder.found()))
+    if (isStored) this.#storedHeight = (await opened).status.height
     const run = async (member: Member): Promise<unknown> => {
-      const loops = [this.#follow(member), this.#propose(member), this.#reseat(member)]
+      const loops = [this.#follow(member)]
+      if (this.#init.lastHeight === undefined) {
+        loops.push(this.#propose(member), this.#reseat(member))
+      }
       return await Promise.all(loops.map((loop) => loop.catch(this.#fail)))
     }
     this.#work = opened.then(run, this.#fail)
@@ -132,6 +155,37 @@ export class StateReplica {
     return this.#member?.status.role === 'member' ? 'voting' : 'rejoining'
   }
 
+  get #hasEnded(): boolean {
+    return this.#isOpen && this.#height === this.#init.lastHeight
+  }
+
+  /** Returns the height up to which the decided changes count. */
+  #heightOf({ status: { height } }: Member): bigint {
+    const { lastHeight = height } = this.#init
+    return height < lastHeight ? height : lastHeight
+  }
+
+  /** Refuses an end that drops decisions. A founding needs all members, so one refusal stops it. */
+  #checkEnd(): void {
+    const { lastHeight = this.#storedHeight } = this.#init
+    if (this.#storedHeight <= lastHeight) return
+    throw new VoteFolderError(
+      `refoundedAt ends the log at height ${lastHeight}, but this member has it up to ` +
+        `${this.#storedHeight}: give all members the greatest height that any of them has`,
+    )
+  }
+
+  /** Waits for the last state of the previous log, if there is one. */
+  async #inherit(): Promise<void> {
+    const { previous } = this.#deps
+    if (previous === undefined) return
+    const { signal } = previous.#stopping
+    signal.addEventListener('abort', () => this.#fail(signal.reason))
+    await previous.#until(() => previous.#hasEnded, this.#stopping.signal)
+    this.#state = previous.#state
+    this.#previous = undefined
+  }
+
   async #open(genesis: LogGenesis): Promise<Member> {
     const { platform, emit } = this.#deps
     this.#stopping.signal.throwIfAborted()
@@ -148,7 +202,7 @@ export class StateReplica {
     member.addEventListener('evidence', ({ detail }) => emit('evidence', detail))
     member.addEventListener('approve:error', ({ detail }) => emit('approve:error', detail))
     await member.start()
-    const { height } = member.status
+    const height = this.#heightOf(member)
     await this.#restore(member)
     await this.#applyUpTo(member, height)
     this.#isOpen = true
@@ -160,19 +214,27 @@ export class StateReplica {
   async #restore(member: Member): Promise<void> {
     const bytes = await this.#deps.files.read('state')
     const saved = bytes && unlessRefused(() => decode(SAVED_STATE, bytes, bytes.length))
-    if (saved === undefined || saved[0] > member.status.height) return
-    const [height, state] = [BigInt(saved[0]), saved[1]]
+    if (saved === undefined || saved[0] > this.#heightOf(member)) return
+    const [height, state] = [BigInt(saved[0]), this.#load(saved[1])]
     for await (const { key, data } of member.decisions({ after: height - 1n, until: height })) {
-      if (key !== STATE_KEY || decodeTransition(data).state !== hashOfState(state)) continue
-      this.state = state
+      if (key !== STATE_KEY || decodeTransition(data).state !== state?.hash) continue
+      this.#state = state
       this.#height = this.#savedHeight = height
+    }
+  }
+
+  #load(json: string): State | undefined {
+    try {
+      return this.#init.machine.load(json)
+    } catch {
+      return undefined // The file is damaged, and the log has all that it held.
     }
   }
 
   async #follow(member: Member): Promise<never> {
     for (;;) {
-      await this.#until(() => member.status.height > this.#height)
-      await this.#applyUpTo(member, member.status.height)
+      await this.#until(() => this.#heightOf(member) > this.#height)
+      await this.#applyUpTo(member, this.#heightOf(member))
     }
   }
 
@@ -190,7 +252,7 @@ export class StateReplica {
   async #apply(decision: Decision): Promise<void> {
     const { height, proposer, certificate, data } = decision
     try {
-      this.state = this.#init.machine.run(this.state, decision, 'decided')
+      this.#init.machine.run(this.#state, decision, 'decided').commit()
     } catch (cause) {
       throw new DivergedError(Number(height) + 1, { cause })
     }
@@ -202,7 +264,7 @@ export class StateReplica {
     }
     if (height - this.#savedHeight < STATE_SAVE_HEIGHTS) return
     this.#savedHeight = height
-    await this.#deps.files.write('state', encode(SAVED_STATE, [Number(height), this.state]))
+    await this.#deps.files.write('state', encode(SAVED_STATE, [Number(height), this.#state.json]))
   }
 
   /**
@@ -210,10 +272,11 @@ export class StateReplica {
    * superseded, and the member has cancelled this call and ignores its answer.
    */
   async #approve(proposal: Proposal, signal: AbortSignal): Promise<true> {
-    await this.#until(() => this.#isOpen && this.#height >= proposal.after, signal)
+    const isLive = this.#init.lastHeight === undefined
+    await this.#until(() => isLive && this.#isOpen && this.#height >= proposal.after, signal)
     if (proposal.key === STATE_KEY) await this.#turns.wait(proposal.proposer, signal)
     signal.throwIfAborted()
-    if (proposal.key === STATE_KEY) this.#init.machine.run(this.state, proposal, 'proposed')
+    if (proposal.key === STATE_KEY) this.#init.machine.run(this.#state, proposal, 'proposed')
     else checkNewSeat(proposal, this.lineage())
     return true
   }
@@ -236,7 +299,7 @@ export class StateReplica {
   async #proposeBatch(member: Member, batch: readonly Submission[]): Promise<void> {
     const self: NodeId = this.#deps.transport.self
     const commands = batch.flatMap(({ command }) => command ?? [])
-    const { data, outcomes } = this.#init.machine.draft(this.state, commands, self)
+    const { data, outcomes } = this.#init.machine.draft(this.#state, commands, self)
     const decision = await this.#decide(member, { key: STATE_KEY, data }).catch(errorOf)
     this.#stopping.signal.throwIfAborted()
     if (decision === undefined) return this.#turns.claim(Number(this.#height))

@@ -51,6 +51,33 @@ test('four hosts agree, and one returns with its directory and then without', as
   expect(Object.keys(services[0]!.status.unreachable)).toEqual([sites[1]!.id])
 })
 
+test('a group that has lost two directories at once goes on from the surviving log', async () => {
+  const sites = await createSites(4)
+  const startAll = async (refoundedAt: bigint[]) => {
+    const init = { incremental: true, refoundedAt }
+    const hosts = await Promise.all(sites.map((site) => startMember(site, sites, init)))
+    const stop = () => Promise.all(hosts.map(async (host) => host.stop()))
+    return { stop, services: hosts.map(({ services }) => services.service) }
+  }
+  const lose = (at: number) => rm(join(folder, sites[at]!.id), { recursive: true })
+  const first = await startAll([])
+  await first.services[3]!.submit('a')
+  const { height } = await first.services[3]!.submit('b')
+  await first.stop()
+  await Promise.all([0, 1].map(lose))
+  await expect(
+    startMember(sites[3]!, sites, { incremental: true, refoundedAt: [1] }),
+  ).rejects.toThrow('refoundedAt ends the log at height 1, but this member has it up to 2')
+  const second = await startAll([height])
+  expect(await second.services[0]!.submit('c')).toMatchObject({ result: 3, height: 1n })
+  await second.stop()
+  await lose(3)
+  const { services } = await startAll([height])
+  expect(services[0]!.state).toEqual(['a', 'b', 'c'])
+  await services[3]!.ready()
+  expect(services[3]!.state).toEqual(['a', 'b', 'c'])
+})
+
 test('the state is frozen, private on disk, and restored when the host starts', async () => {
   const [site] = (await createSites(1)) as [Site]
   const first = await startMember(site, [site])
@@ -83,7 +110,12 @@ test('a host that does not fit the members or the directory does not start', asy
   const host = await startMember(site, [site])
   await host.services.service.ready()
   await host.stop()
-  for (const init of [{ initial: [1] }, { name: 'other' }, { members: [site.id, other.id] }]) {
+  for (const init of [
+    { initial: [1] },
+    { name: 'other' },
+    { members: [site.id, other.id] },
+    { incremental: true },
+  ]) {
     await expect(startMember(site, [site], init)).rejects.toMatchObject(code('FOLDER'))
   }
   await writeFile(join(folder, site.id, 'genesis'), 'damaged')
@@ -114,7 +146,7 @@ test('members with different initial states found nothing, and say why', async (
     .poll(() => host!.services.service.status, PATIENCE)
     .toMatchObject({
       phase: 'founding',
-      unreachable: { [sites[1]!.id]: 'it has other members, or another initial state' },
+      unreachable: { [sites[1]!.id]: expect.stringMatching(/another initial state/) as string },
     })
 })
 

@@ -5,7 +5,8 @@ import { Member } from '../../src/consensus.ts'
 import { COMMAND_BYTES_MAX, STATE_SAVE_HEIGHTS, SUBMISSIONS_MAX } from '../../src/constants.ts'
 import { createPlatform } from '../../src/create-consensus.ts'
 import * as api from '../../src/index.ts'
-import { hashOfState, STATE_KEY } from '../../src/service/state-machine.ts'
+import { STATE_KEY } from '../../src/service/state-machine.ts'
+import { hashOfState } from '../../src/service/state.ts'
 import { code } from '../group-kit.ts'
 import { Replicas, TOTAL } from './replica-kit.ts'
 
@@ -17,7 +18,7 @@ describe('commands', () => {
     const calls = Array.from({ length: 40 }, (_, at) => replicas.submit(at % 4, 1))
     const receipts = await replicas.group.run(Promise.all(calls))
     expect(new Set(receipts.map(({ result }) => result)).size).toBe(40)
-    expect(replicas.all.map(({ state }) => state)).toEqual(Array(4).fill(stateOf(40)))
+    expect(replicas.all.map(({ state }) => state.json)).toEqual(Array(4).fill(stateOf(40)))
     expect(replicas.events[0]).toHaveLength(4)
     expect(replicas.events[3]).toMatchObject(
       replicas.events[0]!.map(([type, detail]) => [type, { ...detail, certificate: {} }]),
@@ -103,7 +104,7 @@ describe('commands', () => {
     const replicas = await new Replicas(1, { ...TOTAL, ...(rules as object) }).start()
     await expect(replicas.group.run(replicas.submit(0, 1))).rejects.toThrow(message)
     await replicas.ready(0)
-    expect(replicas.at(0).state).toBe(stateOf(0))
+    expect(replicas.at(0).state.json).toBe(stateOf(0))
   })
 
   test('a member with another apply reports it, and stops when the others decide', async () => {
@@ -115,7 +116,7 @@ describe('commands', () => {
       ['approve:error', {}],
       ['error', code('DIVERGED')],
     ])
-    expect([replicas.at(3).status.phase, replicas.at(3).state]).toEqual(['failed', stateOf(0)])
+    expect([replicas.at(3).status.phase, replicas.at(3).state.json]).toEqual(['failed', stateOf(0)])
     await expect(replicas.submit(3, 1)).rejects.toMatchObject({
       ...code('CLOSED'),
       cause: code('DIVERGED'),
@@ -132,7 +133,7 @@ describe('commands', () => {
     await expect(aborted).rejects.toThrow('enough')
     await replicas.start([1, 2, 3])
     await replicas.group.run(Promise.all(calls))
-    expect(replicas.at(0).state).toBe(stateOf(SUBMISSIONS_MAX - 1))
+    expect(replicas.at(0).state.json).toBe(stateOf(SUBMISSIONS_MAX - 1))
     const late = expect(replicas.submit(0, 1)).rejects.toMatchObject(code('CLOSED'))
     await replicas.stop(0)
     await late
@@ -149,23 +150,26 @@ describe('commands', () => {
 })
 
 describe('directories', () => {
-  test('a restart applies only what follows the saved state, unless that is damaged', async () => {
-    let applied = 0
-    const apply: typeof TOTAL.apply = (...args) => (applied++, TOTAL.apply(...args))
-    const replicas = await new Replicas(1, { ...TOTAL, apply }).start()
-    const total = STATE_SAVE_HEIGHTS + 2
-    for (let count = 0; count < total; count++) await replicas.group.run(replicas.submit(0, 1))
-    const restart = async (): Promise<unknown> => {
-      applied = 0
-      await replicas.start()
-      return [applied, replicas.at(0).state]
-    }
-    expect(await restart()).toEqual([2, stateOf(total)])
-    const saved = replicas.files[0]!.get('state')!
-    saved[saved.length - 2]! ^= 1
-    expect(await restart()).toEqual([total, stateOf(total)])
-    expect(replicas.events[0]).toHaveLength(total)
-  })
+  test.each([false, true])(
+    'a restart applies only what follows a sound saved state: %s',
+    async (incremental) => {
+      let applied = 0
+      const apply: typeof TOTAL.apply = (...args) => (applied++, TOTAL.apply(...args))
+      const replicas = await new Replicas(1, { ...TOTAL, apply, incremental }).start()
+      const total = STATE_SAVE_HEIGHTS + 2
+      for (let count = 0; count < total; count++) await replicas.group.run(replicas.submit(0, 1))
+      const restart = async (): Promise<unknown> => {
+        applied = 0
+        await replicas.start()
+        return [applied, replicas.at(0).state.json]
+      }
+      expect(await restart()).toEqual([2, stateOf(total)])
+      const saved = replicas.files[0]!.get('state')!
+      saved[saved.length - 2]! ^= 1
+      expect(await restart()).toEqual([total, stateOf(total)])
+      expect(replicas.events[0]).toHaveLength(total)
+    },
+  )
 
   test.each([3, 4])(
     '%i members lose their directories in turn, and vote only later',
@@ -177,9 +181,34 @@ describe('directories', () => {
         const openHeight = await replicas.wipe(at)
         await replicas.start([at])
         await replicas.ready(at)
-        expect(replicas.at(at).state).toBe(stateOf(loss + 1))
+        expect(replicas.at(at).state.json).toBe(stateOf(loss + 1))
         expect(replicas.votedAt(at)[0]).toBe(openHeight + 1)
       }
+    },
+  )
+
+  test.each([false, true])(
+    'a rolling restart that waits for ready loses no command, with lost directories: %s',
+    async (isLost) => {
+      const replicas = await new Replicas(4, { ...TOTAL, incremental: true }).start()
+      const calls: Promise<api.Receipt<unknown>>[] = []
+      for (const at of [0, 1, 2, 3]) {
+        // The other members are in the middle of their commands when this one stops.
+        calls.push(...[1, 2, 3].map((step) => replicas.submit((at + step) % 4, 1)))
+        await replicas.group.run(Promise.race(calls.slice(-3)))
+        void Promise.allSettled(calls)
+        if (isLost) await replicas.wipe(at)
+        await replicas.start([at])
+        await replicas.ready(at)
+      }
+      const ends = await replicas.group.run(Promise.allSettled(calls))
+      const results = ends.flatMap((end) => ('value' in end ? [end.value.result as number] : []))
+      await replicas.ready(0)
+      const { total } = replicas.at(0).state.frozen as { total: number }
+      expect(results.length).toBeGreaterThanOrEqual(4)
+      expect(new Set(results).size).toBe(results.length)
+      expect(total).toBeGreaterThanOrEqual(Math.max(...results))
+      expect(total).toBeLessThanOrEqual(calls.length)
     },
   )
 
@@ -210,7 +239,10 @@ describe('directories', () => {
     expect(replicas.at(0).status.phase).toBe('founding')
     await replicas.start([3])
     await replicas.group.clock.advance(10_000)
-    expect([replicas.at(0).status.phase, replicas.at(0).state]).toEqual(['rejoining', stateOf(1)])
+    expect([replicas.at(0).status.phase, replicas.at(0).state.json]).toEqual([
+      'rejoining',
+      stateOf(1),
+    ])
   })
 
   test('a failed write stops the member, and its calls name the cause', async () => {
