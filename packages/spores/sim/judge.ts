@@ -189,6 +189,9 @@ export class Judge {
         return this.#server(group, command, result)
       case 'open-session':
       case 'open-spaces':
+      case 'open-extensions':
+      case 'set-quota':
+      case 'expire':
       case 'compact':
         return
     }
@@ -246,6 +249,8 @@ function describeResult(result: CommandResult | undefined): string {
       return `${one.succeeded ? 'transacted' : 'differs'} ${one.revision}`
     case 'granted':
       return `granted ${one.leaseId}`
+    case 'incremented':
+      return `incremented ${one.value} ${one.revision}`
     case 'revoked':
     case 'applied':
       return one.type

@@ -5,8 +5,11 @@ import { Replica, type ReplicaDeps, type ReplicaInit } from './replica.ts'
 import type { Marks } from './witness/marks.ts'
 
 type Deps = PrimaryDeps &
-  Pick<ReplicaDeps, 'log' | 'loop' | 'probe'> & { readonly marks: Marks | undefined }
-type Init = PrimaryInit & Pick<ReplicaInit, 'group' | 'state'> & { readonly logFolder: string }
+  Pick<ReplicaDeps, 'log' | 'loop' | 'probe' | 'probeExtensions'> & {
+    readonly marks: Marks | undefined
+  }
+type Init = PrimaryInit &
+  Pick<ReplicaInit, 'group' | 'state' | 'extensions'> & { readonly logFolder: string }
 
 /** Creates the replica of an open log from the arguments of `createPrimary` and their defaults. */
 export async function createReplica(deps: Deps, init: Init): Promise<Replica> {

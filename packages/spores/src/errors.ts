@@ -60,6 +60,25 @@ export class NotKeeperError extends KnownError<typeof NotKeeperError> {
   }
 }
 
+/** A call needs a newer version than some member runs, or is known to run. Nothing was changed. */
+export class MixedVersionsError extends KnownError<typeof MixedVersionsError> {
+  static readonly kind = { name: 'MixedVersionsError', code: 'ERR_SPORES_MIXED_VERSIONS' } as const
+
+  constructor(reason: string) {
+    super(`ttlMs and increment need this version on all members, but ${reason}: update or start it`)
+  }
+}
+
+/** A key cannot be incremented. Nothing was changed. */
+export class CounterError extends KnownError<typeof CounterError> {
+  static readonly kind = { name: 'CounterError', code: 'ERR_SPORES_COUNTER' } as const
+
+  constructor(why: 'not-integer' | 'overflow') {
+    const what = why === 'overflow' ? 'the sum would be' : 'its value is'
+    super(`cannot increment the key, because ${what} no safe integer: put or delete it`)
+  }
+}
+
 /** Another open store uses the directory. */
 export class StoreInUseError extends KnownError<typeof StoreInUseError> {
   static readonly kind = { name: 'StoreInUseError', code: 'ERR_SPORES_IN_USE' } as const

@@ -9,7 +9,21 @@
 export { openStore } from './store/open-store.ts'
 export { connectStore } from './store/connect-store.ts'
 export type { ConnectOptions, StoreClient } from './store/store-types.ts'
-export type { Store, StoreChange, StoreOptions } from './store/store-types.ts'
+export type { Store, StoreOptions } from './store/store-types.ts'
+export type {
+  IncrementOptions,
+  JsonCalls,
+  JsonChange,
+  JsonItem,
+  KeyCalls,
+  ListOptions,
+  ListPage,
+  StoreChange,
+  StoreItem,
+  TtlOptions,
+  ValueCalls,
+} from './store/key-types.ts'
+export type { StoreCommand, StoreOperation } from './core/extensions/model.ts'
 export type { FencedCalls, FencedLock, FencedWork, FencedWrites } from './fenced-writes.ts'
 export type {
   Candidate,
@@ -146,7 +160,9 @@ export { createPrimaryTransports, type TransportSource } from './transports.ts'
 export { createWritePolicy, factKey, OPEN_POLICY, type WritePolicyDeps } from './write-policy.ts'
 export {
   BackupDamagedError,
+  CounterError,
   ForeignDirectoryError,
+  MixedVersionsError,
   NotKeeperError,
   NotKeeperError as NotReplicaError,
   PrimaryExistsError,

@@ -14,6 +14,7 @@ import {
   openDiskLog,
   ReadDroppedError,
 } from '@mycelium/raft'
+import { askExtensions } from './client/extensions-opener.ts'
 import type { GroupClient } from './client/primary-client.ts'
 import {
   ATTACH_EVERY_MS,
@@ -40,7 +41,7 @@ import type { KeySpaces } from './key-spaces.ts'
 import type { LeaseLoop } from './lease-loop.ts'
 import type { PrimaryDeps, PrimaryInit } from './primary-init.ts'
 import { type PrimaryStatus, statusOf } from './primary-status.ts'
-import type { Replica } from './replica.ts'
+import type { Replica, ReplicaDeps } from './replica.ts'
 import { judgeMeeting, RivalGroups } from './rival-groups.ts'
 import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from './wire.ts'
 import { type Marks, openMarks } from './witness/marks.ts'
@@ -187,11 +188,16 @@ export class LocalReplica {
       const asked = this.askPeer(node, [{ type: 'spaces', isWanted: false }])
       void asked.then((answers) => settle(answers.length > 0))
     }
+    const probeExtensions: ReplicaDeps['probeExtensions'] = (node, settle) => {
+      const asked = askExtensions(async (one) => (await this.askPeer(node, [one]))[0], false)
+      void asked.then((answer) => settle(typeof answer === 'string' ? answer : 'able'))
+    }
+    const probes = { probe, probeExtensions }
     const hasDiskFault = (node: NodeId): boolean =>
       (node === transports.raft.self && this.#isLogMissing) ||
       this.#deps.hasDiskFault?.(node) === true
     const replica = await createReplica(
-      { ...this.#deps, log, loop: this.#parts.loop, marks: this.#marks, probe, hasDiskFault },
+      { ...this.#deps, log, loop: this.#parts.loop, marks: this.#marks, ...probes, hasDiskFault },
       { ...this.#init, group, logFolder, state: { spaces: { observer: this.#parts.spaces } } },
     )
     replica.raft.observe({ restored: () => this.#parts.spaces.restored() })

@@ -3,7 +3,6 @@ import {
   type AbortOptions,
   type Defaulted,
   KeyValueClosedError,
-  type KeyValueState,
   type Logger,
   type NodeId,
 } from '@mycelium/interface'
@@ -19,6 +18,7 @@ import type { AskedRequest } from './core/primary-server.ts'
 import { ForeignDirectoryError, PrimaryRefusedError } from './errors.ts'
 import { type FencedCalls, withFencedLock } from './fenced-writes.ts'
 import { type KeySpace, KeySpaces } from './key-spaces.ts'
+import type { FeaturesInit } from './leader-features.ts'
 import { LeaseLoop } from './lease-loop.ts'
 import { LocalReplica } from './local-replica.ts'
 import {
@@ -45,6 +45,7 @@ export function createPrimary(
 
 /** A node whose replica also serves requests that have not come over its transports. */
 export interface ServingPrimary extends Primary, WithKeySpaces {
+  readonly state: GroupClient
   /** Serves the requests of an authenticated node. */
   serve(
     from: NodeId,
@@ -53,14 +54,16 @@ export interface ServingPrimary extends Primary, WithKeySpaces {
   ): Promise<readonly PrimaryAnswer[]>
 }
 
-/** Like {@link createPrimary}, without the shortcuts. */
+/** Like {@link createPrimary}, without the shortcuts. With `extensions`, it can be a store. */
 export function createServingPrimary(
   deps: Parameters<typeof createPrimary>[0],
   init: PrimaryInit,
+  extensions?: FeaturesInit['extensions'],
 ): ServingPrimary {
   checkPrimaryArguments(deps, init)
   const { logger = { log: (): void => {} } } = deps
-  return new NodePrimary(withClockAndRandom({ ...deps, logger }, createUptimeClock), init)
+  const all = withClockAndRandom({ ...deps, logger }, createUptimeClock)
+  return new NodePrimary(all, { ...init, extensions })
 }
 
 class NodePrimary implements ServingPrimary {
@@ -73,7 +76,7 @@ class NodePrimary implements ServingPrimary {
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
 
-  constructor(deps: PrimaryDeps, init: PrimaryInit) {
+  constructor(deps: PrimaryDeps, init: PrimaryInit & FeaturesInit) {
     const { clock, random, logger, transports } = deps
     this.#deps = deps
     // This connects the node's lease client to its own lease server.
@@ -115,7 +118,7 @@ class NodePrimary implements ServingPrimary {
     this.#local = new LocalReplica(deps, parts, init)
   }
 
-  get state(): KeyValueState {
+  get state(): GroupClient {
     return this.#client
   }
 

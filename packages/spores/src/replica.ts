@@ -31,12 +31,17 @@ import type {
 } from './core/model.ts'
 import { type AskedRequest, PrimaryServer, type WritePolicy } from './core/primary-server.ts'
 import { PrimaryState, type PrimaryStateInit } from './core/primary-state.ts'
-import { LeaderSpaces, type LeaderSpacesPorts } from './core/spaces/leader-spaces.ts'
 import { Stall } from './core/stall.ts'
 import { isWitness, machinesOf } from './core/witness-names.ts'
 import { NotKeeperError } from './errors.ts'
 import type { GroupName } from './group.ts'
 import { groupStatusOf } from './group-status.ts'
+import {
+  createLeaderFeatures,
+  type FeatureProbes,
+  type FeaturesInit,
+  type LeaderFeatures,
+} from './leader-features.ts'
 import type { LeaseLoop } from './lease-loop.ts'
 import { LeaseSwitch } from './lease-switch.ts'
 import { PeerProbes, type WatchMachine } from './peer-probes.ts'
@@ -45,7 +50,7 @@ import type { ThirdDeps } from './witness-types.ts'
 import { WitnessVoters, type WitnessVotersDeps } from './witness/witness-voters.ts'
 import { encodeCommand } from './wire.ts'
 
-export interface ReplicaDeps {
+export interface ReplicaDeps extends FeatureProbes {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -59,8 +64,6 @@ export interface ReplicaDeps {
   readonly log: MemberLog
   /** If absent, the replica never acts for a witness. */
   readonly third?: ThirdDeps & Pick<WitnessVotersDeps, 'marks' | 'transport'>
-  /** If absent, no other node is assumed to support key spaces. */
-  readonly probe?: LeaderSpacesPorts['probe']
   /** Returns whether a node's disk is faulty, according to a check or the node's own report. */
   readonly hasDiskFault?: (node: NodeId) => boolean
   /** Returns whether a node is about to be switched off. */
@@ -80,7 +83,7 @@ export interface ReplicaDeps {
   readonly nextTurn?: (callback: () => void) => void
 }
 
-export interface ReplicaInit {
+export interface ReplicaInit extends FeaturesInit {
   readonly group: GroupName
   readonly votersMax: number
   readonly votersMin?: number | undefined
@@ -127,10 +130,13 @@ export class Replica implements LocalServer, AsyncDisposable {
     this.raft = this.#createMember(init)
     this.probes = this.#createProbes(init)
     const { state } = this
-    const spaces = this.#createLeaderSpaces()
-    this.#members = this.#createMembership(init, spaces)
+    const { spaces, extensions, admits } = createLeaderFeatures(deps, this, {
+      ...init,
+      replicas: (now) => this.#members.others(now),
+    })
+    this.#members = this.#createMembership(init, admits)
     this.#server = new PrimaryServer(
-      { state, policy, members: this.#members, spaces },
+      { state, policy, members: this.#members, spaces, extensions },
       {
         propose: (command, bytes, settle) => {
           this.raft.submit(bytes ?? encodeCommand(command), (outcome) => {
@@ -186,12 +192,11 @@ export class Replica implements LocalServer, AsyncDisposable {
 
   #createMembership(
     { group, votersMax, votersMin, replaceAfterMs }: ReplicaInit,
-    spaces: LeaderSpaces,
+    admits: LeaderFeatures['admits'],
   ): LeaderMembership {
     const { logger, isDrained, siteOf } = this.#deps
     const { state, witnesses } = this
     const status = (): GroupStatus => groupStatusOf(this.raft.status())
-    const admits = spaces.admits.bind(spaces)
     const isFaulty = (node: NodeId): boolean => this.isFaulty(node)
     const items = (prefix: string): ReturnType<typeof itemsOf> => itemsOf(state, prefix)
     return new LeaderMembership(
@@ -217,21 +222,6 @@ export class Replica implements LocalServer, AsyncDisposable {
       this.#endSolo = undefined
     }
     await this.raft.proposeChange(change)
-  }
-
-  #createLeaderSpaces(): LeaderSpaces {
-    const { raft, state } = this
-    return new LeaderSpaces({
-      spaces: () => state.spaces,
-      replicas: (now) => this.#members.others(now),
-      probe: this.#deps.probe ?? ((_, settle) => settle(false)),
-      propose: (command, settle) => {
-        raft.submit(encodeCommand(command), ({ kind }) => {
-          settle(kind === 'forwarded' ? 'unknown' : kind)
-        })
-      },
-      confirm: (settle) => raft.whenReadable((outcome) => settle(outcome === 'readable')),
-    })
   }
 
   #createWitnessVoters({ tickMs, electionTicks }: ReplicaInit): WitnessVoters | undefined {

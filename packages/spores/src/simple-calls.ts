@@ -66,20 +66,27 @@ export function createSimpleCalls(deps: SimpleCallsDeps): SimpleCalls {
       const found = await state.get(key, options)
       return found && textOf(key, found.value)
     },
-    delete: async (key, options) => {
-      const isAbsent = [{ key, modRevision: 0n }]
-      const failure = [{ type: 'delete', range: { key } }] as const
-      return !(await state.transact({ compare: isAbsent, success: [], failure }, options)).succeeded
-    },
+    delete: (key, options) => deleteKey(state, key, options),
     lock: (name, work, options) => withLock(leases, name, work, options),
   }
+}
+
+/** Resolves to whether the key existed. */
+export async function deleteKey(
+  state: KeyValueState,
+  key: string,
+  options: AbortOptions | undefined,
+): Promise<boolean> {
+  const isAbsent = [{ key, modRevision: 0n }]
+  const failure = [{ type: 'delete', range: { key } }] as const
+  return !(await state.transact({ compare: isAbsent, success: [], failure }, options)).succeeded
 }
 
 export function putOf(key: string, value: string | Uint8Array, leaseId?: bigint): Mutation {
   return { type: 'put', key, value: bytesOf(value), ...(leaseId !== undefined && { leaseId }) }
 }
 
-function bytesOf(value: string | Uint8Array): Uint8Array {
+export function bytesOf(value: string | Uint8Array): Uint8Array {
   checkType('value', value, 'string|bytes')
   if (typeof value !== 'string') return value
   if (value.isWellFormed()) return new TextEncoder().encode(value)

@@ -3,7 +3,7 @@
  * `@mycelium/raft`. Each value has exactly one accepted encoding, and every length is checked
  * before memory is allocated. Kind numbers are never reused: append only.
  */
-import { type NodeId, RANGE_LIMIT_MAX } from '@mycelium/interface'
+import { checkRange, type NodeId, RANGE_LIMIT_MAX } from '@mycelium/interface'
 import { checkType } from '@mycelium/interface/arguments'
 import { ByteReader, ByteWriter, WireError } from '@mycelium/raft/core'
 import {
@@ -15,6 +15,7 @@ import {
   SPACE_CHANGE_BYTES_MAX,
 } from './constants.ts'
 import { NAME_BOUNDS, readAnswer, readNode, writeAnswer } from './core/answer-codec.ts'
+import { QUOTA_BYTES_MAX } from './core/extensions/model.ts'
 import type { Candidate, Command, PrimaryAnswer, PrimaryRequest } from './core/model.ts'
 import { readOperation, readRange, writeOperation, writeRange } from './core/operation-codec.ts'
 import { readSigned, SPACE_NAME_BOUNDS, writeSigned } from './core/spaces/change-codec.ts'
@@ -52,7 +53,17 @@ function checkMessage({ length }: ByteWriter): void {
  * The first two are also requests, with the same numbers in both lists. A client's bytes are
  * proposed unchanged, except that its node id is inserted after the kind.
  */
-const COMMANDS = ['open-session', 'client', 'server', 'compact', 'restored', 'open-spaces'] as const
+const COMMANDS = [
+  'open-session',
+  'client',
+  'server',
+  'compact',
+  'restored',
+  'open-spaces',
+  'open-extensions',
+  'set-quota',
+  'expire',
+] as const
 const REQUESTS = [
   'open-session',
   'execute',
@@ -64,6 +75,7 @@ const REQUESTS = [
   'change-members',
   'spaces',
   'space-lease',
+  'extensions',
 ] as const
 
 /**
@@ -89,6 +101,14 @@ export function encodeCommand(command: Command): Uint8Array {
       writer.bigint(command.revision)
       break
     case 'open-spaces':
+    case 'open-extensions':
+      break
+    case 'set-quota':
+      checkRange('quotaBytes', command.quotaBytes, [0, QUOTA_BYTES_MAX])
+      writer.number(command.quotaBytes)
+      break
+    case 'expire':
+      writer.number(command.atMs)
       break
     case 'restored':
       if (command.generation > GENERATION_MAX) {
@@ -136,7 +156,12 @@ function readCommand(reader: ByteReader): Command {
     case 'compact':
       return { type, revision: reader.bigint() }
     case 'open-spaces':
+    case 'open-extensions':
       return { type }
+    case 'set-quota':
+      return { type, quotaBytes: reader.number(QUOTA_BYTES_MAX) }
+    case 'expire':
+      return { type, atMs: reader.number() }
     case 'restored':
       return { type, generation: reader.number(GENERATION_MAX) }
   }
@@ -220,6 +245,7 @@ function writeRequest(writer: ByteWriter, request: PrimaryRequest): void {
       writer.number(MEMBERS_CHANGES.indexOf(request.change.type))
       return writer.text(request.change.node, NAME_BOUNDS)
     case 'spaces':
+    case 'extensions':
       return writer.flag(request.isWanted)
     case 'space-lease':
       writer.text(request.space, SPACE_NAME_BOUNDS)
@@ -272,6 +298,7 @@ function readRequest(reader: ByteReader): PrimaryRequest {
       return { type, change }
     }
     case 'spaces':
+    case 'extensions':
       return { type, isWanted: reader.flag() }
     case 'space-lease': {
       const [space, lease] = [reader.text(SPACE_NAME_BOUNDS), readSigned(reader)]

@@ -69,7 +69,7 @@ describe('a command', () => {
 
   it.each([
     ['nothing', []],
-    ['no such command', [6]],
+    ['no such command', [9]],
     ['left over', [0, 1, 110, 0]],
     ['a node without a name', [0, 0]],
     ['cut off', [1, 1, 110, ...executed.slice(1, -1)]],

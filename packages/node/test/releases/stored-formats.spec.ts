@@ -70,6 +70,7 @@ const COUNTED = {
 const NOT_STORED = [
   /wire\.ts$|^(ram|rhizomorph)\/|^endophyte\/src\/(guard|core\/migration-stream)\.ts$/,
   /^images\/src\/(compose|guest)\//,
+  /^spores\/src\/core\/extensions\//,
   /^identity\/src\/backup\.ts$/,
   /^vms\/src\/core\/cloud-seed\.ts$/,
 ]
@@ -90,10 +91,13 @@ function newestIn(path: string): number {
   return Math.max(0, ...marks.flatMap(([, list = '']) => list.split(',').map(Number)))
 }
 
-/** Counts the members of a union or a list, each of which begins a line. */
+/**
+ * Counts the members of a union or a list, each of which begins a line. `StoreCommand` and
+ * `StoreOperation` do not count: only a member of `openStore` writes them, and no daemon.
+ */
 function kindsIn([path, start]: readonly [string, string]): number {
   const [declaration] = sourceOf(path).split(start)[1]?.split('\n\n') ?? []
-  return declaration?.match(/^ {2}['|]/gm)?.length ?? 0
+  return declaration?.match(/^ {2}['|](?! Store)/gm)?.length ?? 0
 }
 
 // The daemons of that release refuse an upgrade or its undo if these numbers differ from theirs.

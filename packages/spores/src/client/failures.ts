@@ -12,6 +12,7 @@ import {
 } from '@mycelium/interface'
 import { REVISION_BYTES_MAX } from '../constants.ts'
 import type { OperationRefusal, PrimaryAnswer, PrimaryFailure } from '../core/model.ts'
+import { CounterError } from '../errors.ts'
 
 /** @param revision - the revision that the request named, or 0n for none */
 export function failureError(why: PrimaryFailure, revision: Revision): Error {
@@ -43,13 +44,24 @@ export function refusalError(why: OperationRefusal): Error {
     case 'full':
       return new KeyValueFullError('its quota is reached')
     case 'too-large':
-      // The exact size is unknown, because counting stopped at the limit.
-      return new KeyValueTooLargeError('transaction', REVISION_BYTES_MAX + 1, REVISION_BYTES_MAX)
+      return tooManyChanges()
+    case 'not-integer':
+    case 'overflow':
+      return new CounterError(why.code)
     case 'leases-full':
       return new KeyValueFullError('the limit of leases is reached')
     case 'session-lost':
       return new KeyValueOutcomeUnknownError('the client session was evicted')
   }
+}
+
+function tooManyChanges(): Error {
+  // The exact size is unknown, because counting stopped at the limit.
+  const error = new KeyValueTooLargeError('transaction', REVISION_BYTES_MAX + 1, REVISION_BYTES_MAX)
+  error.message =
+    `too large: a transaction changes, and a lease holds, at most ${REVISION_BYTES_MAX} bytes, ` +
+    'or about 20,000 keys: delete a larger range in pages, as deletePrefix of a store does'
+  return error
 }
 
 /** Describes why a response is not the expected one. */

@@ -18,6 +18,7 @@ import {
 import { ABORT_OPTIONS, checkFactory, checkType, givenOptions } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { MEMBER_NAME_BYTES_MAX, POLLS_UNDER_WAY, WATCHES_MAX } from '../constants.ts'
+import { isStoreOperation } from '../core/extensions/model.ts'
 import type { Operation, OperationResult, PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
 import {
   checkKey,
@@ -28,6 +29,7 @@ import {
   checkWatchOptions,
   isLeaseId,
 } from './check-arguments.ts'
+import { ExtensionsOpener } from './extensions-opener.ts'
 import { refusalError } from './failures.ts'
 import { GroupCaller } from './group-caller.ts'
 import { PollSlots } from './poll-slots.ts'
@@ -69,6 +71,7 @@ type RangeRequest = Extract<PrimaryRequest, { readonly type: 'range' }>
 export class GroupClient implements PrimaryClient {
   readonly #deps: PrimaryClientDeps
   readonly #caller: GroupCaller
+  readonly #extensions: ExtensionsOpener
   readonly #slots: PollSlots
   readonly #watches = new Set<WatchFeed>()
   /** The highest revision returned so far. Stale reads never go back before it. */
@@ -77,6 +80,7 @@ export class GroupClient implements PrimaryClient {
   constructor(deps: PrimaryClientDeps, init: PrimaryClientInit) {
     this.#deps = deps
     this.#caller = new GroupCaller(deps, init)
+    this.#extensions = new ExtensionsOpener(this.#caller)
     const pollsMax = init.pollsMax ?? POLLS_UNDER_WAY
     if (!Number.isSafeInteger(pollsMax) || pollsMax < 0) {
       throw new RangeError(`pollsMax must be an integer of 0 or more, got ${pollsMax}`)
@@ -104,7 +108,6 @@ export class GroupClient implements PrimaryClient {
     const result = await this.execute(operation, bytes + parts * PART_HEAD_BYTES, options)
     if (result.type !== 'transacted') throw unexpected(result)
     const { succeeded, revision } = result
-    this.#saw(revision)
     return { succeeded, revision }
   }
 
@@ -218,8 +221,10 @@ export class GroupClient implements PrimaryClient {
     bytes: number,
     { signal }: AbortOptions,
   ): Promise<OperationResult> {
+    if (isStoreOperation(operation) && !this.#extensions.isOpen) await this.#extensions.open(signal)
     const result = await this.#caller.execute(operation, bytes, signal)
     if (result.type === 'refused') throw refusalError(result.why)
+    if ('revision' in result) this.#saw(result.revision)
     return result
   }
 
@@ -276,6 +281,6 @@ export class GroupClient implements PrimaryClient {
   }
 }
 
-function unexpected({ type }: { readonly type: string }): Error {
+export function unexpected({ type }: { readonly type: string }): Error {
   return new KeyValueUnavailableError(`unexpected response: ${type}`)
 }

@@ -1,5 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
-import { spareInternalKeys } from './internal-keys.ts'
+import { denialOf, isInternalKey, spareInternalKeys } from './internal-keys.ts'
 import type { MembersChange, Operation } from './model.ts'
 
 /** Decides who may write what. Under every policy, no client changes the store's own keys. */
@@ -22,8 +22,10 @@ export function allowedOperation(
   asked: Operation,
 ): Operation | string {
   const reason = policy.refusal(from, asked)
-  if (reason !== undefined || asked.type !== 'transact') return reason ?? asked
+  if (reason !== undefined) return reason
+  if (asked.type === 'increment') return isInternalKey(asked.key) ? denialOf(asked.key) : asked
+  if (!('transaction' in asked)) return asked
   const transaction = spareInternalKeys(asked.transaction)
   if (typeof transaction === 'string') return transaction
-  return transaction === asked.transaction ? asked : { type: 'transact', transaction }
+  return transaction === asked.transaction ? asked : { ...asked, transaction }
 }

@@ -14,9 +14,16 @@ const REQUESTS = new Set<PrimaryRequest['type']>([
   'keep-alive',
   'poll',
   'members',
+  'extensions',
 ])
 /** The leader keeps all of these away from the store's own keys: see `allowedOperation`. */
-const OPERATIONS = new Set<Operation['type']>(['transact', 'grant', 'revoke'])
+const OPERATIONS = new Set<Operation['type']>([
+  'transact',
+  'grant',
+  'revoke',
+  'timed-transact',
+  'increment',
+])
 
 /** Returns why a client may not make a request, or `undefined` if it may. */
 export function requestDenial(request: PrimaryRequest): string | undefined {

@@ -18,6 +18,11 @@ export function isInternalKey(key: string): boolean {
   return INTERNAL_PREFIXES.some((prefix) => key.startsWith(prefix))
 }
 
+/** Returns the reason why a client may not change an internal key. */
+export function denialOf(key: string): string {
+  return `no client may change ${key}: ${INTERNAL_PREFIXES.join(', ')} are the store's own`
+}
+
 /**
  * Returns the transaction that a client may run, or the reason for denying it. A delete of a range
  * that also has other keys leaves out the internal ones. Without one, the result is the argument.
@@ -28,8 +33,7 @@ export function spareInternalKeys(transaction: Transaction): Transaction | strin
   if (touching.length === 0) return transaction
   const denied = touching.find((one) => spared(one).length === 0)
   if (denied !== undefined) {
-    const key = denied.type === 'put' ? denied.key : startOf(denied.range)
-    return `no client may change ${key}: ${INTERNAL_PREFIXES.join(', ')} are the store's own`
+    return denialOf(denied.type === 'put' ? denied.key : startOf(denied.range))
   }
   const branches = { success: success.flatMap(spared), failure: failure.flatMap(spared) }
   const count = Math.max(branches.success.length, branches.failure.length)

@@ -10,6 +10,8 @@ import {
   HISTORY_REVISIONS_MAX,
   ITEM_OVERHEAD_BYTES,
 } from '../constants.ts'
+import { SporesWireError } from '../errors.ts'
+import { type Expiring, ExpiryHeap } from './extensions/expiry-heap.ts'
 import { Fifo } from './fifo.ts'
 import { isInRange, keyBytesOf, startOf } from './key-order.ts'
 import type { ChangeBatch } from './model.ts'
@@ -25,6 +27,8 @@ export interface KeyEdit {
   readonly value: Uint8Array | undefined
   /** True if the key is created, which includes after a delete in the same transaction. */
   readonly isNew: boolean
+  /** The store's time at which the key expires. If absent or 0, it has no TTL from now on. */
+  readonly expiresAt?: number
 }
 
 /** The changes of one revision, in key order. */
@@ -56,14 +60,18 @@ interface Version {
 }
 
 /** All versions of a key that exists, or existed after the compaction revision. */
-interface Slot {
-  readonly key: string
+interface Slot extends Expiring {
   readonly keyBytes: number
   newest: Version
   /** Earlier versions, oldest first. Most keys have none and share one empty list. */
   past: Version[]
 }
 
+/**
+ * The size of one revision of expiries, which is about 3,000 keys and takes some milliseconds. All
+ * replicas must use the same, so it is part of the log's format.
+ */
+const EXPIRY_BYTES = 256 * 1_024
 const NO_PAST: Version[] = []
 const LIMITS: HistoryLimits = { revisionsMax: HISTORY_REVISIONS_MAX, bytesMax: HISTORY_BYTES_MAX }
 
@@ -80,6 +88,7 @@ export function changeBytes(keyBytes: number, value: Uint8Array | undefined): nu
 export class KeyValueHistory {
   readonly #limits: HistoryLimits
   readonly #slots = new OrderedMap<Slot>()
+  readonly #expiries = new ExpiryHeap<Slot>()
   readonly #batches = new Fifo<HistoryBatch>()
   #revision = 0
   #compactRevision = 0
@@ -271,15 +280,17 @@ export class KeyValueHistory {
     }
   }
 
-  #set({ key, keyBytes }: KeyEdit, slot: Slot | undefined, newest: Version): void {
+  #set({ key, keyBytes, expiresAt = 0 }: KeyEdit, slot: Slot | undefined, newest: Version): void {
     const before = slot?.newest.item
     if (before !== undefined) this.#count(-1, keyBytes, before)
     if (newest.item !== undefined) this.#count(1, keyBytes, newest.item)
     this.#versionCount++
     if (slot === undefined) {
-      this.#slots.add(key, { key, keyBytes, newest, past: NO_PAST })
-      return
+      const added = { key, keyBytes, newest, past: NO_PAST, expiresAt: 0, heapIndex: 0 }
+      this.#slots.add(key, added)
+      return this.#expiries.set(added, expiresAt)
     }
+    this.#expiries.set(slot, expiresAt)
     if (slot.past === NO_PAST) slot.past = [slot.newest]
     else slot.past.push(slot.newest)
     slot.newest = newest
@@ -340,6 +351,48 @@ export class KeyValueHistory {
     if (newest.item !== undefined || newest.since > this.#compactRevision) return
     this.#slots.delete(key)
     this.#versionCount--
+  }
+
+  // ---- TTLs
+
+  /** The earliest expiry time, or undefined if no key has a TTL. */
+  get nextExpiry(): number | undefined {
+    return this.#expiries.first?.expiresAt
+  }
+
+  /** Returns a key's expiry time, or 0 if it has no TTL. */
+  expiryOf(key: string): number {
+    return this.#slots.get(key)?.expiresAt ?? 0
+  }
+
+  /** Removes the TTLs of the first keys that are due, and returns their deletions to commit. */
+  takeExpired(timeMs: number): KeyEdit[] {
+    const edits: KeyEdit[] = []
+    for (let bytes = 0; bytes < EXPIRY_BYTES;) {
+      const slot = this.#expiries.first
+      if (slot === undefined || slot.expiresAt > timeMs) break
+      this.#expiries.set(slot, 0)
+      edits.push({ key: slot.key, keyBytes: slot.keyBytes, value: undefined, isNew: false })
+      bytes += changeBytes(slot.keyBytes, undefined)
+    }
+    return edits
+  }
+
+  /** Returns the expiry time of each current key in key order, or none if no key has a TTL. */
+  captureExpiries(): number[] {
+    if (this.nextExpiry === undefined) return []
+    return this.#currentSlots().map(({ expiresAt }) => expiresAt)
+  }
+
+  /** @throws {SporesWireError} unless the times are from {@link captureExpiries} of these keys */
+  restoreExpiries(expiries: readonly number[]): void {
+    if (expiries.length === 0) return
+    if (expiries.length !== this.#itemCount) throw new SporesWireError('TTLs and keys differ')
+    this.#currentSlots().forEach((slot, at) => this.#expiries.set(slot, expiries[at] ?? 0))
+  }
+
+  #currentSlots(): Slot[] {
+    return [...this.#slots.values()].filter(({ newest }) => newest.item !== undefined)
   }
 
   // ---- snapshots

@@ -3,6 +3,7 @@
  * values and limits are those of `KeyValueState` in `@mycelium/interface`.
  */
 import type { KeyRange, KeyValue, NodeId, Revision, Transaction } from '@mycelium/interface'
+import type { StoreCommand, StoreOperation } from './extensions/model.ts'
 
 /** The id of a TTL lease. It is never reused, not even after a restore. */
 export type LeaseId = bigint
@@ -24,6 +25,7 @@ export type Operation =
   | { readonly type: 'revoke'; readonly leaseId: LeaseId }
   /** Changes to key spaces. The proposing node learns their results when it applies them. */
   | { readonly type: 'space'; readonly bytes: Uint8Array }
+  | StoreOperation
 
 /** One entry of the log. */
 export type Command =
@@ -51,12 +53,14 @@ export type Command =
   | { readonly type: 'restored'; readonly generation: number }
   /** Enables key spaces. From here on, older versions cannot replicate the state. */
   | { readonly type: 'open-spaces' }
+  | StoreCommand
 
 export type OperationResult =
   | { readonly type: 'transacted'; readonly succeeded: boolean; readonly revision: Revision }
   | { readonly type: 'granted'; readonly leaseId: LeaseId }
   | { readonly type: 'revoked' }
   | { readonly type: 'applied' }
+  | { readonly type: 'incremented'; readonly value: number; readonly revision: Revision }
   | { readonly type: 'refused'; readonly why: OperationRefusal }
 
 /** Why an operation changed nothing. Every replica reaches the same result. */
@@ -73,6 +77,8 @@ export type OperationRefusal =
   | { readonly code: 'leases-full' }
   /** The session was evicted, so it is unknown whether an earlier attempt was executed. */
   | { readonly code: 'session-lost' }
+  /** The value to increment is no decimal integer, or the sum would be no safe integer. */
+  | { readonly code: 'not-integer' | 'overflow' }
 
 export type CommandResult =
   | { readonly type: 'session'; readonly session: SessionId }
@@ -124,6 +130,8 @@ export type PrimaryRequest =
    * them.
    */
   | { readonly type: 'spaces'; readonly isWanted: boolean }
+  /** The same for the extensions of a store. */
+  | { readonly type: 'extensions'; readonly isWanted: boolean }
   | {
       readonly type: 'space-lease'
       readonly space: string

@@ -1,5 +1,6 @@
 /** The encoding of operations, results, keys and ranges. See `@mycelium/raft/core`. */
 import {
+  checkRange,
   type Compare,
   KEY_BYTES_MAX,
   type KeyRange,
@@ -15,6 +16,7 @@ import {
 } from '@mycelium/interface'
 import { type ByteReader, type ByteWriter, WireError } from '@mycelium/raft/core'
 import { OPERATION_BYTES_MAX, SPACE_CHANGE_BYTES_MAX } from '../constants.ts'
+import { KEY_TTL_MS_MAX } from './extensions/model.ts'
 import type { Operation, OperationRefusal, OperationResult } from './model.ts'
 
 const KEY_BOUNDS = { min: 1, max: KEY_BYTES_MAX } as const
@@ -94,7 +96,7 @@ export function readRange(reader: ByteReader): KeyRange {
 
 // ---- operations
 
-const OPERATIONS = ['transact', 'grant', 'revoke', 'space'] as const
+const OPERATIONS = ['transact', 'grant', 'revoke', 'space', 'timed-transact', 'increment'] as const
 const MUTATIONS = ['put', 'leased-put', 'delete'] as const
 
 /** @throws {RangeError} if a field is out of bounds */
@@ -117,6 +119,17 @@ export function writeOperation(writer: ByteWriter, operation: Operation): void {
       break
     case 'space':
       return writer.bytes(operation.bytes)
+    case 'timed-transact':
+      writeTransaction(writer, operation.transaction)
+      writeKeyTtl(writer, operation.ttlMs)
+      writer.number(operation.atMs)
+      break
+    case 'increment':
+      writeKey(writer, operation.key)
+      writeInteger(writer, operation.by)
+      writer.optional(operation.ttlMs, (ttlMs) => writeKeyTtl(writer, ttlMs))
+      writer.number(operation.atMs)
+      break
   }
   const bytes = writer.length - before
   if (bytes > OPERATION_BYTES_MAX) {
@@ -148,7 +161,37 @@ function readAnyOperation(reader: ByteReader): Operation {
       return { type, leaseId: reader.bigint() }
     case 'space':
       return { type, bytes: reader.view(SPACE_CHANGE_BYTES_MAX) }
+    case 'timed-transact': {
+      const transaction = readTransaction(reader)
+      return { type, transaction, ttlMs: readKeyTtl(reader), atMs: reader.number() }
+    }
+    case 'increment': {
+      const [key, by] = [readKey(reader), readInteger(reader)]
+      const ttlMs = reader.optional(() => readKeyTtl(reader))
+      return { type, key, by, ...(ttlMs !== undefined && { ttlMs }), atMs: reader.number() }
+    }
   }
+}
+
+function writeKeyTtl(writer: ByteWriter, ttlMs: number): void {
+  checkRange('ttlMs', ttlMs, [1, KEY_TTL_MS_MAX])
+  writer.number(ttlMs - 1)
+}
+
+function readKeyTtl(reader: ByteReader): number {
+  return reader.number(KEY_TTL_MS_MAX - 1) + 1
+}
+
+/** Writes a safe integer as its sign and magnitude. */
+function writeInteger(writer: ByteWriter, value: number): void {
+  writer.flag(value < 0)
+  writer.number(Math.abs(value))
+}
+
+function readInteger(reader: ByteReader): number {
+  const [isNegative, magnitude] = [reader.flag(), reader.number()]
+  if (isNegative && magnitude === 0) throw new WireError('zero has no sign')
+  return isNegative ? -magnitude : magnitude
 }
 
 function writeTransaction(writer: ByteWriter, { compare, success, failure }: Transaction): void {
@@ -201,7 +244,7 @@ function readMutation(reader: ByteReader): Mutation {
 
 // ---- results
 
-const RESULTS = ['transacted', 'granted', 'revoked', 'refused', 'applied'] as const
+const RESULTS = ['transacted', 'granted', 'revoked', 'refused', 'applied', 'incremented'] as const
 const REFUSALS = [
   'lease-not-found',
   'full',
@@ -209,6 +252,8 @@ const REFUSALS = [
   'leases-full',
   'session-lost',
   'lease-of-another',
+  'not-integer',
+  'overflow',
 ] as const
 
 export function writeResult(writer: ByteWriter, result: OperationResult): void {
@@ -219,6 +264,9 @@ export function writeResult(writer: ByteWriter, result: OperationResult): void {
       return writer.bigint(result.revision)
     case 'granted':
       return writer.bigint(result.leaseId)
+    case 'incremented':
+      writeInteger(writer, result.value)
+      return writer.bigint(result.revision)
     case 'revoked':
     case 'applied':
       return
@@ -235,6 +283,8 @@ export function readResult(reader: ByteReader): OperationResult {
       return { type, succeeded: reader.flag(), revision: reader.bigint() }
     case 'granted':
       return { type, leaseId: reader.bigint() }
+    case 'incremented':
+      return { type, value: readInteger(reader), revision: reader.bigint() }
     case 'revoked':
     case 'applied':
       return { type }

@@ -19,6 +19,12 @@ export const NOT_REPLICA: PrimaryAnswer = failed({
   reason: 'nodes of this type cannot be replicas',
 })
 
+/** The response of a replica that is not part of a store. */
+export const NO_EXTENSIONS: PrimaryAnswer = failed({
+  code: 'denied',
+  reason: 'only a store of openStore has counters and TTLs of single keys',
+})
+
 export const FAILURES: Readonly<Record<'dropped' | 'unknown', PrimaryFailure>> = {
   dropped: { code: 'busy' },
   unknown: { code: 'unknown' },

@@ -12,7 +12,7 @@ export type TransactionPlan =
 
 export interface PlannedEdit extends KeyEdit {
   /** The lease to attach the key to, if any. */
-  readonly leaseId: LeaseId | undefined
+  readonly leaseId?: LeaseId | undefined
 }
 
 export interface PlanContext {

@@ -6,6 +6,8 @@ import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import { LEASES_OPENED_KEY, LEASES_PREFIX, RANGE_ITEMS_MAX, SERVER_TICK_MS } from '../constants.ts'
 import { LEASE_TTL_MS_MAX, type LeaseClientFrame } from '@mycelium/lease/core'
 import { allowedOperation, type WritePolicy } from './allowed-operation.ts'
+import type { LeaderExtensions } from './extensions/leader-extensions.ts'
+import { isStoreOperation } from './extensions/model.ts'
 import { LeaderLeases, type LeaderLeasesPorts } from './leader-leases.ts'
 import type {
   Candidate,
@@ -19,7 +21,14 @@ import type {
   PrimaryRequest,
 } from './model.ts'
 import { commandBytesOf } from '../wire.ts'
-import { type CommandOutcome, failed, FAILURES, isWritten, NOT_REPLICA } from './outcomes.ts'
+import {
+  type CommandOutcome,
+  failed,
+  FAILURES,
+  isWritten,
+  NO_EXTENSIONS,
+  NOT_REPLICA,
+} from './outcomes.ts'
 import type { ServedState } from './served-state.ts'
 import type { LeaderSpaces } from './spaces/leader-spaces.ts'
 import { TtlClocks } from './ttl-clocks.ts'
@@ -84,6 +93,7 @@ export class PrimaryServer {
   readonly #policy: WritePolicy
   readonly #members: MembersPort
   readonly #spaces: LeaderSpaces | undefined
+  readonly #extensions: LeaderExtensions | undefined
   readonly #ports: ServerPorts
   readonly #watches: WatchServer
   readonly #waiting = new Map<number, Waiting>()
@@ -101,6 +111,7 @@ export class PrimaryServer {
       readonly policy: WritePolicy
       readonly members: MembersPort
       readonly spaces?: LeaderSpaces
+      readonly extensions?: LeaderExtensions | undefined
     },
     ports: ServerPorts,
   ) {
@@ -108,6 +119,7 @@ export class PrimaryServer {
     this.#policy = deps.policy
     this.#members = deps.members
     this.#spaces = deps.spaces
+    this.#extensions = deps.extensions
     this.#ports = ports
     this.#watches = new WatchServer(deps.state, (key, answer) => this.#answer(key, 0, answer))
   }
@@ -131,6 +143,7 @@ export class PrimaryServer {
 
   #lost(): void {
     this.#spaces?.lost()
+    this.#extensions?.lost()
     this.#ttl = undefined
     this.#leasesFrom = undefined
     this.#awaitsVoters = false
@@ -170,6 +183,7 @@ export class PrimaryServer {
     const isThere = (id: LeaseId): boolean => this.#state.ttlMsOf(id) !== undefined
     this.#ttl = new TtlClocks(this.#state.leases(), now, isThere)
     this.#spaces?.takeCharge(now)
+    this.#extensions?.takeCharge(now)
     this.#beginLeases(now)
   }
 
@@ -264,10 +278,14 @@ export class PrimaryServer {
       case 'execute': {
         // A follower may lack the facts that decide who may write.
         if (!this.#leadership.isLeader) return answer(this.#notLeader())
-        const operation = allowedOperation(this.#policy, from, request.operation)
-        if (typeof operation === 'string')
-          return answer(failed({ code: 'denied', reason: operation }))
+        const allowed = allowedOperation(this.#policy, from, request.operation)
+        if (typeof allowed === 'string') return answer(failed({ code: 'denied', reason: allowed }))
+        if (isStoreOperation(allowed) && !this.#extensions) return answer(NO_EXTENSIONS)
         if (this.#members.lacksVoters) return answer(failed({ code: 'busy' }))
+        const operation = isStoreOperation(allowed)
+          ? this.#extensions?.stamp(allowed, now)
+          : allowed
+        if (operation === undefined) return answer(failed({ code: 'busy' }))
         const command = { ...request, operation, type: 'client', node: from } as const
         return this.#propose(command, operation === request.operation ? bytes : undefined, answer)
       }
@@ -296,6 +314,8 @@ export class PrimaryServer {
       case 'space-lease':
         if (!this.#spaces || this.#policy.mayKeep?.(from) === false) return answer(NOT_REPLICA)
         return this.#spaces.request(request, answer, now)
+      case 'extensions':
+        return answer(this.#extensions?.request(request.isWanted, now) ?? NO_EXTENSIONS)
     }
   }
 
@@ -408,6 +428,7 @@ export class PrimaryServer {
     this.#leases?.tick(now)
     this.#endLeases(now)
     this.#spaces?.tick(now)
+    this.#extensions?.tick(now)
     this.#watches.tick(now)
   }
 

@@ -11,6 +11,13 @@ import {
   SNAPSHOT_PART_BYTES,
 } from '../constants.ts'
 import { decodeAll } from '../wire.ts'
+import {
+  EXTENDED_SNAPSHOT_BYTES_MAX,
+  type ExtensionsImage,
+  readExtensions,
+  VERSION_WITH_EXTENSIONS,
+  writeExtensions,
+} from './extensions/image-codec.ts'
 import { compareKeys, keyBytesOf } from './key-order.ts'
 import { changeBytes, type HistoryBatch, type HistoryImage } from './key-value-history.ts'
 import type { LeaseId } from './model.ts'
@@ -49,6 +56,7 @@ export interface PrimaryImage {
   /** The sessions, ordered by id. */
   readonly sessions: readonly SessionImage[]
   readonly spaces?: SpacesImage | undefined
+  readonly extensions?: ExtensionsImage | undefined
 }
 
 // ---- writing
@@ -58,7 +66,12 @@ type PartGenerator = Generator<Uint8Array, void, void>
 /** Lazily yields chunks of about {@link SNAPSHOT_PART_BYTES}, exceeding it by at most one item. */
 export function* encodeSnapshot(image: PrimaryImage): PartGenerator {
   const parts = new Parts()
-  parts.writer.number(image.spaces ? VERSION_WITH_SPACES : VERSION)
+  const version = image.spaces ? VERSION_WITH_SPACES : VERSION
+  parts.writer.number(image.extensions ? VERSION_WITH_EXTENSIONS : version)
+  if (image.extensions) {
+    yield* writeExtensions(parts, image.extensions)
+    parts.writer.number(version)
+  }
   parts.writer.number(image.generation)
   parts.writer.bigint(image.lastLeaseId)
   yield* writeHistory(parts, image.history)
@@ -145,8 +158,13 @@ function* writeSessions(parts: Parts, sessions: readonly SessionImage[]): PartGe
  * @throws {SporesWireError} `ERR_SPORES_WIRE` if the bytes are of another version or no snapshot
  */
 export function decodeSnapshot(bytes: Uint8Array): PrimaryImage {
-  return decodeAll(bytes, SNAPSHOT_BYTES_MAX, (reader) => {
-    const version = reader.number()
+  const isExtended = bytes[0] === VERSION_WITH_EXTENSIONS
+  const bytesMax = isExtended ? EXTENDED_SNAPSHOT_BYTES_MAX : SNAPSHOT_BYTES_MAX
+  return decodeAll(bytes, bytesMax, (reader) => {
+    // The extensions precede a whole snapshot of an earlier version.
+    const first = reader.number()
+    const extensions = isExtended ? readExtensions(reader) : undefined
+    const version = isExtended ? reader.number() : first
     if (version !== VERSION && version !== VERSION_WITH_SPACES) {
       throw new WireError(`a snapshot of version ${version}`)
     }
@@ -157,6 +175,7 @@ export function decodeSnapshot(bytes: Uint8Array): PrimaryImage {
       leases: readLeases(reader),
       sessions: readSessions(reader),
       spaces: version === VERSION ? undefined : readSpaces(reader),
+      extensions,
     }
   })
 }

@@ -12,6 +12,8 @@ import {
 } from '../constants.ts'
 import { SporesWireError } from '../errors.ts'
 import { decodeCommand } from '../wire.ts'
+import type { Extensions, StoreOperation } from './extensions/model.ts'
+import { planStoreOperation } from './extensions/plan-operation.ts'
 import { compareKeys, isInRange, keyBytesOf } from './key-order.ts'
 import { type HistoryLimits, KeyValueHistory } from './key-value-history.ts'
 import type {
@@ -22,7 +24,7 @@ import type {
   Operation,
   OperationResult,
 } from './model.ts'
-import { planTransaction, type PlannedEdit } from './plan-transaction.ts'
+import { type PlanContext, planTransaction, type PlannedEdit } from './plan-transaction.ts'
 import { decodeSnapshot, digestOf, encodeSnapshot } from './primary-snapshot.ts'
 import { Sessions, type SessionLimits } from './sessions.ts'
 import { Spaces, type SpacesInit } from './spaces/spaces.ts'
@@ -79,6 +81,7 @@ export class PrimaryState {
   #leases: TtlLeases
   #sessions: Sessions
   #spaces: Spaces | undefined
+  #extensions: Extensions | undefined
   #lastLeaseId: LeaseId = 0n
   #generation = 0
 
@@ -132,6 +135,15 @@ export class PrimaryState {
       case 'restored':
         this.#begin(command.generation)
         return { type: 'done' }
+      case 'open-extensions':
+        this.#extensions ??= { timeMs: 0, quotaBytes: undefined }
+        return { type: 'done' }
+      case 'set-quota':
+        this.#extensions &&= { ...this.#extensions, quotaBytes: command.quotaBytes }
+        return { type: 'done' }
+      case 'expire':
+        this.#commitSorted(this.#history.takeExpired(this.#advanceTo(command.atMs)))
+        return { type: 'done' }
     }
   }
 
@@ -141,14 +153,10 @@ export class PrimaryState {
     node: NodeId | undefined,
     quotaBytes: number = this.quotaBytes,
   ): OperationResult {
+    const context = { history: this.#history, leases: this.#leases, quotaBytes, node }
     switch (operation.type) {
       case 'transact': {
-        const plan = planTransaction(operation.transaction, {
-          history: this.#history,
-          leases: this.#leases,
-          quotaBytes,
-          node,
-        })
+        const plan = planTransaction(operation.transaction, context)
         if (plan.type === 'refused') return plan
         this.#commit(plan.edits)
         return { type: 'transacted', succeeded: plan.succeeded, revision: this.revision }
@@ -161,7 +169,29 @@ export class PrimaryState {
         if (this.#spaces === undefined) return { type: 'refused', why: { code: 'full' } }
         this.#spaces.apply(operation.bytes)
         return { type: 'applied' }
+      case 'timed-transact':
+      case 'increment':
+        return this.#operateExtended(operation, context)
     }
+  }
+
+  #operateExtended(operation: StoreOperation, context: PlanContext): OperationResult {
+    if (this.#extensions === undefined) return { type: 'refused', why: { code: 'full' } }
+    const plan = planStoreOperation(operation, context, this.#advanceTo(operation.atMs))
+    if (plan.type === 'refused') return plan
+    this.#commit(plan.edits)
+    return plan.resultAt(this.revision)
+  }
+
+  /** Returns the store's time, which never goes back. */
+  #advanceTo(atMs: number): number {
+    const timeMs = Math.max(atMs, this.#extensions?.timeMs ?? 0)
+    this.#extensions &&= { ...this.#extensions, timeMs }
+    return timeMs
+  }
+
+  #commitSorted(edits: PlannedEdit[]): void {
+    this.#commit(edits.sort((a, b) => compareKeys(a.key, b.key)))
   }
 
   #commit(edits: readonly PlannedEdit[]): void {
@@ -188,7 +218,7 @@ export class PrimaryState {
     const edits = [...this.#leases.keysOf(leaseId)].map(([key, keyBytes]): PlannedEdit => {
       return { key, keyBytes, value: undefined, isNew: false, leaseId: undefined }
     })
-    this.#commit(edits.sort((a, b) => compareKeys(a.key, b.key)))
+    this.#commitSorted(edits)
     this.#leases.delete(leaseId)
     return { type: 'revoked' }
   }
@@ -225,7 +255,7 @@ export class PrimaryState {
   }
 
   get quotaBytes(): number {
-    return this.#init.quotaBytes ?? QUOTA_BYTES
+    return this.#extensions?.quotaBytes ?? this.#init.quotaBytes ?? QUOTA_BYTES
   }
 
   /** The generation, which grows with each restore from a backup. */
@@ -241,6 +271,16 @@ export class PrimaryState {
   /** The key spaces, or undefined if they were never enabled. @hidden */
   get spaces(): Spaces | undefined {
     return this.#spaces
+  }
+
+  /** The extensions of a store, or undefined if they were never enabled. @hidden */
+  get extensions(): Extensions | undefined {
+    return this.#extensions
+  }
+
+  /** The store's time at which the next key expires, if any has a TTL. @hidden */
+  get nextExpiry(): number | undefined {
+    return this.#history.nextExpiry
   }
 
   /** Returns a key's current item. */
@@ -340,6 +380,10 @@ export class PrimaryState {
       leases: this.#leases.capture(),
       sessions: this.#sessions.capture(),
       spaces: this.#spaces?.capture(),
+      extensions: this.#extensions && {
+        ...this.#extensions,
+        expiries: this.#history.captureExpiries(),
+      },
     })
   }
 
@@ -355,6 +399,7 @@ export class PrimaryState {
     this.#leases = other.#leases
     this.#sessions = other.#sessions
     this.#spaces = other.#spaces
+    this.#extensions = other.#extensions
     this.#lastLeaseId = other.#lastLeaseId
     this.#generation = other.#generation
   }
@@ -367,6 +412,11 @@ export class PrimaryState {
     state.#history = KeyValueHistory.restore(image.history, this.#init.history)
     state.#sessions = new Sessions(image.sessions, this.#init.sessions)
     state.#spaces = image.spaces && new Spaces(this.#init.spaces, image.spaces)
+    if (image.extensions !== undefined) {
+      const { expiries, ...extensions } = image.extensions
+      state.#extensions = extensions
+      state.#history.restoreExpiries(expiries)
+    }
     for (const { id, node, ttlMs, keys } of image.leases) {
       state.#leases.add(id, ttlMs, node)
       for (const key of keys) state.#attach(key, id)

@@ -8,7 +8,7 @@ import { VOTERS_MAX } from '../constants.ts'
 import { votersWanted } from '../core/plan-members.ts'
 import type { PrimaryStatus } from '../primary-status.ts'
 import { READY_OPTIONS } from '../primary-ready.ts'
-import { createServingPrimary, type Primary } from '../primary.ts'
+import { createServingPrimary, type Primary, type ServingPrimary } from '../primary.ts'
 import { createPrimaryTransports } from '../transports.ts'
 import { OPEN_POLICY } from '../write-policy.ts'
 import { Bootstrap } from './bootstrap.ts'
@@ -50,6 +50,7 @@ export async function openStore(options: StoreOptions): Promise<Store> {
   const primary = createServingPrimary(
     { clock, logger, policy: OPEN_POLICY, transports: createPrimaryTransports(links) },
     { votersMin, ...(!isEmpty && { folder }) },
+    { quotaBytes: config.quotaBytes },
   )
   const clients: ClientServer = new ClientServer({ clock, logger, links, primary }, config)
   await opening.use(primary).start()
@@ -116,7 +117,7 @@ function statusOf(primary: Primary, bootstrap: Bootstrap, failed: AbortSignal): 
 
 interface StoreParts {
   readonly config: StoreConfig
-  readonly primary: Primary
+  readonly primary: ServingPrimary
   /** Aborts if the founding fails. */
   readonly failed: AbortSignal
   readonly status: () => PrimaryStatus

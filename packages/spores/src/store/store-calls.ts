@@ -1,18 +1,17 @@
 /** The calls that a member, a client and the store in memory share. */
-import type { Clock, FencingLeases, KeyValueState } from '@mycelium/interface'
-import { ABORT_OPTIONS, checkOptions, checkType } from '@mycelium/interface/arguments'
-import { READ_OPTIONS } from '../client/check-arguments.ts'
+import type { Clock, FencingLeases } from '@mycelium/interface'
+import { checkOptions, checkType } from '@mycelium/interface/arguments'
 import { libraryPrefixOf } from '../core/library-leases.ts'
 import { withFencedLock } from '../fenced-writes.ts'
 import { LOCK_OPTIONS } from '../lock.ts'
-import { createSimpleCalls, PUT_OPTIONS } from '../simple-calls.ts'
+import { createSimpleCalls } from '../simple-calls.ts'
+import { createKeyCalls, type KeyClient } from './key-calls.ts'
 import { lead } from './lead.ts'
 import type { StoreClient } from './store-types.ts'
-import { watchPrefix } from './watch-prefix.ts'
 
 export interface StoreCallsDeps extends Pick<StoreClient, 'ready'> {
   readonly clock: Clock
-  readonly state: KeyValueState
+  readonly state: KeyClient
   readonly leases: FencingLeases
   /** Frees everything that the calls use. It is called once. */
   close(): Promise<void>
@@ -33,32 +32,16 @@ export function createStoreCalls(deps: StoreCallsDeps): StoreClient {
   let closing: Promise<void> | undefined
   const close = (): Promise<void> => (closing ??= deps.close())
   const store: StoreClient = {
+    ...createKeyCalls(state),
     clock,
     state,
     ready,
-    put: async (key, value, options) => {
-      checkOptions('put', options, PUT_OPTIONS)
-      return await calls.put(key, value, options)
-    },
-    get: async (key, options) => {
-      checkOptions('get', options, READ_OPTIONS)
-      return await calls.get(key, options)
-    },
-    delete: async (key, options) => {
-      checkOptions('delete', options, ABORT_OPTIONS)
-      return await calls.delete(key, options)
-    },
     lock: async (name, work, options) => {
       checkOptions('lock', options, LOCK_OPTIONS)
       checkLockName(name)
       return await calls.lock(name, work, options)
     },
     lead: (name, work, options) => lead(store, { name, work }, options),
-    watch: (prefix, options) => {
-      checkType('prefix', prefix, 'string')
-      checkOptions('watch', options, ABORT_OPTIONS)
-      return watchPrefix(state, prefix, options ?? {})
-    },
     close,
     [Symbol.asyncDispose]: close,
   }

@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 import { checkRange, type Logger, type NodeId } from '@mycelium/interface'
 import { checkOptions, checkType, type Shape } from '@mycelium/interface/arguments'
 import { LEARNERS_MAX, VOTERS_MAX } from '../constants.ts'
+import { QUOTA_BYTES_MAX, QUOTA_BYTES_MIN } from '../core/extensions/model.ts'
 import type { StoreOptions } from './store-types.ts'
 
 /** Every member is a replica. */
@@ -23,6 +24,7 @@ const OPTIONS: Shape<StoreOptions> = {
   address: 'string?',
   members: 'array',
   secret: 'string',
+  quotaBytes: 'number?',
   logger: 'object?',
   signal: 'signal?',
 }
@@ -39,6 +41,7 @@ export interface StoreConfig {
   /** All members, sorted. */
   readonly members: readonly NodeId[]
   readonly secret: string
+  readonly quotaBytes: number | undefined
   readonly logger: Logger
 }
 
@@ -60,7 +63,10 @@ export function resolveStoreConfig(options: StoreOptions): StoreConfig {
     throw new TypeError(`${name} must be one of the members ${members.join(', ')}, got ${self}`)
   }
   const secret = checkSecret(options.secret ?? '')
-  return { directory: resolve(options.directory), listen, self, members, secret, logger }
+  const quotaBytes = options.quotaBytes ?? undefined
+  checkRange('quotaBytes', quotaBytes ?? QUOTA_BYTES_MIN, [QUOTA_BYTES_MIN, QUOTA_BYTES_MAX])
+  const directory = resolve(options.directory)
+  return { directory, listen, self, members, secret, quotaBytes, logger }
 }
 
 /** @throws {TypeError} unless the text is `HOST:PORT` */

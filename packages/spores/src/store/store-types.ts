@@ -12,6 +12,7 @@ import type { FencedCalls, FencedWork } from '../fenced-writes.ts'
 import type { LockOptions } from '../lock.ts'
 import type { PrimaryStatus } from '../primary-status.ts'
 import type { ReadyOptions } from '../primary-types.ts'
+import type { KeyCalls } from './key-types.ts'
 
 /** `signal` cancels the opening, and has no effect on the open store. */
 export interface StoreOptions extends AbortOptions {
@@ -31,14 +32,14 @@ export interface StoreOptions extends AbortOptions {
    * an unset environment variable, is refused.
    */
   readonly secret: string | undefined
+  /**
+   * The most that keys and values may take, with 256 extra bytes for each key: 1 MiB to 1 GiB. The
+   * member that leads applies its value to the store, once no member runs an older version.
+   * @default the store's present quota, which is 64 MiB at first
+   */
+  readonly quotaBytes?: number
   /** @default none */
   readonly logger?: Logger
-}
-
-/** The state of a key: its text, or `undefined` once it is deleted. */
-export interface StoreChange {
-  readonly key: string
-  readonly value: string | undefined
 }
 
 /** `signal` cancels the connecting, and has no effect on the connected client. */
@@ -52,7 +53,7 @@ export interface ConnectOptions extends AbortOptions {
 }
 
 /** The calls for keys, watches and locks. A member has them too. */
-export interface StoreClient extends FencedCalls, AsyncDisposable {
+export interface StoreClient extends KeyCalls, Pick<FencedCalls, 'lock'>, AsyncDisposable {
   /** The clock by which leases are valid. */
   readonly clock: Clock
   /** Bytes, transactions, ranges and revisions. */
@@ -62,11 +63,6 @@ export interface StoreClient extends FencedCalls, AsyncDisposable {
    * `ERR_KV_CLOSED` or `ERR_LEASE_CLOSED`.
    */
   ready(options?: AbortOptions): Promise<void>
-  /**
-   * Yields the keys that have a prefix, and then every change to them. It throws as `state.watch`
-   * does, and a `TypeError` for a value that is not UTF-8.
-   */
-  watch(prefix: string, options?: AbortOptions): AsyncIterable<StoreChange>
   /**
    * Elects one process to run `work`, under the lock `name`. If the lock is lost, or `work` fails
    * because the store has no majority, this process campaigns again, and `work` may run again. The

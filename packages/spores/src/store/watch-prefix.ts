@@ -3,28 +3,41 @@ import {
   type KeyValue,
   type KeyValueState,
   KeyValueUnavailableError,
+  KeyValueWatchSlowError,
   type Revision,
 } from '@mycelium/interface'
 import { readPrefix } from '@mycelium/interface/mirror'
 import { isInternalKey } from '../core/internal-keys.ts'
 import { untilStateAnswers } from '../primary-ready.ts'
-import { textOf } from '../simple-calls.ts'
-import type { StoreChange } from './store-types.ts'
 
-/** See `Store.watch`. The store's own keys are left out. */
-export async function* watchPrefix(
-  state: KeyValueState,
+interface WatchDeps<Change> {
+  readonly state: KeyValueState
+  changeOf(key: string, bytes: Uint8Array | undefined): Change
+}
+
+/** See `KeyCalls.watch`. The store's own keys are left out. */
+export async function* watchPrefix<Change>(
+  { state, changeOf }: WatchDeps<Change>,
   prefix: string,
   options: AbortOptions,
-): AsyncGenerator<StoreChange, void, undefined> {
+): AsyncGenerator<Change, void, undefined> {
   const { items, revision } = await readPresent(state, prefix, options)
   for (const { key, value } of items) {
     options.signal?.throwIfAborted()
-    if (!isInternalKey(key)) yield { key, value: textOf(key, value) }
+    if (!isInternalKey(key)) yield changeOf(key, value)
   }
-  for await (const { changes } of state.watch({ prefix }, { ...options, from: revision + 1n })) {
-    for (const { key, current } of changes) {
-      if (!isInternalKey(key)) yield { key, value: current && textOf(key, current.value) }
+  for (let from = revision + 1n; ;) {
+    try {
+      for await (const { changes } of state.watch({ prefix }, { ...options, from })) {
+        for (const { key, current } of changes) {
+          if (!isInternalKey(key)) yield changeOf(key, current?.value)
+        }
+      }
+      return
+    } catch (error) {
+      // The next watch reads the history, at the reader's pace.
+      if (!(error instanceof KeyValueWatchSlowError)) throw error
+      from = error.resumeRevision
     }
   }
 }

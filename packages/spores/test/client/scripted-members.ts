@@ -133,6 +133,7 @@ export class ScriptedMembers implements AsyncDisposable {
         return { type: 'attached', group: 'g' }
       case 'change-members':
       case 'spaces':
+      case 'extensions':
         return { type: 'done' }
       case 'space-lease':
         return { type: 'space-lease' }
