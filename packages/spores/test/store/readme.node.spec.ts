@@ -1,23 +1,37 @@
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { watch } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 import { createStoreKit } from './store-kit.ts'
 
-it("the README's first program continues its count after each kill", async () => {
-  const readme = await readFile(new URL('../../README.md', import.meta.url), 'utf8')
-  const [, program = ''] = /^```ts run\n(.*?)^```$/ms.exec(readme) ?? []
-  expect(program.trimEnd().split('\n').length).toBeLessThanOrEqual(15)
+/** Saves a page's first program in a new directory, and returns Node's arguments to run it. */
+async function saveProgram(
+  page: string,
+): Promise<{ program: string; cwd: string; args: string[] }> {
+  const text = await readFile(new URL(`../../${page}`, import.meta.url), 'utf8')
+  const [, program = ''] = /^```ts run\n(.*?)^```$/ms.exec(text) ?? []
   const { directory: cwd, listen } = (await createStoreKit(1)).optionsOf(0)
   const index = new URL('../../src/index.ts', import.meta.url).href
   await mkdir(cwd)
   await writeFile(join(cwd, 'main.mts'), program.replace('@mycelium/spores', index))
+  return { program, cwd, args: ['--conditions=@mycelium/source', 'main.mts', listen] }
+}
+
+it('the program of KEYS.md counts, swaps and lists', async () => {
+  const { cwd, args } = await saveProgram('KEYS.md')
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd })
+  expect(stdout).toMatch(/^allowed\n.*true.*\nlogins\/4f2a ada\n$/)
+})
+
+it("the README's first program continues its count after each kill", async () => {
+  const { program, cwd, args } = await saveProgram('README.md')
+  expect(program.trimEnd().split('\n').length).toBeLessThanOrEqual(15)
 
   const counts: number[] = []
   for (const killedAt of ['first write', 'output', 'never']) {
-    const args = ['--conditions=@mycelium/source', 'main.mts', listen]
     const child = spawn(process.execPath, args, { cwd, stdio: ['ignore', 'pipe', 'inherit'] })
     const watcher = watch(cwd, () => killedAt === 'first write' && child.kill('SIGKILL'))
     child.stdout.on('data', (line: Buffer) => {
