@@ -31,7 +31,15 @@ const REPOSITORY = join(DIRECTORY, 'repository')
 const [PUBLISHERS, PORT_ROWS] = [14, 64]
 
 /** Images, the disks of guests and reserved space are too large. Locks name this machine's boot. */
-const EXCLUDED = ['*/images', '*/disks', '*/reserve', '*/restic-cache', '*.sock', '*/lock']
+const EXCLUDED = [
+  '*/images',
+  '*/disks',
+  '*/reserve',
+  '*/restic-cache',
+  '*.sock',
+  '*/lock',
+  '*/lock.held',
+]
 
 const FETCH_PROGRAMS = "await images.prepareFirmware('bios')"
 

@@ -1,14 +1,12 @@
-/**
- * An exclusive lock on a directory, for Linux only. Node has no flock, so two mechanisms are
- * combined. The first is a listening abstract socket named after the directory's device and inode:
- * the kernel gives it to one process and frees it on exit, but only within one network namespace.
- * The second is a file that names the process, which works only within one PID namespace.
- */
-import { readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
-import { createServer } from 'node:net'
-import type { Server } from 'node:net'
-import { join } from 'node:path'
-import { TEMPORARY_SUFFIX } from './whole-file.ts'
+/** An exclusive lock on a directory. Node has no flock(2), so each system needs its own way. */
+import { close, constants, open } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { promisify } from 'node:util'
+import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { lockByMark, lockByName } from './process-lock.ts'
+import { lockBySocket } from './socket-lock.ts'
 
 /**
  * The maximum length of a lock's `purpose`. A socket name has 107 usable bytes (unix(7)), which
@@ -20,8 +18,29 @@ export const LOCK_PURPOSE_BYTES_MAX = 64
 const LOCK_FILE_NAME = 'lock'
 
 /**
+ * The flags with which opening a file also locks it, or fails at once. Node passes them on but does
+ * not name them: `UV_FS_O_EXLOCK` of libuv's uv/win.h, and `O_EXLOCK` of macOS's sys/fcntl.h.
+ */
+const EXCLUSIVE_OPEN: Partial<Record<NodeJS.Platform, number>> = {
+  win32: 0x1000_0000,
+  darwin: 0x20 | constants.O_NONBLOCK,
+}
+
+export interface FolderLockOptions {
+  /**
+   * Whether the directory lies inside another locked one, whose lock keeps other containers out.
+   * On Linux this saves a thread, and the lock holds only among processes that share a network
+   * namespace or a PID namespace.
+   *
+   * @default false
+   */
+  readonly isNested?: boolean
+}
+
+/**
  * Takes an advisory lock on an existing directory, until it is released or the process exits for
- * any reason. The lock owns the file `lock` in the directory.
+ * any reason. The lock owns the names `lock` and `lock.*` in the directory. A hung disk delays the
+ * call, but does not block the event loop.
  *
  * @param purpose - identifies the program in socket listings. Use one purpose per directory: locks
  * with different purposes do not reliably exclude each other
@@ -31,59 +50,42 @@ const LOCK_FILE_NAME = 'lock'
 export async function lockFolder(
   folder: string,
   purpose: string,
+  options?: FolderLockOptions,
 ): Promise<(() => Promise<void>) | undefined> {
+  checkType('folder', folder, 'string')
+  checkType('purpose', purpose, 'string')
+  checkReleasedOptions('lockFolder', options, { isNested: 'boolean?' })
   const length = Buffer.byteLength(purpose)
   if (length < 1 || length > LOCK_PURPOSE_BYTES_MAX) {
     throw new RangeError(`purpose must have 1..${LOCK_PURPOSE_BYTES_MAX} bytes, got ${length}`)
   }
   const { dev, ino } = await stat(folder, { bigint: true })
-  const server = createServer((socket) => socket.destroy())
-  if (!(await listen(server, `\0${purpose}/${dev}/${ino}`))) return undefined
-  server.unref()
-  const close = (): Promise<void> => new Promise((resolve) => server.close(() => resolve()))
-  const path = join(folder, LOCK_FILE_NAME)
+  const file = join(resolve(folder), LOCK_FILE_NAME)
+  const flags = EXCLUSIVE_OPEN[process.platform]
+  const steps =
+    flags === undefined
+      ? [
+          () => lockByName(`${purpose}/${dev}/${ino}`),
+          ...(options?.isNested ? [] : [() => lockBySocket(resolve(folder), dev)]),
+          () => lockByMark(file),
+        ]
+      : [() => lockByOpening(file, flags)]
+  await using taken = new AsyncDisposableStack()
+  for (const step of steps) if (taken.use(await step()) === undefined) return undefined
+  const held = taken.move()
+  let released: Promise<void> | undefined
+  return () => (released ??= held.disposeAsync())
+}
+
+/** Locks a file by keeping it open. It is never removed, because a contender may be opening it. */
+async function lockByOpening(path: string, flags: number): Promise<AsyncDisposable | undefined> {
   try {
-    const own = await processMark('self')
-    const other = await readFile(path, 'utf8').catch(() => '')
-    const [pid = ''] = other.split(' ')
-    // PIDs are soon reused, so the mark includes the process's start time.
-    if (/^\d+$/.test(pid) && other !== own && (await processMark(pid)) === other) {
-      await close()
-      return undefined
-    }
-    await rm(path + TEMPORARY_SUFFIX, { force: true })
-    await writeFile(path + TEMPORARY_SUFFIX, own, { mode: 0o600, flag: 'wx' })
-    await rename(path + TEMPORARY_SUFFIX, path)
+    // The garbage collector would close a `FileHandle` whose release function is not kept.
+    const fd = await promisify(open)(path, constants.O_RDWR | constants.O_CREAT | flags, 0o600)
+    return { [Symbol.asyncDispose]: () => promisify(close)(fd) }
   } catch (error) {
-    await close()
+    const { code } = error as NodeJS.ErrnoException
+    if (code === 'EBUSY' || code === 'EAGAIN') return undefined
     throw error
   }
-  let released: Promise<void> | undefined
-  return () => (released ??= rm(path, { force: true }).finally(close))
-}
-
-/** Listens on `path`. Returns false if the address is in use. */
-function listen(server: Server, path: string): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EADDRINUSE') resolve(false)
-      else reject(error)
-    })
-    server.listen(path, () => resolve(true))
-  })
-}
-
-/**
- * Identifies a process as "pid, start time in clock ticks, boot id". Empty if it is gone or dead.
- */
-async function processMark(pid: string): Promise<string> {
-  const line = await readFile(`/proc/${pid}/stat`, 'latin1').catch(() => '')
-  if (line === '') return ''
-  const boot = await readFile('/proc/sys/kernel/random/boot_id', 'latin1')
-  // The name in parentheses may contain anything. The state is field 3, the start time field 22.
-  const fields = line.slice(line.lastIndexOf(')') + 2).split(' ')
-  // Many containers never reap zombies. A zombie counts as alive only while it has other threads.
-  const threads = fields[0] === 'Z' ? await readdir(`/proc/${pid}/task`).catch(() => []) : undefined
-  if (threads !== undefined && threads.length < 2) return ''
-  return `${line.slice(0, line.indexOf(' '))} ${fields[19] ?? ''} ${boot.trim()}`
 }

@@ -36,7 +36,7 @@ async function isFree(path = folder): Promise<boolean> {
 
 /** Runs `body` while only the lock file shows that another process holds the directory. */
 async function holdByFile(body: (mark: string) => Promise<void>): Promise<void> {
-  const holder = programOf('hold-lock.ts', folder, 'mycelium-disk-other')
+  const holder = programOf('hold-lock.ts', folder, 'mycelium-disk-other', 'nested')
   const onLine = (): Promise<void> => body(readFileSync(file, 'utf8'))
   assert.deepEqual(await runUntilKilled(holder, { lines: 1, onLine }), ['locked'])
 }

@@ -97,7 +97,8 @@ describe('an audit log in a directory', () => {
     await using log = await createAuditLog(deps, { folder })
     assert.equal((statSync(folder).mode & 0o777).toString(8), '700')
     for (const name of readdirSync(folder)) {
-      assert.equal((statSync(file(name)).mode & 0o777).toString(8), '600', name)
+      const mode = name === 'lock.held' ? '700' : '600'
+      assert.equal((statSync(file(name)).mode & 0o777).toString(8), mode, name)
     }
     await rejectsWith('ERR_IDENTITY_LOCKED', () => createAuditLog(deps, { folder }))
     await log.stop()

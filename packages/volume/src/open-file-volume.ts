@@ -31,6 +31,11 @@ export interface FileVolumeOptions {
    * once it is lost. Without it the volume is read-only.
    */
   readonly writer?: VolumeWriter
+  /**
+   * Whether the directory lies inside another locked one. See `lockFolder` of `@mycelium/disk`.
+   * @default false
+   */
+  readonly isNested?: boolean
 }
 
 /** The files in a volume's directory. */
@@ -55,7 +60,11 @@ export async function openFileVolume(
   given: FileVolumeOptions = {},
 ): Promise<BlockVolume & Closable> {
   checkType('folder', folder, 'string')
-  const options = givenOptions('openFileVolume', given, { sizeBytes: 'number?', writer: 'object?' })
+  const options = givenOptions('openFileVolume', given, {
+    isNested: 'boolean?',
+    sizeBytes: 'number?',
+    writer: 'object?',
+  })
   await using stack = new AsyncDisposableStack()
   const volume = stack.use(new FileVolume(await openVolumeFiles(folder, options)))
   const { entries = [], rollback } = (await snapshotFilesIn(folder).readCatalog()) ?? {}
@@ -93,7 +102,7 @@ export async function isImageTruncated(folder: string): Promise<boolean> {
 /** Opens and locks the files that a {@link FileVolume} needs. */
 export async function openVolumeFiles(
   folder: string,
-  { sizeBytes, writer }: FileVolumeOptions,
+  { sizeBytes, writer, isNested = false }: FileVolumeOptions,
 ): Promise<FileVolumeInit> {
   if (writer !== undefined)
     checkFields('writer', writer, { epoch: 'bigint|number', lost: 'signal?' })
@@ -107,7 +116,7 @@ export async function openVolumeFiles(
     })
   }
   const real = await openPrivateFolder(folder)
-  const release = await lockFolder(real, LOCK_PURPOSE)
+  const release = await lockFolder(real, LOCK_PURPOSE, { isNested })
   if (release === undefined) throw new VolumeLockedError(folder)
   const open = new AsyncDisposableStack()
   open.defer(release)

@@ -62,7 +62,9 @@ export async function openDiskParts(
   if (before && !(await hasContent(init, before))) await removeFile(paths.state)
   const hasMarks = (await statIfThere(paths.marks)) !== undefined
   const writtenAt = await readDiskTime(init)
-  const volume = await openSnapshotVolume(paths.volume, { sizeBytes, writer: WRITER })
+  // The node's data directory is locked, and a lock's thread would cost each guest 10 MiB.
+  const options = { sizeBytes, writer: WRITER, isNested: true }
+  const volume = await openSnapshotVolume(paths.volume, options)
   stack.use(volume)
   // The added part is empty on every host, so the copies stay in sync.
   if (init.earlierSizes?.includes(volume.sizeBytes)) await volume.resize(sizeBytes)

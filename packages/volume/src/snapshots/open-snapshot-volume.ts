@@ -24,6 +24,7 @@ export async function openSnapshotVolume(
 ): Promise<SnapshotVolume & Closable> {
   checkType('folder', folder, 'string')
   const options = givenOptions('openSnapshotVolume', given, {
+    isNested: 'boolean?',
     onDropped: 'function?',
     sizeBytes: 'number?',
     writer: 'object?',
