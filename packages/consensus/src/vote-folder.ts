@@ -4,12 +4,13 @@
  * offset of each height's first frame (u48). `snapshot` holds a CRC-32, the vote key, the positions
  * of journal and index (u48 each), and the state.
  */
-import type { FileHandle } from 'node:fs/promises'
+import { type FileHandle, readdir, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import {
   createWholeFile,
   lockFolder,
+  makePrivate,
   openPrivateFile,
   openPrivateFolder,
   readPrivateFile,
@@ -26,6 +27,7 @@ import { ConsensusClosedError, VoteFolderError } from './errors.ts'
 import { damaged, HEAD_BYTES, Journal, newHead, readAt } from './journal.ts'
 import type { StoredRecord, VoteStore } from './vote-store.ts'
 
+const JOURNAL = 'journal'
 const OFFSET_BYTES = 6
 const HEIGHT_MAX = 2 ** 48 - 1
 const SNAPSHOT_HEAD_BYTES = 48
@@ -51,7 +53,7 @@ export async function openVoteFolder(init: { readonly folder: string }): Promise
   const held = new AsyncDisposableStack()
   held.defer(release)
   try {
-    const [path, indexPath] = [join(folder, 'journal'), join(folder, 'index')]
+    const [path, indexPath] = [join(folder, JOURNAL), join(folder, 'index')]
     const file = held.use(
       (await openPrivateFile(path, { access: 'write-through' })) ??
         (await createWholeFile(path, newHead(), { isWriteThrough: true })),
@@ -65,6 +67,17 @@ export async function openVoteFolder(init: { readonly folder: string }): Promise
   } catch (error) {
     await held.disposeAsync()
     throw error
+  }
+}
+
+/**
+ * Makes a directory private if it is empty or holds votes. Any other may be one that the user
+ * shares on purpose, so {@link openVoteFolder} refuses it, as it reports one that cannot be read.
+ */
+export async function makeOwnDirectoryPrivate(directory: string): Promise<void> {
+  const names = await readdir(directory).catch(() => undefined)
+  if (names?.includes(JOURNAL) || names?.every((name) => name === 'lost+found')) {
+    await makePrivate(await realpath(directory))
   }
 }
 

@@ -6,7 +6,9 @@
  */
 export { FolderSyncError, UnsafePathError } from './errors.ts'
 export { LOCK_PURPOSE_BYTES_MAX, lockFolder } from './folder-lock.ts'
+export type { FolderLockOptions } from './folder-lock.ts'
 export { makeFolders } from './folders.ts'
+export { makePrivate } from './make-private.ts'
 export { openPrivateFile, openPrivateFolder, readPrivateFile } from './private-file.ts'
 export type { PrivateFileInit } from './private-file.ts'
 export { readAll, writeAll } from './read-write.ts'

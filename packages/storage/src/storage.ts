@@ -1,5 +1,6 @@
 /** Replicated volumes on the members of a store, opened with one call. */
 import { join } from 'node:path'
+import { makePrivate } from '@mycelium/disk'
 import {
   type AbortOptions,
   type BulkChannelProvider,
@@ -155,15 +156,17 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   checkFields('cluster', cluster, { members: 'strings', channels: CHANNELS, leases: LEASES })
   if (lanes) checkOptions('lanes', lanes, LANES)
   const { self, channels, leases, clock } = cluster
+  const folder = join(directory, 'volumes')
   const engine = createEmbeddedEngine(
     { channels, leases, clock, ...(logger && { logger }) },
     {
       self,
-      folder: join(directory, 'volumes'),
+      folder,
       ...(typeof slowMs === 'number' && { slowMs }),
       ...(lanes && { lanes }),
     },
   )
+  await makePrivate(folder)
   await engine.start(signal && { signal })
   return new MemberStorage(cluster, engine)
 }

@@ -60,6 +60,19 @@ async function openThree(): Promise<[Storage, Storage, Storage]> {
   return (await Promise.all(opening)) as [Storage, Storage, Storage]
 }
 
+test('a volume opens again after its files got group permissions', async () => {
+  const [listen = ''] = await addresses(1)
+  const secret = randomBytes(32).toString('hex')
+  await using cluster = await openStore({ directory: root, listen, members: [listen], secret })
+  {
+    await using storage = await openStorage({ directory: root, cluster })
+    await (await storage.open('web', { create })).write(0, BLOCK)
+  }
+  await promisify(execFile)('chmod', ['-R', 'g+rwX', join(root, 'volumes')])
+  await using storage = await openStorage({ directory: root, cluster })
+  expect(await (await storage.open('web')).read(0, 4096)).toEqual(BLOCK)
+})
+
 test('one member at a time has a volume, and hands it over when it closes', async () => {
   const [ann, bob, cat] = await openThree()
   await expect(ann.open('web')).rejects.toMatchObject({ code: 'ERR_STORAGE_NOT_FOUND' })

@@ -20,7 +20,7 @@ import { foundLog } from '../documents.ts'
 import { ConsensusClosedError } from '../errors.ts'
 import { signerOf } from '../peer-arguments.ts'
 import { Reporter } from '../reporter.ts'
-import { openVoteFolder } from '../vote-folder.ts'
+import { makeOwnDirectoryPrivate, openVoteFolder } from '../vote-folder.ts'
 import type { Files } from './founder.ts'
 import { addressBookOf, protocolOf, selfOf, type HostComponents } from './host.ts'
 import { jsonOf, parseFrozen } from './json.ts'
@@ -186,6 +186,7 @@ class Service<State, Command, Result>
 
   async #run(held: AsyncDisposableStack, log: Log, previous?: StateReplica): Promise<StateReplica> {
     const { directory } = log
+    await makeOwnDirectoryPrivate(directory)
     const votes = held.use(await openVoteFolder({ folder: directory }))
     const files: Files = {
       read: (name) => readPrivateFile(join(directory, name), 2 * STATE_BYTES_MAX),

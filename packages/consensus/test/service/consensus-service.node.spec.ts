@@ -1,5 +1,6 @@
 /** Tests the service in real hosts. `examples/ledger` and its test add processes and kills. */
-import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { execFileSync } from 'node:child_process'
+import { chmod, mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { generateKeyPair } from '@libp2p/crypto/keys'
@@ -96,6 +97,22 @@ test('the state is frozen, private on disk, and restored when the host starts', 
   for (const name of await readdir(join(folder, site.id))) {
     expect((await stat(join(folder, site.id, name))).mode & 0o77).toBe(0)
   }
+})
+
+test('a directory that others can access is made private, unless it has other files', async () => {
+  const [site] = (await createSites(1)) as [Site]
+  const [directory, notes] = [join(folder, site.id), join(folder, site.id, 'notes')]
+  await mkdir(directory)
+  await chmod(directory, 0o755)
+  await writeFile(notes, '')
+  await expect(startMember(site, [site])).rejects.toMatchObject({ code: 'ERR_DISK_UNSAFE_PATH' })
+  await rm(notes)
+  const first = await startMember(site, [site])
+  await first.services.service.submit('kept')
+  await first.stop()
+  execFileSync('chmod', ['-R', 'g+rwX', directory])
+  expect((await startMember(site, [site])).services.service.state).toEqual(['kept'])
+  expect((await stat(join(directory, 'journal'))).mode & 0o777).toBe(0o600)
 })
 
 test('a host that does not fit the members or the directory does not start', async () => {

@@ -1,7 +1,7 @@
 import { createPrivateKey, randomUUID } from 'node:crypto'
-import { link } from 'node:fs/promises'
+import { link, lstat } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { makeFolders, readPrivateFile, removeFile, replaceFile } from '@mycelium/disk'
+import { makeFolders, makePrivate, readPrivateFile, removeFile, replaceFile } from '@mycelium/disk'
 import { checkType } from '@mycelium/interface/arguments'
 import { KeyFileError } from '../errors.ts'
 import { certify, createNodeCertificate, type NodeCertificate } from '../self-signed-certificate.ts'
@@ -15,12 +15,16 @@ const FILE_BYTES_MAX = 4_096
  * Loads the private key in the file `path`, or first creates the file with mode 0600. Processes
  * that race to create it get the same key. Tell peers its `fingerprint`.
  *
- * Rejects with `ERR_RHIZOMORPH_KEY_FILE` if the file holds no Ed25519 key as PEM, and with
- * `ERR_DISK_UNSAFE_PATH` if others can read it. It never replaces a file.
+ * It takes away the group's permissions, which a volume's mount may have added. Rejects with
+ * `ERR_RHIZOMORPH_KEY_FILE` if the file holds no Ed25519 key as PEM, and with
+ * `ERR_DISK_UNSAFE_PATH` if another user owns it or all can access it. It never replaces a file.
  */
 export async function loadOrCreateKey(path: string): Promise<NodeCertificate> {
   checkType('path', path, 'string')
   if (path === '') throw new RangeError('path must name a file, got ""')
+  // A key that every user could read may be known, so its owner has to decide about it.
+  const found = await lstat(path).catch(() => undefined)
+  if (found !== undefined && (found.mode & 0o007) === 0) await makePrivate(path)
   const pem = await readPrivateFile(path, FILE_BYTES_MAX)
   if (pem === undefined) {
     await createKeyFile(path)

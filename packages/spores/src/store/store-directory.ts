@@ -1,7 +1,7 @@
 /** The directory of a store's member: its replica in `state`, and its address in `member`. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { lockFolder, makeFolders, replaceFile } from '@mycelium/disk'
+import { lockFolder, makeFolders, makePrivate, replaceFile } from '@mycelium/disk'
 import type { NodeId } from '@mycelium/interface'
 import { ForeignDirectoryError, StoreInUseError } from '../errors.ts'
 import { findGroup } from '../group.ts'
@@ -19,11 +19,13 @@ export interface StoreDirectory extends AsyncDisposable {
  * @throws {ForeignDirectoryError} `ERR_SPORES_FOREIGN_DIRECTORY`
  */
 export async function openStoreDirectory(directory: string, self: NodeId): Promise<StoreDirectory> {
+  const [folder, file] = [join(directory, 'state'), join(directory, 'member')]
   await makeFolders(directory)
+  // This precedes the lock, because a member that still runs needs the modes too.
+  for (const path of [folder, file]) await makePrivate(path)
   const release = await lockFolder(directory, 'mycelium-spores-store')
   if (release === undefined) throw new StoreInUseError(directory)
   try {
-    const [folder, file] = [join(directory, 'state'), join(directory, 'member')]
     const isEmpty = (await findGroup(folder)) === undefined
     const owner = isEmpty ? undefined : await readOwner(file)
     if (owner === undefined) await replaceFile(file, Buffer.from(`${self}\n`))
