@@ -28,6 +28,7 @@ import type { MembersView, PrimaryAnswer, PrimaryRequest } from './core/model.ts
 import type { AskedRequest } from './core/primary-server.ts'
 import { createReplica } from './create-replica.ts'
 import { NotKeeperError } from './errors.ts'
+import { hasRoom, isDiskFull } from './full-disk.ts'
 import {
   areRivals,
   findGroup,
@@ -223,6 +224,22 @@ export class LocalReplica {
     this.#failure = error
     logger.log('error', 'the replica of the shared state has failed', { error: String(error) })
     this.#cancelTimer()
+    if (this.#init.resumesWithRoom && isDiskFull(error)) this.#resumeLater()
+  }
+
+  /** Opens the log again once the disk has room, as a restart of the process would. */
+  #resumeLater(): void {
+    const [{ clock }, { stopped }, folder] = [this.#deps, this.#parts, this.#folder]
+    if (stopped.aborted || folder === undefined) return
+    const resume = async (): Promise<void> => {
+      if (!(await hasRoom(folder))) return this.#resumeLater()
+      if (stopped.aborted || folder !== this.#folder) return
+      await this.#close()
+      this.#failure = undefined
+      await this.#openFolder(folder)
+      this.#reconcile(folder)
+    }
+    this.#cancelTimer = clock.schedule(clock.now() + ATTACH_EVERY_MS, () => this.#queue(resume))
   }
 
   /** Replaces the log. The new one has a new Raft id, which has no votes or entries to forget. */

@@ -69,6 +69,11 @@ export interface PrimaryInit {
    */
   readonly replacesDamagedLog?: boolean
   /**
+   * If true, a replica that a full disk has stopped starts again once the disk has room.
+   * @default false: it stays `failed`
+   */
+  readonly resumesWithRoom?: boolean
+  /**
    * Whether the node is long-lived and may vote.
    * @default true
    */
@@ -124,6 +129,7 @@ const DEPS: Shape<PrimaryDeps> = {
 const INIT: Shape<PrimaryInit> = {
   folder: 'string?',
   replacesDamagedLog: 'boolean?',
+  resumesWithRoom: 'boolean?',
   maySteer: 'boolean?',
   votersMax: 'number?',
   votersMin: 'number?',

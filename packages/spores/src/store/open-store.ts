@@ -6,6 +6,7 @@ import { createUptimeClock } from '@mycelium/interface/system'
 import { createTlsChannels, type TlsChannels, type TlsGuestsInit } from '@mycelium/rhizomorph'
 import { VOTERS_MAX } from '../constants.ts'
 import { votersWanted } from '../core/plan-members.ts'
+import { withDiskFullCode } from '../full-disk.ts'
 import type { PrimaryStatus } from '../primary-status.ts'
 import { READY_OPTIONS } from '../primary-ready.ts'
 import { createServingPrimary, type Primary, type ServingPrimary } from '../primary.ts'
@@ -31,8 +32,15 @@ const VOTERS_SAFE = 3
  * @throws {RangeError} if the secret is weak, or there are no members or too many
  * @throws {StoreInUseError} `ERR_SPORES_IN_USE`
  * @throws {ForeignDirectoryError} `ERR_SPORES_FOREIGN_DIRECTORY`
+ * @throws {DiskFullError} `ERR_RAFT_DISK_FULL`
  */
 export async function openStore(options: StoreOptions): Promise<Store> {
+  return await openMember(options).catch((error: unknown) => {
+    throw withDiskFullCode(options?.directory, error)
+  })
+}
+
+async function openMember(options: StoreOptions): Promise<Store> {
   const config = resolveStoreConfig(options)
   const { self, members, logger } = config
   options.signal?.throwIfAborted()
@@ -49,7 +57,7 @@ export async function openStore(options: StoreOptions): Promise<Store> {
   const votersMin = Math.min(VOTERS_SAFE, votersWanted(members.length, VOTERS_MAX))
   const primary = createServingPrimary(
     { clock, logger, policy: OPEN_POLICY, transports: createPrimaryTransports(links) },
-    { votersMin, ...(!isEmpty && { folder }) },
+    { votersMin, resumesWithRoom: true, ...(!isEmpty && { folder }) },
     { quotaBytes: config.quotaBytes },
   )
   const clients: ClientServer = new ClientServer({ clock, logger, links, primary }, config)
@@ -65,7 +73,7 @@ export async function openStore(options: StoreOptions): Promise<Store> {
     if (!isEmpty) return
     await bootstrap.run(closed.signal)
     if (!closed.signal.aborted) primary.setFolder?.(folder)
-  })().catch((error: unknown) => failed.abort(error))
+  })().catch((error: unknown) => failed.abort(withDiskFullCode(folder, error)))
   const parts = opening.move()
   const close = async (): Promise<void> => {
     closed.abort()
