@@ -1,9 +1,9 @@
 /**
  * A lock that holds across all namespaces of one Linux kernel: a listening socket in the
- * subdirectory `lock.held`. A contender prepares a directory with its socket, and renames it to that
- * name, which rename(2) allows only while the target is missing or empty. A socket that refuses
- * connections has lost its process for good. No name is used twice, so removing such a socket can
- * never remove that of a new holder.
+ * subdirectory `lock.held`. A contender prepares a directory with its socket, and renames it to
+ * that name, which rename(2) allows only while the target is missing or empty. A socket that
+ * refuses connections has lost its process for good. No name is used twice, so removing such a
+ * socket can never remove that of a new holder.
  */
 import { randomBytes } from 'node:crypto'
 import { access, chmod, mkdir, open, readdir, rename, rm, rmdir } from 'node:fs/promises'
