@@ -16,6 +16,7 @@ import {
 } from '@mycelium/interface/arguments'
 import type { LeaseTransport } from './client/ports.ts'
 import { VOTERS_MAX } from './constants.ts'
+import type { Listing } from './core/plan-removals.ts'
 import type { WritePolicy } from './core/primary-server.ts'
 import type { WatchMachine } from './peer-probes.ts'
 import type { ThirdDeps } from './witness-types.ts'
@@ -58,6 +59,13 @@ export interface PrimaryDeps {
    * has failed. Without it, that takes the election timeout unless the connection ends.
    */
   readonly watchMachine?: WatchMachine
+}
+
+/** What a member of a store adds to the dependencies. */
+export interface ListDeps {
+  readonly listing?: () => Listing
+  /** Returns whether the lists have removed this node, whose replica is then out of date. */
+  readonly isRemoved?: () => boolean
 }
 
 export interface PrimaryInit {

@@ -24,12 +24,14 @@ import { LocalReplica } from './local-replica.ts'
 import {
   checkPrimaryArguments,
   checkReplicaArguments,
+  type ListDeps,
   type PrimaryDeps,
   type PrimaryInit,
 } from './primary-init.ts'
 import { READY_OPTIONS, untilReady } from './primary-ready.ts'
 import { formerSelfOf, type PrimaryStatus } from './primary-status.ts'
 import type { Primary, ReadyOptions, WithKeySpaces } from './primary-types.ts'
+import type { OwnGroup } from './rival-groups.ts'
 import { createSimpleCalls } from './simple-calls.ts'
 
 export type { Primary, WithKeySpaces }
@@ -46,6 +48,8 @@ export function createPrimary(
 /** A node whose replica also serves requests that have not come over its transports. */
 export interface ServingPrimary extends Primary, WithKeySpaces {
   readonly state: GroupClient
+  /** Returns what the replica knows of its group, if one is open. */
+  ownGroup(): OwnGroup | undefined
   /** Serves the requests of an authenticated node. */
   serve(
     from: NodeId,
@@ -59,11 +63,12 @@ export function createServingPrimary(
   deps: Parameters<typeof createPrimary>[0],
   init: PrimaryInit,
   extensions?: FeaturesInit['extensions'],
+  lists?: ListDeps,
 ): ServingPrimary {
   checkPrimaryArguments(deps, init)
   const { logger = { log: (): void => {} } } = deps
   const all = withClockAndRandom({ ...deps, logger }, createUptimeClock)
-  return new NodePrimary(all, { ...init, extensions })
+  return new NodePrimary({ ...all, ...lists }, { ...init, extensions })
 }
 
 class NodePrimary implements ServingPrimary {
@@ -76,7 +81,7 @@ class NodePrimary implements ServingPrimary {
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
 
-  constructor(deps: PrimaryDeps, init: PrimaryInit & FeaturesInit) {
+  constructor(deps: PrimaryDeps & ListDeps, init: PrimaryInit & FeaturesInit) {
     const { clock, random, logger, transports } = deps
     this.#deps = deps
     // This connects the node's lease client to its own lease server.
@@ -91,7 +96,8 @@ class NodePrimary implements ServingPrimary {
         isRival: (group) => this.#local.isRival(group),
         voters: () => this.#local.replica?.voters,
         local: { ask: (requests, { signal }) => this.#local.ask(requests, signal) },
-        usesLocal: () => this.#local.folder !== undefined && !this.#local.replica?.isBehind,
+        usesLocal: () =>
+          this.#local.folder !== undefined && !this.#local.replica?.isBehind && !deps.isRemoved?.(),
       },
       init.pollsMax === undefined ? {} : { pollsMax: init.pollsMax },
     )
@@ -199,6 +205,10 @@ class NodePrimary implements ServingPrimary {
     signal: AbortSignal,
   ): Promise<readonly PrimaryAnswer[]> {
     return this.#local.serve(from, requests, signal)
+  }
+
+  ownGroup(): OwnGroup | undefined {
+    return this.#local.replica?.ownGroup
   }
 
   async checkPlace(): Promise<void> {

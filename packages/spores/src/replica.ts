@@ -29,6 +29,7 @@ import type {
   PrimaryAnswer,
   PrimaryRequest,
 } from './core/model.ts'
+import type { Listing } from './core/plan-removals.ts'
 import { type AskedRequest, PrimaryServer, type WritePolicy } from './core/primary-server.ts'
 import { PrimaryState, type PrimaryStateInit } from './core/primary-state.ts'
 import { Stall } from './core/stall.ts'
@@ -69,6 +70,7 @@ export interface ReplicaDeps extends FeatureProbes {
   /** Returns whether a node is about to be switched off. */
   readonly isDrained?: ((node: NodeId) => boolean) | undefined
   readonly siteOf?: ((node: NodeId) => string | undefined) | undefined
+  readonly listing?: (() => Listing) | undefined
   /** If absent, only timeouts and ended connections reveal that a machine is down. */
   readonly watchMachine?: WatchMachine | undefined
   /**
@@ -194,13 +196,13 @@ export class Replica implements LocalServer, AsyncDisposable {
     { group, votersMax, votersMin, replaceAfterMs }: ReplicaInit,
     admits: LeaderFeatures['admits'],
   ): LeaderMembership {
-    const { logger, isDrained, siteOf } = this.#deps
+    const { logger, isDrained, siteOf, listing } = this.#deps
     const { state, witnesses } = this
     const status = (): GroupStatus => groupStatusOf(this.raft.status())
     const isFaulty = (node: NodeId): boolean => this.isFaulty(node)
     const items = (prefix: string): ReturnType<typeof itemsOf> => itemsOf(state, prefix)
     return new LeaderMembership(
-      { group, state, witnesses, status, admits, isFaulty, isDrained, siteOf, items },
+      { group, state, witnesses, status, admits, isFaulty, isDrained, siteOf, listing, items },
       {
         change: (change, why) => {
           logger.log('info', 'changing the Raft members', { why, changes: change.changes })

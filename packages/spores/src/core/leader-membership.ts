@@ -14,6 +14,7 @@ import {
   spreadOverSites,
   votersWanted,
 } from './plan-members.ts'
+import { type Listing, withRemovals } from './plan-removals.ts'
 import { isWitness, machinesOf } from './witness-names.ts'
 
 /** Raft's view of its members. Only the leader has `progress`. */
@@ -53,6 +54,8 @@ export interface MembersDeps {
   readonly isDrained?: ((node: NodeId) => boolean) | undefined
   /** Returns a node's site, if the group is to survive the loss of one. */
   readonly siteOf?: ((node: NodeId) => string | undefined) | undefined
+  /** Returns what the members' lists say, if they have lists as those of a store do. */
+  readonly listing?: (() => Listing) | undefined
   readonly group: string
   status(): GroupStatus
   /** Returns the locally applied records under a prefix. */
@@ -106,7 +109,13 @@ export class LeaderMembership {
     const { votersMin = 1 } = this.#init
     if (votersMin === 1) return false
     const { voters, votersOutgoing } = this.#deps.status().membership
-    return [voters, votersOutgoing].some(({ length }) => length > 0 && length < votersMin)
+    const fewest = Math.min(voters.length || Infinity, votersOutgoing.length || Infinity)
+    if (fewest >= votersMin) return false
+    // The store may have shrunk while this member still has the former list.
+    const { listing, witnesses } = this.#deps
+    if (listing === undefined) return true
+    const seats = listing().staying.length + (witnesses === undefined ? 0 : 1)
+    return fewest < votersWanted(seats, votersMin)
   }
 
   attach(from: NodeId, candidate: Candidate, now: MonotonicMs): void {
@@ -127,10 +136,14 @@ export class LeaderMembership {
   tick(now: MonotonicMs): void {
     const status = this.#deps.status()
     if (!status.isLeader) return
+    const { self, membership } = status
+    const listing = this.#deps.listing?.()
+    const replicas = this.#replicas(status, now, listing)
+    const seats = { voters: membership.voters, votersMax: this.#init.votersMax }
     const input = {
-      self: status.self,
-      membership: status.membership,
-      replicas: this.#replicas(status, now),
+      self,
+      membership,
+      replicas: listing === undefined ? replicas : withRemovals(replicas, listing, seats),
       now,
       ...this.#init,
     }
@@ -157,13 +170,15 @@ export class LeaderMembership {
     return [...nodes].filter((node) => node !== nodeOf(self))
   }
 
-  #replicas(status: GroupStatus, now: MonotonicMs): Replica[] {
+  #replicas(status: GroupStatus, now: MonotonicMs, listing: Listing | undefined): Replica[] {
     const { membership, progress, lastIndex, self } = status
     const pins = this.#pins()
     const ids = new Set([...machinesOf(membership.voters), ...membership.learners])
     for (const { candidate, at } of this.#candidates.values()) {
       if (now - at >= CANDIDATE_FRESH_MS || ids.has(candidate.raftId)) continue
-      if (this.#deps.admits?.(nodeOf(candidate.raftId), now) ?? true) ids.add(candidate.raftId)
+      const node = nodeOf(candidate.raftId)
+      if (listing?.staying.includes(node) === false) continue
+      if (this.#deps.admits?.(node, now) ?? true) ids.add(candidate.raftId)
     }
     for (const id of this.#activeAt.keys()) if (!ids.has(id)) this.#activeAt.delete(id)
     return [...ids].sort().map((raftId): Replica => {

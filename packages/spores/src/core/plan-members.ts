@@ -170,7 +170,8 @@ function mayVote(one: Replica): boolean {
   return !isUnwanted(one) && one.pin !== 'learner'
 }
 
-function isReady({ maySteer, isActive, lag }: Replica): boolean {
+/** Returns whether a replica could vote now. */
+export function isReady({ maySteer, isActive, lag }: Replica): boolean {
   return maySteer && isActive && lag !== undefined && lag <= LEARNER_LAG_MAX
 }
 

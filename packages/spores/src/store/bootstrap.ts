@@ -30,15 +30,16 @@ export class Bootstrap {
   readonly #emptyAnswer: string
   #obstacle = 'the members have not been asked yet'
 
-  /** From now on, it tells other members whether this one is empty. */
   constructor(deps: BootstrapDeps, init: BootstrapInit) {
     this.#deps = deps
     this.#init = init
     this.#emptyAnswer = `empty ${init.members.join(', ')}`
-    deps.transport.handle(async () => {
-      const isEmpty = (await findGroup(init.folder)) === undefined
-      return Buffer.from(isEmpty ? this.#emptyAnswer : HAS_GROUP)
-    })
+  }
+
+  /** Returns the answer to another member's empty request: whether this one is empty. */
+  async answer(): Promise<Uint8Array> {
+    const isEmpty = (await findGroup(this.#init.folder)) === undefined
+    return Buffer.from(isEmpty ? this.#emptyAnswer : HAS_GROUP)
   }
 
   /** What `run` waits for. */

@@ -31,7 +31,8 @@ export interface ClientServerDeps {
 
 export interface ClientServerInit {
   readonly self: NodeId
-  readonly members: readonly NodeId[]
+  /** Returns the members that a client should dial. */
+  readonly members: () => readonly NodeId[]
 }
 
 /** Returns how a member's listener admits clients, whose channels it passes to `serve`. */
@@ -66,7 +67,7 @@ export class ClientServer {
     this.#links.get(peer)?.abort(new Error('the client has connected again'))
     this.#links.set(peer, link)
     leases.admit(link)
-    const payload = Buffer.from(this.#init.members.join())
+    const payload = Buffer.from(this.#init.members().join())
     link.send({ kind: 'message', id: 0, transport: MEMBER_LIST_TRANSPORT, payload })
     const why = await link.read((frame) => {
       const denial = denialOf(peer, frame)

@@ -38,6 +38,10 @@ export class MemberLinks implements TransportSource {
   readonly #failures = new Map<NodeId, string>()
   /** Aborting one ends the delay before that member's next dial. */
   readonly #delays = new Map<NodeId, AbortController>()
+  /** The loops that dial, by member. */
+  readonly #dialling = new Map<NodeId, Promise<void>>()
+  #wanted: readonly NodeId[] = []
+  #running: AbortSignal | undefined
 
   constructor(deps: MemberLinksDeps, self: NodeId) {
     this.#deps = deps
@@ -68,19 +72,38 @@ export class MemberLinks implements TransportSource {
   }
 
   /** Dials and accepts links. Resolves once `signal` has aborted and the channels have stopped. */
-  async run(peers: readonly NodeId[], signal: AbortSignal): Promise<void> {
-    await Promise.all([this.#accept(), ...peers.map((peer) => this.dial(peer, signal))])
+  async run(signal: AbortSignal): Promise<void> {
+    this.#running = signal
+    this.want(this.#wanted)
+    await this.#accept()
+    await Promise.all(this.#dialling.values())
+  }
+
+  /** Sets the members to dial. A link to any other lasts until it breaks. */
+  want(peers: readonly NodeId[]): void {
+    this.#wanted = peers
+    for (const peer of peers) this.#startDialling(peer)
+  }
+
+  #startDialling(peer: NodeId): void {
+    if (this.#running === undefined || this.#dialling.has(peer)) return
+    const dialling = this.dial(peer, this.#running, () => this.#wanted.includes(peer))
+    this.#dialling.set(
+      peer,
+      dialling.finally(() => this.#dialling.delete(peer)),
+    )
   }
 
   async #accept(): Promise<void> {
     for await (const channel of this.#deps.channels.accept(LINK_PURPOSE)) {
       this.#delays.get(channel.remote)?.abort()
+      this.#startDialling(channel.remote)
       void this.#read(new MemberLink(channel))
     }
   }
 
   /** Keeps a link to one member. Resolves once `signal` has aborted and the link has ended. */
-  async dial(peer: NodeId, signal: AbortSignal): Promise<void> {
+  async dial(peer: NodeId, signal: AbortSignal, isWanted = (): boolean => true): Promise<void> {
     const { clock, channels } = this.#deps
     for (let delayMs = REDIAL_MS_MIN; !signal.aborted;) {
       const delay = new AbortController()
@@ -91,6 +114,7 @@ export class MemberLinks implements TransportSource {
       if (channel !== undefined) await this.#use(new MemberLink(channel))
       delayMs = channel === undefined ? Math.min(2 * delayMs, REDIAL_MS_MAX) : REDIAL_MS_MIN
       await pause(delayMs, AbortSignal.any([signal, delay.signal]), clock)
+      if (!isWanted() && !delay.signal.aborted) return
     }
   }
 

@@ -1,24 +1,23 @@
 /** Wires one member of a store: its directory, its links and its replica. */
-import { checkRange, type Clock, type NodeId } from '@mycelium/interface'
-import { checkOptions } from '@mycelium/interface/arguments'
+import { KeyValueClosedError } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createUptimeClock } from '@mycelium/interface/system'
-import { createTlsChannels, type TlsChannels, type TlsGuestsInit } from '@mycelium/rhizomorph'
+import { createTlsChannels } from '@mycelium/rhizomorph'
 import { VOTERS_MAX } from '../constants.ts'
 import { votersWanted } from '../core/plan-members.ts'
 import { withDiskFullCode } from '../full-disk.ts'
-import type { PrimaryStatus } from '../primary-status.ts'
-import { READY_OPTIONS } from '../primary-ready.ts'
-import { createServingPrimary, type Primary, type ServingPrimary } from '../primary.ts'
+import { createServingPrimary, type ServingPrimary } from '../primary.ts'
 import { createPrimaryTransports } from '../transports.ts'
 import { OPEN_POLICY } from '../write-policy.ts'
-import { Bootstrap } from './bootstrap.ts'
 import { clientsAsGuests, ClientServer } from './client-server.ts'
-import { deriveMemberKeys, type MemberKeys } from './member-keys.ts'
+import { deriveMemberKeys } from './member-keys.ts'
 import { MemberLinks } from './member-links.ts'
+import { createMembership } from './membership.ts'
 import { createStoreCalls } from './store-calls.ts'
-import { parseAddress, resolveStoreConfig, type StoreConfig } from './store-config.ts'
-import { openStoreDirectory } from './store-directory.ts'
+import { resolveStoreConfig } from './store-config.ts'
+import { checkListed, openStoreDirectory } from './store-directory.ts'
+import { readinessOf } from './store-readiness.ts'
+import { storeStatusOf } from './store-status.ts'
 import type { Store, StoreOptions } from './store-types.ts'
 
 /** The fewest voters of which one may lose its disk. A store that can have them waits for them. */
@@ -42,32 +41,38 @@ export async function openStore(options: StoreOptions): Promise<Store> {
 
 async function openMember(options: StoreOptions): Promise<Store> {
   const config = resolveStoreConfig(options)
-  const { self, members, logger } = config
+  const { self, members, listen, logger } = config
   options.signal?.throwIfAborted()
+  await checkListed(config)
   await using opening = new AsyncDisposableStack()
   const { folder, isEmpty } = opening.use(await openStoreDirectory(config.directory, self))
   const clock = createUptimeClock()
   const keys = await deriveMemberKeys(config.secret)
   const guests = clientsAsGuests(keys, (channel) => void clients.serve(channel))
-  const channels = opening.use(createMemberChannels({ clock, keys, guests }, config))
+  const tls = { ...keys.keyOf(self), local: self, peers: [], listen, guests }
+  const channels = opening.use(createTlsChannels({ clock }, tls))
   const links = new MemberLinks({ clock, logger, channels }, self)
-  const failureOf = (peer: NodeId): string | undefined => links.failureOf(peer)
-  const transport = links.transport('bootstrap')
-  const bootstrap = new Bootstrap({ clock, transport, failureOf }, { folder, members })
+  const { bootstrap, roster } = createMembership(
+    { clock, keys, channels, links, ownGroup: () => primary.ownGroup() },
+    { folder, members },
+  )
   const votersMin = Math.min(VOTERS_SAFE, votersWanted(members.length, VOTERS_MAX))
-  const primary = createServingPrimary(
+  const primary: ServingPrimary = createServingPrimary(
     { clock, logger, policy: OPEN_POLICY, transports: createPrimaryTransports(links) },
     { votersMin, resumesWithRoom: true, ...(!isEmpty && { folder }) },
     { quotaBytes: config.quotaBytes },
+    { listing: () => roster.listing(), isRemoved: () => roster.isRemoved },
   )
-  const clients: ClientServer = new ClientServer({ clock, logger, links, primary }, config)
+  const clients: ClientServer = new ClientServer(
+    { clock, logger, links, primary },
+    { self, members: () => roster.contacts() },
+  )
   await opening.use(primary).start()
   await channels.start()
   options.signal?.throwIfAborted()
 
   const closed = new AbortController()
-  const peers = members.filter((member) => member !== self)
-  const linking = links.run(peers, closed.signal)
+  const linking = Promise.all([roster.run(closed.signal), links.run(closed.signal)])
   const failed = new AbortController()
   const joining = (async (): Promise<void> => {
     if (!isEmpty) return
@@ -76,73 +81,20 @@ async function openMember(options: StoreOptions): Promise<Store> {
   })().catch((error: unknown) => failed.abort(withDiskFullCode(folder, error)))
   const parts = opening.move()
   const close = async (): Promise<void> => {
-    closed.abort()
+    closed.abort(new KeyValueClosedError())
     await joining
     await parts.disposeAsync()
     await linking
   }
 
-  const createToken = (): Promise<string> => Promise.resolve(keys.createToken())
-  return storeOf(
-    {
-      config,
-      primary,
-      failed: failed.signal,
-      status: () => statusOf(primary, bootstrap, failed.signal),
-    },
-    { clock, channels, peers: () => links.peers(), createToken, close },
-  )
-}
-
-function createMemberChannels(
-  deps: { readonly clock: Clock; readonly keys: MemberKeys; readonly guests: TlsGuestsInit },
-  { self, members, listen }: StoreConfig,
-): TlsChannels {
-  const { clock, guests } = deps
-  const { keyOf } = deps.keys
-  const { certificate, privateKey } = keyOf(self)
-  const peers = members
-    .filter((node) => node !== self)
-    .map((node) => {
-      return { node, fingerprint: keyOf(node).fingerprint, paths: [parseAddress('members', node)] }
-    })
-  return createTlsChannels(
-    { clock },
-    { local: self, certificate, privateKey, peers, listen, guests },
-  )
-}
-
-function statusOf(primary: Primary, bootstrap: Bootstrap, failed: AbortSignal): PrimaryStatus {
-  if (failed.aborted) {
-    const error = failed.reason as Error
-    return { phase: 'failed', isLeader: false, error, message: error.message }
-  }
-  const status = primary.status()
-  if (status.phase !== 'client') return status
-  const message = `the store is not founded yet: ${bootstrap.obstacle}`
-  return { phase: 'searching', isLeader: false, message }
-}
-
-interface StoreParts {
-  readonly config: StoreConfig
-  readonly primary: ServingPrimary
-  /** Aborts if the founding fails. */
-  readonly failed: AbortSignal
-  readonly status: () => PrimaryStatus
-}
-
-/** Creates the public object. */
-function storeOf(
-  { config: { self, members }, primary, failed, status }: StoreParts,
-  rest: Pick<Store, 'clock' | 'channels' | 'peers' | 'createToken' | 'close'>,
-): Store {
+  const sources = { primary, bootstrap, roster, failed: failed.signal, closed: closed.signal }
+  const { ready, changes } = readinessOf(sources, members)
   const { state, leases } = primary
-  const ready: Store['ready'] = async (options) => {
-    checkOptions('ready', options, READY_OPTIONS)
-    checkRange('voters', options?.voters ?? 1, [1, votersWanted(members.length, VOTERS_MAX)])
-    const signal = AbortSignal.any([failed].concat(options?.signal ?? []))
-    await primary.ready({ ...options, signal })
+  return {
+    ...createStoreCalls({ clock, state, leases, ready: changes.available, close }),
+    ...{ self, members, leases, channels, ready, changes },
+    peers: () => links.peers(),
+    status: () => storeStatusOf(primary.status(), sources),
+    createToken: () => Promise.resolve(keys.createToken()),
   }
-  const calls = createStoreCalls({ ...rest, state, leases, ready })
-  return { ...rest, ...calls, self, members, leases, status, ready }
 }

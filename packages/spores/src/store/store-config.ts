@@ -8,7 +8,7 @@ import { QUOTA_BYTES_MAX, QUOTA_BYTES_MIN } from '../core/extensions/model.ts'
 import type { StoreOptions } from './store-types.ts'
 
 /** Every member is a replica. */
-const MEMBERS_MAX = VOTERS_MAX + LEARNERS_MAX
+export const MEMBERS_MAX: number = VOTERS_MAX + LEARNERS_MAX
 /** As many hexadecimal digits hold 128 bits. */
 const SECRET_LENGTH_MIN = 32
 /** This refuses secrets such as a repeated word. Random hexadecimal digits practically pass. */
@@ -58,10 +58,6 @@ export function resolveStoreConfig(options: StoreOptions): StoreConfig {
   const listen = parseAddress('listen', options.listen)
   const members = checkMembers(options.members)
   const self = (options.address ?? options.listen) as NodeId
-  if (!members.includes(self)) {
-    const name = self === options.listen ? 'listen (or address)' : 'address'
-    throw new TypeError(`${name} must be one of the members ${members.join(', ')}, got ${self}`)
-  }
   const secret = checkSecret(options.secret ?? '')
   const quotaBytes = options.quotaBytes ?? undefined
   checkRange('quotaBytes', quotaBytes ?? QUOTA_BYTES_MIN, [QUOTA_BYTES_MIN, QUOTA_BYTES_MAX])

@@ -5,11 +5,19 @@ import { lockFolder, makeFolders, makePrivate, replaceFile } from '@mycelium/dis
 import type { NodeId } from '@mycelium/interface'
 import { ForeignDirectoryError, StoreInUseError } from '../errors.ts'
 import { findGroup } from '../group.ts'
+import type { StoreConfig } from './store-config.ts'
 
 export interface StoreDirectory extends AsyncDisposable {
   /** The directory of the replica. */
   readonly folder: string
   readonly isEmpty: boolean
+}
+
+/** @throws {TypeError} if a member that has no replica to give up is not in its own list */
+export async function checkListed({ directory, self, members }: StoreConfig): Promise<void> {
+  if (members.includes(self) || (await findGroup(join(directory, 'state'))) !== undefined) return
+  const listed = `one of the members ${members.join(', ')}`
+  throw new TypeError(`address must be ${listed}, got ${self}. Its default is listen.`)
 }
 
 /**

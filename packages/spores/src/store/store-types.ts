@@ -6,6 +6,7 @@ import type {
   FencingLeases,
   KeyValueState,
   Logger,
+  MemberChanges,
   NodeId,
 } from '@mycelium/interface'
 import type { FencedCalls, FencedWork } from '../fenced-writes.ts'
@@ -25,7 +26,10 @@ export interface StoreOptions extends AbortOptions {
    * @default `listen`
    */
   readonly address?: string
-  /** The addresses of 1 to 12 members, including this one. All must spell them alike. */
+  /**
+   * The addresses of 1 to 12 members. All must spell them alike. This member is among them, unless
+   * it is to leave the store.
+   */
   readonly members: readonly string[]
   /**
    * At least 32 random characters. Whoever knows them can act as any member. `undefined`, as from
@@ -77,17 +81,20 @@ export interface StoreClient extends KeyCalls, Pick<FencedCalls, 'lock'>, AsyncD
 export interface Store extends StoreClient {
   /** This member's node id, which is its address. It stays the same after a lost directory. */
   readonly self: NodeId
-  /** All listed members, sorted. */
+  /** The members of this process's list, sorted. */
   readonly members: readonly NodeId[]
+  /** Who stays and who leaves, for libraries that keep replicas on the members. */
+  readonly changes: MemberChanges
   readonly leases: FencingLeases
   /** Encrypted channels to the other members. Purposes that begin with `store/` are taken. */
   readonly channels: BulkChannelProvider
   /** Returns the other members that are connected now. */
   peers(): readonly NodeId[]
   /**
-   * Waits without a timeout until the store accepts writes, and has `voters` voters. Rejects with
-   * `signal.reason`, with the error that has stopped the founding, or with
-   * `ERR_KV_CLOSED` or `ERR_LEASE_CLOSED`.
+   * Waits without a timeout until the next member may be stopped: the store accepts writes and has
+   * `voters` voters, this member has caught up, and no change of members is due. `status` says what
+   * it waits for. Rejects with `signal.reason`, with the error that has stopped the founding, or
+   * with `ERR_KV_CLOSED` or `ERR_LEASE_CLOSED`.
    */
   ready(options?: ReadyOptions): Promise<void>
   status(): PrimaryStatus

@@ -6,13 +6,9 @@ import { createFencedWrites } from '../../src/fenced-writes.ts'
 import { openStore, type Store } from '../../src/index.ts'
 import { parseAddress } from '../../src/store/store-config.ts'
 import { PATIENT } from '../node-kit.ts'
-import { createStoreKit, SECRET } from './store-kit.ts'
+import { createStoreKit, SECRET, untilStatus } from './store-kit.ts'
 
 const OTHER_SECRET = [...SECRET].toReversed().join('')
-
-async function untilStatus(store: Store, text: string): Promise<void> {
-  await vi.waitFor(() => expect(store.status().message).toContain(text), PATIENT)
-}
 
 describe('a store of three', { timeout: 180_000 }, () => {
   it('acknowledges nothing that the loss of the founder would take', async () => {

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts } from '@mycelium/test-support/member-process'
-import { onTestFinished } from 'vitest'
+import { expect, onTestFinished, vi } from 'vitest'
 import {
   type ConnectOptions,
   connectStore,
@@ -12,6 +12,7 @@ import {
   type StoreClient,
   type StoreOptions,
 } from '../../src/index.ts'
+import { PATIENT } from '../node-kit.ts'
 
 export const SECRET = '3f9c1d7a5be2480c96d1e7b3a4c85f02'
 
@@ -25,6 +26,10 @@ export interface StoreKit {
   /** Connects a client with a new token of a member. It is closed when the test ends. */
   connect(member: Store | undefined, options?: Partial<ConnectOptions>): Promise<StoreClient>
   wipe(index: number): Promise<void>
+}
+
+export async function untilStatus(store: Store, text: string): Promise<void> {
+  await vi.waitFor(() => expect(store.status().message).toContain(text), PATIENT)
 }
 
 /** The member with the index 0 is the one that founds. */

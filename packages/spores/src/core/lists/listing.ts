@@ -1,0 +1,100 @@
+/**
+ * Decides from the members' lists who belongs to a store. A member is unlisted once a majority of
+ * the voters have a list without it. So no single wrong list removes anybody, and the decision
+ * needs no log entry of its own.
+ */
+import type { NodeId } from '@mycelium/interface'
+import type { Membership } from '@mycelium/raft/core'
+import { nodeOf } from '../leader-membership.ts'
+import type { Listing } from '../plan-removals.ts'
+import { machinesOf } from '../witness-names.ts'
+
+/** What a replica has applied of its Raft group. */
+export interface ReplicaNote extends Pick<Membership, 'voters' | 'votersOutgoing' | 'learners'> {
+  readonly group: string
+  readonly raftId: string
+  readonly applied: number
+}
+
+/** What one member tells the others about itself. */
+export interface MemberNote {
+  /** The `members` with which it was opened. */
+  readonly list: readonly NodeId[]
+  /** The members to which it is connected. */
+  readonly peers: readonly NodeId[]
+  /** The leaving members that none of its libraries holds back. */
+  readonly released: readonly NodeId[]
+  readonly replica?: ReplicaNote | undefined
+}
+
+/** What one member knows of all. */
+export interface Survey {
+  readonly self: NodeId
+  readonly own: MemberNote
+  /** The last note of each other member. One of an older version has none. */
+  readonly notes: ReadonlyMap<NodeId, MemberNote>
+  /** The other members that are connected, and have answered the last request. */
+  readonly answering: ReadonlySet<NodeId>
+}
+
+export function noteOf({ self, own, notes }: Survey, node: NodeId): MemberNote | undefined {
+  return node === self ? own : notes.get(node)
+}
+
+/** Returns the newest known members of this member's group. A removed one is sent no entries. */
+export function groupOf({ own, notes }: Survey): ReplicaNote | undefined {
+  let newest = own.replica
+  for (const { replica } of notes.values()) {
+    if (replica === undefined || (newest !== undefined && replica.group !== newest.group)) continue
+    if (newest === undefined || replica.applied > newest.applied) newest = replica
+  }
+  return newest
+}
+
+export function nodesOf(raftIds: readonly string[]): NodeId[] {
+  return [...new Set(machinesOf(raftIds).map(nodeOf))]
+}
+
+/** Returns the Raft ids of all voters, including those that a joint change is about to drop. */
+export function votersOf(group: ReplicaNote | undefined): string[] {
+  return [...new Set([...(group?.voters ?? []), ...(group?.votersOutgoing ?? [])])].sort()
+}
+
+export function replicasOf(group: ReplicaNote | undefined): NodeId[] {
+  return nodesOf([...votersOf(group), ...(group?.learners ?? [])])
+}
+
+export function listingOf(survey: Survey): Listing {
+  const { own, notes } = survey
+  const group = groupOf(survey)
+  const replicas = replicasOf(group)
+  const lacks = (owner: NodeId, node: NodeId): boolean =>
+    noteOf(survey, owner)?.list.includes(node) === false
+  const halves = [group?.voters ?? [], group?.votersOutgoing ?? []]
+    .map(nodesOf)
+    .filter(({ length }) => length > 0)
+  const isUnlisted = (node: NodeId): boolean =>
+    halves.length > 0 &&
+    halves.every((half) => 2 * half.filter((voter) => lacks(voter, node)).length > half.length)
+  const listed = [own, ...notes.values()].flatMap(({ list }) => list)
+  // A member whose own list lacks it is not added again.
+  const known = new Set([...replicas, ...listed.filter((node) => !lacks(node, node))])
+  const leaving = replicas.filter(isUnlisted).sort()
+  const isReleasedBy = (peer: NodeId, node: NodeId): boolean =>
+    notes.get(peer)?.released.includes(node) ?? survey.answering.has(peer)
+  return {
+    staying: [...known].filter((node) => !isUnlisted(node)).sort(),
+    leaving,
+    released: leaving.filter(
+      (node) => own.released.includes(node) && own.peers.every((peer) => isReleasedBy(peer, node)),
+    ),
+  }
+}
+
+/** Returns the members to which this one keeps a link: all that it or a connected one knows of. */
+export function linkedOf(survey: Survey): NodeId[] {
+  const { self, own, notes } = survey
+  const listed = own.peers.flatMap((peer) => notes.get(peer)?.list ?? [])
+  const all = new Set([...own.list, ...listed, ...replicasOf(groupOf(survey))])
+  return [...all].filter((node) => node !== self)
+}

@@ -1,0 +1,114 @@
+/**
+ * Decides whether a member of a store is ready, which means that the next one may be stopped. A
+ * member that is merely down is no obstacle, because the others must be able to start without it.
+ */
+import type { NodeId } from '@mycelium/interface'
+import { VOTERS_MAX } from '../../constants.ts'
+import { nodeOf } from '../leader-membership.ts'
+import { votersWanted } from '../plan-members.ts'
+import type { Listing } from '../plan-removals.ts'
+import {
+  groupOf,
+  listingOf,
+  nodesOf,
+  noteOf,
+  type ReplicaNote,
+  replicasOf,
+  type Survey,
+  votersOf,
+} from './listing.ts'
+
+export interface Wanted {
+  /** The log index that this member must have applied. */
+  readonly applied: number
+  /** The fewest voters. A witness counts. */
+  readonly voters: number
+}
+
+/** Returns what this member waits for, as a clause for people, or `undefined` if it is ready. */
+export function obstacleOf(survey: Survey, wanted: Wanted): string | undefined {
+  const group = groupOf(survey)
+  if (group === undefined) return 'no member has the store yet'
+  const listing = listingOf(survey)
+  return (
+    removalObstacle(survey, listing) ??
+    ownObstacle(survey, { group, listing, wanted }) ??
+    listObstacle(survey, group) ??
+    votersObstacle(survey, { group, listing, wanted })
+  )
+}
+
+interface Parts {
+  readonly group: ReplicaNote
+  readonly listing: Listing
+  readonly wanted: Wanted
+}
+
+function answers({ self, answering }: Survey, node: NodeId): boolean {
+  return node === self || answering.has(node)
+}
+
+function removalObstacle(survey: Survey, listing: Listing): string | undefined {
+  const { staying, leaving, released } = listing
+  if (leaving.length === 0) return undefined
+  const head = `the removal of ${leaving.join(', ')}`
+  const { self, own } = survey
+  if (released.length < leaving.length) {
+    const holders = [self, ...own.peers].filter((node) =>
+      leaving.some((one) => noteOf(survey, node)?.released.includes(one) === false),
+    )
+    if (holders.length > 0) return `${head} is held back by ${holders.join(', ')}`
+  }
+  const missing = staying.filter((node) => !answers(survey, node))
+  if (staying.length - missing.length < votersWanted(staying.length, VOTERS_MAX)) {
+    return `${head} needs ${missing.join(', ')} to be running`
+  }
+  const older = own.peers.filter((node) => answers(survey, node) && !survey.notes.has(node))
+  if (older.length === 0) return `${head} is in progress`
+  return `${head} needs a leader other than ${older.join(', ')}, whose version is older`
+}
+
+function ownObstacle(survey: Survey, { group, listing, wanted }: Parts): string | undefined {
+  const { self, own } = survey
+  if (!listing.staying.includes(self)) return 'a majority of the voters does not list this member'
+  const voters = votersOf(group)
+  const { raftId = '', applied = 0 } = own.replica ?? {}
+  if (![...voters, ...group.learners].includes(raftId)) return 'this member is not a replica yet'
+  if (applied < wanted.applied) return 'this member is catching up'
+  const hasFormerVote = voters.some((id) => nodeOf(id) === self && id !== raftId)
+  return hasFormerVote ? 'the vote of its former directory is being replaced' : undefined
+}
+
+/** Covers the time in which this member's list lacks a replica, and a majority still has it. */
+function listObstacle(survey: Survey, group: ReplicaNote): string | undefined {
+  const { own, notes, answering } = survey
+  const unlisted = replicasOf(group).filter((node) => !own.list.includes(node))
+  if (unlisted.length === 0) return undefined
+  const voters = nodesOf(group.voters)
+  const silent = voters.filter((node) => !answers(survey, node))
+  // The list of such a voter may complete the majority.
+  const unasked = silent.filter((node) =>
+    [...answering].some((peer) => notes.get(peer)?.peers.includes(node)),
+  )
+  if (unasked.length > 0) return `${unasked.join(', ')} has not told its list`
+  const gone = silent.filter((node) => unlisted.includes(node))
+  if (gone.length === 0 || 2 * (voters.length - silent.length - 1) > voters.length) return undefined
+  return (
+    `${gone.join(', ')} is unreachable and still votes: ` +
+    'it is removed when a majority of the voters have a list without it'
+  )
+}
+
+function votersObstacle(survey: Survey, { group, listing, wanted }: Parts): string | undefined {
+  const voters = votersOf(group)
+  const running = listing.staying.filter((node) => answers(survey, node))
+  const replicas = running.flatMap((node) => noteOf(survey, node)?.replica ?? [])
+  const fit = nodesOf([...voters, ...replicas.map(({ raftId }) => raftId)])
+  const due = Math.max(wanted.voters, votersWanted(fit.length, VOTERS_MAX))
+  if (voters.length < due) return `the store has ${voters.length} of ${due} voters`
+  // A voter that has not applied the last change still needs a majority of the former voters.
+  const isCurrent = (one: ReplicaNote): boolean =>
+    one.votersOutgoing.length === 0 && votersOf(one).join() === voters.join()
+  const own = replicas.filter(({ raftId }) => voters.includes(raftId))
+  return [group, ...own].every(isCurrent) ? undefined : 'the voters are changing'
+}

@@ -1,0 +1,39 @@
+/** Wires the parts that find the other members of a store, and decide which of them to link to. */
+import type { NodeId } from '@mycelium/interface'
+import type { TlsChannels, TlsPeer } from '@mycelium/rhizomorph'
+import { Bootstrap, type BootstrapInit } from './bootstrap.ts'
+import type { MemberKeys } from './member-keys.ts'
+import type { MemberLinks } from './member-links.ts'
+import { Roster, type RosterDeps } from './roster.ts'
+import { parseAddress } from './store-config.ts'
+
+export interface MembershipDeps extends Pick<RosterDeps, 'clock' | 'ownGroup'> {
+  readonly keys: MemberKeys
+  readonly channels: Pick<TlsChannels, 'setPeers'>
+  readonly links: MemberLinks
+}
+
+export function createMembership(
+  { clock, keys, channels, links, ownGroup }: MembershipDeps,
+  init: BootstrapInit,
+): { readonly bootstrap: Bootstrap; readonly roster: Roster } {
+  // No key is unpinned, so that a removed member can still learn of its removal. That admits nobody
+  // new, since every key needs the secret.
+  const pinned = new Map<NodeId, TlsPeer>()
+  const link = (peers: readonly NodeId[]): void => {
+    const added = peers.filter((node) => !pinned.has(node))
+    for (const node of added) {
+      const paths = [parseAddress('members', node)]
+      pinned.set(node, { node, fingerprint: keys.keyOf(node).fingerprint, paths })
+    }
+    if (added.length > 0) channels.setPeers([...pinned.values()])
+    links.want(peers)
+  }
+  // Notes share this transport because older versions answer on it, and ignore unknown ones.
+  const transport = links.transport('bootstrap')
+  const failureOf = (peer: NodeId): string | undefined => links.failureOf(peer)
+  const bootstrap = new Bootstrap({ clock, transport, failureOf }, init)
+  const roster = new Roster({ clock, transport, link, ownGroup }, init.members)
+  transport.handle(async (_, { length }) => (length > 0 ? roster.note() : await bootstrap.answer()))
+  return { bootstrap, roster }
+}
