@@ -30,6 +30,11 @@ it('lets one node work at a time, and says once that the other waits', async () 
   expect(second.epoch).toBeGreaterThan(first.epoch)
 })
 
+it('refuses a name whose record it would replace', async () => {
+  const { one } = await createNetwork()
+  await expect(acquireLock(one, 'volume/data')).rejects.toThrow(/not begin with volume\//)
+})
+
 it('aborts the work of a holder that is cut off, before another gets the lock', async () => {
   const { clock, holder, one, two } = await createNetwork()
   const first = await acquireLock(one, 'work', { ttlMs: 3_000 })

@@ -36,6 +36,7 @@ export {
 } from './core/lease-messages.ts'
 export { forgettableNames, LEASE_NAMES_MAX } from './core/eviction.ts'
 export { type LeaseTerms, termsOf, tokenWith } from './core/lease-terms.ts'
+export { checkOwnLeaseName, libraryPrefixOf } from './core/library-leases.ts'
 export type { LeaseEntry } from './core/lease-entry.ts'
 export {
   LEASE_WAITERS_MAX,

@@ -66,8 +66,12 @@ export class LeaseFullError extends KnownError<typeof LeaseFullError> {
   static readonly kind = { name: 'LeaseFullError', code: 'ERR_LEASE_FULL' } as const
   readonly lease: string
 
-  constructor(lease: string, options?: ErrorOptions) {
-    super(`the grantor has reached a limit and refuses this request for lease ${lease}`, options)
+  /** @param options - `limit` says which limit it is, if that is known */
+  constructor(lease: string, options?: ErrorOptions & { readonly limit?: string }) {
+    const limit =
+      options?.limit ??
+      'too many leases are in use, in all or by this client, or too many wait for or watch this one'
+    super(`a limit is reached, so the request for lease ${lease} is refused: ${limit}`, options)
     this.lease = lease
   }
 }

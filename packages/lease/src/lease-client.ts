@@ -29,6 +29,7 @@ import {
 } from './core/lease-messages.ts'
 import type { LeaseReply, LeaseRequest, ReleaseRequest } from './core/lease-messages.ts'
 import { tokenWith } from './core/lease-terms.ts'
+import { checkOwnLeaseName } from './core/library-leases.ts'
 import {
   LeaseClosedError,
   LeaseFrameError,
@@ -231,6 +232,7 @@ class LinkedLeaseClient implements LeaseClient {
     }
     checkBytes('record', record.length, 0, LEASE_RECORD_BYTES_MAX)
     if (seize && expectVersion === undefined) throw new RangeError('seize needs expectVersion')
+    if (expectVersion === undefined) checkOwnLeaseName(name)
     const driver = new LeaseDriver(
       {
         clock: this.#clock,

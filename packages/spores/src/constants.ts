@@ -319,6 +319,9 @@ export const WATCH_BURST_BATCHES = 256
 /** The maximum size of the keys and values buffered for one watch's reader. */
 export const WATCH_UNREAD_BYTES_MAX: number = 16 * 2 ** 20
 
+/** The most callers of one process that wait for one lock. */
+export const LOCK_CALLERS_MAX = 16_384
+
 /** The most voters that a caller can wait for. */
 export const VOTERS_LIMIT = 7
 

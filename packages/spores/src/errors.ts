@@ -121,3 +121,14 @@ export class TokenRefusedError extends KnownError<typeof TokenRefusedError> {
     )
   }
 }
+
+/** The lock was not acquired within `waitMs`, and its work did not run. */
+export class LockTimeoutError extends KnownError<typeof LockTimeoutError> {
+  static readonly kind = { name: 'LockTimeoutError', code: 'ERR_SPORES_LOCK_TIMEOUT' } as const
+  readonly lock: string
+
+  constructor(lock: string, waitMs: number) {
+    super(`the lock ${lock} was not acquired within the ${waitMs} ms of waitMs`)
+    this.lock = lock
+  }
+}

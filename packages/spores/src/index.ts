@@ -162,6 +162,7 @@ export {
   BackupDamagedError,
   CounterError,
   ForeignDirectoryError,
+  LockTimeoutError,
   MixedVersionsError,
   NotKeeperError,
   NotKeeperError as NotReplicaError,

@@ -21,6 +21,7 @@ import { type KeySpace, KeySpaces } from './key-spaces.ts'
 import type { FeaturesInit } from './leader-features.ts'
 import { LeaseLoop } from './lease-loop.ts'
 import { LocalReplica } from './local-replica.ts'
+import { Locks } from './lock.ts'
 import {
   checkPrimaryArguments,
   checkReplicaArguments,
@@ -32,7 +33,7 @@ import { READY_OPTIONS, untilReady } from './primary-ready.ts'
 import { formerSelfOf, type PrimaryStatus } from './primary-status.ts'
 import type { Primary, ReadyOptions, WithKeySpaces } from './primary-types.ts'
 import type { OwnGroup } from './rival-groups.ts'
-import { createSimpleCalls } from './simple-calls.ts'
+import { simpleCallsOver } from './simple-calls.ts'
 
 export type { Primary, WithKeySpaces }
 
@@ -42,7 +43,11 @@ export function createPrimary(
   init: PrimaryInit = {},
 ): Primary & FencedCalls & WithKeySpaces {
   const primary = createServingPrimary(deps, init)
-  return Object.assign(primary, withFencedLock(createSimpleCalls(primary), primary.state))
+  const { state, leases } = primary
+  const locks = new Locks({ leases, clock: deps.clock ?? createUptimeClock() })
+  const stop = primary.stop.bind(primary)
+  const calls = withFencedLock(simpleCallsOver(state, locks), state)
+  return Object.assign(primary, calls, { stop: () => locks.closeBefore(stop) })
 }
 
 /** A node whose replica also serves requests that have not come over its transports. */

@@ -14,7 +14,8 @@ import {
   givenOptions,
   type Shape,
 } from '@mycelium/interface/arguments'
-import { type LockOptions, type LockWork, withLock } from './lock.ts'
+import { createSystemClock } from '@mycelium/interface/system'
+import { type LockOptions, Locks, type LockWork } from './lock.ts'
 
 export interface PutOptions extends AbortOptions {
   /** A lease from `state.grant`. The key is deleted when that lease ends. */
@@ -39,8 +40,11 @@ export interface SimpleCalls {
   delete(key: string, options?: AbortOptions): Promise<boolean>
   /**
    * Runs `work` under the fencing lease `name`, and releases the lease when `work` has settled. It
-   * then settles as `work` did, or rejects with `ERR_LEASE_LOST` if the lease ended first. It is
+   * then settles as `work` did, or rejects with `ERR_LEASE_LOST` if the lease ended first. The
+   * error of `work` is then its `cause`. Callers get the lock in the order of their calls. It is
    * not reentrant.
+   *
+   * @throws {RangeError} if the name begins with `volume/` or `ram/`
    */
   lock<T>(name: string, work: LockWork<T>, options?: LockOptions): Promise<T>
 }
@@ -55,7 +59,11 @@ export interface SimpleCallsDeps {
  */
 export function createSimpleCalls(deps: SimpleCallsDeps): SimpleCalls {
   checkFields('deps', deps, { state: 'object?', leases: 'object?' })
-  const { state, leases } = deps
+  return simpleCallsOver(deps.state, new Locks({ leases: deps.leases, clock: createSystemClock() }))
+}
+
+/** Like {@link createSimpleCalls}, for an owner that closes the locks. */
+export function simpleCallsOver(state: KeyValueState, locks: Locks): SimpleCalls {
   return {
     put: async (key, value, options = {}) => {
       const { leaseId, signal } = givenOptions('put', options, PUT_OPTIONS)
@@ -67,7 +75,7 @@ export function createSimpleCalls(deps: SimpleCallsDeps): SimpleCalls {
       return found && textOf(key, found.value)
     },
     delete: (key, options) => deleteKey(state, key, options),
-    lock: (name, work, options) => withLock(leases, name, work, options),
+    lock: (name, work, options) => locks.run(name, work, options),
   }
 }
 

@@ -15,6 +15,7 @@ const samples: readonly CodedError[] = [
   new api.StoreInUseError('/folder'),
   new api.ForeignDirectoryError('/folder', { owner: 'a', self: 'b' }),
   new api.TokenRefusedError(['a:1']),
+  new api.LockTimeoutError('a', 1),
 ]
 
 it('all error classes are exported, with their names and codes', () => {
@@ -38,6 +39,7 @@ it('all error classes are exported, with their names and codes', () => {
     'ERR_SPORES_IN_USE',
     'ERR_SPORES_FOREIGN_DIRECTORY',
     'ERR_SPORES_TOKEN',
+    'ERR_SPORES_LOCK_TIMEOUT',
   ])
   for (const error of samples) expect(error).toBeInstanceOf(CodedError)
 })

@@ -19,7 +19,7 @@
  * existing grants. It could report `not-durable` with `doubt` instead, but clients would then be
  * refused and learn less than from the next leader.
  */
-import type { FencingEpoch, LeaseView, MonotonicMs } from '@mycelium/interface'
+import type { FencingEpoch, LeaseView, MonotonicMs, NodeId } from '@mycelium/interface'
 import { highestOf, isUnused, LEASE_NAMES_MAX, type LeaseNumbers, NO_NUMBERS } from './eviction.ts'
 import { isSameToken, type LeaseEntry, NO_BYTES, unknownEntry, viewOf } from './lease-entry.ts'
 import type {
@@ -32,16 +32,23 @@ import type {
   UpdateRequest,
 } from './lease-messages.ts'
 import { termsOf } from './lease-terms.ts'
+import {
+  isAbandoned,
+  isExpected,
+  isInUse,
+  isSeized,
+  type Lease,
+  readOf,
+  type RequestKey,
+  type Waiter,
+} from './table-lease.ts'
 
 /** The maximum number of waiters per lease. Typically only a few standbys wait. */
 export const LEASE_WAITERS_MAX = 64
 /** The maximum number of watches per lease. */
 export const LEASE_WATCHERS_MAX = 64
 
-/**
- * Identifies a request until it is answered, or a watch until it is cancelled. Set by the shell.
- */
-export type RequestKey = number
+export type { RequestKey }
 
 export type LeaseTableInput =
   | { readonly type: 'request'; readonly key: RequestKey; readonly request: LeaseRequest }
@@ -96,41 +103,11 @@ export interface LeaseTableOptions {
    * @default 0n
    */
   readonly epochFloor?: FencingEpoch
-}
-
-interface Waiter {
-  readonly key: RequestKey
-  readonly request: AcquireRequest
-}
-
-interface Lease {
-  entry: LeaseEntry
-  /** The time from which another node may be granted the lease. Unused while it is free. */
-  expiresAt: MonotonicMs
-  waiters: Waiter[]
-  readonly watchers: Set<RequestKey>
-  doubt: boolean
-}
-
-const isInUse = ({ doubt, waiters, watchers }: Lease): boolean =>
-  doubt || waiters.length + watchers.size > 0
-
-/** Returns true if a request takes a lease from its holder. The caller compares the version. */
-function isSeized({ token }: LeaseEntry, request: AcquireRequest): boolean {
-  return request.expectVersion !== undefined && termsOf(request.token).seize && termsOf(token).lasts
-}
-
-/** Returns true if a request's condition holds. Only a transfer leaves a holder without a token. */
-function isExpected(entry: LeaseEntry, { expectVersion, holder, token }: AcquireRequest): boolean {
-  if (expectVersion === undefined || expectVersion === entry.version) return true
-  const isTransferred = entry.holder === holder && entry.token.length === 0
-  return isTransferred && expectVersion + 1n === entry.version && !!termsOf(token).acceptsTransfer
-}
-
-/** Returns the view for a read. An expired lease reads as free even if nobody has acquired it. */
-function readOf({ entry, expiresAt }: Lease, now: MonotonicMs): LeaseView {
-  const { holder: _, ...free } = viewOf(entry)
-  return now < expiresAt ? viewOf(entry) : free
+  /**
+   * The maximum number of waiters per lease.
+   * @default {@link LEASE_WAITERS_MAX}
+   */
+  readonly waitersMax?: number
 }
 
 /** The holders and waiters of all leases. Each grantor has one table. */
@@ -139,6 +116,7 @@ export class LeaseTable {
   /** The lease name of each waiter and watcher, by key. */
   readonly #names = new Map<RequestKey, string>()
   readonly #epochFloor: FencingEpoch
+  readonly #waitersMax: number
   #highest = NO_NUMBERS
   #hasForgotten: boolean
   #effects: LeaseTableEffect[] = []
@@ -151,9 +129,10 @@ export class LeaseTable {
    * @throws {RangeError} `epochFloor` is negative
    */
   constructor(entries: Iterable<LeaseEntry>, now: MonotonicMs, options: LeaseTableOptions = {}) {
-    const { epochFloor = 0n } = options
+    const { epochFloor = 0n, waitersMax = LEASE_WAITERS_MAX } = options
     if (epochFloor < 0n) throw new RangeError(`epochFloor must be at least 0, got ${epochFloor}`)
     this.#epochFloor = epochFloor
+    this.#waitersMax = waitersMax
     for (const entry of entries) this.#restore(entry, now)
     this.#hasForgotten = this.#leases.size > LEASE_NAMES_MAX // its store may evict at any time
   }
@@ -198,8 +177,17 @@ export class LeaseTable {
     return deadline
   }
 
+  /** Counts a holder's leases that have not expired, apart from one. It visits every lease. */
+  countHeld(holder: NodeId, now: MonotonicMs, except: string): number {
+    let count = 0
+    for (const { entry, expiresAt } of this.#leases.values()) {
+      if (now < expiresAt && entry.holder === holder && entry.name !== except) count++
+    }
+    return count
+  }
+
   #request(key: RequestKey, request: LeaseRequest, now: MonotonicMs): void {
-    const lease = this.#lease(request.name)
+    const lease = this.#lease(request.name, now)
     if (lease === undefined) {
       this.#refuse(key, request.name, 'full')
       return
@@ -269,7 +257,7 @@ export class LeaseTable {
       this.#grant(lease, { key, request }, isAbove ? entry.epoch : this.#nextEpoch(entry), now)
     } else if (!request.wait) {
       this.#refuse(key, entry.name, 'held')
-    } else if (lease.waiters.length >= LEASE_WAITERS_MAX) {
+    } else if (lease.waiters.length >= this.#waitersMax) {
       this.#refuse(key, entry.name, 'full')
     } else {
       lease.waiters.push({ key, request })
@@ -361,11 +349,15 @@ export class LeaseTable {
       this.#refuse(key, entry.name, 'lost')
       return
     }
-    const { holder: _, prior: __, ...free } = entry
-    this.#change(lease, { ...free, version: entry.version + 1n })
+    this.#free(lease)
     this.#reply(key, entry.name, { kind: 'released' })
     this.#notify(lease)
     this.#settle(lease, now)
+  }
+
+  #free(lease: Lease): void {
+    const { holder: _, prior: __, ...free } = lease.entry
+    this.#change(lease, { ...free, version: free.version + 1n })
   }
 
   #watch(lease: Lease, key: RequestKey): void {
@@ -471,9 +463,9 @@ export class LeaseTable {
   }
 
   /** Finds or creates a lease. Returns `undefined` if the name is new and the table is full. */
-  #lease(name: string): Lease | undefined {
+  #lease(name: string, now: MonotonicMs): Lease | undefined {
     const known = this.#leases.get(name)
-    if (known !== undefined || !this.#makeRoom()) return known
+    if (known !== undefined || !this.#makeRoom(now)) return known
     const watchers = new Set<RequestKey>()
     const entry = this.#unknown(name)
     const lease = { entry, expiresAt: 0, waiters: [], watchers, doubt: false }
@@ -481,10 +473,13 @@ export class LeaseTable {
     return lease
   }
 
-  #makeRoom(): boolean {
+  /** Nobody may ever ask for an abandoned lease again, so it is freed here and then evicted. */
+  #makeRoom(now: MonotonicMs): boolean {
     for (const [name, lease] of this.#leases) {
       if (this.#leases.size < LEASE_NAMES_MAX) break
-      if (!isUnused(lease.entry) || isInUse(lease)) continue
+      if (isInUse(lease)) continue
+      if (isAbandoned(lease, now)) this.#free(lease)
+      if (!isUnused(lease.entry)) continue
       this.#leases.delete(name)
       this.#hasForgotten = true
     }

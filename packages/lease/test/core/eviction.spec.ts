@@ -34,6 +34,17 @@ test('does not evict a name that is watched, has a record or merely expired', ()
   expect(grantor.reply(acquireOf(a, 3))).toEqual({ kind: 'granted', epoch: 2n })
 })
 
+test('frees and evicts the lock of a holder that failed long ago, and repeats no epoch', () => {
+  const grantor = crowded(1)
+  grantor.ask(acquireOf(a, 1, { name: 'failed', record: EMPTY }))
+  grantor.elapse(TTL_MS + 59_999)
+  expect(grantor.reply(acquireOf(a, 2))).toEqual(FULL)
+  grantor.elapse(1)
+  useOnce(grantor, 'next')
+  expect(grantor.disk.get('failed')).not.toHaveProperty('holder')
+  expect(useOnce(grantor, 'failed').epoch).toBeGreaterThan(1n)
+})
+
 test('no epoch or version repeats after evictions or restarts of the grantor', () => {
   const grantor = crowded(3)
   const last = new Map<string, { epoch: bigint; version: bigint }>()

@@ -192,7 +192,11 @@ it('refuses another size, a second member in one process, and a foreign lease', 
   await expect(memory.becomePrimary()).rejects.toMatchObject(code('REGION'))
   const options = { cluster, bytes: MEMORY_BYTES }
   await expect(replicate({ ...options, name: 'test' })).rejects.toMatchObject(code('BUSY'))
-  await cluster.leases.acquire('ram/other', { ttlMs: 60_000, record: Uint8Array.of(1) })
+  await cluster.leases.acquire('ram/other', {
+    ttlMs: 60_000,
+    record: Uint8Array.of(1),
+    expectVersion: 0n,
+  })
   await using other = await replicate({ ...options, name: 'other' })
   await expect(other.becomePrimary()).rejects.toMatchObject(code('FRAME'))
 })

@@ -13,6 +13,11 @@ export interface WritePolicy {
    * @default every network member may
    */
   mayKeep?(node: NodeId): boolean
+  /**
+   * Returns how many fencing leases a node may hold and wait for at once.
+   * @default no limit of its own
+   */
+  leasesMaxOf?(node: NodeId): number | undefined
 }
 
 /** Returns the operation that a client may execute, or the reason for denying it. */

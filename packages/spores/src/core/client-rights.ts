@@ -3,8 +3,7 @@
  * kind of request is closed to clients until someone decides otherwise.
  */
 import type { NodeId } from '@mycelium/interface'
-import type { LeaseClientFrame } from '@mycelium/lease/core'
-import { libraryPrefixOf } from './library-leases.ts'
+import { type LeaseClientFrame, libraryPrefixOf } from '@mycelium/lease/core'
 import type { Operation, PrimaryRequest } from './model.ts'
 
 const REQUESTS = new Set<PrimaryRequest['type']>([

@@ -6,6 +6,7 @@
  */
 import type { KeyValue, MonotonicMs, Mutation, NodeId } from '@mycelium/interface'
 import {
+  type AcquireRequest,
   decodeLeaseEntry,
   encodeLeaseEntry,
   forgettableNames,
@@ -37,6 +38,8 @@ export interface LeaderLeasesPorts {
    */
   confirm(then: () => void): void
   reply(to: NodeId, frame: { readonly id: number; readonly reply: LeaseReply }): void
+  /** Returns how many leases a node may hold and wait for, if that is limited. */
+  leasesMaxOf?(node: NodeId): number | undefined
 }
 
 /** How far the names may exceed their limit before a cleanup, which has to read all entries. */
@@ -109,7 +112,8 @@ export class LeaderLeases {
       if (entry === undefined) this.#damaged.add(name)
       leases.push(entry ?? standInFor(name, item, epochFloor))
     }
-    this.#table = new LeaseTable(leases, now, { epochFloor })
+    // The locks of a process take one place among the waiters, so none of them is ever refused.
+    this.#table = new LeaseTable(leases, now, { epochFloor, waitersMax: LEASE_CLIENTS_MAX })
   }
 
   /**
@@ -129,13 +133,12 @@ export class LeaderLeases {
       this.#ports.reply(from, { id, reply: { kind: 'refused', why: 'lost' } })
       return
     }
-    if (!this.#clients.has(from)) {
-      if (this.#clients.size >= LEASE_CLIENTS_MAX) {
-        this.#ports.reply(from, { id, reply: { kind: 'refused', why: 'full' } })
-        return
-      }
-      this.#clients.set(from, client)
+    const isFull = !this.#clients.has(from) && this.#clients.size >= LEASE_CLIENTS_MAX
+    if (isFull || (request.op === 'acquire' && this.#isOverLimit(from, request, now))) {
+      this.#ports.reply(from, { id, reply: { kind: 'refused', why: 'full' } })
+      return
     }
+    this.#clients.set(from, client)
     const key = ++this.#lastKey
     client.ids.set(id, key)
     const asked: Asked = { client: from, id, isAnswered: false }
@@ -144,13 +147,21 @@ export class LeaderLeases {
       this.#step({ type: 'request', key, request }, now)
       return
     }
-    const acquire = `${request.token.join()} ${request.name}`
+    const acquire = acquireKeyOf(request)
     this.#keys.set(key, { ...asked, acquire })
     const before = client.acquires.get(acquire)
     client.acquires.set(acquire, key)
     this.#step({ type: 'request', key, request }, now)
     // A waiting acquire is resent under a new id, and only the newest gets a reply.
     if (before !== undefined && this.#keys.get(before)?.isAnswered === false) this.#forget(before)
+  }
+
+  /** Returns true if a new acquisition would give a node more leases than it may have. */
+  #isOverLimit(from: NodeId, request: AcquireRequest, now: MonotonicMs): boolean {
+    const max = this.#ports.leasesMaxOf?.(from)
+    const waiting = this.#clients.get(from)?.acquires
+    if (max === undefined || waiting?.has(acquireKeyOf(request))) return false
+    return (waiting?.size ?? 0) + this.#table.countHeld(from, now, request.name) >= max
   }
 
   /** Drops the requests of a disconnected client. Its leases expire unless they are renewed. */
@@ -358,6 +369,10 @@ function standInFor(name: string, { modRevision }: KeyValue, epochFloor: bigint)
     token,
     sequence: 0,
   }
+}
+
+function acquireKeyOf({ token, name }: AcquireRequest): string {
+  return `${token.join()} ${name}`
 }
 
 function speaksFor(from: NodeId, holder: NodeId): boolean {

@@ -237,6 +237,7 @@ export class PrimaryServer {
             if (isConfirmed && this.#leases === leases) then()
           }),
         reply: (to, frame) => this.#ports.reply(to, frame),
+        leasesMaxOf: (node) => this.#policy.leasesMaxOf?.(node),
       },
       items,
       { epochFloor, now },

@@ -17,6 +17,9 @@ export const CLIENT_REQUEST_BYTES_MAX: number = 8 * 2 ** 20
 /** The most polls of all clients that wait at one member. The rest is kept for the members. */
 export const CLIENT_POLLS_MAX: number = (POLLERS_MAX * 3) / 4
 
+/** The most locks that one client holds or waits for: a quarter of `LEASE_NAMES_MAX`. */
+export const CLIENT_LOCKS_MAX = 1_024
+
 /** The most sessions that a client opens in a minute. Each may evict the session of another. */
 export const CLIENT_SESSIONS_A_MINUTE_MAX = 16
 

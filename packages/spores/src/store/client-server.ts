@@ -4,12 +4,15 @@
  */
 import type { BulkChannel, Clock, Logger, NodeId } from '@mycelium/interface'
 import type { TlsGuestsInit } from '@mycelium/rhizomorph'
+import type { WritePolicy } from '../core/allowed-operation.ts'
 import { leaseDenial } from '../core/client-rights.ts'
 import { decodeLeaseMessage } from '../lease-wire.ts'
 import type { ServingPrimary } from '../primary.ts'
 import { LEASES_TRANSPORT, PRIMARY_TRANSPORT } from '../transports.ts'
+import { OPEN_POLICY } from '../write-policy.ts'
 import {
   CLIENT_CHANNEL,
+  CLIENT_LOCKS_MAX,
   CLIENT_MESSAGE_BYTES_MAX,
   CLIENT_REQUESTS_MAX,
   CLIENTS_MAX,
@@ -21,6 +24,7 @@ import { type LinkFrame, MEMBER_LIST_TRANSPORT } from './link-wire.ts'
 import type { MemberKeys } from './member-keys.ts'
 import { MemberLink } from './member-link.ts'
 import { LINK_PURPOSE, type MemberLinks } from './member-links.ts'
+import { isClient } from './token.ts'
 
 export interface ClientServerDeps {
   readonly clock: Clock
@@ -34,6 +38,12 @@ export interface ClientServerInit {
   /** Returns the members that a client should dial. */
   readonly members: () => readonly NodeId[]
 }
+
+/** The policy of a store. What a client may ask is decided before: see `core/client-rights.ts`. */
+export const STORE_POLICY: WritePolicy = Object.freeze({
+  ...OPEN_POLICY,
+  leasesMaxOf: (node: NodeId) => (isClient(node) ? CLIENT_LOCKS_MAX : undefined),
+})
 
 /** Returns how a member's listener admits clients, whose channels it passes to `serve`. */
 export function clientsAsGuests(keys: MemberKeys, serve: TlsGuestsInit['serve']): TlsGuestsInit {

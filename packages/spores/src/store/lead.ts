@@ -20,7 +20,7 @@ const CAMPAIGN_PAUSE_MS = 100
 export async function lead<T>(
   store: Pick<Store, 'clock' | 'lock' | 'ready'>,
   { name, work }: { readonly name: string; readonly work: FencedWork<T> },
-  options: Omit<LockOptions, 'wait'> | undefined,
+  options: Omit<LockOptions, 'wait' | 'waitMs'> | undefined,
 ): Promise<T> {
   checkType('name', name, 'string')
   checkType('work', work, 'function')
@@ -31,8 +31,13 @@ export async function lead<T>(
     try {
       return await store.lock(name, work, options)
     } catch (error) {
-      const { code = '' } = (error ?? {}) as { readonly code?: string }
+      const { code = '', loss } = (error ?? {}) as {
+        readonly code?: string
+        readonly loss?: string
+      }
       if (!INTERRUPTIONS.has(code)) throw error
+      // The store is closing, and the next round says so.
+      if (loss === 'abandoned') continue
     }
     await pause(CAMPAIGN_PAUSE_MS, signal, store.clock)
   }

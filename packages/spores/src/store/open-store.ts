@@ -8,8 +8,7 @@ import { votersWanted } from '../core/plan-members.ts'
 import { withDiskFullCode } from '../full-disk.ts'
 import { createServingPrimary, type ServingPrimary } from '../primary.ts'
 import { createPrimaryTransports } from '../transports.ts'
-import { OPEN_POLICY } from '../write-policy.ts'
-import { clientsAsGuests, ClientServer } from './client-server.ts'
+import { clientsAsGuests, ClientServer, STORE_POLICY } from './client-server.ts'
 import { deriveMemberKeys } from './member-keys.ts'
 import { MemberLinks } from './member-links.ts'
 import { createMembership } from './membership.ts'
@@ -58,7 +57,7 @@ async function openMember(options: StoreOptions): Promise<Store> {
   )
   const votersMin = Math.min(VOTERS_SAFE, votersWanted(members.length, VOTERS_MAX))
   const primary: ServingPrimary = createServingPrimary(
-    { clock, logger, policy: OPEN_POLICY, transports: createPrimaryTransports(links) },
+    { clock, logger, policy: STORE_POLICY, transports: createPrimaryTransports(links) },
     { votersMin, resumesWithRoom: true, ...(!isEmpty && { folder }) },
     { quotaBytes: config.quotaBytes },
     { listing: () => roster.listing(), isRemoved: () => roster.isRemoved },

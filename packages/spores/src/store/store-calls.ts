@@ -1,10 +1,9 @@
 /** The calls that a member, a client and the store in memory share. */
 import type { Clock, FencingLeases } from '@mycelium/interface'
-import { checkOptions, checkType } from '@mycelium/interface/arguments'
-import { libraryPrefixOf } from '../core/library-leases.ts'
+import { checkOptions } from '@mycelium/interface/arguments'
 import { withFencedLock } from '../fenced-writes.ts'
-import { LOCK_OPTIONS } from '../lock.ts'
-import { createSimpleCalls } from '../simple-calls.ts'
+import { LOCK_OPTIONS, Locks } from '../lock.ts'
+import { simpleCallsOver } from '../simple-calls.ts'
 import { createKeyCalls, type KeyClient } from './key-calls.ts'
 import { lead } from './lead.ts'
 import type { StoreClient } from './store-types.ts'
@@ -17,20 +16,13 @@ export interface StoreCallsDeps extends Pick<StoreClient, 'ready'> {
   close(): Promise<void>
 }
 
-/** A lock replaces its lease's record, in which a volume or a replicated memory keeps its state. */
-function checkLockName(name: string): void {
-  checkType('name', name, 'string')
-  const prefix = libraryPrefixOf(name)
-  if (prefix === undefined) return
-  throw new RangeError(`name must not begin with ${prefix}, which a library uses, got ${name}`)
-}
-
 /** Creates the public calls. Unlike those that they pass on to, they refuse unknown options. */
 export function createStoreCalls(deps: StoreCallsDeps): StoreClient {
   const { clock, state, leases, ready } = deps
-  const calls = withFencedLock(createSimpleCalls({ state, leases }), state)
+  const locks = new Locks({ leases, clock })
+  const calls = withFencedLock(simpleCallsOver(state, locks), state)
   let closing: Promise<void> | undefined
-  const close = (): Promise<void> => (closing ??= deps.close())
+  const close = (): Promise<void> => (closing ??= locks.closeBefore(() => deps.close()))
   const store: StoreClient = {
     ...createKeyCalls(state),
     clock,
@@ -38,7 +30,6 @@ export function createStoreCalls(deps: StoreCallsDeps): StoreClient {
     ready,
     lock: async (name, work, options) => {
       checkOptions('lock', options, LOCK_OPTIONS)
-      checkLockName(name)
       return await calls.lock(name, work, options)
     },
     lead: (name, work, options) => lead(store, { name, work }, options),

@@ -72,8 +72,15 @@ export interface StoreClient extends KeyCalls, Pick<FencedCalls, 'lock'>, AsyncD
    * because the store has no majority, this process campaigns again, and `work` may run again. The
    * call settles as `work` does otherwise, or when `signal` aborts or the store closes.
    */
-  lead<T>(name: string, work: FencedWork<T>, options?: Omit<LockOptions, 'wait'>): Promise<T>
-  /** Ends the connections. Its locks expire. It is idempotent. */
+  lead<T>(
+    name: string,
+    work: FencedWork<T>,
+    options?: Omit<LockOptions, 'wait' | 'waitMs'>,
+  ): Promise<T>
+  /**
+   * Aborts the signals of its locks, releases each lock whose work settles within 3 s, and ends the
+   * connections. Other locks expire. It is idempotent.
+   */
   close(): Promise<void>
 }
 
@@ -103,6 +110,6 @@ export interface Store extends StoreClient {
    * long as the secret is, and nothing is stored.
    */
   createToken(): Promise<string>
-  /** Stops this member, and frees its port and directory. Its locks expire. It is idempotent. */
+  /** Releases its locks as a client does, stops this member, and frees its port and directory. */
   close(): Promise<void>
 }

@@ -79,6 +79,11 @@ export function subjectOf(member: NodeId): string {
   return hash('sha256', member)
 }
 
+/** Returns whether a node is a client, and no member. */
+export function isClient(node: NodeId): boolean {
+  return node.includes('@')
+}
+
 /** Returns the name of a token. It ends with `@`, which no member's address contains. */
 export function clientNameOf(certificate: X509Certificate): string {
   return `${fingerprintOf(certificate).slice(0, NAME_DIGITS)}@`

@@ -163,6 +163,8 @@ describe('a store of one', { timeout: 120_000 }, () => {
     const store = await opened()
     await expect(store.lock('volume/web', () => {})).rejects.toThrow(/not begin with volume\//)
     await expect(store.lead('ram/counters', () => {})).rejects.toThrow(/not begin with ram\//)
+    const blind = { ttlMs: 1_000, record: new Uint8Array() }
+    await expect(store.leases.acquire('volume/web', blind)).rejects.toThrow(/not begin with vol/)
   })
 
   it('refuses the fenced write of a former holder that has noticed nothing', async () => {
