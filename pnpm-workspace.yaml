@@ -28,6 +28,11 @@ allowBuilds:
   { esbuild: false, lz4: false, pnpm: true, protobufjs: false, ssh2: false, xxhash-addon: false }
 # ssh2 runs without its native parts, and its types use our version of Node's.
 ignoredOptionalDependencies: [cpu-features, nan]
-overrides: { '@types/ssh2>@types/node': '-' }
+# Keyv's test suite is given our vitest, and never imports sqlite3, which has an install script.
+overrides:
+  '@types/ssh2>@types/node': '-'
+  '@keyv/test-suite>@vitest/coverage-v8': '-'
+  '@keyv/test-suite>sqlite3': '-'
+  '@keyv/test-suite>vitest': '-'
 # scripts/with-node.sh installs what is missing; `pnpm exec` must not do it a second time.
 verifyDepsBeforeRun: false

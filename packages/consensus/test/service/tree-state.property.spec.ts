@@ -7,7 +7,7 @@ import { TreeState } from '../../src/service/tree-state.ts'
 
 type Node = Record<string, unknown>
 
-const KEY = fc.constantFrom('a', 'b', 'é', '0', '1', '2', '10', 'length')
+const KEY = fc.constantFrom<string>('a', 'b', 'é', '0', '1', '2', '10', 'length')
 const { json: VALUE } = fc.letrec<{ json: unknown }>((tie) => ({
   json: fc.oneof(
     { maxDepth: 3 },

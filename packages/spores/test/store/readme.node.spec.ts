@@ -14,9 +14,11 @@ async function saveProgram(
   const text = await readFile(new URL(`../../${page}`, import.meta.url), 'utf8')
   const [, program = ''] = /^```ts run\n(.*?)^```$/ms.exec(text) ?? []
   const { directory: cwd, listen } = (await createStoreKit(1)).optionsOf(0)
-  const index = new URL('../../src/index.ts', import.meta.url).href
   await mkdir(cwd)
-  await writeFile(join(cwd, 'main.mts'), program.replace('@mycelium/spores', index))
+  await writeFile(
+    join(cwd, 'main.mts'),
+    program.replaceAll(/(?<= from ')[^']+/g, (name) => import.meta.resolve(name)),
+  )
   return { program, cwd, args: ['--conditions=@mycelium/source', 'main.mts', listen] }
 }
 
@@ -24,6 +26,12 @@ it('the program of KEYS.md counts, swaps and lists', async () => {
   const { cwd, args } = await saveProgram('KEYS.md')
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd })
   expect(stdout).toMatch(/^allowed\n.*true.*\nlogins\/4f2a ada\n$/)
+})
+
+it('the program of ADAPTERS.md uses Keyv and a datastore', async () => {
+  const { cwd, args } = await saveProgram('ADAPTERS.md')
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd })
+  expect(stdout).toMatch(/^{ name: .*ada.* }\n.*42.*\n$/)
 })
 
 it("the README's first program continues its count after each kill", async () => {
