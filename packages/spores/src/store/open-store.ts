@@ -9,6 +9,7 @@ import { withDiskFullCode } from '../full-disk.ts'
 import { createServingPrimary, type ServingPrimary } from '../primary.ts'
 import { createPrimaryTransports } from '../transports.ts'
 import { clientsAsGuests, ClientServer, STORE_POLICY } from './client-server.ts'
+import { openOnPort } from './free-port.ts'
 import { deriveMemberKeys } from './member-keys.ts'
 import { MemberLinks } from './member-links.ts'
 import { createMembership } from './membership.ts'
@@ -33,7 +34,7 @@ const VOTERS_SAFE = 3
  * @throws {DiskFullError} `ERR_RAFT_DISK_FULL`
  */
 export async function openStore(options: StoreOptions): Promise<Store> {
-  return await openMember(options).catch((error: unknown) => {
+  return await openOnPort(options, openMember).catch((error: unknown) => {
     throw withDiskFullCode(options?.directory, error)
   })
 }

@@ -45,6 +45,12 @@ export async function openStoreDirectory(directory: string, self: NodeId): Promi
   }
 }
 
+/** Returns the address of the member whose replica a directory holds, if it holds one. */
+export async function ownerOf(directory: string): Promise<string | undefined> {
+  const group = await findGroup(join(directory, 'state'))
+  return group && (await readOwner(join(directory, 'member')))
+}
+
 async function readOwner(file: string): Promise<string | undefined> {
   try {
     return (await readFile(file, 'utf8')).trim()

@@ -19,7 +19,10 @@ import type { KeyCalls } from './key-types.ts'
 export interface StoreOptions extends AbortOptions {
   /** The store creates it, and uses the names `state`, `member` and `lock` in it. */
   readonly directory: string
-  /** The address to listen on, as `HOST:PORT` or `[IPV6]:PORT`. */
+  /**
+   * The address to listen on, as `HOST:PORT` or `[IPV6]:PORT`. In a store of one member, the port 0
+   * picks a free one, which `self` has and the directory keeps.
+   */
   readonly listen: string
   /**
    * This member's entry in `members`.

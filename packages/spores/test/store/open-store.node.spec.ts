@@ -122,7 +122,7 @@ describe('a member', { timeout: 120_000 }, () => {
     [{ members: ['a:1', 'a:1'] }, /^members must differ/],
     [{ members: ['0.0.0.0:1'] }, /^members must be addresses that others can dial/],
     [{ members: ['a:65536'] }, /^members\[0\] must be HOST:PORT/],
-    [{ listen: '127.0.0.1:0' }, /^listen must be HOST:PORT/],
+    [{ listen: '127.0.0.1:0' }, /^listen must be the only one of members/],
     [{ address: 'a:1' }, /^address must be one of the members/],
     [{ folder: 'x' }, /^folder is not an option of openStore/],
   ])('is not opened with %o', async (options, message) => {
@@ -157,6 +157,18 @@ describe('a store of one', { timeout: 120_000 }, () => {
       ['b', '2'],
       ['a', undefined],
     ])
+  })
+
+  it('picks a free port for the port 0, and keeps it with its directory', async () => {
+    const kit = await createStoreKit(1)
+    const options = { listen: '127.0.0.1:0', members: ['127.0.0.1:0'] }
+    const [first, other] = [await kit.open(0, options), await kit.open(1, options)]
+    expect(first.self).not.toBe(other.self)
+    const client = await kit.connect(first, { members: first.members })
+    await client.put('k', 'kept')
+    await first.close()
+    expect((await kit.open(0, options)).self).toBe(first.self)
+    expect(await client.get('k')).toBe('kept')
   })
 
   it('refuses a lock that would replace the record of a volume or a memory', async () => {
