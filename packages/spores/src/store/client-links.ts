@@ -39,11 +39,11 @@ export class ClientLinks implements AsyncDisposable {
   readonly #channels: TlsChannels
   /** The latest list of each member that is dialled. */
   readonly #lists = new Map<NodeId, readonly NodeId[]>()
-  readonly #dialled = new Map<NodeId, AbortController>()
-  readonly #dialling = new Set<Promise<void>>()
+  readonly #closed = new AbortController()
   /** The members whose certificates the token's key has not signed. */
   readonly #foreign = new Set<NodeId>()
   readonly #accepted = Promise.withResolvers<TokenRefusedError | undefined>()
+  #running: Promise<void> | undefined
 
   constructor(deps: ClientLinksDeps, init: ClientLinksInit) {
     const { clock, random, logger } = deps
@@ -70,6 +70,7 @@ export class ClientLinks implements AsyncDisposable {
   async connect(signal: AbortSignal | undefined): Promise<void> {
     await this.#channels.start()
     this.#dialAll()
+    this.#running = this.links.run(this.#closed.signal)
     const wait = (until: AbortSignal): Promise<TokenRefusedError | undefined> =>
       unlessAborted(this.#accepted.promise, until)
     const createError = (): Error => {
@@ -96,21 +97,8 @@ export class ClientLinks implements AsyncDisposable {
         paths: [parseAddress('members', node)],
       })),
     )
-    for (const [member, dialled] of this.#dialled) {
-      if (wanted.has(member)) continue
-      dialled.abort()
-      this.#dialled.delete(member)
-      this.#lists.delete(member)
-    }
-    for (const member of wanted) if (!this.#dialled.has(member)) this.#dial(member)
-  }
-
-  #dial(member: NodeId): void {
-    const dialled = new AbortController()
-    this.#dialled.set(member, dialled)
-    const dialling = this.links.dial(member, dialled.signal)
-    this.#dialling.add(dialling)
-    void dialling.then(() => this.#dialling.delete(dialling))
+    for (const member of this.#lists.keys()) if (!wanted.has(member)) this.#lists.delete(member)
+    this.links.want([...wanted])
   }
 
   #explain(member: NodeId, error: Error): string {
@@ -127,8 +115,8 @@ export class ClientLinks implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const dialled of this.#dialled.values()) dialled.abort()
+    this.#closed.abort()
     await this.#channels.stop()
-    await Promise.all(this.#dialling)
+    await this.#running
   }
 }

@@ -87,7 +87,7 @@ export class MemberLinks implements TransportSource {
 
   #startDialling(peer: NodeId): void {
     if (this.#running === undefined || this.#dialling.has(peer)) return
-    const dialling = this.dial(peer, this.#running, () => this.#wanted.includes(peer))
+    const dialling = this.#dial(peer, this.#running)
     this.#dialling.set(
       peer,
       dialling.finally(() => this.#dialling.delete(peer)),
@@ -103,7 +103,7 @@ export class MemberLinks implements TransportSource {
   }
 
   /** Keeps a link to one member. Resolves once `signal` has aborted and the link has ended. */
-  async dial(peer: NodeId, signal: AbortSignal, isWanted = (): boolean => true): Promise<void> {
+  async #dial(peer: NodeId, signal: AbortSignal): Promise<void> {
     const { clock, channels } = this.#deps
     for (let delayMs = REDIAL_MS_MIN; !signal.aborted;) {
       const delay = new AbortController()
@@ -114,7 +114,7 @@ export class MemberLinks implements TransportSource {
       if (channel !== undefined) await this.#use(new MemberLink(channel))
       delayMs = channel === undefined ? Math.min(2 * delayMs, REDIAL_MS_MAX) : REDIAL_MS_MIN
       await pause(delayMs, AbortSignal.any([signal, delay.signal]), clock)
-      if (!isWanted() && !delay.signal.aborted) return
+      if (!this.#wanted.includes(peer) && !delay.signal.aborted) return
     }
   }
 
