@@ -1,13 +1,13 @@
 /** Wires a client of a store: its links to the members, and the calls that go over them. */
-import { ABORT_OPTIONS, checkOptions, checkType, type Shape } from '@mycelium/interface/arguments'
+import type { NodeId } from '@mycelium/interface'
+import { checkOptions, checkType, type Shape } from '@mycelium/interface/arguments'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createSystemRandom, createUptimeClock } from '@mycelium/interface/system'
 import { GroupClient } from '../client/primary-client.ts'
 import { createPrimaryLeases } from '../client/primary-leases.ts'
-import { untilStateAnswers } from '../primary-ready.ts'
 import { createPrimaryTransports } from '../transports.ts'
 import { ClientLinks } from './client-links.ts'
-import { createStoreCalls } from './store-calls.ts'
+import { createClientCalls } from './store-calls.ts'
 import { checkMembers } from './store-config.ts'
 import type { ConnectOptions, StoreClient } from './store-types.ts'
 import { decodeToken } from './token.ts'
@@ -39,7 +39,7 @@ export async function connectStore(options: ConnectOptions): Promise<StoreClient
   await using opening = new AsyncDisposableStack()
   const members = opening.use(new ClientLinks(deps, init))
   const transports = createPrimaryTransports(members.links)
-  const nodes = (): ReturnType<typeof members.links.peers> => members.links.peers()
+  const nodes = (): readonly NodeId[] => members.links.peers()
   const state = opening.use(new GroupClient({ ...deps, transport: transports.primary, nodes }, {}))
   const leases = opening.use(
     createPrimaryLeases(
@@ -49,15 +49,5 @@ export async function connectStore(options: ConnectOptions): Promise<StoreClient
   )
   await members.connect(options.signal)
   const parts = opening.move()
-  return createStoreCalls({
-    clock: deps.clock,
-    state,
-    leases,
-    ready: async (given) => {
-      checkOptions('ready', given, ABORT_OPTIONS)
-      await untilStateAnswers(state, given ?? {})
-      await leases.ready(given)
-    },
-    close: () => parts.disposeAsync(),
-  })
+  return createClientCalls({ clock: deps.clock, state, leases, close: () => parts.disposeAsync() })
 }

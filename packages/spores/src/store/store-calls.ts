@@ -1,8 +1,10 @@
 /** The calls that a member, a client and the store in memory share. */
 import type { Clock, FencingLeases } from '@mycelium/interface'
-import { checkOptions } from '@mycelium/interface/arguments'
+import { ABORT_OPTIONS, checkOptions } from '@mycelium/interface/arguments'
+import type { LeaseClient } from '@mycelium/lease'
 import { withFencedLock } from '../fenced-writes.ts'
 import { LOCK_OPTIONS, Locks } from '../lock.ts'
+import { untilStateAnswers } from '../primary-ready.ts'
 import { simpleCallsOver } from '../simple-calls.ts'
 import { createKeyCalls, type KeyClient } from './key-calls.ts'
 import { lead } from './lead.ts'
@@ -37,4 +39,16 @@ export function createStoreCalls(deps: StoreCallsDeps): StoreClient {
     [Symbol.asyncDispose]: close,
   }
   return store
+}
+
+/** Creates the calls of a process that is no member. It is ready when the leader answers. */
+export function createClientCalls(
+  deps: Omit<StoreCallsDeps, 'ready'> & { readonly leases: LeaseClient },
+): StoreClient {
+  const ready: StoreClient['ready'] = async (options) => {
+    checkOptions('ready', options, ABORT_OPTIONS)
+    await untilStateAnswers(deps.state, options ?? {})
+    await deps.leases.ready(options)
+  }
+  return createStoreCalls({ ...deps, ready })
 }
