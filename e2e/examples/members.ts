@@ -29,7 +29,9 @@ export interface Project {
 
 /** How one member is started, the first time and every later time. */
 export interface MemberInit {
-  /** The arguments after `main.ts`. */
+  /** @default 'main.ts' */
+  readonly program?: string
+  /** The arguments after the program. */
   readonly args?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
 }
@@ -73,8 +75,8 @@ export class Member {
   start(): void {
     assert.equal(this.#child, undefined, 'the member is already running')
     const { directory, node = process.execPath, nodeArguments } = this.#project
-    const { args = [], env } = this.#init
-    const command = [node, ...nodeArguments, join(directory, 'main.ts'), ...args]
+    const { program = 'main.ts', args = [], env } = this.#init
+    const command = [node, ...nodeArguments, join(directory, program), ...args]
     const child = spawn('setpriv', ['--pdeathsig', 'KILL', '--', ...command], {
       cwd: this.directory,
       env: { ...environment(), ...env },

@@ -184,8 +184,8 @@ test(`npx ${SCOPE}node demo passes`, async () => {
   assert.partialDeepStrictEqual(report, { ok: true, missing: 0, connectionSurvived: true })
 })
 
-test('the examples are a ledger, a memory and a scheduler', () => {
-  assert.deepEqual(EXAMPLES, ['ledger', 'memory', 'scheduler'])
+test('the examples are a ledger, a limiter, a memory and a scheduler', () => {
+  assert.deepEqual(EXAMPLES, ['ledger', 'limiter', 'memory', 'scheduler'])
 })
 
 for (const name of EXAMPLES) {
