@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib'
 import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
 import { REQUESTS_MAX, SESSIONS_MAX } from './constants.ts'
 import { isFault } from './core/messages.ts'
+import type { LocalReplica } from './core/repair-plan.ts'
 import {
   type DataPath,
   isCopyName,
@@ -83,6 +84,10 @@ export class ChannelPath implements DataPath {
 
   discardBroken(name: string, signal: AbortSignal): Promise<void> {
     return this.#copies.discardBroken(name, signal)
+  }
+
+  inspect(name: string): Promise<LocalReplica> {
+    return this.#copies.inspect(name)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -43,9 +43,17 @@ export function newRecordOf(
   return { uid, sizeBytes, copiesMin, continuity, ...encryption, copies: [] }
 }
 
+interface Creation {
+  readonly id: string
+  readonly spec: VolumeSpec
+  readonly on: readonly NodeId[]
+  /** Further nodes, which are not asked. Their replicas begin out of sync. */
+  readonly absent?: readonly NodeId[]
+}
+
 export async function createVolume(
   deps: OperationDeps,
-  { id, spec, on }: { id: string; spec: VolumeSpec; on: readonly NodeId[] },
+  { id, spec, on, absent = [] }: Creation,
   signal: AbortSignal,
 ): Promise<void> {
   const base = newRecordOf(spec, deps.random)
@@ -63,6 +71,9 @@ export async function createVolume(
       signal.throwIfAborted()
       throw error
     })
+    for (const node of absent) {
+      copies.push({ node, disk: '', boot: '', state: 'stale', isLeaving: false })
+    }
     await lease.update(encodeRecord({ ...base, copies }), { signal })
   } finally {
     await giveUp(lease)

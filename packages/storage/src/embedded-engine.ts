@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { join, resolve } from 'node:path'
 import { lockFolder, openPrivateFolder } from '@mycelium/disk'
 import {
@@ -122,7 +123,7 @@ export function createEmbeddedEngine(
 /** The timeout for creating, erasing and closing. `slowMs` applies instead if it is longer. */
 const OPERATION_TIMEOUT_MS = 15_000
 
-class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine {
+export class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine {
   readonly dataPath: DataPathChoice
   readonly snapshots: EngineSnapshots
   readonly #thread: NativeThread | undefined
@@ -390,6 +391,12 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
       else onEnded()
       throw error
     }
+  }
+
+  /** Returns the parts of an engine that only this package uses. */
+  static internalsOf(engine: EmbeddedEngine): OperationDeps & Pick<DataPath, 'inspect'> {
+    assert(engine instanceof Engine)
+    return { ...engine.#operationDeps, inspect: (name) => engine.#path.inspect(name) }
   }
 
   get #operationDeps(): OperationDeps {

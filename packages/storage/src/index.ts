@@ -62,7 +62,7 @@ export type {
   StorageCluster,
   StorageOpenOptions,
   StorageOptions,
-} from './storage.ts'
+} from './storage-types.ts'
 export type {
   AcquireOptions,
   OpenOptions,

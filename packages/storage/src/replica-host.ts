@@ -5,6 +5,7 @@ import { CopyFolder, type CopyFolderDeps, inspectCopy } from './copy-folder.ts'
 import { Copy, type CopyInput } from './core/copy.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
 import { isSnapshotRequest } from './core/messages.ts'
+import type { LocalReplica } from './core/repair-plan.ts'
 import { askOnce, type Line, type LineListener } from './data-path.ts'
 import { serveSnapshots } from './snapshots/serve-snapshots.ts'
 
@@ -88,6 +89,12 @@ export class ReplicaHost {
         else this.#step(kept, { type: 'ended', session })
       },
     }
+  }
+
+  async inspect(name: string): Promise<LocalReplica> {
+    const found = await inspectCopy(join(this.#init.folder, name))
+    const isConnected = this.#kept.get(name)?.files.openDisk !== undefined
+    return { disk: found?.isComplete ? found.disk : undefined, isConnected }
   }
 
   /** See `EmbeddedEngine.discardBrokenCopy`. */

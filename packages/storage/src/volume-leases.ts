@@ -4,6 +4,9 @@ import {
   CodedError,
   type FencingLease,
   type FencingLeases,
+  type KeyRange,
+  keyRangeAfter,
+  type KeyValueState,
   type LeaseView,
   type NodeId,
   VolumeFencedError,
@@ -17,6 +20,10 @@ import type { AcquireOptions } from './volume-engine.ts'
 /** The name of a volume's lease is this prefix and the volume's id. */
 export const LEASE_NAME_PREFIX = 'volume/'
 
+/** The prefix of the keys in which a store of `@mycelium/spores` keeps those leases. */
+const LEASE_KEY_PREFIX = `leases/${LEASE_NAME_PREFIX}`
+const ID = /^[\w-]{1,64}$/
+
 /**
  * The limit on attempts to acquire a lease. Each failed attempt is a record update by a live
  * holder, and a standby takes years to see this many.
@@ -29,8 +36,27 @@ const TRIES_MAX = 1_000_000
  */
 export function leaseNameOf(id: string): string {
   checkType('id', id, 'string')
-  if (/^[\w-]{1,64}$/.test(id)) return LEASE_NAME_PREFIX + id
+  if (ID.test(id)) return LEASE_NAME_PREFIX + id
   throw new RangeError(`id must be 1 to 64 letters, digits, _ and -, got ${JSON.stringify(id)}`)
+}
+
+/**
+ * Returns the ids of the volumes that have a lease, sorted. Removed ones may be among them.
+ * @throws {TypeError} if the cluster has no `state`
+ */
+export async function leaseIdsOf(
+  { state }: { readonly state?: Pick<KeyValueState, 'range'> },
+  signal: AbortSignal,
+): Promise<string[]> {
+  if (state === undefined) throw new TypeError('cluster.state must be given to find the volumes')
+  const ids: string[] = []
+  for (let range: KeyRange = { prefix: LEASE_KEY_PREFIX }; ;) {
+    const { items, more } = await state.range(range, { signal })
+    ids.push(...items.map(({ key }) => key.slice(LEASE_KEY_PREFIX.length)))
+    const last = items.at(-1)
+    if (!more || last === undefined) return ids.filter((id) => ID.test(id))
+    range = keyRangeAfter(range, last.key)
+  }
 }
 
 export function recordIn(id: string, { record }: LeaseView): VolumeRecord {

@@ -35,7 +35,8 @@ async function freeCluster(): Promise<library.StorageCluster> {
   const { engine, channels, leases } = network.nodes.get(A)!
   await engine.stop()
   const clock = createUptimeClock()
-  return { self: A, members: [A, B], channels, leases, clock, ready: () => leases.ready() }
+  const state = { range: async () => ({ revision: 0n, items: [], more: false }) }
+  return { self: A, members: [A, B], channels, leases, clock, state, ready: () => leases.ready() }
 }
 
 /** Returns the blocks of A's replicas. Their other files also change when nothing is written. */
@@ -111,7 +112,7 @@ test('a storage', async () => {
   await checkMisuse({
     target: storage,
     stored: images,
-    calls: { open: { args: ['web', options] } },
+    calls: { open: { args: ['web', options] }, list: [ABORTABLE], ready: [ABORTABLE] },
   })
 })
 

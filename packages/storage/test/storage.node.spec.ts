@@ -129,6 +129,18 @@ test("the README's first program goes on after a kill", async () => {
   expect(next.lines[0]).toMatch(/^run 2,/)
 })
 
+test('warns when a synchronous call waits for its own NBD server', async () => {
+  const args = ['programs/blocking-member.ts', root, ...(await addresses(1))]
+  const child = spawn(process.execPath, ['--conditions=@mycelium/source', ...args], {
+    cwd: import.meta.dirname,
+  })
+  const ended = once(child, 'close')
+  onTestFinished(async () => void (await Promise.all([child.stdin.end(), ended])))
+  let said = ''
+  child.stderr.on('data', (bytes: Buffer) => (said += bytes.toString()))
+  await vi.waitFor(() => expect(said).toMatch(/blocked .*node:sqlite.*another process/), PATIENCE)
+})
+
 test(
   `loses no write in ${KILLS} kills of the holder, which may return with an empty directory`,
   { timeout: KILLS * 120_000 },
