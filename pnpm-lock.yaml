@@ -1454,6 +1454,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support

@@ -6,7 +6,8 @@ import { openStore } from '@mycelium/spores'
 const [port = '', listen = '', ...members] = process.argv.slice(2)
 const secret = process.env['SECRET']
 const cluster = await openStore({ directory: 'state', listen, members, secret })
-const memory = await replicate({ cluster, name: 'counters', bytes: 2 ** 24, ttlMs: 3_000 })
+const address = `http://127.0.0.1:${port}`
+const memory = await replicate({ cluster, name: 'counters', bytes: 2 ** 24, ttlMs: 3_000, address })
 memory.addEventListener('role', ({ detail }) => console.log(detail.reason ?? detail.role))
 
 /** `POST /7` adds one to counter 7, and `GET /7` reads it. A standby holds every answer. */
@@ -26,9 +27,10 @@ createServer(({ method, url = '' }, response) => {
   if (!/^\/\d{1,6}$/.test(url)) return void response.writeHead(404).end()
   count(method, Number(url.slice(1))).then(
     (value) => response.end(`${value}\n`),
-    (error: Error) => response.writeHead(503).end(`${error.message}\n`), // ask another member
+    (error: Error) => response.writeHead(503).end(`${error.message}\n`), // names the primary
   )
 }).listen(Number(port), '127.0.0.1')
 
 await cluster.ready({ voters: 3 })
+await memory.ready()
 console.log('ready')

@@ -84,10 +84,14 @@ export class NotPrimaryError extends KnownError<typeof NotPrimaryError> {
   static readonly kind = { name: 'NotPrimaryError', code: 'ERR_RAM_NOT_PRIMARY' } as const
   /** The member that is probably the primary, if one is known. */
   readonly primary: NodeId | undefined
+  /** The `address` that this primary has given to `replicate`, if any. */
+  readonly primaryAddress: string | undefined
 
-  constructor(name: string, primary: NodeId | undefined) {
-    super(`this member is not the primary of ${name}${primary ? `; try ${primary}` : ''}`)
+  constructor(name: string, primary: NodeId | undefined, primaryAddress?: string) {
+    const other = primaryAddress ?? primary
+    super(`this member is not the primary of ${name}${other ? `; try ${other}` : ''}`)
     this.primary = primary
+    this.primaryAddress = primaryAddress
   }
 }
 

@@ -20,6 +20,7 @@ import type { PrimaryEffect, PrimaryInput } from './core/primary-steps.ts'
 import { type Captured, EpochSteps } from './epoch-steps.ts'
 import { attachmentsOf, differenceBytes, EpochWriter, type OutgoingEpoch } from './epoch-writer.ts'
 import { OrderError, RamClosedError, RegionError } from './errors.ts'
+import { warnOfCapture } from './misuse-warnings.ts'
 import { PageSender } from './page-sender.ts'
 import { PageSource } from './page-source.ts'
 import { checkCompression, type PrimaryConfig, resolvePrimaryInit } from './primary-config.ts'
@@ -179,6 +180,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     const { attachment, signal } = init ?? {}
     const epoch = await this.beginEpoch(signal && { signal })
     await epoch.capture()
+    await warnOfCapture(epoch, { count: this.#counter, hasStandby: this.#channels.size > 0 })
     if (signal?.aborted) epoch.abandon()
     signal?.throwIfAborted()
     return await epoch.seal(attachment)

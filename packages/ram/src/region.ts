@@ -95,8 +95,13 @@ export function nativeOf(region: Region): NativeMemory {
   return region.native
 }
 
+/** Returns true if `close` was called. */
+export function isClosed(region: Region): boolean {
+  return region instanceof MemoryRegion && region.isClosed
+}
+
 /** Warns that `caller` works on a closed region. Its memory stays mapped, but out of reach. */
 export function warnIfClosed(region: Region, caller: string): void {
-  if (!(region instanceof MemoryRegion && region.isClosed)) return
+  if (!isClosed(region)) return
   warnOnce('MYCELIUM_MISUSE', `${caller} uses a closed region: call stop() before region.close()`)
 }

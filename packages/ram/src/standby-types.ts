@@ -6,7 +6,7 @@ import type { Region } from './region-types.ts'
 export interface RamStandbyDeps {
   /**
    * The region that holds the image. Nothing else may write to it before promotion, because such a
-   * write stays unnoticed in the image.
+   * write stays in the image.
    */
   readonly region: Region
 }

@@ -26,6 +26,7 @@ import {
 } from './errors.ts'
 import { recycleBuffer } from './free-buffer.ts'
 import { ImageFiller } from './image-filler.ts'
+import { warnOfStandbyWrites } from './misuse-warnings.ts'
 import { nativeOf, warnIfClosed } from './region.ts'
 import { decompressPayload } from './compression.ts'
 import { type Address, decodeMessage, encodeMessage } from './wire.ts'
@@ -126,6 +127,7 @@ export class StandbyReplica extends TypedTarget<RamStandbyEvents> implements Ram
     if (applied === undefined) {
       throw new NotPromotableError('the standby holds no complete checkpoint')
     }
+    if (options === undefined) await warnOfStandbyWrites(this.#deps.region, this.hashes())
     return applied
   }
 

@@ -139,7 +139,12 @@ it('a replicated memory', async () => {
   const change = (draft: ram.Draft): unknown => Atomics.add(draft.view(Uint32Array, 0, 1), 0, 1)
   await checkMisuse({
     target: a.memory,
-    calls: { becomePrimary: [ABORTABLE], update: [change, ABORTABLE], read: [look, ABORTABLE] },
+    calls: {
+      ready: [ABORTABLE],
+      becomePrimary: [ABORTABLE],
+      update: [change, ABORTABLE],
+      read: [look, ABORTABLE],
+    },
     stored: async (isClosed) => {
       const { memory } = isClosed ? b : a
       await members.during(memory.becomePrimary())

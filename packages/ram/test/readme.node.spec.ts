@@ -19,13 +19,13 @@ interface Run {
   readonly counts: number[]
 }
 
-/** Creates a project with the example, and returns a function that starts it. */
-async function createProject(): Promise<(addresses: readonly string[]) => Run> {
+/** Creates a project with one of the examples, and returns a function that starts it. */
+async function createProject(index = 0): Promise<(addresses: readonly string[]) => Run> {
   const cwd = await mkdtemp(join(tmpdir(), 'readme-'))
   onTestFinished(() => rm(cwd, { recursive: true }))
   const readme = await readFile(join(PACKAGE, 'README.md'), 'utf8')
-  const [, code = ''] = /^```ts \S+\n(.*?)^```$/ms.exec(readme) ?? []
-  expect(code.trimEnd().split('\n').length).toBeLessThanOrEqual(15)
+  const [, code = ''] = [...readme.matchAll(/^```ts \S+\n(.*?)^```$/gms)][index] ?? []
+  if (index === 0) expect(code.trimEnd().split('\n').length).toBeLessThanOrEqual(15)
   await writeFile(join(cwd, 'program.mts'), code)
   await mkdir(join(cwd, 'node_modules'))
   await symlink(dirname(PACKAGE), join(cwd, 'node_modules/@mycelium'))
@@ -61,7 +61,13 @@ it('the first example, alone, starts again after a kill', { timeout: 240_000 }, 
   expect(second.counts).toEqual([1])
 })
 
-it('three of them count on through kills of the primary', { timeout: 480_000 }, async () => {
+it('the second example keeps a growing JSON text', async () => {
+  const run = (await createProject(1))(await freeAddresses(1))
+  expect(await run.closed).toEqual([0, null])
+  expect(run.counts).toEqual([2])
+})
+
+it('three of the first count on through kills of the primary', { timeout: 480_000 }, async () => {
   const [start, addresses] = [await createProject(), await freeAddresses(3)]
   const startAt = (at: number): Run => start([...addresses.slice(at), ...addresses.slice(0, at)])
   const runs = addresses.map((_, at) => startAt(at))

@@ -5,7 +5,11 @@ import { describe, expect, it } from 'vitest'
 import * as constants from '../src/constants.ts'
 import * as errors from '../src/errors.ts'
 import * as ram from '../src/index.ts'
-import { CALLS_WAITING_MAX, UPDATE_PAGES_MAX } from '../src/replicated/constants.ts'
+import {
+  CALLS_WAITING_MAX,
+  REPLACING_VIEWS_MAX,
+  UPDATE_PAGES_MAX,
+} from '../src/replicated/constants.ts'
 
 const read = (file: string): string => readFileSync(new URL(`../${file}`, import.meta.url), 'utf8')
 const pages = ['README.md', 'ADVANCED.md', 'SLOW-LINKS.md', 'INTERNALS.md'].map(read).join('\n')
@@ -73,7 +77,7 @@ describe('the events', () => {
     expect(table('primary')).toEqual(eventsOf('RamPrimaryEvents'))
     expect(table('standby')).toEqual(eventsOf('RamStandbyEvents'))
     expect(table('memory')).toEqual(eventsOf('ReplicatedMemoryEvents'))
-    expect(tableOf('Events')).toHaveLength(8)
+    expect(tableOf('Events')).toHaveLength(9)
   })
 })
 
@@ -121,6 +125,7 @@ describe('the limits', () => {
       `at most ${constants.JOIN_PAGES_MAX.toLocaleString('en')} pages`,
       `after ${constants.FILL_FACTOR_MAX} times`,
       `between ${constants.RESYNC_MAX}, then`,
+      `earlier ones ${REPLACING_VIEWS_MAX}`,
       `flush ${constants.DETACH_MS_MAX / 1e3} s`,
     ]
     for (const text of expected) {

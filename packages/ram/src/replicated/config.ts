@@ -1,14 +1,17 @@
 import { checkRange, type FencingEpoch } from '@mycelium/interface'
 import { checkFields, checkOptions } from '@mycelium/interface/arguments'
 import { STANDBYS_MAX } from '../constants.ts'
-import { TTL_MS } from './constants.ts'
+import { ADDRESS_BYTES_MAX, TTL_MS } from './constants.ts'
+import { nativeReplication, type Replication } from './replication.ts'
 import type { ReplicateOptions } from './types.ts'
 
 const NAME = /^[\w.-]{1,64}$/
 
 /** The validated options of `replicate`, with defaults filled in. */
-export interface MemoryConfig extends Required<ReplicateOptions> {
+export interface MemoryConfig extends Required<Omit<ReplicateOptions, 'address'>> {
+  readonly address: string | undefined
   readonly leaseName: string
+  readonly replication: Replication
 }
 
 /**
@@ -23,6 +26,7 @@ export function resolveOptions(options: ReplicateOptions): MemoryConfig {
     standbysMin: 'number?',
     ttlMs: 'number?',
     whenLost: 'string?',
+    address: 'string?',
   })
   const { cluster, name, bytes } = options
   checkFields('cluster', cluster, {
@@ -42,7 +46,16 @@ export function resolveOptions(options: ReplicateOptions): MemoryConfig {
   if (!['fail', 'reset'].includes(whenLost)) {
     throw new RangeError(`whenLost must be one of fail, reset, got ${whenLost}`)
   }
-  return { cluster, name, bytes, standbysMin, ttlMs, whenLost, leaseName: `ram/${name}` }
+  const address = options.address ?? undefined
+  const addressBytes = Buffer.byteLength(JSON.stringify(address ?? '')) - '""'.length
+  if (addressBytes > ADDRESS_BYTES_MAX) {
+    throw new RangeError(
+      `address must have at most ${ADDRESS_BYTES_MAX} bytes, got ${addressBytes}`,
+    )
+  }
+  const replication = nativeReplication(name, bytes, cluster.clock)
+  const leaseName = `ram/${name}`
+  return { cluster, name, bytes, standbysMin, ttlMs, whenLost, address, leaseName, replication }
 }
 
 /** Returns the purpose of the channels to one primary. A standby appends its incarnation. */

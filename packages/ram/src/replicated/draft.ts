@@ -6,7 +6,7 @@ import { checkRange } from '@mycelium/interface'
 import { checkType } from '@mycelium/interface/arguments'
 import { PAGE_BYTES } from '../constants.ts'
 import { RamClosedError } from '../errors.ts'
-import { UPDATE_PAGES_MAX } from './constants.ts'
+import { REPLACING_VIEWS_MAX, UPDATE_PAGES_MAX } from './constants.ts'
 import type { Draft, ViewType } from './types.ts'
 
 /** The largest element of a typed array. A copy keeps the region's alignment up to this size. */
@@ -17,6 +17,14 @@ interface Copy {
   readonly start: number
   readonly end: number
   readonly bytes: Uint8Array<ArrayBuffer>
+}
+
+/** The copies of one update. */
+interface Copies {
+  /** The copies that are written back. They are sorted, and do not overlap. */
+  readonly kept: Copy[]
+  /** For each view that has replaced others: their copies, each with its content at that time. */
+  readonly replaced: (readonly [Copy, Uint8Array])[][]
 }
 
 /** A function of the program, and whether its changes count. */
@@ -33,7 +41,7 @@ export function perform(
   { run, isUpdate }: Work,
   memory: Uint8Array,
 ): { readonly result: unknown; readonly pageCount: number } {
-  const copies: Copy[] = []
+  const copies: Copies = { kept: [], replaced: [] }
   let isOver = false
   const view: Draft['view'] = (type, byteOffset, length) => {
     if (isOver) throw new RamClosedError('the draft is used after its function has returned')
@@ -51,7 +59,8 @@ export function perform(
       Promise.resolve(result).catch(() => {})
       throw new TypeError(`${isUpdate ? 'change' : 'look'} must be synchronous, got a Promise`)
     }
-    return { result, pageCount: writeBack(copies, memory) }
+    checkUnchanged(copies)
+    return { result, pageCount: writeBack(copies.kept, memory) }
   } finally {
     isOver = true
   }
@@ -81,23 +90,42 @@ function copyOf(memory: Uint8Array, start: number, end: number): Copy {
   return { start, end, bytes }
 }
 
-/** Returns the copy that contains a range, and adds it to the sorted `copies` if it is new. */
-function keptCopy(copies: Copy[], memory: Uint8Array, start: number, end: number): Copy {
-  let [index, after] = [0, copies.length]
+/** Returns the copy that contains a range. A new one takes over from those that it overlaps. */
+function keptCopy(copies: Copies, memory: Uint8Array, start: number, end: number): Copy {
+  const { kept, replaced } = copies
+  let [index, after] = [0, kept.length]
   while (index < after) {
     const middle = (index + after) >> 1
-    if ((copies[middle]?.end ?? 0) <= start) index = middle + 1
+    if ((kept[middle]?.end ?? 0) <= start) index = middle + 1
     else after = middle
   }
-  const next = copies[index]
-  if (next === undefined || end <= next.start) {
-    const copy = copyOf(memory, start, end)
-    copies.splice(index, 0, copy)
-    return copy
+  const next = kept[index]
+  if (next !== undefined && next.start <= start && end <= next.end) return next
+  while ((kept[after]?.start ?? end) < end) after++
+  const overlapped = kept.slice(index, after)
+  if (overlapped.length > 0) {
+    if (replaced.length === REPLACING_VIEWS_MAX) {
+      const remedy = 'view the whole range first'
+      throw new RangeError(`view may replace earlier ones ${REPLACING_VIEWS_MAX} times: ${remedy}`)
+    }
+    replaced.push(overlapped.map((old) => [old, old.bytes.slice()]))
   }
-  if (next.start <= start && end <= next.end) return next
-  const earlier = `the earlier one of bytes ${next.start} to ${next.end}`
-  throw new RangeError(`view must lie inside or outside ${earlier}, got ${start} to ${end}`)
+  const from = Math.min(start, overlapped[0]?.start ?? start)
+  const copy = copyOf(memory, from, Math.max(end, overlapped.at(-1)?.end ?? end))
+  for (const old of overlapped) copy.bytes.set(old.bytes, old.start - from)
+  kept.splice(index, overlapped.length, copy)
+  return copy
+}
+
+/** @throws {RangeError} if a copy was written after it was replaced, since that write is lost */
+function checkUnchanged({ replaced }: Copies): void {
+  for (const [{ start, end, bytes }, before] of replaced.flat()) {
+    if (bytes.length > 0 && Buffer.compare(bytes, before) === 0) continue
+    throw new RangeError(
+      `view of bytes ${start} to ${end} was written after a later one had replaced it: ` +
+        'write to the later one',
+    )
+  }
 }
 
 /** Writes the changed pages of all copies, or throws before it writes any. Returns their number. */

@@ -1,21 +1,18 @@
-import { randomBytes } from 'node:crypto'
-import type {
-  AbortOptions,
-  FencingEpoch,
-  FencingLease,
-  LeaseView,
-  NodeId,
-} from '@mycelium/interface'
+import type { AbortOptions, FencingLease, LeaseInit, LeaseView, NodeId } from '@mycelium/interface'
 import { ABORT_OPTIONS, checkOptions, checkType } from '@mycelium/interface/arguments'
 import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { pause, unlessAborted, withTimeout } from '@mycelium/interface/system'
 import {
+  claimOf,
   decodeRecord,
   encodeRecord,
   type Holder,
   type HolderRecord,
+  includesHolder,
+  type Move,
   moveOf,
+  waitOf,
   withoutMember,
 } from '../core/holders.ts'
 import {
@@ -27,11 +24,10 @@ import {
   RegionError,
 } from '../errors.ts'
 import type { Region } from '../region-types.ts'
-import { makeRegion } from '../region.ts'
 import { type MemoryConfig, resolveOptions } from './config.ts'
-import { INCARNATION_BYTES, RELEASE_MS_MAX, RETRY_MS } from './constants.ts'
+import { READY_POLL_MS, RELEASE_MS_MAX, RETRY_MS } from './constants.ts'
 import type { Work } from './draft.ts'
-import { follow } from './follow.ts'
+import { Follower } from './follower.ts'
 import { Term } from './term.ts'
 import type {
   Draft,
@@ -61,34 +57,37 @@ export async function replicate(options: ReplicateOptions): Promise<ReplicatedMe
   return member
 }
 
-interface Following {
-  readonly primary: NodeId
-  readonly epoch: FencingEpoch
-  readonly ends: AbortController
-  readonly ended: Promise<void>
+/** The state of the lease, with its record decoded. */
+interface Reading {
+  readonly view: LeaseView
+  readonly record: HolderRecord | undefined
 }
 
 /** Changes between the roles as `core/holders.ts` decides. */
-class Member extends TypedTarget<ReplicatedMemoryEvents> implements ReplicatedMemory {
+export class Member extends TypedTarget<ReplicatedMemoryEvents> implements ReplicatedMemory {
   readonly #config: MemoryConfig
   readonly #self: Holder
   /** Aborts with the reason for which the memory is closed. */
   readonly #closing = new AbortController()
+  /** Aborts after that, when no other member needs this one's image. */
+  readonly #stopping = new AbortController()
   readonly #closed: Promise<void>
   #region: Region
   /** The image hash of the last complete image that the region had, if it had any. */
   #root: bigint | undefined
   #role: MemoryRole = 'joining'
   #roleChanged = Promise.withResolvers<void>()
-  #following: Following | undefined
+  #following: Follower | undefined
+  /** The primary that the record named when it was last read. */
+  #announced: HolderRecord['primary']
+  #resets: number | undefined
   #term: Term | undefined
 
   constructor(config: MemoryConfig, onClosed: () => void) {
     super()
     this.#config = config
-    const incarnation = randomBytes(INCARNATION_BYTES).toString('hex')
-    this.#self = { member: config.cluster.self, incarnation }
-    this.#region = makeRegion({ bytes: config.bytes })
+    this.#self = { member: config.cluster.self, incarnation: config.replication.newIncarnation() }
+    this.#region = config.replication.createRegion()
     this.#closed = this.#run().finally(onClosed)
   }
 
@@ -102,6 +101,29 @@ class Member extends TypedTarget<ReplicatedMemoryEvents> implements ReplicatedMe
 
   get primary(): NodeId | undefined {
     return this.#role === 'primary' ? this.#self.member : this.#following?.primary
+  }
+
+  get primaryAddress(): string | undefined {
+    if (this.#role === 'primary') return this.#config.address
+    return this.#announced?.member === this.primary ? this.#announced?.address : undefined
+  }
+
+  get resets(): number {
+    return this.#resets ?? 0
+  }
+
+  async ready(options?: AbortOptions): Promise<void> {
+    checkOptions('ready', options, ABORT_OPTIONS)
+    const signal = AbortSignal.any([this.#closing.signal].concat(options?.signal ?? []))
+    for (; ; await pause(READY_POLL_MS, signal, this.#config.cluster.clock)) {
+      signal.throwIfAborted()
+      if (this.#role === 'joining') continue
+      try {
+        if (includesHolder((await this.#read(signal)).record?.holders ?? [], this.#self)) return
+      } catch (error) {
+        if (!isPassing(errorOf(error))) throw error
+      }
+    }
   }
 
   async becomePrimary(options?: AbortOptions): Promise<void> {
@@ -145,11 +167,15 @@ class Member extends TypedTarget<ReplicatedMemoryEvents> implements ReplicatedMe
     const { signal } = this.#closing
     return signal.aborted
       ? errorOf(signal.reason)
-      : new NotPrimaryError(this.#config.name, this.primary)
+      : new NotPrimaryError(this.#config.name, this.primary, this.primaryAddress)
   }
 
   #close(failure: Error | undefined): void {
     this.#closing.abort(failure ?? new RamClosedError(`the memory ${this.#config.name} is closed`))
+    const stop = (): void => this.#stopping.abort(this.#closing.signal.reason)
+    const handingOver = failure === undefined ? this.#term?.handOver() : undefined
+    if (handingOver === undefined) stop()
+    else void handingOver.then(stop)
     this.#setRole('closed', failure)
   }
 
@@ -167,59 +193,103 @@ class Member extends TypedTarget<ReplicatedMemoryEvents> implements ReplicatedMe
 
   async #run(): Promise<void> {
     const { signal } = this.#closing
+    const { cluster } = this.#config
+    using _hold = cluster.changes?.hold((leaving) => this.#obstacle(leaving))
     while (!signal.aborted) {
       try {
         await this.#move()
       } catch (error) {
         const reason: Error & { readonly code?: string } = errorOf(error)
         if (reason.code === 'ERR_LEASE_CHANGED') continue
-        if (isPassing(reason.code)) this.#report(reason)
+        if (isPassing(reason)) this.#report(reason)
         else this.#close(reason)
       }
-      await pause(RETRY_MS, signal, this.#config.cluster.clock)
+      await pause(RETRY_MS, signal, cluster.clock)
     }
     await this.#unfollow()
     this.#region.close()
   }
 
+  /** Returns why no other member may stop or be removed yet, if there is a reason. */
+  async #obstacle(leaving: readonly NodeId[]): Promise<string | undefined> {
+    const { view, record } = await this.#read(this.#stopping.signal)
+    const { name } = this.#config
+    const isPrimary = view.holder === this.#self.member
+    const connected = isPrimary ? (this.#term?.holders ?? []) : undefined
+    const wait = waitOf({ record, self: this.#self, leaving, connected })
+    return wait && `the memory ${name} ${wait}`
+  }
+
+  async #read(signal: AbortSignal): Promise<Reading> {
+    const { cluster, leaseName } = this.#config
+    const view = await cluster.leases.read(leaseName, { signal })
+    const record = decodeRecord(leaseName, view.record)
+    this.#countResets(record)
+    return { view, record }
+  }
+
+  #countResets(record: HolderRecord | undefined): void {
+    const resets = record?.resets ?? 0
+    const before = this.#resets ?? resets
+    this.#resets = Math.max(before, resets)
+    if (resets > before) this.emit('reset', { resets })
+  }
+
   /** Reads the lease, and acts on it until it changes. */
   async #move(): Promise<void> {
-    const { cluster, leaseName, name, bytes, whenLost } = this.#config
-    const view = await cluster.leases.read(leaseName, { signal: this.#closing.signal })
-    const record = decodeRecord(leaseName, view.record)
+    const { name, bytes, whenLost } = this.#config
+    const { view, record } = await this.#read(this.#closing.signal)
     if (record !== undefined && record.bytes !== bytes) {
       throw new RegionError(`the memory ${name} has ${record.bytes} bytes, not ${bytes}`)
     }
     const isLeaseFree = view.holder === undefined
     const move = moveOf({ record, isLeaseFree, self: this.#self, whenLost })
     if (move === 'fail') throw new MemoryLostError(name)
+    this.#announced = record?.primary
     await this.#follow(view)
     this.#setRole(move === 'campaign' ? 'standby' : 'joining')
-    if (move !== 'follow') await this.#takeLease(view, move === 'found' ? undefined : record)
+    if (move !== 'follow') await this.#takeLease({ view, record }, move)
   }
 
-  /** Waits for the lease. Without a `record` to continue from, the memory starts with zeros. */
-  async #takeLease(view: LeaseView, record: HolderRecord | undefined): Promise<void> {
-    const { cluster, leaseName, bytes, ttlMs } = this.#config
-    const init = { ttlMs, record: view.record, expectVersion: view.version }
-    const { signal } = this.#closing
-    await using lease = await cluster.leases.acquire(leaseName, init, { signal })
+  /** Waits for the lease, and then makes the move. */
+  async #takeLease({ view, record }: Reading, move: Move): Promise<void> {
+    const { cluster, bytes, ttlMs, address, replication } = this.#config
+    const { member } = this.#self
+    const claim = claimOf(record, move, { member, bytes, address })
+    // The lease gets its first record with its first holders. Until then, nothing can be lost.
+    const init = { ttlMs, record: record ? encodeRecord(claim) : view.record, lasts: true }
+    const gone = move === 'campaign' ? this.#following?.gone : undefined
+    await using lease = await this.#acquire({ ...init, expectVersion: view.version }, gone)
     try {
       // From here on, the former primary gets no acknowledgement from this holder.
       await this.#unfollow()
-      if (record === undefined) {
+      if (move === 'found') {
         const former = this.#region
-        this.#region = makeRegion({ bytes })
+        this.#region = replication.createRegion()
         former.close()
-      } else if (!(await this.#holdsImage(record))) {
-        const rest = withoutMember(record, this.#self.member)
-        return await lease.update(encodeRecord(rest), { signal })
+        this.#countResets(claim)
+      } else if (!(await this.#holdsImage(claim))) {
+        const { signal } = this.#closing
+        return await lease.update(encodeRecord(withoutMember(claim, member)), { signal })
       }
-      await this.#lead(lease, record?.holders ?? [])
+      await this.#lead(lease, claim)
     } finally {
       const limit = { clock: cluster.clock, ms: RELEASE_MS_MAX }
       // A lease that cannot be released expires.
       await withTimeout(limit, (late) => lease.release({ signal: late })).catch(() => {})
+    }
+  }
+
+  /** Waits until the lease is free, or seizes it once the primary is `gone`. */
+  async #acquire(init: LeaseInit, gone: AbortSignal | undefined): Promise<FencingLease> {
+    const { cluster, leaseName } = this.#config
+    const { signal } = this.#closing
+    try {
+      const waiting = gone ? AbortSignal.any([signal, gone]) : signal
+      return await cluster.leases.acquire(leaseName, init, { signal: waiting })
+    } catch (error) {
+      if (gone?.aborted !== true) throw error
+      return await cluster.leases.acquire(leaseName, { ...init, seize: true }, { signal })
     }
   }
 
@@ -231,13 +301,13 @@ class Member extends TypedTarget<ReplicatedMemoryEvents> implements ReplicatedMe
     return false
   }
 
-  async #lead(lease: FencingLease, holders: readonly Holder[]): Promise<void> {
+  async #lead(lease: FencingLease, record: HolderRecord): Promise<void> {
     const term: Term = new Term(this.#config, {
       region: this.#region,
       lease,
       self: this.#self,
-      holders,
-      signal: AbortSignal.any([lease.lost, this.#closing.signal]),
+      record,
+      signal: AbortSignal.any([lease.lost, this.#stopping.signal]),
       report: (reason) => this.#report(reason),
       started: () => {
         this.#term = term
@@ -262,29 +332,26 @@ class Member extends TypedTarget<ReplicatedMemoryEvents> implements ReplicatedMe
     if (primary !== undefined && epoch === this.#following?.epoch) return
     await this.#unfollow()
     if (primary === undefined || primary === this.#self.member) return
-    const ends = new AbortController()
-    const ended = follow(this.#config, {
+    this.#following = new Follower(this.#config, {
       region: this.#region,
       primary,
       epoch,
       incarnation: this.#self.incarnation,
       applied: (root) => (this.#root = root),
       report: (reason) => this.#report(reason),
-      signal: ends.signal,
-    }).catch((error: unknown) => this.#close(errorOf(error)))
-    this.#following = { primary, epoch, ends, ended }
+      failed: (reason) => this.#close(reason),
+    })
   }
 
   async #unfollow(): Promise<void> {
     const following = this.#following
     this.#following = undefined
-    following?.ends.abort()
-    await following?.ended
+    await following?.stop()
   }
 }
 
 /** Returns true for a failure that may pass. Closing the memory would discard an image. */
-function isPassing(code: unknown): boolean {
+function isPassing({ code }: NodeJS.ErrnoException): boolean {
   if (code === 'ERR_RAM_MEMORY') return true
   return String(code).startsWith('ERR_LEASE_') && code !== 'ERR_LEASE_CLOSED'
 }

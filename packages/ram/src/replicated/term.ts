@@ -1,23 +1,30 @@
-import { setImmediate } from 'node:timers/promises'
 import type { BulkChannel, FencingLease, NodeId } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { unlessAborted } from '@mycelium/interface/system'
 import { JOIN_PAGES_MAX } from '../constants.ts'
-import { encodeRecord, type Holder, sameHolders } from '../core/holders.ts'
+import {
+  encodeRecord,
+  type Holder,
+  type HolderRecord,
+  includesHolder,
+  isLeftToLeaving,
+  sameHolders,
+} from '../core/holders.ts'
 import { FrameError, OrderError, RamClosedError } from '../errors.ts'
-import { PrimaryReplicator } from '../primary.ts'
 import type { Region } from '../region-types.ts'
 import { Calls } from './calls.ts'
 import { type MemoryConfig, purposeOf } from './config.ts'
 import { INCARNATION_BYTES, JOIN_LOOK_MS, SUSPENDED_MS_MAX } from './constants.ts'
 import type { Work } from './draft.ts'
+import { dropLateStandbys } from './late-standbys.ts'
+import type { Sender } from './replication.ts'
 
 export interface TermInit {
   readonly region: Region
   readonly lease: FencingLease
   readonly self: Holder
-  /** The holders in the lease's record. */
-  readonly holders: readonly Holder[]
+  /** The lease's record. If it has none yet, this one has no holders. */
+  readonly record: HolderRecord
   report(reason: Error): void
   /** Called when the term takes calls. */
   started(): void
@@ -35,20 +42,20 @@ interface Standby extends Holder {
 export class Term {
   readonly #config: MemoryConfig
   readonly #init: TermInit
-  readonly #primary: PrimaryReplicator
+  readonly #primary: Sender
   readonly #calls = new Calls()
   readonly #standbys = new Map<NodeId, Standby>()
-  #holders: readonly Holder[]
+  #record: HolderRecord
+  #isRecording = false
   #wake: () => void = () => {}
+  #cancelExpiry: () => void = () => {}
+  #handedOver: PromiseWithResolvers<void> | undefined
 
   constructor(config: MemoryConfig, init: TermInit) {
     this.#config = config
     this.#init = init
-    this.#holders = init.holders
-    this.#primary = new PrimaryReplicator(
-      { region: init.region, clock: config.cluster.clock },
-      { name: config.name, fencing: init.lease.epoch, mayBlock: true },
-    )
+    this.#record = init.record
+    this.#primary = config.replication.createSender(init.region, init.lease.epoch)
     this.#primary.addEventListener('backup:phase', () => this.#wake())
     this.#primary.addEventListener('backup:lost', ({ detail: { id, reason } }) => {
       this.#standbys.delete(id)
@@ -64,16 +71,42 @@ export class Term {
     return this.#calls.add(work, signal)
   }
 
+  /** The other members that are holders, and are connected now. */
+  get holders(): NodeId[] {
+    return [...this.#standbys.values()]
+      .filter((one) => one.channel.state === 'open' && includesHolder(this.#record.holders, one))
+      .map(({ member }) => member)
+  }
+
+  /**
+   * Returns a promise if this process is the only holder, and another is catching up. It resolves
+   * when that is no longer so. Call it only between `started` and `ended`.
+   */
+  handOver(): Promise<void> | undefined {
+    if (!this.#isNeeded()) return undefined
+    this.#wake()
+    return (this.#handedOver ??= Promise.withResolvers()).promise
+  }
+
+  #isNeeded(): boolean {
+    const standbys = this.#primary.standbys()
+    const isBehind = standbys.some(({ phase }) => phase !== 'in-sync' || this.#isRecording)
+    return isBehind && this.#record.holders.length > 0 && this.holders.length === 0
+  }
+
   /** Serves until the term ends, and rejects with the reason. */
   async run(): Promise<never> {
     const over = new AbortController()
     let accepting: Promise<void> | undefined
     try {
+      this.#watchExpiry()
       await this.#primary.start({ signal: this.#init.signal })
       accepting = this.#accept(over.signal)
       this.#init.started()
       return await this.#replicate()
     } finally {
+      this.#cancelExpiry()
+      this.#handedOver?.resolve()
       this.#calls.end(this.#init.ended())
       over.abort()
       await accepting
@@ -81,6 +114,15 @@ export class Term {
       for (const { channel } of this.#standbys.values()) channel.abort(reason)
       await this.#primary.stop()
     }
+  }
+
+  /** Gives the lease up when it expires. Time alone does not end a lease that may be seized. */
+  #watchExpiry(): void {
+    const { clock } = this.#config.cluster
+    const { lease } = this.#init
+    if (clock.now() >= lease.validUntil) return void lease[Symbol.asyncDispose]()
+    const at = Math.min(lease.validUntil, clock.now() + this.#config.ttlMs)
+    this.#cancelExpiry = clock.schedule(at, () => this.#watchExpiry())
   }
 
   async #accept(signal: AbortSignal): Promise<void> {
@@ -121,14 +163,15 @@ export class Term {
 
   /** Alternates between running calls and taking a checkpoint, so that the two never overlap. */
   async #replicate(): Promise<never> {
-    const { standbysMin, cluster } = this.#config
+    const { standbysMin, cluster, replication } = this.#config
     const { region, signal } = this.#init
     // While this is false, holders may lack the present image, and no call adds to what they lack.
     let isConfirmed = false
     for (;;) {
       // This collects more calls, and lets the lease be renewed under a caller that never pauses.
-      await setImmediate()
+      await replication.nextTurn()
       signal.throwIfAborted()
+      if (this.#handedOver && !this.#isNeeded()) this.#handedOver.resolve()
       const { promise: woken, resolve } = Promise.withResolvers<void>()
       this.#wake = resolve
       const standbys = this.#primary.standbys()
@@ -143,7 +186,10 @@ export class Term {
         if (isConfirmed && this.#calls.answer()) continue
       }
       const lookAt = cluster.clock.now() + JOIN_LOOK_MS
-      const cancel = behind.length > 0 ? cluster.clock.schedule(lookAt, resolve) : undefined
+      const cancel =
+        behind.length > 0 || (hasEnough && !isConfirmed)
+          ? cluster.clock.schedule(lookAt, resolve)
+          : undefined
       await woken
       cancel?.()
     }
@@ -151,26 +197,42 @@ export class Term {
 
   /** Takes a checkpoint. Resolves to true if enough standbys hold it, and the record says so. */
   async #confirm(): Promise<boolean> {
-    const { bytes, standbysMin, cluster } = this.#config
+    const { standbysMin, cluster } = this.#config
     const { lease, self, signal } = this.#init
-    // Only a standby that is attached now can acknowledge, whoever takes its place meanwhile.
-    const attached = [...this.#standbys.values()]
-    const { acknowledged } = await this.#primary.checkpoint()
-    const { by } = await unlessAborted(acknowledged, signal)
-    const standbys = attached
-      .filter(({ member }) => by.includes(member))
-      .map(({ member, incarnation }) => ({ member, incarnation }))
+    const standbys = await this.#checkpoint()
     if (standbys.length < standbysMin) return false
     const holders = [self, ...standbys]
-    if (!sameHolders(holders, this.#holders)) {
+    if (!sameHolders(holders, this.#record.holders)) {
+      if (isLeftToLeaving(this.#record, holders, cluster.changes?.leaving() ?? [])) return false
+      const record = { ...this.#record, holders }
       // A failure ends the term, because the record is then unknown.
-      await lease.update(encodeRecord({ bytes, holders }), { signal })
-      this.#holders = holders
+      this.#isRecording = true
+      await lease.update(encodeRecord(record), { signal })
+      this.#isRecording = false
+      this.#record = record
     }
-    // A process that was paused gets here before the lease's timer fires.
-    if (cluster.clock.now() >= lease.validUntil) {
-      await unlessAborted(new Promise<never>(() => {}), signal)
-    }
+    // A process that was paused gets here before the timer fires.
+    if (cluster.clock.now() >= lease.validUntil) await lease[Symbol.asyncDispose]()
+    lease.lost.throwIfAborted()
     return true
+  }
+
+  /** Takes a checkpoint, and resolves to the standbys that hold it. */
+  async #checkpoint(): Promise<Holder[]> {
+    // Only a standby that is attached now can acknowledge, whoever takes its place meanwhile.
+    const attached = [...this.#standbys.values()]
+    const epoch = await this.#primary.beginEpoch()
+    await epoch.capture()
+    const { acknowledged } = await epoch.seal()
+    const stopPolling = dropLateStandbys({
+      clock: this.#config.cluster.clock,
+      standbysMin: this.#config.standbysMin,
+      standbys: () => this.#primary.standbys(),
+      channelOf: (member) => this.#standbys.get(member)?.channel,
+    })
+    const { by } = await unlessAborted(acknowledged, this.#init.signal).finally(stopPolling)
+    return attached
+      .filter(({ member }) => by.includes(member))
+      .map(({ member, incarnation }) => ({ member, incarnation }))
   }
 }

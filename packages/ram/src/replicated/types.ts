@@ -4,6 +4,7 @@ import type {
   BulkChannelProvider,
   Clock,
   FencingLeases,
+  MemberChanges,
   NodeId,
   TypedEvents,
 } from '@mycelium/interface'
@@ -17,9 +18,11 @@ export interface MemoryCluster {
   readonly clock: Clock
   /** Started channels to the other members, for messages of at least 1 MiB. */
   readonly channels: BulkChannelProvider
+  /** With this, the cluster's `ready` and its removal of members wait for the memory. */
+  readonly changes?: MemberChanges
 }
 
-/** The options of `replicate`. They should be the same on every member. */
+/** The options of `replicate`. All but `address` should be the same on every member. */
 export interface ReplicateOptions {
   readonly cluster: MemoryCluster
   /** The memory's name in the cluster: 1 to 64 letters, digits, `.`, `_` or `-`. */
@@ -33,8 +36,8 @@ export interface ReplicateOptions {
    */
   readonly standbysMin?: number
   /**
-   * The TTL of the primary's lease, 100 to 60,000 ms. A shorter one replaces a dead primary sooner;
-   * a longer one tolerates longer pauses of the primary and of the store.
+   * The TTL of the primary's lease, 100 to 60,000 ms. A shorter one replaces a silent primary
+   * sooner; a longer one tolerates longer pauses of the primary and of the store.
    * @default 5_000
    */
   readonly ttlMs?: number
@@ -44,6 +47,12 @@ export interface ReplicateOptions {
    * @default 'fail'
    */
   readonly whenLost?: 'fail' | 'reset'
+  /**
+   * Where this member's program takes requests, such as a URL: any text of at most 256 bytes. While
+   * this member is the primary, it is the `primaryAddress` of all members.
+   * @default none
+   */
+  readonly address?: string
 }
 
 /** The constructor of a typed array, or `DataView`. */
@@ -55,8 +64,11 @@ export interface Draft {
    * Returns a copy of `length` elements, starting at `byteOffset`. An update writes its copies back
    * when its function returns. Later changes to them have no effect, nor have those of a `read`.
    *
-   * @throws {RangeError} if the range is misaligned or outside the memory, or if in an update it
-   * overlaps an earlier view without lying inside it
+   * In an update, a view shows what was written to earlier ones. One that overlaps an earlier view
+   * without lying inside it replaces that view, which must not be used any more.
+   *
+   * @throws {RangeError} if the range is misaligned or outside the memory, or if 64 views of this
+   * update have already replaced others
    * @throws {RamClosedError} after the function has returned
    */
   view<View extends ArrayBufferView>(type: ViewType<View>, byteOffset: number, length: number): View
@@ -70,6 +82,8 @@ export interface ReplicatedMemoryEvents {
   role: { readonly role: MemoryRole; readonly reason?: Error }
   /** The lease, a channel or a standby has failed. The memory tries again by itself. */
   retrying: { readonly reason: Error }
+  /** The memory was lost, and has started again with zeros. See `whenLost`. */
+  reset: { readonly resets: number }
 }
 
 /** One member's part of a replicated memory. */
@@ -78,6 +92,15 @@ export interface ReplicatedMemory extends AsyncDisposable, TypedEvents<Replicate
   readonly role: MemoryRole
   /** The member that was the primary when this one last looked, if any. */
   readonly primary: NodeId | undefined
+  /** The `address` of that member, if it has given one. */
+  readonly primaryAddress: string | undefined
+  /** How often the memory has started again with zeros. It is known once `ready` has resolved. */
+  readonly resets: number
+  /**
+   * Resolves when this member holds every acknowledged update, so that any other member may stop.
+   * Rejects with `ERR_RAM_CLOSED`, or with the error that has closed the memory.
+   */
+  ready(options?: AbortOptions): Promise<void>
   /**
    * Resolves when this member is the primary. Members compete for that role whether or not they
    * call this. Rejects with `ERR_RAM_CLOSED`, or with the error that has closed the memory.
@@ -99,6 +122,7 @@ export interface ReplicatedMemory extends AsyncDisposable, TypedEvents<Replicate
   read<Result>(look: (draft: Draft) => Result, options?: AbortOptions): Promise<Result>
   /**
    * Frees this member's image. A primary releases its lease, so that a standby takes over at once.
+   * If it is the only holder, it first waits for a member that is catching up.
    * It is idempotent. Call it before the cluster is closed.
    */
   close(): Promise<void>

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { BulkChannel, FencingLeases, NodeId } from '@mycelium/interface'
+import type { BulkChannel, FencingLease, FencingLeases, NodeId } from '@mycelium/interface'
 import { createMemoryLeases } from '@mycelium/lease/testing'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 import { JumpingClock } from '@mycelium/rhizomorph/testing'
@@ -19,9 +19,22 @@ export const MEMORY_BYTES: number = 2 ** 20
 const TTL_MS = 60_000
 const JUMP_MS = 2_000
 
+interface Faults {
+  isClockStopped: boolean
+  isReceiving: boolean
+  /** If true, its leases are those of release 1b4e6eed, which nobody can seize. */
+  isOld: boolean
+}
+
 export interface Member {
   readonly memory: ReplicatedMemory
   readonly cluster: MemoryCluster
+  /** True if it has a channel to a primary. */
+  readonly isConnected: boolean
+  /** When the last lease that it has got expires. */
+  readonly validUntil: number
+  /** Withholds what its primary sends, as a busy event loop would, or delivers it again. */
+  setReceiving(isReceiving: boolean): void
   /** Cuts or restores the link to the leases. */
   setLeasesUp(isUp: boolean): void
   /** Cuts the channels that this member has opened and prevents new ones, or allows them again. */
@@ -40,22 +53,33 @@ export class Members implements AsyncDisposable {
   readonly #started: Member[] = []
 
   /** Starts a new process of the member `id`. */
-  async start(id: string, options: Partial<ReplicateOptions> = {}): Promise<Member> {
+  async start(
+    id: string,
+    options: Partial<ReplicateOptions> = {},
+    given: Partial<Faults> = {},
+  ): Promise<Member> {
     const self = id as NodeId
     const client = this.#grantor.createClient(self)
     const sockets = createUnixChannels({}, { local: self, folder: this.#folder })
     await sockets.start()
     const opened: BulkChannel[] = []
-    const faults = { mayDial: true, isClockStopped: false }
+    const faults = {
+      mayDial: true,
+      isClockStopped: false,
+      isReceiving: true,
+      isOld: false,
+      ...given,
+    }
+    const granted: FencingLease[] = []
     const cluster: MemoryCluster = {
       self,
       clock: this.#clock,
-      leases: hidingExpiry(client.leases, () => faults.isClockStopped),
+      leases: faultyLeases(client.leases, faults, granted),
       channels: {
-        accept: (...given) => sockets.accept(...given),
-        open: async (...given) => {
+        accept: (...all) => sockets.accept(...all),
+        open: async (...all) => {
           if (!faults.mayDial) throw new Error('the test has cut the network')
-          const channel = await sockets.open(...given)
+          const channel = withholding(await sockets.open(...all), faults)
           opened.push(channel)
           if (!faults.mayDial) channel.abort(new Error('the test has cut the network'))
           return channel
@@ -67,6 +91,13 @@ export class Members implements AsyncDisposable {
     const member: Member = {
       memory,
       cluster,
+      get isConnected() {
+        return opened.some(({ state }) => state === 'open')
+      },
+      get validUntil() {
+        return granted.at(-1)?.validUntil ?? 0
+      },
+      setReceiving: (isReceiving) => void (faults.isReceiving = isReceiving),
       setLeasesUp: (isUp) => client.setConnected(isUp),
       setDialing: (isAllowed) => {
         faults.mayDial = isAllowed
@@ -125,12 +156,30 @@ export class Members implements AsyncDisposable {
   }
 }
 
-function hidingExpiry(leases: FencingLeases, isHidden: () => boolean): FencingLeases {
+function withholding(channel: BulkChannel, faults: Faults): BulkChannel {
+  const receive = channel.receive.bind(channel)
+  channel.receive = async function* (options) {
+    for await (const message of receive(options)) {
+      while (!faults.isReceiving && channel.state === 'open') await delay(1)
+      yield message
+    }
+  }
+  return channel
+}
+
+function faultyLeases(
+  leases: FencingLeases,
+  faults: Faults,
+  granted: FencingLease[],
+): FencingLeases {
+  const isHidden = (): boolean => faults.isClockStopped
   return {
     read: (...given) => leases.read(...given),
     watch: (...given) => leases.watch(...given),
-    acquire: async (...given) => {
-      const lease = await leases.acquire(...given)
+    acquire: async (name, init, options) => {
+      const terms = faults.isOld ? { ...init, lasts: false, seize: false } : init
+      const lease = await leases.acquire(name, terms, options)
+      granted.push(lease)
       const lost = new AbortController()
       lease.lost.addEventListener('abort', () => isHidden() || lost.abort(lease.lost.reason))
       return {

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Draft, PAGE_BYTES } from '../../src/index.ts'
-import { UPDATE_PAGES_MAX } from '../../src/replicated/constants.ts'
+import { REPLACING_VIEWS_MAX, UPDATE_PAGES_MAX } from '../../src/replicated/constants.ts'
 import { perform } from '../../src/replicated/draft.ts'
 
 const BYTES = 3 * PAGE_BYTES
@@ -16,29 +16,27 @@ describe('an update', () => {
       length: fc.oneof(fc.nat(8), fc.nat(700)),
       value: fc.nat(255),
     })
-    const property = fc.property(fc.array(write), fc.boolean(), (writes, throws) => {
-      const memory = Uint8Array.from({ length: BYTES }, (_, at) => at % 63)
-      const [before, model] = [Buffer.from(memory), memory.slice()]
-      const run = (draft: Draft): void => {
-        for (const { type, at, length, value } of writes) {
-          const offset = at - (at % type.BYTES_PER_ELEMENT)
-          const direct = new (type as typeof Uint8Array)(model.buffer, offset, length)
-          let view: Uint8Array
-          try {
-            view = draft.view(type as typeof Uint8Array, offset, length)
-          } catch (error) {
-            if (String(error).includes('must lie inside or outside')) continue
-            throw error
+    const property = fc.property(
+      fc.array(write, { maxLength: 20 }),
+      fc.boolean(),
+      (writes, throws) => {
+        const memory = Uint8Array.from({ length: BYTES }, (_, at) => at % 63)
+        const [before, model] = [Buffer.from(memory), memory.slice()]
+        const run = (draft: Draft): void => {
+          for (const { type, at, length, value } of writes) {
+            const offset = at - (at % type.BYTES_PER_ELEMENT)
+            const direct = new (type as typeof Uint8Array)(model.buffer, offset, length)
+            const view = draft.view(type as typeof Uint8Array, offset, length)
+            expect(view.join()).toBe(direct.join())
+            for (const target of [view, direct]) target.fill(value)
           }
-          expect(view.join()).toBe(direct.join())
-          for (const target of [view, direct]) target.fill(value)
+          if (throws) throw new Error('halfway')
         }
-        if (throws) throw new Error('halfway')
-      }
-      if (throws) expect(() => update(run, memory)).toThrow('halfway')
-      else update(run, memory)
-      expect(Buffer.compare(memory, throws ? before : model)).toBe(0)
-    })
+        if (throws) expect(() => update(run, memory)).toThrow('halfway')
+        else update(run, memory)
+        expect(Buffer.compare(memory, throws ? before : model)).toBe(0)
+      },
+    )
     fc.assert(property, { numRuns: 50 })
   })
 
@@ -63,6 +61,22 @@ describe('an update', () => {
     expect(() => update(detach, memory)).toThrow('view must keep its buffer')
     await Promise.resolve()
     expect(memory.every((byte) => byte === 0)).toBe(true)
+  })
+
+  it('refuses a write to a view that was replaced, and too many replacements', () => {
+    const memory = new Uint8Array(BYTES)
+    const stale = (draft: Draft): void => {
+      const first = draft.view(Uint8Array, 0, 4)
+      draft.view(Uint8Array, 2, 4).fill(1)
+      first.fill(2)
+    }
+    expect(() => update(stale, memory)).toThrow('view of bytes 0 to 4 was written after')
+    const grow = (times: number) => (draft: Draft) => {
+      for (let length = 1; length <= times + 1; length++) draft.view(Uint8Array, 0, length).fill(1)
+    }
+    expect(() => update(grow(REPLACING_VIEWS_MAX + 1), memory)).toThrow('64 times')
+    expect(memory.some(Boolean)).toBe(false)
+    expect(update(grow(REPLACING_VIEWS_MAX), memory).pageCount).toBe(1)
   })
 
   it('changes a limited number of pages', () => {

@@ -1,13 +1,15 @@
 /** Tests who becomes the primary of a replicated memory, and what it acknowledges. */
 import { shortOrLong } from '@mycelium/test-support/long-form'
 import fc from 'fast-check'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { type Draft, PAGE_BYTES, replicate } from '../../src/index.ts'
 import { CALLS_WAITING_MAX, UPDATE_PAGES_MAX } from '../../src/replicated/constants.ts'
 import { type Member, Members, MEMORY_BYTES } from '../kit/members.ts'
 
 const code = (name: string): object => ({ code: `ERR_RAM_${name}` })
 const PAGES = [0, 7, 255]
+/** Half of the TTL. No lease expires meanwhile, unless a test lets time pass. */
+const PATIENCE = { timeout: 30_000 }
 
 /** Returns the counter, of which several pages have a copy. */
 function count(draft: Draft): number {
@@ -93,11 +95,11 @@ describe('a takeover', () => {
 
   it.each([0, 1])('silences a primary that misses it, with standbysMin %i', async (standbysMin) => {
     await using members = new Members()
-    const [a, b] = await members.startAll(['a', 'b', 'c'], { standbysMin })
+    const [a, ...others] = await members.startAll(['a', 'b', 'c'], { standbysMin })
     await a.memory.update(increment)
     a.stopClock()
     a.setLeasesUp(false)
-    await members.during(b.memory.becomePrimary())
+    const b = await members.until(() => others.find(isPrimary))
     expect(await members.during(b.memory.update(increment))).toBe(2)
     expect(a.memory.role).toBe('primary')
     const late = Promise.allSettled([a.memory.update(increment), a.memory.read(count)])
@@ -105,6 +107,81 @@ describe('a takeover', () => {
     await members.during(a.memory.close())
     expect(await late).toMatchObject([{ status: 'rejected' }, { status: 'rejected' }])
     expect(await b.memory.read(count)).toBe(2)
+  })
+})
+
+describe('a primary', () => {
+  it('that is killed is replaced long before its TTL, and all learn the address', async () => {
+    await using members = new Members()
+    const a = await members.start('a', { address: 'http://a' })
+    const b = await members.start('b', { address: 'http://b' })
+    const c = await members.start('c', { address: 'http://c' })
+    await Promise.all([b.memory.ready(), c.memory.ready()])
+    await vi.waitFor(() => expect(b.memory.primaryAddress).toBe('http://a'), PATIENCE)
+    await expect(b.memory.read(count)).rejects.toMatchObject({
+      primaryAddress: 'http://a',
+      message: expect.stringMatching(/try http:..a$/),
+    })
+    await a.memory.update(increment)
+    await a.kill()
+    const next = await vi.waitUntil(() => [b, c].find(isPrimary), PATIENCE)
+    expect(await next.memory.update(increment)).toBe(2)
+    const addresses = (): unknown[] => [b, c].map(({ memory }) => memory.primaryAddress)
+    const own = `http://${next.cluster.self}`
+    await vi.waitFor(() => expect(addresses()).toEqual([own, own]), PATIENCE)
+  })
+
+  it('whose lease may not be seized, as in an older release, gets its TTL', async () => {
+    await using members = new Members()
+    const a = await members.start('a', {}, { isOld: true })
+    const b = await members.start('b')
+    await members.during(b.memory.ready())
+    await a.memory.update(increment)
+    const { validUntil } = a
+    await a.kill()
+    await members.during(b.memory.becomePrimary())
+    expect(b.cluster.clock.now()).toBeGreaterThan(validUntil)
+  })
+
+  it('that its standby cannot reach, but that refuses nothing, stays', async () => {
+    await using members = new Members()
+    const [a, b] = await members.startAll(['a', 'b'])
+    const { epoch } = await a.cluster.leases.read('ram/test')
+    b.setDialing(false)
+    await members.idle()
+    expect(await a.cluster.leases.read('ram/test')).toMatchObject({ epoch, holder: 'a' })
+  })
+
+  it('goes on without a standby that does not answer, but not without the last', async () => {
+    await using members = new Members()
+    const [a, b, c] = await members.startAll(['a', 'b', 'c'])
+    c.setReceiving(false)
+    expect(await members.during(a.memory.update(increment))).toBe(1)
+    await members.until(() => c.memory.role === 'joining')
+    b.setReceiving(false)
+    let isAnswered = false
+    const waiting = a.memory.update(increment).finally(() => (isAnswered = true))
+    await members.idle()
+    expect([isAnswered, b.memory.role]).toEqual([false, 'standby'])
+    for (const member of [b, c]) member.setReceiving(true)
+    expect(await members.during(waiting)).toBe(2)
+    await members.during(c.memory.ready())
+  })
+
+  it('that is the last holder closes only when the next member has caught up', async () => {
+    await using members = new Members()
+    const a = await members.start('a', { standbysMin: 0 })
+    await a.memory.update(increment)
+    const b = await members.start('b', { standbysMin: 0 }, { isReceiving: false })
+    await members.idle()
+    await members.until(() => b.isConnected)
+    const closing = a.memory.close()
+    await expect(a.memory.read(count)).rejects.toMatchObject(code('CLOSED'))
+    await members.idle()
+    b.setReceiving(true)
+    await members.during(closing)
+    await members.during(b.memory.becomePrimary())
+    expect(await b.memory.read(count)).toBe(1)
   })
 })
 
@@ -171,10 +248,17 @@ describe('after the death of all holders', () => {
         code('LOST'),
       )
       await expect(member.memory.read(count)).rejects.toMatchObject(code('LOST'))
+      await expect(member.memory.ready()).rejects.toMatchObject(code('LOST'))
     }
     await Promise.all(second.map((member) => member.kill()))
-    const third = await members.startAll(['a', 'b'], { whenLost: 'reset' })
-    expect(await third.find(isPrimary)?.memory.update(increment)).toBe(1)
+    const events: unknown[] = []
+    const { memory } = await members.start('a', { whenLost: 'reset' })
+    memory.addEventListener('reset', ({ detail }) => events.push(detail))
+    await members.during(memory.becomePrimary())
+    const late = await members.start('b', { whenLost: 'reset' })
+    await members.during(late.memory.ready())
+    expect([events, memory.resets, late.memory.resets]).toEqual([[{ resets: 1 }], 1, 1])
+    expect(await memory.update(increment)).toBe(1)
   })
 
   it('nothing counts as lost if nothing was acknowledged', async () => {
@@ -192,6 +276,8 @@ it('refuses another size, a second member in one process, and a foreign lease', 
   await expect(memory.becomePrimary()).rejects.toMatchObject(code('REGION'))
   const options = { cluster, bytes: MEMORY_BYTES }
   await expect(replicate({ ...options, name: 'test' })).rejects.toMatchObject(code('BUSY'))
+  const tooLong = replicate({ ...options, name: 'other', address: 'x'.repeat(257) })
+  await expect(tooLong).rejects.toThrow('address must have at most 256 bytes, got 257')
   await cluster.leases.acquire('ram/other', {
     ttlMs: 60_000,
     record: Uint8Array.of(1),
