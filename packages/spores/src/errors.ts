@@ -65,7 +65,8 @@ export class MixedVersionsError extends KnownError<typeof MixedVersionsError> {
   static readonly kind = { name: 'MixedVersionsError', code: 'ERR_SPORES_MIXED_VERSIONS' } as const
 
   constructor(reason: string) {
-    super(`ttlMs and increment need this version on all members, but ${reason}: update or start it`)
+    const calls = 'ttlMs, increment and createToken'
+    super(`${calls} need this version on all members, but ${reason}: update or start it`)
   }
 }
 

@@ -36,7 +36,7 @@ export interface MemberKeys {
   /** Returns the key and certificate of a member. */
   readonly keyOf: (member: NodeId) => NodeCertificate
   /** Returns a token with a new random key. */
-  createToken(): string
+  readonly createToken: () => string
   /** Returns the name of the token that has a certificate, if a member has made it. */
   clientOf(certificate: X509Certificate): string | undefined
 }

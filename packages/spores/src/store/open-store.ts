@@ -7,12 +7,13 @@ import { VOTERS_MAX } from '../constants.ts'
 import { votersWanted } from '../core/plan-members.ts'
 import { withDiskFullCode } from '../full-disk.ts'
 import { createServingPrimary, type ServingPrimary } from '../primary.ts'
-import { createPrimaryTransports } from '../transports.ts'
+import { createPrimaryTransports, PRIMARY_TRANSPORT } from '../transports.ts'
 import { clientsAsGuests, ClientServer, STORE_POLICY } from './client-server.ts'
 import { openOnPort } from './free-port.ts'
 import { deriveMemberKeys } from './member-keys.ts'
 import { MemberLinks } from './member-links.ts'
 import { createMembership } from './membership.ts'
+import { refuseOlderMembers } from './older-members.ts'
 import { createStoreCalls } from './store-calls.ts'
 import { resolveStoreConfig } from './store-config.ts'
 import { checkListed, openStoreDirectory } from './store-directory.ts'
@@ -95,6 +96,7 @@ async function openMember(options: StoreOptions): Promise<Store> {
     ...{ self, members, leases, channels, ready, changes },
     peers: () => links.peers(),
     status: () => storeStatusOf(primary.status(), sources),
-    createToken: () => Promise.resolve(keys.createToken()),
+    createToken: () =>
+      refuseOlderMembers(links.transportOf(PRIMARY_TRANSPORT)).then(keys.createToken),
   }
 }

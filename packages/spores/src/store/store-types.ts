@@ -111,6 +111,8 @@ export interface Store extends StoreClient {
   /**
    * Returns a new token for `connectStore`. Any number of processes may share it. It is valid as
    * long as the secret is, and nothing is stored.
+   *
+   * @throws {MixedVersionsError} `ERR_SPORES_MIXED_VERSIONS` if a connected member is too old
    */
   createToken(): Promise<string>
   /** Releases its locks as a client does, stops this member, and frees its port and directory. */

@@ -23,7 +23,7 @@ async function reportOf(member: ChildProcess): Promise<Report> {
 
 it('1,000 clients count, watch and take turns, while the leader is killed', async () => {
   const kit = await createStoreKit(3)
-  const program = new URL('../programs/store-member.ts', import.meta.url)
+  const program = new URL('../programs/token-member.ts', import.meta.url)
   const execArgv = ['--conditions=@mycelium/source']
   const members = kit.members.map((_, at) =>
     fork(program, [JSON.stringify(kit.optionsOf(at))], { execArgv }),
