@@ -34,6 +34,14 @@ it('the program of ADAPTERS.md uses Keyv and a datastore', async () => {
   expect(stdout).toMatch(/^{ name: .*ada.* }\n.*42.*\n$/)
 })
 
+it.for([
+  ['CLIENTS.md', /^hello\n$/],
+  ['TESTING.md', /pass 1\b/],
+] as const)('the program of %s runs, and ends by itself', async ([page, output]) => {
+  const { cwd, args } = await saveProgram(page)
+  expect((await promisify(execFile)(process.execPath, args, { cwd })).stdout).toMatch(output)
+})
+
 it("the README's first program continues its count after each kill", async () => {
   const { program, cwd, args } = await saveProgram('README.md')
   expect(program.trimEnd().split('\n').length).toBeLessThanOrEqual(15)
