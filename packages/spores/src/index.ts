@@ -7,6 +7,7 @@
  * @packageDocumentation
  */
 export { openStore } from './store/open-store.ts'
+export type { BackupCalls, StoreWitness } from './store/store-types.ts'
 export { connectStore } from './store/connect-store.ts'
 export type { ConnectOptions, StoreClient } from './store/store-types.ts'
 export type { Store, StoreOptions } from './store/store-types.ts'

@@ -39,6 +39,7 @@ import {
   supersedes,
 } from './group.ts'
 import type { KeySpaces } from './key-spaces.ts'
+import { LeaderProbe } from './leader-probe.ts'
 import type { LeaseLoop } from './lease-loop.ts'
 import type { PrimaryDeps, PrimaryInit } from './primary-init.ts'
 import { type PrimaryStatus, statusOf } from './primary-status.ts'
@@ -63,6 +64,7 @@ export class LocalReplica {
   readonly #parts: NodeParts
   readonly #init: PrimaryInit
   readonly #rivals: RivalGroups
+  readonly #leaderProbe: LeaderProbe
   readonly #startedAt: number
   #folder: string | undefined
   /** The newest group in the directory, even if its log cannot be opened. */
@@ -89,6 +91,9 @@ export class LocalReplica {
     this.#init = init
     this.#startedAt = deps.clock.now()
     this.#folder = init.folder
+    const { self } = deps.transports.primary
+    const ask = this.askPeer.bind(this)
+    this.#leaderProbe = new LeaderProbe({ self, policy: deps.policy, ask })
     this.#rivals = new RivalGroups({
       logger: deps.logger,
       isRival: (group) => this.isRival(group),
@@ -150,6 +155,21 @@ export class LocalReplica {
       await this.#openFolder(folder)
       this.#reconcile(folder)
     })
+  }
+
+  /** Closes the replica, runs `work` on its directory, and opens the newest group there. */
+  async whileClosed<T>(work: (folder: string) => Promise<T>): Promise<T> {
+    let result: Promise<T> | undefined
+    this.#queue(async () => {
+      const folder = this.#folder
+      if (folder === undefined || this.#isOver) return
+      await this.#close()
+      await Promise.allSettled([(result = work(folder))])
+      await this.#openNewest(folder)
+    })
+    await this.#working
+    if (this.#failure !== undefined) throw this.#failure
+    return await (result ?? Promise.reject(new NotKeeperError()))
   }
 
   /** Runs `work` after all earlier work. If it rejects, the replica has failed. */
@@ -301,7 +321,10 @@ export class LocalReplica {
     const own = this.#replica?.group
     this.#isLogMissing = own !== undefined && (await isLogMissing(folder, own))
     if (view !== undefined) await this.#meet(view)
-    if (this.#replica !== undefined) await this.#attach(this.#replica)
+    const replica = this.#replica
+    if (replica === undefined) return
+    await this.#attach(replica)
+    await this.#leaderProbe.check(replica.leader, replica.raft.state.term)
   }
 
   /** Joins a peer's group if this node has none, or if its own has to give way. */
@@ -411,7 +434,11 @@ export class LocalReplica {
       return { phase: 'searching', isLeader: false, message: 'no group is known yet' }
     }
     return {
-      ...statusOf(replica, this.#rivals.list()),
+      ...statusOf(replica, {
+        rivals: this.#rivals.list(),
+        peers: this.#deps.transports.raft.peers(),
+        warning: this.#leaderProbe.warningOf(replica.leader),
+      }),
       ...(this.#isLogMissing && { logFault: 'missing' }),
     }
   }

@@ -2,12 +2,16 @@ import type { NodeId } from '@mycelium/interface'
 import { nodeOf } from './core/leader-membership.ts'
 import type { MembersView } from './core/model.ts'
 import type { PairStanding } from './core/pair-standing.ts'
+import { awaitsLeases } from './core/served-state.ts'
 import { pairWords, describeQuorum } from './core/status-words.ts'
 import { addressOf, isWitness } from './core/witness-names.ts'
 import type { GroupName } from './group.ts'
 import type { ProbeElections } from './peer-probes.ts'
 import type { Replica } from './replica.ts'
 import type { RivalGroup } from './rival-groups.ts'
+
+const RIVALS_REMEDY =
+  'the groups hold different data: restore one, or delete the directories of the other'
 
 /** This node's view of the shared state and of its own role. */
 export interface PrimaryStatus {
@@ -39,6 +43,8 @@ export interface PrimaryStatus {
    * different data until an operator restores one, or deletes the directories of the other.
    */
   readonly rivals?: readonly RivalGroup[]
+  /** Set after a restore, until leases are granted again. That takes 60 s. */
+  readonly awaitsLeases?: true
   /** The cause of the phase `failed`. */
   readonly error?: Error
   /** A summary for people. */
@@ -54,8 +60,19 @@ export function formerSelfOf(replica: Replica): NodeId | undefined {
   return former === undefined ? undefined : nodeOf(former)
 }
 
+/** What a node knows besides its replica. */
+export interface Surroundings {
+  readonly rivals?: readonly RivalGroup[]
+  /** The connected nodes, by which a follower tells which voters are unreachable. */
+  readonly peers?: readonly NodeId[]
+  readonly warning?: string | undefined
+}
+
 /** Returns the status of a node whose replica is running. */
-export function statusOf(replica: Replica, rivals: readonly RivalGroup[] = []): PrimaryStatus {
+export function statusOf(
+  replica: Replica,
+  { rivals = [], peers, warning }: Surroundings = {},
+): PrimaryStatus {
   const view = replica.view()
   const isMember = view.members.some(({ raftId }) => raftId === replica.raft.id)
   const { group, leader } = view
@@ -64,12 +81,19 @@ export function statusOf(replica: Replica, rivals: readonly RivalGroup[] = []): 
   const { voters, votersOutgoing } = replica.raft.status().membership
   const witnesses = [...voters, ...votersOutgoing].filter(isWitness)
   const formerSelf = formerSelfOf(replica)
+  const self = nodeOf(replica.raft.id)
+  const members = view.members.map((one) => ({
+    isActive: one.node === self || (peers?.includes(one.node) ?? true),
+    ...one,
+  }))
   const summary = [
     pair === undefined
-      ? describeQuorum(view, phase, (node) => replica.isFaulty(node))
+      ? describeQuorum({ ...view, members }, phase, (node) => replica.isFaulty(node))
       : pairWords(pair),
     ...(formerSelf && !isMember ? [`its directory was written by the node ${formerSelf}`] : []),
     ...rivals.map((rival) => `the rival group ${rival.group} is on ${rival.nodes.join(', ')}`),
+    ...(rivals.length > 0 ? [RIVALS_REMEDY] : []),
+    ...(warning === undefined ? [] : [warning]),
   ]
   return {
     phase,
@@ -82,6 +106,7 @@ export function statusOf(replica: Replica, rivals: readonly RivalGroup[] = []): 
     ...(replica.isDiskHung && { logFault: 'hung' }),
     ...(replica.probes && { probeElections: replica.probes.elections }),
     ...(rivals.length > 0 && { rivals }),
+    ...(awaitsLeases(replica.state) && { awaitsLeases: true }),
     message: summary.join('; '),
   }
 }

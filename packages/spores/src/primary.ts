@@ -55,6 +55,8 @@ export interface ServingPrimary extends Primary, WithKeySpaces {
   readonly state: GroupClient
   /** Returns what the replica knows of its group, if one is open. */
   ownGroup(): OwnGroup | undefined
+  /** Closes the replica, runs `work` on its directory, and opens the newest group there. */
+  whileClosed<T>(work: (folder: string) => Promise<T>): Promise<T>
   /** Serves the requests of an authenticated node. */
   serve(
     from: NodeId,
@@ -214,6 +216,10 @@ class NodePrimary implements ServingPrimary {
 
   ownGroup(): OwnGroup | undefined {
     return this.#local.replica?.ownGroup
+  }
+
+  async whileClosed<T>(work: (folder: string) => Promise<T>): Promise<T> {
+    return await this.#local.whileClosed(work)
   }
 
   async checkPlace(): Promise<void> {

@@ -21,6 +21,11 @@ export interface NamedPlace {
 export interface ThirdDeps {
   /** Signs with this node's key, from which its id is derived. */
   readonly signer: Signer
+  /**
+   * Returns the id that is derived from a node's signing key, if that is not the node's own id.
+   * @default the node's id
+   */
+  readonly writerOf?: (node: NodeId) => NodeId
   readonly crypto: Pick<Crypto, 'verify'>
   readonly network: NetworkId
   /**

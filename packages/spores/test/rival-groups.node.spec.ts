@@ -2,6 +2,7 @@ import { readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { NodeId } from '@mycelium/interface'
 import { describe, expect, it, vi } from 'vitest'
+import { readOwnState, restoreGroup } from '../src/index.ts'
 import { createNodeKit, type Node, type NodeKit, PATIENT } from './node-kit.ts'
 
 /** The name that would win if names decided. */
@@ -63,6 +64,20 @@ describe('of two groups of one generation', { timeout: 240_000 }, () => {
     expect([await a.get('key'), await b.get('key')]).toEqual(['a', undefined])
     await b.stop()
     await vi.waitFor(() => expect(a.status().rivals).toBeUndefined(), PATIENT)
+  })
+
+  it('two restores that drew the same generation both warn', async () => {
+    const kit = await createNodeKit('ab')
+    await kit.found('a')
+    const state = await readOwnState(kit.folderOf('a'))
+    const restore = async (name: string): Promise<string> => {
+      const init = { folder: kit.folderOf(name), self: name as NodeId, state, generation: 7 }
+      return (await restoreGroup({}, init)).group
+    }
+    const [ours, theirs] = [await restore('a'), await restore('b')]
+    const [a, b] = [await kit.start('a'), await kit.start('b')]
+    await Promise.all([untilRivals(a, theirs), untilRivals(b, ours)])
+    expect(a.status().message).toContain('restore one, or delete the directories of the other')
   })
 
   it('one that has shrunk to one voter does not yield to a larger one', async () => {

@@ -111,11 +111,10 @@ export class LeaderMembership {
     const { voters, votersOutgoing } = this.#deps.status().membership
     const fewest = Math.min(voters.length || Infinity, votersOutgoing.length || Infinity)
     if (fewest >= votersMin) return false
-    // The store may have shrunk while this member still has the former list.
-    const { listing, witnesses } = this.#deps
+    const listing = this.#deps.listing?.()
     if (listing === undefined) return true
-    const seats = listing().staying.length + (witnesses === undefined ? 0 : 1)
-    return fewest < votersWanted(seats, votersMin)
+    // A store waits only for the voters that its members can be.
+    return fewest < votersWanted(listing.staying.length + Number(listing.hasWitness), votersMin)
   }
 
   attach(from: NodeId, candidate: Candidate, now: MonotonicMs): void {

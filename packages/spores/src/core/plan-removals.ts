@@ -6,6 +6,8 @@ import { isReady, type Replica, votersWanted } from './plan-members.ts'
 export interface Listing {
   /** The members that may be replicas. */
   readonly staying: readonly NodeId[]
+  /** True if two members stay, and both have the same witness. */
+  readonly hasWitness: boolean
   /** The replicas that a majority of the voters no longer lists. */
   readonly leaving: readonly NodeId[]
   /** Those of `leaving` that no library holds back. */

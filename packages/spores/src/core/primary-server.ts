@@ -29,7 +29,7 @@ import {
   NO_EXTENSIONS,
   NOT_REPLICA,
 } from './outcomes.ts'
-import type { ServedState } from './served-state.ts'
+import { awaitsLeases, type ServedState } from './served-state.ts'
 import type { LeaderSpaces } from './spaces/leader-spaces.ts'
 import { TtlClocks } from './ttl-clocks.ts'
 import { WatchServer } from './watch-server.ts'
@@ -190,19 +190,9 @@ export class PrimaryServer {
   #beginLeases(now: MonotonicMs): void {
     this.#awaitsVoters = this.#members.lacksVoters === true
     if (this.#awaitsVoters) return
-    const { epochFloor } = this.#state
     // After a restore, a lease that the backup does not know of may be held until it expires.
-    if (epochFloor > 0n && !this.#isOpened(epochFloor)) this.#leasesFrom = now + LEASE_TTL_MS_MAX
+    if (awaitsLeases(this.#state)) this.#leasesFrom = now + LEASE_TTL_MS_MAX
     else this.#openLeases(now)
-  }
-
-  /**
-   * Returns whether {@link LEASE_TTL_MS_MAX} has been waited out since the restore that set this
-   * floor.
-   */
-  #isOpened(epochFloor: bigint): boolean {
-    const [item] = this.#state.range({ key: LEASES_OPENED_KEY }, { limit: 1 }).items
-    return item !== undefined && new TextDecoder().decode(item.value) === String(epochFloor)
   }
 
   #openLater(now: MonotonicMs): void {

@@ -1,4 +1,5 @@
 import type { KeyRange, KeyValue, NodeId, Revision } from '@mycelium/interface'
+import { LEASES_OPENED_KEY } from '../constants.ts'
 import type { ChangeBatch, LeaseId } from './model.ts'
 
 /** What the server reads from the locally applied state. */
@@ -23,4 +24,11 @@ export interface ServedState {
   leases(): Iterable<readonly [LeaseId, number]>
   ttlMsOf(leaseId: LeaseId): number | undefined
   isLeaseOfAnother(leaseId: LeaseId, node: NodeId): boolean
+}
+
+/** Returns whether the state was restored, and the longest TTL has not been waited out since. */
+export function awaitsLeases(state: Pick<ServedState, 'epochFloor' | 'range'>): boolean {
+  if (state.epochFloor === 0n) return false
+  const [item] = state.range({ key: LEASES_OPENED_KEY }, { limit: 1 }).items
+  return item === undefined || new TextDecoder().decode(item.value) !== String(state.epochFloor)
 }

@@ -23,7 +23,6 @@ export function describeQuorum(
   if (voters === 1 && members.length === 2) {
     return '1 voter, tolerates 0 failures: without a witness, only one of two nodes votes'
   }
-  // Only the leader knows which voters are unreachable.
   const silent = all.filter(({ isActive }) => isActive === false).length
   const faulty = all.filter(({ node, isActive }) => isActive !== false && isFaulty(node)).length
   const spare = Math.max(0, voters - needed - silent - faulty)

@@ -16,6 +16,7 @@ import {
   scrypt,
   X509Certificate,
 } from 'node:crypto'
+import { createSigner, type Signer } from '@mycelium/identity'
 import { buildCertificate } from '@mycelium/identity/x509'
 import type { NodeId } from '@mycelium/interface'
 import { certifyNodeKey, fingerprintOf, type NodeCertificate } from '@mycelium/rhizomorph'
@@ -35,6 +36,8 @@ const SCRYPT = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 * 2 ** 20 } as const
 export interface MemberKeys {
   /** Returns the key and certificate of a member. */
   readonly keyOf: (member: NodeId) => NodeCertificate
+  /** Returns the key with which a member signs its records on a witness. */
+  signerOf(member: NodeId): Signer
   /** Returns a token with a new random key. */
   readonly createToken: () => string
   /** Returns the name of the token that has a certificate, if a member has made it. */
@@ -45,8 +48,9 @@ export async function deriveMemberKeys(secret: string): Promise<MemberKeys> {
   const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>()
   scrypt(secret, CONTEXT, KEY_BYTES, SCRYPT, (error, key) => (error ? reject(error) : resolve(key)))
   const root = await promise
-  const derive = (label: string): KeyObject =>
-    privateKeyOf(new Uint8Array(hkdfSync('sha256', root, CONTEXT, label, KEY_BYTES)))
+  const seedOf = (label: string): Uint8Array =>
+    new Uint8Array(hkdfSync('sha256', root, CONTEXT, label, KEY_BYTES))
+  const derive = (label: string): KeyObject => privateKeyOf(seedOf(label))
   const [ofMembers, ofClients] = [derive(MEMBERS_AUTHORITY), derive(CLIENTS_AUTHORITY)]
   const verifiesClients = createPublicKey(ofClients)
   return {
@@ -59,6 +63,7 @@ export async function deriveMemberKeys(secret: string): Promise<MemberKeys> {
         fingerprint: fingerprintOf(certificate),
       }
     },
+    signerOf: (member) => createSigner(seedOf(`records of ${member}`)),
     createToken: () => {
       const seed = randomBytes(KEY_BYTES)
       const certificate = certify('client', { key: privateKeyOf(seed), issuerKey: ofClients })

@@ -1,21 +1,24 @@
 /** Wires the parts that find the other members of a store, and decide which of them to link to. */
 import type { NodeId } from '@mycelium/interface'
 import type { TlsChannels, TlsPeer } from '@mycelium/rhizomorph'
+import type { ServingPrimary } from '../primary.ts'
 import { Bootstrap, type BootstrapInit } from './bootstrap.ts'
 import type { MemberKeys } from './member-keys.ts'
 import type { MemberLinks } from './member-links.ts'
 import { Roster, type RosterDeps } from './roster.ts'
-import { parseAddress } from './store-config.ts'
+import { parseAddress, type StoreConfig } from './store-config.ts'
+import { witnessIdOf } from './store-witness.ts'
 
-export interface MembershipDeps extends Pick<RosterDeps, 'clock' | 'ownGroup'> {
+export interface MembershipDeps extends Pick<RosterDeps, 'clock'> {
+  readonly primary: () => Pick<ServingPrimary, 'ownGroup' | 'status'>
   readonly keys: MemberKeys
   readonly channels: Pick<TlsChannels, 'setPeers'>
   readonly links: MemberLinks
 }
 
 export function createMembership(
-  { clock, keys, channels, links, ownGroup }: MembershipDeps,
-  init: BootstrapInit,
+  { clock, keys, channels, links, primary }: MembershipDeps,
+  init: BootstrapInit & Pick<StoreConfig, 'witness'>,
 ): { readonly bootstrap: Bootstrap; readonly roster: Roster } {
   // No key is unpinned, so that a removed member can still learn of its removal. That admits nobody
   // new, since every key needs the secret.
@@ -33,7 +36,16 @@ export function createMembership(
   const transport = links.transport('bootstrap')
   const failureOf = (peer: NodeId): string | undefined => links.failureOf(peer)
   const bootstrap = new Bootstrap({ clock, transport, failureOf }, init)
-  const roster = new Roster({ clock, transport, link, ownGroup }, init.members)
+  const roster = new Roster(
+    {
+      clock,
+      transport,
+      link,
+      ownGroup: () => primary().ownGroup(),
+      status: () => primary().status(),
+    },
+    { list: init.members, witness: init.witness && witnessIdOf(init.witness) },
+  )
   transport.handle(async (_, { length }) => (length > 0 ? roster.note() : await bootstrap.answer()))
   return { bootstrap, roster }
 }

@@ -1,10 +1,8 @@
 /** Wires one member of a store: its directory, its links and its replica. */
-import { KeyValueClosedError } from '@mycelium/interface'
+import { type AbortOptions, KeyValueClosedError } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createUptimeClock } from '@mycelium/interface/system'
 import { createTlsChannels } from '@mycelium/rhizomorph'
-import { VOTERS_MAX } from '../constants.ts'
-import { votersWanted } from '../core/plan-members.ts'
 import { withDiskFullCode } from '../full-disk.ts'
 import { createServingPrimary, type ServingPrimary } from '../primary.ts'
 import { createPrimaryTransports, PRIMARY_TRANSPORT } from '../transports.ts'
@@ -14,12 +12,14 @@ import { deriveMemberKeys } from './member-keys.ts'
 import { MemberLinks } from './member-links.ts'
 import { createMembership } from './membership.ts'
 import { refuseOlderMembers } from './older-members.ts'
+import { createBackupCalls } from './store-backup.ts'
 import { createStoreCalls } from './store-calls.ts'
 import { resolveStoreConfig } from './store-config.ts'
 import { checkListed, openStoreDirectory } from './store-directory.ts'
 import { readinessOf } from './store-readiness.ts'
 import { storeStatusOf } from './store-status.ts'
 import type { Store, StoreOptions } from './store-types.ts'
+import { witnessDepsOf } from './store-witness.ts'
 
 /** The fewest voters of which one may lose its disk. A store that can have them waits for them. */
 const VOTERS_SAFE = 3
@@ -42,7 +42,7 @@ export async function openStore(options: StoreOptions): Promise<Store> {
 
 async function openMember(options: StoreOptions): Promise<Store> {
   const config = resolveStoreConfig(options)
-  const { self, members, listen, logger } = config
+  const { self, members, listen, witness, logger } = config
   options.signal?.throwIfAborted()
   await checkListed(config)
   await using opening = new AsyncDisposableStack()
@@ -54,12 +54,13 @@ async function openMember(options: StoreOptions): Promise<Store> {
   const channels = opening.use(createTlsChannels({ clock }, tls))
   const links = new MemberLinks({ clock, logger, channels }, self)
   const { bootstrap, roster } = createMembership(
-    { clock, keys, channels, links, ownGroup: () => primary.ownGroup() },
-    { folder, members },
+    { clock, keys, channels, links, primary: () => primary },
+    { folder, members, witness },
   )
-  const votersMin = Math.min(VOTERS_SAFE, votersWanted(members.length, VOTERS_MAX))
+  const votersMin = Math.min(VOTERS_SAFE, config.votersMax)
+  const third = witness && { third: witnessDepsOf(keys, { self, witness }) }
   const primary: ServingPrimary = createServingPrimary(
-    { clock, logger, policy: STORE_POLICY, transports: createPrimaryTransports(links) },
+    { clock, logger, policy: STORE_POLICY, transports: createPrimaryTransports(links), ...third },
     { votersMin, resumesWithRoom: true, ...(!isEmpty && { folder }) },
     { quotaBytes: config.quotaBytes },
     { listing: () => roster.listing(), isRemoved: () => roster.isRemoved },
@@ -88,14 +89,16 @@ async function openMember(options: StoreOptions): Promise<Store> {
     await linking
   }
 
-  const sources = { primary, bootstrap, roster, failed: failed.signal, closed: closed.signal }
-  const { ready, changes } = readinessOf(sources, members)
+  const signalOf = (given: AbortOptions | undefined): AbortSignal =>
+    AbortSignal.any([failed.signal, closed.signal].concat(given?.signal ?? []))
+  const { ready, changes } = readinessOf({ primary, roster, signalOf }, config.votersMax)
   const { state, leases } = primary
   return {
     ...createStoreCalls({ clock, state, leases, ready: changes.available, close }),
+    ...createBackupCalls({ clock, self, primary, roster, joining, signalOf }),
     ...{ self, members, leases, channels, ready, changes },
     peers: () => links.peers(),
-    status: () => storeStatusOf(primary.status(), sources),
+    status: () => storeStatusOf(primary.status(), { bootstrap, roster, failed: failed.signal }),
     createToken: () =>
       refuseOlderMembers(links.transportOf(PRIMARY_TRANSPORT)).then(keys.createToken),
   }

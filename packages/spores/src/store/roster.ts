@@ -14,8 +14,9 @@ import {
   type Survey,
   votersOf,
 } from '../core/lists/listing.ts'
-import { obstacleOf, type Wanted } from '../core/lists/readiness.ts'
+import { obstacleOf, pairObstacle, type Wanted } from '../core/lists/readiness.ts'
 import type { Listing } from '../core/plan-removals.ts'
+import type { PrimaryStatus } from '../primary-status.ts'
 import type { OwnGroup } from '../rival-groups.ts'
 import { MemberHolds } from './member-holds.ts'
 import { decodeMemberNote, encodeMemberNote } from './note-wire.ts'
@@ -37,6 +38,7 @@ export interface RosterDeps {
   readonly transport: MessageTransport
   /** Returns `undefined` while this member has no replica. */
   ownGroup(): OwnGroup | undefined
+  status(): Pick<PrimaryStatus, 'pair' | 'phase'>
   /** Sets the members to dial. */
   link(peers: readonly NodeId[]): void
 }
@@ -44,6 +46,7 @@ export interface RosterDeps {
 export class Roster {
   readonly #deps: RosterDeps
   readonly #list: readonly NodeId[]
+  readonly #witness: string | undefined
   readonly #holds = new MemberHolds()
   readonly #notes = new Map<NodeId, MemberNote>()
   readonly #answering = new Set<NodeId>()
@@ -52,9 +55,10 @@ export class Roster {
   readonly #waiting = new Set<Wanted>()
   #isRemoved = false
 
-  constructor(deps: RosterDeps, list: readonly NodeId[]) {
+  constructor(deps: RosterDeps, { list, witness }: Pick<MemberNote, 'list' | 'witness'>) {
     this.#deps = deps
     this.#list = list
+    this.#witness = witness
   }
 
   listing(): Listing {
@@ -71,14 +75,10 @@ export class Roster {
     return this.#holds.add(check)
   }
 
-  /** Returns whether a member, which may be this one, has answered the last request. */
-  answers(node: NodeId): boolean {
-    return node === this.#deps.transport.self || this.#answering.has(node)
-  }
-
   /** Returns this member's note, encoded. */
   note(): Uint8Array {
-    return encodeMemberNote(this.#survey().own)
+    const hasFailed = this.#deps.status().phase === 'failed'
+    return encodeMemberNote({ ...this.#survey().own, hasFailed })
   }
 
   /** True if this member is no replica, and the lists keep it from becoming one. */
@@ -89,7 +89,7 @@ export class Roster {
   /** What `ready` waits for, or would wait for. */
   get obstacle(): string | undefined {
     const [wanted = { applied: 0, voters: 1 }] = this.#waiting
-    const obstacles = [obstacleOf(this.#survey(), wanted), this.#holds.obstacle]
+    const obstacles = [this.#obstacleOf(wanted), this.#holds.obstacle]
     return obstacles.filter((one) => one !== undefined).join(': ') || undefined
   }
 
@@ -115,8 +115,24 @@ export class Roster {
     }
   }
 
-  /** Resolves when the next member may be stopped. Rejects with `signal.reason`. */
-  async ready(voters: number, signal: AbortSignal): Promise<void> {
+  /**
+   * Resolves when the next member may be stopped. Rejects with `signal.reason`.
+   *
+   * @param available - waits until keys and leases can be used
+   */
+  async ready(
+    { voters, signal }: { readonly voters: number; readonly signal: AbortSignal },
+    available: (signal: AbortSignal) => Promise<void>,
+  ): Promise<void> {
+    const ended = new AbortController()
+    const either = AbortSignal.any([signal, ended.signal])
+    // The leader may not accept a member that has left, so that one does not wait for it.
+    await Promise.race([available(either), this.#untilLeft(either)]).finally(() => ended.abort())
+    await this.settled(voters, signal)
+  }
+
+  /** Like {@link ready}, without the wait for keys and leases. */
+  async settled(voters: number, signal: AbortSignal): Promise<void> {
     // An answer that is already on its way may be older than this call.
     await unlessAborted(Promise.all(this.#asking.values()), signal)
     await this.#askAll(signal)
@@ -132,10 +148,27 @@ export class Roster {
     }
   }
 
+  /** True if this member was opened in order to leave, and has been removed. */
+  get #hasLeft(): boolean {
+    return this.#isRemoved && !this.#list.includes(this.#deps.transport.self)
+  }
+
+  async #untilLeft(signal: AbortSignal): Promise<void> {
+    while (!this.#hasLeft) {
+      await pause(BUSY_POLL_MS, signal, this.#deps.clock)
+      signal.throwIfAborted()
+    }
+  }
+
   async #isReady(wanted: Wanted, signal: AbortSignal): Promise<boolean> {
-    if (this.#isRemoved && !this.#list.includes(this.#deps.transport.self)) return true
+    if (this.#hasLeft) return true
     await unlessAborted(this.#holds.check(this.listing().leaving), signal)
-    return (this.#holds.obstacle ?? obstacleOf(this.#survey(), wanted)) === undefined
+    return (this.#holds.obstacle ?? this.#obstacleOf(wanted)) === undefined
+  }
+
+  #obstacleOf(wanted: Wanted): string | undefined {
+    const survey = this.#survey()
+    return obstacleOf(survey, wanted) ?? pairObstacle(survey, this.#deps.status().pair)
   }
 
   #update(): Listing {
@@ -159,7 +192,13 @@ export class Roster {
       learners: found.raft.membership.learners,
     }
     const { released } = this.#holds
-    const own = { list: this.#list, peers: transport.peers(), released, replica }
+    const own = {
+      list: this.#list,
+      witness: this.#witness,
+      peers: transport.peers(),
+      released,
+      replica,
+    }
     return { self: transport.self, own, notes: this.#notes, answering: this.#answering }
   }
 
@@ -187,7 +226,7 @@ export class Roster {
       this.#answering.add(peer)
       this.#update()
     } catch {
-      this.#lose(peer) // `status` reports it as unreachable
+      this.#lose(peer) // the links report why
     } finally {
       this.#asking.delete(peer)
     }

@@ -2,10 +2,11 @@
 import { isIPv6 } from 'node:net'
 import { resolve } from 'node:path'
 import { checkRange, type Logger, type NodeId } from '@mycelium/interface'
-import { checkOptions, checkType, type Shape } from '@mycelium/interface/arguments'
+import { checkFields, checkOptions, checkType, type Shape } from '@mycelium/interface/arguments'
 import { LEARNERS_MAX, VOTERS_MAX } from '../constants.ts'
 import { QUOTA_BYTES_MAX, QUOTA_BYTES_MIN } from '../core/extensions/model.ts'
-import type { StoreOptions } from './store-types.ts'
+import { votersWanted } from '../core/plan-members.ts'
+import type { StoreOptions, StoreWitness } from './store-types.ts'
 
 /** Every member is a replica. */
 export const MEMBERS_MAX: number = VOTERS_MAX + LEARNERS_MAX
@@ -25,6 +26,7 @@ const OPTIONS: Shape<StoreOptions> = {
   members: 'array',
   secret: 'string',
   quotaBytes: 'number?',
+  witness: 'object?',
   logger: 'object?',
   signal: 'signal?',
 }
@@ -42,6 +44,9 @@ export interface StoreConfig {
   readonly members: readonly NodeId[]
   readonly secret: string
   readonly quotaBytes: number | undefined
+  /** The number of voters that this list and witness allow. */
+  readonly votersMax: number
+  readonly witness: StoreWitness | undefined
   readonly logger: Logger
 }
 
@@ -61,8 +66,15 @@ export function resolveStoreConfig(options: StoreOptions): StoreConfig {
   const secret = checkSecret(options.secret ?? '')
   const quotaBytes = options.quotaBytes ?? undefined
   checkRange('quotaBytes', quotaBytes ?? QUOTA_BYTES_MIN, [QUOTA_BYTES_MIN, QUOTA_BYTES_MAX])
+  const witness = options.witness ?? undefined
+  if (witness !== undefined) {
+    checkType('witness', witness, ['create', 'read', 'write', 'remove'])
+    checkFields('witness', witness, { url: 'string' })
+  }
+  const seats = witness !== undefined && members.length === 2 ? 3 : members.length
+  const votersMax = votersWanted(seats, VOTERS_MAX)
   const directory = resolve(options.directory)
-  return { directory, listen, self, members, secret, quotaBytes, logger }
+  return { directory, listen, self, members, secret, quotaBytes, votersMax, witness, logger }
 }
 
 /** @throws {TypeError} unless the text is `HOST:PORT` */

@@ -1,8 +1,6 @@
 /** The calls of a store that wait for its members. */
-import { type AbortOptions, checkRange, type NodeId } from '@mycelium/interface'
+import { type AbortOptions, checkRange } from '@mycelium/interface'
 import { ABORT_OPTIONS, checkOptions, checkType } from '@mycelium/interface/arguments'
-import { VOTERS_MAX } from '../constants.ts'
-import { votersWanted } from '../core/plan-members.ts'
 import { READY_OPTIONS } from '../primary-ready.ts'
 import type { Primary } from '../primary.ts'
 import type { Roster } from './roster.ts'
@@ -11,25 +9,22 @@ import type { Store } from './store-types.ts'
 export interface ReadinessDeps {
   readonly primary: Pick<Primary, 'ready'>
   readonly roster: Roster
-  /** Aborts if the founding fails. */
-  readonly failed: AbortSignal
-  readonly closed: AbortSignal
+  /** Adds the end of the store to a caller's signal. */
+  readonly signalOf: (options: AbortOptions | undefined) => AbortSignal
 }
 
 export function readinessOf(
-  { primary, roster, failed, closed }: ReadinessDeps,
-  members: readonly NodeId[],
+  { primary, roster, signalOf }: ReadinessDeps,
+  votersMax: number,
 ): Pick<Store, 'changes' | 'ready'> {
-  const signalOf = (options: AbortOptions | undefined): AbortSignal =>
-    AbortSignal.any([failed, closed].concat(options?.signal ?? []))
   return {
     ready: async (options) => {
       checkOptions('ready', options, READY_OPTIONS)
       const voters = options?.voters ?? 1
-      checkRange('voters', voters, [1, votersWanted(members.length, VOTERS_MAX)])
-      const signal = signalOf(options)
-      await primary.ready({ signal })
-      await roster.ready(voters, signal)
+      checkRange('voters', voters, [1, votersMax])
+      await roster.ready({ voters, signal: signalOf(options) }, (signal) =>
+        primary.ready({ signal }),
+      )
     },
     changes: {
       staying: () => roster.listing().staying,

@@ -8,6 +8,8 @@ import type {
   Logger,
   MemberChanges,
   NodeId,
+  Place,
+  Revision,
 } from '@mycelium/interface'
 import type { FencedCalls, FencedWork } from '../fenced-writes.ts'
 import type { LockOptions } from '../lock.ts'
@@ -45,8 +47,39 @@ export interface StoreOptions extends AbortOptions {
    * @default the store's present quota, which is 64 MiB at first
    */
   readonly quotaBytes?: number
+  /**
+   * The third voter of a store of two members, which both must open with the same URL. Closing the
+   * store does not close it.
+   * @default none
+   */
+  readonly witness?: StoreWitness
   /** @default none */
   readonly logger?: Logger
+}
+
+/** What `openWitness` of `@mycelium/places` returns. */
+export interface StoreWitness extends Place {
+  readonly url: string
+}
+
+/** Each call resolves to the newest revision of the state that it has saved or restored. */
+export interface BackupCalls {
+  /**
+   * Writes all that was acknowledged before the call to a file, atomically and with mode 0600.
+   * Writes continue meanwhile. Rejects with `ERR_KV_UNAVAILABLE` without a majority.
+   */
+  backup(path: string, options?: AbortOptions): Promise<Revision>
+  /**
+   * Replaces the state of the whole store with a backup, even without a majority. Call it on one
+   * member. It resolves once all running members have followed, and the others follow when they
+   * start. Then no lock is granted for 60 s. Rejects with `ERR_SPORES_BACKUP_DAMAGED`.
+   */
+  restore(path: string, options?: AbortOptions): Promise<Revision>
+  /**
+   * Like `restore`, from this member's own replica. It is for a store whose majority is lost for
+   * good, and loses the writes that only other members had.
+   */
+  recover(options?: AbortOptions): Promise<Revision>
 }
 
 /** `signal` cancels the connecting, and has no effect on the connected client. */
@@ -88,7 +121,7 @@ export interface StoreClient extends KeyCalls, Pick<FencedCalls, 'lock'>, AsyncD
 }
 
 /** One member of a replicated key-value store. */
-export interface Store extends StoreClient {
+export interface Store extends StoreClient, BackupCalls {
   /** This member's node id, which is its address. It stays the same after a lost directory. */
   readonly self: NodeId
   /** The members of this process's list, sorted. */

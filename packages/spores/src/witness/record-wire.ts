@@ -48,16 +48,17 @@ export function signVote(
  * path
  */
 export function readVote(
-  { crypto, network }: Pick<ThirdDeps, 'crypto' | 'network'>,
+  { crypto, network, writerOf }: Pick<ThirdDeps, 'crypto' | 'network' | 'writerOf'>,
   pairing: Pairing,
   { number, bytes }: RecordBytes,
 ): StoredRecord {
   const key = pathOf(pairing.third, number)
   const { writer, at, content } = readRecord(crypto, { network, key }, bytes)
   const { pair, holder, life, term, index } = fieldsOf(key, content)
-  const isOfPair = pair === pairOf(pairing) && membersOf(pairing).map(nodeOf).includes(writer)
+  const isWriter = (id: RaftId): boolean => (writerOf?.(nodeOf(id)) ?? nodeOf(id)) === writer
+  const isOfPair = pair === pairOf(pairing) && membersOf(pairing).some(isWriter)
   if (!isOfPair) throw new SporesRecordError(key, 'it is of another pair')
-  const isHolder = holder === null || (typeof holder === 'string' && nodeOf(holder) === writer)
+  const isHolder = holder === null || (typeof holder === 'string' && isWriter(holder))
   if (!isHolder || typeof life !== 'string' || !isCount(term) || !isCount(index)) {
     throw new SporesRecordError(key, 'it lacks a field')
   }

@@ -75,6 +75,16 @@ describe('a member', { timeout: 120_000 }, () => {
     expect(await readdir(kit.optionsOf(0).directory)).not.toContain('state')
   })
 
+  it('that follows says that another voter is down', async () => {
+    const kit = await createStoreKit(3)
+    const stores = await Promise.all([0, 1, 2].map((index) => kit.open(index)))
+    await Promise.all(stores.map((store) => store.ready()))
+    const [one, other] = stores.filter((store) => !store.status().isLeader) as [Store, Store]
+    await untilStatus(one, '3 voters, tolerates 1 failure')
+    await other.close()
+    await untilStatus(one, '3 voters, 1 unreachable, tolerates 0 more failures')
+  })
+
   it('cannot be counted twice through a port that forwards to it', async () => {
     const kit = await createStoreKit(3)
     const [, second = '', third = ''] = kit.members
@@ -123,6 +133,7 @@ describe('a member', { timeout: 120_000 }, () => {
     [{ members: ['0.0.0.0:1'] }, /^members must be addresses that others can dial/],
     [{ members: ['a:65536'] }, /^members\[0\] must be HOST:PORT/],
     [{ listen: '127.0.0.1:0' }, /^listen must be the only one of members/],
+    [{ witness: 'file:///mnt' }, /^witness must/],
     [{ address: 'a:1' }, /^address must be one of the members/],
     [{ folder: 'x' }, /^folder is not an option of openStore/],
   ])('is not opened with %o', async (options, message) => {

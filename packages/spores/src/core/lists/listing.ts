@@ -20,10 +20,14 @@ export interface ReplicaNote extends Pick<Membership, 'voters' | 'votersOutgoing
 export interface MemberNote {
   /** The `members` with which it was opened. */
   readonly list: readonly NodeId[]
+  /** The id of the witness with which it was opened. */
+  readonly witness?: string | undefined
   /** The members to which it is connected. */
   readonly peers: readonly NodeId[]
   /** The leaving members that none of its libraries holds back. */
   readonly released: readonly NodeId[]
+  /** True if its disk keeps it from having a replica. */
+  readonly hasFailed?: boolean
   readonly replica?: ReplicaNote | undefined
 }
 
@@ -82,8 +86,12 @@ export function listingOf(survey: Survey): Listing {
   const leaving = replicas.filter(isUnlisted).sort()
   const isReleasedBy = (peer: NodeId, node: NodeId): boolean =>
     notes.get(peer)?.released.includes(node) ?? survey.answering.has(peer)
+  const staying = [...known].filter((node) => !isUnlisted(node)).sort()
+  const sharesWitness = (node: NodeId): boolean =>
+    own.witness !== undefined && noteOf(survey, node)?.witness === own.witness
   return {
-    staying: [...known].filter((node) => !isUnlisted(node)).sort(),
+    staying,
+    hasWitness: staying.length === 2 && staying.every(sharesWitness),
     leaving,
     released: leaving.filter(
       (node) => own.released.includes(node) && own.peers.every((peer) => isReleasedBy(peer, node)),

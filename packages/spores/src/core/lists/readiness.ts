@@ -5,6 +5,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { VOTERS_MAX } from '../../constants.ts'
 import { nodeOf } from '../leader-membership.ts'
+import type { PairLimit, PairStanding } from '../pair-standing.ts'
 import { votersWanted } from '../plan-members.ts'
 import type { Listing } from '../plan-removals.ts'
 import {
@@ -31,11 +32,22 @@ export function obstacleOf(survey: Survey, wanted: Wanted): string | undefined {
   if (group === undefined) return 'no member has the store yet'
   const listing = listingOf(survey)
   return (
+    groupObstacle(survey, group) ??
     removalObstacle(survey, listing) ??
     ownObstacle(survey, { group, listing, wanted }) ??
     listObstacle(survey, group) ??
     votersObstacle(survey, { group, listing, wanted })
   )
+}
+
+/** The limits of a pair that end by themselves while both members run. */
+const PASSING: ReadonlySet<PairLimit> = new Set(['forming', 'silent', 'alone', 'catching-up'])
+
+/** Like {@link obstacleOf}, for the vote of a witness. One that is merely down is no obstacle. */
+export function pairObstacle(survey: Survey, pair: PairStanding | undefined): string | undefined {
+  if (pair?.place === undefined || pair.limit === undefined) return undefined
+  const areBoth = nodesOf(votersOf(groupOf(survey))).every((node) => answers(survey, node))
+  return areBoth && PASSING.has(pair.limit.why) ? "the witness's vote is not free yet" : undefined
 }
 
 interface Parts {
@@ -46,6 +58,14 @@ interface Parts {
 
 function answers({ self, answering }: Survey, node: NodeId): boolean {
   return node === self || answering.has(node)
+}
+
+/** After a restore, members that are still in the former group accept writes that will be lost. */
+function groupObstacle({ notes, answering }: Survey, { group }: ReplicaNote): string | undefined {
+  const apart = [...answering].filter(
+    (peer) => (notes.get(peer)?.replica?.group ?? group) !== group,
+  )
+  return apart.length === 0 ? undefined : `${apart.join(', ')} has another generation of the store`
 }
 
 function removalObstacle(survey: Survey, listing: Listing): string | undefined {
@@ -103,8 +123,12 @@ function votersObstacle(survey: Survey, { group, listing, wanted }: Parts): stri
   const voters = votersOf(group)
   const running = listing.staying.filter((node) => answers(survey, node))
   const replicas = running.flatMap((node) => noteOf(survey, node)?.replica ?? [])
-  const fit = nodesOf([...voters, ...replicas.map(({ raftId }) => raftId)])
-  const due = Math.max(wanted.voters, votersWanted(fit.length, VOTERS_MAX))
+  const able = running.filter(
+    (node) => node === survey.self || survey.notes.get(node)?.hasFailed === false,
+  )
+  const fit = new Set([...nodesOf(voters), ...able])
+  const seats = fit.size + Number(listing.hasWitness && running.length === 2)
+  const due = Math.max(wanted.voters, votersWanted(seats, VOTERS_MAX))
   if (voters.length < due) return `the store has ${voters.length} of ${due} voters`
   // A voter that has not applied the last change still needs a majority of the former voters.
   const isCurrent = (one: ReplicaNote): boolean =>
